@@ -114,6 +114,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   tests: 'Tests of the whole product, and the long campaigns behind `npm run`',
   'tests/alerts': "Alerts and runbooks, checked with and without Prometheus' own tools",
   'tests/chaos': 'Clients that behave badly, many at once',
+  'tests/compaction': 'Many compaction rounds in one broker process',
   'tests/compat': 'The same scenarios with every real client',
   'tests/compat/groups': 'Consumer groups with every real client',
   'tests/compat/groups/workers': 'Clients in processes of their own',

@@ -13,7 +13,7 @@ export interface CompactionJob {
 export interface CompactionRunner {
   /** Rejects with what `compactLog` throws, as far as it can cross threads: DiskError, or CompactionFailed. */
   run(job: CompactionJob): Promise<CompactionResult>
-  /** The round under way ends soon, as `stopped`. */
+  /** The active round ends soon, as `stopped`. No round may follow. */
   stop(): void
 }
 

@@ -1,5 +1,5 @@
-// The worker thread that compacts one log and then ends.
-import { parentPort, workerData } from 'node:worker_threads'
+// The worker thread that runs compaction rounds, one for each message.
+import { parentPort } from 'node:worker_threads'
 import { assert, DiskError } from '@streambus/base'
 import { nodeClock, nodeDisk } from '@streambus/base/node'
 import { compactLog } from '@streambus/storage-log/compaction'
@@ -8,25 +8,27 @@ import type { WorkerJob, WorkerMessage } from './worker-protocol.ts'
 
 assert(parentPort !== null, 'this file runs as a worker thread')
 const port = parentPort
-const { input, bytesPerSecond, stop } = workerData as WorkerJob
-const cell = new Int32Array(stop)
-const throttle = new Throttle(nodeClock, bytesPerSecond, delayMs => void Atomics.wait(cell, 0, 0, delayMs))
 
-function tell(message: WorkerMessage): void {
+function send(message: WorkerMessage): void {
   port.postMessage(message)
 }
 
-try {
-  const result = compactLog(input, {
-    disk: nodeDisk,
-    clock: nodeClock,
-    hooks: { throttle: bytes => throttle.spend(bytes), shouldStop: () => Atomics.load(cell, 0) !== 0 },
-    onGroup: group => tell({ kind: 'group', group })
-  })
-  tell({ kind: 'result', result })
-} catch (error) {
-  if (error instanceof DiskError) {
+function runRound({ input, bytesPerSecond, stop }: WorkerJob): WorkerMessage {
+  const cell = new Int32Array(stop)
+  const throttle = new Throttle(nodeClock, bytesPerSecond, delayMs => void Atomics.wait(cell, 0, 0, delayMs))
+  try {
+    const result = compactLog(input, {
+      disk: nodeDisk,
+      clock: nodeClock,
+      hooks: { throttle: bytes => throttle.spend(bytes), shouldStop: () => Atomics.load(cell, 0) !== 0 },
+      onGroup: group => send({ kind: 'group', group })
+    })
+    return { kind: 'result', result }
+  } catch (error) {
+    if (!(error instanceof DiskError)) return { kind: 'failed', message: (error as Error).message }
     const { code, operation, path, message } = error
-    tell({ kind: 'disk-error', error: { code, operation, path, message } })
-  } else tell({ kind: 'failed', message: (error as Error).message })
+    return { kind: 'disk-error', error: { code, operation, path, message } }
+  }
 }
+
+port.on('message', (job: WorkerJob | null) => (job === null ? port.close() : send(runRound(job))))

@@ -1,37 +1,68 @@
-// Runs each compaction round in a worker thread of its own.
+// Runs compaction rounds in one long-lived worker thread.
 import { Worker } from 'node:worker_threads'
-import { DiskError } from '@streambus/base'
+import { assert, DiskError } from '@streambus/base'
 import type { CompactionResult } from '@streambus/storage-log'
 import { CompactionFailed, type CompactionJob, type CompactionRunner } from './runner.ts'
 import type { WorkerJob, WorkerMessage } from './worker-protocol.ts'
 
+interface ActiveRound extends PromiseWithResolvers<CompactionResult> {
+  readonly onGroup: CompactionJob['onGroup']
+  readonly stop: Int32Array
+}
+
 /**
- * Runs each round in a thread of its own that ends with it, so that an idle broker pays no memory for compaction. The
- * event loop only hears of finished groups.
+ * The first round starts the thread, so a broker that never compacts has none, and all later rounds reuse it. A thread
+ * that loads TypeScript instantiates Node's WebAssembly type stripper, and starting and ending thousands of such
+ * threads crashes V8 with SIGSEGV.
  */
 export class WorkerRunner implements CompactionRunner {
-  #stop: Int32Array | null = null
+  #worker: Worker | null = null
+  #round: ActiveRound | null = null
 
   run({ input, bytesPerSecond, onGroup }: CompactionJob): Promise<CompactionResult> {
-    const stop = new SharedArrayBuffer(4)
-    this.#stop = new Int32Array(stop)
-    const workerData: WorkerJob = { input, bytesPerSecond, stop }
-    return new Promise<CompactionResult>((resolve, reject) => {
-      const worker = new Worker(new URL('./worker-main.ts', import.meta.url), { workerData, name: 'compaction' })
-      worker.on('message', (message: WorkerMessage) => {
-        if (message.kind === 'group') onGroup(message.group)
-        else if (message.kind === 'result') resolve(message.result)
-        else if (message.kind === 'disk-error') reject(new DiskError(message.error))
-        else reject(new CompactionFailed(message.message))
-      })
-      worker.on('error', error => reject(new CompactionFailed(`the compaction thread failed: ${String(error)}`)))
-      worker.on('exit', code => reject(new CompactionFailed(`the compaction thread ended with code ${code}`)))
-    })
+    assert(this.#round === null, 'compaction rounds run one at a time')
+    const job: WorkerJob = { input, bytesPerSecond, stop: new SharedArrayBuffer(4) }
+    const worker = (this.#worker ??= this.#start())
+    worker.postMessage(job)
+    worker.ref()
+    this.#round = { ...Promise.withResolvers<CompactionResult>(), onGroup, stop: new Int32Array(job.stop) }
+    return this.#round.promise
   }
 
+  /** Also lets the thread exit once the active round has stopped. */
   stop(): void {
-    if (this.#stop === null) return
-    Atomics.store(this.#stop, 0, 1)
-    Atomics.notify(this.#stop, 0)
+    if (this.#round !== null) {
+      Atomics.store(this.#round.stop, 0, 1)
+      Atomics.notify(this.#round.stop, 0)
+    }
+    this.#worker?.postMessage(null)
+  }
+
+  #start(): Worker {
+    const worker = new Worker(new URL('./worker-main.ts', import.meta.url), { name: 'compaction' })
+    const lost = (reason: string): void => {
+      if (this.#worker !== worker) return
+      this.#finish()?.reject(new CompactionFailed(`the compaction thread ${reason}`))
+      this.#worker = null
+    }
+    worker.on('message', (message: WorkerMessage) => this.#received(message))
+    worker.on('error', error => lost(`failed: ${String(error)}`))
+    worker.on('exit', code => lost(`exited with code ${code}`))
+    return worker
+  }
+
+  #received(message: WorkerMessage): void {
+    if (message.kind === 'group') this.#round?.onGroup(message.group)
+    else if (message.kind === 'result') this.#finish()?.resolve(message.result)
+    else if (message.kind === 'disk-error') this.#finish()?.reject(new DiskError(message.error))
+    else this.#finish()?.reject(new CompactionFailed(message.message))
+  }
+
+  /** An idle thread does not keep the process alive. */
+  #finish(): ActiveRound | null {
+    const round = this.#round
+    this.#round = null
+    this.#worker?.unref()
+    return round
   }
 }

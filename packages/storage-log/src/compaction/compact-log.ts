@@ -129,14 +129,18 @@ class Round {
     const { aborted, upToOffset } = findAborted({ ...input, disk, hooks: this.#hooks })
     if (upToOffset <= firstDirtyOffset) return firstDirtyOffset
     const map = new KeyMap(input.keyMapBytes, input.hashSeed)
-    const transactions = new TransactionWalk(aborted)
-    const endOffset = buildKeyMap({ ...input, disk, upToOffset, map, reader: this.#reader, transactions })
-    if (endOffset === firstDirtyOffset) throw new KeyMapTooSmall(input.directory, firstDirtyOffset, map)
-    this.#stats.mapBytesRead = this.#reader.bytesRead
-    this.#stats.keys = map.size
-    this.#stats.isMapFull = endOffset < upToOffset
-    this.#rewrite({ map, endOffset, upToOffset, transactions: new TransactionWalk(aborted) }, take)
-    return endOffset
+    try {
+      const transactions = new TransactionWalk(aborted)
+      const endOffset = buildKeyMap({ ...input, disk, upToOffset, map, reader: this.#reader, transactions })
+      if (endOffset === firstDirtyOffset) throw new KeyMapTooSmall(input.directory, firstDirtyOffset, map)
+      this.#stats.mapBytesRead = this.#reader.bytesRead
+      this.#stats.keys = map.size
+      this.#stats.isMapFull = endOffset < upToOffset
+      this.#rewrite({ map, endOffset, upToOffset, transactions: new TransactionWalk(aborted) }, take)
+      return endOffset
+    } finally {
+      map.release()
+    }
   }
 
   #rewrite(

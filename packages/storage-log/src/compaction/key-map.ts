@@ -43,6 +43,12 @@ export class KeyMap {
     return this.#slots * KEY_MAP_ENTRY_BYTES
   }
 
+  /** Frees the memory now: an idle thread collects no garbage. The map cannot be used afterwards. */
+  release(): void {
+    this.#words.buffer.transfer(0)
+    this.#offsets.buffer.transfer(0)
+  }
+
   /** Offsets have to rise. False, and nothing changed, when the key is new and the map full. */
   put(bytes: Buffer, from: number, to: number, offset: number): boolean {
     const slot = this.#slotOf(bytes, from, to)
