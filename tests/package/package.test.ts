@@ -4,6 +4,7 @@
 import { execFileSync } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
+import { gunzipSync } from 'node:zlib'
 import { type TempDir, tempDir } from '@streambus/testkit'
 import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -23,7 +24,7 @@ beforeAll(() => {
   project = createProject(directory.path)
   fs.mkdirSync(modules)
   const file = pack(ROOT, directory.path)
-  execFileSync('tar', ['xzf', file], { cwd: directory.path })
+  execFileSync('tar', ['xf', '-'], { cwd: directory.path, input: gunzipSync(fs.readFileSync(file)) })
   fs.renameSync(path.join(directory.path, 'package'), path.join(modules, 'streambus'))
   const manifest = fs.readFileSync(path.join(modules, 'streambus/package.json'), 'utf8')
   const { dependencies } = JSON.parse(manifest) as { readonly dependencies: object }

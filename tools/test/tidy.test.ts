@@ -35,13 +35,18 @@ describe('the repository', () => {
     ['syntax', (): string[] => sources.flatMap(syntaxViolations)],
     ['unwanted text', (): string[] => sources.flatMap(unwantedText)],
     ['machine paths', (): string[] => [...texts].flatMap(([file, text]) => machinePaths(file, text))],
-    ['stray files', (): string[] => strayFiles(committedFiles(root), PLACES)],
     ['names', (): string[] => nameViolations(sources.map(({ path: file }) => file))],
     ['dead files', (): string[] => deadFiles(sources, texts.get('package.json') ?? '')],
     ['files and folders that say what they are for', (): string[] => mapViolations(sources, FOLDERS)],
     ['size', (): string[] => sizeViolations(texts)]
   ])('%s', (_rule, run) => {
     expect(run()).toEqual([])
+  })
+
+  test('stray files', ({ skip }) => {
+    const files = committedFiles(root)
+    skip(files.length === 0, 'needs git and a clone')
+    expect(strayFiles(files, PLACES)).toEqual([])
   })
 
   test('what ARCHITECTURE.md names is there', () => {

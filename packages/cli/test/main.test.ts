@@ -6,11 +6,11 @@ import { describe, expect, it } from 'vitest'
 
 const PROGRAM = path.join(import.meta.dirname, '../bin/streambus.js')
 
-/** Runs a line of bash in which `streambus` is the command. */
-function bash(line: string, cwd = '.'): { status: number | null; stderr: string } {
+/** Runs a shell command line in which `streambus` is the command. */
+function shell(line: string, cwd = '.'): { status: number | null; stderr: string } {
   const { status, stderr } = spawnSync(
-    'bash',
-    ['-c', `set -o pipefail; streambus() { "${process.execPath}" "${PROGRAM}" "$@"; }; ${line}`],
+    'sh',
+    ['-c', `streambus() { "${process.execPath}" "${PROGRAM}" "$@"; }; ${line}`],
     { cwd, encoding: 'utf8' }
   )
   return { status, stderr }
@@ -18,7 +18,7 @@ function bash(line: string, cwd = '.'): { status: number | null; stderr: string 
 
 describe.skipIf(process.platform !== 'linux')('output that cannot be written', () => {
   it.each(['--version', '--help', 'completion bash', 'completion bash --json'])('of %s ends with exit code 5', args => {
-    const { status, stderr } = bash(`streambus ${args} > /dev/full`)
+    const { status, stderr } = shell(`streambus ${args} > /dev/full`)
     expect(status).toBe(5)
     expect(stderr).toContain('cannot write to standard output: ENOSPC')
   })
@@ -27,7 +27,7 @@ describe.skipIf(process.platform !== 'linux')('output that cannot be written', (
     const directory = tempDir('output')
     try {
       // A file of at most 1 KiB takes what a disk takes that has so much left.
-      expect(bash('ulimit -f 1; streambus --help > out', directory.path)).toEqual({
+      expect(shell('ulimit -f 2; streambus --help > out', directory.path)).toEqual({
         status: 5,
         stderr: expect.stringContaining('EFBIG')
       })
@@ -38,6 +38,6 @@ describe.skipIf(process.platform !== 'linux')('output that cannot be written', (
   })
 
   it('because its reader has seen enough is no failure', () => {
-    expect(bash('streambus --help | true')).toEqual({ status: 0, stderr: '' })
+    expect(shell('{ streambus --help; echo "exit code $?" >&2; } | true').stderr).toBe('exit code 0\n')
   })
 })

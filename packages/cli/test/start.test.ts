@@ -1,13 +1,20 @@
 // Tests how `streambus start` sets up its process.
-import { readFileSync } from 'node:fs'
 import { SpawnedBroker } from '@streambus/testkit'
 import { expect, it } from 'vitest'
 
-it.skipIf(process.platform !== 'linux')('collects young garbage in one thread where it has few cores', async () => {
-  const [, core = '0'] = /Cpus_allowed_list:\s+(\d+)/.exec(readFileSync('/proc/self/status', 'latin1')) ?? []
+const ONE_CORE = `
+  import { syncBuiltinESMExports } from 'node:module'
+  import os from 'node:os'
+  os.availableParallelism = () => 1
+  syncBuiltinESMExports()`
+
+it('collects young garbage in one thread where it has few cores', async () => {
   const broker = await SpawnedBroker.start({
-    launcher: ['taskset', '-c', core],
-    nodeArguments: ['--trace-gc', '--trace-parallel-scavenge']
+    nodeArguments: [
+      `--import=data:text/javascript,${encodeURIComponent(ONE_CORE)}`,
+      '--trace-gc',
+      '--trace-parallel-scavenge'
+    ]
   })
   // The first output is no sign of that here.
   await expect.poll(() => broker.output, { timeout: 60_000 }).toContain('streambus ready')

@@ -1,0 +1,73 @@
+// Runs the tests with a PATH that has only the programs that `npm test` may rely on, to catch hidden dependencies.
+import { spawnSync } from 'node:child_process'
+import fs from 'node:fs'
+import os from 'node:os'
+import path from 'node:path'
+
+/** Besides Node and npm. BusyBox has them all. */
+const REQUIRED_PROGRAMS: readonly string[] = ['sh', 'head', 'mkfifo', 'sleep', 'tar']
+
+/** The status of each test, by test file, as vitest's JSON reporter names it. */
+export type Statuses = ReadonlyMap<string, readonly string[]>
+
+interface Report {
+  readonly testResults: readonly { name: string; assertionResults: readonly { status: string }[] }[]
+}
+
+/** Fills `directory` with links to Node, npm and the required programs. */
+export function linkPrograms(directory: string, environment: NodeJS.ProcessEnv): void {
+  const find = (name: string): string => {
+    const candidates = (environment['PATH'] ?? '').split(path.delimiter).map(entry => path.resolve(entry, name))
+    const found = candidates.find(file => fs.existsSync(file))
+    if (found === undefined) throw new Error(`the tests need ${name}, which is not on PATH`)
+    return found
+  }
+  fs.symlinkSync(process.execPath, path.join(directory, 'node'))
+  // The npm on PATH may be a version manager's shim, which needs other programs.
+  fs.symlinkSync(environment['npm_execpath'] ?? find('npm'), path.join(directory, 'npm'))
+  for (const name of REQUIRED_PROGRAMS) fs.symlinkSync(find(name), path.join(directory, name))
+}
+
+const isSkipped = (status: string): boolean => status !== 'passed' && status !== 'failed'
+
+export function filesWithSkips(statuses: Statuses): string[] {
+  return [...statuses].filter(([, tests]) => tests.some(isSkipped)).map(([file]) => file)
+}
+
+/** A line like vitest's own that counts each test once. The second run replaces the first, unless that had a failure. */
+export function summaryLine(first: Statuses, second: Statuses): string {
+  const all = [...first].flatMap(([file, tests]) => (tests.includes('failed') ? tests : (second.get(file) ?? tests)))
+  const count = (wanted: string): number => all.filter(status => status === wanted).length
+  const skipped = all.filter(isSkipped).length
+  return `Tests  ${count('failed')} failed | ${count('passed')} passed | ${skipped} skipped (${all.length})`
+}
+
+function runTests(report: string, PATH: string, args: readonly string[]): { passed: boolean; statuses: Statuses } {
+  const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${report}`]
+  const { status } = spawnSync('npm', ['run', '--silent', 'test:unit', '--', ...reporters, ...args], {
+    stdio: 'inherit',
+    env: { ...process.env, PATH }
+  })
+  const files = fs.existsSync(report) ? (JSON.parse(fs.readFileSync(report, 'utf8')) as Report).testResults : []
+  const statuses = new Map(files.map(file => [file.name, file.assertionResults.map(test => test.status)]))
+  return { passed: status === 0, statuses }
+}
+
+/** Tests of optional programs skip themselves in the first run, so their files run again with the full PATH. */
+export function testWithMinimalPath(files: readonly string[] = []): boolean {
+  const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'streambus-path-'))
+  try {
+    linkPrograms(directory, process.env)
+    const first = runTests(path.join(directory, 'first.json'), directory, files)
+    const again = filesWithSkips(first.statuses)
+    let second = { passed: true, statuses: new Map() as Statuses }
+    if (again.length > 0) {
+      console.log('\n── files with skipped tests, with the full PATH')
+      second = runTests(path.join(directory, 'second.json'), process.env['PATH'] ?? '', again)
+    }
+    console.log(`\n${summaryLine(first.statuses, second.statuses)}`)
+    return first.passed && second.passed
+  } finally {
+    fs.rmSync(directory, { recursive: true, force: true })
+  }
+}
