@@ -35,6 +35,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'packages/broker/src/coordinator/runtime': 'State on a log, for any coordinator',
   'packages/broker/src/coordinator/transaction': 'Transactions, and the ids of their producers',
   'packages/broker/src/handlers': 'One file for each API; its header says which versions are served and what they add',
+  'packages/broker/src/inter-broker': 'The versioned table of RPCs and metadata records',
   'packages/broker/src/net': 'Sockets, frames and memory',
   'packages/broker/src/observability': 'What the broker reports → metrics, log lines and spans',
   'packages/broker/src/partition': 'Partitions and the log directories that they lie in',

@@ -98,6 +98,7 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'config',
     'controller',
     'coordinator',
+    'inter-broker',
     'partition',
     'protocol',
     'protocol/records',
@@ -109,6 +110,7 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   coordinator: [
     'config',
     'controller',
+    'inter-broker',
     'partition',
     'protocol',
     'protocol/consumer-protocol',
@@ -118,7 +120,16 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'storage-log'
   ],
   // The other brokers: whatever concerns them goes through it.
-  cluster: ['controller', 'coordinator', 'replication', 'protocol', 'raft/embedded', 'raft/network', 'wire-client'],
+  cluster: [
+    'controller',
+    'coordinator',
+    'inter-broker',
+    'replication',
+    'protocol',
+    'raft/embedded',
+    'raft/network',
+    'wire-client'
+  ],
   compaction: ['partition', 'storage-log', 'storage-log/compaction'],
   // Its records are in a partition.
   schemas: [
@@ -136,7 +147,8 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   // It serves and fetches by Kafka's own Fetch.
   replication: ['partition', 'protocol', 'storage-log'],
   // Access rules are metadata.
-  controller: ['protocol', 'protocol/records', 'raft/embedded', 'security', 'storage-log'],
+  controller: ['inter-broker', 'protocol', 'protocol/records', 'raft/embedded', 'security', 'storage-log'],
+  'inter-broker': [],
   security: [],
   // A topic's settings become a log's configuration; rules about certificates are checked with the others.
   config: ['protocol/records', 'security', 'storage-log'],

@@ -3,13 +3,12 @@ import type { BufferPool, Clock, Prng, ReadInto } from '@streambus/base'
 import type { Socket, Sockets } from '@streambus/raft/network'
 import type { CareRules } from './cluster/cluster-care.ts'
 import { ClusterClock } from './cluster/cluster-clock.ts'
-import type { RoutedAnswer } from './cluster/command-route.ts'
 import { InSyncWishes } from './cluster/in-sync-wishes.ts'
 import { TcpLeaderLink } from './cluster/leader-links.ts'
-import { Membership, type MembershipOptions } from './cluster/membership.ts'
+import { Membership, type MembershipOptions, type RoutedCluster } from './cluster/membership.ts'
 import { PeerCallFailed, type PeerId } from './cluster/peer-calls.ts'
 import { QuorumNetwork } from './cluster/quorum-network.ts'
-import type { ClusterCommands } from './controller/cluster-commands.ts'
+import { sendRpc, serveRpc } from './cluster/rpc.ts'
 import { type Refusal, refuse } from './controller/command-queue.ts'
 import type { Commands } from './controller/controller.ts'
 import type { RegisteredBroker } from './controller/image.ts'
@@ -21,6 +20,7 @@ import { CoordinatorRefused } from './coordinator/runtime/coordinator-refused.ts
 import type { OtherBrokers, Services } from './coordinator/runtime/other-brokers.ts'
 import { tellLeaders } from './handlers/current-leaders.ts'
 import type { HandlerDependencies } from './handlers/index.ts'
+import type { RpcName } from './inter-broker/table.ts'
 import { readInto } from './net/adopt.ts'
 import type { IsrAnswer, IsrProposal } from './partition/in-sync-set.ts'
 import type { MemberState, ReplicationProbe, ReplicationState } from './partition/replication-probe.ts'
@@ -75,10 +75,7 @@ type Parts = Pick<MembershipOptions, 'quorum' | 'queue' | 'store' | 'controller'
   readonly care: Omit<CareRules, 'isBalanced' | 'balanceMs'>
 }
 
-export type RoutedCluster = Pick<
-  ClusterCommands,
-  'register' | 'unregister' | 'changeBroker' | 'noteRoom' | 'alterInSync' | 'electLeaders' | 'reassign'
->
+export type { RoutedCluster }
 
 /** Questions and requests about who agrees on the metadata, answered wherever they are led. */
 export type RoutedQuorum = Pick<QuorumDesk, 'describeQuorum' | 'changeVoter'>
@@ -91,8 +88,6 @@ const SETTLE_LOOK_MS = 2
 /** A machine that is gone keeps its connections for less, and a process that has ended has none. */
 const COPY_MS = 5_000
 const COPY_LOOK_MS = 100
-/** A service of each broker: what its wall clock says. */
-const WALL_CLOCK = 'wallClock'
 
 /** A broker as one of several. */
 export class LiveCluster implements OtherBrokers {
@@ -120,7 +115,8 @@ export class LiveCluster implements OtherBrokers {
       ...options,
       id: this.#memberId,
       greeting: question => (question === PORT_WANTED ? this.#givePort() : (this.#membership?.greet(question) ?? '')),
-      answer: (name, args) => (this.#membership as Membership).answer(name, args),
+      answer: (name, args, _from, peerVersion) =>
+        serveRpc(name, args, call => (this.#membership as Membership).answer(call, peerVersion)),
       visited: (brokerId, socket) => this.#connections.take(socket, brokerId),
       gone: () => this.lookAfter()
     })
@@ -210,7 +206,9 @@ export class LiveCluster implements OtherBrokers {
     const changed = {
       register: (registration: Parameters<RoutedCluster['register']>[0]) =>
         membership.insist(() => membership.cluster.register(registration), this.#goOn),
-      unregister: (nodeId: number) => membership.cluster.unregister(nodeId).catch(refusing(refusal => refusal))
+      unregister: (nodeId: number) => membership.cluster.unregister(nodeId).catch(refusing(refusal => refusal)),
+      raiseVersion: (raise: Parameters<RoutedCluster['raiseVersion']>[0]) =>
+        membership.cluster.raiseVersion(raise).catch(refusing(refusal => refusal))
     }
     const desk: RoutedQuorum = {
       describeQuorum: () => membership.describeQuorum(),
@@ -340,7 +338,7 @@ export class LiveCluster implements OtherBrokers {
 
   /** What this broker does when others ask. */
   serve(services: Services): void {
-    this.#services = new Map([...services, [WALL_CLOCK, async () => this.#options.clock.wallMs()]])
+    this.#services = new Map([...services, ['wallClock', async () => this.#options.clock.wallMs()]])
   }
 
   /** Clients can connect: others may rely on this broker. */
@@ -370,10 +368,10 @@ export class LiveCluster implements OtherBrokers {
     return leader < 0 || leader === this.#options.nodeId ? null : leader
   }
 
-  async ask(brokerId: number, name: string, args: readonly unknown[]): Promise<unknown> {
+  async ask(brokerId: number, name: RpcName, args: readonly unknown[]): Promise<unknown> {
     try {
       const id = this.#membership?.memberOf(brokerId) ?? ''
-      const { answer } = (await this.network.calls.call(id, name, args, ASK_TIMEOUT_MS)) as RoutedAnswer
+      const { answer } = await sendRpc(this.network.calls, id, { name, args }, ASK_TIMEOUT_MS)
       return answer
     } catch (error) {
       if (!(error instanceof PeerCallFailed)) throw error
@@ -384,7 +382,7 @@ export class LiveCluster implements OtherBrokers {
 
   async #askTime(brokerId: number): Promise<number | null> {
     try {
-      return (await this.ask(brokerId, WALL_CLOCK, [])) as number
+      return (await this.ask(brokerId, 'wallClock', [])) as number
     } catch (error) {
       if (!(error instanceof CoordinatorRefused)) throw error
       return null

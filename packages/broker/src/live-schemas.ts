@@ -13,6 +13,7 @@ import { ADMIN_TOKEN } from './config/settings/admin.ts'
 import type { Commands } from './controller/controller.ts'
 import { CoordinatorRefused } from './coordinator/runtime/coordinator-refused.ts'
 import type { OtherBrokers, Services } from './coordinator/runtime/other-brokers.ts'
+import type { RpcName } from './inter-broker/table.ts'
 import { httpsOf } from './live-https.ts'
 import type { AuditEvents } from './observability/audit-events.ts'
 import { bindSchemas, observeSchemas } from './observability/bind-schemas.ts'
@@ -105,7 +106,7 @@ export class LiveSchemas {
   services(): Services {
     const page = async (fromOffset: number): Promise<unknown> =>
       this.#place() === 'here' ? this.#own.page(fromOffset) : null
-    return new Map<string, (...args: never[]) => Promise<unknown>>([
+    return new Map<RpcName, (...args: never[]) => Promise<unknown>>([
       ['schemaRequest', this.#route.answer.bind(this.#route)],
       ['schemaPage', page]
     ])

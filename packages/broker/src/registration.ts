@@ -2,6 +2,7 @@
 import { hostname } from 'node:os'
 import type { Config } from './config/load.ts'
 import type { BrokerInfo, Endpoint } from './controller/image.ts'
+import { LATEST_VERSION } from './inter-broker/table.ts'
 
 /** `ownHost`: where other brokers reach this one, for listeners on every interface; '' when it is alone. */
 export function registrationOf({ values, listeners, advertised }: Config, ownHost: string): BrokerInfo {
@@ -11,6 +12,7 @@ export function registrationOf({ values, listeners, advertised }: Config, ownHos
     nodeId: values['node.id'],
     ...(told[0] ?? { host: reached, port: -1 }),
     endpoints: Object.fromEntries(listeners.map(({ name }, i) => [name, told[i] as Endpoint])),
-    rack: values['broker.rack'] || null
+    rack: values['broker.rack'] || null,
+    maxVersion: LATEST_VERSION
   }
 }

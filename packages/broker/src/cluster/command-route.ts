@@ -1,20 +1,12 @@
 // Carries commands to the broker whose controller decides, wherever that is.
 import type { Clock } from '@streambus/base'
 import { ProposalRefused } from '../controller/metadata-stream.ts'
+import { RPCS, type RpcHandlers, type RpcName } from '../inter-broker/table.ts'
 import { PeerCallFailed, type PeerId } from './peer-calls.ts'
+import type { RoutedAnswer } from './rpc.ts'
 
 /** A new leader is usually found within a fraction of a second. */
 const RETRY_MS = 50
-/** Whether they are carried out once or twice is the same. */
-const REPEATABLE: ReadonlySet<string> = new Set([
-  'allocateProducerIds',
-  'assignDirectories',
-  'catchUp',
-  'changeBroker',
-  'describeQuorum',
-  'noteRoom',
-  'register'
-])
 
 export interface CommandRouteOptions {
   readonly clock: Clock
@@ -22,21 +14,13 @@ export interface CommandRouteOptions {
   readonly isHere: () => boolean
   /** Who decides otherwise; null: nobody, or nobody knows. */
   readonly leader: () => PeerId | null
-  readonly call: (to: PeerId, name: string, args: readonly unknown[], timeoutMs: number) => Promise<unknown>
+  readonly call: (to: PeerId, name: RpcName, args: readonly unknown[], timeoutMs: number) => Promise<RoutedAnswer>
   /** Resolves when this broker has carried out what was committed up to an index of the metadata log. */
   readonly reached: (index: number) => Promise<void>
   readonly timeoutMs: () => number
 }
 
-/** What the deciding broker answers with. */
-export interface RoutedAnswer {
-  readonly answer: unknown
-  /** The metadata that the answer rests on: whoever asked sees it, too. */
-  readonly index: number
-}
-
 type Command = (...args: never[]) => Promise<unknown>
-type CommandsOf<T> = { readonly [Name in keyof T as T[Name] extends Command ? Name : never]: T[Name] }
 
 export class CommandRoute {
   readonly #options: CommandRouteOptions
@@ -46,10 +30,7 @@ export class CommandRoute {
   }
 
   /** The named commands of `target`, carried out there when this broker decides, and elsewhere otherwise. */
-  through<T extends object, Name extends keyof CommandsOf<T> & string>(
-    target: T,
-    names: readonly Name[]
-  ): Pick<T, Name> {
+  through<Name extends RpcName, T extends RpcHandlers<Name>>(target: T, names: readonly Name[]): Pick<T, Name> {
     const routed = names.map(name => {
       const command = target[name] as Command
       const run = (...args: never[]): Promise<unknown> => this.#carryOut(name, args, () => command.apply(target, args))
@@ -62,7 +43,7 @@ export class CommandRoute {
    * Rejects with ProposalRefused when nobody decides in time. A command whose answer was lost may have been carried
    * out: only some are repeated.
    */
-  async #carryOut(name: string, args: readonly unknown[], here: () => Promise<unknown>): Promise<unknown> {
+  async #carryOut(name: RpcName, args: readonly unknown[], here: () => Promise<unknown>): Promise<unknown> {
     const { clock, isHere, leader, call, reached, timeoutMs } = this.#options
     const untilMs = clock.monotonicMs() + timeoutMs()
     for (;;) {
@@ -72,15 +53,16 @@ export class CommandRoute {
       if (leftMs <= 0) throw new ProposalRefused('NOT_CONTROLLER', 'no broker leads the metadata now')
       if (to !== null) {
         try {
-          const { answer, index } = (await call(to, name, args, leftMs)) as RoutedAnswer
+          const { answer, index } = await call(to, name, args, leftMs)
           await reached(index)
           return answer
         } catch (error) {
           if (!(error instanceof PeerCallFailed)) throw error
           const { reason, message } = error
-          const isOver = !REPEATABLE.has(name) || clock.monotonicMs() >= untilMs
+          const isOver = !RPCS[name].isIdempotent || clock.monotonicMs() >= untilMs
           if (reason === 'unknown' && isOver) throw new ProposalRefused('NOT_CONTROLLER', message)
-          if (reason === 'KAFKA_STORAGE_ERROR') throw new ProposalRefused(reason, message)
+          if (reason === 'KAFKA_STORAGE_ERROR' || reason === 'UNSUPPORTED_VERSION')
+            throw new ProposalRefused(reason, message)
           if (!['unknown', 'unreachable', 'NOT_CONTROLLER'].includes(reason)) throw error
         }
       }

@@ -11,14 +11,16 @@ import { ProposalRefused } from '../controller/metadata-stream.ts'
 import { type QuorumDescription, QuorumDesk } from '../controller/quorum-desk.ts'
 import type { MetadataRecord } from '../controller/records.ts'
 import type { Services } from '../coordinator/runtime/other-brokers.ts'
+import { metadataLevelOf } from '../inter-broker/table.ts'
 import { Awake } from '../replication/awake.ts'
 import { type CareRules, ClusterCare } from './cluster-care.ts'
-import { CommandRoute, type RoutedAnswer } from './command-route.ts'
+import { CommandRoute } from './command-route.ts'
 import { CutOff } from './cut-off.ts'
 import { type Admission, NodeIds, readQuestion } from './node-ids.ts'
 import { PeerCallFailed, type PeerId } from './peer-calls.ts'
 import type { QuorumNetwork } from './quorum-network.ts'
 import { nextVoter } from './quorum-size.ts'
+import { type RoutedAnswer, type RpcCall, sendRpc } from './rpc.ts'
 
 const REVIEW_MS = 100
 const COMMAND_TIMEOUT_MS = 30_000
@@ -77,15 +79,16 @@ const CLUSTER_COMMANDS = [
   'noteRoom',
   'alterInSync',
   'electLeaders',
-  'reassign'
+  'reassign',
+  'raiseVersion'
 ] as const
 const DESK_COMMANDS = ['describeQuorum', 'changeVoter'] as const
 const GATE_COMMANDS = ['join', 'catchUp', 'commitIfUnchanged'] as const
 
 type RoutedController = Pick<Controller, (typeof CONTROLLER_COMMANDS)[number]>
-type RoutedCluster = Pick<ClusterCommands, (typeof CLUSTER_COMMANDS)[number]>
+export type RoutedCluster = Pick<ClusterCommands, (typeof CLUSTER_COMMANDS)[number]>
 
-/** The broker that asked has to change. */
+/** A permanent refusal. Its error name is the only one on which a joining broker of version 0 gives up. */
 class JoinRefused extends Error {
   override readonly name = 'JoinRefused'
   readonly errorName = 'DUPLICATE_BROKER_REGISTRATION'
@@ -121,7 +124,7 @@ export class Membership {
         clock,
         isHere: () => options.queue.isActive,
         leader: () => this.#leader(),
-        call: (to, name, args, leftMs) => network.calls.call(to, name, args, leftMs),
+        call: (to, name, args, leftMs) => sendRpc(network.calls, to, { name, args }, leftMs),
         reached: index => store.reached(index),
         timeoutMs: () => timeoutMs
       })
@@ -159,13 +162,20 @@ export class Membership {
     ])
   }
 
-  /** What another broker asks; see PeerCalls. */
-  async answer(name: string, args: readonly unknown[]): Promise<RoutedAnswer> {
+  /** Serves an RPC of a broker whose highest protocol version is `peerVersion`. */
+  async answer({ name, args }: RpcCall, peerVersion: number): Promise<RoutedAnswer> {
     const { queue, store, services } = this.#options
     const service = services().get(name)
     if (service !== undefined) return { answer: await service(...(args as never[])), index: -1 }
     const command = this.#commands.get(name)
-    if (command === undefined) throw new ProposalRefused('NOT_CONTROLLER', `this version does not know ${name}`)
+    if (command === undefined) throw new ProposalRefused('UNSUPPORTED_VERSION', `this broker does not serve ${name}`)
+    const { protocolVersion } = store.image
+    if (name === 'join' && peerVersion < protocolVersion) {
+      const level = metadataLevelOf(protocolVersion)
+      throw new JoinRefused(
+        `the cluster is at metadata.version ${level}, which this release does not support: upgrade it`
+      )
+    }
     // A newcomer knows one broker, whichever that is.
     if (!queue.isActive && name === 'join')
       return { answer: await this.#gate.join(...(args as [PeerId, string])), index: -1 }
@@ -214,7 +224,7 @@ export class Membership {
         if (!isNew) {
           network.follow([{ id, address: seed }])
           await this.#pause(RETRY_MS)
-          await network.calls.call(id, 'join', [memberId, network.address], JOIN_TIMEOUT_MS)
+          await sendRpc(network.calls, id, { name: 'join', args: [memberId, network.address] }, JOIN_TIMEOUT_MS)
           this.#host = id
           return
         }
@@ -249,7 +259,9 @@ export class Membership {
       for (const id of others) {
         if (id === null || id === memberId) continue
         // Whoever cannot help now is asked again.
-        await network.calls.call(id, 'join', [memberId, network.address], COME_BACK_MS).catch(() => {})
+        await sendRpc(network.calls, id, { name: 'join', args: [memberId, network.address] }, COME_BACK_MS).catch(
+          () => {}
+        )
       }
     }
   }

@@ -1,8 +1,10 @@
-// Questions that one broker asks another, and their answers, over connections that may lose both.
+// Requests and responses between brokers, over connections that may lose both. The last element of a request or error
+// frame is the sender's highest protocol version; version 0 omits and ignores it.
 import { type Clock, DiskError, type Timer } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
 import { Packr } from 'msgpackr/pack'
 import { Unpackr } from 'msgpackr/unpack'
+import { LATEST_VERSION } from '../inter-broker/table.ts'
 
 /** Who a broker is among the others; see MetadataQuorum. */
 export type PeerId = string
@@ -14,10 +16,13 @@ export type PeerId = string
 export class PeerCallFailed extends Error {
   override readonly name = 'PeerCallFailed'
   readonly reason: 'unreachable' | 'unknown' | ErrorName
+  /** The highest protocol version of the peer; null if it has not responded. */
+  readonly peerVersion: number | null
 
-  constructor(reason: PeerCallFailed['reason'], message: string) {
+  constructor(reason: PeerCallFailed['reason'], message: string, peerVersion: number | null = null) {
     super(message)
     this.reason = reason
+    this.peerVersion = peerVersion
   }
 
   /** For whoever has asked this broker, when it has only passed the question on. */
@@ -33,8 +38,10 @@ export interface PeerCallsOptions {
   /** False: it is lost. */
   tell(to: PeerId, bytes: Uint8Array): boolean
   /** Answers a question. What it throws is told to whoever asked, unless it is a failed assertion or a disk. */
-  answer(name: string, args: readonly unknown[], from: PeerId): Promise<unknown>
+  answer(name: string, args: readonly unknown[], from: PeerId, peerVersion: number): Promise<unknown>
 }
+
+type Request = [name: string, args: readonly unknown[], peerVersion?: number]
 
 interface Waiting {
   readonly to: PeerId
@@ -61,7 +68,7 @@ export class PeerCalls {
   call(to: PeerId, name: string, args: readonly unknown[], timeoutMs: number): Promise<unknown> {
     const id = ++this.#lastId
     return new Promise((resolve, reject) => {
-      if (!this.#options.tell(to, this.#packr.pack(['call', id, name, args]))) {
+      if (!this.#options.tell(to, this.#packr.pack(['call', id, name, args, LATEST_VERSION]))) {
         reject(new PeerCallFailed('unreachable', `broker ${to} cannot be reached`))
         return
       }
@@ -83,7 +90,7 @@ export class PeerCalls {
     }
     if (!Array.isArray(message)) return
     const [kind, id, ...rest] = message as [string, number, ...unknown[]]
-    if (kind === 'call') void this.#answer(from, id, rest as [string, readonly unknown[]])
+    if (kind === 'call') void this.#answer(from, id, rest as Request)
     else this.#answered(from, id, { kind, rest })
   }
 
@@ -96,14 +103,14 @@ export class PeerCalls {
     for (const id of this.#waiting.keys()) this.#fail(id, 'this broker is stopping')
   }
 
-  async #answer(from: PeerId, id: number, [name, args]: [string, readonly unknown[]]): Promise<void> {
+  async #answer(from: PeerId, id: number, [name, args, peerVersion = 0]: Request): Promise<void> {
     let answer: readonly unknown[]
     try {
-      answer = ['answer', id, await this.#options.answer(name, args, from)]
+      answer = ['answer', id, await this.#options.answer(name, args, from, peerVersion)]
     } catch (error) {
       if (!(error instanceof Error) || error instanceof DiskError || error.name === 'AssertionError') throw error
       const reason = 'errorName' in error ? error.errorName : 'UNKNOWN_SERVER_ERROR'
-      answer = ['error', id, reason, error.message]
+      answer = ['error', id, reason, error.message, LATEST_VERSION]
     }
     this.#options.tell(from, this.#packr.pack(answer))
   }
@@ -114,7 +121,7 @@ export class PeerCalls {
     this.#waiting.delete(id)
     waiting.timer.cancel()
     if (kind === 'answer') waiting.resolve(rest[0])
-    else waiting.reject(new PeerCallFailed(rest[0] as ErrorName, String(rest[1])))
+    else waiting.reject(new PeerCallFailed(rest[0] as ErrorName, String(rest[1]), Number(rest[2] ?? 0)))
   }
 
   #fail(id: number, message: string): void {

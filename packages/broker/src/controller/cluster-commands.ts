@@ -13,6 +13,7 @@ import { type Electorate, elect, preferLeader } from './election.ts'
 import type { ElectionWatch } from './election-watch.ts'
 import type { BrokerState, MetadataImage, PartitionImage, RegisteredBroker, TopicImage } from './image.ts'
 import { alterInSync, type InSyncProposal } from './in-sync.ts'
+import { raiseProblem } from './protocol-version.ts'
 import { cancelReassignment, finishReassignment, reassign } from './reassignment.ts'
 import type { MetadataRecord } from './records.ts'
 
@@ -56,9 +57,35 @@ export class ClusterCommands {
     const { clusterId, ...broker } = registration
     return this.#run('register', () => {
       const records = registerBroker(image, broker, rules)
-      if (image.clusterId === '') records.unshift({ type: 'cluster', clusterId })
+      if (image.clusterId === '') {
+        // A new cluster starts at the latest version of its first broker.
+        const { maxVersion: version = 0 } = broker
+        if (version > 0) records.unshift({ type: 'protocol-version', version })
+        records.unshift({ type: 'cluster', clusterId })
+      }
       return { records, answer: () => undefined }
     })
+  }
+
+  /** After this, no broker can be rolled back to a release without `version`. */
+  raiseVersion({
+    version,
+    validateOnly
+  }: {
+    readonly version: number
+    readonly validateOnly: boolean
+  }): Promise<Refusal> {
+    const { image } = this.#options
+    return this.#run(
+      'raise_version',
+      () => {
+        const problem = raiseProblem(image, version)
+        if (problem !== null) return { records: [], answer: () => refuse('INVALID_UPDATE_VERSION', problem) }
+        const isChanged = !validateOnly && version > image.protocolVersion
+        return { records: isChanged ? [{ type: 'protocol-version', version }] : [], answer: () => refuse('NONE', '') }
+      },
+      refusal => refusal
+    )
   }
 
   /** Nothing when the broker is in this state already, or not known. */

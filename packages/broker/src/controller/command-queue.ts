@@ -1,10 +1,11 @@
 // Carries out the commands of the active controller, one at a time.
 import type { Clock } from '@streambus/base'
 import { type ErrorName, Errors } from '@streambus/protocol'
+import { metadataLevelOf } from '../inter-broker/table.ts'
 import { type ControllerEvent, type ControllerProbe, SILENT_CONTROLLER_PROBE } from './controller-probe.ts'
 import type { MetadataStore } from './metadata-store.ts'
 import { type MetadataDecider, type MetadataStream, ProposalRefused } from './metadata-stream.ts'
-import type { MetadataRecord } from './records.ts'
+import { type MetadataRecord, versionNeededBy } from './records.ts'
 
 /** A refused command: the protocol's error code and a sentence for a person. */
 export interface Refusal {
@@ -86,6 +87,7 @@ export class CommandQueue implements MetadataDecider {
       if (!this.#isActive) throw new ProposalRefused('NOT_CONTROLLER', 'this broker does not lead the metadata')
       const { records, answer } = decide()
       if (records.length === 0) return answer()
+      requireVersion(records, store.image.protocolVersion)
       await this.#propose(records)
       const committedMs = clock.monotonicMs()
       await store.carriedOut()
@@ -107,5 +109,17 @@ export class CommandQueue implements MetadataDecider {
       throw error
     }
     this.#probe.committed(clock.monotonicMs() - decidedMs)
+  }
+}
+
+/** A broker that cannot read a record would stop, and a rollback would be impossible. */
+function requireVersion(records: readonly MetadataRecord[], protocolVersion: number): void {
+  let version = protocolVersion
+  for (const record of records) {
+    if (record.type === 'protocol-version') version = record.version
+    const needed = versionNeededBy(record)
+    if (needed <= version) continue
+    const remedy = `upgrade all brokers, then run \`streambus feature set metadata.version=${metadataLevelOf(needed)}\``
+    throw new ProposalRefused('UNSUPPORTED_VERSION', `metadata.version is too low for this change: ${remedy}`)
   }
 }

@@ -15,6 +15,8 @@ export type ControllerEvent =
   | 'reassign'
   | 'alter_scram_users'
   | 'alter_quotas'
+  | 'raise_version'
+  | 'recover_leaders'
 
 /** How a partition got its leader: unclean: one that may lack records; the last three: from one that was there. */
 export type ElectionType = 'clean' | 'unclean' | 'preferred' | 'controlled_shutdown' | 'full_disk'

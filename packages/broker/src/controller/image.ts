@@ -16,6 +16,8 @@ export interface PartitionImage {
   readonly isr: readonly number[]
   /** Not in sync, but with all committed records: may lead when nobody in sync can. Undefined: none. */
   readonly eligible?: readonly number[]
+  /** The `eligible` replicas whose broker has had an unclean restart: a log may be shorter than it was. */
+  readonly unverified?: readonly number[]
   /** The last leader epoch that began without all committed records, as somebody had allowed. Undefined: none. */
   readonly uncleanEpoch?: number
   /** While the partition moves: replicas that are new, and those that will go. Undefined: none. */
@@ -60,6 +62,8 @@ export interface BrokerInfo extends Endpoint {
   /** By the name of the listener. Undefined: written before this was recorded. */
   readonly endpoints?: Readonly<Record<string, Endpoint>>
   readonly rack: string | null
+  /** The highest inter-broker protocol version of its release. Undefined: 0. */
+  readonly maxVersion?: number
 }
 
 export interface RegisteredBroker extends BrokerInfo, BrokerState {
@@ -70,6 +74,8 @@ export interface RegisteredBroker extends BrokerInfo, BrokerState {
 /** What the rest of the broker sees of the metadata: always the committed state, never a speculative one. */
 export interface MetadataImage {
   readonly clusterId: string
+  /** The inter-broker protocol version that all brokers support and use. */
+  readonly protocolVersion: number
   /** A live broker that takes admin requests; −1 before one has registered. */
   readonly controllerId: number
   readonly brokers: ReadonlyMap<number, RegisteredBroker>
@@ -108,6 +114,7 @@ interface TopicDraft extends TopicImage {
  */
 export class MetadataState implements MetadataImage {
   clusterId = ''
+  protocolVersion = 0
   controllerId = -1
   nextProducerId = 0
   partitionCount = 0
@@ -182,6 +189,7 @@ export class MetadataState implements MetadataImage {
   records(): MetadataRecord[] {
     const records: MetadataRecord[] = []
     if (this.clusterId !== '') records.push({ type: 'cluster', clusterId: this.clusterId })
+    if (this.protocolVersion > 0) records.push({ type: 'protocol-version', version: this.protocolVersion })
     const brokers = [...this.brokers.values()]
     for (const { isFenced: _, isStopping: __, isFull: ___, ...broker } of brokers) {
       records.push({ type: 'broker', ...broker, isClean: true })
@@ -218,6 +226,7 @@ export class MetadataState implements MetadataImage {
   restore(records: Iterable<MetadataRecord>): ReadonlySet<string> {
     const names = new Set(this.#byName.keys())
     this.clusterId = ''
+    this.protocolVersion = 0
     this.controllerId = -1
     this.nextProducerId = 0
     this.partitionCount = 0
@@ -240,6 +249,9 @@ export class MetadataState implements MetadataImage {
     switch (record.type) {
       case 'cluster':
         this.clusterId = record.clusterId
+        return null
+      case 'protocol-version':
+        this.protocolVersion = record.version
         return null
       case 'broker':
         this.#register(record)

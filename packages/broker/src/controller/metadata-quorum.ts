@@ -23,7 +23,7 @@ import type { MetadataHome } from './metadata-home.ts'
 import { withTheWayOut } from './metadata-replay.ts'
 import { type MetadataDecider, type MetadataFollower, type MetadataStream, ProposalRefused } from './metadata-stream.ts'
 import { QuorumWatch, type QuorumWatchProbe } from './quorum-watch.ts'
-import { type MetadataRecord, RecordCodec } from './records.ts'
+import { type MetadataRecord, NewerMetadata, RecordCodec } from './records.ts'
 import { SentSnapshots } from './sent-snapshots.ts'
 
 /** The log behind the last snapshot is read at each start, and is in memory. */
@@ -356,6 +356,7 @@ export class MetadataQuorum implements MetadataStream {
         try {
           follower.onCommitted({ index, records: this.#codec.decodeAll(command) })
         } catch (error) {
+          if (error instanceof NewerMetadata) return fail(error)
           const reason = `entry ${index} cannot be understood: ${(error as Error).message}`
           const path = `${this.#options.home.directory}/log`
           const corrupt = new LogCorrupt({ path, position: 0, reason, quarantined: null })

@@ -36,10 +36,11 @@ export interface MetadataStream {
 /**
  * `NOT_CONTROLLER`: another broker decides, or nobody; what was proposed may still be committed when this broker was
  * deposed meanwhile. `KAFKA_STORAGE_ERROR`: there is no room for the records; nothing has changed.
+ * `UNSUPPORTED_VERSION`: the cluster's protocol version, or the active controller, is too old; nothing has changed.
  */
 export class ProposalRefused extends Error {
   override readonly name = 'ProposalRefused'
-  readonly errorName: 'NOT_CONTROLLER' | 'KAFKA_STORAGE_ERROR'
+  readonly errorName: 'NOT_CONTROLLER' | 'KAFKA_STORAGE_ERROR' | 'UNSUPPORTED_VERSION'
 
   constructor(errorName: ProposalRefused['errorName'], message: string) {
     super(message)

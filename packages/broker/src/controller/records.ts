@@ -2,6 +2,8 @@
 // These entry points have no native part: the package `streambus` carries them with it, and installs no script.
 import { Packr } from 'msgpackr/pack'
 import { Unpackr } from 'msgpackr/unpack'
+import type { Shape } from '../inter-broker/shape.ts'
+import { isRecordType, LATEST_VERSION, metadataLevelOf, metadataRecord, RECORDS } from '../inter-broker/table.ts'
 import type { AclRule } from '../security/acl/rule.ts'
 import type { QuotaEntity, QuotaKey } from '../security/quota/quota-table.ts'
 import type { ScramCredential, ScramMechanism } from '../security/sasl/scram-credential.ts'
@@ -9,6 +11,8 @@ import type { ScramCredential, ScramMechanism } from '../security/sasl/scram-cre
 /** What the metadata log holds. The state of the cluster is these records, applied in order. */
 export type MetadataRecord =
   | { readonly type: 'cluster'; readonly clusterId: string }
+  /** Every broker supports this inter-broker protocol version, and may use it from now on. */
+  | { readonly type: 'protocol-version'; readonly version: number }
   /** A broker has started. `isClean`: its last stop lost nothing, so its leaderships simply go on. */
   | {
       readonly type: 'broker'
@@ -21,6 +25,7 @@ export type MetadataRecord =
       readonly isClean: boolean
       /** See RegisteredBroker. */
       readonly epoch?: number
+      readonly maxVersion?: number
     }
   /** See BrokerState; a registration ends all of it. */
   | {
@@ -44,6 +49,7 @@ export type MetadataRecord =
       readonly isr: readonly number[]
       /** These are as in PartitionImage. */
       readonly eligible?: readonly number[]
+      readonly unverified?: readonly number[]
       readonly uncleanEpoch?: number
       readonly adding?: readonly number[]
       readonly removing?: readonly number[]
@@ -87,6 +93,14 @@ export class UnknownMetadataRecord extends Error {
   override readonly name = 'UnknownMetadataRecord'
 }
 
+/** The metadata is valid, but a newer release wrote it. */
+export class NewerMetadata extends UnknownMetadataRecord {
+  constructor(what: string) {
+    const supported = `this release supports metadata.version up to ${metadataLevelOf(LATEST_VERSION)}`
+    super(`${what}; ${supported}. Start this broker with the newer release; nothing was changed`)
+  }
+}
+
 /** Encodes and decodes records as msgpack maps `{v: version, ...record}`, alone or in an array. */
 export class RecordCodec {
   readonly #packr = new Packr(OPTIONS)
@@ -94,7 +108,9 @@ export class RecordCodec {
 
   /** What is committed together, or a part of a snapshot. */
   encodeAll(records: readonly MetadataRecord[]): Buffer {
-    return Buffer.from(this.#packr.pack(records.map(record => ({ v: VERSION, ...record }))))
+    return Buffer.from(
+      this.#packr.pack(records.map(record => ({ v: VERSION, ...metadataRecord.convert(record, 'encode') })))
+    )
   }
 
   decodeAll(bytes: Uint8Array): MetadataRecord[] {
@@ -112,32 +128,38 @@ export class RecordCodec {
     if (typeof value !== 'object' || value === null || !('v' in value) || !('type' in value)) {
       throw new UnknownMetadataRecord('a metadata record is not a map with a version and a type')
     }
-    if (value.v !== VERSION || !isType(value.type)) {
-      throw new UnknownMetadataRecord(
+    if (value.v !== VERSION || !isRecordType(value.type)) {
+      throw new NewerMetadata(
         `metadata record ${String(value.type)} v${String(value.v)}: this program knows v${VERSION}`
       )
     }
-    const { v: _, ...record } = value
-    return record as unknown as MetadataRecord
+    const { v: _, ...stored } = value
+    const record = metadataRecord.convert(stored, 'decode') as MetadataRecord
+    if (record.type === 'protocol-version' && record.version > LATEST_VERSION) {
+      throw new NewerMetadata(`the cluster is at metadata.version ${metadataLevelOf(record.version)}`)
+    }
+    return record
   }
 }
 
-const TYPES: Record<MetadataRecord['type'], true> = {
-  cluster: true,
-  broker: true,
-  'broker-state': true,
-  'broker-removed': true,
-  topic: true,
-  partition: true,
-  'topic-removed': true,
-  config: true,
-  acl: true,
-  'acl-removed': true,
-  'scram-user': true,
-  quota: true,
-  'producer-ids': true
-}
+type Declared = typeof RECORDS
+type Undeclared = {
+  [Type in MetadataRecord['type']]: Exclude<
+    keyof (MetadataRecord & { type: Type }),
+    keyof Declared[Type]['shape']['fields'] | 'type'
+  >
+}[MetadataRecord['type']]
 
-function isType(value: unknown): value is MetadataRecord['type'] {
-  return typeof value === 'string' && Object.hasOwn(TYPES, value)
+/** Does not compile while a record has a field that the table lacks. */
+const DECLARED: Declared & Record<Undeclared, never> = RECORDS
+
+/** The protocol version that the cluster must have reached before `record` is written. */
+export function versionNeededBy(record: MetadataRecord): number {
+  const { since, shape } = DECLARED[record.type]
+  const fields: Readonly<Record<string, Shape<unknown>>> = shape.fields
+  let version: number = since
+  for (const [key, value] of Object.entries(record)) {
+    if (value !== undefined) version = Math.max(version, fields[key]?.since ?? 0)
+  }
+  return version
 }

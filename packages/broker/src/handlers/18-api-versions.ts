@@ -1,9 +1,9 @@
 // Handles ApiVersions v0–4: tells clients which APIs, versions and features this broker supports. A higher version is
-// answered by the pipeline in v0 (KIP-511). v3: client software name and version. Features: metadata.version says
-// which Kafka we are like; group.version 1 is the consumer protocol (KIP-848), transaction.version
+// answered by the pipeline in v0 (KIP-511). v3: client software name and version. Features: metadata.version is
+// the inter-broker protocol version; group.version 1 is the consumer protocol (KIP-848), transaction.version
 // 2 that of KIP-890.
 import { type ApiVersionsRequest, type ApiVersionsResponse, apiVersionsApi, Errors } from '@streambus/protocol'
-import { FEATURES, levelOf } from './features.ts'
+import { FEATURES, levelOf, type Versions } from './features.ts'
 import type { Handler } from './handler.ts'
 import type { AdvertisedRange } from './registry.ts'
 
@@ -16,15 +16,14 @@ const MINIMUM_ZERO_VERSION = 4
 export interface ApiVersionsDependencies {
   /** The registry's own list: what is not handled is not advertised. */
   readonly ranges: () => readonly AdvertisedRange[]
-  /** `transaction.version` in force. */
-  readonly transactionVersion: () => number
+  readonly versions: () => Versions
   /** Rises with every change of features: clients believe the highest that they have seen. */
   readonly featuresEpoch: () => number
 }
 
 export function apiVersionsHandler({
   ranges,
-  transactionVersion,
+  versions,
   featuresEpoch
 }: ApiVersionsDependencies): Handler<ApiVersionsRequest, ApiVersionsResponse> {
   return {
@@ -38,7 +37,7 @@ export function apiVersionsHandler({
       const apiKeys = [...ranges()]
       if (context.apiVersion < 3) return { errorCode: Errors.NONE.code, apiKeys }
       const isZeroKnown = context.apiVersion >= MINIMUM_ZERO_VERSION
-      const levels = FEATURES.map(feature => ({ name: feature.name, level: levelOf(feature, transactionVersion()) }))
+      const levels = FEATURES.map(feature => ({ name: feature.name, level: levelOf(feature, versions()) }))
       return {
         errorCode: Errors.NONE.code,
         apiKeys,

@@ -1,9 +1,10 @@
 // Handles UpdateFeatures v0–2: raises or lowers the level of a feature for the whole cluster, while it runs. v1: only
 // checked if the client wants that; the direction has to be named. v2: no results of single features.
 import { Errors, type UpdateFeaturesRequest, type UpdateFeaturesResponse, updateFeaturesApi } from '@streambus/protocol'
+import type { ClusterCommands } from '../controller/cluster-commands.ts'
 import type { Commands, ConfigAlteration, Refusal } from '../controller/controller.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
-import { FEATURES, levelOf, TRANSACTIONS } from './features.ts'
+import { FEATURES, levelOf, METADATA, TRANSACTIONS, type Versions } from './features.ts'
 import type { Handler } from './handler.ts'
 
 type Update = UpdateFeaturesRequest['featureUpdates'][number]
@@ -14,14 +15,13 @@ const DONE: Refusal = { errorCode: Errors.NONE.code, errorMessage: '' }
 
 export interface UpdateFeaturesDependencies {
   readonly controller: Commands
-  /** `transaction.version` in force. */
-  readonly transactionVersion: () => number
+  readonly cluster: Pick<ClusterCommands, 'raiseVersion'>
+  readonly versions: () => Versions
 }
 
-export function updateFeaturesHandler({
-  controller,
-  transactionVersion
-}: UpdateFeaturesDependencies): Handler<UpdateFeaturesRequest, UpdateFeaturesResponse> {
+export function updateFeaturesHandler(
+  dependencies: UpdateFeaturesDependencies
+): Handler<UpdateFeaturesRequest, UpdateFeaturesResponse> {
   return {
     api: updateFeaturesApi,
     async handle({ featureUpdates, validateOnly }, { access }) {
@@ -29,7 +29,7 @@ export function updateFeaturesHandler({
         return { errorCode: Errors.CLUSTER_AUTHORIZATION_FAILED.code, errorMessage: null, results: [] }
       }
       const { errorCode, errorMessage } =
-        refusalOf(featureUpdates, transactionVersion()) ?? (await update(controller, featureUpdates, validateOnly))
+        refusalOf(featureUpdates, dependencies.versions()) ?? (await update(dependencies, featureUpdates, validateOnly))
       const isDone = errorCode === Errors.NONE.code
       return {
         errorCode,
@@ -40,8 +40,27 @@ export function updateFeaturesHandler({
   }
 }
 
-/** The level is the setting of all brokers: one that a single broker has would contradict it. */
+/** metadata.version comes first, because it is the one that the controller may reject. */
 async function update(
+  { controller, cluster, versions }: UpdateFeaturesDependencies,
+  updates: readonly Update[],
+  validateOnly: boolean
+): Promise<Refusal> {
+  const level = updates.findLast(({ feature }) => feature === METADATA.name)?.maxVersionLevel
+  if (level !== undefined && level !== levelOf(METADATA, versions())) {
+    const raised = await cluster.raiseVersion({ version: level - METADATA.minVersion, validateOnly })
+    if (raised.errorCode !== Errors.NONE.code) return { ...raised, errorCode: updateErrorOf(raised.errorCode) }
+  }
+  return updateTransactions(controller, updates, validateOnly)
+}
+
+/** Clients take UNSUPPORTED_VERSION to be about their own request. */
+function updateErrorOf(errorCode: number): number {
+  return errorCode === Errors.UNSUPPORTED_VERSION.code ? Errors.INVALID_UPDATE_VERSION.code : errorCode
+}
+
+/** The level is the setting of all brokers: one that a single broker has would contradict it. */
+async function updateTransactions(
   controller: Pick<Commands, 'image' | 'alterAllConfigs'>,
   updates: readonly Update[],
   validateOnly: boolean
@@ -61,9 +80,9 @@ async function update(
   return answers.find(({ errorCode }) => errorCode !== Errors.NONE.code) ?? DONE
 }
 
-function refusalOf(updates: readonly Update[], transactionVersion: number): Refusal | null {
+function refusalOf(updates: readonly Update[], versions: Versions): Refusal | null {
   for (const wanted of updates) {
-    const problem = problemOf(wanted, transactionVersion)
+    const problem = problemOf(wanted, versions)
     if (problem === null) continue
     return { errorCode: Errors.INVALID_UPDATE_VERSION.code, errorMessage: `No feature was changed: ${problem}` }
   }
@@ -73,17 +92,18 @@ function refusalOf(updates: readonly Update[], transactionVersion: number): Refu
 /** Why a level cannot be, by Kafka's rules; null when it can. */
 function problemOf(
   { feature: name, maxVersionLevel: level, upgradeType, allowDowngrade }: Update,
-  transactionVersion: number
+  versions: Versions
 ): string | null {
   const feature = FEATURES.find(each => each.name === name)
   if (feature === undefined) return `${name} is not a feature of this broker`
   const { minVersion, maxVersion } = feature
-  const present = levelOf(feature, transactionVersion)
+  const present = levelOf(feature, versions)
   if (level === present) return null
   if (level < minVersion || level > maxVersion) return `${name} ${level} is outside ${minVersion}…${maxVersion}`
   const isDowngrade = allowDowngrade || DOWNGRADES.has(upgradeType)
   if (!isDowngrade && upgradeType !== UPGRADE) return `the upgrade type ${upgradeType} is not 1, 2 or 3`
   if (level > present && isDowngrade) return `${name} is ${present}: ${level} would not be a downgrade`
   if (level < present && !isDowngrade) return `${name} is ${present}: ${level} has to be asked for as a downgrade`
+  if (feature === METADATA) return level > present ? null : `${name} cannot be lowered`
   return feature === TRANSACTIONS ? null : `${name} cannot be changed`
 }

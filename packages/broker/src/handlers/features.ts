@@ -1,5 +1,5 @@
 // The features that clients and tools see, and the levels of them that this broker has.
-import { METADATA_VERSION } from './release-level.ts'
+import { LATEST_VERSION, metadataLevelOf } from '../inter-broker/table.ts'
 
 /** A part of the protocol that a cluster as a whole uses at one level, or not at all (KIP-584). */
 export interface Feature {
@@ -8,18 +8,28 @@ export interface Feature {
   readonly maxVersion: number
 }
 
-/** It cannot be changed: metadata is written in one way. */
-const METADATA: Feature = {
-  name: METADATA_VERSION.name,
-  minVersion: METADATA_VERSION.level,
-  maxVersion: METADATA_VERSION.level
+/**
+ * The inter-broker protocol version. Its lowest level is that of Kafka 4.0, the first release with the consumer
+ * protocol (group.version 1) on by default; tools choose their requests by it.
+ */
+export const METADATA: Feature = {
+  name: 'metadata.version',
+  minVersion: metadataLevelOf(0),
+  maxVersion: metadataLevelOf(LATEST_VERSION)
 }
 const GROUPS: Feature = { name: 'group.version', minVersion: 0, maxVersion: 1 }
 export const TRANSACTIONS: Feature = { name: 'transaction.version', minVersion: 0, maxVersion: 2 }
 
 export const FEATURES: readonly Feature[] = [METADATA, GROUPS, TRANSACTIONS]
 
-/** What is in force; 0: the feature is off. Only the level of transactions can change. */
-export function levelOf(feature: Feature, transactionVersion: number): number {
+/** The versions in force that can change. */
+export interface Versions {
+  readonly transactionVersion: number
+  readonly protocolVersion: number
+}
+
+/** The level in force; 0: the feature is off. */
+export function levelOf(feature: Feature, { transactionVersion, protocolVersion }: Versions): number {
+  if (feature === METADATA) return metadataLevelOf(protocolVersion)
   return feature === TRANSACTIONS ? transactionVersion : feature.maxVersion
 }

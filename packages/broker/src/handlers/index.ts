@@ -65,6 +65,7 @@ import { listConfigResourcesHandler } from './74-list-config-resources.ts'
 import { describeTopicPartitionsHandler } from './75-describe-topic-partitions.ts'
 import { voterHandlers } from './80-change-voters.ts'
 import type { ConfigCatalogue } from './config-catalogue.ts'
+import type { Versions } from './features.ts'
 import type { AnyHandler } from './handler.ts'
 import { HandlerRegistry } from './registry.ts'
 import type { StorageErrorListener } from './storage-error.ts'
@@ -74,7 +75,7 @@ export interface HandlerDependencies extends Pick<FetchDependencies, 'followers'
   readonly settled?: () => Promise<void>
   readonly nodeId: number
   readonly controller: Commands
-  readonly cluster: Pick<ClusterCommands, 'electLeaders' | 'reassign' | 'unregister'>
+  readonly cluster: Pick<ClusterCommands, 'electLeaders' | 'raiseVersion' | 'reassign' | 'unregister'>
   readonly configs: ConfigCatalogue
   readonly partitions: PartitionSet
   readonly groups: GroupCoordinator
@@ -102,11 +103,15 @@ export function createRegistry(dependencies: HandlerDependencies): HandlerRegist
     ...adminHandlers(dependencies),
     apiVersionsHandler({
       ranges: () => registry.ranges(),
-      transactionVersion: () => dependencies.settings()['transaction.version'],
+      versions: () => versionsOf(dependencies),
       featuresEpoch: () => dependencies.controller.appliedIndex
     })
   ])
   return registry
+}
+
+function versionsOf({ settings, controller }: HandlerDependencies): Versions {
+  return { transactionVersion: settings()['transaction.version'], protocolVersion: controller.image.protocolVersion }
 }
 
 function dataHandlers(dependencies: HandlerDependencies): AnyHandler[] {
@@ -220,7 +225,7 @@ function adminHandlers(dependencies: HandlerDependencies): AnyHandler[] {
     createPartitionsHandler({ controller, clock }),
     electLeadersHandler({ cluster, image }),
     incrementalAlterConfigsHandler({ nodeId, controller, clock }),
-    updateFeaturesHandler({ controller, transactionVersion: () => settings()['transaction.version'] }),
+    updateFeaturesHandler({ controller, cluster, versions: () => versionsOf(dependencies) }),
     alterPartitionReassignmentsHandler({ cluster, image }),
     listPartitionReassignmentsHandler({ image }),
     describeQuorumHandler({ nodeId, image, desk }),

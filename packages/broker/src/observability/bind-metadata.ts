@@ -26,7 +26,9 @@ const EVENTS: readonly ControllerEvent[] = [
   'elect_leaders',
   'reassign',
   'alter_scram_users',
-  'alter_quotas'
+  'alter_quotas',
+  'raise_version',
+  'recover_leaders'
 ]
 
 /** Connects the controller to the metrics, and shows before each scrape how far the metadata has come. */

@@ -10,7 +10,11 @@ const FRESH_MS = 1_000
 export type SchemaPlace = 'here' | 'nobody' | number
 
 /** Has another broker answer. Null: it does not lead the topic any more, or is not there. */
-export type AskSchemas = (brokerId: number, name: string, args: readonly unknown[]) => Promise<unknown>
+export type AskSchemas = (
+  brokerId: number,
+  name: 'schemaRequest' | 'schemaPage',
+  args: readonly unknown[]
+) => Promise<unknown>
 
 export interface AnywhereLogOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>

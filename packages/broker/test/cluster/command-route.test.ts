@@ -13,12 +13,14 @@ test('when the broker that decides ends, only what may happen twice is asked of 
     call(to, name) {
       asked.push(`${name} ${to}`)
       const isFirst = asked.length % 2 === 1
-      return isFirst ? Promise.reject(new PeerCallFailed('unknown', 'it has ended')) : Promise.resolve({ index: 1 })
+      return isFirst
+        ? Promise.reject(new PeerCallFailed('unknown', 'it has ended'))
+        : Promise.resolve({ answer: null, index: 1 })
     },
     reached: () => Promise.resolve(),
     timeoutMs: () => 1_000
   })
-  const unused = (): Promise<void> => Promise.reject(new Error('decided here'))
+  const unused = (): Promise<never> => Promise.reject(new Error('decided here'))
   const { register, createTopics } = route.through({ register: unused, createTopics: unused }, [
     'register',
     'createTopics'

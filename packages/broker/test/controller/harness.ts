@@ -140,6 +140,7 @@ export function dump(image: MetadataImage) {
   const brokers = [...image.brokers.values()]
   return {
     clusterId: image.clusterId,
+    protocolVersion: image.protocolVersion,
     controllerId: image.controllerId,
     nextProducerId: image.nextProducerId,
     topicCount: image.topicCount,

@@ -1,12 +1,13 @@
 import { readWhole } from '@streambus/base'
 import { LogCorrupt, LogDirectory, SILENT_LOG_PROBE } from '@streambus/storage-log'
 import { crashChoices, ManualClock, MemoryDisk, SeededPrng, TraceReplay } from '@streambus/testkit'
-import { describe, expect, test } from 'vitest'
+import { Packr } from 'msgpackr/pack'
+import { describe, expect, test, vi } from 'vitest'
 import { metadataHome } from '../../src/controller/metadata-home.ts'
 import { MetadataQuorum, type MetadataQuorumOptions } from '../../src/controller/metadata-quorum.ts'
 import { MetadataStore } from '../../src/controller/metadata-store.ts'
 import { ProposalRefused } from '../../src/controller/metadata-stream.ts'
-import type { MetadataRecord } from '../../src/controller/records.ts'
+import { type MetadataRecord, RecordCodec } from '../../src/controller/records.ts'
 import { completed, letRun } from '../completed.ts'
 import { writeFormerLog } from './former-log.ts'
 import { dump } from './harness.ts'
@@ -147,12 +148,10 @@ describe('a disk that is full', () => {
 test('records that this program does not know stop the start, with the way out', async () => {
   const disk = new MemoryDisk()
   const { quorum } = await open(disk, { onFatal() {} })
-  const late = { type: 'of a later release' } as unknown as MetadataRecord
-  await expect(quorum.propose([late])).rejects.toThrow(ProposalRefused)
+  vi.spyOn(RecordCodec.prototype, 'encodeAll').mockReturnValueOnce(new Packr().pack([{ v: 0, type: 'later' }]))
+  await expect(quorum.propose([])).rejects.toThrow(ProposalRefused)
   disk.kill()
-  await expect(open(disk)).rejects.toThrow(
-    /__cluster_metadata\/log is corrupt .*entry 3 cannot be understood: metadata record of a later release v0.*Restore/
-  )
+  await expect(open(disk)).rejects.toThrow(/^metadata record later v0.* Start this broker with the newer release/)
 })
 
 test('partitions whose metadata is gone are not set aside as unknown', async () => {

@@ -24,6 +24,7 @@ const RULE = {
 /** Of each type of record one that leaves a trace in the image; a new type does not compile without one. */
 const SAMPLES: Record<Exclude<MetadataRecord['type'], 'topic-removed' | 'acl-removed'>, MetadataRecord> = {
   cluster: { type: 'cluster', clusterId: 'c' },
+  'protocol-version': { type: 'protocol-version', version: 1 },
   broker: { type: 'broker', nodeId: 1, host: 'h', port: 9092, rack: 'r', endpoints: { A: ENDPOINT }, isClean: true },
   'broker-state': { type: 'broker-state', nodeId: 1, isFenced: false, isStopping: true, isFull: true },
   'broker-removed': { type: 'broker-removed', nodeId: 3, epoch: 9 },

@@ -113,7 +113,11 @@ test.each([3, 4])(
   async version => {
     const client = { clientSoftwareName: 'test', clientSoftwareVersion: '1' }
     const answer = await call(
-      apiVersionsHandler({ ranges: () => [], transactionVersion: () => 2, featuresEpoch: () => 7 }),
+      apiVersionsHandler({
+        ranges: () => [],
+        versions: () => ({ transactionVersion: 2, protocolVersion: 0 }),
+        featuresEpoch: () => 7
+      }),
       version,
       client
     )

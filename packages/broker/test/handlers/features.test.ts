@@ -19,10 +19,12 @@ function level(): number {
   return effectiveValues(config, layers)[NAME]
 }
 
+const versions = () => ({ transactionVersion: level(), protocolVersion: admin.image.protocolVersion })
+
 type Update = readonly [feature: string, level: number, upgradeType: number]
 
 async function update(updates: readonly Update[], { version = 2, validateOnly = false } = {}) {
-  const handler = updateFeaturesHandler({ controller: admin.controller, transactionVersion: level })
+  const handler = updateFeaturesHandler({ ...admin, versions })
   const featureUpdates = updates.map(([feature, maxVersionLevel, upgradeType]) => {
     const direction = version === 0 ? { allowDowngrade: upgradeType !== UP } : { upgradeType }
     return { feature, maxVersionLevel, ...direction }
@@ -35,7 +37,7 @@ const ended = async (...of: Parameters<typeof update>) => (await update(...of)).
 test.each([0, 1, 2])('v%d: the level goes down and up, and clients are told', async version => {
   const handler = apiVersionsHandler({
     ranges: () => [],
-    transactionVersion: level,
+    versions,
     featuresEpoch: () => admin.controller.appliedIndex
   })
   const told = async () => {
@@ -84,7 +86,8 @@ test.each<[Update, RegExp]>([
   [[NAME, 3, UP], /3 is outside 0…2/],
   [[NAME, -1, DOWN], /-1 is outside 0…2/],
   [[NAME, 1, 9], /upgrade type 9/],
-  [['metadata.version', 30, UP], /30 is outside 25…25/],
+  [['metadata.version', 30, UP], /30 is outside 25…26/],
+  [['metadata.version', 26, UP], /broker 1 does not support metadata.version 26/],
   [['group.version', 0, DOWN], /cannot be changed/],
   [['no.such', 1, UP], /not a feature/]
 ])('%j is refused, with all that came with it', async (wrong, message) => {
@@ -94,6 +97,14 @@ test.each<[Update, RegExp]>([
     errorMessage: expect.stringMatching(message)
   })
   expect(level()).toBe(2)
+})
+
+test('metadata.version is raised once all brokers support it, and is never lowered', async () => {
+  const broker = { nodeId: 1, host: 'h', port: 9092, rack: null, isClean: true, clusterId: 'cluster' }
+  await admin.cluster.register({ ...broker, maxVersion: 1 })
+  expect(await ended([['metadata.version', 26, UP]])).toBe(0)
+  expect(admin.image.protocolVersion).toBe(1)
+  expect((await update([['metadata.version', 25, DOWN]])).errorMessage).toMatch(/cannot be lowered/)
 })
 
 test('an upgrade that calls itself a downgrade is refused', async () => {

@@ -5,6 +5,7 @@ import { decodeTransactionRecord, encodeTransactionRecord } from '@streambus/pro
 import type { ConfigValues } from '../../config/schema.ts'
 import type { Commands } from '../../controller/controller.ts'
 import { TRANSACTIONS_TOPIC } from '../../controller/topic-names.ts'
+import type { RpcName } from '../../inter-broker/table.ts'
 import type { PartitionSet } from '../../partition/partition-set.ts'
 import type { Groups } from '../group/groups.ts'
 import { CoordinatorRefused } from '../runtime/coordinator-refused.ts'
@@ -137,7 +138,7 @@ export class Transactions {
 
   /** For brokers that coordinate transactions whose partitions are led here, or the other way round. */
   services(): Services {
-    return new Map<string, (...args: never[]) => Promise<unknown>>([
+    return new Map<RpcName, (...args: never[]) => Promise<unknown>>([
       ...startServices(this.coordinator),
       ['writeMarker', this.markers.attemptForOther.bind(this.markers)],
       ['transactionPlaces', async (producerIds: readonly number[]) => this.#placesOf(producerIds)]

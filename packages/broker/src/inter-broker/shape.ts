@@ -1,0 +1,153 @@
+// Shapes of the values that brokers exchange and store: they check types, and map field names to their wire names.
+
+/** A value does not have the declared shape. */
+export class ShapeMismatch extends Error {
+  override readonly name = 'ShapeMismatch'
+  readonly errorName = 'INVALID_REQUEST'
+}
+
+export type Direction = 'encode' | 'decode'
+
+export interface Shape<T> {
+  /** Returns the value with wire names (`encode`) or TypeScript names (`decode`). Throws ShapeMismatch. */
+  convert(value: unknown, direction: Direction): T
+  /** As a field of a struct: the name on the wire. Default: the key of the field. */
+  readonly wireName?: string
+  /** As a field of a metadata record: the protocol version that the cluster needs before it is written. Default: 0. */
+  readonly since?: number
+}
+
+export type ValueOf<S> = S extends Shape<infer T> ? T : never
+type Fields = Readonly<Record<string, Shape<unknown>>>
+type OptionalKeys<F> = { [K in keyof F]: undefined extends ValueOf<F[K]> ? K : never }[keyof F]
+type Struct<F> = { readonly [K in Exclude<keyof F, OptionalKeys<F>>]: ValueOf<F[K]> } & {
+  readonly [K in OptionalKeys<F>]?: ValueOf<F[K]>
+}
+type Tuple<S> = { -readonly [K in keyof S]: ValueOf<S[K]> }
+
+export interface StructShape<F> extends Shape<Struct<F>> {
+  readonly fields: F
+}
+
+function mismatch(expected: string, value: unknown): ShapeMismatch {
+  return new ShapeMismatch(`expected ${expected}, found ${value === null ? 'null' : typeof value}`)
+}
+
+function leaf<T>(expected: string, accepts: (value: unknown) => boolean): Shape<T> {
+  return {
+    convert(value) {
+      if (!accepts(value)) throw mismatch(expected, value)
+      return value as T
+    }
+  }
+}
+
+export const number: Shape<number> = leaf('a number', value => typeof value === 'number')
+export const string: Shape<string> = leaf('a string', value => typeof value === 'string')
+export const boolean: Shape<boolean> = leaf('a boolean', value => typeof value === 'boolean')
+export const bytes: Shape<Uint8Array> = leaf('bytes', value => value instanceof Uint8Array)
+export const stringOrNumber: Shape<string | number> = leaf('a string or a number', value =>
+  ['string', 'number'].includes(typeof value)
+)
+/** The response of an RPC without a result. A later version may return one. */
+export const ignored: Shape<unknown> = { convert: () => undefined }
+
+export function optional<T>(shape: Shape<T>): Shape<T | undefined> {
+  return { convert: (value, direction) => (value === undefined ? value : shape.convert(value, direction)) }
+}
+
+export function nullable<T>(shape: Shape<T>): Shape<T | null> {
+  return { convert: (value, direction) => (value === null ? value : shape.convert(value, direction)) }
+}
+
+/** An optional field that was added with protocol version `version`. */
+export function since<T>(version: number, shape: Shape<T>): Shape<T | undefined> {
+  return { ...optional(shape), since: version }
+}
+
+/** A field whose TypeScript name differs from its name on the wire. */
+export function named<T>(wireName: string, shape: Shape<T>): Shape<T> {
+  return { ...shape, wireName }
+}
+
+export function array<T>(item: Shape<T>): Shape<readonly T[]> {
+  return {
+    convert(value, direction) {
+      if (!Array.isArray(value)) throw mismatch('an array', value)
+      return value.map(each => item.convert(each, direction))
+    }
+  }
+}
+
+/** Elements beyond the declared ones are dropped. */
+export function tuple<const S extends readonly Shape<unknown>[]>(...items: S): Shape<Tuple<S>> {
+  return {
+    convert(value, direction) {
+      if (!Array.isArray(value)) throw mismatch('an array', value)
+      return items.map((item, at) => item.convert(value[at], direction)) as Tuple<S>
+    }
+  }
+}
+
+export function set<T>(item: Shape<T>): Shape<ReadonlySet<T>> {
+  return {
+    convert(value, direction) {
+      if (!(value instanceof Set)) throw mismatch('a set', value)
+      return new Set(Array.from(value, each => item.convert(each, direction)))
+    }
+  }
+}
+
+/** A Map with string keys. */
+export function map<T>(item: Shape<T>): Shape<ReadonlyMap<string, T>> {
+  return {
+    convert(value, direction) {
+      if (!(value instanceof Map)) throw mismatch('a map', value)
+      return new Map(
+        Array.from(value, ([key, each]) => [string.convert(key, direction), item.convert(each, direction)])
+      )
+    }
+  }
+}
+
+/** An object whose keys are data. */
+export function dictionary<T>(item: Shape<T>): Shape<Readonly<Record<string, T>>> {
+  return {
+    convert(value, direction) {
+      const entries = Object.entries(objectOf(value))
+      return Object.fromEntries(entries.map(([key, each]) => [key, item.convert(each, direction)]))
+    }
+  }
+}
+
+/** Undeclared fields pass through, so that an older broker preserves the optional fields of a newer one. */
+export function struct<const F extends Fields>(fields: F): StructShape<F> {
+  const declared = Object.entries(fields)
+  return {
+    fields,
+    convert(value, direction) {
+      const result = { ...objectOf(value) }
+      for (const [key, field] of declared) {
+        const { wireName = key } = field
+        const from = direction === 'encode' ? key : wireName
+        const converted = convertField(from, field, result[from], direction)
+        if (wireName !== key) delete result[from]
+        if (converted !== undefined) result[direction === 'encode' ? wireName : key] = converted
+      }
+      return result as Struct<F>
+    }
+  }
+}
+
+function convertField(name: string, field: Shape<unknown>, value: unknown, direction: Direction): unknown {
+  try {
+    return field.convert(value, direction)
+  } catch (error) {
+    throw error instanceof ShapeMismatch ? new ShapeMismatch(`${name}: ${error.message}`) : error
+  }
+}
+
+function objectOf(value: unknown): Record<string, unknown> {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw mismatch('an object', value)
+  return value as Record<string, unknown>
+}

@@ -1,0 +1,284 @@
+// The inter-broker protocol: every metadata record and RPC, with its wire name, its shape and its first version.
+// Released entries never change. ARCHITECTURE.md, "Inter-broker protocol", says how to add one.
+import {
+  array,
+  boolean,
+  bytes,
+  dictionary,
+  ignored,
+  map,
+  nullable,
+  number,
+  optional,
+  type Shape,
+  ShapeMismatch,
+  set,
+  since,
+  string,
+  stringOrNumber,
+  struct,
+  tuple,
+  type ValueOf
+} from './shape.ts'
+
+/** Version 1: after a restart, the controller compares the replicas' logs before it elects a leader. */
+export const LOG_COMPARISON_VERSION = 1
+/** The highest version that this release supports. Version 0 is what releases without a version send. */
+export const LATEST_VERSION = 1
+
+/** Kafka clients and tools see the cluster's version as the level of the feature `metadata.version`. */
+export function metadataLevelOf(version: number): number {
+  return 25 + version
+}
+
+const ids = array(number)
+const strings = array(string)
+const endpoint = { host: string, port: number }
+const broker = {
+  nodeId: number,
+  ...endpoint,
+  rack: nullable(string),
+  endpoints: optional(dictionary(struct(endpoint))),
+  isClean: boolean,
+  maxVersion: optional(number)
+}
+const brokerState = { nodeId: number, isFenced: boolean, isStopping: boolean, isFull: optional(boolean) }
+const partition = {
+  index: number,
+  leader: number,
+  leaderEpoch: number,
+  partitionEpoch: number,
+  replicas: ids,
+  isr: ids,
+  eligible: optional(ids),
+  unverified: since(1, ids),
+  uncleanEpoch: optional(number),
+  adding: optional(ids),
+  removing: optional(ids),
+  directories: optional(strings)
+}
+const acl = {
+  rule: struct({
+    resourceType: string,
+    resourceName: string,
+    patternType: string,
+    principal: string,
+    host: string,
+    operation: string,
+    permission: string
+  })
+}
+const credential = struct({ salt: string, storedKey: string, serverKey: string, iterations: number })
+const quotaEntity = struct({ user: optional(nullable(string)), clientId: optional(nullable(string)) })
+
+/** Metadata records by wire name. The controller writes one only when the cluster's version has reached `since`. */
+export const RECORDS = {
+  cluster: { since: 0, shape: struct({ clusterId: string }) },
+  'protocol-version': { since: 1, shape: struct({ version: number }) },
+  broker: { since: 0, shape: struct({ ...broker, epoch: optional(number) }) },
+  'broker-state': { since: 0, shape: struct(brokerState) },
+  'broker-removed': { since: 0, shape: struct({ nodeId: number, epoch: number }) },
+  topic: { since: 0, shape: struct({ name: string, id: string }) },
+  partition: { since: 0, shape: struct({ topicId: string, ...partition }) },
+  'topic-removed': { since: 0, shape: struct({ topicId: string }) },
+  config: {
+    since: 0,
+    shape: struct({
+      resource: string,
+      name: string,
+      key: string,
+      value: nullable(string),
+      isAutomatic: optional(boolean)
+    })
+  },
+  acl: { since: 0, shape: struct(acl) },
+  'acl-removed': { since: 0, shape: struct(acl) },
+  'scram-user': { since: 0, shape: struct({ user: string, mechanism: string, credential: nullable(credential) }) },
+  quota: { since: 0, shape: struct({ entity: quotaEntity, key: string, limit: nullable(number) }) },
+  'producer-ids': { since: 0, shape: struct({ next: number }) }
+} as const
+
+const typed = struct({ type: string })
+
+/** A metadata record, by its type. */
+export const metadataRecord: Shape<{ readonly type: string }> = {
+  convert(value, direction) {
+    const { type } = typed.convert(value, direction)
+    if (!isRecordType(type)) throw new ShapeMismatch(`unknown metadata record type ${type}`)
+    return RECORDS[type].shape.convert(value, direction) as unknown as { readonly type: string }
+  }
+}
+
+export function isRecordType(type: unknown): type is keyof typeof RECORDS {
+  return typeof type === 'string' && Object.hasOwn(RECORDS, type)
+}
+
+export interface Rpc<Request extends unknown[] = unknown[], Response = unknown> {
+  readonly wireName: string
+  readonly since: number
+  readonly request: Shape<Request>
+  readonly response: Shape<Response>
+  /** Executing it twice has the same effect as once, so the caller may retry after a lost response. */
+  readonly isIdempotent: boolean
+}
+
+function rpc<const Request extends readonly Shape<unknown>[], Response>(
+  wireName: string,
+  request: Request,
+  response: Shape<Response>,
+  { since: first = 0, isIdempotent = false }: Partial<Pick<Rpc, 'since' | 'isIdempotent'>> = {}
+) {
+  return { wireName, since: first, request: tuple<Request>(...request), response, isIdempotent }
+}
+
+const IDEMPOTENT = { isIdempotent: true }
+const outcome = { errorCode: number, errorMessage: optional(string) }
+const refusal = struct(outcome)
+const partitionName = { topicId: string, index: number }
+const assignments = nullable(array(ids))
+const newTopic = struct({
+  name: string,
+  partitionCount: number,
+  replicationFactor: number,
+  assignments,
+  configs: map(string)
+})
+const topic = struct({
+  name: string,
+  id: string,
+  partitions: array(struct(partition)),
+  configs: map(string),
+  automatic: optional(set(string))
+})
+const alteration = struct({
+  resource: string,
+  name: string,
+  validateOnly: boolean,
+  operations: array(struct({ name: string, do: string, value: optional(string) })),
+  isReplacement: boolean,
+  isAutomatic: optional(boolean)
+})
+const isrProposal = struct({
+  ...partitionName,
+  nodeId: number,
+  leaderEpoch: number,
+  partitionEpoch: number,
+  isr: array(struct({ brokerId: number, brokerEpoch: number }))
+})
+const member = { nodeId: number, directoryId: string }
+const members = array(struct({ ...member, lastIndex: number, heardMs: number, caughtUpMs: number }))
+const quorum = struct({
+  term: number,
+  leader: nullable(struct(member)),
+  commitIndex: number,
+  voters: members,
+  learners: members
+})
+const producer = { producerId: number, producerEpoch: number }
+const transactionPartitions = map(set(number))
+const marker = struct({
+  ...producer,
+  isCommit: boolean,
+  coordinatorEpoch: number,
+  timestamp: number,
+  endsEpoch: optional(boolean)
+})
+const schemaPage = struct({
+  incarnation: string,
+  endOffset: number,
+  records: array(struct({ offset: number, key: nullable(bytes), value: nullable(bytes), timestampMs: number })),
+  nextOffset: number
+})
+const logReport = struct({
+  condition: string,
+  lastEpoch: number,
+  endOffset: number,
+  highWatermark: number,
+  epochs: array(tuple(number, number))
+})
+
+/** RPCs by the name of the method that serves them. */
+export const RPCS = {
+  // Served by the active controller.
+  createTopics: rpc(
+    'createTopics',
+    [
+      array(newTopic),
+      struct({ validateOnly: boolean, before: optional(struct({ names: strings, partitions: number })) })
+    ],
+    array(struct({ ...outcome, topic: optional(topic) }))
+  ),
+  ensureTopics: rpc('ensureTopics', [strings], map(number)),
+  deleteTopic: rpc('deleteTopic', [string], refusal),
+  createPartitions: rpc(
+    'createPartitions',
+    [struct({ name: string, partitionCount: number, assignments, validateOnly: boolean })],
+    refusal
+  ),
+  alterAllConfigs: rpc('alterAllConfigs', [array(alteration)], array(refusal)),
+  allocateProducerIds: rpc('allocateProducerIds', [], struct({ first: number, count: number }), IDEMPOTENT),
+  assignDirectories: rpc(
+    'assignDirectories',
+    [number, array(struct({ ...partitionName, directoryId: string }))],
+    optional(boolean),
+    IDEMPOTENT
+  ),
+  register: rpc(
+    'register',
+    [struct({ ...broker, clusterId: string, directoryIds: optional(strings) })],
+    ignored,
+    IDEMPOTENT
+  ),
+  unregister: rpc('unregister', [number], refusal),
+  changeBroker: rpc('changeBroker', [struct(brokerState)], ignored, IDEMPOTENT),
+  noteRoom: rpc('noteRoom', [struct({ nodeId: number, isFull: boolean })], ignored, IDEMPOTENT),
+  alterInSync: rpc('alterInSync', [array(isrProposal)], strings),
+  electLeaders: rpc('electLeaders', [array(struct(partitionName)), boolean], strings),
+  reassign: rpc('reassign', [array(struct({ ...partitionName, replicas: nullable(ids) }))], strings),
+  raiseVersion: rpc('raiseVersion', [struct({ version: number, validateOnly: boolean })], refusal, {
+    ...IDEMPOTENT,
+    since: 1
+  }),
+  describeQuorum: rpc('describeQuorum', [], quorum, IDEMPOTENT),
+  changeVoter: rpc('changeVoter', [struct({ ...member, kind: string })], refusal),
+  join: rpc('join', [string, string], ignored),
+  catchUp: rpc('catchUp', [], number, IDEMPOTENT),
+  commitIfUnchanged: rpc('commitIfUnchanged', [string, number, array(metadataRecord)], boolean),
+
+  // Served by any broker.
+  wallClock: rpc('wallClock', [], number),
+  describeLogs: rpc(
+    'describeLogs',
+    [array(struct({ ...partitionName, leaderEpoch: number }))],
+    struct({ brokerEpoch: number, reports: array(nullable(logReport)) }),
+    { since: 1 }
+  ),
+  verify: rpc('verify', [string, struct(producer), transactionPartitions], ignored),
+  addPartitions: rpc(
+    'addPartitions',
+    [string, struct(producer), struct({ partitions: transactionPartitions, version: number })],
+    ignored
+  ),
+  verifyOffsets: rpc('verifyOffsets', [string, struct(producer), string], ignored),
+  addOffsets: rpc('addOffsets', [string, struct(producer), struct({ groupId: string, version: number })], ignored),
+  writeMarker: rpc('writeMarker', [struct({ topic: string, index: number }), marker], stringOrNumber),
+  transactionPlaces: rpc('transactionPlaces', [ids], struct({ shards: ids, places: strings })),
+  schemaRequest: rpc(
+    'schemaRequest',
+    [struct({ method: string, path: string, accept: optional(string), body: string }), string],
+    nullable(struct({ status: number, contentType: string, text: string, route: string }))
+  ),
+  schemaPage: rpc('schemaPage', [number], nullable(schemaPage))
+} as const
+
+export type RpcName = keyof typeof RPCS
+export type RpcRequest<Name extends RpcName> = ValueOf<(typeof RPCS)[Name]['request']>
+export type RpcResponse<Name extends RpcName> = ValueOf<(typeof RPCS)[Name]['response']>
+
+/** Declared as a method, so that a handler may narrow a string to the values that it knows. */
+interface Served<Name extends RpcName> {
+  handle(...request: Extract<RpcRequest<Name>, unknown[]>): Promise<RpcResponse<Name>>
+}
+
+/** The compiler checks each handler against the table through this type. */
+export type RpcHandlers<Names extends RpcName = RpcName> = { readonly [Name in Names]: Served<Name>['handle'] }

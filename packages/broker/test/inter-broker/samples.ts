@@ -1,0 +1,131 @@
+// One sample of each metadata record and RPC, with every field set. golden.json has their frames.
+import type { MetadataRecord } from '../../src/controller/records.ts'
+import type { RpcName, RpcRequest, RpcResponse } from '../../src/inter-broker/table.ts'
+
+const endpoint = { host: 'h', port: 9092 }
+const broker = { nodeId: 1, ...endpoint, rack: 'a', endpoints: { PLAINTEXT: endpoint }, isClean: true }
+const state = { nodeId: 1, isFenced: false, isStopping: true, isFull: true }
+const place = { topicId: 'T', index: 2 }
+const epochs = { leaderEpoch: 3, partitionEpoch: 4 }
+const roles = { leader: 1, ...epochs, replicas: [1, 2, 3], isr: [1], eligible: [2], uncleanEpoch: 1 }
+const partition = { index: 2, ...roles, adding: [3], removing: [2], directories: ['d', '', 'e'] }
+const rule = {
+  resourceType: 'TOPIC',
+  resourceName: 't',
+  patternType: 'LITERAL',
+  principal: 'User:a',
+  host: '*',
+  operation: 'READ',
+  permission: 'ALLOW'
+} as const
+const credential = { salt: 'cw==', storedKey: 'aw==', serverKey: 'bA==', iterations: 4096 }
+const refusal = { errorCode: 42, errorMessage: 'why' }
+const configs = new Map([['k', 'v']])
+const member = { nodeId: 1, directoryId: 'd' }
+const members = [{ ...member, lastIndex: 9, heardMs: 8, caughtUpMs: 7 }]
+const producer = { producerId: 2 ** 40, producerEpoch: 1 }
+const partitions = new Map([['t', new Set([0, 1])]])
+
+/** By type, and `type@version` for a record with the fields of a later version. */
+export const RECORD_SAMPLES: { [Type in MetadataRecord['type']]: MetadataRecord & { type: Type } } & Record<
+  string,
+  MetadataRecord
+> = {
+  cluster: { type: 'cluster', clusterId: 'c' },
+  'protocol-version': { type: 'protocol-version', version: 1 },
+  broker: { type: 'broker', ...broker, epoch: 5, maxVersion: 1 },
+  'broker-state': { type: 'broker-state', ...state },
+  'broker-removed': { type: 'broker-removed', nodeId: 1, epoch: 5 },
+  topic: { type: 'topic', name: 't', id: 'T' },
+  partition: { type: 'partition', topicId: 'T', ...partition },
+  'partition@1': { type: 'partition', topicId: 'T', ...partition, unverified: [2] },
+  'topic-removed': { type: 'topic-removed', topicId: 'T' },
+  config: { type: 'config', resource: 'topic', name: 't', key: 'k', value: 'v', isAutomatic: true },
+  acl: { type: 'acl', rule },
+  'acl-removed': { type: 'acl-removed', rule },
+  'scram-user': { type: 'scram-user', user: 'u', mechanism: 'SCRAM-SHA-256', credential },
+  quota: { type: 'quota', entity: { user: 'u', clientId: null }, key: 'producer_byte_rate', limit: 0.5 },
+  'producer-ids': { type: 'producer-ids', next: 2 ** 40 }
+}
+
+export const RPC_SAMPLES: { [Name in RpcName]: [request: RpcRequest<Name>, response: RpcResponse<Name>] } = {
+  createTopics: [
+    [
+      [{ name: 't', partitionCount: 1, replicationFactor: -1, assignments: [[1, 2]], configs }],
+      { validateOnly: false, before: { names: ['s'], partitions: 1 } }
+    ],
+    [
+      refusal,
+      { errorCode: 0, topic: { name: 't', id: 'T', partitions: [partition], configs, automatic: new Set(['k']) } }
+    ]
+  ],
+  ensureTopics: [[['t']], new Map([['t', 0]])],
+  deleteTopic: [['T'], { errorCode: 0 }],
+  createPartitions: [[{ name: 't', partitionCount: 2, assignments: null, validateOnly: true }], refusal],
+  alterAllConfigs: [
+    [
+      [
+        {
+          resource: 'topic',
+          name: 't',
+          validateOnly: false,
+          operations: [
+            { name: 'k', do: 'set', value: 'v' },
+            { name: 'l', do: 'delete' }
+          ],
+          isReplacement: false,
+          isAutomatic: true
+        }
+      ]
+    ],
+    [refusal]
+  ],
+  allocateProducerIds: [[], { first: 1_000, count: 1_000 }],
+  assignDirectories: [[1, [{ ...place, directoryId: 'd' }]], true],
+  register: [[{ ...broker, clusterId: 'c', directoryIds: ['d'], maxVersion: 1 }], undefined],
+  unregister: [[1], refusal],
+  changeBroker: [[state], undefined],
+  noteRoom: [[{ nodeId: 1, isFull: true }], undefined],
+  alterInSync: [[[{ ...place, nodeId: 1, ...epochs, isr: [{ brokerId: 1, brokerEpoch: -1 }] }]], ['NONE']],
+  electLeaders: [[[place], true], ['ELECTION_NOT_NEEDED']],
+  reassign: [[[{ ...place, replicas: [1, 2] }]], ['NONE']],
+  raiseVersion: [[{ version: 1, validateOnly: false }], refusal],
+  describeQuorum: [[], { term: 2, leader: member, commitIndex: 9, voters: members, learners: members }],
+  changeVoter: [[{ ...member, kind: 'remove' }], refusal],
+  join: [['2-d', 'h:9093'], undefined],
+  catchUp: [[], 9],
+  commitIfUnchanged: [['alter_acls', 9, [RECORD_SAMPLES.acl]], true],
+  wallClock: [[], 1_800_000_000_000],
+  describeLogs: [
+    [[{ ...place, leaderEpoch: 3 }]],
+    {
+      brokerEpoch: 5,
+      reports: [null, { condition: 'verified', lastEpoch: 2, endOffset: 50, highWatermark: 40, epochs: [[2, 10]] }]
+    }
+  ],
+  verify: [['x', producer, partitions], undefined],
+  addPartitions: [['x', producer, { partitions, version: 2 }], undefined],
+  verifyOffsets: [['x', producer, 'g'], undefined],
+  addOffsets: [['x', producer, { groupId: 'g', version: 2 }], undefined],
+  writeMarker: [
+    [
+      { topic: 't', index: 2 },
+      { ...producer, isCommit: true, coordinatorEpoch: 3, timestamp: 1_800_000_000_000, endsEpoch: true }
+    ],
+    'done'
+  ],
+  transactionPlaces: [[[7]], { shards: [0], places: ['t/0/7'] }],
+  schemaRequest: [
+    [{ method: 'GET', path: '/subjects', accept: 'application/json', body: '' }, 'deleted=true'],
+    { status: 200, contentType: 'application/json', text: '[]', route: '/subjects' }
+  ],
+  schemaPage: [
+    [0],
+    {
+      incarnation: 'T',
+      endOffset: 1,
+      records: [{ offset: 0, key: Buffer.from('k'), value: null, timestampMs: 1_800_000_000_000 }],
+      nextOffset: 1
+    }
+  ]
+}
