@@ -5,6 +5,8 @@ const PATTERN = /^(\d{20})\.(log|index|timeindex|txnindex|snapshot)$/
 
 export const EPOCH_CHECKPOINT = 'leader-epoch-checkpoint'
 export const LOG_START_FILE = 'log-start-offset'
+export const COMPACTION_GAPS_FILE = 'compaction-gaps'
+export const LOST_RANGES_FILE = 'lost-ranges'
 /** Leftovers of an interrupted replace or delete; they hold nothing that is not elsewhere or unwanted. */
 export const LEFTOVER_SUFFIXES = ['.tmp', '.part', '.cleaned', '.deleted'] as const
 /** A segment that failed its checks and waits for a decision. */

@@ -2,9 +2,11 @@
 import { assert, type Clock, type DiskWork } from '@streambus/base'
 import type { CleanedGroup } from './compaction/rewrite.ts'
 import { dropCleaned, swapIn } from './compaction/swap.ts'
+import type { CompactionGaps } from './compaction-gaps.ts'
 import type { EpochCache } from './epoch-cache.ts'
 import { LogStart } from './log-start.ts'
 import type { AbortedTransaction } from './lookup/transaction-index.ts'
+import type { LostRanges } from './lost-ranges.ts'
 import { findAborted, loadProducerState, type ReplayOptions } from './producer/producer-replay.ts'
 import type { ProducerState } from './producer/producer-state.ts'
 import type { SnapshotFiles } from './producer/snapshot-files.ts'
@@ -37,7 +39,9 @@ export class LogLayout {
   readonly segments: SegmentList
   readonly epochs: EpochCache
   readonly snapshots: SnapshotFiles
+  readonly lost: LostRanges
   producers: ProducerState
+  readonly #gaps: CompactionGaps
   readonly #context: SegmentContext
   readonly #options: LogLayoutOptions
   readonly #start: LogStart
@@ -54,6 +58,8 @@ export class LogLayout {
     this.epochs = recovered.epochs
     this.snapshots = recovered.snapshots
     this.producers = recovered.producers
+    this.lost = recovered.lost
+    this.#gaps = recovered.gaps
     this.#start = new LogStart(context.disk, context.directory, recovered.logStartOffset)
     this.#sizeAtSnapshot = this.segments.sizeBytes
   }
@@ -117,6 +123,7 @@ export class LogLayout {
   moveLogStart(offset: number): void {
     this.#start.raise(offset)
     this.epochs.truncateFromStart(offset)
+    this.lost.truncateFromStart(offset)
   }
 
   /** No file changes its name any more. */
@@ -145,6 +152,7 @@ export class LogLayout {
   /** Cuts everything from the batch that contains `offset`, which is above the first segment's base. */
   cutAt(offset: number, nowMs: number): void {
     const endOffset = this.#batchStart(offset)
+    this.lost.save()
     this.#options.lowerRecoveryPoint(endOffset)
     this.#cutOff(this.segments.removeFrom(offset))
     const { active } = this
@@ -163,6 +171,7 @@ export class LogLayout {
 
   /** Drops all records; the next one gets `offset`. */
   restartAt(offset: number, nowMs: number): void {
+    this.lost.save()
     this.#options.lowerRecoveryPoint(0)
     // Upwards the log start goes first: after a crash, the next start drops what lies below it. Downwards it goes last:
     // records that were deleted must not come back.
@@ -176,6 +185,7 @@ export class LogLayout {
     for (const segment of removed) if (isBelowStart(segment)) this.#delete(segment)
     this.segments.reset(createSegment(this.#context, offset, nowMs))
     this.#start.reset(offset)
+    if (isUpwards) this.lost.truncateFromStart(offset)
     this.#truncated(nowMs)
   }
 
@@ -186,6 +196,8 @@ export class LogLayout {
   swapIn(group: CleanedGroup, nowMs: number): boolean {
     const { disk, directory } = this.#context
     const replaced = this.segments.all.filter(({ baseOffset }) => group.replaced.includes(baseOffset))
+    this.lost.save()
+    this.#gaps.record([group], this.segments.all)
     for (const segment of replaced) segment.release()
     if (!swapIn(disk, directory, group)) return false
     const createdMs = replaced[0]?.createdMs ?? nowMs
@@ -234,7 +246,9 @@ export class LogLayout {
 
   #beginSegmentAt(offset: number, nowMs: number): void {
     const old = this.active
+    const hasGap = old.endOffset < offset
     old.endOffset = offset
+    if (hasGap) this.#gaps.record([old], this.segments.all)
     if (old.aborted === null) this.loadAborted(old, nowMs)
     old.saveIndexes(true)
     this.epochs.save()
@@ -246,6 +260,7 @@ export class LogLayout {
     const { endOffset } = this.active
     this.#snapshotBytes = 0
     this.epochs.truncateFromEnd(endOffset)
+    this.#gaps.truncateFromEnd(endOffset)
     this.snapshots.dropAbove(endOffset)
     const replay = this.#replay(nowMs)
     this.producers = loadProducerState(replay, endOffset)

@@ -71,6 +71,7 @@ export interface LogOptions {
   /** From the checkpoints of the log directory; unknown means 0. */
   readonly recoveryPoint?: number
   readonly logStartOffset?: number
+  readonly firstDirtyOffset?: number
   /**
    * Told of each part of the active segment that was checked after an unclean stop: half of its bytes when they were
    * read, half when they were written again. Must not throw.
@@ -81,7 +82,7 @@ export interface LogOptions {
    * how far it is, and `requestSync` does the rest. Default: all is durable.
    */
   readonly syncsLater?: boolean
-  /** How long `checkLog` took, for whoever hears how long the opening took. Default 0. */
+  /** How long `checkLog` took. Set only after `checkLog`: `cleanStart` then says nothing about the last stop. */
   readonly checkedMs?: number
   /** Buffers for reads. Default: a fresh one per read. */
   readonly buffers?: ReadBufferPool

@@ -15,6 +15,7 @@ import { LogTail, type MarkerListener } from './log-tail.ts'
 import type { SegmentView } from './lookup/record-after.ts'
 import { findMaxTimestamp, findTimestamp, type TimestampOffset } from './lookup/time-lookup.ts'
 import type { AbortedTransaction } from './lookup/transaction-index.ts'
+import type { LostRange } from './lost-ranges.ts'
 import type { ProducerEntry } from './producer/producer-state.ts'
 import type { DamageListener } from './read-check.ts'
 import { recoverLog } from './recovery/recovery.ts'
@@ -34,6 +35,12 @@ const OPEN_FILES_DEFAULT = 64
  */
 export class Log {
   readonly directory: string
+  /**
+   * Whether the last stop was clean and, at open, the log ended exactly at that stop's intact checkpoint. False after a
+   * crash, after `checkLog`, without a checkpoint, and if a tail was cut. It covers the last stop only: a log that lost
+   * its tail in an earlier crash and was then opened and closed cleanly is verified.
+   */
+  readonly isEndVerified: boolean
   readonly #clock: Clock
   readonly #probe: LogProbe
   readonly #layout: LogLayout
@@ -69,10 +76,14 @@ export class Log {
       lowerRecoveryPoint,
       recoveryPoint: options.recoveryPoint ?? 0,
       logStartOffset: options.logStartOffset ?? 0,
+      firstDirtyOffset: options.firstDirtyOffset ?? 0,
       producerIdExpirationMs: config.producerIdExpirationMs,
       nowMs: options.clock.wallMs()
     })
     this.directory = directory
+    const isAfterCleanStop = options.cleanStart && options.checkedMs === undefined
+    const endsAtCheckpoint = recovered.segments.at(-1)?.endOffset === options.recoveryPoint
+    this.isEndVerified = isAfterCleanStop && endsAtCheckpoint && recovered.isTailUntouched
     this.#clock = options.clock
     this.#probe = probe
     const expirationMs = () => this.config.producerIdExpirationMs
@@ -100,6 +111,16 @@ export class Log {
   /** For the recovery-point checkpoint: a start after a crash reads what is above, and finds leader epochs there. */
   get recoveryPoint(): number {
     return Math.min(this.#flusher.durableEndOffset, this.#layout.epochs.unsavedOffset)
+  }
+
+  /**
+   * The offsets that this or an earlier open found missing, ascending; never a compaction gap. A range stays until
+   * deletion or retention moves the log start past it. If the first segment is lost, `logStartOffset` is already the
+   * end of its range, and must not be passed on to other replicas. A last segment that ends below the recovery point
+   * makes `open` throw LogCorrupt; its range is listed once the quarantined file has been moved away.
+   */
+  get lostRanges(): readonly LostRange[] {
+    return this.#layout.lost.all
   }
 
   get sizeBytes(): number {

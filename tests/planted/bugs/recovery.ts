@@ -145,7 +145,7 @@ export const RECOVERY_BUGS: readonly Bug[] = [
     id: '55',
     name: 'a segment that ends too early is passed over',
     file: 'packages/storage-log/src/recovery/find-holes.ts',
-    edits: [['sealed === segment.sizeBytes', 'true']],
+    edits: [['vouchedEnd >= endOffset', 'true']],
     test: 'packages/storage-log/test/recovery/find-holes.test.ts'
   },
   {

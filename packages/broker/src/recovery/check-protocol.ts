@@ -2,7 +2,10 @@
 import { DiskError } from '@streambus/base'
 import { type CheckedLog, LogCorrupt, type LogOptions, type LogProbe } from '@streambus/storage-log'
 
-export type LogToCheck = Pick<LogOptions, 'directory' | 'config' | 'recoveryPoint' | 'logStartOffset'>
+export type LogToCheck = Pick<
+  LogOptions,
+  'directory' | 'config' | 'recoveryPoint' | 'logStartOffset' | 'firstDirtyOffset'
+>
 
 /** What every thread is given when it starts. */
 export interface CheckThreadData {

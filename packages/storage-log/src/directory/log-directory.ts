@@ -4,6 +4,7 @@ import { CLEANER_CHECKPOINT, writeCleanerCheckpoint } from '../compaction/cleane
 import { parsePartitionDirectoryName, partitionDirectoryName } from '../file-names.ts'
 import { Journal } from '../journal/journal.ts'
 import { hasJournal, removeJournal, replayJournal } from '../journal/replay-journal.ts'
+import type { LogOptions } from '../log-options.ts'
 import type { IgnoredFile } from '../log-probe.ts'
 import { Ballast } from './ballast.ts'
 import {
@@ -16,7 +17,9 @@ import {
 } from './checkpoints.ts'
 import { CleanShutdownMarker } from './clean-shutdown.ts'
 
-const NOWHERE: { readonly recoveryPoint?: number; readonly logStartOffset?: number } = {}
+type Checkpointed = Pick<LogOptions, 'recoveryPoint' | 'logStartOffset' | 'firstDirtyOffset'>
+
+const NOWHERE: Checkpointed = {}
 
 /** What the checkpoints say of a log. */
 export interface CheckpointedLog {
@@ -133,11 +136,13 @@ export class LogDirectory {
   }
 
   /** What the last checkpoints said about a partition, to be passed to `Log.open`. */
-  checkpointOf(topic: string, partition: number): { recoveryPoint?: number; logStartOffset?: number } {
+  checkpointOf(topic: string, partition: number): Checkpointed {
     const key = partitionDirectoryName(topic, partition)
     const recoveryPoint = this.#recoveryPoints.get(key)?.offset
     const logStartOffset = this.#logStarts.get(key)?.offset
+    const firstDirtyOffset = this.#firstDirty.get(key)?.offset
     return {
+      ...(firstDirtyOffset === undefined ? NOWHERE : { firstDirtyOffset }),
       ...(recoveryPoint === undefined ? NOWHERE : { recoveryPoint }),
       ...(logStartOffset === undefined ? NOWHERE : { logStartOffset })
     }

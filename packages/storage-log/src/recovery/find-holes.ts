@@ -1,35 +1,73 @@
-// Finds gaps in a log where segment files are missing or too short.
+// Finds the holes that missing or shortened segment files leave in a log, and tells them from compaction gaps.
+import type { CompactionGaps, SegmentExtent } from '../compaction-gaps.ts'
+import { LogCorrupt } from '../errors.ts'
 import type { Hole } from '../log-probe.ts'
 import type { Segment } from '../segment/segment.ts'
 
+export interface HoleSearch {
+  readonly segments: readonly Segment[]
+  readonly logStartOffset: number
+  readonly gaps: CompactionGaps
+  /** From the cleaner checkpoint; 0: the log is not known to be compacted. */
+  readonly firstDirtyOffset: number
+}
+
+export interface FoundHoles {
+  readonly holes: readonly Hole[]
+  /** Segments that end in a compaction gap which `gaps` does not list yet. */
+  readonly unrecorded: readonly SegmentExtent[]
+}
+
 /**
- * Segments that end before the next one begins, and a log that begins above its start: files that were shortened or
- * are missing. One small read for each ended segment, whose seal says how long the file is when its batches end where
- * the next segment begins; compaction, and a cut of what it left, may end them earlier. Without such a seal, the batch
- * before the next segment is looked for. Throws LogCorrupt and DiskError.
+ * A hole is a log that begins above its start offset, or a segment that ends before the next one begins although
+ * neither its seal nor `gaps` vouches for that. Usually costs one small read per inactive segment. Throws DiskError.
  */
-export function findHoles(segments: readonly Segment[], logStartOffset: number): Hole[] {
+export function findHoles(search: HoleSearch): FoundHoles {
+  const { segments, logStartOffset, gaps, firstDirtyOffset } = search
   const holes: Hole[] = []
+  const unrecorded: SegmentExtent[] = []
   const first = segments[0] as Segment
   if (first.baseOffset > logStartOffset) {
     holes.push({ path: first.path, fromOffset: logStartOffset, untilOffset: first.baseOffset })
   }
   for (const segment of segments.slice(0, -1)) {
-    if (isWhole(segment)) continue
-    holes.push({ path: segment.path, fromOffset: endOfBatches(segment), untilOffset: segment.endOffset })
+    // `endOffset` is where the next segment begins.
+    const { baseOffset, sizeBytes, endOffset, path } = segment
+    const recorded = gaps.of(baseOffset)
+    if (recorded.some(extent => extent.sizeBytes === sizeBytes && extent.endOffset === endOffset)) continue
+    const sealed = segment.sealedExtent()
+    const known = sealed === null ? recorded : [...recorded, sealed]
+    const vouchedEnd = Math.max(baseOffset, ...known.filter(each => each.sizeBytes === sizeBytes).map(endOf))
+    const wasCompacted = baseOffset < firstDirtyOffset
+    // Earlier releases kept the extent in the seal alone. Without it, only the cleaner checkpoint is left to go by.
+    const isPresumedGap = wasCompacted && !gaps.hadFile && sealed === null
+    if (vouchedEnd >= endOffset || isPresumedGap) {
+      if (wasCompacted && !reachesItsEnd(segment)) unrecorded.push(segment)
+    } else if (sealed?.endOffset === endOffset || !reachesItsEnd(segment)) {
+      holes.push({ path, fromOffset: Math.max(vouchedEnd, endOfBatches(segment)), untilOffset: endOffset })
+    }
   }
-  return holes
+  return { holes, unrecorded }
 }
 
-/** `segment.endOffset` is where the next one begins. */
-function isWhole(segment: Segment): boolean {
-  const sealed = segment.sealedBytes()
-  return sealed < 0 ? segment.positionOf(segment.endOffset - 1) >= 0 : sealed === segment.sizeBytes
+function endOf(extent: SegmentExtent): number {
+  return extent.endOffset
+}
+
+function reachesItsEnd(segment: Segment): boolean {
+  try {
+    return segment.positionOf(segment.endOffset - 1) >= 0
+  } catch (error) {
+    if (error instanceof LogCorrupt) return false
+    throw error
+  }
 }
 
 function endOfBatches(segment: Segment): number {
   const scanner = segment.scan()
   let endOffset = segment.baseOffset
-  while (scanner.next() === 'batch') endOffset = scanner.batch.lastOffset + 1
+  while (scanner.next() === 'batch' && scanner.batch.lastOffset < segment.endOffset) {
+    endOffset = scanner.batch.lastOffset + 1
+  }
   return endOffset
 }

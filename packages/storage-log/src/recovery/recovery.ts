@@ -1,11 +1,13 @@
 // Recovers a partition's log at start: repairs or removes files until the log can be written to again.
 import { DiskError, type DiskFile, makeDurableDirectory, parentOf } from '@streambus/base'
 import { namesIn, recoverSwaps } from '../compaction/swap.ts'
+import { CompactionGaps } from '../compaction-gaps.ts'
 import { EpochCache } from '../epoch-cache.ts'
 import { isShortage, LogCorrupt } from '../errors.ts'
 import { CORRUPT_SUFFIX, EPOCH_CHECKPOINT, LOG_START_FILE, parseLogFileName, tornFileName } from '../file-names.ts'
 import type { LogProbe } from '../log-probe.ts'
 import { readLogStart, writeLogStart } from '../log-start.ts'
+import { LostRanges } from '../lost-ranges.ts'
 import { findAborted, loadProducerState } from '../producer/producer-replay.ts'
 import { ProducerState } from '../producer/producer-state.ts'
 import { SnapshotFiles } from '../producer/snapshot-files.ts'
@@ -25,6 +27,7 @@ export interface RecoverOptions {
   readonly cleanStart: boolean
   readonly recoveryPoint: number
   readonly logStartOffset: number
+  readonly firstDirtyOffset: number
   readonly producerIdExpirationMs: number
   readonly nowMs: number
   readonly onChecked?: (bytes: number) => void
@@ -43,7 +46,14 @@ export interface RecoveredLog {
   readonly producers: ProducerState
   readonly snapshots: SnapshotFiles
   readonly logStartOffset: number
+  readonly gaps: CompactionGaps
+  readonly lost: LostRanges
+  /** The active segment was there, and was accepted without a scan. */
+  readonly isTailUntouched: boolean
 }
+
+/** The small files of a log that recovery reads and updates. */
+type LogFiles = Pick<RecoveredLog, 'epochs' | 'snapshots' | 'gaps' | 'lost'>
 
 /**
  * Brings one partition directory into a state that can be written to. Throws LogCorrupt (nothing is cut then) and
@@ -70,13 +80,22 @@ export function recoverLog(options: RecoverOptions): RecoveredLog {
   )
   const epochs = new EpochCache(disk, `${directory}/${EPOCH_CHECKPOINT}`)
   const snapshots = new SnapshotFiles(disk, directory, plan.snapshots)
+  const lost = new LostRanges(disk, directory, names)
+  const files = { epochs, snapshots, lost, gaps: new CompactionGaps(disk, directory, names) }
   const active = segments.at(-1)
-  if (active === undefined) segments.push(createSegment(context, start.offset, nowMs))
-  const isSynced = active === undefined || recoverActive(active, plan, { ...options, epochs })
+  if (active === undefined) {
+    if (recoveryPoint > start.offset) loseTail({ ...options, lost }, start.offset, recoveryPoint)
+    segments.push(createSegment(context, start.offset, nowMs))
+  } else active.isActive = true
+  const isTailUntouched = active !== undefined && plan.activeMode === 'trust' && looksWhole(active, plan, recoveryPoint)
+  const isSynced = active === undefined || isTailUntouched || recoverActive(active, plan, { ...options, ...files })
 
   const endOffset = (segments.at(-1) as Segment).endOffset
   const floor = decideLogStart(options, start, endOffset)
-  if (endOffset < floor) return startOver(options, { segments, epochs, floor, snapshots })
+  // The checkpoint of the log directory may hold a log start that a lost first segment has raised.
+  if (start.isOwn) lost.truncateFromStart(floor)
+  if (lost.problem !== null) assumeAllLost({ ...options, lost }, floor, endOffset)
+  if (endOffset < floor) return startOver(options, files, segments, floor)
   if (epochs.problem !== null) reportEpochs(options, epochs.problem)
   if (epochs.wasIntact) epochs.truncateFromEnd(endOffset + 1)
   else epochs.rebuild(batchesOf(segments))
@@ -84,14 +103,14 @@ export function recoverLog(options: RecoverOptions): RecoveredLog {
   const replay = { segments, snapshots, nowMs, expirationMs: options.producerIdExpirationMs }
   const producers = loadProducerState(replay, endOffset)
   if (active?.aborted === null) active.setAborted(findAborted(replay, active))
-  reportHoles(options, segments, floor)
+  recordHoles({ ...options, ...files }, segments, floor)
   for (const segment of segments.slice(0, -1)) segment.release()
   const logStartOffset = Math.max(floor, segments[0]?.baseOffset ?? 0)
   epochs.truncateFromStart(logStartOffset)
   // Said once, not at every start.
-  if (start.problem !== null) writeLogStart(disk, directory, logStartOffset)
+  if (start.problem !== null) writeLogStart(disk, directory, floor)
   const durableEndOffset = isSynced ? endOffset : Math.min(plan.recoveryPoint, endOffset)
-  return { segments, durableEndOffset, epochs, producers, snapshots, logStartOffset }
+  return { ...files, segments, durableEndOffset, producers, logStartOffset, isTailUntouched }
 }
 
 interface FoundLogStart {
@@ -131,13 +150,39 @@ function decideLogStart(options: RecoverOptions, start: FoundLogStart, endOffset
   return offset
 }
 
-/** What cannot be walked says so itself when it is read. */
-function reportHoles({ probe }: RecoverOptions, segments: readonly Segment[], floor: number): void {
-  try {
-    for (const hole of findHoles(segments, floor)) probe.holeFound(hole)
-  } catch (error) {
-    if (!(error instanceof LogCorrupt)) throw error
+function recordHoles(options: RecoverOptions & LogFiles, segments: readonly Segment[], floor: number): void {
+  const { probe, gaps, lost, firstDirtyOffset } = options
+  const { holes, unrecorded } = findHoles({ segments, logStartOffset: floor, gaps, firstDirtyOffset })
+  for (const hole of holes) {
+    probe.holeFound(hole)
+    lost.add({ fromOffset: Math.max(hole.fromOffset, floor), untilOffset: hole.untilOffset })
   }
+  if (gaps.problem !== null) {
+    const consequence = 'compaction gaps are read from the index files again'
+    probe.fileIgnored({ path: gaps.path, problem: gaps.problem, consequence })
+  }
+  const isFileDue = gaps.problem !== null || (!gaps.hadFile && firstDirtyOffset > 0)
+  try {
+    lost.save()
+    if (isFileDue || unrecorded.length > 0) gaps.record(unrecorded, segments)
+  } catch (error) {
+    // A full disk must not keep the log offline: the next open finds the same.
+    if (!(error instanceof DiskError && isShortage(error))) throw error
+  }
+}
+
+/** The log will end at `fromOffset`. The loss is durable before the checkpoint, its only evidence, is lowered. */
+function loseTail(options: RecoverOptions & { lost: LostRanges }, fromOffset: number, untilOffset: number): void {
+  options.lost.add({ fromOffset, untilOffset })
+  options.lost.save()
+  options.lowerRecoveryPoint(fromOffset)
+}
+
+/** The file exists only after a loss, so a corrupt one means that unknown offsets are lost. */
+function assumeAllLost({ lost, probe }: RecoverOptions & { lost: LostRanges }, floor: number, endOffset: number): void {
+  lost.add({ fromOffset: floor, untilOffset: Math.max(endOffset, floor + 1) })
+  const consequence = 'any record of the log may be missing'
+  probe.fileIgnored({ path: lost.path, problem: lost.problem ?? '', consequence })
 }
 
 function reportEpochs({ context, probe }: RecoverOptions, problem: string): void {
@@ -146,9 +191,7 @@ function reportEpochs({ context, probe }: RecoverOptions, problem: string): void
 }
 
 /** False: what lies above the recovery point is still to be synced. */
-function recoverActive(active: Segment, plan: RecoveryPlan, options: RecoverOptions & { epochs: EpochCache }): boolean {
-  active.isActive = true
-  if (plan.activeMode === 'trust' && looksWhole(active, plan.recoveryPoint)) return true
+function recoverActive(active: Segment, plan: RecoveryPlan, options: RecoverOptions & LogFiles): boolean {
   const fileBytes = active.sizeBytes
   const { recoveryPoint } = plan
   const halfChecked = (bytes: number): void => options.onChecked?.(bytes / 2)
@@ -178,11 +221,14 @@ function recoverActive(active: Segment, plan: RecoveryPlan, options: RecoverOpti
   return isSynced
 }
 
-/** After a clean stop: the indexes lead to the end of the file. A surprise is handled like an unclean stop. */
-function looksWhole(active: Segment, recoveryPoint: number): boolean {
+/**
+ * After a clean stop: the indexes lead to the end of the file, which is at the checkpoint (0: unknown). No CRC covers
+ * base offsets, so a higher end is suspect too. A surprise is handled like an unclean stop.
+ */
+function looksWhole(active: Segment, plan: RecoveryPlan, checkpoint: number): boolean {
   try {
     active.load()
-    return active.endOffset >= recoveryPoint
+    return checkpoint === 0 ? active.endOffset >= plan.recoveryPoint : active.endOffset === plan.recoveryPoint
   } catch (error) {
     if (error instanceof LogCorrupt) return false
     throw error
@@ -193,7 +239,12 @@ function looksWhole(active: Segment, recoveryPoint: number): boolean {
  * Returns when what lies behind the valid batches may be cut: false when that is only room taken in advance. Throws
  * LogCorrupt when it was durable once.
  */
-function judgeTail(active: Segment, result: ScanResult, options: RecoverOptions, fileBytes: number): boolean {
+function judgeTail(
+  active: Segment,
+  result: ScanResult,
+  options: RecoverOptions & LogFiles,
+  fileBytes: number
+): boolean {
   const { endOffset, validBytes: position } = result
   const { recoveryPoint, probe } = options
   const tail = { position, fileBytes, endOffset, recoveryPoint }
@@ -209,7 +260,7 @@ function judgeTail(active: Segment, result: ScanResult, options: RecoverOptions,
   const what = result.reason ?? `the file ends at offset ${endOffset}`
   const follows = kind === 'foreign' ? 'the file does not begin like one' : 'valid batches follow'
   const why = endOffset < recoveryPoint ? `below the recovery point ${recoveryPoint}` : follows
-  throw quarantine(active, options, { position, reason: `${what}, and ${why}` })
+  throw quarantine(active, options, { position, endOffset, reason: `${what}, and ${why}` })
 }
 
 /**
@@ -240,11 +291,15 @@ function setAside(active: Segment, position: number, fileBytes: number): string 
   }
 }
 
-function quarantine(segment: Segment, options: RecoverOptions, at: { position: number; reason: string }): LogCorrupt {
+function quarantine(
+  segment: Segment,
+  options: RecoverOptions & LogFiles,
+  { endOffset, ...at }: { endOffset: number; position: number; reason: string }
+): LogCorrupt {
   const { disk, directory } = options.context
   const quarantined = `${segment.path}${CORRUPT_SUFFIX}`
   segment.closeFile()
-  options.lowerRecoveryPoint(segment.baseOffset)
+  loseTail(options, segment.baseOffset, Math.max(options.recoveryPoint, endOffset + 1))
   disk.rename(segment.path, quarantined)
   disk.syncDirectory(directory)
   return new LogCorrupt({ path: segment.path, ...at, quarantined })
@@ -261,18 +316,16 @@ function stillQuarantined(directory: string, name: string): LogCorrupt {
 }
 
 /** Everything on disk lies below the log start: it was deleted, and the next record gets the offset `floor`. */
-function startOver(
-  options: RecoverOptions,
-  found: { segments: readonly Segment[]; epochs: EpochCache; floor: number; snapshots: SnapshotFiles }
-): RecoveredLog {
+function startOver(options: RecoverOptions, files: LogFiles, found: readonly Segment[], floor: number): RecoveredLog {
   const { context, nowMs } = options
-  const { epochs, floor, snapshots } = found
-  for (const segment of found.segments) deleteSegment(context, segment)
+  const { epochs, snapshots } = files
+  for (const segment of found) deleteSegment(context, segment)
   snapshots.dropAbove(-1)
   epochs.truncateFromEnd(floor + 1)
   epochs.truncateFromStart(floor)
   const segments = [createSegment(context, floor, nowMs)]
-  return { segments, durableEndOffset: floor, epochs, producers: new ProducerState(), snapshots, logStartOffset: floor }
+  const producers = new ProducerState()
+  return { ...files, segments, durableEndOffset: floor, producers, logStartOffset: floor, isTailUntouched: false }
 }
 
 /** One after the other in the same object. */

@@ -1,6 +1,7 @@
 // Loads, checks, rebuilds and saves the indexes of one segment.
 import { type Disk, type DiskFile, readWhole } from '@streambus/base'
 import { HEADER_BYTES, readBaseOffset } from '@streambus/protocol/records'
+import type { SegmentExtent } from '../compaction-gaps.ts'
 import { LogCorrupt } from '../errors.ts'
 import type { LogFileKind } from '../file-names.ts'
 import type { IndexFault } from '../log-probe.ts'
@@ -190,10 +191,10 @@ export class SegmentIndexes {
     return true
   }
 
-  /** Size of the data file when its batches ended at `endOffset`, from the seal; −1 when it does not say. */
-  sealedBytes(endOffset: number): number {
+  sealedExtent(): SegmentExtent | null {
     const seal = this.#readSeal()?.seal
-    return seal?.endOffset === endOffset ? seal.logBytes : -1
+    const { baseOffset } = this.#segment
+    return seal === undefined ? null : { baseOffset, sizeBytes: seal.logBytes, endOffset: seal.endOffset }
   }
 
   /** The aborted transactions from their file alone, which is small; null when it does not know all batches. */

@@ -1,6 +1,7 @@
 // One segment of a log: a data file of record batches, with its indexes.
 import { assert, type Disk, type DiskError, type DiskFile } from '@streambus/base'
 import { HEADER_BYTES, readLastOffset, readMaxTimestamp } from '@streambus/protocol/records'
+import type { SegmentExtent } from '../compaction-gaps.ts'
 import { LogCorrupt } from '../errors.ts'
 import { type LogFileKind, logFileName } from '../file-names.ts'
 import type { IndexFault } from '../log-probe.ts'
@@ -305,9 +306,9 @@ export class Segment {
     this.#isMaxTimestampKnown = true
   }
 
-  /** For an ended segment: the size that its file must have; −1 when the index files do not say. */
-  sealedBytes(): number {
-    return this.#indexes.sealedBytes(this.endOffset)
+  /** The size and end offset that the segment had when its seal was written; null without a valid seal. */
+  sealedExtent(): SegmentExtent | null {
+    return this.#indexes.sealedExtent()
   }
 
   /** The aborted transactions whose markers are in this segment; null when only a replay of the log can tell. */

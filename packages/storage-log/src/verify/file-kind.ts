@@ -1,7 +1,7 @@
 // Tells from its name what a file in a log directory is, for StreamBus and Apache Kafka files.
 import { CLEANER_CHECKPOINT } from '../compaction/cleaner-checkpoint.ts'
 import { HIGH_WATERMARK_CHECKPOINT, LOG_START_CHECKPOINT, RECOVERY_POINT_CHECKPOINT } from '../directory/checkpoints.ts'
-import { EPOCH_CHECKPOINT, LOG_START_FILE } from '../file-names.ts'
+import { COMPACTION_GAPS_FILE, EPOCH_CHECKPOINT, LOG_START_FILE, LOST_RANGES_FILE } from '../file-names.ts'
 
 export type StoredFileKind =
   | 'log'
@@ -44,6 +44,8 @@ const NAMED: ReadonlyMap<string, StoredFileKind> = new Map([
   [CLEANER_CHECKPOINT, 'offset-checkpoint'],
   ['replication-offset-checkpoint', 'offset-checkpoint'],
   ['.kafka_cleanshutdown', 'clean-marker'],
+  [COMPACTION_GAPS_FILE, 'other'],
+  [LOST_RANGES_FILE, 'other'],
   ['partition.metadata', 'other'],
   ['meta.properties', 'other'],
   ['bootstrap.checkpoint', 'other'],

@@ -19,6 +19,7 @@ export function must(isTrue: boolean, message: () => string): asserts isTrue {
 export function checkContents(log: Log, expectation: Expectation): readonly WrittenBatch[] {
   const { before, after, dropsAll } = expectation
   const { logStartOffset, logEndOffset } = log
+  must(log.lostRanges.length === 0, () => `an intact log reports a loss: ${JSON.stringify(log.lostRanges)}`)
   const lowest = Math.min(before.startOffset, after.startOffset)
   const highest = dropsAll
     ? Math.max(before.endOffset, after.endOffset)

@@ -26,12 +26,14 @@ export function examine(disk: MemoryDisk, expectation: Expectation, options: Exa
   const open = { config, hasJournal, nowMs: expectation.after.nowMs }
   let opened = openDisk(disk, open)
   const batches = checkContents(opened.log, expectation)
+  must(opened.log.isEndVerified === opened.directory.cleanStart, () => 'the clean marker and the log end disagree')
   const now = acceptedState(opened, batches, expectation)
   if (prng.chance(0.3)) {
     // What a start has shown to readers is durable.
     disk.crash()
     opened = openDisk(disk, open)
     checkContents(opened.log, settled('cut behind the start', now))
+    must(!opened.log.isEndVerified, () => 'the log end counts as verified after a power cut')
   }
   checkEpochs(opened.log, batches, expectation)
   checkLookups(opened.log, batches, prng)

@@ -1,0 +1,67 @@
+// Records the segments whose batches legitimately end before the next segment begins (compaction-gaps).
+import type { Disk } from '@streambus/base'
+import { readCheckpoint, writeCheckpoint } from './directory/checkpoints.ts'
+import { COMPACTION_GAPS_FILE } from './file-names.ts'
+
+/** A data file of `sizeBytes` holds all records that remain of [baseOffset, endOffset). */
+export interface SegmentExtent {
+  readonly baseOffset: number
+  readonly sizeBytes: number
+  readonly endOffset: number
+}
+
+/**
+ * Tells a gap that compaction left at the end of a segment from lost records. The seal in `.txnindex` says the same,
+ * but index files may be deleted; either source suffices. Checkpoint format, one line "baseOffset sizeBytes endOffset"
+ * per segment. Every method throws DiskError.
+ */
+export class CompactionGaps {
+  readonly path: string
+  /** Why the file was ignored at open; null when it was intact or missing. */
+  readonly problem: string | null
+  /** False for a log that was never compacted, or only by a release without this file. */
+  readonly hadFile: boolean
+  readonly #disk: Disk
+  #extents: readonly SegmentExtent[]
+
+  /** `names`: the directory's listing. */
+  constructor(disk: Disk, directory: string, names: readonly string[]) {
+    this.#disk = disk
+    this.path = `${directory}/${COMPACTION_GAPS_FILE}`
+    this.hadFile = names.includes(COMPACTION_GAPS_FILE)
+    const { rows, problem } = this.hadFile ? readCheckpoint(disk, this.path, 3) : { rows: [], problem: null }
+    this.problem = problem
+    this.#extents = rows.map(([base, size, end]) => ({
+      baseOffset: Number(base),
+      sizeBytes: Number(size),
+      endOffset: Number(end)
+    }))
+  }
+
+  /** Entries for this base offset: two if a swap was the last change, for the old and the new data file. */
+  of(baseOffset: number): readonly SegmentExtent[] {
+    return this.#extents.filter(extent => extent.baseOffset === baseOffset)
+  }
+
+  /** Adds entries and drops those that match none of `segments`. Durable when it returns. */
+  record(added: readonly SegmentExtent[], segments: readonly SegmentExtent[]): void {
+    const current = new Set(segments.map(rowOf))
+    const extents = [...this.#extents.filter(extent => current.has(rowOf(extent))), ...added]
+    this.#write(extents.map(({ baseOffset, sizeBytes, endOffset }) => ({ baseOffset, sizeBytes, endOffset })))
+  }
+
+  /** After a truncation, new segments may reuse the base offsets above `endOffset`. Durable when it returns. */
+  truncateFromEnd(endOffset: number): void {
+    const kept = this.#extents.filter(extent => extent.endOffset <= endOffset)
+    if (kept.length < this.#extents.length) this.#write(kept)
+  }
+
+  #write(extents: readonly SegmentExtent[]): void {
+    writeCheckpoint(this.#disk, this.path, [...new Set(extents.map(rowOf))])
+    this.#extents = extents
+  }
+}
+
+function rowOf({ baseOffset, sizeBytes, endOffset }: SegmentExtent): string {
+  return `${baseOffset} ${sizeBytes} ${endOffset}`
+}

@@ -1,0 +1,68 @@
+// Remembers the offset ranges that recovery found missing from a log (lost-ranges).
+import type { Disk } from '@streambus/base'
+import { readCheckpoint, writeCheckpoint } from './directory/checkpoints.ts'
+import { LOST_RANGES_FILE } from './file-names.ts'
+
+/** The offsets [fromOffset, untilOffset). */
+export interface LostRange {
+  readonly fromOffset: number
+  readonly untilOffset: number
+}
+
+/**
+ * The evidence of a loss does not last: checkpoints are lowered, offsets are reused, and compaction merges the segments
+ * around a hole. This file does. Checkpoint format, one line "fromOffset untilOffset" per range.
+ */
+export class LostRanges {
+  readonly path: string
+  /** Why the file could not be read at open; null when it was intact or missing. */
+  readonly problem: string | null
+  readonly #disk: Disk
+  #ranges: readonly LostRange[]
+  #isSaved = true
+
+  /** `names`: the directory's listing. Throws DiskError. */
+  constructor(disk: Disk, directory: string, names: readonly string[]) {
+    this.#disk = disk
+    this.path = `${directory}/${LOST_RANGES_FILE}`
+    const hasFile = names.includes(LOST_RANGES_FILE)
+    const { rows, problem } = hasFile ? readCheckpoint(disk, this.path, 2) : { rows: [], problem: null }
+    this.problem = problem
+    this.#ranges = rows.map(([from, until]) => ({ fromOffset: Number(from), untilOffset: Number(until) }))
+  }
+
+  /** Ascending and disjoint. */
+  get all(): readonly LostRange[] {
+    return this.#ranges
+  }
+
+  /** In memory until `save`. */
+  add({ fromOffset, untilOffset }: LostRange): void {
+    if (fromOffset >= untilOffset) return
+    if (this.#ranges.some(range => range.fromOffset <= fromOffset && untilOffset <= range.untilOffset)) return
+    const before = this.#ranges.filter(range => range.untilOffset < fromOffset)
+    const after = this.#ranges.filter(range => range.fromOffset > untilOffset)
+    const touching = this.#ranges.slice(before.length, this.#ranges.length - after.length)
+    const merged = {
+      fromOffset: Math.min(fromOffset, touching[0]?.fromOffset ?? fromOffset),
+      untilOffset: Math.max(untilOffset, touching.at(-1)?.untilOffset ?? untilOffset)
+    }
+    this.#ranges = [...before, merged, ...after]
+    this.#isSaved = false
+  }
+
+  /** Records below `logStartOffset` were deleted on purpose. In memory only: the next open does the same. */
+  truncateFromStart(logStartOffset: number): void {
+    this.#ranges = this.#ranges
+      .filter(range => range.untilOffset > logStartOffset)
+      .map(range => ({ ...range, fromOffset: Math.max(range.fromOffset, logStartOffset) }))
+  }
+
+  /** Must precede whatever destroys the evidence. Durable when it returns. Throws DiskError. */
+  save(): void {
+    if (this.#isSaved) return
+    const rows = this.#ranges.map(range => `${range.fromOffset} ${range.untilOffset}`)
+    writeCheckpoint(this.#disk, this.path, rows)
+    this.#isSaved = true
+  }
+}
