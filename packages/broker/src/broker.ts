@@ -32,7 +32,7 @@ import { LiveDoors } from './live-doors.ts'
 import { liveHealth } from './live-health.ts'
 import { addressText, connectionsOf, type LiveListener, liveListeners, warnOfUnreachable } from './live-listeners.ts'
 import { logDirViews } from './live-log-dirs.ts'
-import { createMetadata } from './live-metadata.ts'
+import { createMetadata, type LiveMetadata } from './live-metadata.ts'
 import { openPeers } from './live-peers.ts'
 import { LiveSchemas } from './live-schemas.ts'
 import { openUpkeep } from './live-upkeep.ts'
@@ -369,7 +369,8 @@ export class Broker {
       return Math.max(own, probing, partitions.syncRunningMs(directory, nowMs))
     })
     const checks = this.#createChecks(logProbe)
-    const partitions: PartitionSet = this.#createPartitions({ logProbe, diskWatch, directoryIds, checks, peers })
+    const parts = { logProbe, diskWatch, directoryIds, checks, peers, settingsOf: metadata.settingsOf }
+    const partitions: PartitionSet = this.#createPartitions(parts)
     const upkeep = openUpkeep({ ...common, directories, partitions, diskWatch, peers })
     const timelines = new GroupTimelines()
     const { retentionClock } = upkeep
@@ -448,8 +449,9 @@ export class Broker {
     readonly directoryIds: ReadonlyMap<string, string>
     readonly checks: LogChecks
     readonly peers: LiveCluster | null
+    readonly settingsOf: LiveMetadata['settingsOf']
   }): PartitionSet {
-    const { logProbe, diskWatch, directoryIds, checks, peers } = parts
+    const { logProbe, diskWatch, directoryIds, checks, peers, settingsOf } = parts
     const { config, disk, clock, prng, log, onFatal } = this.#options
     return new PartitionSet({
       disk,
@@ -464,7 +466,7 @@ export class Broker {
       openFiles: this.#openFiles,
       probe: this.#instruments.partitions,
       logProbe,
-      settingsOf: topic => topicSettings(topic.configs, this.#settings),
+      settingsOf,
       onFatal,
       jitterShare: () => prng.u32() / 2 ** 32,
       onOffline: bindOffline(this.metrics, log),

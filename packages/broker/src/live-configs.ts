@@ -7,10 +7,11 @@ import {
   describeTopicDefaults,
   ownSettingsProblem
 } from './config/describe.ts'
-import { type DynamicLayers, effectiveValues } from './config/dynamic.ts'
+import { ConfigSource, type DynamicLayers, effectiveValues } from './config/dynamic.ts'
 import { groupConfigsProblem } from './config/group.ts'
 import type { Config } from './config/load.ts'
-import type { MetadataImage } from './controller/image.ts'
+import type { MetadataImage, TopicImage } from './controller/image.ts'
+import { defaultMinInSync, MIN_IN_SYNC, minInSyncOfTopic, replicationFactorOf } from './controller/min-in-sync.ts'
 import type { ConfigCatalogue } from './handlers/config-catalogue.ts'
 
 /** Settings as the admin requests show and judge them: those of the start under those that the image has now. */
@@ -30,8 +31,11 @@ export function liveConfigs(options: { readonly config: Config; readonly image: 
     defaults = describeTopicDefaults(config, now)
     return defaults
   }
+  /** The default of min.insync.replicas depends on the topic's replication factor. */
+  const defaultsOf = (topic: TopicImage): readonly DescribedSetting[] =>
+    topicDefaults().map(row => (row.name === MIN_IN_SYNC ? inheritedMinInSync(row, topic) : row))
   return {
-    describeTopic: own => describeTopic(topicDefaults(), own),
+    describeTopic: (own, topic) => describeTopic(topic === undefined ? topicDefaults() : defaultsOf(topic), own),
     describeBroker: () => describeBroker(config, layers()),
     describeGroup: own => describeGroup(config, layers(), own),
     problem: (resource, own) =>
@@ -39,4 +43,14 @@ export function liveConfigs(options: { readonly config: Config; readonly image: 
         ? groupConfigsProblem(own, effectiveValues(config, layers()))
         : ownSettingsProblem(resource, own)
   }
+}
+
+/** `row`: the broker's setting. */
+function inheritedMinInSync(row: DescribedSetting, topic: TopicImage): DescribedSetting {
+  const ofBroker = row.source === ConfigSource.default ? null : Number(row.value)
+  const setting = topic.automatic?.has(MIN_IN_SYNC) === true ? minInSyncOfTopic(topic, ofBroker) : ofBroker
+  const most = topic.partitions.reduce((count, partition) => Math.max(count, replicationFactorOf(partition)), 0)
+  const value = String(setting ?? defaultMinInSync(most))
+  const source = ConfigSource.default
+  return value === row.value ? row : { ...row, value, source, synonyms: [{ name: row.name, value, source }] }
 }

@@ -126,7 +126,8 @@ export class LiveConsole {
         const image = this.#options.running()?.controller.image
         return image === undefined ? null : consoleAccess(this.#options.config.values, image)
       },
-      topicSettings: own => this.#configs()?.describeTopic(own) ?? []
+      topicSettings: (own, name) =>
+        this.#configs()?.describeTopic(own, this.#options.running()?.controller.image.topicByName(name)) ?? []
     })
   }
 

@@ -2,25 +2,26 @@
 import { SCHEMAS_TOPIC } from '@streambus/schema-registry/log'
 import type { LogProbe } from '@streambus/storage-log'
 import type { ConfigValues } from './config/schema.ts'
-import { electionRule, validateTopicConfigs } from './config/topic.ts'
+import { electionRule, type TopicSettings, topicSettings, validateTopicConfigs } from './config/topic.ts'
 import { ClusterCommands } from './controller/cluster-commands.ts'
 import { Comebacks } from './controller/comebacks.ts'
 import { CommandQueue } from './controller/command-queue.ts'
 import { type Commands, Controller, type ControllerOptions } from './controller/controller.ts'
 import type { ControllerProbe } from './controller/controller-probe.ts'
 import { ElectionWatch } from './controller/election-watch.ts'
+import type { TopicImage } from './controller/image.ts'
 import { MetadataQuorum, type MetadataQuorumOptions } from './controller/metadata-quorum.ts'
 import { MetadataStore } from './controller/metadata-store.ts'
 import type { MetadataDecider } from './controller/metadata-stream.ts'
+import { MIN_IN_SYNC } from './controller/min-in-sync.ts'
+import { MinInSyncPolicy } from './controller/min-in-sync-policy.ts'
 import { QuorumDesk } from './controller/quorum-desk.ts'
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from './controller/topic-names.ts'
 import type { LiveCluster, RoutedCluster, RoutedQuorum } from './live-cluster.ts'
 import type { Log } from './observability/log.ts'
 import type { RepeatedLines } from './observability/repeated-lines.ts'
-import { uncleanElectionLines } from './observability/replication-lines.ts'
+import { uncleanElectionLines, violationLines } from './observability/replication-lines.ts'
 
-/** Of three replicas two hold what was acknowledged, or it would be lost with a single disk. */
-const MIN_IN_SYNC = 'min.insync.replicas'
 const REPLICATION_FACTOR = 'default.replication.factor'
 
 type QuorumOptions = Omit<MetadataQuorumOptions, 'probe' | 'directoryId' | 'network' | 'isJoining' | 'lostVoters'>
@@ -49,6 +50,8 @@ export interface LiveMetadata {
   readonly controller: Commands
   readonly cluster: RoutedCluster
   readonly desk: RoutedQuorum
+  /** The settings that this broker applies to a topic's partitions. */
+  readonly settingsOf: (topic: TopicImage) => TopicSettings
 }
 
 /** Nothing is known before `start` has resolved. It calls `goOn` while it waits for others, which may throw. */
@@ -66,12 +69,10 @@ export function createMetadata(
     lostVoters: new Set(settings()['cluster.voters.lost'])
   })
   const metadata = new MetadataStore(clock)
-  const queue = new CommandQueue({ stream: quorum, store: metadata, clock, probe: options.controllerProbe })
+  const { queue, minInSync, settingsOf } = createQueue(options, quorum, metadata)
   const isChosen = (setting: string): boolean =>
     options.given.has(setting) ||
     ['', String(options.nodeId)].some(name => metadata.image.configsOf('broker', name).has(setting))
-  const configsFor = (replicationFactor: number): readonly (readonly [string, string])[] =>
-    replicationFactor < 3 || isChosen(MIN_IN_SYNC) ? [] : [[MIN_IN_SYNC, '2']]
   const controller = new Controller({
     ...options,
     queue,
@@ -80,14 +81,18 @@ export function createMetadata(
       partitionCount: settings()['num.partitions'],
       replicationFactor: isChosen(REPLICATION_FACTOR) ? settings()[REPLICATION_FACTOR] : -1
     }),
-    configsFor,
+    minInSync,
     configProblem: own => validateTopicConfigs(own)[0]?.message ?? null
   })
   const { awaitedMs } = new Comebacks(metadata, clock)
   const cluster = new ClusterCommands({
     queue,
     image: metadata.image,
-    rules: ({ configs }) => ({ ...electionRule(configs, settings()), awaitedMs }),
+    rules: topic => ({
+      ...electionRule(topic.configs, settings()),
+      minInSync: minInSync.forController(topic),
+      awaitedMs
+    }),
     ...(peers !== null && {
       elections: new ElectionWatch({
         clock,
@@ -108,17 +113,46 @@ export function createMetadata(
   const begin = (): Promise<void> => quorum.start({ follower: metadata, decider })
   if (peers === null) {
     const desk = new QuorumDesk({ quorum, clock, heardMs: () => null })
-    return { quorum, metadata, controller, cluster, desk, start: begin }
+    return { quorum, metadata, controller, cluster, desk, settingsOf, start: begin }
   }
-  const ownTopics = (): ReadonlyMap<string, number> => {
-    const replicas = (asked: number): number => controller.replicasFor(asked)
-    return new Map([
-      [OFFSETS_TOPIC, replicas(settings()['offsets.topic.replication.factor'])],
-      [TRANSACTIONS_TOPIC, replicas(settings()['transaction.state.log.replication.factor'])],
-      [SCHEMAS_TOPIC, replicas(-1)]
-    ])
-  }
-  const care = { configsFor, ownTopics, awaitedMs }
+  const care = { ownTopics: () => internalTopics(controller, settings()), awaitedMs }
   const routed = peers.connect({ quorum, queue, store: metadata, controller, cluster, care })
-  return { quorum, metadata, ...routed, start: goOn => peers.start(begin, goOn) }
+  return { quorum, metadata, settingsOf, ...routed, start: goOn => peers.start(begin, goOn) }
+}
+
+/** To be called before any dynamic setting is applied. */
+function createQueue(
+  options: LiveMetadataOptions,
+  stream: MetadataQuorum,
+  store: MetadataStore
+): Pick<LiveMetadata, 'settingsOf'> & { readonly queue: CommandQueue; readonly minInSync: MinInSyncPolicy } {
+  const { image } = store
+  const minInSync = new MinInSyncPolicy({
+    image,
+    nodeId: options.nodeId,
+    staticSetting: options.given.has(MIN_IN_SYNC) ? options.settings()[MIN_IN_SYNC] : null,
+    storesDefault: () => image.protocolVersion === 0
+  })
+  const queue = new CommandQueue({
+    stream,
+    store,
+    clock: options.clock,
+    probe: options.controllerProbe,
+    minInSync: topic => minInSync.forController(topic),
+    onViolation: violationLines(options.log, options.repeated)
+  })
+  const settingsOf = (topic: TopicImage): TopicSettings => ({
+    ...topicSettings(topic.configs, options.settings()),
+    minInsyncReplicas: minInSync.forLeader(topic)
+  })
+  return { queue, minInSync, settingsOf }
+}
+
+/** The replication factor that each internal topic would get if it were created now. */
+function internalTopics(controller: Controller, settings: ConfigValues): ReadonlyMap<string, number> {
+  return new Map([
+    [OFFSETS_TOPIC, controller.replicasFor(settings['offsets.topic.replication.factor'])],
+    [TRANSACTIONS_TOPIC, controller.replicasFor(settings['transaction.state.log.replication.factor'])],
+    [SCHEMAS_TOPIC, controller.replicasFor(-1)]
+  ])
 }

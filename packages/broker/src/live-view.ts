@@ -5,6 +5,7 @@ import type { Commands } from './controller/controller.ts'
 import type { PartitionImage } from './controller/image.ts'
 import type { MetadataQuorum, QuorumStatus } from './controller/metadata-quorum.ts'
 import type { MetadataStore } from './controller/metadata-store.ts'
+import { explicitConfigs } from './controller/min-in-sync.ts'
 import { INTERNAL_TOPICS } from './controller/topic-names.ts'
 import type { Coordinators } from './coordinator/coordinators.ts'
 import type { GroupTimelines } from './coordinator/group/timeline.ts'
@@ -281,7 +282,7 @@ export class LiveView implements BrokerView {
     const topic = this.#parts?.controller.image.topicByName(name)
     if (topic === undefined) return null
     const partitions = topic.partitions.map(partition => this.#partition(name, partition))
-    return { name, id: topic.id, isInternal: INTERNAL_TOPICS.has(name), configs: topic.configs, partitions }
+    return { name, id: topic.id, isInternal: INTERNAL_TOPICS.has(name), configs: explicitConfigs(topic), partitions }
   }
 
   /** Asking a filesystem whose device is silent may block as long as the device is: then, what it said last. */

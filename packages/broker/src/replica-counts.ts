@@ -1,5 +1,6 @@
 // Counts the partitions that this broker leads, and those with too few in-sync replicas, from the metadata.
 import type { TopicImage } from './controller/image.ts'
+import { effectiveMinInSync } from './controller/min-in-sync.ts'
 import type { ReplicaCounts } from './observability/broker-view.ts'
 import type { PartitionSet } from './partition/partition-set.ts'
 
@@ -15,7 +16,8 @@ export function countReplicas(
   const ofLeader = { led: 0, offline: 0, underReplicated: 0, underMinIsr: 0, atMinIsr: 0 }
   const counts = { ...ofLeader, preferred: 0, preferredLed: 0, behind: 0, damaged }
   for (const topic of topics) {
-    for (const { index, leader, replicas, isr } of topic.partitions) {
+    for (const state of topic.partitions) {
+      const { index, leader, replicas, isr } = state
       const isLed = leader === nodeId
       if (isLed ? broken.has(`${topic.name}-${index}`) : leader === -1 && isController) counts.offline++
       if (replicas[0] === nodeId) {
@@ -28,7 +30,7 @@ export function countReplicas(
       // One that is offline here has nobody who leads it.
       if (partition !== undefined) counts.led++
       if (isr.length < replicas.length) counts.underReplicated++
-      const minIsr = partition?.settings.minInsyncReplicas ?? 1
+      const minIsr = partition === undefined ? 1 : effectiveMinInSync(partition.settings.minInsyncReplicas, state)
       if (isr.length < minIsr) counts.underMinIsr++
       else if (isr.length === minIsr && replicas.length > 1) counts.atMinIsr++
     }

@@ -10,6 +10,7 @@ import { Controller } from '../src/controller/controller.ts'
 import { metadataHome } from '../src/controller/metadata-home.ts'
 import { MetadataQuorum } from '../src/controller/metadata-quorum.ts'
 import { MetadataStore } from '../src/controller/metadata-store.ts'
+import { MinInSyncPolicy } from '../src/controller/min-in-sync-policy.ts'
 import { DirectoryState } from '../src/partition/directory-state.ts'
 import type { PartitionProbe } from '../src/partition/partition-probe.ts'
 import { PartitionSet } from '../src/partition/partition-set.ts'
@@ -105,7 +106,8 @@ export function openBareBroker(options: BareBrokerOptions) {
     placement: () => partitions.placement(),
     roomProblem: () => null,
     configChanges: plainChanges,
-    configProblem: () => null
+    configProblem: () => null,
+    minInSync: new MinInSyncPolicy({ image: store.image, nodeId: 1, staticSetting: null, storesDefault: () => false })
   })
   const cluster = new ClusterCommands({ queue, image: store.image, rules: () => ({ minInSync: 1, mayForget: false }) })
   const isClean = directory.cleanStart

@@ -106,13 +106,13 @@ class TopicRates {
 export interface TopicSources extends ScanHost {
   readonly facts: BrokerFacts
   /** All settings of a topic with these of its own. */
-  readonly topicSettings: (own: ReadonlyMap<string, string>) => readonly SettingFacts[]
+  readonly topicSettings: (own: ReadonlyMap<string, string>, topic: string) => readonly SettingFacts[]
 }
 
 export class Topics {
   readonly #facts: BrokerFacts
   readonly #host: ScanHost
-  readonly #settings: (own: ReadonlyMap<string, string>) => readonly SettingFacts[]
+  readonly #settings: (own: ReadonlyMap<string, string>, topic: string) => readonly SettingFacts[]
   readonly #rates = new TopicRates()
 
   constructor(sources: TopicSources) {
@@ -148,7 +148,7 @@ export class Topics {
     const topic = this.#facts.topic(name)
     if (topic === null) return null
     const readers = readersOf(await this.#facts.groups()).get(name) ?? []
-    const settings = this.#settings(topic.configs).map(({ name: setting, value, documentation, synonyms }) => {
+    const settings = this.#settings(topic.configs, name).map(({ name: setting, value, documentation, synonyms }) => {
       const isOwn = topic.configs.has(setting)
       return {
         name: setting,

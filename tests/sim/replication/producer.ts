@@ -107,7 +107,7 @@ function produce(
 ): void {
   const leader = partitions.leader(TOPIC, partition)
   if (typeof leader === 'string') return answer(null)
-  if (leader.inSyncCount < leader.replica.settings.minInsyncReplicas) return answer(null)
+  if (leader.inSyncCount < leader.minInSync) return answer(null)
   const builder = new RecordBatchBuilder()
   const timestamp = life.wallMs()
   for (const value of values) builder.append({ key: null, value: Buffer.from(value), headers: [], timestamp })

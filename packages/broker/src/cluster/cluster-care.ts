@@ -5,14 +5,11 @@ import type { Controller } from '../controller/controller.ts'
 import type { MetadataImage } from '../controller/image.ts'
 import { LeaderBalance } from '../controller/leader-balance.ts'
 import type { MetadataQuorum, QuorumMember } from '../controller/metadata-quorum.ts'
-import { MinInSync } from '../controller/min-in-sync.ts'
 import type { QuorumDesk } from '../controller/quorum-desk.ts'
 import { ReplicaGrowth } from '../controller/replica-growth.ts'
 import { spareVoter } from './quorum-size.ts'
 
 export interface CareRules {
-  /** Settings that a new topic with so many replicas has. */
-  readonly configsFor: (replicationFactor: number) => Iterable<readonly [string, string]>
   /** Topics of the broker's own, and how many replicas each would get now if it were new. */
   readonly ownTopics: () => ReadonlyMap<string, number>
   /** See Electorate. */
@@ -29,8 +26,8 @@ export interface ClusterCareOptions extends CareRules {
   readonly knownIndex: () => number
   readonly quorum: Pick<MetadataQuorum, 'status' | 'changeMembers' | 'handOver'>
   readonly desk: Pick<QuorumDesk, 'look'>
-  readonly cluster: Pick<ClusterCommands, 'electLeaders' | 'reassign'>
-  readonly controller: Pick<Controller, 'alterAllConfigs'>
+  readonly cluster: Pick<ClusterCommands, 'electLeaders' | 'reassign' | 'finishReassignments'>
+  readonly controller: Pick<Controller, 'alignMinInSync'>
   /** It is connected, and talks. */
   readonly isThere: (member: QuorumMember) => boolean
 }
@@ -42,7 +39,6 @@ export class ClusterCare {
   readonly #options: ClusterCareOptions
   readonly #balance: LeaderBalance
   readonly #growth: ReplicaGrowth
-  readonly #minInSync: MinInSync
   #lookedAtIndex = -1
   /** Since when members that do not belong to the cluster have been away. */
   #awaySinceMs: ReadonlyMap<string, number> = new Map()
@@ -52,25 +48,24 @@ export class ClusterCare {
     this.#options = options
     this.#balance = new LeaderBalance({ ...options, isEnabled, intervalMs })
     this.#growth = new ReplicaGrowth({ ...options, wanted })
-    this.#minInSync = new MinInSync(options)
   }
 
   /** Another broker leads the metadata, and does all this. */
   rest(): void {
-    this.#minInSync.forget()
     this.#lookedAtIndex = -1
   }
 
   /** Rejects with ProposalRefused when another broker leads by now. */
   async look(): Promise<void> {
-    const { clock, desk, knownIndex } = this.#options
+    const { clock, desk, knownIndex, cluster, controller } = this.#options
     desk.look()
     await this.#dismiss()
     await this.#balance.look(clock.monotonicMs())
     const index = knownIndex()
     if (index === this.#lookedAtIndex) return
     await this.#growth.look()
-    await this.#minInSync.look()
+    await controller.alignMinInSync()
+    await cluster.finishReassignments()
     this.#lookedAtIndex = index
   }
 

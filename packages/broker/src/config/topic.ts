@@ -24,7 +24,8 @@ export interface TopicSettings {
   readonly messageTimestampType: TimestampType
   readonly messageTimestampBeforeMaxMs: number
   readonly messageTimestampAfterMaxMs: number
-  readonly minInsyncReplicas: number
+  /** As configured; null: not set anywhere. `effectiveMinInSync` gives the value that a partition enforces. */
+  readonly minInsyncReplicas: number | null
   /** False when cleanup.policy lacks delete: age and size remove nothing then. */
   readonly retentionDeletes: boolean
   /** Null when records need no schema. */
@@ -48,10 +49,9 @@ export interface TopicConfigProblem {
 export function electionRule(
   configs: ReadonlyMap<string, string>,
   broker: ConfigValues
-): { readonly minInSync: number; readonly isUncleanAllowed: boolean; readonly mayForget: boolean } {
+): { readonly isUncleanAllowed: boolean; readonly mayForget: boolean } {
   const values = topicValues(configs, broker)
   return {
-    minInSync: values['min.insync.replicas'],
     isUncleanAllowed: values['unclean.leader.election.enable'],
     mayForget: values['flush.policy'] === 'os'
   }

@@ -14,7 +14,7 @@ import type { ElectionWatch } from './election-watch.ts'
 import type { BrokerState, MetadataImage, PartitionImage, RegisteredBroker, TopicImage } from './image.ts'
 import { alterInSync, type InSyncProposal } from './in-sync.ts'
 import { raiseProblem } from './protocol-version.ts'
-import { cancelReassignment, finishReassignment, reassign } from './reassignment.ts'
+import { cancelReassignment, finishReassignment, isMoving, reassign } from './reassignment.ts'
 import type { MetadataRecord } from './records.ts'
 
 export interface PartitionName {
@@ -182,6 +182,18 @@ export class ClusterCommands {
     })
   }
 
+  /** Completes reassignments that became ready without an ISR expansion, such as by a lower min.insync.replicas. */
+  async finishReassignments(): Promise<void> {
+    const ready: PartitionName[] = []
+    for (const topic of this.#options.image.topics()) {
+      for (const partition of topic.partitions.filter(isMoving)) {
+        const isReady = finishReassignment(partition, this.#electorateOf(topic)) !== partition
+        if (isReady) ready.push({ topicId: topic.id, index: partition.index })
+      }
+    }
+    if (ready.length > 0) await this.#change('reassign', ready, finishReassignment)
+  }
+
   /** As the queue does, and tells what leaders were elected by it. */
   #run<T>(event: ControllerEvent, decide: Decide<T>, onRefused?: (refusal: Refusal) => T): Promise<T> {
     const { queue, elections } = this.#options
@@ -219,8 +231,10 @@ export class ClusterCommands {
         return { records: [...records.values()], answer: () => answers }
       },
       ({ errorCode }) => {
-        const error = errorCode === Errors.NOT_CONTROLLER.code ? 'NOT_CONTROLLER' : 'KAFKA_STORAGE_ERROR'
-        return items.map(() => error)
+        if (errorCode === Errors.NOT_CONTROLLER.code) return items.map(() => 'NOT_CONTROLLER')
+        // A leader proposes its ISR again only after an error that it knows.
+        const isViolation = errorCode === Errors.POLICY_VIOLATION.code && event !== 'alter_in_sync'
+        return items.map(() => (isViolation ? 'POLICY_VIOLATION' : 'KAFKA_STORAGE_ERROR'))
       }
     )
   }

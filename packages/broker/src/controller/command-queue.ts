@@ -3,8 +3,11 @@ import type { Clock } from '@streambus/base'
 import { type ErrorName, Errors } from '@streambus/protocol'
 import { metadataLevelOf } from '../inter-broker/table.ts'
 import { type ControllerEvent, type ControllerProbe, SILENT_CONTROLLER_PROBE } from './controller-probe.ts'
+import type { TopicImage } from './image.ts'
 import type { MetadataStore } from './metadata-store.ts'
 import { type MetadataDecider, type MetadataStream, ProposalRefused } from './metadata-stream.ts'
+import type { MinInSyncSetting } from './min-in-sync.ts'
+import { findViolation, type Violation } from './partition-invariants.ts'
 import { type MetadataRecord, versionNeededBy } from './records.ts'
 
 /** A refused command: the protocol's error code and a sentence for a person. */
@@ -25,6 +28,19 @@ export interface CommandQueueOptions {
   readonly store: MetadataStore
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly probe?: ControllerProbe
+  /** For the partition invariants. Default: not set for any topic. */
+  readonly minInSync?: (topic: TopicImage) => MinInSyncSetting
+  readonly onViolation?: (event: ControllerEvent, violation: Violation) => void
+}
+
+/**
+ * A command would break a partition invariant. It crosses the network as KAFKA_STORAGE_ERROR, which brokers of every
+ * release handle as "nothing has changed".
+ */
+class UnsafeChange extends ProposalRefused {
+  constructor({ topic, partition, reason }: Violation) {
+    super('KAFKA_STORAGE_ERROR', `the controller rejected a change of partition ${topic}-${partition}: ${reason}`)
+  }
 }
 
 /**
@@ -61,8 +77,8 @@ export class CommandQueue implements MetadataDecider {
   }
 
   /**
-   * `onRefused`: the answer when this broker does not lead the metadata, or their log has no room; without it the
-   * command rejects.
+   * `onRefused`: the answer when this broker does not lead the metadata, their log has no room, or the records
+   * break a partition invariant; without it the command rejects.
    */
   run<T>(event: ControllerEvent, decide: Decide<T>, onRefused?: (refusal: Refusal) => T): Promise<T> {
     const { clock } = this.#options
@@ -72,7 +88,7 @@ export class CommandQueue implements MetadataDecider {
       const beganMs = clock.monotonicMs()
       this.#probe.began(event, beganMs - queuedMs)
       try {
-        return await this.#carryOut(decide, onRefused)
+        return await this.#carryOut(event, decide, onRefused)
       } finally {
         this.#probe.ended(event, clock.monotonicMs() - beganMs)
       }
@@ -81,13 +97,14 @@ export class CommandQueue implements MetadataDecider {
     return run
   }
 
-  async #carryOut<T>(decide: Decide<T>, onRefused?: (refusal: Refusal) => T): Promise<T> {
+  async #carryOut<T>(event: ControllerEvent, decide: Decide<T>, onRefused?: (refusal: Refusal) => T): Promise<T> {
     const { store, clock } = this.#options
     try {
       if (!this.#isActive) throw new ProposalRefused('NOT_CONTROLLER', 'this broker does not lead the metadata')
       const { records, answer } = decide()
       if (records.length === 0) return answer()
       requireVersion(records, store.image.protocolVersion)
+      this.#checkInvariants(event, records)
       await this.#propose(records)
       const committedMs = clock.monotonicMs()
       await store.carriedOut()
@@ -95,8 +112,16 @@ export class CommandQueue implements MetadataDecider {
       return answer()
     } catch (error) {
       if (!(error instanceof ProposalRefused) || onRefused === undefined) throw error
-      return onRefused(refuse(error.errorName, error.message))
+      return onRefused(refuse(error instanceof UnsafeChange ? 'POLICY_VIOLATION' : error.errorName, error.message))
     }
+  }
+
+  #checkInvariants(event: ControllerEvent, records: readonly MetadataRecord[]): void {
+    const { store, minInSync = () => null, onViolation } = this.#options
+    const violation = findViolation(store.image, { event, records }, minInSync)
+    if (violation === null) return
+    onViolation?.(event, violation)
+    throw new UnsafeChange(violation)
   }
 
   async #propose(records: readonly MetadataRecord[]): Promise<void> {

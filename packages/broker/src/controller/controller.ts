@@ -4,9 +4,10 @@ import { Errors } from '@streambus/protocol'
 import { AutoCreation } from './auto-creation.ts'
 import { type CommandQueue, type Decide, type Refusal, refuse } from './command-queue.ts'
 import type { ControllerEvent } from './controller-probe.ts'
-import { withoutHeirs } from './heirs.ts'
 import { type MetadataImage, MetadataState, type PartitionImage, type TopicImage } from './image.ts'
 import type { ImageListener, MetadataStore } from './metadata-store.ts'
+import { explicitConfigs, MIN_IN_SYNC } from './min-in-sync.ts'
+import type { MinInSyncPolicy } from './min-in-sync-policy.ts'
 import { placeReplicas } from './placement.ts'
 import type { ConfigResource, MetadataRecord } from './records.ts'
 import { collisionKey, nameProblem } from './topic-names.ts'
@@ -75,8 +76,6 @@ export interface ConfigAlteration {
   readonly operations: readonly ConfigOperation[]
   /** All other settings return to their defaults. */
   readonly isReplacement: boolean
-  /** Nobody has asked for it: see TopicImage. Default: somebody has. */
-  readonly isAutomatic?: boolean
 }
 
 /** What to set (a string) or take back (null), or why that cannot be. */
@@ -94,8 +93,7 @@ export interface ControllerOptions {
     /** −1: as many as there are brokers, and at most three. */
     readonly replicationFactor: number
   }
-  /** Settings that a new topic with so many replicas has beside those that were given; they win. */
-  readonly configsFor?: (replicationFactor: number) => Iterable<readonly [string, string]>
+  readonly minInSync: Pick<MinInSyncPolicy, 'storedDefault' | 'effectsOf' | 'corrections'>
   /** Chooses log directories for the partitions that one command creates. */
   readonly placement: () => Placement
   /** Why no more partitions fit on the disk now; null when they do. */
@@ -251,11 +249,19 @@ export class Controller {
       'alter_configs',
       () => {
         const plans = alterations.map(alteration => this.#planConfigs(alteration))
-        const records = plans.flatMap(plan => ('records' in plan ? plan.records : []))
+        const configs = plans.flatMap(plan => ('records' in plan ? plan.records : []))
+        const records = [...configs, ...this.#options.minInSync.effectsOf(configs)]
         return { records, answer: () => plans.map(plan => ('records' in plan ? ALTERED : plan)) }
       },
       refusal => alterations.map(() => refusal)
     )
+  }
+
+  /** Commits MinInSyncPolicy's corrections, if there are any. */
+  async alignMinInSync(): Promise<void> {
+    const { minInSync } = this.#options
+    if (minInSync.corrections().length === 0) return
+    await this.#queue.run('alter_configs', () => ({ records: minInSync.corrections(), answer: () => undefined }))
   }
 
   /** A block of producer ids that was never handed out and never will be again. */
@@ -287,22 +293,17 @@ export class Controller {
   }
 
   #planConfigs(alteration: ConfigAlteration): Refusal | { records: MetadataRecord[] } {
-    const { resource, name, validateOnly, isAutomatic = false } = alteration
-    if (resource === 'topic' && this.#state.topicByName(name) === undefined) {
-      return refuse('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`)
-    }
-    const current = this.#state.configsOf(resource, name)
+    const { resource, name, validateOnly } = alteration
+    const topic = resource === 'topic' ? this.#state.topicByName(name) : null
+    if (topic === undefined) return refuse('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`)
+    // A stored default is not the user's: a replacement keeps it, and setting the same value makes it explicit.
+    const current = topic === null ? this.#state.configsOf(resource, name) : explicitConfigs(topic)
     const changes = this.#options.configChanges(alteration, current)
     if ('errorCode' in changes) return changes
-    const automatic = resource === 'topic' ? this.#state.topicByName(name)?.automatic : undefined
-    // The same value as before is chosen now.
-    const isSame = (key: string, value: string): boolean => current.get(key) === value && automatic?.has(key) !== true
     const records = [...changes]
-      .filter(([key, value]) => (value === null ? current.has(key) : !isSame(key, value)))
-      .map(([key, value]): MetadataRecord => {
-        return { type: 'config', resource, name, key, value, ...(isAutomatic && { isAutomatic }) }
-      })
-    return { records: validateOnly ? [] : [...records, ...withoutHeirs(this.#state, alteration, changes)] }
+      .filter(([key, value]) => value !== (current.get(key) ?? null))
+      .map(([key, value]): MetadataRecord => ({ type: 'config', resource, name, key, value }))
+    return { records: validateOnly ? [] : records }
   }
 
   #planTopic(topic: NewTopic, taken: Taken): Refusal | { readonly records: MetadataRecord[] } {
@@ -330,16 +331,11 @@ export class Controller {
   }
 
   #newConfigs({ name, configs }: NewTopic, replicas: readonly (readonly number[])[]): readonly MetadataRecord[] {
-    const automatic = [...this.#configsFor(replicas)].filter(([key]) => !configs.has(key))
     const common = { type: 'config', resource: 'topic', name } as const
-    return [
-      ...automatic.map(([key, value]) => ({ ...common, key, value, isAutomatic: true })),
-      ...[...configs].map(([key, value]) => ({ ...common, key, value }))
-    ]
-  }
-
-  #configsFor([replicas = []]: readonly (readonly number[])[]): Iterable<readonly [string, string]> {
-    return this.#options.configsFor?.(replicas.length) ?? []
+    const explicit = [...configs].map(([key, value]) => ({ ...common, key, value }))
+    const replicationFactor = replicas.reduce((least, nodes) => Math.min(least, nodes.length), Number.MAX_SAFE_INTEGER)
+    const value = configs.has(MIN_IN_SYNC) ? null : this.#options.minInSync.storedDefault(replicationFactor)
+    return value === null ? explicit : [{ ...common, key: MIN_IN_SYNC, value, isAutomatic: true }, ...explicit]
   }
 
   #nameRefusal(name: string): Refusal | null {

@@ -52,8 +52,8 @@ export async function foundOwnCluster(options: CopiedMetadataOptions): Promise<O
   for (const id of others) state.apply({ type: 'broker-removed', nodeId: id, epoch: state.lastBrokerEpoch })
   const records = state.records().flatMap((record): readonly MetadataRecord[] => {
     if (record.type === 'cluster') return [{ ...record, clusterId }]
-    // Nothing could be written. It comes back with the third replica.
-    if (others.size > 0 && record.type === 'config' && record.key === 'min.insync.replicas') return []
+    // A stored default belongs to the former replication factor.
+    if (others.size > 0 && record.type === 'config' && record.isAutomatic === true) return []
     if (record.type !== 'partition') return [record]
     if (others.size === 0) return [{ ...record, ...moved(record, ids) }]
     const { type, topicId, index, replicas } = record

@@ -1,5 +1,6 @@
 // Decides who leads a partition and which replicas count, as brokers come and go (KIP-497, 841, 966).
 import type { PartitionImage } from './image.ts'
+import { effectiveMinInSync, type MinInSyncSetting } from './min-in-sync.ts'
 
 /** What an election looks at beside the partition itself. */
 export interface Electorate {
@@ -8,7 +9,7 @@ export interface Electorate {
   /** False: its disk is full, so it leads only where nobody else in sync can. Default: all have room. */
   hasRoom?(nodeId: number): boolean
   /** `min.insync.replicas` of the topic. */
-  readonly minInSync: number
+  readonly minInSync: MinInSyncSetting
   /** For so long clients may still wait before they connect to a broker that has come back. Default: none does. */
   readonly awaitedMs?: (nodeId: number) => number
   /** Somebody said that a leader without all committed records is better than none. */
@@ -76,13 +77,19 @@ export function preferLeader(partition: PartitionImage, electorate: Electorate):
   return mayLead ? changed(partition, { leader: first }) : partition
 }
 
+/** The replicas that have all committed records. A leaderless partition has only `eligible` ones. */
+export function completeReplicas({ isr, eligible = [] }: PartitionImage): readonly number[] {
+  return [...isr, ...eligible]
+}
+
 /** Replicas that are not in sync and have all committed records. */
 export function eligibleAfter(
-  { replicas, eligible = [] }: PartitionImage,
-  next: { readonly isr: readonly number[]; readonly left: readonly number[]; readonly minInSync: number }
+  partition: PartitionImage,
+  next: { readonly isr: readonly number[]; readonly left: readonly number[]; readonly minInSync: MinInSyncSetting }
 ): readonly number[] {
+  const { replicas, eligible = [] } = partition
   const { isr, left, minInSync } = next
-  if (isr.length >= Math.min(minInSync, replicas.length)) return []
+  if (isr.length >= effectiveMinInSync(minInSync, partition)) return []
   return replicas.filter(nodeId => !isr.includes(nodeId) && (eligible.includes(nodeId) || left.includes(nodeId)))
 }
 
@@ -90,7 +97,7 @@ export function eligibleAfter(
  * With another `min.insync.replicas`: if those in sync commit records by themselves from now on, nobody else has all of
  * them any more.
  */
-export function withMinInSync(partition: PartitionImage, minInSync: number): PartitionImage {
+export function withMinInSync(partition: PartitionImage, minInSync: MinInSyncSetting): PartitionImage {
   return changed(partition, { eligible: eligibleAfter(partition, { isr: partition.isr, left: [], minInSync }) })
 }
 

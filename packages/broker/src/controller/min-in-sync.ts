@@ -1,65 +1,54 @@
-// Adapts min.insync.replicas of a topic whose number of replicas has changed, as a new topic would have it.
-import type { Controller } from './controller.ts'
-import type { MetadataImage, TopicImage } from './image.ts'
-import { isMoving, originalReplicas } from './reassignment.ts'
+// Computes the effective min.insync.replicas of a partition. Leaders, the controller and metrics all use this file.
+import type { PartitionImage, TopicImage } from './image.ts'
 
-const NAME = 'min.insync.replicas'
+export const MIN_IN_SYNC = 'min.insync.replicas'
+/** From this replication factor on the default is 2: one disk may be lost, and one broker may be down. */
+const REPLICAS_FOR_TWO = 3
 
-export interface MinInSyncOptions {
-  readonly image: MetadataImage
-  readonly controller: Pick<Controller, 'alterAllConfigs'>
-  /** Settings that a new topic with so many replicas has. */
-  readonly configsFor: (replicationFactor: number) => Iterable<readonly [string, string]>
+/** The configured min.insync.replicas; null: it is not set anywhere, so the replication factor decides. */
+export type MinInSyncSetting = number | null
+
+type Assignment = Pick<PartitionImage, 'replicas' | 'adding'>
+
+/** Replicas that a reassignment is adding do not count, or writes would stop until they have caught up. */
+export function replicationFactorOf({ replicas, adding }: Assignment): number {
+  return replicas.length - (adding?.length ?? 0)
 }
 
-/** Never while replicas are still being added: nothing could be written until they have caught up. */
-export class MinInSync {
-  readonly #options: MinInSyncOptions
-  /** Replicas of each topic at the last look, by id. */
-  #known: ReadonlyMap<string, number> | null = null
-
-  constructor(options: MinInSyncOptions) {
-    this.#options = options
-  }
-
-  /** Another broker looked meanwhile. */
-  forget(): void {
-    this.#known = null
-  }
-
-  async look(): Promise<void> {
-    const { image, controller } = this.#options
-    const [known, counts] = [this.#known, new Map<string, number>()]
-    const operations: Parameters<Controller['alterAllConfigs']>[0][number][] = []
-    for (const topic of image.topics()) {
-      const before = known?.get(topic.id)
-      const count = topic.partitions.some(isMoving) ? (before ?? fewestReplicas(topic)) : fewestReplicas(topic)
-      counts.set(topic.id, count)
-      if (before === undefined || before === count) continue
-      const changes = this.#changes(topic, before, count)
-      if (changes.length === 0) continue
-      const resource = { resource: 'topic', name: topic.name } as const
-      const how = { validateOnly: false, isReplacement: false, isAutomatic: true }
-      operations.push({ ...resource, ...how, operations: changes })
-    }
-    this.#known = counts
-    if (operations.length > 0) await controller.alterAllConfigs(operations)
-  }
-
-  /** What somebody has chosen stays, as long as the topic has so many replicas: nothing could be written. */
-  #changes({ configs, automatic }: TopicImage, before: number, count: number) {
-    const { configsFor } = this.#options
-    const [had, has] = [new Map(configsFor(before)), new Map(configsFor(count))]
-    const gone = [...had].filter(([name]) => !has.has(name) && automatic?.has(name)).map(([name]) => name)
-    if (count < before && Number(configs.get(NAME) ?? 1) > count && !gone.includes(NAME)) gone.push(NAME)
-    const come = [...has].filter(([name]) => !had.has(name) && !configs.has(name))
-    return [
-      ...gone.map(name => ({ name, do: 'delete' }) as const),
-      ...come.map(([name, value]) => ({ name, do: 'set', value }) as const)
-    ]
-  }
+export function defaultMinInSync(replicationFactor: number): number {
+  return replicationFactor < REPLICAS_FOR_TWO ? 1 : 2
 }
 
-function fewestReplicas({ partitions }: TopicImage): number {
-  return Math.min(...partitions.map(partition => originalReplicas(partition).length))
+/** The smallest ISR with which the partition commits records. As in Kafka 4, it is capped at the replication factor. */
+export function effectiveMinInSync(setting: MinInSyncSetting, partition: Assignment): number {
+  const replicationFactor = replicationFactorOf(partition)
+  return Math.min(setting ?? defaultMinInSync(replicationFactor), replicationFactor)
+}
+
+/**
+ * The setting of a topic on a broker whose own setting is `ofBroker`. A default that is stored for older brokers (see
+ * MinInSyncPolicy) is a lower bound: the controller may rely on it.
+ */
+export function minInSyncOfTopic(
+  { configs, automatic }: Pick<TopicImage, 'configs' | 'automatic'>,
+  ofBroker: MinInSyncSetting
+): MinInSyncSetting {
+  const own = parseMinInSync(configs.get(MIN_IN_SYNC))
+  if (own === null) return ofBroker
+  return automatic?.has(MIN_IN_SYNC) === true ? Math.max(own, ofBroker ?? own) : own
+}
+
+/** Like every stored setting, one that cannot be parsed counts as not set. */
+export function parseMinInSync(text: string | null | undefined): MinInSyncSetting {
+  const value = Number(text ?? Number.NaN)
+  return Number.isInteger(value) && value >= 1 ? value : null
+}
+
+/** The settings that a user has set on the topic, without stored defaults. */
+export function explicitConfigs({
+  configs,
+  automatic
+}: Pick<TopicImage, 'configs' | 'automatic'>): ReadonlyMap<string, string> {
+  if (automatic === undefined || automatic.size === 0) return configs
+  return new Map([...configs].filter(([key]) => !automatic.has(key)))
 }

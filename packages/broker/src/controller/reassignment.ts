@@ -1,31 +1,47 @@
-// Moves a partition to other brokers: new replicas catch up first, then the old ones go (KIP-455).
+// Reassigns a partition to other brokers: the new replicas catch up first, then the old ones are removed (KIP-455).
 import type { ErrorName } from '@streambus/protocol'
-import { changed, type Electorate, elect, eligibleAfter } from './election.ts'
+import { changed, completeReplicas, type Electorate, elect, eligibleAfter } from './election.ts'
 import type { PartitionImage } from './image.ts'
+import { effectiveMinInSync } from './min-in-sync.ts'
 
-/** Begins a move to `target`, or to another target than before. */
+/**
+ * Starts a reassignment, or gives a running one another target. A replica that the earlier target added and that has
+ * all committed records may be the only one that does. It stays until the end, in both `adding` and `removing`.
+ */
 export function reassign(partition: PartitionImage, target: readonly number[], electorate: Electorate): PartitionImage {
   const original = originalReplicas(partition)
-  const adding = target.filter(nodeId => !original.includes(nodeId))
-  const removing = original.filter(nodeId => !target.includes(nodeId))
+  const abandoned = completeReplicas(partition).filter(id => !original.includes(id) && !target.includes(id))
+  const adding = [...target.filter(nodeId => !original.includes(nodeId)), ...abandoned]
+  const removing = [...original.filter(nodeId => !target.includes(nodeId)), ...abandoned]
   const moved = withReplicas(partition, { replicas: [...target, ...removing], adding, removing }, electorate)
   return finishReassignment(moved, electorate)
 }
 
-/** Back to where the partition was. Refused when that would leave nobody who has all records. */
+/** Reverts to the original replicas. Rejected if that drops a complete replica and leaves too small an ISR. */
 export function cancelReassignment(partition: PartitionImage, electorate: Electorate): PartitionImage | ErrorName {
   if (!isMoving(partition)) return 'NO_REASSIGNMENT_IN_PROGRESS'
   const replicas = originalReplicas(partition)
-  if (!partition.isr.some(nodeId => replicas.includes(nodeId))) return 'INVALID_REPLICA_ASSIGNMENT'
+  const removesComplete = completeReplicas(partition).some(nodeId => !replicas.includes(nodeId))
+  const isTooFew = inSyncAmong(replicas, partition, electorate) < effectiveMinInSync(electorate.minInSync, { replicas })
+  if (removesComplete && isTooFew) return 'INVALID_REPLICA_ASSIGNMENT'
   return withReplicas(partition, { replicas, adding: [], removing: [] }, electorate)
 }
 
-/** The old replicas go as soon as all new ones are in sync. */
+/**
+ * Completes the reassignment once every new replica is in the ISR and the target has the minimum ISR. Unless the whole
+ * target is in sync, it also needs as many in-sync replicas as the original replicas have now: a healthy replica is
+ * never traded for one that is down.
+ */
 export function finishReassignment(partition: PartitionImage, electorate: Electorate): PartitionImage {
+  if (!isMoving(partition)) return partition
   const { replicas, isr, adding = [], removing = [] } = partition
   const target = replicas.filter(nodeId => !removing.includes(nodeId))
-  const isReady = adding.every(nodeId => isr.includes(nodeId)) && isr.some(nodeId => target.includes(nodeId))
-  if (!isMoving(partition) || !isReady) return partition
+  if (adding.some(nodeId => target.includes(nodeId) && !isr.includes(nodeId))) return partition
+  const needed = Math.max(
+    effectiveMinInSync(electorate.minInSync, { replicas: target }),
+    Math.min(target.length, inSyncAmong(originalReplicas(partition), partition, electorate))
+  )
+  if (inSyncAmong(target, partition, electorate) < needed) return partition
   return withReplicas(partition, { replicas: target, adding: [], removing: [] }, electorate)
 }
 
@@ -33,14 +49,18 @@ export function isMoving({ adding = [], removing = [] }: PartitionImage): boolea
   return adding.length + removing.length > 0
 }
 
-/** Without those that are being added. */
+/** The replicas from before the reassignment. */
 export function originalReplicas({ replicas, adding = [] }: PartitionImage): readonly number[] {
   return replicas.filter(nodeId => !adding.includes(nodeId))
 }
 
+function inSyncAmong(replicas: readonly number[], { isr }: PartitionImage, electorate: Electorate): number {
+  return replicas.filter(nodeId => isr.includes(nodeId) && electorate.isAvailable(nodeId)).length
+}
+
 type Replicas = Required<Pick<PartitionImage, 'replicas' | 'adding' | 'removing'>>
 
-/** Whoever is no replica any more neither leads nor counts. */
+/** A removed replica also leaves the ISR and `eligible`, and gives up leadership. */
 function withReplicas(partition: PartitionImage, next: Replicas, electorate: Electorate): PartitionImage {
   const isr = partition.isr.filter(nodeId => next.replicas.includes(nodeId))
   const { minInSync } = electorate

@@ -18,6 +18,8 @@ export interface ReplicaPlanOptions {
   readonly isChosen: (partition: HeldPartition) => boolean
   /** Those that may hold the chosen partitions. */
   readonly brokers: readonly Candidate[]
+  /** Brokers that keep the replicas they have and get no new ones, because they are down. Default: none. */
+  readonly down?: readonly Candidate[]
   /** Null: each partition has as many replicas as now. Never more than there are brokers. */
   readonly replicationFactor: number | null
   /** Replicas that could stay move as well, until all brokers hold about as many. */
@@ -47,13 +49,15 @@ function isChanged({ partition: { replicas }, target }: Draft): boolean {
 
 class Planner {
   readonly #brokers: ReadonlyMap<number, Candidate>
+  readonly #down: ReadonlyMap<number, Candidate>
   readonly #replicationFactor: number | null
   /** Replicas by broker: of everything (''), and of each topic. */
   readonly #loads: Counts = new Map()
   /** The same for first replicas, which lead. */
   readonly #leads: Counts = new Map()
 
-  constructor({ partitions, brokers, replicationFactor }: ReplicaPlanOptions) {
+  constructor({ partitions, brokers, down = [], replicationFactor }: ReplicaPlanOptions) {
+    this.#down = new Map(down.map(broker => [broker.nodeId, broker]))
     this.#brokers = new Map(brokers.map(broker => [broker.nodeId, broker]))
     this.#replicationFactor = replicationFactor
     for (const { topic, replicas } of partitions) {
@@ -64,8 +68,9 @@ class Planner {
 
   /** As many replicas as there should be, on brokers that may hold them. */
   fit({ topic, replicas }: HeldPartition): number[] {
-    const wanted = Math.min(this.#replicationFactor ?? replicas.length, this.#brokers.size)
-    const target = replicas.filter(nodeId => this.#brokers.has(nodeId))
+    const downCount = replicas.filter(nodeId => this.#down.has(nodeId)).length
+    const wanted = Math.min(this.#replicationFactor ?? replicas.length, this.#brokers.size + downCount)
+    const target = replicas.filter(nodeId => this.#brokers.has(nodeId) || this.#down.has(nodeId))
     for (const nodeId of replicas) if (!target.includes(nodeId)) this.#count(topic, nodeId, -1)
     while (target.length > wanted) {
       const rest = target.slice(1).toSorted((a, b) => this.#worth(topic, target, a) - this.#worth(topic, target, b))
@@ -138,8 +143,9 @@ class Planner {
 
   /** 1: another replica is in the same rack. */
   #isNear(target: readonly number[], nodeId: number): 0 | 1 {
-    const rack = this.#brokers.get(nodeId)?.rack ?? null
-    const isSame = (other: number): boolean => other !== nodeId && this.#brokers.get(other)?.rack === rack
+    const rackOf = (id: number): string | null => (this.#brokers.get(id) ?? this.#down.get(id))?.rack ?? null
+    const rack = rackOf(nodeId)
+    const isSame = (other: number): boolean => other !== nodeId && rackOf(other) === rack
     return rack !== null && target.some(isSame) ? 1 : 0
   }
 

@@ -298,9 +298,8 @@ class ProduceCall {
       const message = 'a transactional batch needs a transactional id in the request that its producer may write with'
       return this.#refused(index, Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code, message)
     }
-    const { minInsyncReplicas } = settings
-    if (this.#acks === -1 && leader.inSyncCount < minInsyncReplicas) {
-      const have = `${leader.inSyncCount} in-sync replica(s), min.insync.replicas is ${minInsyncReplicas}`
+    if (this.#acks === -1 && leader.inSyncCount < leader.minInSync) {
+      const have = `${leader.inSyncCount} in-sync replica(s), min.insync.replicas is ${leader.minInSync}`
       return this.#refused(index, Errors.NOT_ENOUGH_REPLICAS.code, have)
     }
     const { refusal } = directory

@@ -13,6 +13,7 @@ import {
 import { storedText } from '../config/stored-text.ts'
 import type { Commands, CreatedTopic, NewTopic, PlannedBefore, Refusal } from '../controller/controller.ts'
 import type { TopicImage } from '../controller/image.ts'
+import { explicitConfigs } from '../controller/min-in-sync.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import type { ConfigCatalogue } from './config-catalogue.ts'
 import { invalid } from './config-resource.ts'
@@ -173,20 +174,22 @@ function describe(
   }
 }
 
-/** Topics without settings of their own, which are nearly all, share one description. */
+/** Topics without settings of their own, which are nearly all, share one description per replication factor. */
 function configDescriber(
   configs: ConfigCatalogue,
   { apiVersion }: RequestContext
 ): (topic: TopicImage) => ConfigAnswer[] | null {
-  const rowsOf = (own: ReadonlyMap<string, string>): ConfigAnswer[] =>
-    configs.describeTopic(own).map(({ name, value, isReadOnly, source, isSensitive }) => {
+  const rowsOf = (topic: TopicImage): ConfigAnswer[] =>
+    configs.describeTopic(explicitConfigs(topic), topic).map(({ name, value, isReadOnly, source, isSensitive }) => {
       return { name, value: isSensitive ? null : value, readOnly: isReadOnly, configSource: source, isSensitive }
     })
-  let plain: ConfigAnswer[] | null = null
+  const plain = new Map<number, ConfigAnswer[]>()
   return topic => {
     if (apiVersion < CONFIGS_SINCE) return null
-    if (topic.configs.size > 0) return rowsOf(topic.configs)
-    plain ??= rowsOf(topic.configs)
-    return plain
+    if (explicitConfigs(topic).size > 0) return rowsOf(topic)
+    const replicationFactor = topic.partitions.reduce((most, { replicas }) => Math.max(most, replicas.length), 0)
+    const rows = plain.get(replicationFactor) ?? rowsOf(topic)
+    plain.set(replicationFactor, rows)
+    return rows
   }
 }

@@ -11,6 +11,7 @@ import {
 import type { DescribedSetting } from '../config/describe.ts'
 import { ConfigSource } from '../config/dynamic.ts'
 import type { MetadataImage } from '../controller/image.ts'
+import { explicitConfigs } from '../controller/min-in-sync.ts'
 import { type ConfigCatalogue, rowsOf, STRING_TYPE } from './config-catalogue.ts'
 import { type ConfigTarget, invalid, repeatedResources, resolveResource, resourceKey } from './config-resource.ts'
 import type { Handler } from './handler.ts'
@@ -68,6 +69,8 @@ function rowsFor(
   { image, configs }: DescribeConfigsDependencies,
   { resource, name }: ConfigTarget
 ): readonly DescribedSetting[] {
+  const topic = resource === 'topic' ? image.topicByName(name) : undefined
+  if (topic !== undefined) return configs.describeTopic(explicitConfigs(topic), topic)
   const own = image.configsOf(resource, name)
   const rows = rowsOf(configs, resource, own)
   if (resource !== 'broker') return rows

@@ -39,5 +39,7 @@ export function listPartitionReassignmentsHandler({
 }
 
 function move({ index, replicas, adding = [], removing = [] }: PartitionImage) {
-  return { partitionIndex: index, replicas, addingReplicas: adding, removingReplicas: removing }
+  // A replica that only an earlier target added is in both lists; Kafka's tools expect them to be disjoint.
+  const addingReplicas = adding.filter(nodeId => !removing.includes(nodeId))
+  return { partitionIndex: index, replicas, addingReplicas, removingReplicas: removing }
 }

@@ -1,5 +1,6 @@
 // Interface through which request handlers read and check settings.
 import type { DescribedSetting } from '../config/describe.ts'
+import type { TopicImage } from '../controller/image.ts'
 import type { ConfigResource } from '../controller/records.ts'
 
 /** Kafka's `ConfigType` code of strings. */
@@ -10,8 +11,8 @@ export const LIST_TYPE = 7
 
 /** What the admin handlers need to know of settings: every key there is, and what may be set. */
 export interface ConfigCatalogue {
-  /** Every topic setting, in force for a topic with these settings of its own. */
-  describeTopic(own: ReadonlyMap<string, string>): readonly DescribedSetting[]
+  /** Every topic setting, in force for a topic with these settings of its own. `topic`: for computed defaults. */
+  describeTopic(own: ReadonlyMap<string, string>, topic?: TopicImage): readonly DescribedSetting[]
   /** Every setting of this broker. */
   describeBroker(): readonly DescribedSetting[]
   /** Every setting that a group may have of its own, in force for one with these. */

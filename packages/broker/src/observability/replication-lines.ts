@@ -1,4 +1,6 @@
 // Writes to the log what a person may want to know of replication.
+import type { ControllerEvent } from '../controller/controller-probe.ts'
+import type { Violation } from '../controller/partition-invariants.ts'
 import type { Replica } from '../partition/replica.ts'
 import type { ReplicationEvents } from '../replication/replication.ts'
 import type { Log } from './log.ts'
@@ -23,6 +25,15 @@ export function uncleanElectionLines(log: Log, repeated: RepeatedLines) {
     const fields = { event: 'unclean_election', topic, partition, leader }
     const message = 'a replica leads that was not in sync: acknowledged records that it lacks are lost'
     repeated.write('unclean', { log, level: 'warn', message, fields })
+  }
+}
+
+/** Logs partition changes that the controller rejected. Commands check their own input, so each one is a bug. */
+export function violationLines(log: Log, repeated: RepeatedLines) {
+  return (command: ControllerEvent, { topic, partition, reason }: Violation): void => {
+    const fields = { event: 'partition_change_rejected', command, topic, partition }
+    const message = `the controller rejected an unsafe partition change: ${reason}; please report this as a bug`
+    repeated.remind(`violation ${topic}-${partition}`, { log, level: 'error', message, fields })
   }
 }
 

@@ -1,5 +1,6 @@
 // Decides what becomes of a replica whose log is damaged, so that nothing is lost that another one has.
 import type { PartitionImage } from '../controller/image.ts'
+import { effectiveMinInSync, type MinInSyncSetting } from '../controller/min-in-sync.ts'
 
 /**
  * What the leader of a partition may think that a replica here has. `silent`: nothing; it has not asked since another
@@ -15,7 +16,7 @@ export interface DamagedReplica {
   readonly nodeId: number
   readonly standing: Standing
   /** `min.insync.replicas` of the topic. */
-  readonly minInSync: number
+  readonly minInSync: MinInSyncSetting
 }
 
 /** An empty replica that somebody could elect would cost what was acknowledged: that comes before everything else. */
@@ -27,7 +28,8 @@ export function damageStep(partition: PartitionImage, { nodeId, standing, minInS
   if (standing === 'withdrawing') return 'keep'
   if (standing === 'counted') {
     // Producers would be refused, and a replica that is away now may come back first.
-    const isNeeded = isr.includes(nodeId) && others.length < minInSync && isr.length < replicas.length
+    const isShort = others.length < effectiveMinInSync(minInSync, partition)
+    const isNeeded = isr.includes(nodeId) && isShort && isr.length < replicas.length
     return isNeeded ? 'keep' : 'withdraw'
   }
   return isr.includes(nodeId) || eligible.includes(nodeId) ? 'resign' : 'replace'

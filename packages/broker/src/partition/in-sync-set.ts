@@ -1,5 +1,6 @@
 // Which replicas of a partition count, and up to where all of them have its records on their disks.
 import { assert, type Clock } from '@streambus/base'
+import { effectiveMinInSync, type MinInSyncSetting } from '../controller/min-in-sync.ts'
 import type { ReplicationProbe } from './replication-probe.ts'
 
 /** What the metadata says of a partition's replicas. */
@@ -138,8 +139,8 @@ export class InSyncSet {
     return this.#host.isUpToDate()
   }
 
-  get replicaCount(): number {
-    return this.#roles.replicas.length
+  minInSync(setting: MinInSyncSetting): number {
+    return effectiveMinInSync(setting, this.#roles)
   }
 
   /** The metadata has the last word, as far as it is newer. */
@@ -152,8 +153,8 @@ export class InSyncSet {
    * Up to where every replica that counts has the records, when the leader has them up to `ownOffset`; −1: that is not
    * known, or they are fewer than `minInsync`.
    */
-  ackedOffset(ownOffset: number, minInsync: number): number {
-    if (this.size < Math.min(minInsync, this.replicaCount)) return -1
+  ackedOffset(ownOffset: number, minInsync: MinInSyncSetting): number {
+    if (this.size < this.minInSync(minInsync)) return -1
     let ackedOffset = ownOffset
     for (const follower of this.#followers) {
       if (follower.endOffset < ackedOffset && this.#counts(follower)) ackedOffset = follower.endOffset

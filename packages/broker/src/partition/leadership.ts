@@ -102,6 +102,11 @@ export class Leadership {
     return this.#inSync === null ? 1 : this.#inSync.size
   }
 
+  /** The effective min.insync.replicas. */
+  get minInSync(): number {
+    return this.#inSync?.minInSync(this.replica.settings.minInsyncReplicas) ?? 1
+  }
+
   /** What is known of the other replicas; null: there are none. */
   get inSync(): InSyncSet | null {
     return this.#inSync
@@ -117,7 +122,7 @@ export class Leadership {
 
   /** Nothing more is committed until more replicas are in sync; what was committed before is known. */
   get isShortOfReplicas(): boolean {
-    return this.#inSync !== null && this.inSyncCount < this.replica.settings.minInsyncReplicas && this.isEndKnown
+    return this.inSyncCount < this.minInSync && this.isEndKnown
   }
 
   /** What the metadata says of the replicas; for each change of it, in order. */
@@ -158,8 +163,7 @@ export class Leadership {
   #inSyncChanged(): void {
     if (this.#endedBy !== null) return
     this.#acknowledge()
-    const minInsync = this.replica.settings.minInsyncReplicas
-    if (this.inSyncCount < minInsync) this.#commits.failAll('NOT_ENOUGH_REPLICAS_AFTER_APPEND')
+    if (this.inSyncCount < this.minInSync) this.#commits.failAll('NOT_ENOUGH_REPLICAS_AFTER_APPEND')
   }
 
   /**

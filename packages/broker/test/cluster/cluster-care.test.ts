@@ -34,7 +34,6 @@ async function open() {
     cluster,
     controller,
     isThere: ({ nodeId }) => !state.away.includes(nodeId),
-    configsFor: () => [],
     ownTopics: () => new Map([['t', state.wanted]]),
     isBalanced: () => true,
     balanceMs: () => 1_000,

@@ -1,13 +1,18 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import type { ControllerEvent } from '../../src/controller/controller-probe.ts'
 import { elect, preferLeader, withMinInSync } from '../../src/controller/election.ts'
 import type { PartitionImage } from '../../src/controller/image.ts'
 import { alterInSync } from '../../src/controller/in-sync.ts'
+import { effectiveMinInSync, type MinInSyncSetting } from '../../src/controller/min-in-sync.ts'
+import { changeViolation } from '../../src/controller/partition-invariants.ts'
 import { cancelReassignment, isMoving, reassign } from '../../src/controller/reassignment.ts'
 
 const BROKERS = [1, 2, 3, 4, 5]
 
 const nodes = (minLength: number) => fc.uniqueArray(fc.constantFrom(...BROKERS), { minLength, maxLength: 3 })
+
+const minimum = fc.constantFrom<MinInSyncSetting>(null, 1, 2, 3)
 
 const step = fc.oneof(
   { weight: 3, arbitrary: fc.record({ do: fc.constant('leave' as const), who: fc.constantFrom(...BROKERS) }) },
@@ -15,9 +20,9 @@ const step = fc.oneof(
   { weight: 3, arbitrary: fc.record({ do: fc.constant('catch-up' as const), who: fc.constantFrom(...BROKERS) }) },
   { weight: 1, arbitrary: fc.record({ do: fc.constant('lag' as const), who: fc.constantFrom(...BROKERS) }) },
   { weight: 3, arbitrary: fc.record({ do: fc.constant('commit' as const) }) },
-  { weight: 1, arbitrary: fc.record({ do: fc.constant('move' as const), to: nodes(1) }) },
+  { weight: 3, arbitrary: fc.record({ do: fc.constant('move' as const), to: nodes(1) }) },
   { weight: 1, arbitrary: fc.record({ do: fc.constant('cancel' as const) }) },
-  { weight: 1, arbitrary: fc.record({ do: fc.constant('require' as const), min: fc.integer({ min: 1, max: 3 }) }) },
+  { weight: 1, arbitrary: fc.record({ do: fc.constant('require' as const), min: minimum }) },
   { weight: 1, arbitrary: fc.record({ do: fc.constant('prefer' as const) }) }
 )
 
@@ -31,7 +36,7 @@ class World {
   partition: PartitionImage
   readonly electorate
 
-  constructor(replicas: readonly number[], minInSync: number) {
+  constructor(replicas: readonly number[], minInSync: MinInSyncSetting) {
     this.electorate = { minInSync, isAvailable: (nodeId: number) => this.available.has(nodeId) }
     const [leader = -1] = replicas
     this.partition = { index: 0, leader, leaderEpoch: 0, partitionEpoch: 0, replicas, isr: replicas }
@@ -69,21 +74,25 @@ class World {
     const proposal = { nodeId, leaderEpoch, partitionEpoch, isr: [...new Set(isr)] }
     const answer = alterInSync(this.partition, proposal, this.electorate)
     if (typeof answer !== 'string') for (const id of isr) this.has.set(id, this.committed)
-    this.#become(answer)
+    this.#become(answer, 'alter_in_sync')
   }
 
   #commit(): void {
-    const { leader, isr, replicas } = this.partition
-    if (leader === -1 || isr.length < Math.min(this.electorate.minInSync, replicas.length)) return
+    const { leader, isr } = this.partition
+    if (leader === -1 || isr.length < effectiveMinInSync(this.electorate.minInSync, this.partition)) return
     this.committed++
     for (const nodeId of isr) this.has.set(nodeId, this.committed)
   }
 
-  #become(next: PartitionImage | string): void {
+  #become(next: PartitionImage | string, event: ControllerEvent = 'reassign'): void {
     if (typeof next === 'string') return
     const before = this.partition
     this.partition = next
     const { leader, leaderEpoch, partitionEpoch, replicas, isr, eligible = [] } = next
+    expect(changeViolation(before, next, { event, minInSync: this.electorate.minInSync })).toBeNull()
+    expect([...isr, ...eligible].filter(nodeId => this.has.get(nodeId) === this.committed)).not.toEqual([])
+    // A removed replica deletes its log.
+    for (const nodeId of before.replicas) if (!replicas.includes(nodeId)) this.has.set(nodeId, 0)
     if (leader !== -1) {
       expect(isr).toContain(leader)
       expect(this.available).toContain(leader)
@@ -98,21 +107,16 @@ class World {
 
 test('whoever comes and goes, a leader is in sync, available and has all that was committed', () => {
   fc.assert(
-    fc.property(
-      nodes(1),
-      fc.integer({ min: 1, max: 3 }),
-      fc.array(step, { maxLength: 60, size: 'max' }),
-      (replicas, min, steps) => {
-        const world = new World(replicas, min)
-        for (const action of steps) world.take(action)
-        // When all are back, somebody leads again and a move comes to its end.
-        for (const who of BROKERS) world.take({ do: 'return', who })
-        expect(world.partition.leader).not.toBe(-1)
-        for (const who of world.partition.replicas) world.take({ do: 'catch-up', who })
-        expect(isMoving(world.partition)).toBe(false)
-        expect(new Set(world.partition.isr)).toEqual(new Set(world.partition.replicas))
-      }
-    ),
-    { numRuns: 100 }
+    fc.property(nodes(1), minimum, fc.array(step, { maxLength: 60, size: 'max' }), (replicas, min, steps) => {
+      const world = new World(replicas, min)
+      for (const action of steps) world.take(action)
+      // When all are back, somebody leads again and a move comes to its end.
+      for (const who of BROKERS) world.take({ do: 'return', who })
+      expect(world.partition.leader).not.toBe(-1)
+      for (const who of world.partition.replicas) world.take({ do: 'catch-up', who })
+      expect(isMoving(world.partition)).toBe(false)
+      expect(new Set(world.partition.isr)).toEqual(new Set(world.partition.replicas))
+    }),
+    { numRuns: 500 }
   )
 })

@@ -11,6 +11,8 @@ import type { MetadataImage, TopicImage } from '../../src/controller/image.ts'
 import type { MetadataHome } from '../../src/controller/metadata-home.ts'
 import { MetadataQuorum, type MetadataQuorumOptions } from '../../src/controller/metadata-quorum.ts'
 import { MetadataStore } from '../../src/controller/metadata-store.ts'
+import { MinInSyncPolicy } from '../../src/controller/min-in-sync-policy.ts'
+import type { Violation } from '../../src/controller/partition-invariants.ts'
 
 /** Each start draws other ids, as a real one does. */
 let starts = 0
@@ -54,8 +56,10 @@ export interface HarnessOptions {
   readonly brokerIds?: readonly number[]
   readonly isClean?: boolean
   readonly probe?: ControllerProbe
-  readonly minInSync?: number
-  readonly configsFor?: NonNullable<ControllerOptions['configsFor']>
+  /** The static broker setting; null: not set. Default: 1. */
+  readonly minInSync?: number | null
+  /** Default: no. */
+  readonly storesDefault?: () => boolean
   /** Default: 1. */
   readonly replicationFactor?: number
   /** Default: only the setting `bad` is wrong. */
@@ -82,7 +86,12 @@ export async function openController(options: HarnessOptions = {}) {
   disk.syncDirectory('/')
   const log = openQuorum(disk, clock)
   const store = new MetadataStore(clock)
+  const { minInSync: staticSetting = 1, storesDefault = () => false } = options
+  const minInSync = new MinInSyncPolicy({ image: store.image, nodeId: 1, staticSetting, storesDefault })
+  const violations: Violation[] = []
   const queue = new CommandQueue({
+    minInSync: topic => minInSync.forController(topic),
+    onViolation: (_event, violation) => violations.push(violation),
     stream: log,
     store,
     clock,
@@ -95,15 +104,13 @@ export async function openController(options: HarnessOptions = {}) {
     prng: new SeededPrng(++starts),
     defaults: () => ({ partitionCount: 2, replicationFactor: options.replicationFactor ?? 1 }),
     placement: () => nodeId => `directory-${nodeId}`,
-    ...(options.configsFor !== undefined && { configsFor: options.configsFor }),
+    minInSync,
     roomProblem: () => null,
     configChanges: options.configChanges ?? plainChanges,
     configProblem: options.configProblem ?? (configs => (configs.has('bad') ? 'bad is not a setting' : null))
   })
   await log.start({ follower: store, decider: queue })
-  const rules = ({ configs }: TopicImage) => {
-    return { minInSync: Number(configs.get('min.insync.replicas') ?? options.minInSync ?? 1), mayForget: false }
-  }
+  const rules = (topic: TopicImage) => ({ minInSync: minInSync.forController(topic), mayForget: false })
   const cluster = new ClusterCommands({
     queue,
     image: store.image,
@@ -114,7 +121,7 @@ export async function openController(options: HarnessOptions = {}) {
     await cluster.register({ nodeId, host: `h${nodeId}`, port: 9092, rack: null, isClean, clusterId: 'cluster' })
     await cluster.changeBroker({ nodeId, isFenced: false, isStopping: false })
   }
-  return { disk, clock, log, store, queue, controller, cluster }
+  return { disk, clock, log, store, queue, controller, cluster, minInSync, violations }
 }
 
 /** A topic to create, with all defaults. */

@@ -168,12 +168,12 @@ test('acks other than -1, 0, 1, a partition named twice, an unknown partition', 
   ])
 })
 
-test('min.insync.replicas above the replicas there are: refused before anything is written', async () => {
+test('min.insync.replicas is capped at the replication factor', async () => {
   const plane = await openDataPlane({ settings: { minInsyncReplicas: 2 } })
   await plane.createTopic('t')
-  expect(produced(produce(plane, batchOf(['x'])))?.errorCode).toBe(Errors.NOT_ENOUGH_REPLICAS.code)
-  expect(plane.partitions.find('t', 0)?.log.logEndOffset).toBe(0)
-  expect(produced(produce(plane, batchOf(['x']), { acks: 1 }))?.errorCode).toBe(0)
+  const response = produce(plane, batchOf(['x']))
+  await plane.settle()
+  expect(produced(response)?.errorCode).toBe(0)
 })
 
 test('while its directory refuses writes, producers are told why and can retry; everything else is served', async () => {

@@ -2,10 +2,16 @@
 import { Errors, unregisterBrokerApi } from '@streambus/protocol'
 import { BrokerError, type ClusterClient, sleep } from '@streambus/wire-client'
 import { check } from '../answers.ts'
-import { type ClusterState, nameOf, type PartitionState } from '../brokers/cluster-state.ts'
-import { listed } from '../brokers/judge-cluster.ts'
+import {
+  type ClusterState,
+  nameOf,
+  type PartitionState,
+  readClusterState,
+  readMoves
+} from '../brokers/cluster-state.ts'
+import { counted, listed } from '../brokers/judge-cluster.ts'
 import { readLedCluster } from '../brokers/led-cluster.ts'
-import { beginMoves, fewerCopies, type Plan, planMoves, printPlan, untilMoved } from '../brokers/moves.ts'
+import { beginMoves, fewerCopies, type Plan, planMoves, printPlan, settled, untilMoved } from '../brokers/moves.ts'
 import { readQuorum } from '../brokers/quorum-state.ts'
 import { withCluster } from '../cluster.ts'
 import { confirm } from '../confirm.ts'
@@ -71,7 +77,25 @@ async function planFor(
     throw new BrokerError(Errors.INVALID_REQUEST, `broker ${id}`, `${what}; ${wayOut}`)
   }
   const isChosen = ({ replicas }: { readonly replicas: readonly number[] }): boolean => replicas.includes(id)
-  return planMoves(cluster, state, { onto, isChosen, replicationFactor: null, isSpread: false })
+  const down = othersDown(state, id).map(({ id: nodeId, rack }) => ({ nodeId, rack }))
+  const plan = await planMoves(cluster, state, { onto, down, isChosen, replicationFactor: null, isSpread: false })
+  if (state.brokers.some(broker => broker.id === id && broker.isThere)) requireOthersLive(state, plan, id)
+  return plan
+}
+
+function othersDown({ brokers }: ClusterState, id: number): ClusterState['brokers'] {
+  return brokers.filter(broker => !broker.isThere && broker.id !== id)
+}
+
+/** A live broker gives up no replica while another broker that the partition needs is down. Throws BrokerError. */
+function requireOthersLive(state: ClusterState, { moves }: Plan, id: number): void {
+  const isNeeded = ({ id: other }: { readonly id: number }): boolean =>
+    moves.some(({ replicas, target }) => target.includes(other) || target.length < replicas.length)
+  const needed = othersDown(state, id).find(isNeeded)
+  if (needed === undefined) return
+  const remedy = `start it first; if it will not come back, run \`streambus cluster leave ${needed.id}\` first`
+  const reason = `it is down, and partitions of broker ${id} would have fewer live replicas without it`
+  throw new BrokerError(Errors.REPLICA_NOT_AVAILABLE, `broker ${needed.id}`, `${reason}: ${remedy}`)
 }
 
 /** Partitions without a leader: what they have is on a broker that is away. */
@@ -101,7 +125,29 @@ async function move(
   await beginMoves(cluster, plan.moves)
   const lost = lostWith(state, id)
   if (lost.length > 0) await elect(cluster, lost)
-  await untilMoved(call, cluster, [...plan.moves, ...leaving])
+  const ours = [...plan.moves, ...leaving]
+  const isLive = state.brokers.some(broker => broker.id === id && broker.isThere)
+  const pending = isLive || othersDown(state, id).length === 0 ? new Set() : await dependOnDown(cluster, id)
+  await untilMoved(
+    call,
+    cluster,
+    ours.filter(each => !pending.has(nameOf(each)))
+  )
+  const count = (await readMoves(cluster)).filter(move => pending.has(nameOf(move))).length
+  if (count === 0) return
+  const what = `${counted(count, 'reassignment')} may not complete until the other brokers that are down return or leave`
+  call.io.stderr.line(`${what}; see \`streambus cluster status\``)
+}
+
+/**
+ * Partitions whose target includes another broker that is down. They may stay below the minimum ISR until that broker
+ * leaves too, so waiting for them would make it impossible to remove two dead brokers.
+ */
+async function dependOnDown(cluster: ClusterClient, id: number): Promise<ReadonlySet<string>> {
+  const state = await readClusterState(cluster)
+  const down = othersDown(state, id).map(broker => broker.id)
+  const pending = settled(state).filter(({ replicas }) => replicas.some(replica => down.includes(replica)))
+  return new Set(pending.map(nameOf))
 }
 
 /** False: it has got new partitions meanwhile. */

@@ -115,8 +115,8 @@ function retention(settings: Settings): Danger | null {
 function replication(settings: Settings): Danger | null {
   const [least, replicas] = [number(settings, 'min.insync.replicas'), number(settings, 'default.replication.factor')]
   if (least === null || replicas === null || least <= replicas) return null
-  const found = `min.insync.replicas=${least} is above default.replication.factor=${replicas}: acks=all never succeeds in new topics`
-  return { state: 'failed', found, wayOut: `set min.insync.replicas to 1 … ${replicas}` }
+  const found = `min.insync.replicas=${least} is above default.replication.factor=${replicas}: new topics may use ${replicas} instead`
+  return warn(found, `set default.replication.factor to ${least} or more`)
 }
 
 function sizes(settings: Settings): Danger | null {

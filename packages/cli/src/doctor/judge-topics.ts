@@ -1,5 +1,5 @@
 // `doctor` check: dangerous settings of single topics.
-import { type Finding, failed, ok, skipped, warning } from './finding.ts'
+import { type Finding, ok, skipped, warning } from './finding.ts'
 import type { Gathered, TopicFacts } from './gathered.ts'
 
 const CHECK = 'topics'
@@ -17,8 +17,8 @@ function judgeTopic({ name, replicas, settings }: TopicFacts): Finding[] {
   const found: Finding[] = []
   const least = Number(settings.get('min.insync.replicas') ?? 1)
   if (least > replicas) {
-    const what = `${name}: min.insync.replicas=${least} with ${replicas} replicas: acks=all never succeeds`
-    found.push(failed(CHECK, what, `set it to 1 … ${replicas}`))
+    const what = `${name}: min.insync.replicas=${least} with ${replicas} replicas: it is capped at ${replicas}`
+    found.push(warning(CHECK, what, `add replicas with \`streambus cluster reassign ${name} --replicas ${least}\``))
   }
   if (settings.get('flush.policy') === 'os') {
     const what = `${name}: flush.policy=os: acks=all is answered before the disk has it`

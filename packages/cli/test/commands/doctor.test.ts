@@ -140,9 +140,9 @@ describe('doctor', () => {
       'min.insync.replicas=2'
     ])
     const { report, exitCode } = await examine('-b', broker.bootstrap, '--admin', 'none')
-    expect(exitCode).toBe(1)
+    expect(exitCode).toBe(0)
     expect(report.checks.filter(({ check }) => check === 'topics')).toMatchObject([
-      { state: 'failed', found: expect.stringMatching(/^fast: min\.insync/) },
+      { state: 'warning', found: expect.stringMatching(/^fast: min\.insync/) },
       { state: 'warning', found: expect.stringMatching(/^fast: flush\.policy=os/) }
     ])
     await run(['topic', 'delete', 'fast', '-b', broker.bootstrap, '--yes'])

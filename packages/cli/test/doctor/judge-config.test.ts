@@ -23,7 +23,7 @@ describe('settings', () => {
     [{ 'log.retention.minutes': '0', 'log.retention.hours': '168' }, 'warning'],
     [{ 'log.retention.bytes': '0' }, 'warning'],
     [{ 'log.retention.ms': '-1', 'log.retention.bytes': '-1' }, 'warning'],
-    [{ 'min.insync.replicas': '2', 'default.replication.factor': '1' }, 'failed'],
+    [{ 'min.insync.replicas': '2', 'default.replication.factor': '1' }, 'warning'],
     [{ 'message.max.bytes': '2000', 'socket.request.max.bytes': '2000' }, 'failed'],
     [{ 'unclean.leader.election.enable': 'true' }, 'warning'],
     [{ 'log.cleaner.enable': 'false' }, 'warning'],

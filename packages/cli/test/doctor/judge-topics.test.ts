@@ -9,7 +9,7 @@ function judge(settings: Readonly<Record<string, string>>, replicas = 1) {
 
 describe('settings of topics', () => {
   it.each([
-    [{ 'min.insync.replicas': '2' }, 'failed'],
+    [{ 'min.insync.replicas': '2' }, 'warning'],
     [{ 'flush.policy': 'os' }, 'warning'],
     [{ 'retention.ms': '0' }, 'warning'],
     [{ 'retention.bytes': '0' }, 'warning'],

@@ -43,16 +43,6 @@ function wrongProducer(name: string, alert: string, mistake: { epoch: number; se
 export const clientActs: readonly Act[] = [
   ...drills,
   {
-    name: 'a topic that wants more replicas than it has',
-    alerts: ['PartitionsUnderMinIsr'],
-    async perform(stage) {
-      const { bootstrap } = await stage.startBroker()
-      await mustRun(bootstrap, ['topic', 'create', 'wanting', '--config', 'min.insync.replicas=2'])
-      await untilAborted(stage.signal)
-      await mustRun(bootstrap, ['topic', 'delete', 'wanting'])
-    }
-  },
-  {
     name: 'a producer that sends no schema ids',
     alerts: ['SchemaValidationErrorsHigh'],
     async perform(stage) {

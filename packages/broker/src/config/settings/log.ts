@@ -247,7 +247,7 @@ export const LOG_SETTINGS = {
     default: 1,
     min: 1,
     dynamic,
-    doc: 'A write with acks=all is refused while fewer replicas than this are in sync.'
+    doc: 'A write with acks=all is rejected while the ISR is smaller than this. Capped at the replication factor. If it is not set anywhere, partitions with three or more replicas use 2.'
   }),
   'unclean.leader.election.enable': boolean({
     default: false,

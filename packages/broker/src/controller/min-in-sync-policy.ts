@@ -1,0 +1,143 @@
+// Resolves min.insync.replicas across topic, broker and cluster settings, and derives the records that a change needs.
+import { partitionRecord } from './broker-changes.ts'
+import { withMinInSync } from './election.ts'
+import type { MetadataImage, TopicImage } from './image.ts'
+import {
+  defaultMinInSync,
+  MIN_IN_SYNC,
+  type MinInSyncSetting,
+  minInSyncOfTopic,
+  parseMinInSync,
+  replicationFactorOf
+} from './min-in-sync.ts'
+import type { MetadataRecord } from './records.ts'
+
+const ALL_BROKERS = ''
+
+export interface MinInSyncPolicyOptions {
+  readonly image: MetadataImage
+  readonly nodeId: number
+  /** From this broker's static configuration. */
+  readonly staticSetting: MinInSyncSetting
+  /**
+   * Brokers that cannot compute the default may still run, or return after a rollback. The controller then stores it as
+   * a topic setting marked `isAutomatic`.
+   */
+  readonly storesDefault: () => boolean
+}
+
+/** Dynamic settings that are about to be committed, by broker id or ALL_BROKERS. */
+type PendingSettings = ReadonlyMap<string, MinInSyncSetting>
+const NONE_PENDING: PendingSettings = new Map()
+
+type ConfigRecord = Extract<MetadataRecord, { type: 'config' }>
+
+export class MinInSyncPolicy {
+  readonly #options: MinInSyncPolicyOptions
+
+  constructor(options: MinInSyncPolicyOptions) {
+    this.#options = options
+  }
+
+  /** The setting that this broker enforces as a leader. */
+  forLeader(topic: Pick<TopicImage, 'configs' | 'automatic'>): MinInSyncSetting {
+    return minInSyncOfTopic(topic, this.#ofBroker(this.#options.nodeId, NONE_PENDING))
+  }
+
+  /**
+   * The lowest setting that any leader is known to enforce. With a higher one the controller would keep replicas in
+   * `eligible` while a leader commits records without them.
+   */
+  forController(topic: TopicImage): MinInSyncSetting {
+    return this.#lowest(topic.configs.get(MIN_IN_SYNC), NONE_PENDING)
+  }
+
+  /** The default to store with a new topic; null: none. */
+  storedDefault(replicationFactor: number): string | null {
+    return this.#defaultFor(replicationFactor, NONE_PENDING)
+  }
+
+  /** The records to commit together with these config records, so that `eligible` is never stale. */
+  effectsOf(records: readonly MetadataRecord[]): readonly MetadataRecord[] {
+    const { image } = this.#options
+    const pending = new Map<string, MinInSyncSetting>()
+    const ofTopics = new Map<string, ConfigRecord>()
+    for (const record of records) {
+      if (record.type !== 'config' || record.key !== MIN_IN_SYNC) continue
+      if (record.resource === 'broker') pending.set(record.name, parseMinInSync(record.value))
+      else if (record.resource === 'topic') ofTopics.set(record.name, record)
+    }
+    const topics =
+      pending.size > 0 ? [...image.topics()] : [...ofTopics.keys()].flatMap(name => image.topicByName(name) ?? [])
+    return topics.flatMap(topic => this.#align(topic, pending, ofTopics.get(topic.name)))
+  }
+
+  /**
+   * The records that follow from changes without a config record: another replication factor, another static setting, a
+   * raised feature level, or a change by an older controller.
+   */
+  corrections(): readonly MetadataRecord[] {
+    return [...this.#options.image.topics()].flatMap(topic => this.#align(topic, NONE_PENDING, undefined))
+  }
+
+  #align(topic: TopicImage, pending: PendingSettings, change: ConfigRecord | undefined): MetadataRecord[] {
+    const records: MetadataRecord[] = []
+    let value = change === undefined ? (topic.configs.get(MIN_IN_SYNC) ?? null) : change.value
+    const isExplicit = value !== null && (change !== undefined || topic.automatic?.has(MIN_IN_SYNC) !== true)
+    const stored = isExplicit ? value : this.#nextStored(topic, value, pending)
+    if (stored !== value) {
+      value = stored
+      const record = { type: 'config', resource: 'topic', name: topic.name, key: MIN_IN_SYNC, value } as const
+      records.push(value === null ? record : { ...record, isAutomatic: true })
+    }
+    const setting = this.#lowest(value, pending)
+    for (const partition of topic.partitions) {
+      if ((partition.eligible?.length ?? 0) === 0) continue
+      const next = withMinInSync(partition, setting)
+      if (next !== partition) records.push(partitionRecord(topic, next))
+    }
+    return records
+  }
+
+  /** A stored default is removed only where that lowers no broker's minimum, or where an operator has asked for it. */
+  #nextStored({ partitions }: TopicImage, stored: string | null, pending: PendingSettings): string | null {
+    if (!this.#options.storesDefault()) return null
+    const factors = partitions.map(replicationFactorOf)
+    if (stored === null) {
+      return this.#defaultFor(
+        factors.reduce((a, b) => Math.min(a, b)),
+        pending
+      )
+    }
+    const clusterWide = this.#dynamic(ALL_BROKERS, pending)
+    const isReplaced = clusterWide !== null && (pending.has(ALL_BROKERS) || clusterWide >= Number(stored))
+    return isReplaced || factors.every(factor => defaultMinInSync(factor) === 1) ? null : stored
+  }
+
+  #defaultFor(replicationFactor: number, pending: PendingSettings): string | null {
+    const { storesDefault, nodeId } = this.#options
+    const value = defaultMinInSync(replicationFactor)
+    return storesDefault() && value > 1 && this.#ofBroker(nodeId, pending) === null ? String(value) : null
+  }
+
+  #lowest(ofTopic: string | null | undefined, pending: PendingSettings): MinInSyncSetting {
+    const { image, nodeId, storesDefault } = this.#options
+    const own = parseMinInSync(ofTopic)
+    if (own !== null) return own
+    const settings = [nodeId, ...image.brokers.keys()].map(id => this.#ofBroker(id, pending))
+    if (settings.includes(1)) return 1
+    // The computed default is at most 2, and an older leader uses 1 instead.
+    if (settings.includes(null)) return storesDefault() ? 1 : null
+    return Math.min(...(settings as number[]))
+  }
+
+  /** The static settings of other brokers are not in the metadata; they are assumed to equal this broker's. */
+  #ofBroker(nodeId: number, pending: PendingSettings): MinInSyncSetting {
+    return this.#dynamic(String(nodeId), pending) ?? this.#dynamic(ALL_BROKERS, pending) ?? this.#options.staticSetting
+  }
+
+  #dynamic(name: string, pending: PendingSettings): MinInSyncSetting {
+    const next = pending.get(name)
+    return next === undefined ? parseMinInSync(this.#options.image.configsOf('broker', name).get(MIN_IN_SYNC)) : next
+  }
+}

@@ -1,0 +1,105 @@
+// Checks every partition record against the durability invariants before the controller proposes it.
+import type { ControllerEvent } from './controller-probe.ts'
+import { completeReplicas } from './election.ts'
+import type { MetadataImage, PartitionImage, TopicImage } from './image.ts'
+import { effectiveMinInSync, type MinInSyncSetting } from './min-in-sync.ts'
+import { originalReplicas } from './reassignment.ts'
+import type { MetadataRecord } from './records.ts'
+
+export interface Violation {
+  readonly topic: string
+  readonly partition: number
+  readonly reason: string
+}
+
+export interface Proposal {
+  readonly event: ControllerEvent
+  readonly records: readonly MetadataRecord[]
+}
+
+/** The first violation in a batch of records; null: the batch is safe. */
+export function findViolation(
+  image: MetadataImage,
+  { event, records }: Proposal,
+  minInSync: (topic: TopicImage) => MinInSyncSetting
+): Violation | null {
+  const newTopics = new Map<string, string>()
+  /** The state after earlier records of the batch. */
+  const latest = new Map<string, PartitionImage>()
+  for (const record of records) {
+    if (record.type === 'topic') newTopics.set(record.id, record.name)
+    if (record.type !== 'partition') continue
+    const { topicId, index } = record
+    const topic = image.topicById(topicId)
+    const name = topic?.name ?? newTopics.get(topicId)
+    const stateOf = (at: number): PartitionImage | undefined => latest.get(`${topicId}/${at}`) ?? topic?.partitions[at]
+    const before = stateOf(index)
+    let reason: string | null
+    if (name === undefined) reason = 'the topic does not exist'
+    else if (index !== 0 && stateOf(index - 1) === undefined) reason = 'the partition before it does not exist'
+    else if (before === undefined) reason = structureViolation(record)
+    else reason = changeViolation(before, record, { event, minInSync: topic === undefined ? null : minInSync(topic) })
+    if (reason !== null) return { topic: name ?? topicId, partition: index, reason }
+    latest.set(`${topicId}/${index}`, record)
+  }
+  return null
+}
+
+/** Why a partition must not change in this way; null: it may. */
+export function changeViolation(
+  before: PartitionImage,
+  after: PartitionImage,
+  { event, minInSync }: { readonly event: ControllerEvent; readonly minInSync: MinInSyncSetting }
+): string | null {
+  // A state that was stored without this check must not block a failover.
+  const structure = structureViolation(before) === null ? structureViolation(after) : null
+  return (
+    structure ??
+    epochViolation(before, after) ??
+    completenessViolation(before, after, event) ??
+    reassignmentViolation(before, after, minInSync)
+  )
+}
+
+function structureViolation(partition: PartitionImage): string | null {
+  const { replicas, isr, leader, adding = [], removing = [] } = partition
+  if (replicas.length === 0 || new Set(replicas).size < replicas.length) return 'its replicas are empty or not distinct'
+  const stranger = [...completeReplicas(partition), ...adding, ...removing].find(id => !replicas.includes(id))
+  if (stranger !== undefined) return `broker ${stranger} is not one of its replicas`
+  if (new Set(isr).size < isr.length) return 'its ISR has a broker twice'
+  return leader === -1 || isr.includes(leader) ? null : `leader ${leader} is not in the ISR`
+}
+
+function epochViolation(before: PartitionImage, after: PartitionImage): string | null {
+  if (after.partitionEpoch < before.partitionEpoch || after.leaderEpoch < before.leaderEpoch)
+    return 'an epoch decreases'
+  const isSameEpoch = after.leaderEpoch === before.leaderEpoch
+  return after.leader !== before.leader && isSameEpoch ? 'the leader changes without a new leader epoch' : null
+}
+
+/**
+ * A replica becomes complete in three ways only: its leader adds it to the ISR, it wins an election that compared the
+ * logs, or an unclean election is recorded.
+ */
+function completenessViolation(before: PartitionImage, after: PartitionImage, event: ControllerEvent): string | null {
+  const [was, is] = [completeReplicas(before), completeReplicas(after)]
+  if (was.length > 0 && is.length === 0) return `it would lose its last complete replica (${was.join(', ')})`
+  if (event === 'alter_in_sync' && before.leader !== -1) return null
+  const isElected = event === 'recover_leaders' || (after.uncleanEpoch ?? -1) > (before.uncleanEpoch ?? -1)
+  const unproven = is.find(id => !was.includes(id) && !(isElected && id === after.leader))
+  return unproven === undefined ? null : `broker ${unproven} may lack committed records`
+}
+
+/** Only a replica that was being added and has not caught up can be dropped at any time. */
+function reassignmentViolation(
+  before: PartitionImage,
+  after: PartitionImage,
+  minInSync: MinInSyncSetting
+): string | null {
+  const [was, is] = [originalReplicas(before), originalReplicas(after)]
+  const isCompleted = was.length !== is.length || was.some(id => !is.includes(id))
+  const removesComplete = completeReplicas(before).some(id => !after.replicas.includes(id))
+  const needed = effectiveMinInSync(minInSync, after)
+  if (!(isCompleted || removesComplete) || after.isr.length >= needed) return null
+  return `the reassignment would leave ${after.isr.length} in-sync replica(s), and the minimum is ${needed}`
+}
