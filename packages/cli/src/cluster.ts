@@ -15,6 +15,7 @@ export async function withCluster<T>(
   isStopped: () => boolean = () => false
 ): Promise<T> {
   const { io, options } = call
+  const { dial } = io
   const cluster = new ClusterClient({
     bootstrap: bootstrapAddresses(options.bootstrap),
     clock: io.clock,
@@ -24,7 +25,8 @@ export async function withCluster<T>(
         clientId: CLIENT_ID,
         requestTimeoutMs: options.timeout,
         clock: io.clock,
-        security: options.security ?? null
+        security: options.security ?? null,
+        ...(dial !== undefined && { dial: () => dial(address) })
       }),
     onRetry(error) {
       // Thrown from here, it ends the attempts.

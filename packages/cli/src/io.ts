@@ -1,7 +1,8 @@
 // Types of a command and of what it may use: streams, environment, clock, interrupts and options.
+import type { Socket } from 'node:net'
 import type { Readable } from 'node:stream'
 import type { Clock } from '@streambus/base'
-import type { ClientSecurity } from '@streambus/wire-client'
+import type { Address, ClientSecurity } from '@streambus/wire-client'
 import type { Sink } from './sink.ts'
 
 /** The world as a command sees it; tests give another one. */
@@ -11,6 +12,8 @@ export interface Io {
   readonly stderr: Sink
   readonly env: Readonly<Record<string, string | undefined>>
   readonly clock: Clock
+  /** Opens a connection to a broker. Default: TCP. */
+  readonly dial?: (address: Address) => Promise<Socket>
   /** Calls `run` at the first SIGINT or SIGTERM; the second one ends the process. Returns how to undo that. */
   onInterrupt(run: () => void): () => void
 }

@@ -1,7 +1,7 @@
 // The connections of a simulated client, which uses the product's own client.
 import type { Clock } from '@streambus/base'
-import { greet, type Sockets } from '@streambus/raft/network'
-import { ClusterClient, Connection } from '@streambus/wire-client'
+import { greet, type Socket, type Sockets } from '@streambus/raft/network'
+import { type Address, ClusterClient, Connection } from '@streambus/wire-client'
 import { addressOf, nameOf } from './machine.ts'
 
 /** Nobody waits longer for an answer; it may still come. */
@@ -14,8 +14,8 @@ export interface ClientOptions {
   readonly brokers: readonly number[]
 }
 
-/** Clients come as visitors of the port between brokers: the same requests reach the same handlers. */
-export function openClient({ id, clock, sockets, brokers }: ClientOptions): ClusterClient {
+/** Clients connect to the inter-broker listener, where the same requests reach the same handlers. */
+export function dialerOf(id: number, sockets: Sockets): (address: Address) => Promise<Socket> {
   const hello = {
     protocol: 'streambus-raft',
     version: 1,
@@ -25,6 +25,11 @@ export function openClient({ id, clock, sockets, brokers }: ClientOptions): Clus
     to: null,
     isForProgram: true
   } as const
+  return async ({ host, port }) => (await greet(`${host}:${port}`, hello, sockets)).socket
+}
+
+export function openClient({ id, clock, sockets, brokers }: ClientOptions): ClusterClient {
+  const dial = dialerOf(id, sockets)
   const port = Number(addressOf(0).split(':')[1])
   return new ClusterClient({
     bootstrap: brokers.map(broker => ({ host: nameOf(broker), port })),
@@ -36,7 +41,7 @@ export function openClient({ id, clock, sockets, brokers }: ClientOptions): Clus
         clock,
         connectTimeoutMs: REQUEST_TIMEOUT_MS,
         requestTimeoutMs: REQUEST_TIMEOUT_MS,
-        dial: async () => (await greet(`${address.host}:${address.port}`, hello, sockets)).socket
+        dial: () => dial(address)
       })
   })
 }

@@ -10,12 +10,13 @@ import type { Running } from './parts.ts'
 import type { Wires } from './wires.ts'
 
 const PORT = 9_000
+export const LOG_DIR = '/data'
 
 const SETTINGS = {
   'admin.listener': 'none',
   'schema.registry.listener': 'none',
   'metrics.enabled': 'false',
-  'log.dirs': '/data',
+  'log.dirs': LOG_DIR,
   'group.initial.rebalance.delay.ms': '0',
   // Small, so that segments end often.
   'log.segment.bytes': '16384'
@@ -28,8 +29,10 @@ export interface MachineOptions {
   readonly random: Random
   readonly wires: Wires
   readonly diskMsMax: () => number
-  /** Of the others: whom a broker without data asks to be let in. */
-  readonly seeds: readonly number[]
+  /** `cluster.join` of the next start. */
+  readonly seeds: () => readonly number[]
+  /** Broker settings, over those of all simulations. */
+  readonly settings?: Readonly<Record<string, string>>
   /** Something that must never happen. */
   readonly onAlarm: (what: string) => void
 }
@@ -52,6 +55,10 @@ export class Machine {
   #broker: Broker | null = null
   /** Clients can connect. */
   isServing = false
+  /** The operator is decommissioning this broker, so it may exit. */
+  isLeaving = false
+  /** When its last process exited; −1: none has. */
+  exitedMs = -1
 
   constructor(options: MachineOptions) {
     this.id = options.id
@@ -60,6 +67,10 @@ export class Machine {
 
   get life(): Life | null {
     return this.#life
+  }
+
+  get disk(): MemoryDisk {
+    return this.#disk
   }
 
   /** What the broker consists of; null while there is none. */
@@ -77,12 +88,12 @@ export class Machine {
   }
 
   async #run(life: Life, prng: Random): Promise<void> {
-    const { timeline, wires, seeds, onAlarm } = this.#options
+    const { timeline, wires, seeds, settings, onAlarm } = this.#options
     const name = nameOf(this.id)
     const log = this.#log()
     const common = { disk: this.#disk, clock: life, prng, sockets: wires.socketsOf(name, life) }
     try {
-      const config = await identified(await configOf(this.id, seeds), { ...common, log: () => log })
+      const config = await identified(await configOf(this.id, seeds(), settings), { ...common, log: () => log })
       const broker = new Broker({
         ...common,
         config,
@@ -91,14 +102,18 @@ export class Machine {
         version: '0.0.0-sim',
         compaction: inlineRunner(this.#disk, life),
         onFatal: error => onAlarm(`${name} ended by itself: ${error.message}`),
-        onLeft: () => void timeline.after(0, () => this.end('kill'))
+        onLeft: () => {
+          if (!this.isLeaving) onAlarm(`${name} left the cluster unasked`)
+          timeline.after(0, () => this.end('kill'))
+        }
       })
       this.#broker = broker
       await broker.start()
+      if (life.isOver) return
       this.isServing = true
       this.#say('serves clients')
     } catch (error) {
-      onAlarm(`${name} cannot start: ${(error as Error).message}`)
+      if (!life.isOver) onAlarm(`${name} cannot start: ${(error as Error).message}`)
     }
   }
 
@@ -109,6 +124,7 @@ export class Machine {
     if (life === null) return
     this.#say(how === 'kill' ? 'is killed' : 'has no power')
     life.isOver = true
+    this.exitedMs = this.#options.timeline.nowMs
     this.#life = null
     this.#broker = null
     this.isServing = false
@@ -194,9 +210,10 @@ const LOG_CONTROL = {
 } as const
 
 /** Clients come over the port between brokers, so that no real one is opened. */
-async function configOf(id: number, seeds: readonly number[]): Promise<Config> {
+async function configOf(id: number, seeds: readonly number[], settings: MachineOptions['settings']): Promise<Config> {
   const flags = {
     ...SETTINGS,
+    ...settings,
     'node.id': String(id),
     'cluster.listener': addressOf(id),
     'cluster.join': seeds.map(addressOf).join(',')

@@ -1,6 +1,8 @@
-// What the simulation of a cluster uses of the inside of the broker. What brokers load only when they need it is loaded
-// here: an event must not wait for a file.
+// What the simulation of a cluster uses of the inside of the broker and the CLI. Modules that brokers load on demand are
+// loaded here: an event must not wait for a file.
 import '../../../packages/broker/src/cluster/newcomer.ts'
 import '../../../packages/broker/src/live-cluster.ts'
 
 export type { Running } from '../../../packages/broker/src/running.ts'
+export { clusterLeave } from '../../../packages/cli/src/commands/cluster-leave.ts'
+export { Sink } from '../../../packages/cli/src/sink.ts'

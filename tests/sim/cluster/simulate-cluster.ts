@@ -87,7 +87,7 @@ class Run {
           random: random.fork(`machine ${id}`),
           wires: this.#wires,
           diskMsMax: () => this.#diskMsMax,
-          seeds: IDS,
+          seeds: () => IDS,
           onAlarm: what => this.#fail(new Violation('ALARM', what))
         })
     )

@@ -7,7 +7,10 @@ export class Life implements Clock {
   /** Turns of a process that is stopped; null while it runs. */
   #waiting: (() => void)[] | null = null
   #isPaused = false
+  #aheadMs = 0
   isOver = false
+  /** CPU time that passes for this process between two readings of its clock, so that time-sliced work yields. */
+  msPerReading = 0
 
   constructor(timeline: Timeline) {
     this.#timeline = timeline
@@ -18,7 +21,8 @@ export class Life implements Clock {
   }
 
   monotonicMs(): number {
-    return this.#timeline.nowMs
+    this.#aheadMs += this.msPerReading
+    return this.#timeline.nowMs + this.#aheadMs
   }
 
   wallMs(): number {

@@ -1,0 +1,102 @@
+// Damages the files of a stopped broker, on a real or a simulated disk.
+import { type Disk, readWhole } from '@streambus/base'
+import type { Random } from '../sim/random.ts'
+
+/** `path` is absolute. Only `delete` applies to a directory. */
+export type Damage =
+  | { readonly kind: 'flip'; readonly path: string; readonly position: number; readonly bit: number }
+  | { readonly kind: 'truncate'; readonly path: string; readonly sizeBytes: number }
+  | { readonly kind: 'empty' | 'delete'; readonly path: string }
+
+/** What a path in a log directory holds. `other`: indexes, checkpoints and producer snapshots. */
+export type FileClass = 'segment' | 'partition' | 'partition-id' | 'journal' | 'metadata' | 'identity' | 'other'
+
+export interface Target {
+  readonly path: string
+  readonly class: FileClass
+  readonly isDirectory: boolean
+  /** The name of the directory in the log directory that it is or is in; null for a file at the top. */
+  readonly directory: string | null
+}
+
+const METADATA = '__cluster_metadata'
+/** Classes are drawn first, or the many index files would take most of the damage. */
+const WEIGHTS: Readonly<Record<FileClass, number>> = {
+  segment: 5,
+  partition: 2,
+  'partition-id': 1,
+  journal: 1,
+  metadata: 3,
+  identity: 1,
+  other: 4
+}
+
+/** Every file and directory below the log directory `root`. */
+export function targetsIn(disk: Disk, root: string, below = root): Target[] {
+  if (!disk.exists(below)) return []
+  return disk
+    .list(below)
+    .toSorted((a, b) => (a.name < b.name ? -1 : 1))
+    .flatMap(({ name, isDirectory }) => {
+      const path = `${below}/${name}`
+      const directory = below === root && !isDirectory ? null : (path.slice(root.length + 1).split('/')[0] ?? null)
+      const target = { path, class: classOf(name, directory, isDirectory), isDirectory, directory }
+      return isDirectory ? [target, ...targetsIn(disk, root, path)] : [target]
+    })
+}
+
+function classOf(name: string, directory: string | null, isDirectory: boolean): FileClass {
+  if (directory === METADATA) return 'metadata'
+  if (isDirectory) return 'partition'
+  if (name.startsWith('.journal')) return 'journal'
+  if (name === 'meta.properties') return 'identity'
+  if (name === 'partition.metadata') return 'partition-id'
+  return name.endsWith('.log') ? 'segment' : 'other'
+}
+
+/** Null if there is no target. */
+export function drawTarget(random: Random, targets: readonly Target[]): Target | null {
+  if (targets.length === 0) return null
+  const classes = [...new Set(targets.map(target => target.class))]
+  const drawn = random.pick(classes.flatMap(each => Array.from({ length: WEIGHTS[each] }, () => each)))
+  return random.pick(targets.filter(target => target.class === drawn))
+}
+
+export function drawDamage(random: Random, disk: Disk, { path, isDirectory }: Target): Damage {
+  // Preallocated files end with zeros, where damage would change nothing.
+  const usedBytes = isDirectory ? 0 : readWhole(disk, path).findLastIndex(byte => byte !== 0) + 1
+  const kind = usedBytes === 0 ? 'delete' : random.pick(['flip', 'flip', 'truncate', 'empty', 'delete'] as const)
+  if (kind === 'flip') return { kind, path, position: random.below(usedBytes), bit: random.below(8) }
+  return kind === 'truncate' ? { kind, path, sizeBytes: random.below(usedBytes) } : { kind, path }
+}
+
+/** The damage is durable. */
+export function applyDamage(disk: Disk, damage: Damage): void {
+  const { path } = damage
+  if (damage.kind === 'delete') {
+    if (isDirectory(disk, path)) disk.removeDirectory(path)
+    else disk.unlink(path)
+    return disk.syncDirectory(parentOf(path))
+  }
+  const file = disk.open(path)
+  if (damage.kind === 'flip') {
+    const byte = Buffer.alloc(1)
+    file.read(byte, damage.position)
+    file.write([Buffer.of((byte[0] as number) ^ (1 << damage.bit))], damage.position)
+  } else file.truncate(damage.kind === 'truncate' ? damage.sizeBytes : 0)
+  file.syncNow()
+  file.close()
+}
+
+export function describeDamage(damage: Damage): string {
+  if (damage.kind === 'flip') return `flip bit ${damage.bit} of byte ${damage.position} in ${damage.path}`
+  return `${damage.kind} ${damage.path}${damage.kind === 'truncate' ? ` to ${damage.sizeBytes} bytes` : ''}`
+}
+
+function isDirectory(disk: Disk, path: string): boolean {
+  return disk.list(parentOf(path)).some(entry => entry.isDirectory && path.endsWith(`/${entry.name}`))
+}
+
+function parentOf(path: string): string {
+  return path.slice(0, path.lastIndexOf('/')) || '/'
+}

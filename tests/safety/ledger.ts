@@ -1,0 +1,138 @@
+// The oracle of one partition: what clients have sent and had acknowledged, and what a replica may therefore serve.
+import type { Random } from '../sim/random.ts'
+import { holds } from '../sim/violation.ts'
+import type { ReadRecord, ReplicaView } from './read-replica.ts'
+import { labelOf, type PartitionRef, type TopicRef } from './session.ts'
+
+/** `committing`: EndTxn(commit) was sent, and its result is unknown. */
+export interface Transaction {
+  outcome: 'open' | 'committing' | 'committed' | 'aborted'
+}
+
+export interface Entry {
+  /** Unique in the cluster, and stored in a header, so that a tombstone has one, too. */
+  readonly id: string
+  readonly key: string
+  readonly value: string | null
+  readonly transaction: Transaction | null
+  /** −1 until it was acknowledged or read. */
+  offset: number
+}
+
+/** Keys come from a window that moves on, so that old keys keep their last value or stay deleted. */
+const KEYS = { window: 4, recordsPerStep: 4 }
+
+export class PartitionLedger implements PartitionRef {
+  readonly topic: TopicRef
+  readonly index: number
+  readonly isCompacted: boolean
+  readonly #entries = new Map<string, Entry>()
+  readonly #byOffset = new Map<number, Entry>()
+  readonly #byKey = new Map<string, Entry[]>()
+  /** The highest offset of any DeleteRecords request, whatever its result. */
+  deletableBefore = 0
+  /** The highest offset of an acknowledged DeleteRecords request. */
+  deletedBefore = 0
+  /** Leaders of this epoch and later ones must know `deletedBefore`. */
+  deletedInEpoch = 0
+  /** One more than the highest offset that was acknowledged. */
+  endOffset = 0
+  /** Its topic is being deleted, or its only copy was damaged: clients leave it alone, and nothing is checked. */
+  isAbandoned = false
+
+  constructor({ topic, index }: PartitionRef, isCompacted: boolean) {
+    this.topic = topic
+    this.index = index
+    this.isCompacted = isCompacted
+  }
+
+  /** Makes up the next record. */
+  newEntry(random: Random, transaction: Transaction | null): Entry {
+    const count = this.#entries.size
+    const id = `<${this.topic.id}/${this.index}/${count}>`
+    const key = `k${Math.floor(count / KEYS.recordsPerStep) + random.below(KEYS.window)}`
+    const isTombstone = this.isCompacted && random.chance(0.3)
+    const value = isTombstone ? null : `v${count}`.padEnd(random.between(20, 300), '.')
+    const entry = { id, key, value, transaction, offset: -1 }
+    this.#entries.set(id, entry)
+    this.#byKey.set(key, [...(this.#byKey.get(key) ?? []), entry])
+    return entry
+  }
+
+  acknowledged(entries: readonly Entry[], baseOffset: number): void {
+    if (this.isAbandoned) return
+    for (const [i, entry] of entries.entries()) this.#place(entry, baseOffset + i, 'its leader')
+    this.endOffset = Math.max(this.endOffset, baseOffset + entries.length)
+  }
+
+  /** Committed records that neither DeleteRecords nor compaction may have removed. */
+  required(): Entry[] {
+    return [...this.#byOffset.values()].filter(entry => this.#isRequired(entry))
+  }
+
+  /** Holds at any time for any replica: the view has only committed records, at their offsets, and skips none. */
+  checkView({ records, endOffset }: ReplicaView, replica: string, fromOffset = 0): void {
+    if (this.isAbandoned) return
+    for (const record of records) this.#checkRecord(record, replica)
+    const served = new Set(records.map(({ offset }) => offset))
+    const lost = this.required().filter(
+      ({ offset }) => offset >= fromOffset && offset < endOffset && !served.has(offset)
+    )
+    holds(lost.length === 0, 'LOST', () => `${replica} skips ${this.#offsets(lost)}`)
+  }
+
+  /** For a view of a quiescent cluster: the records that should follow its end; null if there are none. */
+  missingAfter({ endOffset }: ReplicaView): string | null {
+    const missing = this.required().filter(({ offset }) => offset >= endOffset)
+    return missing.length === 0 ? null : this.#offsets(missing)
+  }
+
+  /** For a complete view of a quiescent cluster: a key that it shows with a value that was replaced or deleted. */
+  resurrectedIn({ records }: ReplicaView): string | null {
+    for (const [key, { offset, value }] of new Map(records.map(record => [record.key, record]))) {
+      const later = this.#byKey.get(key ?? '')?.find(entry => entry.offset > offset && isCommitted(entry))
+      if (later !== undefined && value !== null)
+        return `${key} of ${labelOf(this)} has its value of offset ${offset}, and was deleted at ${later.offset}`
+    }
+    return null
+  }
+
+  #checkRecord({ id, key, value, offset }: ReadRecord, replica: string): void {
+    const entry = this.#entries.get(id ?? '')
+    const where = `offset ${offset} of ${labelOf(this)}`
+    const isKnown = entry !== undefined && entry.key === key && entry.value === value
+    holds(isKnown, 'CORRUPT', () => `${replica} serves ${id} at ${where}, which no client has sent there`)
+    this.#place(entry, offset, replica)
+    const { transaction } = entry
+    if (transaction === null) return
+    if (transaction.outcome === 'committing') transaction.outcome = 'committed'
+    const { outcome } = transaction
+    holds(outcome === 'committed', 'ABORTED_READ', () => `${replica} serves ${where}, whose transaction is ${outcome}`)
+  }
+
+  #place(entry: Entry, offset: number, replica: string): void {
+    const other = this.#byOffset.get(offset) ?? entry
+    const has = `${replica} has ${entry.id} at offset ${offset} of ${labelOf(this)}`
+    holds(other === entry, 'LOST', () => `${has}, where ${other.id} was committed`)
+    holds(entry.offset < 0 || entry.offset === offset, 'MOVED', () => `${has}; it was committed at ${entry.offset}`)
+    entry.offset = offset
+    this.#byOffset.set(offset, entry)
+  }
+
+  #isRequired(entry: Entry): boolean {
+    if (!isCommitted(entry) || entry.offset < this.deletableBefore) return false
+    if (!this.isCompacted) return true
+    const mayReplace = ({ offset, transaction }: Entry): boolean =>
+      (offset < 0 || offset > entry.offset) && transaction?.outcome !== 'open' && transaction?.outcome !== 'aborted'
+    return entry.value !== null && !this.#byKey.get(entry.key)?.some(mayReplace)
+  }
+
+  #offsets(entries: readonly Entry[]): string {
+    const offsets = entries.map(({ offset }) => offset).toSorted((a, b) => a - b)
+    return `${offsets.length} acknowledged records of ${labelOf(this)}, offsets ${offsets[0]} to ${offsets.at(-1)}`
+  }
+}
+
+function isCommitted({ transaction }: Entry): boolean {
+  return transaction === null || transaction.outcome === 'committed'
+}

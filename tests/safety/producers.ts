@@ -1,0 +1,164 @@
+// An idempotent and a transactional producer. Both write with acks=all and record everything in the ledgers.
+import { type ErrorName, endTxnApi, initProducerIdApi, produceApi } from '@streambus/protocol'
+import { RecordBatchBuilder } from '@streambus/protocol/records'
+import { coordinator } from '../sim/cluster/coordinator.ts'
+import { holds } from '../sim/violation.ts'
+import type { PartitionLedger, Transaction } from './ledger.ts'
+import { errorName, finalError, labelOf, type PartitionRef, retrying, type Session } from './session.ts'
+
+const TIMEOUT_MS = 1_500
+const TRANSACTION_TIMEOUT_MS = 60_000
+
+export interface ProducerId {
+  readonly producerId: number
+  readonly producerEpoch: number
+}
+
+export interface Acknowledgement {
+  readonly ledger: PartitionLedger
+  readonly lastOffset: number
+  /** When the batch was first sent. */
+  readonly sentMs: number
+}
+
+export interface ProducerSession extends Session {
+  readonly onAcknowledged?: (acknowledgement: Acknowledgement) => void
+  readonly onError?: (of: PartitionRef, error: ErrorName) => void
+}
+
+interface Batch extends ProducerId {
+  readonly ledger: PartitionLedger
+  readonly count: number
+  readonly baseSequence: number
+  readonly transactionalId: string | null
+  readonly transaction: Transaction | null
+}
+
+/** Writes to one partition, one batch at a time. */
+export class IdempotentProducer {
+  readonly #session: ProducerSession
+  readonly #ledger: PartitionLedger
+  #id: ProducerId | null = null
+  #sequence = 0
+
+  constructor(session: ProducerSession, ledger: PartitionLedger) {
+    this.#session = session
+    this.#ledger = ledger
+  }
+
+  /** Resolves when the batch is acknowledged, or the partition abandoned. */
+  async write(count: number): Promise<void> {
+    const ledger = this.#ledger
+    this.#id ??= await initProducerId(this.#session, null)
+    const batch = { ...this.#id, ledger, count, baseSequence: this.#sequence, transactionalId: null, transaction: null }
+    const error = await send(this.#session, batch)
+    this.#sequence += count
+    holds(error === 'NONE' || ledger.isAbandoned, 'REJECTED', () => `${labelOf(ledger)} rejects a batch with ${error}`)
+  }
+}
+
+/** Uses transaction version 2 (KIP-890): partitions are added by Produce, and each transaction has its own epoch. */
+export class TransactionalProducer {
+  readonly #session: ProducerSession
+  readonly #transactionalId: string
+  readonly #sequences = new Map<PartitionLedger, number>()
+  #id: ProducerId | null = null
+  #transaction: Transaction = { outcome: 'open' }
+  #hasFailed = false
+
+  constructor(session: ProducerSession, transactionalId: string) {
+    this.#session = session
+    this.#transactionalId = transactionalId
+  }
+
+  /** Adds a batch to the open transaction. */
+  async write(ledger: PartitionLedger, count: number): Promise<void> {
+    if (this.#hasFailed) return
+    const [transactionalId, transaction] = [this.#transactionalId, this.#transaction]
+    this.#id ??= await initProducerId(this.#session, transactionalId)
+    const baseSequence = this.#sequences.get(ledger) ?? 0
+    this.#sequences.set(ledger, baseSequence + count)
+    const error = await send(this.#session, { ...this.#id, ledger, count, baseSequence, transactionalId, transaction })
+    if (error !== 'NONE') this.#hasFailed = true
+  }
+
+  /** `fence`: aborts as a restarted producer does, by InitProducerId. So does any transaction that has failed. */
+  async end(how: 'commit' | 'abort' | 'fence'): Promise<void> {
+    const [id, transaction] = [this.#id, this.#transaction]
+    if (id === null || this.#sequences.size === 0) return
+    const isFenced = how === 'fence' || this.#hasFailed
+    const committed = how === 'commit' && !isFenced
+    transaction.outcome = committed ? 'committing' : 'aborted'
+    const next = isFenced ? null : await this.#endTxn(id, committed)
+    if (next !== null && committed) transaction.outcome = 'committed'
+    this.#id = next ?? (await initProducerId(this.#session, this.#transactionalId))
+    this.#transaction = { outcome: 'open' }
+    this.#sequences.clear()
+    this.#hasFailed = false
+  }
+
+  /** Null: the coordinator has rejected it. */
+  #endTxn(id: ProducerId, committed: boolean): Promise<ProducerId | null> {
+    const transactionalId = this.#transactionalId
+    return retrying(this.#session, async () => {
+      const connection = await coordinator(this.#session.client, 'transaction', transactionalId)
+      const response = await connection.send(endTxnApi, { transactionalId, ...id, committed }, { version: 5 })
+      const { errorCode, producerId, producerEpoch } = response
+      if (errorName(errorCode) === 'CONCURRENT_TRANSACTIONS') throw new Error('markers are pending')
+      return finalError(errorCode) === 'NONE' ? { producerId, producerEpoch } : null
+    })
+  }
+}
+
+export function initProducerId(session: Session, transactionalId: string | null): Promise<ProducerId> {
+  const { client } = session
+  return retrying(session, async () => {
+    const connection = await (transactionalId === null
+      ? client.any()
+      : coordinator(client, 'transaction', transactionalId))
+    const request = { transactionalId, transactionTimeoutMs: TRANSACTION_TIMEOUT_MS }
+    const { errorCode, producerId, producerEpoch } = await connection.send(initProducerIdApi, request)
+    if (errorCode !== 0) throw new Error(errorName(errorCode))
+    return { producerId, producerEpoch }
+  })
+}
+
+async function send(session: ProducerSession, batch: Batch): Promise<ErrorName> {
+  const { clock, random, onAcknowledged } = session
+  const { ledger, count, transaction, transactionalId, ...producer } = batch
+  const entries = Array.from({ length: count }, () => ledger.newEntry(random, transaction))
+  const builder = new RecordBatchBuilder()
+  for (const { id, key, value } of entries) {
+    const headers = [{ key: 'id', value: Buffer.from(id) }]
+    const bytes = value === null ? null : Buffer.from(value)
+    builder.append({ key: Buffer.from(key), value: bytes, headers, timestamp: clock.wallMs() })
+  }
+  const records = builder.build({ ...producer, isTransactional: transaction !== null })
+  const sentMs = clock.monotonicMs()
+  const { error, baseOffset } = await retrying(session, async () =>
+    ledger.isAbandoned ? ABANDONED : produce(session, ledger, { records, transactionalId })
+  )
+  if (error !== 'NONE' || ledger.isAbandoned) return error
+  ledger.acknowledged(entries, baseOffset)
+  onAcknowledged?.({ ledger, lastOffset: baseOffset + count - 1, sentMs })
+  return error
+}
+
+const ABANDONED = { error: 'UNKNOWN_TOPIC_ID', baseOffset: -1 } as const
+
+/** One attempt, by topic id. Throws a retriable error. */
+export async function produce(
+  { client, onError }: ProducerSession,
+  to: PartitionRef,
+  { records, transactionalId }: { readonly records: Buffer; readonly transactionalId: string | null }
+): Promise<{ readonly error: ErrorName; readonly baseOffset: number }> {
+  const { topic, index } = to
+  const { connection } = await client.leader(topic.name, index)
+  const topicData = [{ topicId: topic.id, partitionData: [{ index, records }] }]
+  const request = { transactionalId, acks: -1, timeoutMs: TIMEOUT_MS, topicData }
+  const { responses } = await connection.send(produceApi, request, { version: 13 })
+  const { errorCode, baseOffset = -1 } = responses[0]?.partitionResponses[0] ?? {}
+  if (errorCode !== 0) onError?.(to, errorName(errorCode))
+  if (errorName(errorCode) === 'CONCURRENT_TRANSACTIONS') throw new Error('markers are pending')
+  return { error: finalError(errorCode), baseOffset }
+}

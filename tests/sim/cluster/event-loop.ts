@@ -1,0 +1,57 @@
+// Runs the events of a timeline one by one until a script has ended, and lets all promises settle between two events.
+import type { Timeline } from '../timeline.ts'
+import { Violation } from '../violation.ts'
+
+/** Node drains its task queues after each immediate, so many of them can share one turn of its own event loop. */
+const EVENTS_PER_TURN = 256
+/** Of simulated time. A script that needs more is waiting for something that never happens. */
+const RUN_MS_MAX = 600_000
+
+export class EventLoop {
+  readonly #timeline: Timeline
+  readonly #observers: (() => void)[] = []
+  #failure: { readonly error: unknown } | null = null
+  #isOver = false
+  eventCount = 0
+
+  constructor(timeline: Timeline) {
+    this.#timeline = timeline
+  }
+
+  /** `observe` runs after each event, and may throw. */
+  afterEach(observe: () => void): void {
+    this.#observers.push(observe)
+  }
+
+  /** Ends the run. The first failure counts. */
+  fail(error: unknown): void {
+    this.#failure ??= { error }
+    this.#isOver = true
+  }
+
+  /** An uncaught error would crash a broker, so it fails the run. */
+  async run<T>(script: () => Promise<T>): Promise<T> {
+    const fail = (error: unknown): void => this.fail(error)
+    process.on('unhandledRejection', fail).on('uncaughtException', fail)
+    const result = script()
+    result.then(() => (this.#isOver = true), fail)
+    while (!this.#isOver) {
+      for (let count = 0; count < EVENTS_PER_TURN; count++) setImmediate(this.#step)
+      await new Promise(resolve => setImmediate(resolve))
+    }
+    process.off('unhandledRejection', fail).off('uncaughtException', fail)
+    if (this.#failure !== null) throw this.#failure.error
+    return result
+  }
+
+  readonly #step = (): void => {
+    if (this.#isOver) return
+    try {
+      for (const observe of this.#observers) observe()
+      this.eventCount++
+      if (!this.#timeline.step(RUN_MS_MAX)) throw new Violation('NOT_HEALED', `the script hangs for ${RUN_MS_MAX} ms`)
+    } catch (error) {
+      this.fail(error)
+    }
+  }
+}

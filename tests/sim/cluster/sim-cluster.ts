@@ -1,0 +1,270 @@
+// Whole brokers on simulated disks, clocks and network, driven by an async script. Time passes while the script waits.
+import { Readable, Writable } from 'node:stream'
+import { RecordBatchBuilder } from '@streambus/protocol/records'
+import { Admin } from '../../safety/admin.ts'
+import { applyDamage, type Damage, describeDamage, type Target, targetsIn } from '../../safety/damage.ts'
+import { initProducerId, produce } from '../../safety/producers.ts'
+import { type ReplicaView, readReplica } from '../../safety/read-replica.ts'
+import { type PartitionRef, retrying, type Session } from '../../safety/session.ts'
+import type { MetadataImage, PartitionImage } from '../broker-parts.ts'
+import { Random } from '../random.ts'
+import { Life } from '../replication/life.ts'
+import { Timeline } from '../timeline.ts'
+import { Trace } from '../trace.ts'
+import { holds, Violation } from '../violation.ts'
+import { dialerOf, openClient } from './client.ts'
+import { EventLoop } from './event-loop.ts'
+import { type HealthOptions, healthProblem } from './health.ts'
+import { addressOf, LOG_DIR, Machine, nameOf } from './machine.ts'
+import { clusterLeave, Sink } from './parts.ts'
+import { Wires } from './wires.ts'
+
+/** Longer than `replica.lag.time.max.ms`. */
+export const HEAL_MS_MAX = 45_000
+const POLL_MS = 25
+
+export type StopKind = 'graceful' | 'kill' | 'power'
+export type ScriptRecord = string | { readonly key: string; readonly value: string | null }
+
+export interface SimClusterOptions {
+  /** They have the ids 1 to `brokers`. */
+  readonly brokers: number
+  readonly seed?: number
+  readonly settings?: Readonly<Record<string, string>>
+  /** Upper bounds of the latency of the network and of an fsync. Default: 1. */
+  readonly delayMsMax?: number
+  readonly diskMsMax?: number
+  /** How many lines of the trace are kept. */
+  readonly linesMax?: number
+}
+
+export class SimCluster {
+  readonly trace: Trace
+  readonly random: Random
+  readonly loop: EventLoop
+  readonly admin: Admin
+  /** The members of the cluster, running or not, by id. */
+  readonly machines = new Map<number, Machine>()
+  /** Upper bound of an fsync from now on. */
+  diskMsMax: number
+  readonly #options: SimClusterOptions
+  readonly #timeline: Timeline
+  readonly #wires: Wires
+  readonly #session: Session
+  #clientCount = 0
+  #lastId = 0
+  #latest: { readonly index: number; readonly image: MetadataImage } | null = null
+
+  constructor(options: SimClusterOptions) {
+    const { seed = 1, delayMsMax = 1, diskMsMax = 1, linesMax = 80 } = options
+    this.#options = options
+    this.random = new Random(seed)
+    this.diskMsMax = diskMsMax
+    const timeline = new Timeline(this.random.fork('ties'))
+    this.#timeline = timeline
+    this.trace = new Trace(timeline, linesMax)
+    this.#wires = new Wires({ timeline, random: this.random.fork('network'), delayMsMax: () => delayMsMax })
+    this.loop = new EventLoop(timeline)
+    this.loop.afterEach(() => this.#afterEvent())
+    for (let count = 0; count < options.brokers; count++) this.addMachine()
+    this.#session = this.session()
+    this.admin = new Admin(this.#session)
+  }
+
+  get nowMs(): number {
+    return this.#timeline.nowMs
+  }
+
+  get ids(): number[] {
+    return [...this.machines.keys()]
+  }
+
+  /** The most recent metadata that any broker has had. */
+  get image(): MetadataImage {
+    if (this.#latest === null) throw new Error('no broker has started')
+    return this.#latest.image
+  }
+
+  /** Starts all brokers, waits until they form a cluster, and runs `script`. Rejects with the first violation. */
+  run<T>(script: (cluster: SimCluster) => Promise<T>): Promise<T> {
+    return this.loop.run(async () => {
+      this.start(...this.ids)
+      await this.healed()
+      return script(this)
+    })
+  }
+
+  machine(id: number): Machine {
+    const machine = this.machines.get(id)
+    if (machine === undefined) throw new Error(`there is no broker ${id}`)
+    return machine
+  }
+
+  partition({ topic, index }: PartitionRef): PartitionImage | undefined {
+    return this.image.topicById(topic.id)?.partitions[index]
+  }
+
+  /** A machine with an empty disk, whose broker joins the cluster when it is started. Returns its id. */
+  addMachine(): number {
+    const id = ++this.#lastId
+    const machine = new Machine({
+      id,
+      timeline: this.#timeline,
+      trace: this.trace,
+      random: this.random.fork(`machine ${id}`),
+      wires: this.#wires,
+      diskMsMax: () => this.diskMsMax,
+      seeds: () => (this.machines.size === 1 ? [] : this.ids),
+      settings: this.#options.settings ?? {},
+      onAlarm: what => this.loop.fail(new Violation('EXIT', what))
+    })
+    this.machines.set(id, machine)
+    return id
+  }
+
+  /** Starts or resumes brokers, and does not wait for them. */
+  start(...ids: readonly number[]): void {
+    for (const machine of ids.map(id => this.machine(id))) {
+      if (machine.life === null) machine.start()
+      else if (machine.life.isPaused) {
+        this.trace.add(`${nameOf(machine.id)} resumes`)
+        machine.life.resume()
+      }
+    }
+  }
+
+  /** Stops the brokers at the same time, and resolves when they have exited. One that is still starting is killed. */
+  async stop(how: StopKind, ...ids: readonly number[]): Promise<void> {
+    const machines = ids.map(id => this.machine(id))
+    for (const machine of machines) {
+      if (how === 'graceful' && machine.isServing && machine.life?.isPaused === false) machine.stop()
+      else machine.end(how === 'power' ? 'power' : 'kill')
+    }
+    await this.until(() => (machines.some(({ life }) => life !== null) ? 'a graceful shutdown hangs' : null))
+  }
+
+  /** As SIGSTOP; `start` resumes it. */
+  pause(id: number): void {
+    this.trace.add(`${nameOf(id)} is paused`)
+    this.machine(id).life?.pause()
+  }
+
+  /** Partitions the network between this broker and the others. Clients still reach it. */
+  isolate(id: number): void {
+    this.trace.add(`${nameOf(id)} is isolated`)
+    for (const other of this.ids) this.#wires.cuts.add(`n${id}>n${other}`).add(`n${other}>n${id}`)
+    this.#wires.cuts.delete(`n${id}>n${id}`)
+  }
+
+  reconnect(): void {
+    if (this.#wires.cuts.size > 0) this.trace.add('the network partition ends')
+    this.#wires.cuts.clear()
+  }
+
+  /** All files and directories of a broker. */
+  files(id: number): Target[] {
+    return targetsIn(this.machine(id).disk, LOG_DIR)
+  }
+
+  damage(id: number, damage: Damage): void {
+    if (this.machine(id).life !== null) throw new Error(`stop broker ${id} before its files are damaged`)
+    this.trace.add(`DAMAGE on ${nameOf(id)}: ${describeDamage(damage)}`)
+    applyDamage(this.machine(id).disk, damage)
+  }
+
+  sleep(ms: number): Promise<void> {
+    return new Promise(resolve => void this.#timeline.after(ms, resolve))
+  }
+
+  /** Waits until `problem` returns null. Throws the last problem as a Violation after `timeoutMs`. */
+  async until(problem: () => string | null, timeoutMs = HEAL_MS_MAX): Promise<void> {
+    const untilMs = this.nowMs + timeoutMs
+    for (let found = problem(); found !== null; found = problem()) {
+      holds(this.nowMs < untilMs, 'NOT_HEALED', () => `after ${timeoutMs} ms, ${found}`)
+      await this.sleep(POLL_MS)
+    }
+  }
+
+  healthProblem(options?: HealthOptions): string | null {
+    return healthProblem([...this.machines.values()], options)
+  }
+
+  /** Waits until all brokers are live, all ISRs are full and all replicas have the same log end. */
+  healed(options?: HealthOptions): Promise<void> {
+    return this.until(() => this.healthProblem(options))
+  }
+
+  /** A client with connections of its own. */
+  session(): Session {
+    const id = this.#clientCount++
+    const clock = new Life(this.#timeline)
+    const sockets = this.#wires.socketsOf(`client ${id}`, clock)
+    const { ids } = this
+    const brokers = ids.map((_, i) => ids[(i + id) % ids.length] as number)
+    return { client: openClient({ id, clock, sockets, brokers }), clock, random: this.random.fork(`client ${id}`) }
+  }
+
+  /** Writes one idempotent batch with acks=all, retrying until it is acknowledged. Resolves with its base offset. */
+  async produce(to: PartitionRef, records: readonly ScriptRecord[]): Promise<number> {
+    const session = this.#session
+    const builder = new RecordBatchBuilder()
+    for (const record of records) {
+      const { key, value } = typeof record === 'string' ? { key: null, value: record } : record
+      builder.append({ key: bytesOf(key), value: bytesOf(value), timestamp: session.clock.wallMs() })
+    }
+    const batch = builder.build({ ...(await initProducerId(session, null)), baseSequence: 0 })
+    const attempt = (): ReturnType<typeof produce> => produce(session, to, { records: batch, transactionalId: null })
+    const { error, baseOffset } = await retrying(session, attempt)
+    holds(error === 'NONE', 'REJECTED', () => `a batch is rejected with ${error}`)
+    return baseOffset
+  }
+
+  /** The read_committed view of the replica on broker `id`, by default of the leader. */
+  read(from: PartitionRef, id = this.partition(from)?.leader ?? -1): Promise<ReplicaView> {
+    const session = this.#session
+    return retrying(session, async () => readReplica(await session.client.node(id), from))
+  }
+
+  /** Runs `streambus cluster leave` once. Resolves with whether it succeeded; then the machine is forgotten. */
+  async leave(id: number): Promise<boolean> {
+    const clock = new Life(this.#timeline)
+    const client = this.#clientCount++
+    const write = (line: Buffer, _: unknown, done: () => void): void => {
+      this.trace.add(`cluster leave: ${line.toString().trim()}`)
+      done()
+    }
+    const output = new Sink(new Writable({ write }))
+    const dial = dialerOf(client, this.#wires.socketsOf(`client ${client}`, clock))
+    const streams = { stdin: new Readable(), stdout: output, stderr: output }
+    const io = { ...streams, env: {}, clock, dial, onInterrupt: () => () => {} }
+    const bootstrap = this.ids.filter(other => other !== id).map(addressOf)
+    const options = { bootstrap: bootstrap.join(), timeout: 2_000, yes: true, json: true }
+    this.machine(id).isLeaving = true
+    const exitCode = await clusterLeave({ io, args: [String(id)], options }).catch((error: Error) => {
+      if (error instanceof TypeError) throw error
+      this.trace.add(`cluster leave fails: ${error.message}`)
+    })
+    if (exitCode === 0) await this.forget(id)
+    return exitCode === 0
+  }
+
+  /** Waits until a decommissioned broker has exited, and takes its machine away. */
+  async forget(id: number): Promise<void> {
+    const machine = this.machine(id)
+    await this.until(() => (machine.life === null ? null : `${nameOf(id)} has left and does not exit`))
+    this.machines.delete(id)
+  }
+
+  #afterEvent(): void {
+    for (const machine of this.machines.values()) {
+      machine.planSyncs()
+      const metadata = machine.running?.metadata
+      if (metadata !== undefined && metadata.knownIndex > (this.#latest?.index ?? -1))
+        this.#latest = { index: metadata.knownIndex, image: metadata.image }
+    }
+  }
+}
+
+function bytesOf(text: string | null): Buffer | null {
+  return text === null ? null : Buffer.from(text)
+}
