@@ -34,7 +34,7 @@ export function filesWithSkips(statuses: Statuses): string[] {
   return [...statuses].filter(([, tests]) => tests.some(isSkipped)).map(([file]) => file)
 }
 
-/** A line like vitest's own that counts each test once. The second run replaces the first, unless that had a failure. */
+/** Like vitest's own, with each test once. The second run replaces the first, unless that had a failure. */
 export function summaryLine(first: Statuses, second: Statuses): string {
   const all = [...first].flatMap(([file, tests]) => (tests.includes('failed') ? tests : (second.get(file) ?? tests)))
   const count = (wanted: string): number => all.filter(status => status === wanted).length

@@ -325,11 +325,14 @@ export class LiveCluster implements OtherBrokers {
   }
 
   /** For request handlers. Only a broker that is connected as such may say that it follows. */
-  get dependencies(): Required<Pick<HandlerDependencies, 'followers' | 'nearest' | 'settled' | 'tellLeaders'>> {
+  get dependencies(): Required<
+    Pick<HandlerDependencies, 'followers' | 'nearest' | 'settled' | 'isUpToDate' | 'tellLeaders'>
+  > {
     const { image } = (this.#parts as Parts).store
     return {
       tellLeaders: tellLeaders(image, this.#options.nodeId),
       settled: () => this.#settled(),
+      isUpToDate: () => (this.#membership as Membership).isUpToDate(),
       followers: (request, context) =>
         context.session.brokerId === request.replicaState.replicaId ? this.replication.answer(request, context) : null,
       nearest: nearestReplica(image.brokers, this.#options.nodeId)

@@ -55,9 +55,11 @@ import { listConfigResourcesApi } from './messages/74-list-config-resources.ts'
 import { describeTopicPartitionsApi } from './messages/75-describe-topic-partitions.ts'
 import { addRaftVoterApi } from './messages/80-add-raft-voter.ts'
 import { removeRaftVoterApi } from './messages/81-remove-raft-voter.ts'
+import { exportMetadataApi } from './messages/1000-export-metadata.ts'
+import { holdCommitsApi } from './messages/1001-hold-commits.ts'
 import type { ApiSchema } from './schema/index.ts'
 
-/** Every API that this package can speak, by Kafka's name. */
+/** Every Kafka API that this package can speak, by Kafka's name. */
 export const apis = {
   produce: produceApi,
   fetch: fetchApi,
@@ -120,7 +122,12 @@ export const apis = {
 /** An API whose message types do not matter: routing, headers, tables of versions. */
 export type AnyApi = ApiSchema<unknown, unknown>
 
-const byKey: ReadonlyMap<number, AnyApi> = new Map(Object.values(apis).map(schema => [schema.key, schema]))
+/** StreamBus's own, with keys far above Kafka's. */
+const OWN_APIS = [exportMetadataApi, holdCommitsApi] as const
+
+const byKey: ReadonlyMap<number, AnyApi> = new Map(
+  [...Object.values(apis), ...OWN_APIS].map(schema => [schema.key, schema])
+)
 
 /** The API with this key, or undefined when this package does not speak it. */
 export function apiByKey(key: number): AnyApi | undefined {

@@ -96,6 +96,8 @@ export interface MetadataImage {
   configsOf(resource: ConfigResource, name: string): ReadonlyMap<string, string>
   /** Those that have settings of their own; whether they exist is for their coordinator to say. */
   configuredGroups(): Iterable<string>
+  /** Applied to an empty state, they give this one. */
+  records(): MetadataRecord[]
 }
 
 const NOBODY = -1

@@ -64,6 +64,8 @@ import { consumerGroupDescribeHandler } from './69-consumer-group-describe.ts'
 import { listConfigResourcesHandler } from './74-list-config-resources.ts'
 import { describeTopicPartitionsHandler } from './75-describe-topic-partitions.ts'
 import { voterHandlers } from './80-change-voters.ts'
+import { exportMetadataHandler } from './1000-export-metadata.ts'
+import { holdCommitsHandler } from './1001-hold-commits.ts'
 import type { ConfigCatalogue } from './config-catalogue.ts'
 import type { Versions } from './features.ts'
 import type { AnyHandler } from './handler.ts'
@@ -73,6 +75,8 @@ import type { StorageErrorListener } from './storage-error.ts'
 export interface HandlerDependencies extends Pick<FetchDependencies, 'followers' | 'nearest' | 'tellLeaders'> {
   /** Resolves when it is known who leads what: clients are told then. Default: there is only this broker. */
   readonly settled?: () => Promise<void>
+  /** See ExportMetadataDependencies. */
+  readonly isUpToDate?: () => Promise<boolean>
   readonly nodeId: number
   readonly controller: Commands
   readonly cluster: Pick<ClusterCommands, 'electLeaders' | 'raiseVersion' | 'reassign' | 'unregister'>
@@ -101,6 +105,8 @@ export function createRegistry(dependencies: HandlerDependencies): HandlerRegist
     ...groupHandlers(dependencies),
     ...transactionHandlers({ ...dependencies, image: dependencies.controller.image }),
     ...adminHandlers(dependencies),
+    exportMetadataHandler({ ...dependencies, image: dependencies.controller.image }),
+    holdCommitsHandler(dependencies),
     apiVersionsHandler({
       ranges: () => registry.ranges(),
       versions: () => versionsOf(dependencies),

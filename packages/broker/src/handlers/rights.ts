@@ -63,7 +63,9 @@ export const RIGHTS = {
   ListConfigResources: ['DESCRIBE_CONFIGS CLUSTER'],
   DescribeTopicPartitions: ['DESCRIBE TOPIC'],
   AddRaftVoter: ['ALTER CLUSTER'],
-  RemoveRaftVoter: ['ALTER CLUSTER']
+  RemoveRaftVoter: ['ALTER CLUSTER'],
+  ExportMetadata: ['CLUSTER_ACTION CLUSTER'],
+  HoldCommits: ['CLUSTER_ACTION CLUSTER']
 } as const satisfies Readonly<Record<string, Needs>>
 
 export type ServedApi = keyof typeof RIGHTS

@@ -25,7 +25,9 @@ import {
   type DeleteTopicsResponse,
   type ElectLeadersRequest,
   type ElectLeadersResponse,
+  type ExportMetadataRequest,
   errorByCode,
+  type HoldCommitsRequest,
   type IncrementalAlterConfigsRequest,
   type OffsetDeleteRequest,
   type OffsetDeleteResponse,
@@ -357,7 +359,15 @@ export const CHANGES: ReadonlyMap<string, ChangeWords> = new Map([
     words<UnregisterBrokerRequest>(({ brokerId }) => [[brokerId, `broker ${brokerId}: taken out of the cluster`]])
   ],
   ['AddRaftVoter', voter('gets a vote')],
-  ['RemoveRaftVoter', voter('loses its vote')]
+  ['RemoveRaftVoter', voter('loses its vote')],
+  // It changes nothing, but discloses credentials.
+  [
+    'ExportMetadata',
+    words<ExportMetadataRequest>(({ includeRecords }) => [
+      [0, includeRecords ? 'backup: all metadata, with secrets' : 'backup: topics and leaders']
+    ])
+  ],
+  ['HoldCommits', words<HoldCommitsRequest>(({ release }) => [[0, `backup: commits ${release ? 'released' : 'held'}`]])]
 ])
 
 /** `text: refused, ERROR`, for parts of a request that were. */

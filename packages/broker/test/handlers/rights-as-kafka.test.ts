@@ -29,6 +29,7 @@ const LAST: ServedApi = 'ConsumerGroupHeartbeat'
 const WANTED = process.env['STREAMBUS_ACL_APIS']?.split(',')
 
 const QUESTIONS = (Object.keys(RIGHTS) as ServedApi[])
+  .filter(api => api !== 'ExportMetadata' && api !== 'HoldCommits')
   .filter(api => rightsFor(api).length > 0 && (WANTED?.includes(api) ?? true))
   .sort((a, b) => Number(a === LAST) - Number(b === LAST))
   .flatMap(api => questionsOf(api).map(question => ({ api, ...question })))

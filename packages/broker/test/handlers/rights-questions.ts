@@ -147,6 +147,8 @@ export const REQUESTS: Readonly<Record<ServedApi, { readonly version: number; re
   UnregisterBroker: { version: 0, body: { brokerId: 9 } },
   AddRaftVoter: { version: 1, body: { ...voter, listeners: [], timeoutMs: 1 } },
   RemoveRaftVoter: { version: 0, body: voter },
+  ExportMetadata: { version: 0, body: { includeRecords: true } },
+  HoldCommits: { version: 0, body: { holdId: 'x', release: true } },
   DescribeProducers: { version: 0, body: { topics: [{ name: 't', partitionIndexes: [0] }] } },
   DescribeTransactions: { version: 0, body: { transactionalIds: ['x'] } },
   ListTransactions: { version: 0, body: { stateFilters: [], producerIdFilters: [] } },

@@ -378,3 +378,5 @@ export {
   removeRaftVoterRequest,
   removeRaftVoterResponse
 } from './81-remove-raft-voter.ts'
+export { type ExportMetadataRequest, type ExportMetadataResponse, exportMetadataApi } from './1000-export-metadata.ts'
+export { type HoldCommitsRequest, type HoldCommitsResponse, holdCommitsApi } from './1001-hold-commits.ts'

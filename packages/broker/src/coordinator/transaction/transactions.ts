@@ -13,6 +13,7 @@ import { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
 import { InternalTopic } from '../runtime/internal-topic.ts'
 import type { OtherBrokers, Services } from '../runtime/other-brokers.ts'
 import type { HostProbe } from '../runtime/shard-host.ts'
+import { CommitHold } from './commit-hold.ts'
 import { type HangingTransaction, hangingIn } from './hanging.ts'
 import { HangingSearch, type KnownPlaces, placeOf } from './hanging-search.ts'
 import { MarkerWriter } from './marker-writer.ts'
@@ -45,6 +46,7 @@ export class Transactions {
   readonly topic: InternalTopic
   readonly runtime: CoordinatorRuntime<TransactionShard, TransactionChange>
   readonly markers: MarkerWriter
+  readonly hold: CommitHold
   readonly #clock: Clock
   readonly #partitions: PartitionSet
   /** Null: this broker is alone. */
@@ -54,6 +56,7 @@ export class Transactions {
     const { controller, partitions, groups, clock, settings, probe, hostProbe, others = null } = options
     this.#clock = clock
     this.#partitions = partitions
+    this.hold = new CommitHold(clock)
     this.producerIds = new ProducerIds(() => controller.allocateProducerIds())
     this.topic = new InternalTopic(TRANSACTIONS_TOPIC, controller, () => ({
       partitionCount: settings()['transaction.state.log.num.partitions'],
@@ -178,12 +181,14 @@ export class Transactions {
 
   /** Whoever waits gets the error, which should make clients try again. */
   close(error: ErrorName): void {
+    this.hold.close()
     this.markers.close()
     this.runtime.close(error)
   }
 
   async #finish(transaction: Transaction, coordinatorEpoch: number): Promise<void> {
-    await this.markers.write(transaction, coordinatorEpoch)
+    const write = (): Promise<void> => this.markers.write(transaction, coordinatorEpoch)
+    await (transaction.state === 'PrepareCommit' ? this.hold.run(write) : write())
     while (!(await this.#isComplete(transaction))) await this.markers.pause()
   }
 

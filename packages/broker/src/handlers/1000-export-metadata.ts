@@ -1,0 +1,59 @@
+// Handles ExportMetadata v0: the committed metadata of the cluster, for a backup.
+import {
+  type ErrorName,
+  Errors,
+  type ExportMetadataRequest,
+  type ExportMetadataResponse,
+  exportMetadataApi,
+  type Input
+} from '@streambus/protocol'
+import type { ConfigValues } from '../config/schema.ts'
+import { topicSettings } from '../config/topic.ts'
+import type { MetadataImage } from '../controller/image.ts'
+import { RecordCodec } from '../controller/records.ts'
+import { CLUSTER_NAME } from '../security/acl/terms.ts'
+import type { Handler } from './handler.ts'
+
+const EMPTY = Buffer.alloc(0)
+
+export interface ExportMetadataDependencies {
+  readonly image: MetadataImage
+  readonly settings: () => ConfigValues
+  /** True once `image` has everything that was committed before the call. Default: there is only this broker. */
+  readonly isUpToDate?: (() => Promise<boolean>) | undefined
+}
+
+export function exportMetadataHandler({
+  image,
+  settings,
+  isUpToDate = async () => true
+}: ExportMetadataDependencies): Handler<ExportMetadataRequest, ExportMetadataResponse> {
+  return {
+    api: exportMetadataApi,
+    async handle({ includeRecords }, { access }) {
+      if (!access.isAllowed('CLUSTER_ACTION', 'CLUSTER', CLUSTER_NAME)) {
+        return refusal('CLUSTER_AUTHORIZATION_FAILED', 'a backup needs ClusterAction on the cluster')
+      }
+      if (!(await isUpToDate())) return refusal('NOT_CONTROLLER', 'the metadata quorum has no leader')
+      const values = settings()
+      const topics = Array.from(image.topics(), ({ name, id: topicId, configs, partitions }) => {
+        const { isCompacted, log } = topicSettings(configs, values)
+        const { deleteRetentionMs, segmentBytes } = log
+        const leaders = partitions.map(({ leader: leaderId, leaderEpoch }) => ({ leaderId, leaderEpoch }))
+        return { name, topicId, isCompacted, deleteRetentionMs, segmentBytes, partitions: leaders }
+      })
+      return {
+        errorCode: Errors.NONE.code,
+        errorMessage: null,
+        clusterId: image.clusterId,
+        brokerIds: [...image.brokers.keys()].toSorted((a, b) => a - b),
+        topics,
+        records: includeRecords ? new RecordCodec().encodeAll(image.records()) : EMPTY
+      }
+    }
+  }
+}
+
+function refusal(error: ErrorName, errorMessage: string): Input<ExportMetadataResponse> {
+  return { errorCode: Errors[error].code, errorMessage, clusterId: '', brokerIds: [], topics: [], records: EMPTY }
+}

@@ -1,0 +1,50 @@
+// Handles HoldCommits v0: delays this coordinator's commit markers while a backup reads end offsets.
+import {
+  type ErrorName,
+  Errors,
+  type HoldCommitsRequest,
+  type HoldCommitsResponse,
+  holdCommitsApi,
+  type Input
+} from '@streambus/protocol'
+import { TRANSACTIONS_TOPIC } from '../controller/topic-names.ts'
+import type { Transactions } from '../coordinator/transaction/transactions.ts'
+import type { PartitionSet } from '../partition/partition-set.ts'
+import { CLUSTER_NAME } from '../security/acl/terms.ts'
+import type { Handler } from './handler.ts'
+
+export function holdCommitsHandler({
+  transactions: { hold, runtime },
+  partitions
+}: {
+  readonly transactions: Pick<Transactions, 'hold' | 'runtime'>
+  readonly partitions: Pick<PartitionSet, 'leader'>
+}): Handler<HoldCommitsRequest, HoldCommitsResponse> {
+  return {
+    api: holdCommitsApi,
+    async handle({ holdId, release }, { access }) {
+      if (!access.isAllowed('CLUSTER_ACTION', 'CLUSTER', CLUSTER_NAME)) {
+        return response('CLUSTER_AUTHORIZATION_FAILED', 'a backup needs ClusterAction on the cluster')
+      }
+      if (release)
+        return hold.release(holdId) ? response('NONE') : response('REQUEST_TIMED_OUT', 'the hold has expired')
+      // Before the hold: a shard that loads later may have a commit with only some of its markers.
+      runtime.adopt()
+      const shards = runtime.activePartitions().flatMap(partitionIndex => {
+        const leader = partitions.leader(TRANSACTIONS_TOPIC, partitionIndex)
+        return typeof leader === 'string' ? [] : [{ partitionIndex, leaderEpoch: leader.epoch }]
+      })
+      const result = await hold.begin(holdId)
+      if (result === 'held') return { ...response('NONE'), shards }
+      const reason =
+        result === 'busy'
+          ? 'another backup holds the commits'
+          : 'the markers of a committed transaction are not written yet; one of its partitions may be offline'
+      return response('REQUEST_TIMED_OUT', reason)
+    }
+  }
+}
+
+function response(error: ErrorName, errorMessage: string | null = null): Input<HoldCommitsResponse> {
+  return { errorCode: Errors[error].code, errorMessage, shards: [] }
+}

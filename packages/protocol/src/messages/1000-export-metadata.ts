@@ -1,0 +1,53 @@
+// Tables of the ExportMetadata request and response. Not a Kafka API: `streambus backup --cluster` uses it.
+import {
+  api,
+  array,
+  boolean,
+  bytes,
+  int16,
+  int32,
+  int64,
+  type Message,
+  message,
+  string,
+  uuid
+} from '../schema/index.ts'
+
+export const exportMetadataRequest = message({
+  name: 'ExportMetadataRequest',
+  versions: '0',
+  flexible: '0+',
+  fields: [boolean('includeRecords')]
+})
+export type ExportMetadataRequest = Message<typeof exportMetadataRequest>
+
+/** Partitions are in index order. `records` are the encoded metadata records, secrets included; empty if not wanted. */
+export const exportMetadataResponse = message({
+  name: 'ExportMetadataResponse',
+  versions: '0',
+  flexible: '0+',
+  fields: [
+    int32('throttleTimeMs', { fallback: 0 }),
+    int16('errorCode'),
+    string('errorMessage', { nullable: '0+' }),
+    string('clusterId'),
+    array('brokerIds', 'int32'),
+    array('topics', [
+      string('name'),
+      uuid('topicId'),
+      boolean('isCompacted'),
+      int64('deleteRetentionMs'),
+      int32('segmentBytes'),
+      array('partitions', [int32('leaderId'), int32('leaderEpoch')])
+    ]),
+    bytes('records')
+  ]
+})
+export type ExportMetadataResponse = Message<typeof exportMetadataResponse>
+
+export const exportMetadataApi = api({
+  key: 1000,
+  name: 'ExportMetadata',
+  request: exportMetadataRequest,
+  response: exportMetadataResponse
+})
