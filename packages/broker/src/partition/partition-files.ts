@@ -1,30 +1,32 @@
-// Reads and writes the topic id in a partition's directory, and renames directories of deleted or unknown partitions.
-import { type Disk, readWhole, replaceWhole } from '@streambus/base'
+// Renames the directories of deleted or unknown partitions.
+import type { Disk } from '@streambus/base'
 
-const FILE = 'partition.metadata'
+export { readTopicId, topicIdFile, writeTopicId } from '@streambus/storage-log'
+
 const DELETED_SUFFIX = '-delete'
 const STRAY_SUFFIX = '-stray'
-
-/** The topic id that a partition directory belongs to (Kafka's `partition.metadata`), or null when it does not say. */
-export function readTopicId(disk: Disk, directory: string): string | null {
-  const path = `${directory}/${FILE}`
-  if (!disk.exists(path)) return null
-  return /^topic_id: ([\w-]{22})$/m.exec(readWhole(disk, path).toString('utf8'))?.[1] ?? null
-}
-
-/** Durable when it returns. A re-created topic of the same name has another id, and so is told apart from this one. */
-export function writeTopicId(disk: Disk, directory: string, topicId: string): void {
-  const { name, bytes } = topicIdFile(topicId)
-  replaceWhole(disk, `${directory}/${name}`, bytes)
-}
-
-export function topicIdFile(topicId: string): { readonly name: string; readonly bytes: Buffer } {
-  return { name: FILE, bytes: Buffer.from(`version: 0\ntopic_id: ${topicId}\n`) }
-}
+/** Of one file name on common file systems. The longest topic name and partition index use all of it. */
+const NAME_BYTES_MAX = 255
 
 /** A name for the directory under which the next start deletes it. */
 export function hiddenPath(directory: string, topicId: string): string {
-  return `${directory}.${topicId}${DELETED_SUFFIX}`
+  return withSuffix(directory, `.${topicId}${DELETED_SUFFIX}`)
+}
+
+/** Shortens the topic name where the suffix would not fit, as Kafka does; topic id and partition keep it unique. */
+function withSuffix(directory: string, suffix: string): string {
+  const excess = directory.length - directory.lastIndexOf('/') - 1 + suffix.length - NAME_BYTES_MAX
+  if (excess <= 0) return directory + suffix
+  const topicEnd = directory.lastIndexOf('-')
+  return directory.slice(0, topicEnd - excess) + directory.slice(topicEnd) + suffix
+}
+
+/** The first quarantine name that is free. */
+function strayPath(disk: Disk, directory: string, topicId: string): string {
+  for (let count = 1; ; count++) {
+    const path = withSuffix(directory, `.${topicId}${count === 1 ? '' : `.${count}`}${STRAY_SUFFIX}`)
+    if (!disk.exists(path)) return path
+  }
 }
 
 /**
@@ -32,9 +34,10 @@ export function hiddenPath(directory: string, topicId: string): string {
  * data that the metadata does not know is never deleted on our own account. The caller syncs the log directory.
  */
 export function setAside(disk: Disk, directory: string, topicId: string, why: 'deleted' | 'stray'): string {
-  const aside = why === 'deleted' ? hiddenPath(directory, topicId) : `${directory}.${topicId}${STRAY_SUFFIX}`
-  disk.removeDirectory(aside)
-  disk.rename(directory, aside)
+  const aside = why === 'deleted' ? hiddenPath(directory, topicId) : strayPath(disk, directory, topicId)
+  if (why === 'deleted') disk.removeDirectory(aside)
+  // An operator may have removed it while the broker was running.
+  if (disk.exists(directory)) disk.rename(directory, aside)
   return aside
 }
 

@@ -185,6 +185,11 @@ export class LogDirectory {
       recoveryPoints.delete(key)
       logStarts.delete(key)
     }
+    if (keys.some(key => this.#firstDirty.has(key))) {
+      const firstDirty = new Map(this.#firstDirty)
+      for (const key of keys) firstDirty.delete(key)
+      this.#saveFirstDirty(firstDirty)
+    }
     if (highWatermarks.size < this.#highWatermarks.size) this.#saveHighWatermarks(highWatermarks)
     if (recoveryPoints.size < this.#recoveryPoints.size) {
       this.#write(RECOVERY_POINT_CHECKPOINT, [...recoveryPoints.values()])
@@ -207,17 +212,14 @@ export class LogDirectory {
     const changed = new Map(this.#firstDirty)
     if (offset === null) changed.delete(key)
     else changed.set(key, { topic, partition, offset })
-    this.ballast.withRoom(() => writeCleanerCheckpoint(this.#disk, this.path, [...changed.values()]))
-    this.#firstDirty = changed
+    this.#saveFirstDirty(changed)
   }
 
   /** `topic` is deleted. Durable when it returns. */
   forgetFirstDirtyOffsets(topic: string): void {
     const kept = [...this.#firstDirty].filter(([, entry]) => entry.topic !== topic)
     if (kept.length === this.#firstDirty.size) return
-    const changed = new Map(kept)
-    this.ballast.withRoom(() => writeCleanerCheckpoint(this.#disk, this.path, [...changed.values()]))
-    this.#firstDirty = changed
+    this.#saveFirstDirty(new Map(kept))
   }
 
   /** Durable when it returns. To be called about once a minute, and at a clean stop before `markClean`. */
@@ -249,6 +251,11 @@ export class LogDirectory {
   release(): void {
     this.journal.close()
     this.#lock.release()
+  }
+
+  #saveFirstDirty(firstDirty: Map<string, OffsetEntry>): void {
+    this.ballast.withRoom(() => writeCleanerCheckpoint(this.#disk, this.path, [...firstDirty.values()]))
+    this.#firstDirty = firstDirty
   }
 
   #saveHighWatermarks(highWatermarks: Map<string, OffsetEntry>): void {

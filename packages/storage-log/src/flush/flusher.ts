@@ -142,6 +142,10 @@ export class Flusher implements JournaledLog {
 
   /** A new segment has begun, and the old one is durable. */
   rolled(): void {
+    // A sync that still waits for the journal has nothing left to read there, and the old file may be deleted first.
+    this.segment = this.#source.activeSegment()
+    this.fromBytes = 0
+    this.untilBytes = 0
     this.#allDurable()
   }
 

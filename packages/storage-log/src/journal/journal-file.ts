@@ -85,6 +85,11 @@ export class JournalFile {
     return this.#isReplaced
   }
 
+  /** Whether this filling has entries of the log. */
+  hasInFilling(name: string): boolean {
+    return this.#names.has(name)
+  }
+
   has(name: string): boolean {
     return this.#names.has(name) || (!this.#isReplaced && this.#formerNames.has(name))
   }

@@ -10,6 +10,11 @@ const CHECKED_FROM = 8
 const ENTRY_HEAD_BYTES = 18
 /** In place of a length: what the journal has of this log so far is void. */
 const VOID = 0xffff_ffff
+/**
+ * In place of a base offset: the bytes are the identity of the log that the following entries belong to. No segment has
+ * this base offset, so releases that do not know it skip the entry.
+ */
+export const IDENTITY = -1
 
 /** Bytes of a segment file. */
 export interface JournalEntry {
@@ -55,6 +60,11 @@ export class FrameBuilder {
     const at = this.#addHead(name, { baseOffset, position: part.from, length })
     this.#end = at + length
     part.file.read(this.#buffer.subarray(at, this.#end), part.from)
+  }
+
+  addIdentity(name: string, identity: Buffer): void {
+    const at = this.#addHead(name, { baseOffset: IDENTITY, position: 0, length: identity.length })
+    this.#end = at + identity.copy(this.#buffer, at)
   }
 
   addVoid(name: string): void {

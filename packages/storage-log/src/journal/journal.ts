@@ -5,6 +5,7 @@ import { JournalFile } from './journal-file.ts'
 import { entryBytes, FrameBuilder } from './journal-frame.ts'
 import type { JournaledLog } from './journaled-log.ts'
 import { type FoundFiles, syncLastSegment } from './replay-journal.ts'
+import { readIdentity } from './stale-entries.ts'
 
 /** Of each file; then it is the other one's turn. */
 const FILE_BYTES = 8 * 1024 * 1024
@@ -177,16 +178,33 @@ export class Journal {
 
   /** False: there is no room, because logs of the other file have not been synced yet. Throws DiskError. */
   #put(logs: readonly JournaledLog[]): boolean {
-    this.#frame.begin(logs.reduce((sum, log) => sum + bytesOf(log), 0))
-    for (const { name, segment, fromBytes: from, untilBytes: until } of logs) {
-      this.#frame.add(name, segment.baseOffset, { file: segment.handle, from, until })
+    this.#build(logs)
+    if (this.#current.endBytes + this.#frame.sizeBytes > FILE_BYTES) {
+      this.#turn()
+      if (this.#current.endBytes > 0) return false
+      this.#build(logs)
     }
-    if (this.#current.endBytes + this.#frame.sizeBytes > FILE_BYTES) this.#turn()
-    if (this.#current.endBytes + this.#frame.sizeBytes > FILE_BYTES) return false
     if (!this.#isBegun) this.#onBegin()
     this.#isBegun = true
     this.#current.write(this.#frame, logs)
     return true
+  }
+
+  /** A log's first entry in a filling follows its identity. Throws DiskError. */
+  #build(logs: readonly JournaledLog[]): void {
+    const identities = new Map<string, Buffer>()
+    let bytes = 0
+    for (const log of logs) {
+      const { name } = log
+      const identity = this.#current.hasInFilling(name) ? null : readIdentity(this.#disk, `${this.#directory}/${name}`)
+      if (identity !== null) identities.set(name, identity)
+      bytes += bytesOf(log) + (identity === null ? 0 : entryBytes(name, identity.length))
+    }
+    this.#frame.begin(bytes)
+    for (const [name, identity] of identities) this.#frame.addIdentity(name, identity)
+    for (const { name, segment, fromBytes: from, untilBytes: until } of logs) {
+      this.#frame.add(name, segment.baseOffset, { file: segment.handle, from, until })
+    }
   }
 
   #giveBack(logs: readonly JournaledLog[]): void {

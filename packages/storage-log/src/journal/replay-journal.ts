@@ -2,7 +2,8 @@
 import { type Disk, DiskError, type DiskFile, readWhole } from '@streambus/base'
 import { isShortage } from '../errors.ts'
 import { parseLogFileName } from '../file-names.ts'
-import { type Filling, type FillingEnd, type JournalEntry, readFilling } from './journal-frame.ts'
+import { type Filling, type FillingEnd, IDENTITY, type JournalEntry, readFilling } from './journal-frame.ts'
+import { isOtherTopic, withoutStale } from './stale-entries.ts'
 
 /** Their names in the log directory. */
 const JOURNAL_FILES = ['.journal-0', '.journal-1'] as const
@@ -62,17 +63,29 @@ export function readJournal(
   }) as [FoundFile & Filling, FoundFile & Filling]
   const files = first.generation <= second.generation ? ([first, second] as const) : ([second, first] as const)
   const parts = new Map<string, JournalEntry[]>()
+  /** Logs whose entries at this point of the journal are of another topic than their directory. */
+  const replaced = new Set<string>()
   for (const { entries, names } of files) {
     for (const entry of entries) {
-      if (entry.bytes === null) {
-        parts.delete(entry.name)
-        for (const each of files) each.names.delete(entry.name)
-      } else {
-        names.add(entry.name)
-        if (parts.get(entry.name)?.push(entry) === undefined) parts.set(entry.name, [entry])
+      const { name, bytes } = entry
+      if (bytes === null) {
+        parts.delete(name)
+        replaced.delete(name)
+        for (const each of files) each.names.delete(name)
+        continue
       }
+      names.add(name)
+      if (entry.baseOffset !== IDENTITY) {
+        if (!replaced.has(name) && parts.get(name)?.push(entry) === undefined) parts.set(name, [entry])
+      } else if (isOtherTopic(disk, `${directory}/${name}`, bytes)) {
+        parts.delete(name)
+        replaced.add(name)
+      } else replaced.delete(name)
     }
   }
+  // On a case-insensitive file system, the name of a deleted topic may lead to the directory of another one.
+  const present = new Set(parts.size === 0 ? [] : disk.list(directory).map(({ name }) => name))
+  for (const name of parts.keys()) if (!present.has(name)) parts.delete(name)
   return { files, parts }
 }
 
@@ -108,7 +121,7 @@ function restore(disk: Disk, directory: string, entries: readonly JournalEntry[]
   const file = openOrNull(disk, last.path)
   if (file === null) return
   try {
-    for (const { bytes, position } of parts) {
+    for (const { bytes, position } of withoutStale(file, parts)) {
       // A part is behind what was durable. Else the file is another one than it was, and not ours to judge.
       if (bytes !== null && position <= file.sizeBytes()) file.write([bytes], position)
     }

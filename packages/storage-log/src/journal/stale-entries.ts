@@ -1,0 +1,68 @@
+// Recognizes journal entries whose void entry was lost, so that a replay never writes them into a newer log.
+import { type Disk, DiskError, type DiskFile } from '@streambus/base'
+import { isShortage } from '../errors.ts'
+import { BatchScanner } from '../segment/batch-scanner.ts'
+import { WALK_CHUNK_BYTES } from '../segment/segment-indexes.ts'
+import { readTopicId } from '../topic-id.ts'
+import type { JournalEntry } from './journal-frame.ts'
+
+/** Topic ids are random: two that differ in so few of their 22 characters are one id with corrupt bytes. */
+const CORRUPT_CHARACTERS_MAX = 4
+
+/** What tells a partition from an earlier one of the same name. Null: it has no topic id. Throws DiskError. */
+export function readIdentity(disk: Disk, directory: string): Buffer | null {
+  const topicId = readTopicId(disk, directory)
+  return topicId === null ? null : Buffer.from(topicId)
+}
+
+/** Whether `directory` is known to belong to another topic than the entries with this identity. Throws DiskError. */
+export function isOtherTopic(disk: Disk, directory: string, identity: Buffer): boolean {
+  try {
+    const stored = readIdentity(disk, directory) ?? identity
+    return stored.filter((byte, at) => byte !== identity[at]).length > CORRUPT_CHARACTERS_MAX
+  } catch (error) {
+    // That partition will be offline; the others must not be.
+    if (!(error instanceof DiskError) || isShortage(error)) throw error
+    return false
+  }
+}
+
+/**
+ * The entries of one segment that may be replayed. A crash leaves a journaled range as it was written, or zeros. An
+ * entry that contradicts a valid batch therefore predates a truncation, as do the entries before it and those that
+ * continue it. Throws DiskError.
+ */
+export function withoutStale(file: DiskFile, entries: readonly JournalEntry[]): readonly JournalEntry[] {
+  const conflicts = entries.map(entry => firstConflict(file, entry))
+  const valid = inValidBatches(file, conflicts)
+  let kept = conflicts.findLastIndex(position => valid.has(position)) + 1
+  while (kept > 0 && entries[kept]?.position === endOf(entries[kept - 1] as JournalEntry)) kept++
+  return entries.slice(kept)
+}
+
+function endOf({ position, bytes }: JournalEntry): number {
+  return position + (bytes?.length ?? 0)
+}
+
+/** The first position where the file has a byte that is neither the entry's nor zero; −1: none. */
+function firstConflict(file: DiskFile, { position, bytes }: JournalEntry): number {
+  if (bytes === null) return -1
+  const stored = Buffer.alloc(bytes.length)
+  if (file.read(stored, position) === 0 || stored.equals(bytes)) return -1
+  const at = stored.findIndex((byte, i) => byte !== 0 && byte !== bytes[i])
+  return at < 0 ? -1 : position + at
+}
+
+/** Those of `positions` that lie in a batch with a valid CRC. */
+function inValidBatches(file: DiskFile, positions: readonly number[]): ReadonlySet<number> {
+  const valid = new Set<number>()
+  const left = positions.filter(position => position >= 0).sort((a, b) => b - a)
+  if (left.length === 0) return valid
+  const scanner = new BatchScanner(file, { from: 0, until: file.sizeBytes(), chunkBytes: WALK_CHUNK_BYTES })
+  while (left.length > 0 && scanner.next() === 'batch') {
+    const end = scanner.position + scanner.batch.sizeBytes
+    const inside = left.splice(left.findLastIndex(position => position >= end) + 1)
+    if (inside.length > 0 && scanner.hasValidCrc()) for (const position of inside) valid.add(position)
+  }
+  return valid
+}
