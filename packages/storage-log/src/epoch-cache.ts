@@ -7,6 +7,13 @@ export interface EpochEnd {
   readonly endOffset: number
 }
 
+interface EpochBatch {
+  readonly leaderEpoch: number
+  readonly baseOffset: number
+  /** Default: no gap follows. */
+  readonly lastOffset?: number
+}
+
 const UNDEFINED: EpochEnd = { epoch: -1, endOffset: -1 }
 
 /**
@@ -149,13 +156,18 @@ export class EpochCache {
 
   /**
    * All pairs as the batches have them. A file that was not believed does not stay; the new one is whole at once,
-   * because the next start may read only the batches that were not durable.
+   * because the next start may read only the batches that were not durable. An epoch that follows a compaction gap
+   * starts where the gap does: a later start would let followers keep uncommitted records of the epoch before.
    */
-  rebuild(batches: Iterable<{ readonly leaderEpoch: number; readonly baseOffset: number }>): void {
+  rebuild(batches: Iterable<EpochBatch>): void {
     this.#epochs = []
     this.#starts = []
     this.#writtenEpoch = -1
-    for (const { leaderEpoch, baseOffset } of batches) this.follow(leaderEpoch, baseOffset)
+    let endOffset: number | undefined
+    for (const { leaderEpoch, baseOffset, lastOffset } of batches) {
+      this.follow(leaderEpoch, endOffset ?? baseOffset)
+      endOffset = lastOffset === undefined ? undefined : lastOffset + 1
+    }
     if (this.#hasFile) this.#change(this.#epochs, this.#starts)
   }
 

@@ -9,6 +9,9 @@ import {
   MAGIC_AT,
   PREFIX_BYTES,
   RECORD_COUNT_AT,
+  readBaseOffset,
+  readProducerId,
+  readSizeInBytes,
   recomputeCrc,
   stampOffsetAndEpoch
 } from '@streambus/protocol/records'
@@ -50,6 +53,23 @@ export function runEnd(bytes: Buffer, start: number, first: StoredBatch, limits:
   }
   if (leaderEpoch > limits.leaderEpoch) throw refused(`epoch ${leaderEpoch} is newer than its leader's`)
   return end
+}
+
+/**
+ * The leader's filler may begin below the end of the follower's log. Returns the part of it that the follower lacks,
+ * and null if `bytes` begin with any other batch. Throws AppendRefused as `runEnd` does.
+ */
+export function restOfFiller(bytes: Buffer, limits: Omit<RunLimits, 'bytesMax' | 'offsetMax'>): Buffer | null {
+  if (bytes.length < HEADER_BYTES || !isFiller(bytes) || readBaseOffset(bytes, 0) >= limits.endOffset) return null
+  const batch = new StoredBatch()
+  checkedEnd(bytes, 0, batch, limits.latestEpoch)
+  if (batch.lastOffset < limits.endOffset) return null
+  if (batch.leaderEpoch > limits.leaderEpoch) throw refused(`epoch ${batch.leaderEpoch} is newer than its leader's`)
+  return fillerFor(limits.endOffset, batch.lastOffset + 1, batch.leaderEpoch)
+}
+
+function isFiller(bytes: Buffer): boolean {
+  return readSizeInBytes(bytes, 0) === HEADER_BYTES && readProducerId(bytes, 0) < 0
 }
 
 function checkedEnd(bytes: Buffer, at: number, batch: StoredBatch, epochMin: number): number {

@@ -11,7 +11,7 @@ import type { LogConfig } from './config.ts'
 import { AppendRefused, isDiskFull, isShortage } from './errors.ts'
 import { Flusher } from './flush/flusher.ts'
 import { Unsynced } from './flush/unsynced.ts'
-import { fillerFor, runEnd } from './leader-batches.ts'
+import { fillerFor, restOfFiller, runEnd } from './leader-batches.ts'
 import type { LogLayout } from './log-layout.ts'
 import type { AppendOptions, AppendOrigin, AppendResult, LogOptions } from './log-options.ts'
 import type { LogProbe } from './log-probe.ts'
@@ -132,7 +132,10 @@ export class LogTail {
   appendFollowed(bytes: Buffer, leaderEpoch: number, onMarker: MarkerListener): void {
     if (this.#state !== 'open') throw this.#notWritable()
     const first = new StoredBatch()
-    for (let at = 0; at < bytes.length; ) {
+    const own = { endOffset: this.#endOffset, leaderEpoch, latestEpoch: this.#layout.epochs.latestEpoch }
+    const rest = restOfFiller(bytes, own)
+    if (rest !== null) this.#appendRun(rest, 0, rest.length, onMarker)
+    for (let at = rest === null ? 0 : HEADER_BYTES; at < bytes.length; ) {
       const { active, epochs } = this.#layout
       const bytesMax = this.#config.segmentBytes - active.sizeBytes
       const offsetMax = active.baseOffset + MAX_RELATIVE_OFFSET

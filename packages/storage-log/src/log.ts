@@ -2,6 +2,7 @@
 import { assert, type Clock, DiskError, type DiskWork } from '@streambus/base'
 import type { BatchSummary } from '@streambus/protocol/records'
 import { type CompactionRound, planRound, type RoundBounds } from './compaction/plan-round.ts'
+import { PurgedOffset } from './compaction/purged-offset.ts'
 import type { CleanedGroup } from './compaction/rewrite.ts'
 import type { LogConfig } from './config.ts'
 import type { EpochEnd } from './epoch-cache.ts'
@@ -47,6 +48,7 @@ export class Log {
   readonly #tail: LogTail
   readonly #flusher: Flusher
   readonly #reader: LogReader
+  readonly #purged: PurgedOffset
   /** Counts truncations: what a compaction round read before one must not come back after it. */
   #generation = 0
 
@@ -91,6 +93,7 @@ export class Log {
     this.#reader = new LogReader(this.#layout.segments, options)
     this.#tail = new LogTail(options, this.#layout, recovered.durableEndOffset)
     this.#flusher = this.#tail.flusher
+    this.#purged = new PurgedOffset(disk, directory)
     probe.opened(options.clock.monotonicMs() - openedMs + (options.checkedMs ?? 0), directory)
   }
 
@@ -411,6 +414,16 @@ export class Log {
       return this.#tail.guarded(() => this.#layout.swapIn(group, this.#clock.wallMs()))
     this.#tail.guarded(() => this.#layout.dropCleaned(group))
     return false
+  }
+
+  /** Expired tombstones and markers below it may be gone; null: its file is corrupt. Throws DiskError. */
+  get purgedOffset(): number | null {
+    return this.#purged.get()
+  }
+
+  /** To be called before the log lacks them. Durable when it returns. Throws DiskError. */
+  setPurgedOffset(offset: number): void {
+    if (offset !== this.purgedOffset) this.#tail.withRoom(() => this.#purged.set(offset))
   }
 
   /** Forgets idle producers (`producer.id.expiration.ms`). Returns how many. */

@@ -146,11 +146,15 @@ export class LogCleaner {
     const { runner, probe, settings } = this.#options
     const { log } = partition
     const before = log.sizeBytes
+    const { truncationCount } = partition
+    const { logStartOffset } = log
+    const isTruncated = (): boolean => partition.truncationCount !== truncationCount
     let isWhole = true
     const onGroup = (group: CleanedGroup): void => {
       try {
         const isWanted = !this.#isStopped && !partition.isGone && !this.#options.isStalled(home)
         // After a group that was left out none may come in: it may lack the tombstone or marker of what is still there.
+        isWhole &&= isWanted && !isTruncated() && partition.admitPurge(group.purgedOffset)
         isWhole = isWanted && log.swapIn(group, isWhole ? round.generation : NO_GENERATION)
       } catch (error) {
         // The log has reported it, and called for the end of the process unless there was just no room.
@@ -161,13 +165,15 @@ export class LogCleaner {
     probe.started()
     try {
       const { bytesPerSecond } = settings()
-      const result = await runner.run({ input: this.#inputOf(round), bytesPerSecond, onGroup })
-      if (result.outcome !== 'done' || !isWhole || partition.isGone || this.#isStopped) return false
+      const input = { ...this.#inputOf(round), purgeLimit: partition.purgeLimit }
+      const result = await runner.run({ input, bytesPerSecond, onGroup })
+      if (result.outcome !== 'done' || !isWhole || isTruncated() || partition.isGone || this.#isStopped) return false
       home.saveFirstDirtyOffset(partition.topic, partition.index, result.endOffset)
       probe.compacted(partition, result.stats, Math.max(0, before - log.sizeBytes))
       return true
     } catch (error) {
-      this.#failed(partition, error as Error)
+      const hasLostInput = isTruncated() || log.logStartOffset !== logStartOffset
+      if (!hasLostInput || !isMissingInput(error)) this.#failed(partition, error as Error)
       return false
     } finally {
       probe.ended()
@@ -200,4 +206,9 @@ export class LogCleaner {
     this.#options.probe.failed(partition, error, true)
     this.#options.probe.uncleanable(this.#uncleanable.size)
   }
+}
+
+/** What a round runs into when truncation or retention removes or shortens the segments that it reads. */
+function isMissingInput(error: unknown): boolean {
+  return !(error instanceof DiskError) || error.code === 'ENOENT'
 }

@@ -12,6 +12,7 @@ import {
 } from '@streambus/protocol'
 import { countRecords, readMaxTimestamp } from '@streambus/protocol/records'
 import { isUnreadable, OffsetOutOfRange, type ReadOptions, type ReadResult } from '@streambus/storage-log'
+import { confirmLeaders, type Unconfirmed } from '../partition/confirm-leaders.ts'
 import { resultSoon } from '../partition/in-turns.ts'
 import { type FetchWatcher, Leadership } from '../partition/leadership.ts'
 import type { ParkedFetches } from '../partition/parked-fetches.ts'
@@ -33,6 +34,7 @@ const EMPTY = Buffer.alloc(0)
 const READ_COMMITTED = 1
 const TOPIC_ID_SINCE = 13
 const LEADERS_SINCE = 16
+const NO_DIVERGENCE = { divergingEpoch: { epoch: -1, endOffset: -1 } }
 
 /**
  * Serves other brokers that follow partitions led here. Null: whoever asks is not known to be the broker that the
@@ -120,8 +122,8 @@ class FetchCall implements FetchWatcher {
   readonly #context: RequestContext
   readonly #wants: Want[] = []
   readonly #isolation: Isolation
-  /** Answers that say that there are no such records: another broker may lead by now, and have them. */
-  readonly #doubtful: { readonly leader: Leadership; readonly answer: PartitionAnswer }[] = []
+  /** Responses that report missing records: a newer leader may have them. */
+  readonly #unconfirmed: Unconfirmed[] = []
   #timer: Timer | null = null
   #resolve: ((answer: Input<FetchResponse> | Promise<Input<FetchResponse>>) => void) | null = null
 
@@ -222,17 +224,15 @@ class FetchCall implements FetchWatcher {
   #answer(): Input<FetchResponse> | Promise<Input<FetchResponse>> {
     const { clock } = this.#dependencies
     const answer = resultSoon(clock, this.#readAll(), TURN_MS)
-    if (this.#doubtful.length > 0) return this.#confirmed(answer)
-    return answer instanceof Promise ? answer : whenHeard(answer, clock)
+    // A time-sliced read finds missing records in its later slices, too.
+    if (answer instanceof Promise || this.#unconfirmed.length > 0) return this.#confirmed(answer)
+    return whenHeard(answer, clock)
   }
 
-  /** A consumer that hears that its offset is out of range begins anew elsewhere in the log, and skips or repeats. */
+  /** After OFFSET_OUT_OF_RANGE or a diverging epoch a consumer resets its position, and skips or repeats records. */
   async #confirmed(built: Input<FetchResponse> | Promise<Input<FetchResponse>>): Promise<Input<FetchResponse>> {
     const response = await built
-    for (const { leader, answer } of this.#doubtful) {
-      const endedBy = await leader.whetherEnded()
-      if (endedBy !== null) Object.assign(answer, { errorCode: Errors[endedBy].code })
-    }
+    await confirmLeaders(this.#unconfirmed, NO_DIVERGENCE)
     return response
   }
 
@@ -256,9 +256,7 @@ class FetchCall implements FetchWatcher {
         bytesAtOnce: Math.max(0, bytesAtOnce - wholeBudgetBytes + budgetBytes)
       }
       const { answer, read } = this.#read(want, limits)
-      if (isOutOfRange(answer) && want.leader instanceof Leadership && want.leader.inSync !== null) {
-        this.#doubtful.push({ leader: want.leader, answer })
-      }
+      if (reportsMissing(answer)) this.#doubt(want.leader, answer)
       responses[want.topicIndex]?.partitions.push(answer)
       if (typeof want.leader !== 'string') want.leader.replica.probe.fetchAnswered(answer.errorCode)
       if (read === null) continue
@@ -269,6 +267,13 @@ class FetchCall implements FetchWatcher {
     if (reads.length > 0) this.#context.afterWrite(() => reads.forEach(read => read.release()))
     probe.fetchHandled(!hasData)
     return { errorCode: Errors.NONE.code, sessionId: 0, responses, ...this.#leaders(responses) }
+  }
+
+  /** Only the current leader knows that records are missing. A follower may lag, or be resyncing. */
+  #doubt(leader: Want['leader'], response: PartitionAnswer): void {
+    if (!(leader instanceof Leadership)) {
+      Object.assign(response, NO_DIVERGENCE, { errorCode: Errors.NOT_LEADER_OR_FOLLOWER.code })
+    } else if (leader.inSync !== null) this.#unconfirmed.push({ leader, response })
   }
 
   #leaders(responses: readonly TopicAnswer[]): Pick<Input<FetchResponse>, 'nodeEndpoints'> {
@@ -350,8 +355,8 @@ class FetchCall implements FetchWatcher {
   }
 }
 
-function isOutOfRange({ errorCode }: PartitionAnswer): boolean {
-  return errorCode === Errors.OFFSET_OUT_OF_RANGE.code
+function reportsMissing({ errorCode, divergingEpoch }: PartitionAnswer): boolean {
+  return errorCode === Errors.OFFSET_OUT_OF_RANGE.code || divergingEpoch !== undefined
 }
 
 /**
@@ -365,7 +370,10 @@ function diverges(
   if (request.lastFetchedEpoch < 0) return null
   const { epoch, endOffset } = replica.log.endOffsetForEpoch(request.lastFetchedEpoch)
   if (epoch < 0 || endOffset < 0) return 'unknown'
-  return epoch < request.lastFetchedEpoch || endOffset < request.fetchOffset ? { epoch, endOffset } : null
+  if (epoch === request.lastFetchedEpoch && endOffset >= request.fetchOffset) return null
+  const { fetchOffset, lastFetchedEpoch } = request
+  const isInGap = endOffset < fetchOffset && fetchOffset <= replica.epochEndForConsumers(lastFetchedEpoch).endOffset
+  return isInGap ? null : { epoch, endOffset }
 }
 
 /**

@@ -11,6 +11,7 @@ import {
 } from '@streambus/protocol'
 import { isUnreadable } from '@streambus/storage-log'
 import { untilAllCommitted } from '../partition/all-committed.ts'
+import { confirmLeaders, type Unconfirmed } from '../partition/confirm-leaders.ts'
 import { resultSoon } from '../partition/in-turns.ts'
 import type { Leadership } from '../partition/leadership.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
@@ -83,8 +84,11 @@ export function listOffsetsHandler(
         ends.filter(leader => typeof leader !== 'string').filter(leader => !leader.isShortOfReplicas),
         waitMs
       )
-      const answered = (unsynced: ReadonlySet<Leadership>) =>
-        resultSoon(clock, answers(dependencies, request, { apiVersion, access, isolation, late: unsynced }), TURN_MS)
+      const answered = (unsynced: ReadonlySet<Leadership>) => {
+        const asked: Asked = { apiVersion, access, isolation, late: unsynced, unconfirmed: [] }
+        const response = resultSoon(clock, answers(dependencies, request, asked), TURN_MS)
+        return response instanceof Promise || asked.unconfirmed.length > 0 ? confirmed(response, asked) : response
+      }
       return late === null ? answered(NOBODY) : late.then(answered)
     }
   }
@@ -96,6 +100,14 @@ interface Asked {
   readonly isolation: Isolation
   /** Partitions whose end is not known for certain in time. */
   readonly late: ReadonlySet<Leadership>
+  /** Collects the searches by timestamp that found no record: a newer leader may have one. */
+  readonly unconfirmed: Unconfirmed[]
+}
+
+async function confirmed<T>(built: T | Promise<T>, { unconfirmed }: Asked): Promise<T> {
+  const response = await built
+  await confirmLeaders(unconfirmed)
+  return response
 }
 
 function* answers(
@@ -139,7 +151,7 @@ function* answers(
 function answer(
   request: PartitionRequest,
   leader: Leadership,
-  { apiVersion, isolation, late }: Asked
+  { apiVersion, isolation, late, unconfirmed }: Asked
 ): PartitionAnswer {
   if (late.has(leader) && !STARTS.has(request.timestamp)) {
     const isKnown = apiVersion >= OFFSET_NOT_AVAILABLE_SINCE
@@ -147,7 +159,10 @@ function answer(
   }
   const { offset, timestamp, leaderEpoch } = find(leader, request.timestamp, isolation)
   const found = { partitionIndex: request.partitionIndex, errorCode: Errors.NONE.code, offset, timestamp }
-  return apiVersion >= LEADER_EPOCH_SINCE ? { ...found, leaderEpoch } : found
+  const response = apiVersion >= LEADER_EPOCH_SINCE ? { ...found, leaderEpoch } : found
+  const isSearch = request.timestamp >= 0 || request.timestamp === MAX_TIMESTAMP
+  if (isSearch && offset < 0 && leader.inSync !== null) unconfirmed.push({ leader, response })
+  return response
 }
 
 function find({ replica, epoch: leaderEpoch }: Leadership, timestamp: number, isolation: Isolation): Found {
@@ -158,7 +173,7 @@ function find({ replica, epoch: leaderEpoch }: Leadership, timestamp: number, is
       return { offset: endOffset, timestamp: -1, leaderEpoch }
     case EARLIEST:
     case EARLIEST_LOCAL:
-      return { offset: log.logStartOffset, timestamp: -1, leaderEpoch: log.epochOf(log.logStartOffset) }
+      return { offset: replica.sharedLogStart, timestamp: -1, leaderEpoch: log.epochOf(log.logStartOffset) }
     case LATEST_TIERED:
       return NOTHING
     case MAX_TIMESTAMP:

@@ -1,5 +1,5 @@
 // Handles DeleteRecords v0–2: deletes the records of a partition that lie before a given offset. Moves log starts;
-// offset −1 is the high watermark.
+// offset −1 is the high watermark. Responds when every replica that can be elected has the new log start (KIP-107).
 import { type Clock, DiskError, type DiskWork } from '@streambus/base'
 import {
   type DeleteRecordsRequest,
@@ -10,6 +10,8 @@ import {
 } from '@streambus/protocol'
 import { OffsetOutOfRange } from '@streambus/storage-log'
 import { untilAllCommitted } from '../partition/all-committed.ts'
+import type { NotLed } from '../partition/commit-queue.ts'
+import { confirmLeaders, type Unconfirmed } from '../partition/confirm-leaders.ts'
 import { inStep } from '../partition/in-turns.ts'
 import type { Leadership } from '../partition/leadership.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
@@ -35,13 +37,21 @@ export function deleteRecordsHandler(
     api: deleteRecordsApi,
     async handle(request, { access }) {
       const { clock } = dependencies
+      const deadlineMs = clock.monotonicMs() + Math.max(0, request.timeoutMs)
       const allowed = new Set(request.topics.filter(({ name }) => access.isAllowed('DELETE', 'TOPIC', name)))
       const wait = untilAllCommitted(notYetCommitted(dependencies, allowed), Math.max(0, request.timeoutMs))
       const late = (await wait) ?? NOBODY
       const topics = request.topics.map(({ name }) => ({ name, partitions: [] as PartitionAnswer[] }))
+      const replicating: Promise<void>[] = []
+      const unconfirmed: Unconfirmed[] = []
       function* deletion(topic: number, at: number, part: PartitionRequest): DiskWork {
         const { name, partitions } = topics[topic] as (typeof topics)[number]
-        partitions[at] = yield* answer(dependencies, name, part, late)
+        const leader = dependencies.partitions.leader(name, part.partitionIndex)
+        const response = yield* answer(leader, part, late, dependencies.isOnlyCompacted(name))
+        partitions[at] = response
+        if (typeof leader === 'string' || leader.inSync === null) return
+        if (response.errorCode === Errors.NONE.code) replicating.push(replicated(leader, response, deadlineMs))
+        if (response.errorCode === Errors.OFFSET_OUT_OF_RANGE.code) unconfirmed.push({ leader, response })
       }
       const deletions = request.topics.flatMap((asked, topic) => {
         if (allowed.has(asked)) return asked.partitions.map((part, at) => deletion(topic, at, part))
@@ -49,6 +59,7 @@ export function deleteRecordsHandler(
         return []
       })
       await inStep(clock, deletions)
+      await Promise.all([...replicating, confirmLeaders(unconfirmed)])
       return { topics }
     }
   }
@@ -68,21 +79,33 @@ function notYetCommitted(
   )
 }
 
+/** Turns `response` into an error unless the followers have its low watermark in time. */
+function replicated(leader: Leadership, response: PartitionAnswer, deadlineMs: number): Promise<void> {
+  return new Promise(resolve => {
+    leader.whenLogStartReplicated(deadlineMs, {
+      committed: resolve,
+      failed(error) {
+        Object.assign(response, { lowWatermark: NO_WATERMARK, errorCode: Errors[error].code })
+        resolve()
+      }
+    })
+  })
+}
+
 function notAllowed({ partitionIndex }: PartitionRequest): PartitionAnswer {
   return { partitionIndex, lowWatermark: NO_WATERMARK, errorCode: Errors.TOPIC_AUTHORIZATION_FAILED.code }
 }
 
 function* answer(
-  { partitions, isOnlyCompacted }: DeleteRecordsDependencies,
-  topic: string,
+  leader: Leadership | NotLed,
   { partitionIndex, offset }: PartitionRequest,
-  late: ReadonlySet<Leadership>
+  late: ReadonlySet<Leadership>,
+  isOnlyCompacted: boolean
 ): Generator<() => Promise<void>, PartitionAnswer, void> {
   const refused = (errorCode: number): PartitionAnswer => ({ partitionIndex, lowWatermark: NO_WATERMARK, errorCode })
-  const leader = partitions.leader(topic, partitionIndex)
   if (typeof leader === 'string') return refused(Errors[leader].code)
   if (late.has(leader)) return refused(Errors.REQUEST_TIMED_OUT.code)
-  if (isOnlyCompacted(topic)) return refused(Errors.POLICY_VIOLATION.code)
+  if (isOnlyCompacted) return refused(Errors.POLICY_VIOLATION.code)
   const { replica } = leader
   // Records that come meanwhile stay.
   const target = offset === -1 ? replica.highWatermark : offset

@@ -7,6 +7,7 @@ import {
   type OffsetForLeaderEpochResponse,
   offsetForLeaderEpochApi
 } from '@streambus/protocol'
+import { confirmLeaders, type Unconfirmed } from '../partition/confirm-leaders.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
 import type { Access } from '../security/access.ts'
 import type { Handler } from './handler.ts'
@@ -18,22 +19,32 @@ type PartitionAnswer = Input<OffsetForLeaderEpochResponse>['topics'][number]['pa
 export function offsetForLeaderEpochHandler(dependencies: {
   readonly partitions: PartitionSet
 }): Handler<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse> {
-  const answer = (access: Access, topic: string, request: PartitionRequest): PartitionAnswer => {
+  const answer = (
+    access: Access,
+    topic: string,
+    request: PartitionRequest,
+    unconfirmed: Unconfirmed[]
+  ): PartitionAnswer => {
     const { partition, currentLeaderEpoch } = request
     const leader = access.isAllowed('DESCRIBE', 'TOPIC', topic)
       ? dependencies.partitions.leader(topic, partition, currentLeaderEpoch)
       : 'TOPIC_AUTHORIZATION_FAILED'
     if (typeof leader === 'string') return { partition, errorCode: Errors[leader].code, leaderEpoch: -1, endOffset: -1 }
-    const { epoch, endOffset } = leader.replica.log.endOffsetForEpoch(request.leaderEpoch)
-    return { partition, errorCode: Errors.NONE.code, leaderEpoch: epoch, endOffset }
+    const { epoch, endOffset } = leader.replica.epochEndForConsumers(request.leaderEpoch)
+    const response = { partition, errorCode: Errors.NONE.code, leaderEpoch: epoch, endOffset }
+    // A newer leader may know the epoch.
+    if (request.leaderEpoch > leader.epoch && leader.inSync !== null) unconfirmed.push({ leader, response })
+    return response
   }
   return {
     api: offsetForLeaderEpochApi,
-    handle: (request, { access }) => ({
-      topics: request.topics.map(({ topic, partitions }) => ({
+    handle(request, { access }) {
+      const unconfirmed: Unconfirmed[] = []
+      const topics = request.topics.map(({ topic, partitions }) => ({
         topic,
-        partitions: partitions.map(part => answer(access, topic, part))
+        partitions: partitions.map(part => answer(access, topic, part, unconfirmed))
       }))
-    })
+      return unconfirmed.length === 0 ? { topics } : confirmLeaders(unconfirmed).then(() => ({ topics }))
+    }
   }
 }

@@ -46,6 +46,12 @@ export function replicationLines(log: Log, repeated: RepeatedLines): Replication
       const message = 'records that the leader does not have were cut off'
       repeated.write('truncated', { log, level: 'info', message, fields })
     },
+    resynced(replica, logEndOffset) {
+      const fields = { event: 'replica_resynced', ...about(replica), log_end_offset: logEndOffset }
+      const message =
+        "the replica cannot continue from its log after compaction or an unclean election, and copies the leader's"
+      repeated.write('resynced', { log, level: 'warn', message, fields })
+    },
     contradicted(replica, offset) {
       const fields = { event: 'replica_contradicted', ...about(replica), offset, high_watermark: replica.highWatermark }
       log.error('the leader does not have records that were committed: this replica keeps them and stops', fields)

@@ -12,6 +12,8 @@ export interface ReplicaRoles {
   readonly partitionEpoch: number
   readonly replicas: readonly number[]
   readonly isr: readonly number[]
+  /** Eligible leader replicas outside the ISR (KIP-966). */
+  readonly eligible?: readonly number[]
   /** Replicas that are new, while the partition moves. */
   readonly adding?: readonly number[]
 }
@@ -76,6 +78,8 @@ export interface InSyncOptions {
 
 /** How far the leader is. */
 export interface LeaderEnd {
+  /** Default: 0. */
+  readonly logStartOffset?: number
   readonly logEndOffset: number
   readonly highWatermark: number
 }
@@ -89,6 +93,8 @@ class Follower {
   contact: FollowerContact | null = null
   /** It has everything below on its disk; −1: not known. */
   endOffset = -1
+  /** Its durable log start, as it last reported it. */
+  logStartOffset = 0
   /** When it last had all there was. */
   caughtUpMs: number
   /** The leader's end at its last fetch, and when that was: who has that much now had all there was then. */
@@ -115,6 +121,8 @@ export class InSyncSet {
   #followers: readonly Follower[] = []
   #roles: ReplicaRoles
   #proposed: IsrProposal | null = null
+  /** The ELR; until the metadata shows the result of an accepted proposal, also the members that it removed. */
+  #maybeEligible: readonly number[]
   /** A proposal without an answer is sent again then; and after a refusal there is none before. */
   #nextMs = 0
 
@@ -123,6 +131,7 @@ export class InSyncSet {
     this.#host = options.host
     this.#sinceMs = options.host.clock.monotonicMs()
     this.#roles = roles
+    this.#maybeEligible = roles.eligible ?? []
     this.#adopt(roles)
   }
 
@@ -145,6 +154,7 @@ export class InSyncSet {
 
   /** The metadata has the last word, as far as it is newer. */
   update(roles: ReplicaRoles): void {
+    if (roles.partitionEpoch >= this.#roles.partitionEpoch) this.#maybeEligible = roles.eligible ?? []
     if (roles.partitionEpoch <= this.#roles.partitionEpoch) return
     this.#adopt(roles)
   }
@@ -162,8 +172,21 @@ export class InSyncSet {
     return ackedOffset
   }
 
+  /** Up to where every follower, in the ISR or not, is known to have the committed records. */
+  replicatedOffset(highWatermark: number): number {
+    let offset = highWatermark
+    for (const { endOffset } of this.#followers) if (endOffset < offset) offset = endOffset
+    return Math.max(0, offset)
+  }
+
+  /** The lowest log start of the followers that can be elected; Infinity: none can. */
+  get lowWatermark(): number {
+    const electable = this.#followers.filter(each => this.#counts(each) || this.#maybeEligible.includes(each.brokerId))
+    return Math.min(...electable.map(({ logStartOffset }) => logStartOffset))
+  }
+
   /** A replica that fetches from `offset` on has everything below on its disk. False: it is none of this partition. */
-  heard(contact: FollowerContact, offset: number, leader: LeaderEnd): boolean {
+  heard(contact: FollowerContact, offset: number, leader: LeaderEnd, logStartOffset = 0): boolean {
     const follower = this.#followers.find(({ brokerId }) => brokerId === contact.brokerId)
     if (follower === undefined) return false
     // From before its restart.
@@ -173,6 +196,7 @@ export class InSyncSet {
     else if (offset >= follower.seenEndOffset) follower.caughtUpMs = Math.max(follower.caughtUpMs, follower.seenMs)
     follower.contact = contact
     follower.endOffset = offset
+    follower.logStartOffset = logStartOffset
     follower.seenEndOffset = leader.logEndOffset
     follower.seenMs = nowMs
     this.#judge(follower, nowMs)
@@ -255,14 +279,17 @@ export class InSyncSet {
     return nowMs - caughtUpMs > this.#host.lagMsMax(brokerId) || nowMs - heardMs > this.#host.silentMsMax()
   }
 
-  #propose({ highWatermark }: LeaderEnd, nowMs: number): void {
+  #propose({ logStartOffset = 0, highWatermark }: LeaderEnd, nowMs: number): void {
     if (this.#proposed !== null || nowMs < this.#nextMs) return
     const { isr, leaderEpoch, partitionEpoch } = this.#roles
     // A member that has less than what is committed has lost some of it: nobody may elect it.
     const isOut = (follower: Follower): boolean =>
       this.#isLost(follower, nowMs) || (follower.endOffset >= 0 && follower.endOffset < highWatermark)
     const leaving = this.#followers.filter(follower => isr.includes(follower.brokerId) && isOut(follower))
-    const joining = this.#followers.filter(follower => follower.isJoining && follower.endOffset >= highWatermark)
+    const joining = this.#followers
+      .filter(follower => follower.isJoining && follower.endOffset >= highWatermark)
+      // As leader it would otherwise serve records again that DeleteRecords has deleted.
+      .filter(follower => follower.logStartOffset >= logStartOffset)
     if (leaving.length === 0 && joining.length === 0) return
     const members = [
       ...isr.filter(brokerId => !leaving.some(follower => follower.brokerId === brokerId)),
@@ -297,6 +324,7 @@ export class InSyncSet {
       this.#nextMs = this.#host.clock.monotonicMs() + RETRY_MS
     } else {
       const { partitionEpoch, isr } = answer
+      this.#maybeEligible = [...new Set([...this.#maybeEligible, ...this.#roles.isr])]
       this.#adopt({ ...this.#roles, partitionEpoch, isr })
     }
     this.#options.onChange()

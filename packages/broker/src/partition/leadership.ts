@@ -46,6 +46,8 @@ export interface TailWatcher {
   grown(): void
   /** The high watermark or the log start has risen. */
   committed(): void
+  /** Called a few times a second. */
+  review(): void
   ended(): void
 }
 
@@ -62,6 +64,8 @@ export class Leadership {
   readonly replica: Replica
   readonly epoch: number
   readonly #commits = new CommitQueue()
+  /** DeleteRecords requests, by the last offset that they deleted. */
+  readonly #deletions = new CommitQueue()
   readonly #watchers = new Set<FetchWatcher>()
   readonly #onLatency: (latencyMs: number) => void
   /** Where the log ended when this began. */
@@ -134,13 +138,17 @@ export class Leadership {
       this.#inSync = new InSyncSet(roles, { host, topicId, index, startOffset: this.#startOffset, onChange })
       // Written by an earlier leader, and nobody waits for it here.
       log.requestSync()
+      this.replica.limitPurgedOffset(Math.max(this.#startOffset, this.replica.highWatermark))
     } else return
     this.#inSyncChanged()
   }
 
-  /** Follower `contact` has everything below `offset` on its disk. False: it has no replica of this partition. */
-  fetched(contact: FollowerContact, offset: number): boolean {
-    if (this.#inSync?.heard(contact, offset, this.#end) !== true) return false
+  /**
+   * Follower `contact` has everything below `offset`, and its log start, on its disk. False: it has no replica of this
+   * partition.
+   */
+  fetched(contact: FollowerContact, offset: number, logStartOffset = 0): boolean {
+    if (this.#inSync?.heard(contact, offset, this.#end, logStartOffset) !== true) return false
     this.#acknowledge()
     return true
   }
@@ -148,6 +156,7 @@ export class Leadership {
   /** To be called a few times a second: finds followers that are behind. */
   reviewFollowers(): void {
     this.#inSync?.review(this.#end)
+    for (const watcher of this.#tailWatchers) watcher.review()
   }
 
   /** How far behind each follower is. */
@@ -156,7 +165,8 @@ export class Leadership {
   }
 
   get #end(): LeaderEnd {
-    return { logEndOffset: this.replica.log.logEndOffset, highWatermark: this.replica.highWatermark }
+    const { log, highWatermark, sharedLogStart: logStartOffset } = this.replica
+    return { logStartOffset, logEndOffset: log.logEndOffset, highWatermark }
   }
 
   /** Who waits for more replicas than there are need not wait until time is up. */
@@ -178,6 +188,15 @@ export class Leadership {
     this.#wakeWatchers()
     for (const watcher of this.#tailWatchers) watcher.committed()
     return log.logStartOffset
+  }
+
+  /** `waiter` is called when no replica that can be elected has a lower log start than this one has now. */
+  whenLogStartReplicated(deadlineMs: number, waiter: CommitWaiter): void {
+    if (this.#endedBy !== null) return waiter.failed(this.#endedBy)
+    const { logStartOffset } = this.replica.log
+    if (this.#inSync === null || this.#inSync.lowWatermark >= logStartOffset) return waiter.committed()
+    this.#awaited.add(this)
+    this.#deletions.pushReader(logStartOffset - 1, deadlineMs, waiter)
   }
 
   /**
@@ -303,7 +322,7 @@ export class Leadership {
 
   /** Whole batches that are committed, from the one that holds `fromOffset`. Throws OffsetOutOfRange. */
   read(options: Omit<ReadOptions, 'untilOffset'>, isolation: Isolation): ReadResult {
-    return this.replica.log.read({ ...options, untilOffset: this.replica.endFor(isolation) })
+    return this.replica.read({ ...options, untilOffset: this.replica.endFor(isolation) })
   }
 
   watch(watcher: FetchWatcher): void {
@@ -324,11 +343,12 @@ export class Leadership {
 
   expireWaits(nowMs: number): void {
     if (!this.#commits.isEmpty) this.#commits.expire(nowMs)
+    if (!this.#deletions.isEmpty) this.#deletions.expire(nowMs)
   }
 
   /** Something is not committed yet that somebody has asked for. */
   get isAwaited(): boolean {
-    return !this.#commits.isEmpty
+    return !this.#commits.isEmpty || !this.#deletions.isEmpty
   }
 
   /** Fetches and batches of producers that wait here. */
@@ -341,6 +361,7 @@ export class Leadership {
     this.#endedBy = error
     this.replica.onDurable = null
     this.#commits.end(error)
+    this.#deletions.end(error)
     this.#wakeWatchers()
     for (const watcher of this.#tailWatchers) watcher.ended()
   }
@@ -351,10 +372,18 @@ export class Leadership {
     const ownOffset = settings.flushPolicy === 'os' ? log.logEndOffset : log.durableEndOffset
     const ackedOffset =
       this.#inSync === null ? ownOffset : this.#inSync.ackedOffset(ownOffset, settings.minInsyncReplicas)
-    if (!watermark.advance(ackedOffset, log.logEndOffset)) return
+    const hasRisen = watermark.advance(ackedOffset, log.logEndOffset)
+    if (this.#inSync !== null) this.#followersMoved(this.#inSync)
+    if (!hasRisen) return
     this.#commits.advance(watermark.highWatermark, clock.monotonicMs(), this.#onLatency)
     this.#wakeWatchers()
     for (const watcher of this.#tailWatchers) watcher.committed()
+  }
+
+  #followersMoved(inSync: InSyncSet): void {
+    const { replica } = this
+    replica.replicatedOffset = inSync.replicatedOffset(replica.highWatermark)
+    if (!this.#deletions.isEmpty) this.#deletions.advance(inSync.lowWatermark, 0, this.#onLatency)
   }
 
   #tellFollowers(): void {

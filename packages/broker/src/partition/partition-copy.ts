@@ -23,7 +23,7 @@ export class PartitionCopy implements PartitionReader {
   }
 
   read(options: Omit<ReadOptions, 'untilOffset'>, isolation: Isolation): ReadResult {
-    return this.replica.log.read({ ...options, untilOffset: this.replica.endFor(isolation) })
+    return this.replica.read({ ...options, untilOffset: this.replica.endFor(isolation) })
   }
 
   watch(watcher: FetchWatcher): void {

@@ -1,11 +1,23 @@
 // One partition's log on this broker, with its settings and high watermark, whoever leads the partition.
 import type { Clock, DiskWork } from '@streambus/base'
 import { HEADER_BYTES, readBaseOffset, readLastOffset } from '@streambus/protocol/records'
-import { findUnread, isUnreadable, type Log, type RecordCount, RecordCounts, type Unread } from '@streambus/storage-log'
+import {
+  type EpochEnd,
+  findUnread,
+  isUnreadable,
+  type Log,
+  LogCorrupt,
+  type ReadOptions,
+  type ReadResult,
+  type RecordCount,
+  RecordCounts,
+  type Unread
+} from '@streambus/storage-log'
 import type { TopicSettings } from '../config/topic.ts'
 import type { PartitionImage } from '../controller/image.ts'
 import type { Standing } from './damage.ts'
 import type { DirectoryState } from './directory-state.ts'
+import { gapEnd } from './log-gaps.ts'
 import type { TopicProbe } from './partition-probe.ts'
 import { Watermark } from './watermark.ts'
 
@@ -57,6 +69,10 @@ export class Replica {
   standing: Standing = 'silent'
   /** Committed records of earlier leader epochs were given up: see PartitionImage. −1: none were. */
   uncleanEpoch = -1
+  /** Every replica, in sync or not, has the committed records below. The leader computes it; 0: not known. */
+  replicatedOffset = 0
+  /** Lets a compaction round notice that the log was truncated or reset. */
+  truncationCount = 0
   /** For who leads: the log's durable end has moved. */
   onDurable: (() => void) | null = null
   /** For who reads here while another broker leads: more is known to be committed. */
@@ -97,6 +113,44 @@ export class Replica {
     return this.watermark.lastStableOffset(this.log.firstUndecidedOffset)
   }
 
+  /** Compaction keeps the tombstones and transaction markers from here on: another replica may not have them yet. */
+  get purgeLimit(): number {
+    return this.isAlone ? Number.POSITIVE_INFINITY : this.replicatedOffset
+  }
+
+  /**
+   * Tombstones and markers below may be missing from this log, so a follower that is further behind cannot continue
+   * from it. Only committed records are ever purged, which bounds it when its file is corrupt. Throws DiskError.
+   */
+  get purgedOffset(): number {
+    return this.log.purgedOffset ?? this.highWatermark
+  }
+
+  /**
+   * Whether compacted segments that lack the tombstones and markers below `offset` may replace the old ones; a new
+   * replica can lower the limit during a round. Throws DiskError.
+   */
+  admitPurge(offset: number): boolean {
+    if (offset > this.purgeLimit) return false
+    if (offset > 0) this.log.setPurgedOffset(Math.max(offset, this.purgedOffset))
+    return true
+  }
+
+  /** For a new leader: after an unclean election, an unfinished copy may have inherited a higher offset. */
+  limitPurgedOffset(offset: number): void {
+    whereReadable(() => this.log.setPurgedOffset(Math.min(offset, this.purgedOffset)))
+  }
+
+  /**
+   * Where `epoch` ends. A replica that copied a compaction gap starts the next epoch where the gap begins, and a
+   * consumer whose position is inside the gap must not take that for a truncation.
+   */
+  epochEndForConsumers(epoch: number): EpochEnd {
+    const end = this.log.endOffsetForEpoch(epoch)
+    if (end.endOffset < 0) return end
+    return { epoch: end.epoch, endOffset: whereReadable(() => gapEnd(this.log, end.endOffset)) ?? end.endOffset }
+  }
+
   /** Some of its records are not what was written, as far as anybody has looked. */
   get isDamaged(): boolean {
     return this.log.logStartOffset < this.#damagedUntil
@@ -124,6 +178,34 @@ export class Replica {
     this.damage = error
     this.#damagedUntil = Math.max(this.#damagedUntil, endOffset)
     this.#onDamaged()
+  }
+
+  /**
+   * Reads as `Log.read` does. With other replicas it never skips a lost range, which a reader would take for a
+   * compaction gap: it stops before the range, and throws LogCorrupt there.
+   */
+  read(options: ReadOptions): ReadResult {
+    const { log } = this
+    const { fromOffset, untilOffset } = options
+    const lost = this.isAlone ? undefined : log.lostRanges.find(range => range.untilOffset > fromOffset)
+    if (lost === undefined || lost.fromOffset >= untilOffset || fromOffset < this.sharedLogStart)
+      return log.read(options)
+    if (fromOffset < lost.fromOffset && gapEnd(log, fromOffset) < lost.fromOffset) {
+      return log.read({ ...options, untilOffset: lost.fromOffset })
+    }
+    throw new LogCorrupt({
+      path: log.directory,
+      position: 0,
+      reason: `offsets ${lost.fromOffset} to ${lost.untilOffset - 1} are missing from its files`,
+      quarantined: null,
+      way: `Bring back another replica, or accept the loss by deleting the records before offset ${lost.untilOffset + 1}`
+    })
+  }
+
+  /** The log start that others see. A lost first segment raises the log's own, but other replicas have its records. */
+  get sharedLogStart(): number {
+    const { logStartOffset, lostRanges } = this.log
+    return this.isAlone ? logStartOffset : Math.min(logStartOffset, lostRanges[0]?.fromOffset ?? logStartOffset)
   }
 
   /** Where a reader has to stop. */
@@ -163,12 +245,14 @@ export class Replica {
 
   /** Cuts off what the leader does not have. Durable when it returns. Throws DiskError. */
   cutTo(offset: number): void {
+    this.truncationCount++
     this.log.truncateTo(offset)
     this.watermark.truncated(this.log.logEndOffset)
   }
 
-  /** Begins anew at `offset`: the leader has deleted what comes before. Durable when it returns. Throws DiskError. */
+  /** Drops all records and continues at `offset`. Durable when it returns. Throws DiskError. */
   restartAt(offset: number): void {
+    this.truncationCount++
     this.log.restartAt(offset)
     this.watermark.truncated(offset)
     this.watermark.advance(offset, offset)

@@ -4,6 +4,7 @@ import { type ErrorName, Errors, type FetchRequest, type FetchResponse, type Inp
 import { isUnreadable, type ReadResult } from '@streambus/storage-log'
 import type { FollowerContact } from '../partition/in-sync-set.ts'
 import type { Leadership, TailWatcher } from '../partition/leadership.ts'
+import { gapEnd } from '../partition/log-gaps.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
 import type { Replica } from '../partition/replica.ts'
 import type { ReplicationProbe } from '../partition/replication-probe.ts'
@@ -206,6 +207,23 @@ interface ReadLimits {
   readonly bytesAtOnce: number
 }
 
+/** A lost range is no evidence that records were superseded, so a gap ends there. */
+function gapEndBeforeLoss({ log }: Replica, offset: number): number {
+  const lost = log.lostRanges.find(range => range.untilOffset > offset)
+  return Math.min(gapEnd(log, offset), Math.max(offset, lost?.fromOffset ?? log.logEndOffset))
+}
+
+/** Null for most partitions, whose responses then carry nothing extra. Throws DiskError. */
+function purgeStateOf({
+  settings,
+  replicatedOffset,
+  purgedOffset
+}: Replica): Pick<PartitionAnswer, 'compaction'> | null {
+  return settings.isCompacted || purgedOffset > 0
+    ? { compaction: { purgeLimit: replicatedOffset, purgedOffset } }
+    : null
+}
+
 /** A partition as one follower has asked for it last. */
 class SentPartition implements TailWatcher {
   readonly topicId: string
@@ -247,8 +265,8 @@ class SentPartition implements TailWatcher {
 
   get hasNews(): boolean {
     if (!this.#isAwaited || this.leadership === null) return false
-    const { highWatermark, log } = this.leadership.replica
-    return highWatermark > this.#toldHighWatermark || log.logStartOffset > this.#toldLogStart
+    const { highWatermark, sharedLogStart } = this.leadership.replica
+    return highWatermark > this.#toldHighWatermark || sharedLogStart > this.#toldLogStart
   }
 
   grown(): void {
@@ -261,6 +279,15 @@ class SentPartition implements TailWatcher {
 
   committed(): void {
     if (this.#isAwaited) this.#session.committed(this)
+  }
+
+  /** A follower of an older release, or one whose disk was stalled, reports its log start only in a new request. */
+  review(): void {
+    const logStartOffset = this.leadership?.replica.sharedLogStart ?? 0
+    if (!this.#isAwaited || this.#error !== 'NONE' || this.#toldLogStart < logStartOffset) return
+    if (this.#asked === null || this.#asked.logStartOffset >= logStartOffset) return
+    this.#error = 'OFFSET_NOT_AVAILABLE'
+    this.#session.ready(this)
   }
 
   ended(): void {
@@ -282,18 +309,25 @@ class SentPartition implements TailWatcher {
     }
     const divergingEpoch = this.#divergence()
     if (divergingEpoch !== null) {
+      const compaction = { divergingGapEnd: gapEndBeforeLoss(leadership.replica, divergingEpoch.endOffset) }
       this.#isAwaited = false
-      return { answer: { ...this.#answer('NONE', EMPTY), divergingEpoch }, read: null }
+      return { answer: { ...this.#answer('NONE', EMPTY), divergingEpoch, compaction }, read: null }
     }
-    if (!this.#hasRecords) return { answer: this.#answer('NONE', EMPTY), read: null }
-    const { log } = leadership.replica
+    const purge = purgeStateOf(leadership.replica)
+    if (!this.#hasRecords) return { answer: { ...this.#answer('NONE', EMPTY), ...purge }, read: null }
+    const { replica } = leadership
     // Deleted while they waited for room in an answer.
-    if (asked.fetchOffset < log.logStartOffset) return { answer: this.refuse('OFFSET_OUT_OF_RANGE'), read: null }
+    if (asked.fetchOffset < replica.sharedLogStart) return { answer: this.refuse('OFFSET_OUT_OF_RANGE'), read: null }
     const bytesMax = Math.min(limits.bytesMax, asked.partitionMaxBytes)
-    const read = log.read({ ...limits, bytesMax, fromOffset: asked.fetchOffset, untilOffset: log.logEndOffset })
+    const read = replica.read({
+      ...limits,
+      bytesMax,
+      fromOffset: asked.fetchOffset,
+      untilOffset: replica.log.logEndOffset
+    })
     if (read.buffer === null) return null
     this.#isAwaited = false
-    return { answer: this.#answer('NONE', read.late ?? read.buffer), read }
+    return { answer: { ...this.#answer('NONE', read.late ?? read.buffer), ...purge }, read }
   }
 
   refuse(error: ErrorName): PartitionAnswer {
@@ -306,11 +340,12 @@ class SentPartition implements TailWatcher {
   }
 
   /** What the follower has counts only when its log is a part of this one. */
-  #judge(leader: Leadership, { fetchOffset }: FollowedPartition): ErrorName {
+  #judge(leader: Leadership, asked: FollowedPartition): ErrorName {
+    const { fetchOffset } = asked
     if (this.#divergence() !== null) return 'NONE'
-    const { logStartOffset, logEndOffset } = leader.replica.log
-    if (fetchOffset < logStartOffset || fetchOffset > logEndOffset) return 'OFFSET_OUT_OF_RANGE'
-    if (!leader.fetched(this.#session, fetchOffset)) return 'UNKNOWN_TOPIC_OR_PARTITION'
+    const { sharedLogStart, log } = leader.replica
+    if (fetchOffset < sharedLogStart || fetchOffset > log.logEndOffset) return 'OFFSET_OUT_OF_RANGE'
+    if (!leader.fetched(this.#session, fetchOffset, asked.logStartOffset)) return 'UNKNOWN_TOPIC_OR_PARTITION'
     if (this.#grownMs >= 0 && fetchOffset >= this.#grownOffset) {
       this.#session.replicated(this.#grownMs)
       this.#grownMs = -1
@@ -329,7 +364,7 @@ class SentPartition implements TailWatcher {
   #answer(error: ErrorName, records: Buffer | ByteSource): PartitionAnswer {
     const replica = this.leadership?.replica
     this.#toldHighWatermark = replica?.highWatermark ?? -1
-    this.#toldLogStart = replica?.log.logStartOffset ?? -1
+    this.#toldLogStart = replica?.sharedLogStart ?? -1
     return {
       partitionIndex: this.index,
       errorCode: Errors[error].code,

@@ -1,7 +1,15 @@
 // One replica while it follows a leader: what it asks for next, and what it does with the answer.
 import { assert, DiskError } from '@streambus/base'
 import { Errors, type FetchRequest, type FetchResponse, ZERO_UUID } from '@streambus/protocol'
+import {
+  HEADER_BYTES,
+  readBaseOffset,
+  readLastOffset,
+  readProducerId,
+  readRecordCount
+} from '@streambus/protocol/records'
 import { AppendRefused } from '@streambus/storage-log'
+import { gapEnd } from '../partition/log-gaps.ts'
 import type { Replica } from '../partition/replica.ts'
 
 export type FollowedPartition = FetchRequest['topics'][number]['partitions'][number]
@@ -17,6 +25,8 @@ export type FollowStep = 'fetch' | 'sync' | 'wait' | 'later' | 'stop'
 export interface FollowingEvents {
   /** The log was cut back to where it agrees with its leader. */
   truncated(replica: Replica, fromOffset: number, toOffset: number): void
+  /** The log was dropped and is copied again, because compaction made it impossible to continue. Default: ignored. */
+  resynced?(replica: Replica, logEndOffset: number): void
   /** The leader's log contradicts records that were committed: nothing is cut, and nothing more is fetched. */
   contradicted(replica: Replica, offset: number): void
   /** The leader has sent what is no record batch: its disk may be damaged. */
@@ -39,6 +49,8 @@ export class Following {
   readonly isWithdrawn: boolean
   readonly #events: FollowingEvents
   readonly #onDurable: () => void
+  /** The log was empty in this leader epoch, so the leader has kept every tombstone and marker that it needs. */
+  #isCopiedFromStart = false
 
   /** `onDurable` is called when a step `sync` is over. */
   constructor(
@@ -113,20 +125,69 @@ export class Following {
 
   /** Throws DiskError when the log cannot be cut. */
   accept(answer: LeaderAnswer): FollowStep {
-    const { log } = this.replica
+    const { replica } = this
     if (this.isWithdrawn) return this.#withdrawn(answer)
-    if (answer.errorCode === Errors.OFFSET_OUT_OF_RANGE.code && answer.logStartOffset > log.logEndOffset) {
-      const { logStartOffset, logEndOffset } = log
-      if (logEndOffset > logStartOffset) this.#events.truncated(this.replica, logEndOffset, logStartOffset)
-      this.replica.restartAt(answer.logStartOffset)
-      return 'fetch'
-    }
+    if (answer.errorCode === Errors.OFFSET_OUT_OF_RANGE.code) return this.#outOfRange(answer)
     if (answer.errorCode !== Errors.NONE.code) return 'later'
-    if (answer.divergingEpoch.epoch >= 0) return this.#converge(answer.divergingEpoch)
-    const step = answer.records === null || answer.records.length === 0 ? 'wait' : this.#append(answer.records)
-    this.replica.commitFollowed(answer.highWatermark)
-    this.#moveLogStart(answer.logStartOffset)
-    return step
+    if (answer.divergingEpoch.epoch >= 0) return this.#converge(answer)
+    if (!this.#canContinue(answer.compaction.purgedOffset)) return this.#resync(answer)
+    const { records } = answer
+    if (records !== null && this.#truncateInsideBatch(records)) return 'fetch'
+    const step = records === null || records.length === 0 ? 'wait' : this.#append(records)
+    replica.commitFollowed(answer.highWatermark)
+    replica.replicatedOffset = answer.compaction.purgeLimit
+    // DeleteRecords waits for the next request, which reports the new log start.
+    return this.#moveLogStart(answer.logStartOffset) && step === 'wait' ? 'fetch' : step
+  }
+
+  /**
+   * The leader has deleted everything that this log holds; or this log is empty and begins above the leader's end.
+   * Neither reset discards a record that is still valid.
+   */
+  #outOfRange({ logStartOffset: leaderStart }: LeaderAnswer): FollowStep {
+    const { logStartOffset, logEndOffset } = this.replica.log
+    const isEmpty = logStartOffset === logEndOffset
+    if (leaderStart < 0 || leaderStart === logEndOffset || (leaderStart < logEndOffset && !isEmpty)) return 'later'
+    if (!isEmpty) this.#events.truncated(this.replica, logEndOffset, logStartOffset)
+    this.replica.restartAt(leaderStart)
+    return 'fetch'
+  }
+
+  /**
+   * False when this log may hold a value or an open transaction whose tombstone or marker the leader no longer has. An
+   * empty log holds neither, and inherits the leader's purged offset with its records.
+   */
+  #canContinue(leaderPurgedOffset: number): boolean {
+    const { log, purgedOffset } = this.replica
+    if (log.logStartOffset === log.logEndOffset && log.firstUndecidedOffset < 0) {
+      log.setPurgedOffset(leaderPurgedOffset)
+      this.#isCopiedFromStart = true
+    } else if (log.logEndOffset < Math.max(leaderPurgedOffset, purgedOffset)) {
+      return this.#isCopiedFromStart && leaderPurgedOffset <= purgedOffset
+    }
+    return true
+  }
+
+  #resync({ logStartOffset }: LeaderAnswer): FollowStep {
+    this.#events.resynced?.(this.replica, this.replica.log.logEndOffset)
+    this.replica.restartAt(logStartOffset)
+    return 'fetch'
+  }
+
+  /**
+   * True when this log ended with a gap inside the leader's first batch and was truncated to make room for all of it.
+   * The log itself trims a filler of the leader, and an empty log is reset.
+   */
+  #truncateInsideBatch(records: Buffer): boolean {
+    const { log } = this.replica
+    const { logStartOffset, logEndOffset } = log
+    if (records.length < HEADER_BYTES || log.sizeBytes === 0) return false
+    const baseOffset = readBaseOffset(records, 0)
+    const isInside = baseOffset < logEndOffset && logEndOffset <= readLastOffset(records, 0)
+    const isFiller = readRecordCount(records, 0) === 0 && readProducerId(records, 0) < 0
+    if (!isInside || isFiller || gapEnd(log, Math.max(baseOffset, logStartOffset)) < logEndOffset) return false
+    this.replica.cutTo(baseOffset)
+    return true
   }
 
   /** The leader has heard it, unless it has deleted what was asked for. */
@@ -156,33 +217,58 @@ export class Following {
    * The leader's last epoch at or before ours ended at `endOffset`: what we have behind was never committed. Only where
    * both logs know that epoch it is certain; else the leader is asked again (KIP-279).
    */
-  #converge({ epoch, endOffset }: LeaderAnswer['divergingEpoch']): FollowStep {
+  #converge(answer: LeaderAnswer): FollowStep {
     const { replica } = this
-    const { log, highWatermark, settings } = replica
+    const { log, settings } = replica
+    const { epoch, endOffset } = answer.divergingEpoch
     const own = log.endOffsetForEpoch(epoch)
-    const target = Math.max(
-      Math.min(endOffset, own.endOffset < 0 ? log.logEndOffset : own.endOffset),
-      log.logStartOffset
-    )
-    const isGivenUp = log.epochOf(target) < replica.uncleanEpoch
-    // Compaction takes whole batches out, and with them the place where an epoch began.
-    if (target < highWatermark && !settings.isCompacted && !isGivenUp) {
-      this.#events.contradicted(replica, target)
-      return 'stop'
+    const agreedOffset = Math.min(endOffset, own.endOffset < 0 ? log.logEndOffset : own.endOffset)
+    const target = Math.max(agreedOffset, log.logStartOffset)
+    // A log with records of the unclean epoch or a later one has already given up what that election lost.
+    const isGivenUp = log.epochOf(log.logEndOffset - 1) < replica.uncleanEpoch
+    // Records that are given up may have superseded or deleted earlier ones here, which the leader still has.
+    if (isGivenUp && (settings.isCompacted || agreedOffset < target)) return this.#resync(answer)
+    if (!isGivenUp && target < replica.highWatermark) {
+      const isHarmless = this.#isExplainedByGaps(target, answer)
+      if (isHarmless === null) return 'later'
+      if (!isHarmless) {
+        this.#events.contradicted(replica, target)
+        return 'stop'
+      }
     }
     this.#events.truncated(replica, log.logEndOffset, target)
     replica.cutTo(target)
     return 'fetch'
   }
 
-  #moveLogStart(offset: number): void {
+  /**
+   * A filler has the epoch of the batch after it, so a replica that copied a compaction gap starts that epoch early.
+   * Truncating to `target` is harmless if each committed record from there on lies in such a gap of the leader: it
+   * was superseded. Null: not known yet.
+   */
+  #isExplainedByGaps(target: number, answer: LeaderAnswer): boolean | null {
+    const { log, highWatermark, settings } = this.replica
+    const firstDiscarded = gapEnd(log, target)
+    if (firstDiscarded >= highWatermark) return true
+    if (firstDiscarded < answer.divergingEpoch.endOffset) return false
+    const { divergingGapEnd } = answer.compaction
+    if (divergingGapEnd >= 0) return divergingGapEnd >= highWatermark
+    // A leader of an older release does not report its gap. It must at least have committed as much.
+    if (!settings.isCompacted) return false
+    return answer.highWatermark >= highWatermark ? true : null
+  }
+
+  /** True when the log start has moved. */
+  #moveLogStart(offset: number): boolean {
     const { log, highWatermark } = this.replica
-    if (offset <= log.logStartOffset || offset > highWatermark) return
+    if (offset <= log.logStartOffset || offset > highWatermark) return false
     try {
       this.replica.moveLogStart(offset)
+      return true
     } catch (error) {
-      // The disk is stalled or full: the next answer says it again, and retention deletes here as well.
+      // The disk is stalled or full. The leader repeats its log start until a request reports it.
       if (!(error instanceof DiskError)) throw error
+      return false
     }
   }
 }

@@ -198,6 +198,7 @@ describe('DeleteRecords', () => {
     ({
       deleteRecordsBefore: run,
       isAllCommitted: true,
+      inSync: null,
       endedBy: null,
       replica: { highWatermark: 9, prepareLogStart: () => [] }
     }) as unknown as Leadership

@@ -141,6 +141,7 @@ export const NO_NEWS: LeaderAnswer = {
   divergingEpoch: { epoch: -1, endOffset: -1 },
   currentLeader: { leaderId: -1, leaderEpoch: -1 },
   snapshotId: { endOffset: -1, epoch: -1 },
+  compaction: { purgeLimit: 0, purgedOffset: 0, divergingGapEnd: -1 },
   abortedTransactions: null,
   preferredReadReplica: -1,
   records: null
@@ -150,7 +151,8 @@ export const NO_NEWS: LeaderAnswer = {
 export function answerIn(response: Input<FetchResponse>): LeaderAnswer | undefined {
   const answer = response.responses[0]?.partitions[0]
   if (answer === undefined) return undefined
-  return { ...NO_NEWS, ...answer, records: answer.records as Buffer } as LeaderAnswer
+  const compaction = { ...NO_NEWS.compaction, ...answer.compaction }
+  return { ...NO_NEWS, ...answer, compaction, records: answer.records as Buffer } as LeaderAnswer
 }
 
 export async function settle(): Promise<void> {

@@ -104,6 +104,16 @@ export const fetchResponse = message({
           since: 12,
           tag: 2
         }),
+        // Not Kafka's: sent to StreamBus followers only. The tag is far above those that Kafka assigns.
+        struct(
+          'compaction',
+          [
+            int64('purgeLimit', { fallback: 0 }),
+            int64('purgedOffset', { fallback: 0 }),
+            int64('divergingGapEnd', { fallback: -1 })
+          ],
+          { since: 12, tag: 10_000 }
+        ),
         array('abortedTransactions', [int64('producerId'), int64('firstOffset')], { nullable: '0+', ignorable: true }),
         int32('preferredReadReplica', { since: 11, fallback: -1 }),
         records('records', { nullable: '0+' })

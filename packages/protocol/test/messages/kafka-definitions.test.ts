@@ -15,6 +15,9 @@ const BELOW_KAFKAS_FLOOR = new Set([
   'DeleteTopicsResponse'
 ])
 
+// Tagged fields that only StreamBus brokers send to each other.
+const OWN_FIELDS = /^FetchResponse\.responses\.partitions\.compaction\b/
+
 test.skipIf(definitionsMissing !== null).each(tables.map(table => [table.name, table] as const))(
   '%s is what Kafka defines, field by field',
   (name, table) => {
@@ -24,7 +27,8 @@ test.skipIf(definitionsMissing !== null).each(tables.map(table => [table.name, t
     if (!BELOW_KAFKAS_FLOOR.has(name)) expect(table.versions.min).toBe(valid.min)
     const flexible = parseVersions(definition.flexibleVersions)
     expect(table.flexibleFrom).toBe(flexible.max < flexible.min ? Number.POSITIVE_INFINITY : flexible.min)
-    expect(rowsOfTable(table.fields, table.versions)).toEqual(rowsOfDefinition(definition, table.versions))
+    const rows = rowsOfTable(table.fields, table.versions).filter(({ path }) => !OWN_FIELDS.test(`${name}.${path}`))
+    expect(rows).toEqual(rowsOfDefinition(definition, table.versions))
   }
 )
 

@@ -24,6 +24,8 @@ export interface FilterRules {
   readonly upToOffset: number
   readonly nowMs: number
   readonly deleteRetentionMs: number
+  /** Tombstones and markers from here on stay, however old they are. */
+  readonly purgeLimit: number
   readonly lastRecords: ReadonlyMap<number, LastRecord>
   readonly transactions: TransactionWalk
   readonly stats: CompactionStats
@@ -44,6 +46,8 @@ export class BatchFilter {
   maxTimestamp = -1
   /** Delete horizon that the batch is to get now; −1: none. */
   newHorizonMs = -1
+  /** One past the last tombstone or marker that has expired and was removed so far; 0: none was. */
+  purgedOffset = 0
   readonly #rules: FilterRules
   #hasTombstone = false
 
@@ -63,7 +67,7 @@ export class BatchFilter {
       ? transactions.isMarkerOfNothing(batch, readMarker(bytes.subarray(at, at + batch.sizeBytes), HEADER_BYTES))
       : transactions.isAborted(batch)
     stats.recordsRead += this.recordCount
-    if (isPointless && (!isControl || (horizonMs >= 0 && horizonMs <= nowMs))) {
+    if (isPointless && (!isControl || (horizonMs >= 0 && horizonMs <= nowMs && this.#purge(batch.lastOffset)))) {
       if (isControl) stats.markersDropped += this.recordCount
       else stats.abortedDropped += this.recordCount
       return this.#emptied(reader)
@@ -120,8 +124,15 @@ export class BatchFilter {
       return false
     }
     if (offset < map.get(walk.records, walk.keyAt, walk.keyAt + walk.keyBytes)) return false
-    if (walk.valueBytes >= 0 || horizonMs < 0 || nowMs < horizonMs) return true
+    if (walk.valueBytes >= 0 || horizonMs < 0 || nowMs < horizonMs || !this.#purge(offset)) return true
     stats.tombstonesDropped++
     return false
+  }
+
+  /** Whether the expired tombstone or marker at `offset` is removed. */
+  #purge(offset: number): boolean {
+    if (offset >= this.#rules.purgeLimit) return false
+    this.purgedOffset = offset + 1
+    return true
   }
 }

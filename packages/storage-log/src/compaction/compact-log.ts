@@ -28,6 +28,8 @@ export interface CompactionInput {
     'deleteRetentionMs' | 'segmentBytes' | 'indexBytesMax' | 'indexIntervalBytes' | 'maxMessageBytes'
   >
   readonly nowMs: number
+  /** Tombstones and markers from here on stay, because another replica may still need them. Default: no limit. */
+  readonly purgeLimit?: number
   /** Memory for keys, 24 bytes each at 90 % [log.cleaner.dedupe.buffer.size / log.cleaner.threads]. */
   readonly keyMapBytes: number
   /** From a source of chance, new for every round. */
@@ -147,10 +149,11 @@ class Round {
     range: { map: KeyMap; endOffset: number; upToOffset: number; transactions: TransactionWalk },
     take: (group: CleanedGroup) => void
   ): void {
-    const { segments, config, directory, nowMs, lastRecords } = this.#input
+    const { segments, config, directory, nowMs, lastRecords, purgeLimit = Number.POSITIVE_INFINITY } = this.#input
     const filter = new BatchFilter({
       ...range,
       nowMs,
+      purgeLimit,
       deleteRetentionMs: config.deleteRetentionMs,
       lastRecords: new Map(lastRecords.map(each => [each.producerId, each])),
       stats: this.#stats

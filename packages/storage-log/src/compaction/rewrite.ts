@@ -32,6 +32,8 @@ export interface CleanedGroup {
   readonly sizeBytes: number
   readonly indexBytes: number
   readonly maxTimestampMs: number
+  /** One past the last expired tombstone or marker that the round has removed up to and including this group, or 0. */
+  readonly purgedOffset: number
 }
 
 /**
@@ -59,7 +61,8 @@ export function rewriteGroup(group: readonly SegmentFacts[], options: RewriteOpt
     const { sizeBytes, indexBytes, maxTimestampMs } = cleaned
     const { baseOffset } = first
     const replacedBytes = group.map(segment => segment.sizeBytes)
-    return { replaced, replacedBytes, baseOffset, endOffset: last.endOffset, sizeBytes, indexBytes, maxTimestampMs }
+    const facts = { baseOffset, endOffset: last.endOffset, sizeBytes, indexBytes, maxTimestampMs }
+    return { replaced, replacedBytes, ...facts, purgedOffset: options.filter.purgedOffset }
   } finally {
     if (!isWritten) dropCleaned(disk, directory, first.baseOffset)
   }

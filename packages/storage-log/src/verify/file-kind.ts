@@ -1,5 +1,6 @@
 // Tells from its name what a file in a log directory is, for StreamBus and Apache Kafka files.
 import { CLEANER_CHECKPOINT } from '../compaction/cleaner-checkpoint.ts'
+import { PURGED_OFFSET_FILE } from '../compaction/purged-offset.ts'
 import { HIGH_WATERMARK_CHECKPOINT, LOG_START_CHECKPOINT, RECOVERY_POINT_CHECKPOINT } from '../directory/checkpoints.ts'
 import { COMPACTION_GAPS_FILE, EPOCH_CHECKPOINT, LOG_START_FILE, LOST_RANGES_FILE } from '../file-names.ts'
 
@@ -46,6 +47,7 @@ const NAMED: ReadonlyMap<string, StoredFileKind> = new Map([
   ['.kafka_cleanshutdown', 'clean-marker'],
   [COMPACTION_GAPS_FILE, 'other'],
   [LOST_RANGES_FILE, 'other'],
+  [PURGED_OFFSET_FILE, 'other'],
   ['partition.metadata', 'other'],
   ['meta.properties', 'other'],
   ['bootstrap.checkpoint', 'other'],

@@ -1,0 +1,21 @@
+// Finds where records continue after a compaction gap, for comparing leader epochs across replicas.
+import { readBaseOffset, readRecordCount } from '@streambus/protocol/records'
+import type { Log } from '@streambus/storage-log'
+
+/**
+ * The first offset at or after `offset` that belongs to a batch with records; the log end if there is none. Throws
+ * what `Log.read` throws.
+ */
+export function gapEnd(log: Log, offset: number): number {
+  const { logEndOffset: untilOffset } = log
+  for (let fromOffset = Math.max(offset, log.logStartOffset); fromOffset < untilOffset; ) {
+    const read = log.read({ fromOffset, untilOffset, bytesMax: 1, minOneBatch: true, bytesAtOnce: 0 })
+    if (read.buffer === null) break
+    const hasRecords = readRecordCount(read.buffer, 0) > 0
+    const baseOffset = readBaseOffset(read.buffer, 0)
+    read.release()
+    if (hasRecords) return Math.max(fromOffset, baseOffset)
+    fromOffset = read.nextOffset
+  }
+  return untilOffset
+}

@@ -1,0 +1,33 @@
+// Stores the offset below which compaction may have removed tombstones and transaction markers from a log.
+import type { Disk } from '@streambus/base'
+import { readCheckpoint, writeCheckpoint } from '../directory/checkpoints.ts'
+
+/** In the partition's directory, in checkpoint format with the single line "offset". Without it the offset is 0. */
+export const PURGED_OFFSET_FILE = 'purged-offset'
+
+/** The file is read at first use, because only replicated or compacted logs need it. */
+export class PurgedOffset {
+  readonly #disk: Disk
+  readonly #path: string
+  #offset: number | null | undefined
+
+  constructor(disk: Disk, directory: string) {
+    this.#disk = disk
+    this.#path = `${directory}/${PURGED_OFFSET_FILE}`
+  }
+
+  /** Null: the file is corrupt. Throws DiskError. */
+  get(): number | null {
+    if (this.#offset !== undefined) return this.#offset
+    const { rows, problem } = readCheckpoint(this.#disk, this.#path, 1)
+    const offset = Number(rows[0]?.[0] ?? 0)
+    this.#offset = problem === null && Number.isSafeInteger(offset) && offset >= 0 ? offset : null
+    return this.#offset
+  }
+
+  /** Durable when it returns. Throws DiskError; then nothing has changed. */
+  set(offset: number): void {
+    writeCheckpoint(this.#disk, this.#path, [String(offset)])
+    this.#offset = offset
+  }
+}
