@@ -5,10 +5,12 @@ import type { CareRules } from './cluster/cluster-care.ts'
 import { ClusterClock } from './cluster/cluster-clock.ts'
 import { InSyncWishes } from './cluster/in-sync-wishes.ts'
 import { TcpLeaderLink } from './cluster/leader-links.ts'
+import { type DescribedLogs, surveyLogs } from './cluster/log-survey.ts'
 import { Membership, type MembershipOptions, type RoutedCluster } from './cluster/membership.ts'
 import { PeerCallFailed, type PeerId } from './cluster/peer-calls.ts'
 import { QuorumNetwork } from './cluster/quorum-network.ts'
 import { sendRpc, serveRpc } from './cluster/rpc.ts'
+import type { LogReports, PartitionName, ReplicaSurvey } from './controller/cluster-commands.ts'
 import { type Refusal, refuse } from './controller/command-queue.ts'
 import type { Commands } from './controller/controller.ts'
 import type { RegisteredBroker } from './controller/image.ts'
@@ -90,7 +92,7 @@ const COPY_MS = 5_000
 const COPY_LOOK_MS = 100
 
 /** A broker as one of several. */
-export class LiveCluster implements OtherBrokers {
+export class LiveCluster implements OtherBrokers, ReplicaSurvey {
   readonly network: QuorumNetwork
   readonly replication: Replication
   /** For all that dates records or deletes by time. */
@@ -341,7 +343,11 @@ export class LiveCluster implements OtherBrokers {
 
   /** What this broker does when others ask. */
   serve(services: Services): void {
-    this.#services = new Map([...services, ['wallClock', async () => this.#options.clock.wallMs()]])
+    this.#services = new Map([
+      ...services,
+      ['wallClock', async () => this.#options.clock.wallMs()],
+      ['describeLogs', this.#describeLogs.bind(this)]
+    ])
   }
 
   /** Clients can connect: others may rely on this broker. */
@@ -380,6 +386,33 @@ export class LiveCluster implements OtherBrokers {
       if (!(error instanceof PeerCallFailed)) throw error
       const isLost = error.reason === 'unreachable' || error.reason === 'unknown'
       throw new CoordinatorRefused(isLost ? 'COORDINATOR_NOT_AVAILABLE' : error.reason, error.message)
+    }
+  }
+
+  surveyLogs(partitions: readonly PartitionName[]): Promise<LogReports> {
+    const { store } = this.#parts as Parts
+    return surveyLogs(store.image, partitions, async (nodeId, own) => {
+      if (nodeId === this.#options.nodeId) return this.#describeLogs(store.knownIndex, own)
+      try {
+        return (await this.ask(nodeId, 'describeLogs', [store.knownIndex, own])) as DescribedLogs
+      } catch (error) {
+        if (!(error instanceof CoordinatorRefused)) throw error
+        return null
+      }
+    })
+  }
+
+  isRemoved(nodeId: number): boolean {
+    return this.#membership?.memberOf(nodeId) === null || this.#parts?.store.image.brokers.has(nodeId) === false
+  }
+
+  /** `metadataIndex`: by then the partitions were leaderless. */
+  async #describeLogs(metadataIndex: number, partitions: readonly PartitionName[]): Promise<DescribedLogs> {
+    const { store } = this.#parts as Parts
+    await store.reached(metadataIndex)
+    return {
+      brokerEpoch: store.image.brokers.get(this.#options.nodeId)?.epoch ?? -1,
+      reports: partitions.map(({ topicId, index }) => this.replication.describeLog(topicId, index))
     }
   }
 
@@ -437,7 +470,12 @@ export class LiveCluster implements OtherBrokers {
     // The answer comes when this broker has what it rests on.
     const partition = this.#parts?.store.image.topicById(proposal.topicId)?.partitions[proposal.index]
     if (error !== 'NONE' || partition?.leaderEpoch !== proposal.leaderEpoch) return { kind: 'superseded' }
-    return { kind: 'accepted', partitionEpoch: partition.partitionEpoch, isr: partition.isr }
+    return {
+      kind: 'accepted',
+      partitionEpoch: partition.partitionEpoch,
+      isr: partition.isr,
+      eligible: partition.eligible ?? []
+    }
   }
 }
 

@@ -94,6 +94,7 @@ export function createMetadata(
       awaitedMs
     }),
     ...(peers !== null && {
+      replicas: peers,
       elections: new ElectionWatch({
         clock,
         image: metadata.image,

@@ -12,10 +12,12 @@ export interface Feature {
   readonly maxLevel: number
 }
 
-/** By name. Throws BrokerError. */
-export async function describeFeatures(cluster: ClusterClient): Promise<Feature[]> {
+/** By name, from the broker `nodeId` or from any. Throws BrokerError. */
+export async function describeFeatures(cluster: ClusterClient, nodeId?: number): Promise<Feature[]> {
   const software = { clientSoftwareName: 'streambus-cli', clientSoftwareVersion: packageVersion() }
-  const answer = await cluster.sendToAny(apiVersionsApi, software)
+  const answer = await (nodeId === undefined
+    ? cluster.sendToAny(apiVersionsApi, software)
+    : (await cluster.node(nodeId)).send(apiVersionsApi, software))
   check('features', answer)
   const levels = new Map(answer.finalizedFeatures.map(({ name, maxVersionLevel }) => [name, maxVersionLevel]))
   return answer.supportedFeatures

@@ -16,6 +16,7 @@ import { Awake } from '../replication/awake.ts'
 import { type CareRules, ClusterCare } from './cluster-care.ts'
 import { CommandRoute } from './command-route.ts'
 import { CutOff } from './cut-off.ts'
+import { LeaderRecovery } from './leader-recovery.ts'
 import { type Admission, NodeIds, readQuestion } from './node-ids.ts'
 import { PeerCallFailed, type PeerId } from './peer-calls.ts'
 import type { QuorumNetwork } from './quorum-network.ts'
@@ -103,6 +104,7 @@ export class Membership {
   readonly #desk: QuorumDesk
   readonly #askedDesk: Pick<QuorumDesk, 'describeQuorum'>
   readonly #care: ClusterCare
+  readonly #recovery: LeaderRecovery
   readonly #awake: Awake
   readonly #cutOff: CutOff
   readonly #gate: Pick<Membership, (typeof GATE_COMMANDS)[number]>
@@ -143,6 +145,7 @@ export class Membership {
       desk,
       isThere: member => clock.monotonicMs() - (this.#heardMs(member) ?? Number.NEGATIVE_INFINITY) < LOST_MS
     })
+    this.#recovery = new LeaderRecovery(options)
     this.#awake = new Awake(clock)
     this.#cutOff = new CutOff({
       ...options,
@@ -456,6 +459,7 @@ export class Membership {
         if (broker.nodeId === nodeId || broker.isFenced || !this.#isSilent(broker.nodeId, nowMs)) continue
         await cluster.changeBroker({ nodeId: broker.nodeId, isFenced: true, isStopping: broker.isStopping })
       }
+      this.#recovery.tick()
       await this.#noteMoves()
       await this.#care.look()
       // Last: as long as a newcomer has not caught up, this is refused.

@@ -1,9 +1,10 @@
 // What follows for all partitions when a broker comes, goes, or is about to stop.
-import { changed, type Electorate, elect } from './election.ts'
+import { LOG_COMPARISON_VERSION } from '../inter-broker/table.ts'
+import { changed, type Electorate, elect, withMinInSync } from './election.ts'
 import type { BrokerInfo, BrokerState, MetadataImage, PartitionImage, TopicImage } from './image.ts'
 import type { MetadataRecord } from './records.ts'
 
-export interface ElectionRule extends Omit<Electorate, 'isAvailable' | 'hasRoom'> {
+export interface ElectionRule extends Omit<Electorate, 'isAvailable' | 'hasRoom' | 'comparesLogs'> {
   /** `flush.policy=os`: a replica may have lost what it had confirmed when its machine stopped. */
   readonly mayForget: boolean
 }
@@ -61,13 +62,17 @@ export function changeBroker(image: MetadataImage, change: BrokerChange, rules: 
   const hasRoom = (other: number): boolean => !(other === nodeId ? isFull : image.brokers.get(other)?.isFull === true)
   const state: MetadataRecord = { type: 'broker-state', nodeId, isFenced, isStopping, ...(isFull && { isFull }) }
   const records: MetadataRecord[] = [state]
+  const comparesLogs = image.protocolVersion >= LOG_COMPARISON_VERSION
   for (const topic of image.topics()) {
     const { mayForget, ...rule } = rules(topic)
     for (const partition of topic.partitions) {
       if (!partition.replicas.includes(nodeId)) continue
       const held = directoryIds === undefined ? partition : withoutLostDisk(partition, nodeId, directoryIds)
-      const elected = elect(held, { ...rule, isAvailable, hasRoom })
-      const next = hasForgotten && mayForget ? withoutHeir(elected, nodeId) : elected
+      const elected = elect(held, { ...rule, isAvailable, hasRoom, comparesLogs })
+      // A broker that shuts down may take the quorum with it, and then no leader could release it.
+      let next = comparesLogs && !isFenced && isStopping ? withMinInSync(elected, rule.minInSync) : elected
+      if (hasForgotten && comparesLogs) next = withUnverified(elected, nodeId)
+      else if (hasForgotten && mayForget) next = withoutHeir(elected, nodeId)
       if (next !== partition) records.push(partitionRecord(topic, next))
     }
   }
@@ -88,6 +93,12 @@ function withoutLostDisk(partition: PartitionImage, nodeId: number, directoryIds
   if (isr.length + eligible.length === 0) return partition
   const rest = changed(partition, { isr, eligible, leader: leader === nodeId ? -1 : leader })
   return { ...rest, directories: replicas.map((_, i) => (i === at ? '' : (directories[i] ?? ''))) }
+}
+
+/** Recorded here and not on the broker's disk, which is what is in doubt. */
+function withUnverified(partition: PartitionImage, nodeId: number): PartitionImage {
+  const { eligible = [], unverified = [] } = partition
+  return changed(partition, { unverified: eligible.filter(id => id === nodeId || unverified.includes(id)) })
 }
 
 /** It may not lead before it has caught up, unless nobody else can: then it has most of what there is. */

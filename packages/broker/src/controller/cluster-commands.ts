@@ -1,7 +1,9 @@
 // Decides what commands about brokers, leaders and replicas change in the metadata.
 import { type ErrorName, Errors } from '@streambus/protocol'
+import { LOG_COMPARISON_VERSION } from '../inter-broker/table.ts'
 import {
   changeBroker,
+  type ElectionRule,
   type ElectionRules,
   partitionRecord,
   type Registration,
@@ -13,6 +15,7 @@ import { type Electorate, elect, preferLeader } from './election.ts'
 import type { ElectionWatch } from './election-watch.ts'
 import type { BrokerState, MetadataImage, PartitionImage, RegisteredBroker, TopicImage } from './image.ts'
 import { alterInSync, type InSyncProposal } from './in-sync.ts'
+import { electByLogs, type LogReport } from './log-election.ts'
 import { raiseProblem } from './protocol-version.ts'
 import { cancelReassignment, finishReassignment, isMoving, reassign } from './reassignment.ts'
 import type { MetadataRecord } from './records.ts'
@@ -32,16 +35,29 @@ export interface Reassignment extends PartitionName {
   readonly replicas: readonly number[] | null
 }
 
+/** The reports that still hold for a partition, by broker id. */
+export type LogReports = (topicId: string, partition: PartitionImage) => ReadonlyMap<number, LogReport>
+
+/** What elections by log comparison need from the other brokers. */
+export interface ReplicaSurvey {
+  /** Never rejects: a broker that does not respond has no reports. */
+  surveyLogs(partitions: readonly PartitionName[]): Promise<LogReports>
+  /** The broker has left the cluster, or was given up. */
+  isRemoved(nodeId: number): boolean
+}
+
 export interface ClusterCommandsOptions {
   readonly queue: CommandQueue
   readonly image: MetadataImage
   readonly rules: ElectionRules
   /** Default: nobody wants to know of elections. */
   readonly elections?: Pick<ElectionWatch, 'decided'>
+  /** Default: there is no other broker. */
+  readonly replicas?: ReplicaSurvey
 }
 
 /** What becomes of a partition; the name of an error: nothing, and why. */
-type Change = (partition: PartitionImage, electorate: Electorate) => PartitionImage | ErrorName
+type Change = (partition: PartitionImage, electorate: Electorate & ElectionRule) => PartitionImage | ErrorName
 
 /** Answers are one per item, in order, NONE where all is well. */
 export class ClusterCommands {
@@ -150,26 +166,35 @@ export class ClusterCommands {
     const { image } = this.#options
     return this.#change('alter_in_sync', proposals, (partition, electorate, { isr, ...proposal }) => {
       const epochs = new Map(isr.map(({ brokerId, brokerEpoch }) => [brokerId, brokerEpoch]))
-      const isAvailable = (nodeId: number): boolean => {
+      const isCurrent = (nodeId: number): boolean => {
         const epoch = epochs.get(nodeId) ?? -1
         return electorate.isAvailable(nodeId) && (epoch === -1 || image.brokers.get(nodeId)?.epoch === epoch)
       }
-      return alterInSync(partition, { ...proposal, isr: [...epochs.keys()] }, { ...electorate, isAvailable })
+      return alterInSync(partition, { ...proposal, isr: [...epochs.keys()] }, { ...electorate, isAvailable: isCurrent })
     })
   }
 
-  /** `isUnclean`: whoever is there leads, if nobody with all records is. Otherwise the preferred replica does. */
+  /** `isUnclean`: a leaderless partition gets an available replica, complete or not. Otherwise the preferred one. */
   electLeaders(partitions: readonly PartitionName[], isUnclean: boolean): Promise<readonly ErrorName[]> {
+    if (isUnclean) return this.#electLeaderless(partitions, true)
     return this.#change('elect_leaders', partitions, (partition, electorate) => {
-      if (isUnclean && partition.leader !== -1) return 'ELECTION_NOT_NEEDED'
-      if (!isUnclean && partition.leader === partition.replicas[0]) return 'ELECTION_NOT_NEEDED'
-      const next = isUnclean
-        ? elect(partition, { ...electorate, isUncleanAllowed: true })
-        : preferLeader(partition, electorate)
-      // A replica that a move has added may be all that is left.
-      if (next !== partition) return finishReassignment(next, electorate)
-      return isUnclean ? 'ELIGIBLE_LEADERS_NOT_AVAILABLE' : 'PREFERRED_LEADER_NOT_AVAILABLE'
+      if (partition.leader === partition.replicas[0]) return 'ELECTION_NOT_NEEDED'
+      const next = preferLeader(partition, electorate)
+      return next === partition ? 'PREFERRED_LEADER_NOT_AVAILABLE' : finishReassignment(next, electorate)
     })
+  }
+
+  /** Elects, where it is safe, for the leaderless partitions with an available replica. False: there are none. */
+  async recoverLeaders(): Promise<boolean> {
+    const { image } = this.#options
+    const leaderless: PartitionName[] = []
+    for (const { id: topicId, partitions } of image.topics()) {
+      for (const { index, leader, replicas } of partitions) {
+        if (leader === -1 && replicas.some(nodeId => isAvailable(image, nodeId))) leaderless.push({ topicId, index })
+      }
+    }
+    if (leaderless.length > 0) await this.#electLeaderless(leaderless, false)
+    return leaderless.length > 0
   }
 
   reassign(wishes: readonly Reassignment[]): Promise<readonly ErrorName[]> {
@@ -194,6 +219,28 @@ export class ClusterCommands {
     if (ready.length > 0) await this.#change('reassign', ready, finishReassignment)
   }
 
+  /** `isForced`: an unclean election, whatever the topic's settings say. */
+  async #electLeaderless(partitions: readonly PartitionName[], isForced: boolean): Promise<readonly ErrorName[]> {
+    const { image, replicas } = this.#options
+    const comparesLogs = image.protocolVersion >= LOG_COMPARISON_VERSION
+    const reportsOf = comparesLogs ? await replicas?.surveyLogs(partitions) : undefined
+    const isRemoved = (nodeId: number): boolean => replicas?.isRemoved(nodeId) === true
+    return this.#change(
+      isForced && !comparesLogs ? 'elect_leaders' : 'recover_leaders',
+      partitions,
+      (partition, electorate, { topicId }) => {
+        if (partition.leader !== -1) return 'ELECTION_NOT_NEEDED'
+        const rule = { ...electorate, isUncleanAllowed: isForced || electorate.isUncleanAllowed === true }
+        const next =
+          reportsOf === undefined || partition.replicas.length === 1
+            ? elect(partition, rule)
+            : electByLogs(partition, { ...rule, isRemoved, reports: reportsOf(topicId, partition) })
+        // A replica that a reassignment has added may be all that is left.
+        return next === partition ? 'ELIGIBLE_LEADERS_NOT_AVAILABLE' : finishReassignment(next, electorate)
+      }
+    )
+  }
+
   /** As the queue does, and tells what leaders were elected by it. */
   #run<T>(event: ControllerEvent, decide: Decide<T>, onRefused?: (refusal: Refusal) => T): Promise<T> {
     const { queue, elections } = this.#options
@@ -214,7 +261,7 @@ export class ClusterCommands {
   #change<T extends PartitionName>(
     event: ControllerEvent,
     items: readonly T[],
-    decide: (partition: PartitionImage, electorate: Electorate, item: T) => PartitionImage | ErrorName
+    decide: (partition: PartitionImage, electorate: Electorate & ElectionRule, item: T) => PartitionImage | ErrorName
   ): Promise<readonly ErrorName[]> {
     return this.#run(
       event,
@@ -250,15 +297,22 @@ export class ClusterCommands {
     return next === partition ? null : partitionRecord(topic, next)
   }
 
-  #electorateOf(topic: TopicImage): Electorate {
+  #electorateOf(topic: TopicImage): Electorate & ElectionRule {
     const { image, rules } = this.#options
-    const isAvailable = (nodeId: number): boolean => {
-      const broker = image.brokers.get(nodeId)
-      return broker !== undefined && !broker.isFenced && !broker.isStopping
-    }
     const hasRoom = (nodeId: number): boolean => image.brokers.get(nodeId)?.isFull !== true
-    return { ...rules(topic), isAvailable, hasRoom }
+    return {
+      ...rules(topic),
+      isAvailable: nodeId => isAvailable(image, nodeId),
+      hasRoom,
+      comparesLogs: image.protocolVersion >= LOG_COMPARISON_VERSION
+    }
   }
+}
+
+/** Registered, not fenced, and not shutting down. */
+export function isAvailable(image: MetadataImage, nodeId: number): boolean {
+  const broker = image.brokers.get(nodeId)
+  return broker !== undefined && !broker.isFenced && !broker.isStopping
 }
 
 function replicaCount(image: MetadataImage, nodeId: number): number {

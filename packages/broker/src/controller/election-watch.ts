@@ -68,6 +68,8 @@ export class ElectionWatch {
       if (state.isStopping) return 'controlled_shutdown'
       return state.isFull === true ? 'full_disk' : 'preferred'
     }
-    return isr.includes(next.leader) || eligible.includes(next.leader) ? 'clean' : 'unclean'
+    // An eligible replica that wins an unclean election has lost no more than its own disk has.
+    const wasComplete = isr.includes(next.leader) || eligible.includes(next.leader)
+    return wasComplete || next.uncleanEpoch !== next.leaderEpoch ? 'clean' : 'unclean'
   }
 }

@@ -14,26 +14,31 @@ export interface Electorate {
   readonly awaitedMs?: (nodeId: number) => number
   /** Somebody said that a leader without all committed records is better than none. */
   readonly isUncleanAllowed?: boolean
+  /** The cluster's protocol version has `electByLogs`, which then elects wherever no ISR member is available. */
+  readonly comparesLogs?: boolean
 }
 
 /**
  * The partition as it has to be with the brokers that are available now; the same object when nothing changes.
  *
- * Records are committed only while at least `minInSync` replicas are in sync. Whoever leaves the in-sync set below that
- * has all committed records still, and stays eligible until the set is large enough again.
+ * A leader commits records only while the ISR has its minimum size and no replica is eligible, so an eligible replica
+ * has all committed records. With `comparesLogs`, a fenced replica stays eligible until the leader releases it:
+ * after a crash of all brokers, the controller may not know yet that the leader is dead, too.
  */
 export function elect(partition: PartitionImage, electorate: Electorate): PartitionImage {
   const { replicas, leader } = partition
   const isAvailable = (nodeId: number): boolean => electorate.isAvailable(nodeId)
   const isr = partition.isr.filter(isAvailable)
   const left = partition.isr.filter(nodeId => !isAvailable(nodeId))
-  const eligible = eligibleAfter(partition, { isr, left, minInSync: electorate.minInSync })
+  const { minInSync, comparesLogs = false } = electorate
+  const eligible = comparesLogs ? outsideIsr(partition, isr, left) : eligibleAfter(partition, { isr, left, minInSync })
   const able = withRoom(isr, electorate)
   const inSync = able.includes(leader) ? leader : firstAwaited(replicas, able, electorate)
   if (inSync !== undefined) return changed(partition, { leader: inSync, isr, eligible })
+  if (comparesLogs && replicas.length > 1) return changed(partition, { leader: -1, isr, eligible })
   const heir = replicas.find(nodeId => eligible.includes(nodeId) && isAvailable(nodeId))
   if (heir !== undefined) {
-    const rest = eligibleAfter({ ...partition, eligible }, { isr: [heir], left: [], minInSync: electorate.minInSync })
+    const rest = eligibleAfter({ ...partition, eligible }, { isr: [heir], left: [], minInSync })
     return changed(partition, { leader: heir, isr: [heir], eligible: rest })
   }
   const anyone = electorate.isUncleanAllowed === true ? replicas.find(isAvailable) : undefined
@@ -87,9 +92,15 @@ export function eligibleAfter(
   partition: PartitionImage,
   next: { readonly isr: readonly number[]; readonly left: readonly number[]; readonly minInSync: MinInSyncSetting }
 ): readonly number[] {
-  const { replicas, eligible = [] } = partition
   const { isr, left, minInSync } = next
-  if (isr.length >= effectiveMinInSync(minInSync, partition)) return []
+  return isr.length >= effectiveMinInSync(minInSync, partition) ? [] : outsideIsr(partition, isr, left)
+}
+
+function outsideIsr(
+  { replicas, eligible = [] }: PartitionImage,
+  isr: readonly number[],
+  left: readonly number[]
+): readonly number[] {
   return replicas.filter(nodeId => !isr.includes(nodeId) && (eligible.includes(nodeId) || left.includes(nodeId)))
 }
 
@@ -101,7 +112,9 @@ export function withMinInSync(partition: PartitionImage, minInSync: MinInSyncSet
   return changed(partition, { eligible: eligibleAfter(partition, { isr: partition.isr, left: [], minInSync }) })
 }
 
-type Change = Partial<Pick<PartitionImage, 'leader' | 'isr' | 'eligible' | 'replicas' | 'adding' | 'removing'>>
+type Change = Partial<
+  Pick<PartitionImage, 'leader' | 'isr' | 'eligible' | 'unverified' | 'replicas' | 'adding' | 'removing'>
+>
 
 /** With the epochs that the change needs: each new leader has a new one. */
 export function changed(partition: PartitionImage, change: Change): PartitionImage {
@@ -110,7 +123,10 @@ export function changed(partition: PartitionImage, change: Change): PartitionIma
   const { leader = partition.leader, replicas = partition.replicas } = change
   const leaderEpoch = partition.leaderEpoch + (leader === partition.leader ? 0 : 1)
   const directories = replicas.map(nodeId => partition.directories?.[partition.replicas.indexOf(nodeId)] ?? '')
-  return { ...partition, ...change, directories, leaderEpoch, partitionEpoch: partition.partitionEpoch + 1 }
+  const { unverified: doubtful = [], ...next } = { ...partition, ...change }
+  const unverified = doubtful.filter(nodeId => next.eligible?.includes(nodeId))
+  const epochs = { leaderEpoch, partitionEpoch: partition.partitionEpoch + 1 }
+  return { ...next, ...(unverified.length > 0 && { unverified }), directories, ...epochs }
 }
 
 function isSame(one: number | readonly number[], other: number | readonly number[]): boolean {

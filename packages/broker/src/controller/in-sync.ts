@@ -1,6 +1,6 @@
 // What the controller answers to a leader that wants to change its in-sync set (AlterPartition, KIP-497 and KIP-903).
 import type { ErrorName } from '@streambus/protocol'
-import { changed, type Electorate, eligibleAfter, firstAwaited, relieve } from './election.ts'
+import { changed, type Electorate, elect, eligibleAfter, firstAwaited, relieve } from './election.ts'
 import type { PartitionImage } from './image.ts'
 import { finishReassignment } from './reassignment.ts'
 
@@ -46,19 +46,29 @@ function resign(
   if (partitionEpoch < partition.partitionEpoch) return 'INVALID_UPDATE_VERSION'
   const isr = partition.isr.filter(id => id !== nodeId)
   if (!partition.replicas.includes(nodeId) || String(wanted) !== String(isr)) return 'INVALID_REQUEST'
-  const isLed = isr.includes(partition.leader)
-  const leader = isLed
+  const eligible = (partition.eligible ?? []).filter(id => id !== nodeId)
+  const available = isr.filter(id => electorate.isAvailable(id))
+  const leader = isr.includes(partition.leader)
     ? partition.leader
-    : firstAwaited(
-        partition.replicas,
-        isr.filter(id => electorate.isAvailable(id)),
-        electorate
-      )
-  if (leader === undefined) return 'INELIGIBLE_REPLICA'
-  const eligible = eligibleAfter(partition, { isr, left: [], minInSync: electorate.minInSync })
-  const without = changed(partition, { leader, isr, eligible: eligible.filter(id => id !== nodeId) })
+    : firstAwaited(partition.replicas, available, electorate)
+  const without =
+    leader === undefined
+      ? withEligibleLeader(partition, eligible, electorate)
+      : changed(partition, { leader, isr, eligible })
+  if (without === partition && leader === undefined) return 'INELIGIBLE_REPLICA'
   const next = relieve(without, electorate)
   // Also when it did not count: what its leader has asked for before, and is under way, must not bring it back.
   const { partitionEpoch: lastEpoch } = partition
   return finishReassignment({ ...next, partitionEpoch: lastEpoch + 1 }, electorate)
+}
+
+/** Without log comparison, a damaged replica can become the only ISR member. An eligible one replaces it. */
+function withEligibleLeader(
+  partition: PartitionImage,
+  eligible: readonly number[],
+  electorate: Electorate
+): PartitionImage {
+  const isReplaceable = partition.isr.length === 1 && eligible.some(id => electorate.isAvailable(id))
+  if (electorate.comparesLogs === true || !isReplaceable) return partition
+  return elect({ ...partition, isr: [], eligible }, electorate)
 }

@@ -249,7 +249,7 @@ export const RPCS = {
   wallClock: rpc('wallClock', [], number),
   describeLogs: rpc(
     'describeLogs',
-    [array(struct({ ...partitionName, leaderEpoch: number }))],
+    [number, array(struct(partitionName))],
     struct({ brokerEpoch: number, reports: array(nullable(logReport)) }),
     { since: 1 }
   ),

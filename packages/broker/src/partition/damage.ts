@@ -15,14 +15,22 @@ export type DamageStep = 'keep' | 'withdraw' | 'resign' | 'replace'
 export interface DamagedReplica {
   readonly nodeId: number
   readonly standing: Standing
+  /** Its log is missing or cannot be opened. Default: it is open. */
+  readonly isUnreadable?: boolean
   /** `min.insync.replicas` of the topic. */
   readonly minInSync: MinInSyncSetting
 }
 
 /** An empty replica that somebody could elect would cost what was acknowledged: that comes before everything else. */
-export function damageStep(partition: PartitionImage, { nodeId, standing, minInSync }: DamagedReplica): DamageStep {
+export function damageStep(partition: PartitionImage, replica: DamagedReplica): DamageStep {
+  const { nodeId, standing, minInSync, isUnreadable = false } = replica
   const { leader, replicas, isr, eligible = [] } = partition
   const others = isr.filter(id => id !== nodeId)
+  if (leader === nodeId && others.length === 0 && isUnreadable) {
+    // The election has given up its records, and no available replica has any.
+    if (partition.uncleanEpoch === partition.leaderEpoch) return 'replace'
+    if (eligible.length > 0) return 'resign'
+  }
   if (leader < 0 || others.length === 0) return 'keep'
   if (leader === nodeId || standing === 'withdrawn') return 'resign'
   if (standing === 'withdrawing') return 'keep'

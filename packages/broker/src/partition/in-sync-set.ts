@@ -12,7 +12,7 @@ export interface ReplicaRoles {
   readonly partitionEpoch: number
   readonly replicas: readonly number[]
   readonly isr: readonly number[]
-  /** Eligible leader replicas outside the ISR (KIP-966). */
+  /** Eligible leader replicas (KIP-966): nothing is committed until the controller has released them. */
   readonly eligible?: readonly number[]
   /** Replicas that are new, while the partition moves. */
   readonly adding?: readonly number[]
@@ -43,7 +43,12 @@ export interface IsrProposal {
  * somebody else has changed the partition, and the metadata will tell how.
  */
 export type IsrAnswer =
-  | { readonly kind: 'accepted'; readonly partitionEpoch: number; readonly isr: readonly number[] }
+  | {
+      readonly kind: 'accepted'
+      readonly partitionEpoch: number
+      readonly isr: readonly number[]
+      readonly eligible?: readonly number[]
+    }
   | { readonly kind: 'refused' }
   | { readonly kind: 'superseded' }
 
@@ -161,10 +166,10 @@ export class InSyncSet {
 
   /**
    * Up to where every replica that counts has the records, when the leader has them up to `ownOffset`; −1: that is not
-   * known, or they are fewer than `minInsync`.
+   * known, they are fewer than `minInsync`, or a replica outside the ISR is still eligible.
    */
   ackedOffset(ownOffset: number, minInsync: MinInSyncSetting): number {
-    if (this.size < this.minInSync(minInsync)) return -1
+    if (this.size < this.minInSync(minInsync) || this.#hasEligible) return -1
     let ackedOffset = ownOffset
     for (const follower of this.#followers) {
       if (follower.endOffset < ackedOffset && this.#counts(follower)) ackedOffset = follower.endOffset
@@ -183,6 +188,16 @@ export class InSyncSet {
   get lowWatermark(): number {
     const electable = this.#followers.filter(each => this.#counts(each) || this.#maybeEligible.includes(each.brokerId))
     return Math.min(...electable.map(({ logStartOffset }) => logStartOffset))
+  }
+
+  /** Proposes the current ISR if it has its minimum size: the controller then releases the eligible replicas. */
+  releaseEligible(minInsync: MinInSyncSetting): void {
+    if (!this.#hasEligible || this.size < this.minInSync(minInsync)) return
+    if (this.#proposed === null && this.#host.clock.monotonicMs() >= this.#nextMs) this.#proposeIsr(this.#roles.isr)
+  }
+
+  get #hasEligible(): boolean {
+    return (this.#roles.eligible?.length ?? 0) > 0
   }
 
   /** A replica that fetches from `offset` on has everything below on its disk. False: it is none of this partition. */
@@ -281,7 +296,7 @@ export class InSyncSet {
 
   #propose({ logStartOffset = 0, highWatermark }: LeaderEnd, nowMs: number): void {
     if (this.#proposed !== null || nowMs < this.#nextMs) return
-    const { isr, leaderEpoch, partitionEpoch } = this.#roles
+    const { isr } = this.#roles
     // A member that has less than what is committed has lost some of it: nobody may elect it.
     const isOut = (follower: Follower): boolean =>
       this.#isLost(follower, nowMs) || (follower.endOffset >= 0 && follower.endOffset < highWatermark)
@@ -291,10 +306,14 @@ export class InSyncSet {
       // As leader it would otherwise serve records again that DeleteRecords has deleted.
       .filter(follower => follower.logStartOffset >= logStartOffset)
     if (leaving.length === 0 && joining.length === 0) return
-    const members = [
+    this.#proposeIsr([
       ...isr.filter(brokerId => !leaving.some(follower => follower.brokerId === brokerId)),
       ...joining.map(({ brokerId }) => brokerId)
-    ]
+    ])
+  }
+
+  #proposeIsr(members: readonly number[]): void {
+    const { leaderEpoch, partitionEpoch } = this.#roles
     const { topicId, index } = this.#options
     const epochOf = (id: number): number =>
       this.#followers.find(({ brokerId }) => brokerId === id)?.contact?.brokerEpoch ?? -1
@@ -319,13 +338,14 @@ export class InSyncSet {
     if (answer.kind !== 'accepted') this.#host.probe.isrUpdateFailed()
     // The metadata was faster.
     if (this.#proposed !== proposal || answer.kind === 'superseded') return
-    if (answer.kind === 'refused') {
+    // An unchanged epoch: by the controller's settings the ISR is too small to release the eligible replicas.
+    if (answer.kind === 'refused' || answer.partitionEpoch === proposal.partitionEpoch) {
       this.#proposed = null
       this.#nextMs = this.#host.clock.monotonicMs() + RETRY_MS
     } else {
-      const { partitionEpoch, isr } = answer
+      const { partitionEpoch, isr, eligible = [] } = answer
       this.#maybeEligible = [...new Set([...this.#maybeEligible, ...this.#roles.isr])]
-      this.#adopt({ ...this.#roles, partitionEpoch, isr })
+      this.#adopt({ ...this.#roles, partitionEpoch, isr, eligible })
     }
     this.#options.onChange()
   }

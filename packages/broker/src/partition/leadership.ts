@@ -172,6 +172,7 @@ export class Leadership {
   /** Who waits for more replicas than there are need not wait until time is up. */
   #inSyncChanged(): void {
     if (this.#endedBy !== null) return
+    this.#inSync?.releaseEligible(this.replica.settings.minInsyncReplicas)
     this.#acknowledge()
     if (this.inSyncCount < this.minInSync) this.#commits.failAll('NOT_ENOUGH_REPLICAS_AFTER_APPEND')
   }

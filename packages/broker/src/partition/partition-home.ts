@@ -1,12 +1,33 @@
 // Finds the log directory of a partition from the metadata, and refuses to start it anew if its log is missing.
 import { type Disk, parentOf } from '@streambus/base'
 import type { LogDirectory } from '@streambus/storage-log'
-import type { TopicImage } from '../controller/image.ts'
+import type { PartitionImage, TopicImage } from '../controller/image.ts'
 import { readTopicId, setAside } from './partition-files.ts'
 
 /** The log of a partition is not where the metadata says. It stays offline: beginning anew would lose it silently. */
 export class PartitionMissing extends Error {
   override readonly name = 'PartitionMissing'
+}
+
+/** The partition's directory is missing from a log directory that is present. It is resynced from another replica. */
+export class ReplicaLost extends PartitionMissing {}
+
+/**
+ * For a partition directory that does not exist. An empty log is harmless, unless the controller could elect it: a
+ * replica that was in the ISR before a restart is eligible afterwards, never in the ISR. Throws ReplicaLost.
+ */
+export function refuseIfLost(path: string, partition: PartitionImage, nodeId: number): void {
+  const { replicas, eligible = [], directories = [] } = partition
+  const wasCreated = (directories[replicas.indexOf(nodeId)] ?? '') !== ''
+  if (replicas.length === 1 || !eligible.includes(nodeId) || !wasCreated) return
+  throw new ReplicaLost(`${path} is missing: this replica is resynced once another one is the leader`)
+}
+
+/** Topic ids are random, so two that differ in so few of their 22 characters are one id with corrupt bytes. */
+const CORRUPT_CHARACTERS_MAX = 4
+
+export function isSameTopic(storedId: string, topicId: string): boolean {
+  return Array.from(topicId).filter((each, at) => each !== storedId[at]).length <= CORRUPT_CHARACTERS_MAX
 }
 
 export interface PartitionHome {
@@ -74,7 +95,7 @@ export class PartitionHomes {
       const path = directory.partitionPath(topic.name, index)
       if (!disk.exists(path)) return []
       const id = readTopicId(disk, path)
-      if (id === null || id === topic.id) return [{ directory, isThere: true, hasTopicId: id !== null }]
+      if (id === null || isSameTopic(id, topic.id)) return [{ directory, isThere: true, hasTopicId: id === topic.id }]
       // An older topic of this name whose deletion was not finished, or metadata that was lost: kept for a person.
       this.#setAside(path, id)
       return []

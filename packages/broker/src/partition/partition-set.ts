@@ -1,7 +1,8 @@
 // All partitions of this broker; opens, reconfigures and closes them as the metadata changes.
-import { assert, type Clock, DiskError, parentOf } from '@streambus/base'
+import { type Clock, DiskError, parentOf } from '@streambus/base'
 import {
   type CheckedLog,
+  findLastBatch,
   LOG_CONFIG_DEFAULTS,
   Log,
   LogCorrupt,
@@ -13,29 +14,33 @@ import {
 import type { TopicSettings } from '../config/topic.ts'
 import type { DirectoryAssignment, Placement } from '../controller/controller.ts'
 import type { MetadataImage, PartitionImage, TopicImage } from '../controller/image.ts'
+import type { LogReport } from '../controller/log-election.ts'
 import { closeLogs } from './close-logs.ts'
 import type { NotLed } from './commit-queue.ts'
 import { type DamageStep, damageStep } from './damage.ts'
 import { DeletedPartitions } from './deleted-partitions.ts'
 import type { DirectoryState } from './directory-state.ts'
-import type { InSyncHost } from './in-sync-set.ts'
+import { applyRole, endCopy, type Held, type ReplicationHost } from './held-partition.ts'
 import { inTurns } from './in-turns.ts'
 import { LateSyncs } from './late-syncs.ts'
-import { Leadership } from './leadership.ts'
+import type { Leadership } from './leadership.ts'
+import { OFFLINE_REPORT, reportReplica, reportUnreadable } from './log-report.ts'
 import { NewPartitions } from './new-partitions.ts'
 import { PartitionCopy } from './partition-copy.ts'
 import { findDeleted, readTopicId, setAside, writeTopicId } from './partition-files.ts'
-import { type PartitionHome, PartitionHomes, type PartitionHomesOptions, PartitionMissing } from './partition-home.ts'
+import {
+  isSameTopic,
+  type PartitionHome,
+  PartitionHomes,
+  type PartitionHomesOptions,
+  PartitionMissing,
+  ReplicaLost,
+  refuseIfLost
+} from './partition-home.ts'
 import type { PartitionProbe, TopicProbe } from './partition-probe.ts'
 import { Replica } from './replica.ts'
 
-/** The other brokers, as far as partitions need them. */
-export interface ReplicationHost extends InSyncHost {
-  /** `replica` has to follow broker `leader`. Said again with each change of the metadata. */
-  follow(replica: Replica, leader: number, leaderEpoch: number): void
-  /** It leads, or nobody does, or it is gone: nothing that comes from its leader may be appended any more. */
-  unfollow(replica: Replica): void
-}
+export type { ReplicationHost }
 
 export interface PartitionSetOptions extends PartitionHomesOptions {
   readonly clock: Clock
@@ -63,16 +68,6 @@ export interface PartitionSetOptions extends PartitionHomesOptions {
   readonly replication?: ReplicationHost
   /** What a check of the log in a directory has found, just now; null: there was none. Throws what the check threw. */
   readonly checkedLog?: (directory: string) => CheckedLog | null
-}
-
-interface Held {
-  readonly replica: Replica
-  /** Null: another broker leads, or nobody. */
-  leadership: Leadership | null
-  /** Of the leader that it follows; −1: none. */
-  followedEpoch: number
-  /** For those who read here all the same; null: nobody has. */
-  copy: PartitionCopy | null
 }
 
 /** A partition whose log is damaged here, and what is to be done about it. */
@@ -106,7 +101,7 @@ export class PartitionSet {
   /** Ids of topics with partitions that could not be opened for want of room. */
   readonly #waiting = new Set<string>()
   /** Partitions whose logs are damaged, by topic id and index. */
-  readonly #damaged = new Map<string, { readonly topicId: string; readonly index: number }>()
+  readonly #damaged = new Map<string, { readonly topicId: string; readonly index: number; report?: LogReport }>()
   readonly #in: ReadonlyMap<LogDirectory, Set<Replica>>
   /** Where somebody waits for a commit, or has until a moment ago. */
   readonly #awaited = new Set<Leadership>()
@@ -218,6 +213,23 @@ export class PartitionSet {
       else if (image.replicas.length > 1) {
         yield { topicId, image, replica: held?.replica ?? null, step: this.#stepFor(entry.image, image, held) }
       }
+    }
+  }
+
+  /** Null unless this broker has the partition and knows it to be leaderless: only then the log does not change. */
+  describeLog(topicId: string, index: number): LogReport | null {
+    const entry = this.#byId.get(topicId)
+    const held = entry?.partitions[index]
+    if (entry?.image.partitions[index]?.leader !== -1 || held === undefined) return null
+    if (held !== null) return held.leadership === null && held.followedEpoch < 0 ? reportReplica(held.replica) : null
+    const damaged = this.#damaged.get(keyOf(entry, { index }))
+    if (damaged === undefined) return OFFLINE_REPORT
+    try {
+      const [path] = this.#pathsOf(entry, index)
+      return (damaged.report ??= reportUnreadable(path === undefined ? null : findLastBatch(this.#options.disk, path)))
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+      return OFFLINE_REPORT
     }
   }
 
@@ -384,7 +396,7 @@ export class PartitionSet {
         this.#replace(entry, partition)
       } else if (present !== null) {
         present.replica.updateSettings(settings)
-        this.#lead(present, partition)
+        applyRole(present, partition, this.#options, this.#awaited)
       }
       yield
     }
@@ -400,6 +412,7 @@ export class PartitionSet {
     try {
       const { directory: home, isThere, hasTopicId } = this.#homeOf(topic, image)
       const directory = home.partitionPath(topic.name, index)
+      if (!isThere) refuseIfLost(directory, image, this.#options.nodeId)
       if (!isThere) home.forgetCheckpoints([{ topic: topic.name, partition: index }])
       const checked = this.#options.checkedLog?.(directory)
       const log = Log.open({
@@ -436,37 +449,17 @@ export class PartitionSet {
       })
       this.#in.get(home)?.add(replica)
       const held: Held = { replica, leadership: null, followedEpoch: -1, copy: null }
-      this.#lead(held, image)
+      applyRole(held, image, this.#options, this.#awaited)
       return held
     } catch (error) {
       // Damage, a missing disk, or no room for another file: this partition cannot be served, the others can.
       if (!(error instanceof LogCorrupt || error instanceof PartitionMissing || error instanceof DiskError)) throw error
       if (error instanceof DiskError) this.#waiting.add(topic.id)
-      if (error instanceof LogCorrupt) this.#damaged.set(keyOf(topic, image), { topicId: topic.id, index })
+      const isDamage = error instanceof LogCorrupt || error instanceof ReplicaLost
+      if (isDamage) this.#damaged.set(keyOf(topic, image), { topicId: topic.id, index })
       onOffline(topic.name, index, error)
       return null
     }
-  }
-
-  /** Begins and ends leaderships as the metadata says. */
-  #lead(held: Held, roles: PartitionImage): void {
-    const { nodeId, replication } = this.#options
-    const { replica } = held
-    const { leader, leaderEpoch } = roles
-    const isLed = leader === nodeId
-    replica.updateRoles(roles, nodeId)
-    if (isLed) replica.standing = 'silent'
-    if (!isLed || held.leadership?.epoch !== leaderEpoch) {
-      held.leadership?.end('NOT_LEADER_OR_FOLLOWER')
-      if (isLed || leader < 0) replication?.unfollow(replica)
-      held.leadership = isLed ? new Leadership(replica, leaderEpoch, this.#awaited) : null
-    }
-    const followedEpoch = isLed || leader < 0 ? -1 : leaderEpoch
-    if (followedEpoch !== held.followedEpoch) endCopy(held, 'NOT_LEADER_OR_FOLLOWER')
-    held.followedEpoch = followedEpoch
-    if (replication === undefined) assert(replica.isAlone, 'replicas on other brokers need replication')
-    else if (isLed) held.leadership?.update(roles, replication)
-    else if (leader >= 0) replication.follow(replica, leader, leaderEpoch)
   }
 
   /** The directory that holds the partition, or the one where it begins. Throws PartitionMissing, DiskError. */
@@ -518,7 +511,12 @@ export class PartitionSet {
   #stepFor(topic: TopicImage, partition: PartitionImage, held: Held | null): DamageStep {
     const { nodeId, settingsOf } = this.#options
     const standing = held?.replica.standing ?? 'silent'
-    return damageStep(partition, { nodeId, standing, minInSync: settingsOf(topic).minInsyncReplicas })
+    return damageStep(partition, {
+      nodeId,
+      standing,
+      isUnreadable: held === null,
+      minInSync: settingsOf(topic).minInsyncReplicas
+    })
   }
 
   /** A damaged log begins anew, and gets its records from the leader. Its files are kept for a person. */
@@ -573,17 +571,12 @@ export class PartitionSet {
     if (held === undefined) return []
     if (held !== null) return [held.replica.log.directory]
     const paths = directories.map(home => home.partitionPath(name, index))
-    return paths.filter(path => disk.exists(path) && readTopicId(disk, path) === id)
+    return paths.filter(path => disk.exists(path) && isSameTopic(readTopicId(disk, path) ?? id, id))
   }
 }
 
-function keyOf({ id }: { readonly id: string }, { index }: PartitionImage): string {
+function keyOf({ id }: { readonly id: string }, { index }: { readonly index: number }): string {
   return `${id}/${index}`
-}
-
-function endCopy(held: Held, error: NotLed): void {
-  held.copy?.end(error)
-  held.copy = null
 }
 
 function leaderIn({ partitions, partitionCount }: TopicEntry, index: number, epoch: number): Leadership | NotLed {

@@ -64,6 +64,8 @@ export class Replica {
   isMoving = false
   /** Another replica is in sync: what is damaged here need not be handed out, as that one has it. */
   isBackedUp = false
+  /** This process has had the replica in the ISR, so the log has every record that it has confirmed. */
+  wasInIsr = false
   /** What was found wrong with the log; see `isDamaged`. */
   damage: Error | null = null
   standing: Standing = 'silent'
@@ -162,7 +164,14 @@ export class Replica {
     this.isMoving = roles.adding?.includes(nodeId) === true
     this.isBackedUp = roles.leader >= 0 && roles.isr.some(id => id !== nodeId)
     this.uncleanEpoch = roles.uncleanEpoch ?? -1
-    if (!this.isAlone) this.watchDamage()
+    this.wasInIsr ||= roles.isr.includes(nodeId)
+    if (this.isAlone) return
+    this.watchDamage()
+    const lost = this.log.lostRanges.at(-1)
+    if (lost === undefined || this.isDamaged) return
+    const error = new Error(`offsets ${lost.fromOffset} to ${lost.untilOffset - 1} are missing from its files`)
+    // When the first segment is lost, the log start has already passed the range.
+    this.damaged(error, Math.max(lost.untilOffset, this.log.logStartOffset + 1))
   }
 
   /** From now on, records that were on the disk before the start are checked when they are first read. */

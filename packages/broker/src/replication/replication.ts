@@ -2,6 +2,7 @@
 import type { Clock, Timer } from '@streambus/base'
 import type { FetchRequest, FetchResponse, Input } from '@streambus/protocol'
 import type { IsrAnswer, IsrProposal } from '../partition/in-sync-set.ts'
+import type { LogReport } from '../partition/log-report.ts'
 import type { PartitionSet, ReplicationHost } from '../partition/partition-set.ts'
 import type { Replica } from '../partition/replica.ts'
 import type { PeerState, ReplicationProbe } from '../partition/replication-probe.ts'
@@ -139,6 +140,11 @@ export class Replication implements ReplicationHost {
   /** Answers a follower, which `request` names and which was found to be that broker. Null: this broker is stopping. */
   answer(request: FetchRequest, room: AnswerRoom): Input<FetchResponse> | Promise<Input<FetchResponse>> | null {
     return this.#sessions?.fetch(request, room) ?? null
+  }
+
+  /** See PartitionSet.describeLog. */
+  describeLog(topicId: string, index: number): LogReport | null {
+    return this.#partitions?.describeLog(topicId, index) ?? null
   }
 
   /** By how much each follower is behind in the partition where it is worst. */

@@ -97,7 +97,7 @@ export const RPC_SAMPLES: { [Name in RpcName]: [request: RpcRequest<Name>, respo
   commitIfUnchanged: [['alter_acls', 9, [RECORD_SAMPLES.acl]], true],
   wallClock: [[], 1_800_000_000_000],
   describeLogs: [
-    [[{ ...place, leaderEpoch: 3 }]],
+    [9, [place]],
     {
       brokerEpoch: 5,
       reports: [null, { condition: 'verified', lastEpoch: 2, endOffset: 50, highWatermark: 40, epochs: [[2, 10]] }]

@@ -11,6 +11,7 @@ import {
 } from '../brokers/cluster-state.ts'
 import { type ClusterFinding, counted, judgeCluster, topicsOnOneBroker } from '../brokers/judge-cluster.ts'
 import { shareCopied } from '../brokers/moves.ts'
+import { type PendingUpgrade, readPendingUpgrade } from '../brokers/pending-upgrade.ts'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
@@ -23,6 +24,8 @@ interface Status {
   readonly findings: readonly ClusterFinding[]
   /** Of the partitions that move. */
   readonly sizes: ReplicaSizes
+  /** Not a finding: the cluster is healthy, and operators wait with it while they may want to roll back. */
+  readonly pendingUpgrade: PendingUpgrade | null
 }
 
 const MOVES_MAX = 10
@@ -49,7 +52,12 @@ export async function clusterStatus(call: Call<WatchOptions>): Promise<number> {
 async function look(cluster: ClusterClient): Promise<Status> {
   const state = await readClusterState(cluster)
   const sizes: ReplicaSizes = state.moves.length === 0 ? () => 0 : await readSizes(cluster, state.brokers)
-  return { state, findings: judgeCluster(state), sizes }
+  return {
+    state,
+    findings: judgeCluster(state),
+    sizes,
+    pendingUpgrade: await readPendingUpgrade(cluster, state.brokers)
+  }
 }
 
 function rowOf({ partitions, quorum }: ClusterState, { id, ...broker }: BrokerState) {
@@ -66,7 +74,7 @@ function rowOf({ partitions, quorum }: ClusterState, { id, ...broker }: BrokerSt
   }
 }
 
-function toJson({ state, findings, sizes }: Status) {
+function toJson({ state, findings, sizes, pendingUpgrade }: Status) {
   return {
     clusterId: state.clusterId,
     isHealthy: findings.length === 0,
@@ -74,7 +82,8 @@ function toJson({ state, findings, sizes }: Status) {
     brokers: state.brokers.map(broker => rowOf(state, broker)),
     metadataLeader: state.quorum?.leaderId ?? null,
     moves: state.moves.map(move => ({ ...move, copied: shareCopied(state, sizes, move) })),
-    topicsOnOneBroker: topicsOnOneBroker(state)
+    topicsOnOneBroker: topicsOnOneBroker(state),
+    pendingUpgrade
   }
 }
 
@@ -109,10 +118,20 @@ function print(sink: Sink, status: Status): void {
     sink.line(bold(sink, problem))
     printIndented(sink, wayOut)
   }
+  printPendingUpgrade(sink, status)
   if (brokers.length === 1 && findings.length === 0) {
     sink.line('')
     sink.line('One broker alone: what it stores is lost with its disk. Others that join it make copies.')
   }
+}
+
+function printPendingUpgrade(sink: Sink, { pendingUpgrade }: Status): void {
+  if (pendingUpgrade === null) return
+  const { level, supportedLevel } = pendingUpgrade
+  sink.line('')
+  sink.line(bold(sink, `metadata.version is ${level}, and all brokers support ${supportedLevel}`))
+  const command = `streambus feature set metadata.version=${supportedLevel}`
+  printIndented(sink, `\`${command}\` finishes the upgrade; after that, no broker can be rolled back`)
 }
 
 function printMoves(sink: Sink, { state, sizes }: Status): void {

@@ -8,7 +8,7 @@ import { printJson, printTable } from '../output/table.ts'
 /** As the first broker that answers sees them. */
 export async function featureList(call: Call): Promise<number> {
   const { io, options } = call
-  const features = await withCluster(call, describeFeatures)
+  const features = await withCluster(call, cluster => describeFeatures(cluster))
   if (options.json) printJson(io.stdout, features)
   else {
     printTable(

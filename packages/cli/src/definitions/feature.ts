@@ -26,6 +26,7 @@ export function defineFeature(definition: Definition): void {
     .addHelpText(
       'after',
       `${examples([
+        ['streambus feature set metadata.version=26', 'finish an upgrade; it cannot be lowered again'],
         ['streambus feature set transaction.version=1', 'the older protocol of transactions'],
         ['streambus feature set transaction.version=2 --dry-run', '']
       ])}\n${MEANING}`

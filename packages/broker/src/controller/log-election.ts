@@ -1,0 +1,144 @@
+// Elects a leader for a partition without a running ISR member, by comparing the logs of its replicas (after KIP-966).
+import { changed } from './election.ts'
+import type { PartitionImage } from './image.ts'
+
+/**
+ * What a broker knows about its log of a partition.
+ *
+ * - `verified`: it has every record that it has ever confirmed.
+ * - `intact`: no loss was detected, but a lost tail could have gone unnoticed.
+ * - `damaged`: records are missing or corrupt; the others can be served.
+ * - `unreadable`: it is missing, or too corrupt to be served.
+ * - `offline`: its log directory is unavailable, so its content is unknown.
+ */
+export type LogCondition = 'verified' | 'intact' | 'damaged' | 'unreadable' | 'offline'
+
+export interface LogReport {
+  readonly condition: LogCondition
+  /** The leader epoch of the last batch; −1: there is none. */
+  readonly lastEpoch: number
+  readonly endOffset: number
+  readonly highWatermark: number
+  /** The latest leader epochs with their start offsets, ascending. */
+  readonly epochs: readonly (readonly [epoch: number, startOffset: number])[]
+}
+
+export interface LogElection {
+  /** By broker id, from the available replicas that have responded. */
+  readonly reports: ReadonlyMap<number, LogReport>
+  /** The broker was removed from the cluster, so no election waits for it. */
+  readonly isRemoved: (nodeId: number) => boolean
+  /** `flush.policy=os`: after a power loss, every replica may lack records that it has confirmed. */
+  readonly mayForget: boolean
+  readonly isUncleanAllowed: boolean
+}
+
+interface Candidate extends LogReport {
+  readonly nodeId: number
+  readonly isEligible: boolean
+}
+
+/** The partition with its new leader; the same object while no election is safe. */
+export function electByLogs(partition: PartitionImage, election: LogElection): PartitionImage {
+  const candidates = candidatesOf(partition, election.reports)
+  const complete = findComplete(partition, candidates, election)
+  const winner =
+    complete ??
+    findSurvivor(partition, candidates, election) ??
+    (election.isUncleanAllowed ? findBestEffort(candidates) : undefined)
+  if (winner === undefined) return partition
+  const isKept = (nodeId: number): boolean => candidates.every(each => each.nodeId !== nodeId || isIntact(each))
+  const others = (partition.eligible ?? []).filter(nodeId => nodeId !== winner.nodeId && isKept(nodeId))
+  const next = changed(partition, { leader: winner.nodeId, isr: [winner.nodeId], eligible: complete ? others : [] })
+  return complete ? next : { ...next, uncleanEpoch: next.leaderEpoch }
+}
+
+/** The most complete log first; equal logs in the order of preferred leadership. */
+function candidatesOf(partition: PartitionImage, reports: LogElection['reports']): readonly Candidate[] {
+  const { replicas, eligible = [], unverified = [], leaderEpoch } = partition
+  const candidates = replicas.flatMap((nodeId): Candidate[] => {
+    const report = reports.get(nodeId)
+    if (report === undefined) return []
+    const candidate = { ...report, nodeId, isEligible: eligible.includes(nodeId) }
+    // The CRC does not cover a batch's epoch.
+    if (report.lastEpoch > leaderEpoch) return [{ ...candidate, condition: 'unreadable', lastEpoch: leaderEpoch }]
+    // A clean restart does not make up for an earlier crash.
+    const isDoubtful = report.condition === 'verified' && unverified.includes(nodeId)
+    return [isDoubtful ? { ...candidate, condition: 'intact' } : candidate]
+  })
+  return candidates.toSorted((a, b) => compareLogs(b, a))
+}
+
+/**
+ * A replica that has all committed records even if one disk has silently lost its tail. Each eligible replica had them,
+ * and a log that has lost some of them is a prefix of one that has not, so the longer of two is complete.
+ */
+function findComplete(
+  partition: PartitionImage,
+  candidates: readonly Candidate[],
+  election: LogElection
+): Candidate | undefined {
+  const eligible = candidates.filter(({ isEligible }) => isEligible)
+  const intact = eligible.filter(isIntact)
+  const [best] = intact
+  if (best === undefined) return undefined
+  if (intact.some(({ condition }) => condition === 'verified')) return best
+  const needed = election.mayForget ? (partition.eligible?.length ?? 0) : 2
+  if (eligible.length < needed && !haveAllReported(partition, election)) return undefined
+  if (intact.length > 1) return best
+  // Without a second eligible log to compare with, a replica that had left the ISR may show that `best` is short.
+  return candidates.find(other => isIntact(other) && extendsLog(other, best, partition)) ?? best
+}
+
+/**
+ * Every eligible replica is damaged. Once all replicas have reported, the log that reaches furthest loses nothing that
+ * still exists. If that log is damaged but readable, the others copy its tail and then repair it.
+ */
+function findSurvivor(
+  partition: PartitionImage,
+  candidates: readonly Candidate[],
+  election: LogElection
+): Candidate | undefined {
+  const [furthest] = candidates
+  const isKnown = (nodeId: number): boolean => (election.reports.get(nodeId)?.condition ?? 'offline') !== 'offline'
+  const isAllKnown = haveAllReported(partition, election) && (partition.eligible ?? []).every(isKnown)
+  if (furthest === undefined || !isAllKnown) return undefined
+  const tied = candidates.filter(each => compareLogs(each, furthest) === 0)
+  const isEmpty = ({ condition, endOffset }: Candidate): boolean => condition === 'unreadable' && endOffset === 0
+  return tied.find(isIntact) ?? tied.find(({ condition }) => condition === 'damaged') ?? tied.find(isEmpty)
+}
+
+/** For an unclean election: the readable log that reaches furthest, or else a replica that starts empty. */
+function findBestEffort(candidates: readonly Candidate[]): Candidate | undefined {
+  const readable = candidates.filter(each => isIntact(each) || each.condition === 'damaged')
+  const tied = readable.filter(each => compareLogs(each, readable[0] as Candidate) === 0)
+  return tied.find(isIntact) ?? tied[0] ?? candidates.find(({ condition }) => condition === 'unreadable')
+}
+
+/** A replica that a reassignment adds has nothing of its own until it has joined the ISR. */
+function haveAllReported(partition: PartitionImage, { reports, isRemoved }: LogElection): boolean {
+  const { replicas, adding = [], eligible = [] } = partition
+  const isNew = (nodeId: number): boolean => adding.includes(nodeId) && !eligible.includes(nodeId)
+  return replicas.every(nodeId => reports.has(nodeId) || isRemoved(nodeId) || isNew(nodeId))
+}
+
+/**
+ * `log` has everything that `other` has, and more. A later epoch alone does not show that: a deposed leader's
+ * uncommitted records may have a later epoch than records that were committed after them.
+ */
+function extendsLog(log: LogReport, other: LogReport, { uncleanEpoch = -1 }: PartitionImage): boolean {
+  if (log.endOffset <= other.endOffset) return false
+  if (log.lastEpoch < uncleanEpoch) return false
+  if (other.lastEpoch === -1 || log.highWatermark > other.endOffset) return true
+  return log.epochs.findLast(([, startOffset]) => startOffset < other.endOffset)?.[0] === other.lastEpoch
+}
+
+function isIntact({ condition }: LogReport): boolean {
+  return condition === 'verified' || condition === 'intact'
+}
+
+/** A log that retention has emptied has no epoch, and is compared by its end alone. */
+function compareLogs(a: LogReport, b: LogReport): number {
+  const byEpoch = a.lastEpoch === -1 || b.lastEpoch === -1 ? 0 : a.lastEpoch - b.lastEpoch
+  return byEpoch || a.endOffset - b.endOffset
+}

@@ -1,0 +1,60 @@
+// An open replica with its current role on this broker: leader, follower or neither.
+import { assert } from '@streambus/base'
+import type { PartitionImage } from '../controller/image.ts'
+import type { NotLed } from './commit-queue.ts'
+import type { InSyncHost } from './in-sync-set.ts'
+import { Leadership } from './leadership.ts'
+import type { PartitionCopy } from './partition-copy.ts'
+import type { Replica } from './replica.ts'
+
+/** The other brokers, as far as partitions need them. */
+export interface ReplicationHost extends InSyncHost {
+  /** `replica` has to follow broker `leader`. Called again with each change of the metadata. */
+  follow(replica: Replica, leader: number, leaderEpoch: number): void
+  /** The replica is the leader, has no leader, or is removed: no fetch response may be appended to it any more. */
+  unfollow(replica: Replica): void
+}
+
+export interface Held {
+  readonly replica: Replica
+  /** Null: this broker is not the leader. */
+  leadership: Leadership | null
+  /** The epoch of the leader that it follows; −1: none. */
+  followedEpoch: number
+  /** Serves consumers that fetch from a follower; null until one does. */
+  copy: PartitionCopy | null
+}
+
+export interface RoleHost {
+  readonly nodeId: number
+  /** Undefined: there is no other broker. */
+  readonly replication?: ReplicationHost
+}
+
+/** Makes the replica leader or follower, as the metadata says. `awaited`: see Leadership. */
+export function applyRole(held: Held, roles: PartitionImage, host: RoleHost, awaited: Set<Leadership>): void {
+  const { nodeId, replication } = host
+  const { replica } = held
+  const { leader, leaderEpoch } = roles
+  const isLed = leader === nodeId
+  replica.updateRoles(roles, nodeId)
+  if (isLed) replica.standing = 'silent'
+  if (!isLed || held.leadership?.epoch !== leaderEpoch) {
+    held.leadership?.end('NOT_LEADER_OR_FOLLOWER')
+    if (isLed || leader < 0) replication?.unfollow(replica)
+    held.leadership = isLed ? new Leadership(replica, leaderEpoch, awaited) : null
+  }
+  // A fetch would put a damaged replica into the ISR. It waits for its resync instead.
+  const isFollower = !isLed && leader >= 0 && !(replica.isDamaged && replica.standing === 'silent')
+  const followedEpoch = isFollower ? leaderEpoch : -1
+  if (followedEpoch !== held.followedEpoch) endCopy(held, 'NOT_LEADER_OR_FOLLOWER')
+  held.followedEpoch = followedEpoch
+  if (replication === undefined) assert(replica.isAlone, 'replicas on other brokers need replication')
+  else if (isLed) held.leadership?.update(roles, replication)
+  else if (isFollower) replication.follow(replica, leader, leaderEpoch)
+}
+
+export function endCopy(held: Held, error: NotLed): void {
+  held.copy?.end(error)
+  held.copy = null
+}

@@ -1,0 +1,42 @@
+// Describes this broker's log of a leaderless partition, for the controller's election.
+import type { LastBatch, Log } from '@streambus/storage-log'
+import type { LogCondition, LogReport } from '../controller/log-election.ts'
+import type { Replica } from './replica.ts'
+
+export type { LogReport }
+
+/** Logs are compared near their ends; further back the high watermark decides. */
+const EPOCHS_MAX = 8
+
+export const OFFLINE_REPORT: LogReport = { ...reportUnreadable(null), condition: 'offline' }
+
+export function reportReplica(replica: Replica): LogReport {
+  const { log, highWatermark } = replica
+  const epochs = latestEpochs(log)
+  const lastEpoch = epochs.at(-1)?.[0] ?? -1
+  return { condition: conditionOf(replica), lastEpoch, endOffset: log.logEndOffset, highWatermark, epochs }
+}
+
+/** For a log that is missing or cannot be opened. */
+export function reportUnreadable(last: LastBatch | null): LogReport {
+  const end = { lastEpoch: last?.leaderEpoch ?? -1, endOffset: last?.endOffset ?? 0 }
+  return { condition: 'unreadable', ...end, highWatermark: 0, epochs: [] }
+}
+
+function conditionOf({ log, isDamaged, wasInIsr }: Replica): LogCondition {
+  // As leader it would make its followers delete the records that it has lost.
+  if (log.lostRanges.some(({ fromOffset }) => fromOffset < log.logStartOffset)) return 'unreadable'
+  if (isDamaged) return 'damaged'
+  return wasInIsr || log.isEndVerified ? 'verified' : 'intact'
+}
+
+function latestEpochs(log: Log): LogReport['epochs'] {
+  const epochs: [number, number][] = []
+  for (let end = log.logEndOffset; end > log.logStartOffset && epochs.length < EPOCHS_MAX; ) {
+    const epoch = log.epochOf(end - 1)
+    if (epoch < 0) break
+    end = epoch === 0 ? log.logStartOffset : log.endOffsetForEpoch(epoch - 1).endOffset
+    epochs.unshift([epoch, end])
+  }
+  return epochs
+}

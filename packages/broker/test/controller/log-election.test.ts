@@ -1,0 +1,177 @@
+import fc from 'fast-check'
+import { describe, expect, test } from 'vitest'
+import { elect } from '../../src/controller/election.ts'
+import type { PartitionImage } from '../../src/controller/image.ts'
+import { alterInSync } from '../../src/controller/in-sync.ts'
+import { electByLogs, type LogCondition, type LogElection, type LogReport } from '../../src/controller/log-election.ts'
+
+/** A log is the leader epoch of each record. Two records are the same if offset and epoch are. */
+type Log = readonly number[]
+
+function reportOf(log: Log, condition: LogCondition = 'intact'): LogReport {
+  const epochs = [...new Set(log)].map(epoch => [epoch, log.indexOf(epoch)] as const)
+  return { condition, lastEpoch: log.at(-1) ?? -1, endOffset: log.length, highWatermark: 0, epochs }
+}
+
+function run(partition: Partial<PartitionImage>, reports: Record<number, LogReport>, more: Partial<LogElection> = {}) {
+  const leaderless = { index: 0, leader: -1, leaderEpoch: 5, partitionEpoch: 9, replicas: [1, 2, 3], isr: [] }
+  return electByLogs(
+    { ...leaderless, ...partition },
+    {
+      reports: new Map(Object.entries(reports).map(([id, report]) => [Number(id), report])),
+      isRemoved: () => false,
+      mayForget: false,
+      isUncleanAllowed: false,
+      ...more
+    }
+  )
+}
+
+const SHORT = reportOf([0])
+const FULL = reportOf([0, 0, 1])
+const ALL = { eligible: [1, 2, 3] }
+
+describe('after a full stop', () => {
+  test('one unverified log is not enough, and the longer of two wins', () => {
+    expect(run(ALL, { 1: SHORT }).leader).toBe(-1)
+    expect(run(ALL, { 1: SHORT, 2: FULL })).toMatchObject({ leader: 2, isr: [2], eligible: [1, 3], leaderEpoch: 6 })
+    expect(run(ALL, { 2: FULL, 1: FULL })).toMatchObject({ leader: 1 })
+  })
+
+  test('one verified log is enough, unless its broker has crashed since it left the ISR', () => {
+    const reports = { 3: reportOf([0], 'verified') }
+    expect(run(ALL, reports).leader).toBe(3)
+    expect(run({ ...ALL, unverified: [3] }, reports).leader).toBe(-1)
+  })
+
+  test('a damaged replica shows which disk is the bad one, and stops being eligible', () => {
+    const elected = run(ALL, { 1: reportOf([0, 0, 1, 1], 'damaged'), 2: FULL })
+    expect(elected).toMatchObject({ leader: 2, eligible: [3] })
+    expect(elected.uncleanEpoch).toBeUndefined()
+  })
+
+  test('a log that ends in an epoch that has not begun is corrupt', () => {
+    expect(run(ALL, { 1: reportOf([0, 77]), 2: FULL })).toMatchObject({ leader: 2, eligible: [3] })
+  })
+
+  test('with flush.policy=os every eligible log is compared', () => {
+    expect(run(ALL, { 1: SHORT, 2: SHORT }, { mayForget: true }).leader).toBe(-1)
+    expect(run(ALL, { 1: SHORT, 2: SHORT, 3: FULL }, { mayForget: true }).leader).toBe(3)
+  })
+
+  test('neither a removed broker nor a new replica is waited for', () => {
+    expect(run(ALL, { 1: FULL }, { isRemoved: id => id !== 1 }).leader).toBe(1)
+    expect(run({ eligible: [1], adding: [2, 3] }, { 1: FULL }).leader).toBe(1)
+  })
+})
+
+describe('with one eligible replica', () => {
+  const ONE = { eligible: [1] }
+
+  test('a replica outside the ISR wins if it extends that log, not if it has diverged from it', () => {
+    expect(run(ONE, { 1: SHORT, 2: FULL }).leader).toBe(-1)
+    expect(run(ONE, { 1: SHORT, 2: FULL, 3: SHORT }).leader).toBe(2)
+    expect(run(ONE, { 1: reportOf([0, 0]), 2: reportOf([0, 1, 1]), 3: SHORT }).leader).toBe(1)
+  })
+
+  test('if it is lost, the longest other log wins once all have reported, as an unclean election', () => {
+    const lost = reportOf([], 'unreadable')
+    expect(run(ONE, { 1: lost, 2: SHORT }).leader).toBe(-1)
+    expect(run(ONE, { 1: lost, 2: SHORT, 3: FULL })).toMatchObject({ leader: 3, eligible: [], uncleanEpoch: 6 })
+    expect(run(ALL, { 1: lost, 2: lost, 3: lost }).leader).toBe(1)
+  })
+
+  test('records that only it has are not given up without permission', () => {
+    for (const own of [reportOf([0, 0, 1], 'unreadable'), reportOf([], 'offline')]) {
+      const reports = { 1: own, 2: SHORT, 3: reportOf([0, 0]) }
+      expect(run(ONE, reports).leader).toBe(-1)
+      expect(run(ONE, reports, { isUncleanAllowed: true })).toMatchObject({ leader: 3, uncleanEpoch: 6 })
+    }
+    expect(run(ONE, { 1: reportOf([0, 0, 1], 'damaged'), 2: SHORT, 3: SHORT }).leader).toBe(1)
+  })
+})
+
+/** Replication as the product does it, on logs that are lists. */
+class Model {
+  partition: PartitionImage
+  readonly logs = new Map<number, Log>()
+  readonly down = new Set<number>()
+  committed: Log = []
+  readonly electorate
+
+  constructor(replicas: readonly number[], minInSync: number) {
+    this.partition = { index: 0, leader: 1, leaderEpoch: 0, partitionEpoch: 0, replicas, isr: replicas }
+    this.electorate = { minInSync, comparesLogs: true, isAvailable: (id: number) => !this.down.has(id) }
+    for (const id of replicas) this.logs.set(id, [])
+  }
+
+  step(kind: 'append' | 'fetch' | 'fence' | 'return' | 'alter', id: number): void {
+    const { leader, leaderEpoch, partitionEpoch, isr } = this.partition
+    const own = this.logs.get(leader)
+    if (kind === 'fence') this.fence(id)
+    else if (kind === 'return') this.down.delete(id)
+    if (own === undefined)
+      this.partition = this.elect([...this.logs.keys()].filter(this.electorate.isAvailable), 'verified')
+    else if (kind === 'append') this.logs.set(leader, [...own, leaderEpoch])
+    else if (kind === 'fetch' && !this.down.has(id)) this.logs.set(id, own)
+    else if (kind === 'alter') {
+      const joins = !this.down.has(id) && !isr.includes(id) && this.logs.get(id) === own
+      const proposal = { nodeId: leader, leaderEpoch, partitionEpoch, isr: joins ? [...isr, id] : isr }
+      this.partition = alterInSync(this.partition, proposal, this.electorate) as PartitionImage
+    }
+    this.#commit()
+  }
+
+  fence(id: number): void {
+    this.down.add(id)
+    this.partition = elect(this.partition, this.electorate)
+  }
+
+  elect(ids: readonly number[], condition: LogCondition): PartitionImage {
+    const reports = Object.fromEntries(ids.map(id => [id, reportOf(this.logs.get(id)!, condition)]))
+    return run(this.partition, reports)
+  }
+
+  #commit(): void {
+    const { leader, isr, eligible = [] } = this.partition
+    if (leader === -1 || eligible.length > 0 || isr.length < this.electorate.minInSync) return
+    const own = this.logs.get(leader)!
+    const end = Math.min(...isr.map(id => commonLength(own, this.logs.get(id)!)))
+    if (end > this.committed.length) this.committed = own.slice(0, end)
+  }
+}
+
+function commonLength(a: Log, b: Log): number {
+  const at = a.findIndex((epoch, offset) => b[offset] !== epoch)
+  return at === -1 ? a.length : at
+}
+
+test('with min.insync.replicas=2, no history and no silent loss on one disk costs a committed record', () => {
+  const kind = fc.constantFrom('append', 'append', 'fetch', 'fetch', 'fetch', 'fence', 'return', 'alter', 'alter')
+  const steps = fc.array(fc.tuple(kind, fc.nat()), { minLength: 20, maxLength: 80 })
+  const orders = fc.shuffledSubarray([1, 2, 3, 4], { minLength: 4 })
+  fc.assert(
+    fc.property(
+      fc.integer({ min: 2, max: 4 }),
+      steps,
+      orders,
+      fc.nat(),
+      fc.nat(),
+      (count, history, order, bad, keep) => {
+        const replicas = [1, 2, 3, 4].slice(0, count)
+        const model = new Model(replicas, 2)
+        for (const [each, at] of history) model.step(each, 1 + (at % count))
+        for (const id of replicas) model.fence(id)
+        const log = model.logs.get(1 + (bad % count))!
+        model.logs.set(1 + (bad % count), log.slice(0, keep % (log.length + 1)))
+        const restarts = order.filter(id => id <= count)
+        const leaders = restarts.map((_, at) => model.elect(restarts.slice(0, at + 1), 'intact').leader)
+        expect(leaders.at(-1)).not.toBe(-1)
+        for (const leader of leaders.filter(id => id !== -1)) {
+          expect(model.logs.get(leader)!.slice(0, model.committed.length)).toEqual(model.committed)
+        }
+      }
+    ),
+    { numRuns: 2_000 }
+  )
+})

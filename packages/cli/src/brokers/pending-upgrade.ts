@@ -1,0 +1,23 @@
+// Finds out whether the cluster's metadata.version is lower than all of its brokers support.
+import type { ClusterClient } from '@streambus/wire-client'
+import { describeFeatures } from '../features.ts'
+import type { BrokerState } from './cluster-state.ts'
+
+export interface PendingUpgrade {
+  readonly level: number
+  readonly supportedLevel: number
+}
+
+/** Null: there is nothing to raise, or a broker is down and its release is unknown. */
+export async function readPendingUpgrade(
+  cluster: ClusterClient,
+  brokers: readonly BrokerState[]
+): Promise<PendingUpgrade | null> {
+  if (!brokers.every(({ isThere }) => isThere)) return null
+  const read = async ({ id }: BrokerState) =>
+    (await describeFeatures(cluster, id)).find(({ name }) => name === 'metadata.version')
+  const features = await Promise.all(brokers.map(broker => read(broker).catch(() => undefined)))
+  const level = Math.max(0, ...features.map(feature => feature?.level ?? 0))
+  const supportedLevel = Math.min(...features.map(feature => feature?.maxLevel ?? 0))
+  return level > 0 && level < supportedLevel ? { level, supportedLevel } : null
+}
