@@ -1,0 +1,119 @@
+// Elections after restarts in which one replica has lost data.
+import { describe, expect, test } from 'vitest'
+import type { Damage } from '../../safety/damage.ts'
+import type { PartitionRef } from '../../safety/session.ts'
+import { withSimCluster } from './scripted.ts'
+import type { SimCluster } from './sim-cluster.ts'
+
+const VALUES = Array.from({ length: 6 }, (_, at) => `${at}`.repeat(400))
+
+/** One batch per value, and two batches per segment. */
+async function filled(cluster: SimCluster, name: string, replicas: readonly number[], configs = {}) {
+  const topic = await cluster.admin.createTopic({
+    name,
+    assignment: [replicas],
+    configs: { 'segment.bytes': '1024', ...configs }
+  })
+  const partition = { topic, index: 0 }
+  for (const [at, value] of VALUES.entries()) await cluster.produce(partition, [{ key: `${at}`, value }])
+  return partition
+}
+
+async function valuesOf(cluster: SimCluster, partition: PartitionRef, id?: number) {
+  return (await cluster.read(partition, id)).records.map(({ value }) => value)
+}
+
+const segment = (topic: string, offset: number) => `/data/${topic}-0/${String(offset).padStart(20, '0')}.log`
+
+const DAMAGES: Record<string, (topic: string) => Damage> = {
+  directory: topic => ({ kind: 'delete', path: `/data/${topic}-0` }),
+  id: topic => ({ kind: 'flip', path: `/data/${topic}-0/partition.metadata`, position: 25, bit: 0 }),
+  first: topic => ({ kind: 'delete', path: segment(topic, 0) }),
+  middle: topic => ({ kind: 'empty', path: segment(topic, 2) }),
+  last: topic => ({ kind: 'delete', path: segment(topic, 4) }),
+  tail: topic => ({ kind: 'truncate', path: segment(topic, 4), sizeBytes: 500 }),
+  byte: topic => ({ kind: 'flip', path: segment(topic, 4), position: 100, bit: 0 })
+}
+
+describe.each(['graceful', 'kill'] as const)('after a %s stop of all brokers', how => {
+  test.each([1, 2, 3])('every replica has every record, whatever broker %d has lost', damaged =>
+    withSimCluster({ brokers: 3 }, async cluster => {
+      const partitions: [PartitionRef, Damage][] = []
+      for (const [kind, damage] of Object.entries(DAMAGES)) {
+        const [three, two] = [`${kind}.3`, `${kind}.2`]
+        partitions.push([await filled(cluster, three, [1, 2, 3], { 'cleanup.policy': 'compact' }), damage(three)])
+        partitions.push([await filled(cluster, two, [damaged, 1 + (damaged % 3)]), damage(two)])
+      }
+      await cluster.stop(how, 1, 2, 3)
+      for (const [, damage] of partitions) cluster.damage(damaged, damage)
+      // The journal would put the lost tails back.
+      for (const { path } of cluster.files(damaged).filter(file => file.class === 'journal')) {
+        cluster.damage(damaged, { kind: 'delete', path })
+      }
+      cluster.start(1, 2, 3)
+      // The scrub finds a corrupt byte in the background.
+      await cluster.sleep(30_000)
+      await cluster.healed()
+      for (const [partition] of partitions) {
+        for (const id of cluster.partition(partition)!.replicas) {
+          expect(await valuesOf(cluster, partition, id), `${partition.topic.name} on ${id}`).toEqual(VALUES)
+        }
+      }
+    })
+  )
+
+  test.each([1, 2, 3])('writing resumes while broker %d stays down', down =>
+    withSimCluster({ brokers: 3 }, async cluster => {
+      const orders = await filled(cluster, 'orders', [1, 2, 3])
+      await cluster.stop(how, 1, 2, 3)
+      cluster.start(...cluster.ids.filter(id => id !== down))
+      expect(await cluster.produce(orders, ['more'])).toBe(VALUES.length)
+    })
+  )
+})
+
+test('a crashed replica waits for the only other complete one, and a clean restart does not change that', () =>
+  withSimCluster({ brokers: 5 }, async cluster => {
+    const orders = await filled(cluster, 'orders', [3, 4, 5])
+    await cluster.stop('kill', 3)
+    await cluster.produce(orders, ['late'])
+    await cluster.stop('kill', 4, 5)
+    cluster.start(3, 4)
+    await cluster.sleep(10_000)
+    await cluster.stop('graceful', 4)
+    cluster.start(4)
+    await cluster.sleep(10_000)
+    expect(cluster.partition(orders)).toMatchObject({ leader: -1, eligible: [4, 5], unverified: [4] })
+    // An unclean election picks the longer log, not the preferred replica.
+    expect(await cluster.admin.elect(orders, 'unclean')).toBe('NONE')
+    await cluster.sleep(1_000)
+    expect(await valuesOf(cluster, orders)).toEqual([...VALUES, 'late'])
+  }))
+
+test('enabling unclean election takes effect on a partition that is offline already', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const orders = await filled(cluster, 'orders', [2, 3])
+    await cluster.stop('graceful', 3)
+    await cluster.produce(orders, ['lost'])
+    cluster.start(3)
+    await cluster.stop('kill', 2)
+    await cluster.sleep(10_000)
+    expect(cluster.partition(orders)?.leader).toBe(-1)
+    await cluster.admin.setConfig(orders.topic, 'unclean.leader.election.enable', 'true')
+    await cluster.sleep(500)
+    expect(cluster.partition(orders)?.leader).toBe(3)
+  }))
+
+test('a partition with one replica keeps its records when a character of its topic id is corrupt', () =>
+  withSimCluster({ brokers: 1 }, async cluster => {
+    const orders = await filled(cluster, 'orders', [1])
+    await cluster.stop('graceful', 1)
+    const path = '/data/orders-0/partition.metadata'
+    const { disk } = cluster.machine(1)
+    const file = disk.open(path)
+    file.write([Buffer.from(orders.topic.id[0] === 'a' ? 'b' : 'a')], 'version: 0\ntopic_id: '.length)
+    file.close()
+    cluster.start(1)
+    await cluster.healed()
+    expect(await valuesOf(cluster, orders)).toEqual(VALUES)
+  }))
