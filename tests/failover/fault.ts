@@ -1,5 +1,5 @@
 // Something that happens to a broker of a cluster under test, until it is back.
-import type { SeededPrng, SpawnOptions } from '@streambus/testkit'
+import type { SeededPrng, SpawnOptions, TestCluster } from '@streambus/testkit'
 import type { Ending } from './ends.ts'
 
 export interface Struck extends Ending {
@@ -14,4 +14,6 @@ export interface Fault {
   readonly beside?: (nodeId: number) => readonly string[]
   /** Resolves when the broker is back; with the time at which all was as before if that was not the same moment. */
   readonly strike: (struck: Struck) => Promise<number | null>
+  /** After the last strike, while the clients still write. `settle` waits for full ISRs and acknowledged writes. */
+  readonly finish?: (cluster: TestCluster, settle: () => Promise<void>) => Promise<void>
 }

@@ -29,7 +29,8 @@ export const FAULTS: Readonly<Record<string, Kind>> = {
   clocks: { prepare: wrongClocks },
   power: { prepare: powerCuts },
   /** The first release that knew of clusters, and the last one that did not; back again, too. */
-  upgrade: { prepare: cleanup => releases(cleanup, { from: '367d33d2' }) },
+  upgrade: { prepare: cleanup => releases(cleanup, { from: '58bd6e98' }) },
+  'upgrade-early': { prepare: cleanup => releases(cleanup, { from: '367d33d2' }) },
   'upgrade-alone': {
     brokers: 1,
     prepare: cleanup => releases(cleanup, { from: '6ed5e88f', unknown: ['STREAMBUS_CLUSTER_LISTENER'] })

@@ -103,6 +103,7 @@ async function main({ needsNetwork, brokers = 3, prepare }: Kind): Promise<boole
   console.log(`${values.how} ${times} times, --seed ${seed}`)
   const run = { directory: directory.path, fault, cluster, client, writers, prng: new SeededPrng(seed) }
   await strike(run)
+  await fault.finish?.(cluster, () => allGoOn(run))
   return isAllThere(run)
 }
 

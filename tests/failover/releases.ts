@@ -1,4 +1,5 @@
-// Brokers that go from one release to another and back, one at a time, on the same data.
+// Rolling upgrades and rollbacks, one broker at a time. At the end all are upgraded and metadata.version is raised.
+import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import fs from 'node:fs'
 import os from 'node:os'
@@ -6,9 +7,12 @@ import path from 'node:path'
 import { tempDir } from '@streambus/testkit'
 import type { Cleanup } from '../durability/cleanup.ts'
 import { step } from '../installed.ts'
+import { printed, printedJson } from '../printed.ts'
 import type { Fault, Struck } from './fault.ts'
 
 const REPOSITORY = path.join(import.meta.dirname, '../..')
+/** The highest metadata.version of today's release. */
+const LEVEL = 26
 /** Of the broker, within a release. */
 const MAIN = 'packages/cli/bin/streambus.js'
 /** Becomes the program of the release that the file names, instead of today's. */
@@ -44,8 +48,35 @@ export async function releases(cleanup: Cleanup, { from, unknown = [] }: Former)
       use(broker.nodeId, wantsFormer)
       await broker.start()
       return null
+    },
+    async finish({ brokers, bootstrap }, settle) {
+      const restart = async (broker: Struck['broker']): Promise<void> => {
+        await settle()
+        await broker.stop()
+        use(broker.nodeId, false)
+        await broker.start()
+      }
+      for (const broker of brokers.filter(({ nodeId }) => isFormer.get(nodeId))) {
+        await assert.rejects(raise(bootstrap), `broker ${broker.nodeId} runs ${from}, so the level cannot be raised`)
+        await restart(broker)
+      }
+      assert.deepEqual(await pendingUpgrade(bootstrap), { level: 25, supportedLevel: LEVEL })
+      await raise(bootstrap)
+      for (const broker of brokers) await restart(broker)
+      await settle()
+      assert.equal(await pendingUpgrade(bootstrap), null)
+      console.log(`all brokers upgraded, metadata.version raised to ${LEVEL}, all brokers restarted`)
     }
   }
+}
+
+function raise(bootstrap: string): Promise<string> {
+  return printed(['feature', 'set', `metadata.version=${LEVEL}`, '--bootstrap', bootstrap])
+}
+
+async function pendingUpgrade(bootstrap: string): Promise<unknown> {
+  const [status] = await printedJson(['cluster', 'status', '--bootstrap', bootstrap])
+  return (status as { readonly pendingUpgrade: unknown }).pendingUpgrade
 }
 
 /** In the user's cache, because Node takes no TypeScript from below node_modules. */
