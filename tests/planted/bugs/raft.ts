@@ -20,7 +20,7 @@ export const RAFT_BUGS: readonly Bug[] = [
     '{ term, vote: null }\n    this.durability.voteChanged()',
     '{ term, vote: null }'
   ]),
-  bug('r3', 'entries of earlier terms are committed by counting', 'core/leader.ts', [
+  rareBug('r3', 'entries of earlier terms are committed by counting', 'core/leader.ts', [
     ' && log.termAt(index) === term',
     ''
   ]),

@@ -12,7 +12,6 @@ function nothingHappens(): void {
 
 test('planted: a vote is told before it is durable', nothingHappens)
 test('planted: a new term is not written', nothingHappens)
-test('planted: entries of earlier terms are committed by counting', nothingHappens)
 test('planted: a follower confirms what it has not synced', nothingHappens)
 test('planted: a leader counts itself before its sync', nothingHappens)
 test('planted: a new leader appends nothing of its own', nothingHappens)

@@ -26,3 +26,7 @@ test('planted: a node that has lost entries votes', () => {
 test('planted: only the term is written, not the vote', () => {
   isKept('pitfall-forgotten-vote')
 })
+
+test('planted: entries of earlier terms are committed by counting', () => {
+  isKept('figure-8-earlier-terms')
+})
