@@ -417,7 +417,7 @@ function leavesPackage(file: string, specifier: string): boolean {
   // What several tests and benches drive, such as a browser.
   if (file.includes('/test/') && target === 'tools') return false
   // Simulations compose brokers from their parts, or look at them, through these doors only.
-  if (SIMULATION_DOORS.has(file) && target === 'packages/broker') return false
+  if (SIMULATION_DOORS.has(file) && ['packages/broker', 'packages/cli'].includes(target)) return false
   return target !== home && (target.startsWith('packages/') || home.startsWith('packages/'))
 }
 

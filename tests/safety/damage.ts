@@ -30,6 +30,7 @@ const WEIGHTS: Readonly<Record<FileClass, number>> = {
   identity: 1,
   other: 4
 }
+export const FILE_CLASSES = Object.keys(WEIGHTS) as readonly FileClass[]
 
 /** Every file and directory below the log directory `root`. */
 export function targetsIn(disk: Disk, root: string, below = root): Target[] {

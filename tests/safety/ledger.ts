@@ -52,7 +52,7 @@ export class PartitionLedger implements PartitionRef {
     const id = `<${this.topic.id}/${this.index}/${count}>`
     const key = `k${Math.floor(count / KEYS.recordsPerStep) + random.below(KEYS.window)}`
     const isTombstone = this.isCompacted && random.chance(0.3)
-    const value = isTombstone ? null : `v${count}`.padEnd(random.between(20, 300), '.')
+    const value = isTombstone ? null : `v${count}`.padEnd(random.between(20, 170), '.')
     const entry = { id, key, value, transaction, offset: -1 }
     this.#entries.set(id, entry)
     this.#byKey.set(key, [...(this.#byKey.get(key) ?? []), entry])

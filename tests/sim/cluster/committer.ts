@@ -11,6 +11,8 @@ export interface CommitterOptions {
   readonly clock: Clock
   readonly random: Random
   readonly client: ClusterClient
+  /** Between two commits. */
+  readonly pauseMsMax?: number
   readonly onAcked: () => void
 }
 
@@ -28,9 +30,9 @@ export class Committer {
 
   /** Resolves when it was stopped, and all that was acknowledged is there. */
   async run(): Promise<void> {
-    const { random, onAcked } = this.#options
+    const { random, onAcked, pauseMsMax = 500 } = this.#options
     while (!this.isStopped) {
-      await this.#pause(random.between(50, 500))
+      await this.#pause(random.between(50, pauseMsMax))
       await this.#untilDone(() => this.#commit(this.#ackedCount))
       this.#ackedCount++
       onAcked()

@@ -1,44 +1,65 @@
-// `npm run test:cluster-sim`: runs simulations of a whole cluster with many seeds, or replays a single one.
+// `npm run test:cluster-sim` and `test:safety-sim`: simulate a whole cluster with many seeds, or replay a single one.
 import { parseArgs } from 'node:util'
+import { FEATURES, type Feature } from './safety/plan.ts'
+import { simulateSafety } from './safety/simulate-safety.ts'
 import { type ClusterOutcome, simulateCluster } from './simulate-cluster.ts'
 
-const USAGE = `usage: npm run test:cluster-sim -- [--seeds N] [--seed S] [--trace]
-  --seeds N   so many seeds, from --seed on (default 10000; with --seed: 1)
-  --seed S    the first one (default 1)
-  --trace     what happens, line by line; of a seed that fails, the end is always shown`
+const SCENARIOS = {
+  failover: { script: 'test:cluster-sim', seeds: 10_000, simulate: simulateCluster },
+  safety: { script: 'test:safety-sim', seeds: 3_000, simulate: simulateSafety }
+}
+
+const USAGE = `usage: npm run test:cluster-sim|test:safety-sim -- [options]
+  --seed S      the first seed (default 1); S,S,… runs just those
+  --seeds N     the number of seeds (default 10000, for test:safety-sim 3000; with --seed 1)
+  --trace       prints all that happens; without it, the end of each seed that fails
+  --quiet       prints one line for each seed that fails
+  --without F,F for test:safety-sim, leaves out: ${FEATURES.join(', ')}`
 
 /** Of a seed that fails. */
 const LINES_SHOWN = 60
+/** For each kind of violation, in the summary. */
+const SEEDS_SHOWN = 12
 
+const [text, flag] = [{ type: 'string' }, { type: 'boolean', default: false }] as const
 const { values } = parseArgs({
-  options: { seeds: { type: 'string' }, seed: { type: 'string' }, trace: { type: 'boolean' } },
-  strict: false
+  options: { scenario: text, seeds: text, seed: text, without: text, trace: flag, quiet: flag }
 })
-const first = Number(values['seed'] ?? 1)
-const count = Number(values['seeds'] ?? (values['seed'] === undefined ? 10_000 : 1))
-if (!Number.isSafeInteger(first) || !Number.isSafeInteger(count) || count < 1) {
+const scenario = values.scenario === 'safety' ? SCENARIOS.safety : SCENARIOS.failover
+const listed = (values.seed ?? '1').split(',').map(Number)
+const count = Number(values.seeds ?? (values.seed === undefined ? scenario.seeds : 1))
+const without = (values.without?.split(',') ?? []) as Feature[]
+const isKnown = Object.hasOwn(SCENARIOS, values.scenario ?? 'failover') && without.every(f => FEATURES.includes(f))
+if (!isKnown || ![...listed, count].every(Number.isSafeInteger) || count < 1) {
   console.log(USAGE)
   process.exitCode = 2
-} else process.exitCode = await run()
+} else process.exitCode = await run(listed.flatMap(first => Array.from({ length: count }, (_, i) => first + i)))
 
-async function run(): Promise<number> {
-  let failedCount = 0
+async function run(seeds: readonly number[]): Promise<number> {
   let events = 0
   const totals = new Map<string, number>()
-  const linesMax = values['trace'] === true ? Number.MAX_SAFE_INTEGER : LINES_SHOWN
-  for (let seed = first; seed < first + count; seed++) {
-    const outcome = await simulateCluster({ seed, linesMax })
+  const failed = new Map<string, number[]>()
+  const linesMax = values.trace ? Number.MAX_SAFE_INTEGER : LINES_SHOWN
+  for (const seed of seeds) {
+    const outcome = await scenario.simulate({ seed, linesMax, without })
     for (const [what, times] of outcome.counts) totals.set(what, (totals.get(what) ?? 0) + times)
     events += outcome.events
-    if (outcome.violation !== null || values['trace'] === true) tell(outcome)
-    if (outcome.violation !== null) failedCount++
+    const kind = outcome.violation?.invariant
+    if (kind !== undefined || values.trace) print(outcome)
+    if (kind !== undefined) failed.set(kind, [...(failed.get(kind) ?? []), seed])
   }
-  const what = [...totals].map(([name, times]) => `${times} ${name}`).join(', ')
-  console.log(`${count} seeds, ${events} events, ${failedCount} with a violation (${what})`)
+  const failedCount = [...failed.values()].flat().length
+  const what = [...totals].toSorted(([a], [b]) => a.localeCompare(b)).map(([name, times]) => `${times} ${name}`)
+  console.log(`${seeds.length} seeds, ${events} events, ${failedCount} with a violation (${what.join(', ')})`)
+  for (const [kind, its] of failed) console.log(`${kind}: ${its.length}, seeds ${its.slice(0, SEEDS_SHOWN).join()}`)
+  const { user, system } = process.cpuUsage()
+  console.log(`${Math.round((user + system) / 1_000 / seeds.length)} ms of CPU time for each seed`)
   return failedCount === 0 ? 0 : 1
 }
 
-function tell({ seed, lines, violation }: ClusterOutcome): void {
+function print({ seed, lines, violation }: ClusterOutcome): void {
+  if (values.quiet) return console.log(`seed ${seed}: ${violation?.message.split('\n', 2).join(' ') ?? 'passes'}`)
   console.log(`seed ${seed}, by milliseconds:\n${lines.join('\n')}`)
-  if (violation !== null) console.log(`all of it: npm run test:cluster-sim -- --seed ${seed} --trace\n`)
+  const flags = `--seed ${seed}${without.length > 0 ? ` --without ${without.join()}` : ''} --trace`
+  if (violation !== null) console.log(`the whole trace: npm run ${scenario.script} -- ${flags}\n`)
 }

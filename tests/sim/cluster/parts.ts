@@ -1,5 +1,5 @@
-// What the simulation of a cluster uses of the inside of the broker and the CLI. Modules that brokers load on demand are
-// loaded here: an event must not wait for a file.
+// What the simulation of a cluster uses of the inside of the broker and the CLI. Modules that brokers load on demand
+// are loaded here: an event must not wait for a file.
 import '../../../packages/broker/src/cluster/newcomer.ts'
 import '../../../packages/broker/src/live-cluster.ts'
 

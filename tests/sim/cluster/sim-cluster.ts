@@ -85,6 +85,11 @@ export class SimCluster {
     return this.#latest.image
   }
 
+  /** The index in the metadata log that `image` has reached. */
+  get metadataIndex(): number {
+    return this.#latest?.index ?? -1
+  }
+
   /** Starts all brokers, waits until they form a cluster, and runs `script`. Rejects with the first violation. */
   run<T>(script: (cluster: SimCluster) => Promise<T>): Promise<T> {
     return this.loop.run(async () => {
@@ -259,7 +264,7 @@ export class SimCluster {
     for (const machine of this.machines.values()) {
       machine.planSyncs()
       const metadata = machine.running?.metadata
-      if (metadata !== undefined && metadata.knownIndex > (this.#latest?.index ?? -1))
+      if (metadata !== undefined && metadata.knownIndex > this.metadataIndex)
         this.#latest = { index: metadata.knownIndex, image: metadata.image }
     }
   }

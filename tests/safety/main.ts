@@ -1,0 +1,57 @@
+// `npm run test:safety`: full stops of a real cluster with damage to the files of one broker. See campaign.ts.
+import fs from 'node:fs'
+import path from 'node:path'
+import { parseArgs } from 'node:util'
+import { tempDir } from '@streambus/testkit'
+import { Cleanup } from '../durability/cleanup.ts'
+import { Campaign } from './campaign.ts'
+import { FILE_CLASSES, type FileClass } from './damage.ts'
+import { RealCluster } from './real-cluster.ts'
+
+const USAGE = `usage: npm run test:safety -- [--rounds N] [--seed S] [--spare CLASS,…]
+  --rounds N  default 300
+  --seed S    draws the faults; timing still differs between runs (default: from the clock)
+  --spare     classes of files that are not damaged: ${FILE_CLASSES.join(', ')}`
+
+const { values } = parseArgs({
+  options: {
+    rounds: { type: 'string', default: '300' },
+    seed: { type: 'string', default: String(Date.now() % 2 ** 32) },
+    spare: { type: 'string' }
+  }
+})
+const [rounds, seed] = [Number(values.rounds), Number(values.seed)]
+const spared = (values.spare?.split(',') ?? []) as FileClass[]
+if (![rounds, seed].every(Number.isSafeInteger) || rounds < 1 || !spared.every(each => FILE_CLASSES.includes(each))) {
+  console.error(USAGE)
+  process.exit(2)
+}
+
+const directory = tempDir('safety')
+const cleanup = new Cleanup()
+cleanup.onSignals()
+const failure = await new Promise<Error | null>(resolve => {
+  process.on('unhandledRejection', resolve)
+  run().then(() => resolve(null), resolve)
+})
+await cleanup.run()
+if (failure === null) directory.remove()
+else console.log(`FAILED with --seed ${seed}: ${failure.message}\nthe brokers' data and logs are in ${directory.path}`)
+process.exit(failure === null ? 0 : 1)
+
+async function run(): Promise<void> {
+  const log = (id: number, text: string): void => fs.appendFileSync(path.join(directory.path, `${id}.log`), text)
+  const cluster = await RealCluster.start(directory.path, log)
+  cleanup.add('brokers', () => cluster.kill())
+  const campaign = new Campaign(cluster, { seed, spared })
+  cleanup.add('clients', () => campaign.close())
+  const startedMs = performance.now()
+  for (let number = 1; number <= rounds; number++) {
+    await campaign.round(number, what => {
+      const time = new Date().toISOString()
+      console.log(`${time} round ${number}: ${what.replace(`${directory.path}/`, 'broker ')}`)
+    })
+  }
+  const pace = `${((performance.now() - startedMs) / 1_000 / rounds).toFixed(1)} s a round`
+  console.log(`${rounds} rounds passed with --seed ${seed}: ${campaign.batchCount} batches acknowledged, ${pace}`)
+}

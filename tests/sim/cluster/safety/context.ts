@@ -1,0 +1,22 @@
+// What the parts of one seed share.
+import type { Random } from '../../random.ts'
+import type { SimCluster } from '../sim-cluster.ts'
+import type { MetadataChecks } from './metadata-checks.ts'
+import type { Model } from './model.ts'
+import type { Feature, Plan } from './plan.ts'
+
+export interface Context {
+  readonly cluster: SimCluster
+  readonly plan: Plan
+  readonly model: Model
+  readonly checks: MetadataChecks
+  readonly random: Random
+  readonly has: (feature: Feature) => boolean
+  /** For the summary, which shows that faults and operations have really happened. */
+  readonly count: (what: string) => void
+}
+
+export function shuffled<T>(random: Random, items: readonly T[]): T[] {
+  const left = [...items]
+  return items.map(() => left.splice(random.below(left.length), 1)[0] as T)
+}

@@ -1,0 +1,98 @@
+// Damages the files of one stopped broker, and works out which records had no other copy.
+import { readWhole } from '@streambus/base'
+import { drawDamage, drawTarget, type Target } from '../../../safety/damage.ts'
+import type { Entry, PartitionLedger } from '../../../safety/ledger.ts'
+import { labelOf } from '../../../safety/session.ts'
+import type { PartitionImage, TopicImage } from '../../broker-parts.ts'
+import { holds } from '../../violation.ts'
+import { LOG_DIR } from '../machine.ts'
+import type { Context } from './context.ts'
+import { completeReplicas } from './model.ts'
+
+/** A partition whose only complete replica was damaged. It may stay offline, but `survivors` have an intact copy. */
+export interface Forfeit {
+  readonly ledger: PartitionLedger
+  readonly survivors: readonly Entry[]
+}
+
+const WHOLE_DISK: Target = { path: LOG_DIR, class: 'identity', isDirectory: true, directory: null }
+
+/** `voters`: of the metadata quorum. */
+export function damageBroker(context: Context, id: number, voters: readonly number[]): Forfeit[] {
+  const { cluster, random, model, has, count } = context
+  const sole = [...cluster.image.topics()].flatMap(topic =>
+    topic.partitions
+      .filter(partition => isOnlyCopy(context, topic, partition, id))
+      .map(({ index }) => ({
+        directory: `${topic.name}-${index}`,
+        ledger: model.topics.get(topic.id)?.partitions[index]
+      }))
+  )
+  const isOnlyVoter = voters.length === 1 && voters[0] === id
+  const isAllowed = (target: Target): boolean => {
+    // Without the only copy of the metadata or of an internal topic, nothing could be checked.
+    if (sole.some(({ directory, ledger }) => ledger === undefined && destroys(target, directory))) return false
+    if (target.class !== 'metadata' && target.class !== 'identity') return has('damage')
+    return has('metadata-damage') && !(isOnlyVoter && (target.isDirectory || target.class === 'identity'))
+  }
+  const forfeited = new Set<PartitionLedger>()
+  const damaged = new Set<string>()
+  // A single voter survives damage to one of its two copies only.
+  for (let left = isOnlyVoter ? 1 : random.pick([1, 1, 2, 4]); left > 0; left--) {
+    const target = drawTarget(random, [...cluster.files(id), WHOLE_DISK].filter(isAllowed))
+    if (target === null) break
+    count(`damage (${target === WHOLE_DISK ? 'disk' : target.class})`)
+    if (target === WHOLE_DISK) cluster.machine(id).wipe()
+    else cluster.damage(id, drawDamage(random, cluster.machine(id).disk, target))
+    damaged.add(target.path)
+    for (const { directory, ledger } of sole) {
+      if (ledger !== undefined && destroys(target, directory)) forfeited.add(ledger)
+      // The log start offset had no other copy either.
+      if (ledger !== undefined && /start/.test(target.path)) ledger.deletedBefore = 0
+    }
+  }
+  return [...forfeited].map(ledger => {
+    const isIntact = ({ path, class: kind, directory }: Target, broker: number): boolean =>
+      kind === 'segment' &&
+      directory === `${ledger.topic.name}-${ledger.index}` &&
+      !(broker === id && damaged.has(path))
+    const bytes = bytesOnDisks(context, isIntact)
+    ledger.isAbandoned = true
+    count('only copy damaged')
+    cluster.trace.add(`${labelOf(ledger)} had no other complete replica`)
+    return { ledger, survivors: ledger.required().filter(entry => bytes.includes(entry.id)) }
+  })
+}
+
+/** Records with an intact copy may be set aside, but not deleted. */
+export function checkSurvivors(context: Context, { ledger, survivors }: Forfeit): void {
+  const bytes = bytesOnDisks(context, ({ isDirectory }) => !isDirectory)
+  const gone = survivors.filter(({ id }) => !bytes.includes(id)).map(({ offset }) => offset)
+  holds(
+    gone.length === 0,
+    'DESTROYED',
+    () => `the last intact copy of offsets ${gone.join()} of ${labelOf(ledger)} is deleted`
+  )
+}
+
+/** With a minimum ISR above 1 there is always another copy, whatever the metadata says. */
+function isOnlyCopy({ model }: Context, topic: TopicImage, partition: PartitionImage, id: number): boolean {
+  const { replicas, removing = [] } = partition
+  const target = replicas.filter(each => !removing.includes(each))
+  const isOnly = (ids: readonly number[]): boolean => ids.length > 0 && ids.every(each => each === id)
+  return model.minIsr(topic.id, partition) === 1 && (isOnly(completeReplicas(partition)) || isOnly(target))
+}
+
+/** Indexes, checkpoints and producer snapshots can be rebuilt from the segments. */
+function destroys(target: Target, directory: string): boolean {
+  if (target.class === 'journal' || target.class === 'identity') return true
+  return target.directory === directory && target.class !== 'other'
+}
+
+function bytesOnDisks({ cluster }: Context, isChosen: (target: Target, broker: number) => boolean): Buffer {
+  const contents = cluster.ids.flatMap(id => {
+    const files = cluster.files(id).filter(target => isChosen(target, id))
+    return files.map(({ path }) => readWhole(cluster.machine(id).disk, path))
+  })
+  return Buffer.concat(contents)
+}

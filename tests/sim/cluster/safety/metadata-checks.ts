@@ -1,0 +1,88 @@
+// Checks every partition change that a broker applies, and that acknowledged batches are on enough replicas.
+import type { Acknowledgement } from '../../../safety/producers.ts'
+import { labelOf } from '../../../safety/session.ts'
+import type { PartitionImage, TopicImage } from '../../broker-parts.ts'
+import { holds } from '../../violation.ts'
+import type { SimCluster } from '../sim-cluster.ts'
+import { completeReplicas, type Model, replicationFactorOf } from './model.ts'
+
+interface Seen {
+  readonly partition: PartitionImage
+  /** When its replica set last changed. */
+  readonly reassignedMs: number
+}
+
+export class MetadataChecks {
+  readonly #cluster: SimCluster
+  readonly #model: Model
+  readonly #seen = new Map<string, Seen>()
+  #checkedIndex = -1
+  /** From a damage until the cluster has healed, replicas may be reset. */
+  isRepairing = false
+
+  constructor(cluster: SimCluster, model: Model) {
+    this.#cluster = cluster
+    this.#model = model
+    cluster.loop.afterEach(() => this.#afterEvent())
+  }
+
+  /** Counts the brokers that have the batch, or may have had it when they exited. */
+  acknowledged({ ledger, lastOffset, sentMs }: Acknowledgement): void {
+    const { topic, index } = ledger
+    const seen = this.#seen.get(`${topic.id}/${index}`)
+    if (seen === undefined || seen.reassignedMs >= sentMs || this.isRepairing) return
+    const holders = seen.partition.replicas.filter(id => {
+      const { exitedMs = sentMs, running } = this.#cluster.machines.get(id) ?? {}
+      return exitedMs >= sentMs || (running?.partitions.find(topic.name, index)?.log.logEndOffset ?? 0) > lastOffset
+    })
+    const minIsr = this.#model.minIsr(topic.id, seen.partition)
+    const what = `offset ${lastOffset} of ${labelOf(ledger)} is acknowledged`
+    holds(
+      holders.length >= minIsr,
+      'MIN_ISR',
+      () => `${what} with the replicas ${holders.join()}; the minimum is ${minIsr}`
+    )
+  }
+
+  #afterEvent(): void {
+    const { metadataIndex } = this.#cluster
+    if (metadataIndex === this.#checkedIndex) return
+    this.#checkedIndex = metadataIndex
+    for (const topic of this.#cluster.image.topics()) for (const each of topic.partitions) this.#observe(topic, each)
+  }
+
+  #observe(topic: TopicImage, partition: PartitionImage): void {
+    const { index, leader, leaderEpoch, partitionEpoch, replicas, isr, eligible, adding, removing } = partition
+    const key = `${topic.id}/${index}`
+    const seen = this.#seen.get(key)
+    const before = seen?.partition
+    if (before !== undefined && before.partitionEpoch >= partitionEpoch) return
+    const isSameSet = seen !== undefined && before?.replicas.join() === replicas.join()
+    this.#seen.set(key, { partition, reassignedMs: isSameSet ? seen.reassignedMs : this.#cluster.nowMs })
+    const lists = Object.entries({ replicas, isr, eligible, adding, removing }).filter(([, ids]) => ids?.length)
+    const label = labelOf({ topic, index })
+    const sets = lists.map(([name, ids]) => `${name}=${ids?.join()}`)
+    this.#cluster.trace.add(`${label}: leader=${leader} epoch=${leaderEpoch} ${sets.join(' ')}`)
+    const model = this.#model.topics.get(topic.id)
+    if (model !== undefined) model.fewestReplicas = Math.min(model.fewestReplicas, replicationFactorOf(partition))
+    if (before === undefined || model?.partitions[index]?.isAbandoned === true) return
+    // Records that were applied together hide the states between them.
+    if (partitionEpoch === before.partitionEpoch + 1) this.#checkRemoval(topic, before, partition)
+  }
+
+  #checkRemoval(topic: TopicImage, before: PartitionImage, after: PartitionImage): void {
+    const removed = before.replicas.filter(id => !after.replicas.includes(id))
+    if (removed.length === 0) return
+    const what = `the replicas ${removed.join()} of ${labelOf({ topic, index: after.index })} are removed`
+    const wasLast = completeReplicas(before).length > 0 && completeReplicas(after).length === 0
+    holds(!wasLast, 'LAST_REPLICA', () => `${what}, and no other one has all committed records`)
+    // A cancellation or a new target removes only replicas that were being added.
+    if (removed.every(id => before.adding?.includes(id))) return
+    const minIsr = this.#model.minIsr(topic.id, after)
+    holds(
+      after.isr.length >= minIsr,
+      'REASSIGN_MIN_ISR',
+      () => `${what} with the ISR ${after.isr.join()}, below ${minIsr}`
+    )
+  }
+}

@@ -1,0 +1,18 @@
+// Client operations that run in the background, so that a seed can wait for them and name those that hang.
+
+export class Tasks {
+  readonly #running = new Set<{ readonly name: string }>()
+
+  /** A rejection is left unhandled, which fails the seed. */
+  start(name: string, run: () => Promise<void>): void {
+    const task = { name }
+    this.#running.add(task)
+    void run().then(() => this.#running.delete(task))
+  }
+
+  /** Null if all have ended. */
+  problem(): string | null {
+    const [task] = this.#running
+    return task === undefined ? null : `${task.name} is not done`
+  }
+}
