@@ -11,12 +11,12 @@ import {
 } from '@streambus/protocol'
 import { isUnreadable } from '@streambus/storage-log'
 import { untilAllCommitted } from '../partition/all-committed.ts'
-import { confirmLeaders, type Unconfirmed } from '../partition/confirm-leaders.ts'
 import { resultSoon } from '../partition/in-turns.ts'
 import type { Leadership } from '../partition/leadership.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
 import type { Isolation } from '../partition/replica.ts'
 import type { Access } from '../security/access.ts'
+import { confirmLeaders, type Unconfirmed } from './confirm-leaders.ts'
 import type { Handler } from './handler.ts'
 import type { StorageErrorListener } from './storage-error.ts'
 

@@ -7,9 +7,9 @@ import {
   type OffsetForLeaderEpochResponse,
   offsetForLeaderEpochApi
 } from '@streambus/protocol'
-import { confirmLeaders, type Unconfirmed } from '../partition/confirm-leaders.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
 import type { Access } from '../security/access.ts'
+import { confirmLeaders, type Unconfirmed } from './confirm-leaders.ts'
 import type { Handler } from './handler.ts'
 
 type PartitionRequest = OffsetForLeaderEpochRequest['topics'][number]['partitions'][number]

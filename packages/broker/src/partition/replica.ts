@@ -1,6 +1,12 @@
 // One partition's log on this broker, with its settings and high watermark, whoever leads the partition.
 import type { Clock, DiskWork } from '@streambus/base'
-import { HEADER_BYTES, readBaseOffset, readLastOffset } from '@streambus/protocol/records'
+import {
+  HEADER_BYTES,
+  readBaseOffset,
+  readLastOffset,
+  readProducerId,
+  readRecordCount
+} from '@streambus/protocol/records'
 import {
   type EpochEnd,
   findUnread,
@@ -235,6 +241,22 @@ export class Replica {
     this.log.appendFollowed(batches, leaderEpoch, (firstOffset, markerOffset) => {
       if (firstOffset >= 0) this.watermark.ending(firstOffset, markerOffset)
     })
+  }
+
+  /**
+   * True when this log ended with a gap inside the leader's first batch and was truncated to make room for all of it.
+   * The log itself trims a filler of the leader, and an empty log is reset.
+   */
+  truncateInsideBatch(records: Buffer): boolean {
+    const { log } = this
+    const { logEndOffset } = log
+    if (records.length < HEADER_BYTES || log.sizeBytes === 0) return false
+    const baseOffset = readBaseOffset(records, 0)
+    const isInside = baseOffset < logEndOffset && logEndOffset <= readLastOffset(records, 0)
+    const isFiller = readRecordCount(records, 0) === 0 && readProducerId(records, 0) < 0
+    if (!isInside || isFiller || gapEnd(log, baseOffset) < logEndOffset) return false
+    this.cutTo(baseOffset)
+    return true
   }
 
   /** The leader's log may start inside a batch. It comes as a whole, and the log start follows. */

@@ -1,13 +1,6 @@
 // One replica while it follows a leader: what it asks for next, and what it does with the answer.
 import { assert, DiskError } from '@streambus/base'
 import { Errors, type FetchRequest, type FetchResponse, ZERO_UUID } from '@streambus/protocol'
-import {
-  HEADER_BYTES,
-  readBaseOffset,
-  readLastOffset,
-  readProducerId,
-  readRecordCount
-} from '@streambus/protocol/records'
 import { AppendRefused } from '@streambus/storage-log'
 import { gapEnd } from '../partition/log-gaps.ts'
 import type { Replica } from '../partition/replica.ts'
@@ -132,7 +125,7 @@ export class Following {
     if (answer.divergingEpoch.epoch >= 0) return this.#converge(answer)
     if (!this.#canContinue(answer.compaction.purgedOffset)) return this.#resync(answer)
     const { records } = answer
-    if (records !== null && this.#truncateInsideBatch(records)) return 'fetch'
+    if (records !== null && replica.truncateInsideBatch(records)) return 'fetch'
     const step = records === null || records.length === 0 ? 'wait' : this.#append(records)
     replica.commitFollowed(answer.highWatermark)
     replica.replicatedOffset = answer.compaction.purgeLimit
@@ -172,22 +165,6 @@ export class Following {
     this.#events.resynced?.(this.replica, this.replica.log.logEndOffset)
     this.replica.restartAt(logStartOffset)
     return 'fetch'
-  }
-
-  /**
-   * True when this log ended with a gap inside the leader's first batch and was truncated to make room for all of it.
-   * The log itself trims a filler of the leader, and an empty log is reset.
-   */
-  #truncateInsideBatch(records: Buffer): boolean {
-    const { log } = this.replica
-    const { logStartOffset, logEndOffset } = log
-    if (records.length < HEADER_BYTES || log.sizeBytes === 0) return false
-    const baseOffset = readBaseOffset(records, 0)
-    const isInside = baseOffset < logEndOffset && logEndOffset <= readLastOffset(records, 0)
-    const isFiller = readRecordCount(records, 0) === 0 && readProducerId(records, 0) < 0
-    if (!isInside || isFiller || gapEnd(log, Math.max(baseOffset, logStartOffset)) < logEndOffset) return false
-    this.replica.cutTo(baseOffset)
-    return true
   }
 
   /** The leader has heard it, unless it has deleted what was asked for. */

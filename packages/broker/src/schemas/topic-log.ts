@@ -2,10 +2,11 @@
 import { type Clock, DiskError } from '@streambus/base'
 import { forEachRecord, HEADER_BYTES, isControl, RecordBatchBuilder, walkBatches } from '@streambus/protocol/records'
 import { type NewRecord, type SchemaLog, SchemaLogError, type StoredRecord } from '@streambus/schema-registry/log'
-import { AppendRefused, isUnreadable, type Log } from '@streambus/storage-log'
+import { AppendRefused, isUnreadable } from '@streambus/storage-log'
 import type { NotLed } from '../partition/commit-queue.ts'
 import { inTurns } from '../partition/in-turns.ts'
 import type { Leadership } from '../partition/leadership.ts'
+import type { Replica } from '../partition/replica.ts'
 
 const READ_BYTES = 256 * 1024
 
@@ -45,9 +46,10 @@ export class SchemaTopic implements SchemaLog {
   }
 
   async read(fromOffset: number, onRecord: (record: StoredRecord) => void): Promise<number> {
-    const { log, highWatermark: untilOffset } = this.#leader().replica
+    const { replica } = this.#leader()
+    const untilOffset = replica.highWatermark
     try {
-      await inTurns(this.#options.clock, readSteps(log, { fromOffset, untilOffset }, onRecord))
+      await inTurns(this.#options.clock, readSteps(replica, { fromOffset, untilOffset }, onRecord))
     } catch (error) {
       if (isUnreadable(error)) throw new SchemaLogError(error.message)
       throw error
@@ -57,12 +59,13 @@ export class SchemaTopic implements SchemaLog {
 
   /** Throws SchemaLogError, also when this broker does not lead the topic. */
   page(fromOffset: number): SchemaPage {
-    const { log, highWatermark: endOffset, topicId: incarnation } = this.#leader().replica
-    const offset = Math.max(fromOffset, log.logStartOffset)
+    const { replica } = this.#leader()
+    const { highWatermark: endOffset, topicId: incarnation } = replica
+    const offset = Math.max(fromOffset, replica.sharedLogStart)
     const records: StoredRecord[] = []
     if (offset >= endOffset) return { incarnation, endOffset, records, nextOffset: offset }
     try {
-      const read = log.read({ fromOffset: offset, untilOffset: endOffset, bytesMax: READ_BYTES, minOneBatch: true })
+      const read = replica.read({ fromOffset: offset, untilOffset: endOffset, bytesMax: READ_BYTES, minOneBatch: true })
       // The buffer goes back to its pool.
       const keep = (bytes: Uint8Array | null): Uint8Array | null => (bytes === null ? null : Buffer.from(bytes))
       const onRecord = (record: StoredRecord): void =>
@@ -134,13 +137,13 @@ export class SchemaTopic implements SchemaLog {
 }
 
 function* readSteps(
-  log: Log,
+  replica: Replica,
   { fromOffset, untilOffset }: { readonly fromOffset: number; readonly untilOffset: number },
   onRecord: (record: StoredRecord) => void
 ): Generator<void, void> {
-  let offset = Math.max(fromOffset, log.logStartOffset)
+  let offset = Math.max(fromOffset, replica.sharedLogStart)
   while (offset < untilOffset) {
-    const read = log.read({ fromOffset: offset, untilOffset, bytesMax: READ_BYTES, minOneBatch: true })
+    const read = replica.read({ fromOffset: offset, untilOffset, bytesMax: READ_BYTES, minOneBatch: true })
     if (read.buffer !== null) readBatches(read.buffer, offset, onRecord)
     offset = read.nextOffset
     read.release()

@@ -21,6 +21,44 @@ test('a new replica begins where the log of its leader starts, also inside a bat
   expect([log.logStartOffset, log.logEndOffset]).toEqual([3, 5])
 })
 
+function batchAt(offset: number, ...values: readonly string[]): Buffer {
+  const records = batchOf(...values)
+  stampOffsetAndEpoch(records, 0, offset, 1)
+  return records
+}
+
+test("a log that ends with a gap inside the leader's batch is truncated to the batch and takes it whole", () => {
+  const { log, following } = newFollower()
+  following.accept({ ...NO_NEWS, records: Buffer.concat([batchAt(0, 'a'), batchAt(3, 'd')]) })
+  following.replica.cutTo(3)
+  const response = { ...NO_NEWS, records: batchAt(1, 'b', 'c', 'd', 'e') }
+  expect([following.accept(response), log.logEndOffset]).toEqual(['fetch', 1])
+  following.accept(response)
+  expect(log.logEndOffset).toBe(5)
+})
+
+test('a batch that overlaps records of the log replaces none of them', () => {
+  const { log, following } = newFollower()
+  following.accept({ ...NO_NEWS, records: batchAt(0, 'a', 'b') })
+  expect([following.accept({ ...NO_NEWS, records: batchAt(1, 'x', 'y') }), log.logEndOffset]).toEqual(['later', 2])
+})
+
+test('a leader that does not report its gaps truncates a compacted log only once it has committed as much', () => {
+  const { replica } = newReplica(undefined, { isCompacted: true })
+  const following = new Following(replica, { leader: 1, leaderEpoch: 2, events: NO_EVENTS, onDurable() {} })
+  following.accept({ ...NO_NEWS, records: batchAt(0, 'a', 'b'), highWatermark: 2 })
+  const diverging = { ...NO_NEWS, divergingEpoch: { epoch: 1, endOffset: 0 } }
+  expect([following.accept(diverging), replica.log.logEndOffset]).toEqual(['later', 2])
+  expect([following.accept({ ...diverging, highWatermark: 2 }), replica.log.logEndOffset]).toEqual(['fetch', 0])
+})
+
+test('a follower reports a new log start at once', () => {
+  const { following } = newFollower()
+  following.accept({ ...NO_NEWS, records: batchAt(0, 'a', 'b'), highWatermark: 2 })
+  const response = { ...NO_NEWS, highWatermark: 2, logStartOffset: 1 }
+  expect([following.accept(response), following.accept(response)]).toEqual(['fetch', 'wait'])
+})
+
 test('what lies below the log is refused', () => {
   const { log, following } = newFollower()
   following.accept({ ...NO_NEWS, errorCode: Errors.OFFSET_OUT_OF_RANGE.code, logStartOffset: 3 })

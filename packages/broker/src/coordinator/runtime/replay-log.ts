@@ -7,13 +7,13 @@ import {
   readProducerId,
   walkBatches
 } from '@streambus/protocol/records'
-import type { Log } from '@streambus/storage-log'
+import type { Replica } from '../../partition/replica.ts'
 import type { RecordFormat } from './shard.ts'
 
 const READ_BYTES = 256 * 1024
 
 export interface ReplayOptions<R> {
-  readonly log: Log
+  readonly replica: Replica
   readonly format: RecordFormat<R>
   /** `producerId`: −1 for a record that belongs to no transaction. */
   readonly onRecord: (record: R, writtenMs: number, producerId: number) => void
@@ -27,11 +27,11 @@ export interface ReplayOptions<R> {
  * DiskError, and what `onRecord` throws.
  */
 export function* replayLog<R>(options: ReplayOptions<R>): Generator<void, void> {
-  const { log } = options
-  const untilOffset = log.logEndOffset
-  let fromOffset = log.logStartOffset
+  const { replica } = options
+  const untilOffset = replica.log.logEndOffset
+  let fromOffset = replica.sharedLogStart
   while (fromOffset < untilOffset) {
-    const read = log.read({ fromOffset, untilOffset, bytesMax: READ_BYTES, minOneBatch: true })
+    const read = replica.read({ fromOffset, untilOffset, bytesMax: READ_BYTES, minOneBatch: true })
     if (read.buffer !== null) replayBatches(read.buffer, options)
     fromOffset = read.nextOffset
     read.release()

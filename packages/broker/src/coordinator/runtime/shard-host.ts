@@ -89,7 +89,8 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
   /** Reads the log in steps; until the last of them requests are refused. */
   *load(): Generator<void, void> {
     const { clock, format, probe } = this.#options
-    const { index, log } = this.leadership.replica
+    const { replica } = this.leadership
+    const { index, log } = replica
     const startedMs = clock.monotonicMs()
     let records = 0
     const onRecord = (record: R, writtenMs: number, producerId: number): void => {
@@ -99,7 +100,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     const onTransactionEnd = (producerId: number, isCommit: boolean, writtenMs: number): void =>
       this.#shard.transactionEnded?.(producerId, isCommit, writtenMs)
     const onSkipped = (offset: number, error: Error | null): void => probe.skipped(index, offset, error)
-    const steps = replayLog({ log, format, onRecord, onTransactionEnd, onSkipped })
+    const steps = replayLog({ replica, format, onRecord, onTransactionEnd, onSkipped })
     while (this.#state === 'loading') {
       try {
         if (steps.next().done === true) break
