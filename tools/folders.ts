@@ -141,6 +141,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'tests/safety': 'Damage to the files of one real broker, and the clients and oracle that the simulation shares',
   'tests/sim': 'Consumer groups in virtual time: one seed, one run',
   'tests/sim/checks': 'What must hold in every run',
+  'tests/sim/bootstrap': 'New brokers that find or create their cluster, on a simulated network',
   'tests/sim/cluster': 'Whole brokers, with only their disks, clocks and connections simulated',
   'tests/sim/cluster/safety': 'Faults combined with damage, compaction and admin operations',
   'tests/sim/members': 'Members of both protocols',

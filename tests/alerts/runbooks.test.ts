@@ -43,9 +43,7 @@ const FOREIGN_SETTINGS: ReadonlySet<string> = new Set([
   'isolation.level',
   'fetch.min.bytes',
   'fetch.max.wait.ms',
-  'transaction.timeout.ms',
-  // Kafka's name for a limit that is fixed here.
-  'replica.lag.time.max.ms'
+  'transaction.timeout.ms'
 ])
 const NOT_SETTINGS = /^(jq|meta)\.|\.(ts|yml|properties)$|^resources\.limits/
 

@@ -33,9 +33,10 @@ export async function identified(config: Config, options: IdentityOptions): Prom
   const own = identityIn(disk, values['log.dirs'])
   const nodeId = sources.has('node.id') ? values['node.id'] : (own?.nodeId ?? null)
   if (cluster.seeds.length === 0) return withIdentity(config, { nodeId, isJoining: false })
+  const { seedSetting = 'cluster.join' } = cluster
   const { sockets = await peerSockets(config, options) } = options
   if (own !== null && hasBegun(disk, values['log.dirs'])) {
-    await refuseOthers(own, cluster.seeds, { clock, sockets })
+    await refuseOthers(own, { seeds: cluster.seeds, seedSetting }, { clock, sockets })
     return withIdentity(config, { nodeId, isJoining: !hasFormerMetadata(disk, values['log.dirs']) })
   }
   const { findCluster } = await import('./cluster/newcomer.ts')
@@ -44,12 +45,16 @@ export async function identified(config: Config, options: IdentityOptions): Prom
     clock,
     prng,
     sockets,
-    seeds: cluster.seeds,
+    ...cluster,
     listen: listener === null || listener.port === 0 ? null : listenText(listener),
     nodeId,
     onWaiting: what => log().info(`waiting for the cluster: ${what}`, { event: 'cluster_awaited' }),
     goOn: () => goOnUnless(cancelled)
   })
+  if (found.clusterId !== null && !['', found.clusterId].includes(values['cluster.id'])) {
+    const mismatch = `cluster.id is ${values['cluster.id']}, but ${seedSetting} names cluster ${found.clusterId}`
+    throw new Error(`${mismatch}: correct one of them, or leave out cluster.id`)
+  }
   return withIdentity(config, { ...found, isJoining: found.clusterId !== null })
 }
 
@@ -90,7 +95,7 @@ function hasFormerMetadata(disk: Disk, directories: readonly string[]): boolean 
 
 async function refuseOthers(
   { clusterId }: MetaProperties,
-  seeds: readonly string[],
+  { seeds, seedSetting }: { readonly seeds: readonly string[]; readonly seedSetting: string },
   { clock, sockets }: { readonly clock: Clock; readonly sockets: Sockets }
 ): Promise<void> {
   const { whoIsAt } = await import('@streambus/raft/network')
@@ -100,7 +105,7 @@ async function refuseOthers(
   for (const answer of answers) {
     if (answer.status === 'rejected' || ['', clusterId].includes(answer.value.cluster)) continue
     const { seed, cluster } = answer.value
-    const wayOut = 'to join it, start on an empty log.dirs; to go on with this data, leave out cluster.join'
+    const wayOut = `to join it, start on an empty log.dirs; to go on with this data, leave out ${seedSetting}`
     throw new Error(`log.dirs has data of cluster ${clusterId}, and ${seed} belongs to cluster ${cluster}: ${wayOut}`)
   }
 }

@@ -13,8 +13,6 @@ import type { RepeatedLines } from './observability/repeated-lines.ts'
 import { peerLines, replicationLines } from './observability/replication-lines.ts'
 import { peerSockets } from './peer-sockets.ts'
 
-/** A follower that has been behind for longer does not count [replica.lag.time.max.ms]. */
-const LAG_MS_MAX = 30_000
 /**
  * [replica.fetch.response.max.bytes] and [replica.fetch.max.bytes]. An answer with all around its records fits a buffer
  * of 8 MiB, which is kept for the next one.
@@ -88,7 +86,7 @@ export async function openPeers(options: PeersOptions): Promise<LiveCluster | nu
     lostVoters: new Set(config.values['cluster.voters.lost']),
     silentMsMax: () => settings()['broker.session.timeout.ms'],
     limits: () => ({
-      lagMsMax: LAG_MS_MAX,
+      lagMsMax: settings()['replica.lag.time.max.ms'],
       silentMsMax: settings()['broker.session.timeout.ms'],
       responseBytesMax: RESPONSE_BYTES_MAX,
       partitionBytesMax: PARTITION_BYTES_MAX,

@@ -1,8 +1,9 @@
 // What the simulation of a cluster uses of the inside of the broker and the CLI. Modules that brokers load on demand
 // are loaded here: an event must not wait for a file.
-import '../../../packages/broker/src/cluster/newcomer.ts'
 import '../../../packages/broker/src/live-cluster.ts'
 
+export { findCluster, type NewcomerOptions } from '../../../packages/broker/src/cluster/newcomer.ts'
+export { readQuestion } from '../../../packages/broker/src/cluster/node-ids.ts'
 export type { Running } from '../../../packages/broker/src/running.ts'
 export { clusterLeave } from '../../../packages/cli/src/commands/cluster-leave.ts'
 export { Sink } from '../../../packages/cli/src/sink.ts'

@@ -85,7 +85,8 @@ export class ClusterCare {
     if (out !== undefined) return quorum.changeMembers({ kind: 'remove', id: out })
     const belongs = ({ nodeId }: QuorumMember): boolean => image.brokers.has(nodeId)
     const isLeader = (member: QuorumMember): boolean => leader !== null && idOf(member) === idOf(leader)
-    const spare = spareVoter({ voters, learners, belongs, isThere }, isLeader)
+    const rackOf = ({ nodeId }: QuorumMember): string | null => image.brokers.get(nodeId)?.rack ?? null
+    const spare = spareVoter({ voters, learners, belongs, isThere, rackOf }, isLeader)
     if (spare !== null) return quorum.changeMembers({ kind: 'demote', id: idOf(spare) })
     const hasLeft = leader !== null && !belongs(leader)
     if (hasLeft && voters.some(member => belongs(member) && isThere(member))) await quorum.handOver()

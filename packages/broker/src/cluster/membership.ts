@@ -507,9 +507,11 @@ export class Membership {
     const { quorum, store, clock, silentMsMax } = this.#options
     const { voters, learners } = quorum.status
     const sinceMs = clock.monotonicMs() - silentMsMax()
-    const isThere = (member: QuorumMember): boolean => (this.#heardMs(member) ?? Number.NEGATIVE_INFINITY) >= sinceMs
+    const isThere = (member: QuorumMember): boolean =>
+      member.nodeId === this.#options.nodeId || (this.#heardMs(member) ?? Number.NEGATIVE_INFINITY) >= sinceMs
     const belongs = ({ nodeId }: QuorumMember): boolean => store.image.brokers.has(nodeId)
-    const next = nextVoter({ voters, learners, belongs, isThere })
+    const rackOf = ({ nodeId }: QuorumMember): string | null => store.image.brokers.get(nodeId)?.rack ?? null
+    const next = nextVoter({ voters, learners, belongs, isThere, rackOf })
     if (next !== null) await quorum.changeMembers({ kind: 'promote', id: idOf(next) })
   }
 

@@ -1,6 +1,6 @@
 // Reads where the port for other brokers is, and whom a new broker asks, from our settings or from Kafka's.
 import { type Address, type ListenerAddress, type Protocol, parseAddress } from './listeners.ts'
-import type { ConfigValues } from './schema.ts'
+import type { ConfigValues, SettingName } from './schema.ts'
 
 export interface ClusterListener extends Address {
   /** Nobody asked for it: another program may have the port. */
@@ -14,6 +14,10 @@ export interface ClusterConfig {
   readonly advertised: string | null
   /** `host:port` of the brokers that belong together, this one perhaps among them. None: a new one begins a cluster. */
   readonly seeds: readonly string[]
+  /** The Kafka setting that the seeds come from. Undefined: cluster.join. */
+  readonly seedSetting?: string
+  /** This broker's own entry among the seeds, if its port is not the listener's: that needs a port mapping. */
+  readonly mappedAddress?: string
   /** Found out before the start: the others exist already and have to take this broker in. */
   readonly isJoining: boolean
 }
@@ -24,6 +28,7 @@ export interface ClusterInput {
   readonly kafka: ReadonlyMap<string, { readonly text: string }>
   readonly listeners: readonly ListenerAddress[]
   readonly protocols: readonly Protocol[]
+  readonly advertised: readonly Address[]
   /** What Kafka would open for its controller, and what it would speak there. */
   readonly controller: (ListenerAddress & { readonly protocol: Protocol }) | null
   /** Of the other listeners. */
@@ -38,12 +43,62 @@ export function clusterConfig(input: ClusterInput, problems: string[]): ClusterC
   const { values, kafka } = input
   const quorum = quorumOfKafka(kafka, problems)
   const joined = values['cluster.join'].map(text => seedOf('cluster.join', text, problems))
-  const isOneOfKafka = joined.length === 0 && (quorum.length > 1 || isBrokerOnly(kafka))
-  const seeds = isOneOfKafka ? quorum.map(({ address }) => address) : joined
-  const own = isOneOfKafka ? quorum.find(({ id }) => id === values['node.id'])?.address : undefined
+  const used = joined.length === 0 && quorum !== null && !namesOnlyItself(input, quorum) ? quorum : null
+  const seeds = used?.members.map(({ address }) => address) ?? joined
+  const own = used?.members.find(({ id }) => id === values['node.id'])?.address
   const given = values['cluster.advertised.listener']
   const advertised = given === '' ? (own ?? null) : seedOf('cluster.advertised.listener', given, problems)
-  return { listener: listenerOf(input, seeds.length > 0, problems), advertised, seeds, isJoining: false }
+  const listener = listenerOf(input, seeds.length > 0, problems)
+  // An operator who advertises that very address has set up the mapping on purpose.
+  const isConfirmed = given !== '' && advertised === own
+  const isMapped = own !== undefined && !isConfirmed && parseAddress(own)?.port !== listener?.port
+  return {
+    listener,
+    advertised,
+    seeds,
+    ...(used !== null && { seedSetting: used.setting }),
+    ...(isMapped && { mappedAddress: own }),
+    isJoining: false
+  }
+}
+
+/** Cluster settings that are valid, but have no effect or a risk in this combination. */
+export function clusterNotes(cluster: ClusterConfig, given: Pick<ReadonlySet<SettingName>, 'has'>): string[] {
+  const { listener, seeds, seedSetting, mappedAddress } = cluster
+  const notes: string[] = []
+  const unused = listener === null ? NEED_LISTENER.filter(name => given.has(name)) : []
+  if (unused.length > 0) notes.push(`these settings have no effect without a cluster.listener: ${unused.join(', ')}`)
+  if (given.has('leader.replication.throttled.rate')) {
+    notes.push('leader.replication.throttled.rate has no effect: follower.replication.throttled.rate limits moves')
+  }
+  if (mappedAddress !== undefined) {
+    const mismatch = `${seedSetting} has ${mappedAddress} for this broker, which listens on port ${listener?.port}`
+    notes.push(`${mismatch}: other brokers reach it only through a port mapping`)
+  }
+  if (seedSetting !== undefined && seeds.length === 1) {
+    notes.push(`${seedSetting} names one broker, which starts a new cluster if it loses its disk: list all brokers`)
+  }
+  return notes
+}
+
+const NEED_LISTENER = ['cluster.advertised.listener', 'cluster.voters.lost', 'replica.lag.time.max.ms'] as const
+const LOOPBACK = /^(localhost|127(\.\d+){3}|::1)$/i
+
+/**
+ * Kafka's usual configuration of a single node, which starts without contacting any address. Any other single entry is
+ * a seed, and the handshake shows whether it is this broker.
+ */
+function namesOnlyItself(input: ClusterInput, { members }: Quorum): boolean {
+  const { values, kafka, controller, listeners, advertised } = input
+  const [{ id, address }] = members as [QuorumMember]
+  if (members.length > 1 || isBrokerOnly(kafka)) return false
+  if (id !== null) return id === values['node.id']
+  const { host = '', port = -1 } = parseAddress(address) ?? {}
+  const own = parseAddress(values['cluster.listener']) ?? controller
+  const isOwnHost = LOOPBACK.test(host) || [own, ...listeners, ...advertised].some(each => each?.host === host)
+  // Without a controller listener, as when the command line overrides `listeners`, Kafka's default entry stays its own.
+  const ownPorts = own === null ? [CLUSTER_PORT, (listeners[0]?.port ?? 0) + 1] : [own.port]
+  return isOwnHost && ownPorts.includes(port)
 }
 
 function listenerOf(input: ClusterInput, hasSeeds: boolean, problems: string[]): ClusterListener | null {
@@ -94,18 +149,25 @@ interface QuorumMember {
   readonly address: string
 }
 
+interface Quorum {
+  readonly setting: string
+  /** At least one. */
+  readonly members: readonly QuorumMember[]
+}
+
 /** `1@host:port,2@host:port`, or without ids. */
-function quorumOfKafka(kafka: ClusterInput['kafka'], problems: string[]): readonly QuorumMember[] {
+function quorumOfKafka(kafka: ClusterInput['kafka'], problems: string[]): Quorum | null {
   for (const name of ['controller.quorum.voters', 'controller.quorum.bootstrap.servers']) {
     const items = (kafka.get(name)?.text ?? '').split(',').map(item => item.trim())
-    const members = items.filter(item => item !== '')
-    if (members.length === 0) continue
-    return members.map(item => {
-      const [, id = '', address = item] = /^(\d+)@(.*)$/.exec(item) ?? []
-      return { id: id === '' ? null : Number(id), address: seedOf(name, address, problems) }
-    })
+    const members = items
+      .filter(item => item !== '')
+      .map(item => {
+        const [, id = '', address = item] = /^(\d+)@(.*)$/.exec(item) ?? []
+        return { id: id === '' ? null : Number(id), address: seedOf(name, address, problems) }
+      })
+    if (members.length > 0) return { setting: name, members }
   }
-  return []
+  return null
 }
 
 /** Kafka's controllers are elsewhere then. */

@@ -81,7 +81,7 @@ const NAMES = {
     remote.log.index.file.cache.ttl.ms remote.log.manager.copy.max.bytes.per.second
     remote.log.manager.fetch.max.bytes.per.second remote.log.manager.task.interval.ms
     remote.log.manager.task.retry.backoff.max.ms remote.log.manager.task.retry.backoff.ms
-    replica.high.watermark.checkpoint.interval.ms replica.lag.time.max.ms server.max.startup.time.ms
+    replica.high.watermark.checkpoint.interval.ms server.max.startup.time.ms
     socket.connection.setup.timeout.max.ms socket.connection.setup.timeout.ms unclean.leader.election.interval.ms`,
   double: `
     log.cleaner.io.buffer.load.factor remote.log.manager.task.retry.jitter`,

@@ -1,5 +1,5 @@
 // Loads the configuration from flags, environment and files, and reports all errors together.
-import { type ClusterConfig, clusterConfig } from './cluster-settings.ts'
+import { type ClusterConfig, clusterConfig, clusterNotes } from './cluster-settings.ts'
 import { ConfigErrors } from './errors.ts'
 import { listenerSetting } from './listener-settings.ts'
 import {
@@ -141,12 +141,18 @@ function assemble(
   const portsTaken = [...others, ...(schemaRegistryListener === null ? [] : [schemaRegistryListener])].map(
     ({ port }) => port
   )
-  const cluster = clusterConfig({ values, kafka: ignored, listeners, protocols, controller, portsTaken }, problems)
+  const cluster = clusterConfig(
+    { values, kafka: ignored, listeners, protocols, advertised, controller, portsTaken },
+    problems
+  )
   checkDirectories(values['log.dirs'], problems)
   checkTracing(values, problems)
+  for (const name of ['offsets.topic.replication.factor', 'transaction.state.log.replication.factor'] as const) {
+    if (values[name] === 0) problems.push(`${name} is 0: must be 1 or more, or -1 for the default`)
+  }
   if (problems.length > 0) throw new ConfigErrors(problems)
   const sources = new Map([...given].map(([name, { where }]) => [name, where]))
-  notes.push(...notesOn([...ignored.keys()].sort(), cluster))
+  notes.push(...notesOn([...ignored.keys()].sort(), cluster), ...clusterNotes(cluster, sources))
   return Object.freeze({
     values,
     sources,
@@ -162,13 +168,15 @@ function assemble(
   })
 }
 
-const QUORUM_OF_KAFKA = /^(process\.roles$|controller\.(quorum\.(voters|bootstrap\.servers)|listener\.names)$)/
+/** With seeds, these decide whether a single one is another broker, and where this one listens for the others. */
+const ROLES_OF_KAFKA = ['process.roles', 'controller.listener.names']
 
 /** `ignored`: names of Kafka's settings. Those of a quorum say who the other brokers are, if there are any. */
-function notesOn(ignored: readonly string[], { seeds }: ClusterConfig): readonly string[] {
-  const names = seeds.length === 0 ? ignored : ignored.filter(name => !QUORUM_OF_KAFKA.test(name))
+function notesOn(ignored: readonly string[], { seeds, seedSetting }: ClusterConfig): readonly string[] {
+  const isUsed = (name: string): boolean => name === seedSetting || (seeds.length > 0 && ROLES_OF_KAFKA.includes(name))
+  const names = ignored.filter(name => !isUsed(name))
   const notes = names.length === 0 ? [] : [`these settings of Apache Kafka have no effect here: ${names.join(', ')}`]
-  if (names.some(name => /^(process\.roles$|controller\.|zookeeper\.)/.test(name))) {
+  if (seeds.length === 0 && names.some(name => /^(process\.roles$|controller\.|zookeeper\.)/.test(name))) {
     notes.push('a broker is its own controller: it needs no listener for one, no quorum and no ZooKeeper')
   }
   return notes

@@ -31,7 +31,7 @@ async function clusterOf(broker: TestBroker): Promise<{ id: string; brokers: rea
   return { id, brokers: brokers.map(broker => broker.id).toSorted((a, b) => a - b) }
 }
 
-async function votersOf({ bootstrap }: TestBroker): Promise<readonly unknown[]> {
+async function votersOf({ bootstrap }: TestBroker): Promise<readonly { readonly replicaId: number }[]> {
   const [address] = parseBootstrap(bootstrap)
   const connection = await Connection.open({ address: address as Address, clientId: 'test' })
   const topics = [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }]
@@ -138,4 +138,46 @@ test('a port that nobody has asked for is given to a broker whose clients need i
   const chosen = await place()
   await start({ 'cluster.listener': chosen })
   await expect(start({ listeners: `PLAINTEXT://${chosen}` })).rejects.toThrow('EADDRINUSE')
+})
+
+function kafkaNode(id: number, own: string, more: Record<string, string>): Record<string, string> {
+  return {
+    'process.roles': 'broker,controller',
+    'node.id': String(id),
+    'controller.listener.names': 'CONTROLLER',
+    listeners: `PLAINTEXT://127.0.0.1:0,CONTROLLER://${own}`,
+    'cluster.listener': 'auto',
+    ...more
+  }
+}
+
+test('bootstrap servers that name only the first node give one cluster', { timeout: LIMIT_MS }, async () => {
+  const places = [await place(), await place(), await place()]
+  const quorum = { 'controller.quorum.bootstrap.servers': places[0] as string }
+  const brokers = await Promise.all(places.map((own, i) => start(kafkaNode(i + 1, own, quorum))))
+  for (const broker of brokers) {
+    await vi.waitFor(async () => expect((await clusterOf(broker)).brokers).toEqual([1, 2, 3]), { timeout: 20_000 })
+  }
+})
+
+test('a broker does not join a cluster with another cluster.id than its own', { timeout: LIMIT_MS }, async () => {
+  const seed = await place()
+  await start({ 'cluster.listener': seed, 'cluster.id': 'one' })
+  const joined = start({ 'cluster.listener': await place(), 'cluster.join': seed, 'cluster.id': 'two' })
+  await expect(joined).rejects.toThrow('cluster.id is two, but cluster.join names cluster one')
+})
+
+test('voters move to a rack that had none', { timeout: LIMIT_MS }, async () => {
+  const seed = await place()
+  const first = await start({ 'cluster.listener': seed, 'broker.rack': 'a' })
+  const join = async (rack: string) =>
+    start({ 'cluster.listener': await place(), 'cluster.join': seed, 'broker.rack': rack })
+  const voterIds = async () => new Set((await votersOf(first)).map(({ replicaId }) => replicaId))
+  const votersBecome = (ids: readonly number[]) =>
+    vi.waitFor(async () => expect(await voterIds()).toEqual(new Set(ids)), { timeout: 20_000 })
+  await join('a')
+  await join('b')
+  await votersBecome([0, 1, 2])
+  await join('c')
+  await votersBecome([0, 2, 3])
 })

@@ -1,3 +1,4 @@
+import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { nextVoter, spareVoter, wantedVoterCount } from '../../src/cluster/quorum-size.ts'
 
@@ -16,7 +17,13 @@ interface Some {
 /** One letter each. */
 function membersOf({ voters, learners = '', away = '', left = '' }: Some) {
   const isIn = (ids: string) => (id: string) => !ids.includes(id)
-  return { voters: Array.from(voters), learners: Array.from(learners), isThere: isIn(away), belongs: isIn(left) }
+  return {
+    voters: Array.from(voters),
+    learners: Array.from(learners),
+    isThere: isIn(away),
+    belongs: isIn(left),
+    rackOf: () => null
+  }
 }
 
 test('the next voter is one that is there, and has not left', () => {
@@ -51,7 +58,13 @@ test('whoever leaves one after the other, those that stay can always decide, and
     /** As ClusterCare and Membership do, until nothing changes. */
     const settle = () => {
       for (let changes = 0; changes < 20; changes++) {
-        const members = { voters, learners, isThere: () => true, belongs: (id: string) => !left.includes(id) }
+        const members = {
+          voters,
+          learners,
+          isThere: () => true,
+          belongs: (id: string) => !left.includes(id),
+          rackOf: () => null
+        }
         const out = spareVoter(members, id => id === leader)
         const next = nextVoter(members)
         if (out !== null) [voters, learners] = [voters.filter(id => id !== out), [...learners, out]]
@@ -69,4 +82,39 @@ test('whoever leaves one after the other, those that stay can always decide, and
     }
     expect(voters).toHaveLength(1)
   }
+})
+
+test('in whatever order brokers join, voters settle, and with three racks the quorum survives the loss of any', () => {
+  const rack = fc.constantFrom('a', 'a', 'b', 'c', 'd', null)
+  fc.assert(
+    fc.property(fc.array(rack, { minLength: 1, maxLength: 9 }), fc.nat(), (racks, leaderChoice) => {
+      let voters = [0]
+      let learners: number[] = []
+      const rackOf = (id: number): string | null => racks[id] ?? null
+      const step = (): boolean => {
+        const members = { voters, learners, isThere: () => true, belongs: () => true, rackOf }
+        const out = spareVoter(members, id => id === voters[leaderChoice % voters.length])
+        const next = nextVoter(members)
+        if (out !== null) [voters, learners] = [voters.filter(id => id !== out), [...learners, out]]
+        else if (next !== null) [voters, learners] = [[...voters, next], learners.filter(id => id !== next)]
+        return out !== null || next !== null
+      }
+      for (let id = 1; id < racks.length; id++) {
+        learners.push(id)
+        for (let steps = 0; step(); steps++) expect(steps).toBeLessThan(10)
+      }
+      expect(voters.length % 2).toBe(1)
+      const isSpreadable = new Set(racks.map((name, id) => name ?? id)).size >= 3
+      const mostInOneRack = Math.max(...Array.from('abcd', name => voters.filter(id => rackOf(id) === name).length))
+      if (isSpreadable) expect(mostInOneRack * 2).toBeLessThan(voters.length)
+      else expect(voters).toHaveLength(wantedVoterCount(racks.length))
+    }),
+    { numRuns: 500 }
+  )
+})
+
+test('voters are not swapped between racks while one is down', () => {
+  const rackOf = (id: string): string => (id === 'b' ? 'a' : id)
+  expect(nextVoter({ ...membersOf({ voters: 'abc', learners: 'd' }), rackOf })).toBe('d')
+  expect(nextVoter({ ...membersOf({ voters: 'abc', learners: 'd', away: 'c' }), rackOf })).toBeNull()
 })

@@ -55,6 +55,7 @@ test("Kafka's voters are the brokers that belong together", async () => {
     listener: { host: '', port: 9099, isPreset: false },
     advertised: 'b:9099',
     seeds: ['a:9099', 'b:9099', 'c:9099'],
+    seedSetting: 'controller.quorum.voters',
     isJoining: false
   })
   expect(notes).toEqual([])
@@ -66,4 +67,39 @@ test('a single controller of Kafka is this broker, unless it only has the other 
   const single = { ...OF_KAFKA, 'controller.quorum.bootstrap.servers': 'localhost:9099' }
   expect(await load(single)).toMatchObject({ seeds: [], listener: { port: 9099, isPreset: true } })
   expect(await load({ ...single, 'process.roles': 'broker' })).toMatchObject({ seeds: ['localhost:9099'] })
+})
+
+test.each([
+  ['controller.quorum.bootstrap.servers', 'a:9099', ['a:9099']],
+  ['controller.quorum.bootstrap.servers', 'localhost:9199', ['localhost:9199']],
+  ['controller.quorum.bootstrap.servers', 'me:9099', []],
+  ['controller.quorum.voters', '1@localhost:9099', ['localhost:9099']],
+  ['controller.quorum.voters', '2@a:9099', []]
+])('the single entry %s=%s is a seed unless it is this broker', async (name, entry, seeds) => {
+  const flags = { ...OF_KAFKA, 'advertised.listeners': 'PLAINTEXT://me:9092', [name]: entry }
+  expect((await load(flags)).seeds).toEqual(seeds)
+})
+
+const VOTERS = { ...OF_KAFKA, 'controller.quorum.voters': '1@a:9099,2@b:9099' }
+
+test.each([
+  [{ ...VOTERS, 'cluster.join': 'c' }, /no effect here: controller.quorum.voters$/],
+  [{ ...VOTERS, 'controller.quorum.bootstrap.servers': 'c' }, /no effect here: controller.quorum.bootstrap.servers$/],
+  [{ ...VOTERS, 'cluster.listener': ':7000' }, /^controller.quorum.voters has b:9099 .* port 7000/],
+  [
+    { ...OF_KAFKA, 'controller.quorum.bootstrap.servers': 'a' },
+    /^controller.quorum.bootstrap.servers names one broker/
+  ],
+  [{ 'cluster.listener': 'none', 'cluster.advertised.listener': 'me' }, /no effect.*: cluster.advertised.listener$/],
+  [{ 'leader.replication.throttled.rate': '5' }, /^leader.replication.throttled.rate has no effect/]
+])('a setting without effect, or with a risk, is reported by name: %j', async (flags, note) => {
+  expect((await loadConfig({ flags })).notes).toEqual([expect.stringMatching(note)])
+})
+
+test.each([
+  ['offsets.topic.replication.factor', '0'],
+  ['transaction.state.log.replication.factor', '0'],
+  ['replica.lag.time.max.ms', '999']
+])('%s=%s is rejected', async (name, value) => {
+  expect(await problemOf({ [name]: value })).toContain(name)
 })

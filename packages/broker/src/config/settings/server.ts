@@ -18,7 +18,7 @@ export const SERVER_SETTINGS = {
   }),
   'broker.rack': string({
     default: '',
-    doc: 'Rack or availability zone of this broker, as clients see it. Empty: none.'
+    doc: 'Rack or availability zone of this broker, as clients see it. Replicas and metadata voters are spread over racks. Empty: none.'
   }),
   environment: string({ default: 'development', doc: 'Name of the environment, for logs, health and metrics.' }),
   listeners: list({
@@ -59,7 +59,7 @@ export const SERVER_SETTINGS = {
   }),
   'cluster.join': list({
     default: [],
-    doc: 'Addresses (cluster.listener) of brokers whose cluster a new broker joins, host:port. Brokers may all have the same list: the first one in it then begins the cluster, unless one of the others belongs to one.'
+    doc: 'Addresses (cluster.listener) of brokers whose cluster a new broker joins, host:port. The list may include this broker, and its order may differ between brokers. If no listed broker belongs to a cluster, exactly one creates it, once all have responded.'
   }),
   'cluster.voters.lost': list({
     default: [],
@@ -69,6 +69,13 @@ export const SERVER_SETTINGS = {
     default: 1_500,
     min: 200,
     doc: 'How long a broker may be silent before others lead its partitions. One whose process has ended is noticed at once.'
+  }),
+  // An idle follower fetches twice a second, so a lower limit would remove healthy ones.
+  'replica.lag.time.max.ms': long({
+    default: 30_000,
+    min: 1_000,
+    dynamic: 'cluster',
+    doc: 'A follower that has not caught up with its leader for this long is removed from the ISR.'
   }),
   'auto.leader.rebalance.enable': boolean({
     default: true,

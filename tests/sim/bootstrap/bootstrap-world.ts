@@ -1,0 +1,80 @@
+// New brokers that look for their cluster on a simulated network. A broker that has found one only answers handshakes.
+import { TcpTransport } from '@streambus/raft/network'
+import { findCluster, type NewcomerOptions, readQuestion } from '../cluster/parts.ts'
+import { Wires } from '../cluster/wires.ts'
+import { Random } from '../random.ts'
+import { Life } from '../replication/life.ts'
+import { Timeline } from '../timeline.ts'
+
+export type Settings = Pick<NewcomerOptions, 'seeds' | 'seedSetting' | 'mappedAddress'>
+
+export const addressOf = (node: number): string => `n${node}:9093`
+
+export class BootstrapWorld {
+  /** Every cluster that was ever created. */
+  readonly created: string[] = []
+  /** The cluster of each broker that has one on its disk. */
+  readonly clusters = new Map<number, string>()
+  /** Why brokers exited. */
+  readonly errors = new Map<number, string>()
+  readonly timeline: Timeline
+  readonly #random: Random
+  readonly #wires: Wires
+  readonly #lives = new Map<number, Life>()
+
+  constructor(seed: number, delayMsMax: number) {
+    this.#random = new Random(seed)
+    this.timeline = new Timeline(this.#random.fork('timeline'))
+    this.#wires = new Wires({
+      timeline: this.timeline,
+      random: this.#random.fork('wires'),
+      delayMsMax: () => delayMsMax
+    })
+  }
+
+  /** Kills the broker first if it runs. */
+  start(node: number, settings: Settings): void {
+    const former = this.#lives.get(node)
+    if (former !== undefined) {
+      former.isOver = true
+      this.#wires.ended(`n${node}`, former, 'kill')
+    }
+    const life = new Life(this.timeline)
+    this.#lives.set(node, life)
+    this.#live(node, life, settings).catch((error: Error) => this.errors.set(node, error.message))
+  }
+
+  /** `isDone` is checked after each event. */
+  async run(untilMs: number, isDone: () => boolean = () => false): Promise<void> {
+    do await new Promise(setImmediate)
+    while (!isDone() && this.timeline.step(untilMs))
+  }
+
+  async #live(node: number, clock: Life, settings: Settings): Promise<void> {
+    const sockets = this.#wires.socketsOf(`n${node}`, clock)
+    const listen = addressOf(node)
+    if (!this.clusters.has(node)) {
+      const own = { clock, sockets, listen, prng: this.#random, nodeId: node, onWaiting() {}, goOn() {} }
+      const { clusterId } = await findCluster({ ...settings, ...own })
+      if (clock.isOver) return
+      const id = clusterId ?? `cluster-${this.created.length}`
+      if (clusterId === null) this.created.push(id)
+      this.clusters.set(node, id)
+    }
+    // The port is closed while the broker opens its log directories.
+    await new Promise<void>(resolve => void clock.after(this.#random.below(500), resolve))
+    const member = new TcpTransport({
+      cluster: this.clusters.get(node) as string,
+      id: String(node),
+      incarnation: String(this.#random.u32()),
+      clock,
+      sockets,
+      isNew: () => false,
+      greeting: question => (readQuestion(question) === null ? '' : JSON.stringify(readQuestion(question))),
+      receive() {},
+      connected() {},
+      gone() {}
+    })
+    await member.listen(listen)
+  }
+}
