@@ -57,11 +57,15 @@ export async function releases(cleanup: Cleanup, { from, unknown = [] }: Former)
         await broker.start()
       }
       for (const broker of brokers.filter(({ nodeId }) => isFormer.get(nodeId))) {
-        await assert.rejects(raise(bootstrap), `broker ${broker.nodeId} runs ${from}, so the level cannot be raised`)
+        assert.equal(
+          await raise(bootstrap),
+          false,
+          `broker ${broker.nodeId} runs ${from}, so the level cannot be raised`
+        )
         await restart(broker)
       }
       assert.deepEqual(await pendingUpgrade(bootstrap), { level: 25, supportedLevel: LEVEL })
-      await raise(bootstrap)
+      assert.equal(await raise(bootstrap), true)
       for (const broker of brokers) await restart(broker)
       await settle()
       assert.equal(await pendingUpgrade(bootstrap), null)
@@ -70,8 +74,8 @@ export async function releases(cleanup: Cleanup, { from, unknown = [] }: Former)
   }
 }
 
-function raise(bootstrap: string): Promise<string> {
-  return printed(['feature', 'set', `metadata.version=${LEVEL}`, '--bootstrap', bootstrap])
+async function raise(bootstrap: string): Promise<boolean> {
+  return (await printed(['feature', 'set', `metadata.version=${LEVEL}`, '--bootstrap', bootstrap])).startsWith('set')
 }
 
 async function pendingUpgrade(bootstrap: string): Promise<unknown> {
