@@ -132,7 +132,7 @@ function createQueue(
     image,
     nodeId: options.nodeId,
     staticSetting: options.given.has(MIN_IN_SYNC) ? options.settings()[MIN_IN_SYNC] : null,
-    storesDefault: () => image.protocolVersion === 0
+    hasOlderBrokers: () => image.protocolVersion === 0
   })
   const queue = new CommandQueue({
     stream,

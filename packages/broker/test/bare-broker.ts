@@ -107,7 +107,7 @@ export function openBareBroker(options: BareBrokerOptions) {
     roomProblem: () => null,
     configChanges: plainChanges,
     configProblem: () => null,
-    minInSync: new MinInSyncPolicy({ image: store.image, nodeId: 1, staticSetting: null, storesDefault: () => false })
+    minInSync: new MinInSyncPolicy({ image: store.image, nodeId: 1, staticSetting: null, hasOlderBrokers: () => false })
   })
   const cluster = new ClusterCommands({ queue, image: store.image, rules: () => ({ minInSync: 1, mayForget: false }) })
   const isClean = directory.cleanStart

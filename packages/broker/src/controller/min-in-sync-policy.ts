@@ -20,10 +20,10 @@ export interface MinInSyncPolicyOptions {
   /** From this broker's static configuration. */
   readonly staticSetting: MinInSyncSetting
   /**
-   * Brokers that cannot compute the default may still run, or return after a rollback. The controller then stores it as
-   * a topic setting marked `isAutomatic`.
+   * Brokers of protocol version 0 may still run, or return after a rollback. They cannot compute the default, so the
+   * controller stores it as a topic setting marked `isAutomatic`. And they commit records whatever `eligible` lists.
    */
-  readonly storesDefault: () => boolean
+  readonly hasOlderBrokers: () => boolean
 }
 
 /** Dynamic settings that are about to be committed, by broker id or ALL_BROKERS. */
@@ -46,7 +46,7 @@ export class MinInSyncPolicy {
 
   /**
    * The lowest setting that any leader is known to enforce. With a higher one the controller would keep replicas in
-   * `eligible` while a leader commits records without them.
+   * `eligible` that a leader no longer waits for.
    */
   forController(topic: TopicImage): MinInSyncSetting {
     return this.#lowest(topic.configs.get(MIN_IN_SYNC), NONE_PENDING)
@@ -90,6 +90,8 @@ export class MinInSyncPolicy {
       const record = { type: 'config', resource: 'topic', name: topic.name, key: MIN_IN_SYNC, value } as const
       records.push(value === null ? record : { ...record, isAutomatic: true })
     }
+    // A newer leader commits nothing until it has released the eligible replicas itself.
+    if (!this.#options.hasOlderBrokers()) return records
     const setting = this.#lowest(value, pending)
     for (const partition of topic.partitions) {
       if ((partition.eligible?.length ?? 0) === 0) continue
@@ -101,7 +103,7 @@ export class MinInSyncPolicy {
 
   /** A stored default is removed only where that lowers no broker's minimum, or where an operator has asked for it. */
   #nextStored({ partitions }: TopicImage, stored: string | null, pending: PendingSettings): string | null {
-    if (!this.#options.storesDefault()) return null
+    if (!this.#options.hasOlderBrokers()) return null
     const factors = partitions.map(replicationFactorOf)
     if (stored === null) {
       return this.#defaultFor(
@@ -115,19 +117,19 @@ export class MinInSyncPolicy {
   }
 
   #defaultFor(replicationFactor: number, pending: PendingSettings): string | null {
-    const { storesDefault, nodeId } = this.#options
+    const { hasOlderBrokers, nodeId } = this.#options
     const value = defaultMinInSync(replicationFactor)
-    return storesDefault() && value > 1 && this.#ofBroker(nodeId, pending) === null ? String(value) : null
+    return hasOlderBrokers() && value > 1 && this.#ofBroker(nodeId, pending) === null ? String(value) : null
   }
 
   #lowest(ofTopic: string | null | undefined, pending: PendingSettings): MinInSyncSetting {
-    const { image, nodeId, storesDefault } = this.#options
+    const { image, nodeId, hasOlderBrokers } = this.#options
     const own = parseMinInSync(ofTopic)
     if (own !== null) return own
     const settings = [nodeId, ...image.brokers.keys()].map(id => this.#ofBroker(id, pending))
     if (settings.includes(1)) return 1
     // The computed default is at most 2, and an older leader uses 1 instead.
-    if (settings.includes(null)) return storesDefault() ? 1 : null
+    if (settings.includes(null)) return hasOlderBrokers() ? 1 : null
     return Math.min(...(settings as number[]))
   }
 

@@ -59,7 +59,7 @@ export interface HarnessOptions {
   /** The static broker setting; null: not set. Default: 1. */
   readonly minInSync?: number | null
   /** Default: no. */
-  readonly storesDefault?: () => boolean
+  readonly hasOlderBrokers?: () => boolean
   /** Default: 1. */
   readonly replicationFactor?: number
   /** Default: only the setting `bad` is wrong. */
@@ -86,8 +86,8 @@ export async function openController(options: HarnessOptions = {}) {
   disk.syncDirectory('/')
   const log = openQuorum(disk, clock)
   const store = new MetadataStore(clock)
-  const { minInSync: staticSetting = 1, storesDefault = () => false } = options
-  const minInSync = new MinInSyncPolicy({ image: store.image, nodeId: 1, staticSetting, storesDefault })
+  const { minInSync: staticSetting = 1, hasOlderBrokers = () => false } = options
+  const minInSync = new MinInSyncPolicy({ image: store.image, nodeId: 1, staticSetting, hasOlderBrokers })
   const violations: Violation[] = []
   const queue = new CommandQueue({
     minInSync: topic => minInSync.forController(topic),

@@ -9,7 +9,7 @@ describe.each([
   ['computed only', false],
   ['also stored for older brokers', true]
 ])('the default is %s', (_, isStored) => {
-  const options = { storesDefault: () => isStored }
+  const options = { hasOlderBrokers: () => isStored }
   const storedTwo = isStored ? '2' : undefined
 
   test('it follows the replication factor, but not while replicas are being added', async () => {
@@ -60,19 +60,29 @@ describe.each([
     await setMinimum('', null)
     expect([minimum(), stored()]).toEqual([2, storedTwo])
   })
+})
 
-  test.each(['t', '', '1'])('a lower minimum for "%s" clears `eligible` in the same batch', async of => {
-    const { partition, minimum, fence, unfence, setMinimum } = await openTopic([1, 2, 3], options)
-    await fence(3, 2)
-    expect(partition().eligible).toContain(2)
-    await setMinimum(of, '1')
-    // A stored default outranks a lower value of one broker.
-    const isLowered = !isStored || of !== '1'
-    expect([minimum(), partition().eligible?.includes(2)]).toEqual(isLowered ? [1, false] : [2, true])
-    await fence(1)
-    await unfence(2)
-    if (isLowered) expect(partition().leader).toBe(-1)
-  })
+const OLDER = { hasOlderBrokers: () => true }
+
+test.each(['t', ''])('for older leaders, a lower minimum for "%s" clears `eligible` in the same batch', async of => {
+  const { partition, fence, unfence, setMinimum } = await openTopic([1, 2, 3], OLDER)
+  await fence(3, 2)
+  expect(partition().eligible).toContain(2)
+  await setMinimum(of, '1')
+  expect(partition().eligible).toEqual([])
+  await fence(1)
+  await unfence(2)
+  expect(partition().leader).toBe(-1)
+})
+
+test('a newer leader releases the eligible replicas itself once the minimum is lower', async () => {
+  const { controller, partition, proposeIsr, setMinimum } = await openTopic([1, 2, 3])
+  await proposeIsr([1])
+  await setMinimum('t', '1')
+  await controller.alignMinInSync()
+  expect(partition().eligible).toEqual([2, 3])
+  await proposeIsr([1])
+  expect(partition().eligible).toEqual([])
 })
 
 test("the controller goes by another broker's lower value, because that broker may lead", async () => {
@@ -83,7 +93,7 @@ test("the controller goes by another broker's lower value, because that broker m
 })
 
 test('deleting a value keeps `eligible` when the inherited minimum still protects it', async () => {
-  const { partition, proposeIsr, setMinimum } = await openTopic([1, 2, 3])
+  const { partition, proposeIsr, setMinimum } = await openTopic([1, 2, 3], OLDER)
   await setMinimum('t', '3')
   await proposeIsr([1])
   await setMinimum('t', null)
@@ -92,7 +102,7 @@ test('deleting a value keeps `eligible` when the inherited minimum still protect
 
 test('a default that an older release stored goes when the feature level is raised, and not before', async () => {
   let isStored = true
-  const opened = await openTopic([1, 2, 3], { storesDefault: () => isStored })
+  const opened = await openTopic([1, 2, 3], { hasOlderBrokers: () => isStored })
   const { controller, queue, partition, minimum, stored, proposeIsr } = opened
   // As an older controller commits it: without effects on topics.
   const record = { type: 'config', resource: 'broker', name: '', key: MIN_IN_SYNC, value: '1' } as const
@@ -102,17 +112,17 @@ test('a default that an older release stored goes when the feature level is rais
   expect([minimum(), stored(), partition().eligible]).toEqual([2, '2', [2, 3]])
   isStored = false
   await controller.alignMinInSync()
-  expect([minimum(), stored(), partition().eligible]).toEqual([1, undefined, []])
+  expect([minimum(), stored()]).toEqual([1, undefined])
 })
 
 test('a higher value of one broker applies to a topic with a stored default, which stays for the others', async () => {
-  const { minimum, stored, setMinimum } = await openTopic([1, 2, 3], { storesDefault: () => true })
+  const { minimum, stored, setMinimum } = await openTopic([1, 2, 3], OLDER)
   await setMinimum('1', '3')
   expect([minimum(), stored()]).toEqual([3, '2'])
 })
 
 test('a default that an older controller dropped is stored again', async () => {
-  const { controller, queue, stored } = await openTopic([1, 2, 3], { storesDefault: () => true })
+  const { controller, queue, stored } = await openTopic([1, 2, 3], OLDER)
   const record = { type: 'config', resource: 'topic', name: 't', key: MIN_IN_SYNC, value: null } as const
   await queue.run('alter_configs', () => ({ records: [record], answer: () => undefined }))
   await controller.alignMinInSync()
