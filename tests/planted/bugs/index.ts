@@ -3,6 +3,7 @@ import type { Bug } from '../bug.ts'
 import { CLUSTER_BUGS } from './cluster.ts'
 import { CUTTING_BUGS } from './cutting.ts'
 import { DURABILITY_BUGS } from './durability.ts'
+import { ELECTION_BUGS } from './elections.ts'
 import { RAFT_BUGS } from './raft.ts'
 import { RECOVERY_BUGS } from './recovery.ts'
 import { REPLICATION_BUGS } from './replication.ts'
@@ -15,5 +16,6 @@ export const BUGS: readonly Bug[] = [
   ...TRANSACTION_BUGS,
   ...RAFT_BUGS,
   ...REPLICATION_BUGS,
-  ...CLUSTER_BUGS
+  ...CLUSTER_BUGS,
+  ...ELECTION_BUGS
 ]

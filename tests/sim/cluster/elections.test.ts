@@ -72,7 +72,7 @@ describe.each(['graceful', 'kill'] as const)('after a %s stop of all brokers', h
   )
 })
 
-test('a crashed replica waits for the only other complete one, and a clean restart does not change that', () =>
+test('planted: a clean restart verifies a log that a crash may have shortened', () =>
   withSimCluster({ brokers: 5 }, async cluster => {
     const orders = await filled(cluster, 'orders', [3, 4, 5])
     await cluster.stop('kill', 3)

@@ -68,7 +68,7 @@ describe('after a full stop', () => {
 describe('with one eligible replica', () => {
   const ONE = { eligible: [1] }
 
-  test('a replica outside the ISR wins if it extends that log, not if it has diverged from it', () => {
+  test('planted: a longer log wins although it has diverged', () => {
     expect(run(ONE, { 1: SHORT, 2: FULL }).leader).toBe(-1)
     expect(run(ONE, { 1: SHORT, 2: FULL, 3: SHORT }).leader).toBe(2)
     expect(run(ONE, { 1: reportOf([0, 0]), 2: reportOf([0, 1, 1]), 3: SHORT }).leader).toBe(1)
@@ -146,7 +146,8 @@ function commonLength(a: Log, b: Log): number {
   return at === -1 ? a.length : at
 }
 
-test('with min.insync.replicas=2, no history and no silent loss on one disk costs a committed record', () => {
+// With min.insync.replicas=2, no history and no silent loss on one disk may cost a committed record.
+test('planted: the first replica that restarts is elected', () => {
   const kind = fc.constantFrom('append', 'append', 'fetch', 'fetch', 'fetch', 'fence', 'return', 'alter', 'alter')
   const steps = fc.array(fc.tuple(kind, fc.nat()), { minLength: 20, maxLength: 80 })
   const orders = fc.shuffledSubarray([1, 2, 3, 4], { minLength: 4 })

@@ -163,3 +163,23 @@ test('nothing is acknowledged that a member of the in-sync set does not have, wh
     })
   )
 })
+
+test('planted: a leader commits while a fenced replica is still eligible', async () => {
+  const { clock, asked, inSync, heard, membersOf } = setup()
+  heard(2, 10, { logEndOffset: 10, highWatermark: 5 })
+  inSync.update({ ...rolesOf([1, 2]), partitionEpoch: 2, eligible: [3] })
+  expect(inSync.ackedOffset(10, 2)).toBe(-1)
+  inSync.releaseEligible(3)
+  expect(asked).toEqual([])
+  inSync.releaseEligible(2)
+  // The controller's minimum is higher: nothing changes, and the proposal is not repeated at once.
+  asked[0]?.answer({ kind: 'accepted', partitionEpoch: 2, isr: [1, 2], eligible: [3] })
+  await settle()
+  inSync.releaseEligible(2)
+  expect([asked.map(membersOf), inSync.ackedOffset(10, 2)]).toEqual([[[1, 2]], -1])
+  clock.advance(200)
+  inSync.releaseEligible(2)
+  asked[1]?.answer({ kind: 'accepted', partitionEpoch: 3, isr: [1, 2] })
+  await settle()
+  expect(inSync.ackedOffset(10, 2)).toBe(10)
+})

@@ -1,0 +1,38 @@
+// Planted bugs in elections after a restart.
+import type { Bug } from '../bug.ts'
+
+const LOG_ELECTION = {
+  file: 'packages/broker/src/controller/log-election.ts',
+  test: 'packages/broker/test/controller/log-election.test.ts'
+}
+const SIMULATION = 'tests/sim/cluster/elections.test.ts'
+
+/** A replica that has lost records becomes leader, or a complete one does not. */
+export const ELECTION_BUGS: readonly Bug[] = [
+  {
+    id: 'e1',
+    name: 'the first replica that restarts is elected',
+    ...LOG_ELECTION,
+    edits: [['if (eligible.length < needed && !haveAllReported(partition, election)) return undefined', '']]
+  },
+  {
+    id: 'e2',
+    name: 'a longer log wins although it has diverged',
+    ...LOG_ELECTION,
+    edits: [['if (other.lastEpoch === -1 || log.highWatermark > other.endOffset) return true', 'if (log) return true']]
+  },
+  {
+    id: 'e3',
+    name: 'a leader commits while a fenced replica is still eligible',
+    file: 'packages/broker/src/partition/in-sync-set.ts',
+    test: 'packages/broker/test/replication/in-sync-set.test.ts',
+    edits: [[' || this.#hasEligible) return -1', ') return -1']]
+  },
+  {
+    id: 'e4',
+    name: 'a clean restart verifies a log that a crash may have shortened',
+    file: 'packages/broker/src/controller/broker-changes.ts',
+    test: SIMULATION,
+    edits: [['next = withUnverified(elected, nodeId)', 'next = elected']]
+  }
+]
