@@ -13,6 +13,8 @@ import type { RepeatedLines } from './observability/repeated-lines.ts'
 import { peerLines, replicationLines } from './observability/replication-lines.ts'
 import { peerSockets } from './peer-sockets.ts'
 
+/** An idle follower fetches twice a second. With a shorter session timeout, the controller fences one that hangs. */
+const FOLLOWER_SILENCE_MS_MIN = 1_000
 /**
  * [replica.fetch.response.max.bytes] and [replica.fetch.max.bytes]. An answer with all around its records fits a buffer
  * of 8 MiB, which is kept for the next one.
@@ -87,7 +89,7 @@ export async function openPeers(options: PeersOptions): Promise<LiveCluster | nu
     silentMsMax: () => settings()['broker.session.timeout.ms'],
     limits: () => ({
       lagMsMax: settings()['replica.lag.time.max.ms'],
-      silentMsMax: settings()['broker.session.timeout.ms'],
+      silentMsMax: Math.max(settings()['broker.session.timeout.ms'], FOLLOWER_SILENCE_MS_MIN),
       responseBytesMax: RESPONSE_BYTES_MAX,
       partitionBytesMax: PARTITION_BYTES_MAX,
       movedBytesPerSecond: settings()['follower.replication.throttled.rate']
