@@ -306,9 +306,9 @@ export class Broker {
   }
 
   async #startStorage(cancelled: AbortSignal | null): Promise<Running> {
-    const { config, disk, prng, log } = this.#options
+    const { config } = this.#options
     const directories = this.#directories
-    const claimed = claimLogDirs({ ...config, disk, prng, log, opened: directories })
+    const claimed = await claimLogDirs({ ...this.#options, ...config, opened: directories })
     this.#clusterId = claimed.clusterId
     const isClean = directories.every(({ cleanStart }) => cleanStart)
     const { running, checks, begin } = await this.#openStorage(claimed)
@@ -321,7 +321,7 @@ export class Broker {
     const registration = {
       ...registrationOf(config, ownHost),
       isClean,
-      directoryIds: [...claimed.directoryIds.values()]
+      directoryIds: [...claimed.directoryIds.values(), ...claimed.formerIds]
     }
     await cluster.register({ ...registration, clusterId: claimed.clusterId })
     this.#adoptSettings(controller)
@@ -339,7 +339,7 @@ export class Broker {
     readonly begin: (goOn: () => void) => Promise<void>
   }> {
     const { config, log } = this.#options
-    const { home, directoryIds } = claimed
+    const { home } = claimed
     const directories = this.#directories
     const logProbe = this.#instruments.logs(bindLog(this.metrics, log.named('log'), this.#repeated))
     for (const { ignored } of directories) for (const file of ignored) logProbe.fileIgnored(file)
@@ -369,7 +369,7 @@ export class Broker {
       return Math.max(own, probing, partitions.syncRunningMs(directory, nowMs))
     })
     const checks = this.#createChecks(logProbe)
-    const parts = { logProbe, diskWatch, directoryIds, checks, peers, settingsOf: metadata.settingsOf }
+    const parts = { logProbe, diskWatch, claimed, checks, peers, settingsOf: metadata.settingsOf }
     const partitions: PartitionSet = this.#createPartitions(parts)
     const upkeep = openUpkeep({ ...common, directories, partitions, diskWatch, peers })
     const timelines = new GroupTimelines()
@@ -446,12 +446,12 @@ export class Broker {
   #createPartitions(parts: {
     readonly logProbe: LogProbe
     readonly diskWatch: DiskWatch
-    readonly directoryIds: ReadonlyMap<string, string>
+    readonly claimed: ClaimedDirectories
     readonly checks: LogChecks
     readonly peers: LiveCluster | null
     readonly settingsOf: LiveMetadata['settingsOf']
   }): PartitionSet {
-    const { logProbe, diskWatch, directoryIds, checks, peers, settingsOf } = parts
+    const { logProbe, diskWatch, claimed, checks, peers, settingsOf } = parts
     const { config, disk, clock, prng, log, onFatal } = this.#options
     return new PartitionSet({
       disk,
@@ -459,8 +459,8 @@ export class Broker {
       clock: peers?.clock.ofLogs ?? clock,
       nodeId: config.values['node.id'],
       directories: this.#directories,
-      idOf: ({ path }) => directoryIds.get(path) ?? '',
-      lostIds: new Set(config.values['log.dirs.lost']),
+      idOf: ({ path }) => claimed.directoryIds.get(path) ?? '',
+      lostIds: new Set([...config.values['log.dirs.lost'], ...claimed.formerIds]),
       stateOf: directory => diskWatch.stateOf(directory),
       buffers: this.#fetchPool,
       openFiles: this.#openFiles,

@@ -237,13 +237,18 @@ export class LiveCluster implements OtherBrokers, ReplicaSurvey {
       onPortTaken(taken, isNeeded)
     }
     membership.start()
-    if (quorum.status.voters.length === 0) await membership.enter(seeds)
+    // Without seeds, a member that has lost its log waits for the leader to connect.
+    if (quorum.status.voters.length === 0 && seeds.length > 0) {
+      await membership.enter(seeds)
+      // The log may have arrived meanwhile, and `enter` keeps a connection to one seed only.
+      if (quorum.members.length > 0) this.network.follow(quorum.members)
+    }
     void membership.comeBack(seeds)
     let hasSaid = false
     this.#goOn = () => {
       goOn()
       this.#refuseCopy()
-      if (!hasSaid) onWaiting(quorum.status.voters.filter(({ nodeId }) => nodeId !== this.#options.nodeId))
+      if (!hasSaid) onWaiting(quorum.status.voters.filter(each => each.directoryId !== this.#options.directoryId))
       hasSaid = true
     }
     await membership.caughtUp(this.#goOn)

@@ -10,6 +10,7 @@ import { type Commands, Controller, type ControllerOptions } from './controller/
 import type { ControllerProbe } from './controller/controller-probe.ts'
 import { ElectionWatch } from './controller/election-watch.ts'
 import type { TopicImage } from './controller/image.ts'
+import { ignoresCase } from './controller/meta-properties.ts'
 import { MetadataQuorum, type MetadataQuorumOptions } from './controller/metadata-quorum.ts'
 import { MetadataStore } from './controller/metadata-store.ts'
 import type { MetadataDecider } from './controller/metadata-stream.ts'
@@ -75,6 +76,7 @@ export function createMetadata(
     ['', String(options.nodeId)].some(name => metadata.image.configsOf('broker', name).has(setting))
   const controller = new Controller({
     ...options,
+    ignoresCase: [...options.directoryIds.keys()].some(path => ignoresCase(options.disk, path)),
     queue,
     store: metadata,
     defaults: () => ({

@@ -1,11 +1,12 @@
 // Opens and locks the broker's log directories; it starts without a broken one if the others suffice.
 import { resolve } from 'node:path'
-import { type Disk, DiskError, type Prng, replaceWhole } from '@streambus/base'
+import { type Clock, type Disk, DiskError, type Prng, replaceWhole } from '@streambus/base'
 import { LogDirectory } from '@streambus/storage-log'
 import type { ClusterConfig } from './config/cluster-settings.ts'
 import type { ConfigValues } from './config/schema.ts'
-import { claimDirectories, noteJournal, requireData } from './controller/meta-properties.ts'
+import { claimDirectories, noteJournal, readMetaProperties, requireData } from './controller/meta-properties.ts'
 import { holdsMetadata, type MetadataHome, metadataHome, refuseKafkaData } from './controller/metadata-home.ts'
+import { repairLostVote } from './controller/metadata-repair.ts'
 import { randomUuid } from './controller/uuid.ts'
 import type { Log } from './observability/log.ts'
 
@@ -15,6 +16,8 @@ export interface ClaimedDirectories {
   readonly clusterId: string
   /** By path. */
   readonly directoryIds: ReadonlyMap<string, string>
+  /** What the directory with the metadata was called before; the metadata may still assign partitions to these ids. */
+  readonly formerIds: readonly string[]
   /** Paths of those that had no data before. */
   readonly begun: ReadonlySet<string>
   readonly failedDirectories: readonly FailedDirectory[]
@@ -24,22 +27,43 @@ export interface ClaimedDirectories {
  * Opens `log.dirs` into `opened`, which the caller releases whatever happens, and claims them for this broker. Throws a
  * sentence for the operator.
  */
-export function claimLogDirs(options: {
+export async function claimLogDirs(options: ClaimOptions): Promise<ClaimedDirectories> {
+  const { prng, log, cluster } = options
+  const claimed = claim(options)
+  const { home, begun } = claimed
+  if (cluster.listener === null)
+    return { ...claimed, formerIds: readMetaProperties(options.disk, home.logDirectory)?.formerIds ?? [] }
+  const { directoryId, formerIds = [] } = await repairLostVote({
+    ...options,
+    home,
+    isJoining: cluster.isJoining,
+    isNewDirectory: begun.has(home.logDirectory),
+    newId: () => randomUuid(prng),
+    onDamage: what => log.error(what, { event: 'metadata_damaged' })
+  })
+  return { ...claimed, directoryIds: new Map(claimed.directoryIds).set(home.logDirectory, directoryId), formerIds }
+}
+
+interface ClaimOptions {
   readonly disk: Disk
+  readonly clock: Clock
   readonly prng: Prng
   readonly log: Log
   readonly values: ConfigValues
-  readonly cluster: Pick<ClusterConfig, 'isJoining' | 'seeds'>
+  readonly cluster: Pick<ClusterConfig, 'isJoining' | 'seeds' | 'listener'>
   readonly opened: LogDirectory[]
-}): ClaimedDirectories {
+  readonly onFatal: (error: DiskError) => void
+}
+
+function claim(options: ClaimOptions): Omit<ClaimedDirectories, 'formerIds'> {
   const { disk, prng, log, values, cluster, opened } = options
   refuseKafkaData(disk, values['log.dirs'])
   refuseLeft(disk, values['log.dirs'])
   if (values['log.dirs.require.data']) requireData(disk, values['log.dirs'])
   const failedDirectories = openDirectories(disk, values['log.dirs'], opened)
-  const home = metadataHome(disk, opened)
+  const home = metadataHome(disk, opened, cluster.isJoining)
   const directories = opened.map(({ path }) => path)
-  const { clusterId, directoryIds, begun } = claimDirectories({
+  const { clusterId, directoryIds, begun, restored } = claimDirectories({
     disk,
     directories,
     nodeId: values['node.id'],
@@ -57,6 +81,10 @@ export function claimLogDirs(options: {
     log.warn(message, { event: 'journal_missing', log_dir: resolve(directory.path) })
   }
   for (const { path, error } of failedDirectories) log.error(error, { event: 'log_dir_offline', log_dir: path })
+  for (const path of restored) {
+    const message = 'meta.properties was corrupt or missing, and is restored from meta.properties.copy'
+    log.error(message, { event: 'metadata_damaged', log_dir: resolve(path) })
+  }
   for (const path of begun) {
     const message =
       'a log directory was empty and is used as a new one. If it should have data, its disk may not be mounted'

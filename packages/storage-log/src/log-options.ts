@@ -84,6 +84,8 @@ export interface LogOptions {
   readonly syncsLater?: boolean
   /** How long `checkLog` took. Set only after `checkLog`: `cleanStart` then says nothing about the last stop. */
   readonly checkedMs?: number
+  /** False for an owner that checks the log's completeness itself: `lostRanges` is not kept on disk. Default true. */
+  readonly storesLostRanges?: boolean
   /** Buffers for reads. Default: a fresh one per read. */
   readonly buffers?: ReadBufferPool
   /** Of the log directory. Default: each sync is one of the log's own file. */

@@ -18,14 +18,16 @@ export class LostRanges {
   /** Why the file could not be read at open; null when it was intact or missing. */
   readonly problem: string | null
   readonly #disk: Disk
+  readonly #isStored: boolean
   #ranges: readonly LostRange[]
   #isSaved = true
 
   /** `names`: the directory's listing. Throws DiskError. */
-  constructor(disk: Disk, directory: string, names: readonly string[]) {
+  constructor(disk: Disk, directory: string, { names, isStored }: { names: readonly string[]; isStored: boolean }) {
+    this.#isStored = isStored
     this.#disk = disk
     this.path = `${directory}/${LOST_RANGES_FILE}`
-    const hasFile = names.includes(LOST_RANGES_FILE)
+    const hasFile = isStored && names.includes(LOST_RANGES_FILE)
     const { rows, problem } = hasFile ? readCheckpoint(disk, this.path, 2) : { rows: [], problem: null }
     this.problem = problem
     this.#ranges = rows.map(([from, until]) => ({ fromOffset: Number(from), untilOffset: Number(until) }))
@@ -60,7 +62,7 @@ export class LostRanges {
 
   /** Must precede whatever destroys the evidence. Durable when it returns. Throws DiskError. */
   save(): void {
-    if (this.#isSaved) return
+    if (this.#isSaved || !this.#isStored) return
     const rows = this.#ranges.map(range => `${range.fromOffset} ${range.untilOffset}`)
     writeCheckpoint(this.#disk, this.path, rows)
     this.#isSaved = true

@@ -213,10 +213,10 @@ const LOG_CONTROL = {
 async function configOf(id: number, seeds: readonly number[], settings: MachineOptions['settings']): Promise<Config> {
   const flags = {
     ...SETTINGS,
-    ...settings,
     'node.id': String(id),
     'cluster.listener': addressOf(id),
-    'cluster.join': seeds.map(addressOf).join(',')
+    'cluster.join': seeds.map(addressOf).join(','),
+    ...settings
   }
   const config = await loadConfig({ flags })
   return { ...config, listeners: [], protocols: [], advertised: [{ host: nameOf(id), port: PORT }] }

@@ -10,7 +10,7 @@ import { explicitConfigs, MIN_IN_SYNC } from './min-in-sync.ts'
 import type { MinInSyncPolicy } from './min-in-sync-policy.ts'
 import { placeReplicas } from './placement.ts'
 import type { ConfigResource, MetadataRecord } from './records.ts'
-import { collisionKey, nameProblem } from './topic-names.ts'
+import { collisionKey, NameCollisions, nameProblem } from './topic-names.ts'
 import { randomUuid } from './uuid.ts'
 
 export type { Refusal } from './command-queue.ts'
@@ -98,6 +98,8 @@ export interface ControllerOptions {
   readonly placement: () => Placement
   /** Why no more partitions fit on the disk now; null when they do. */
   readonly roomProblem: () => string | null
+  /** Whether names that differ only in case are one directory in log.dirs. Default false. */
+  readonly ignoresCase?: boolean
   /** What an alteration means for a resource that has these settings of its own now. */
   readonly configChanges: (alteration: ConfigAlteration, current: ReadonlyMap<string, string>) => ConfigChanges
   /** Why these topic settings cannot be; null when they can. */
@@ -193,7 +195,9 @@ export class Controller {
           createdPartitions: validateOnly ? 0 : partitions,
           place: this.#options.placement()
         }
-        const plans = topics.map(topic => this.#planTopic(topic, taken))
+        const collisions = new NameCollisions(this.#state.topics(), this.#options.ignoresCase === true)
+        for (const name of validateOnly ? (before?.names ?? []) : []) collisions.add(name)
+        const plans = topics.map(topic => this.#planTopic(topic, taken, collisions))
         const records = validateOnly ? [] : plans.flatMap(plan => ('records' in plan ? plan.records : []))
         return { records, answer: () => plans.map(plan => ('records' in plan ? created(plan.records) : plan)) }
       },
@@ -306,9 +310,15 @@ export class Controller {
     return { records: validateOnly ? [] : records }
   }
 
-  #planTopic(topic: NewTopic, taken: Taken): Refusal | { readonly records: MetadataRecord[] } {
+  #planTopic(
+    topic: NewTopic,
+    taken: Taken,
+    collisions: NameCollisions
+  ): Refusal | { readonly records: MetadataRecord[] } {
     const invalid = this.#nameRefusal(topic.name)
     if (invalid !== null) return invalid
+    const collision = collisions.problemOf(topic.name)
+    if (collision !== null) return refuse('INVALID_TOPIC_EXCEPTION', collision)
     const full = this.#options.roomProblem()
     if (full !== null) return refuse('KAFKA_STORAGE_ERROR', full)
     const key = collisionKey(topic.name)
@@ -320,6 +330,7 @@ export class Controller {
     if ('errorCode' in replicas) return replicas
     const id = randomUuid(this.#options.prng)
     taken.keys.add(key)
+    collisions.add(topic.name)
     taken.partitions += replicas.length
     return {
       records: [

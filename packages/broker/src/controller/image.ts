@@ -3,6 +3,7 @@ import { assert, unreachable } from '@streambus/base'
 import { RuleSet } from '../security/acl/rule-set.ts'
 import { QuotaTable } from '../security/quota/quota-table.ts'
 import { ScramTable } from '../security/sasl/scram-table.ts'
+import { DeletedTopics } from './deleted-topics.ts'
 import type { ConfigResource, MetadataRecord } from './records.ts'
 import { collisionKey } from './topic-names.ts'
 
@@ -92,6 +93,8 @@ export interface MetadataImage {
   readonly quotas: QuotaTable
   topicByName(name: string): TopicImage | undefined
   topicById(id: string): TopicImage | undefined
+  /** True only with evidence: false for an id that is unknown, or was deleted too long ago. */
+  wasDeleted(topicId: string): boolean
   topics(): Iterable<TopicImage>
   configsOf(resource: ConfigResource, name: string): ReadonlyMap<string, string>
   /** Those that have settings of their own; whether they exist is for their coordinator to say. */
@@ -128,6 +131,7 @@ export class MetadataState implements MetadataImage {
   readonly quotas = new QuotaTable()
   readonly #byName = new Map<string, TopicImage>()
   readonly #nameById = new Map<string, string>()
+  readonly #deleted = new DeletedTopics()
   readonly #nameByKey = new Map<string, string>()
   readonly #brokerConfigs = new Map<string, Map<string, string>>()
   readonly #groupConfigs = new Map<string, Map<string, string>>()
@@ -145,6 +149,10 @@ export class MetadataState implements MetadataImage {
   topicById(id: string): TopicImage | undefined {
     const name = this.#nameById.get(id)
     return name === undefined ? undefined : this.#byName.get(name)
+  }
+
+  wasDeleted(topicId: string): boolean {
+    return this.#deleted.has(topicId) && !this.#nameById.has(topicId)
   }
 
   topics(): Iterable<TopicImage> {
@@ -190,7 +198,9 @@ export class MetadataState implements MetadataImage {
    */
   records(): MetadataRecord[] {
     const records: MetadataRecord[] = []
-    if (this.clusterId !== '') records.push({ type: 'cluster', clusterId: this.clusterId })
+    const { ids: deletedTopicIds } = this.#deleted
+    const deleted = deletedTopicIds.length === 0 ? {} : { deletedTopicIds }
+    if (this.clusterId !== '') records.push({ type: 'cluster', clusterId: this.clusterId, ...deleted })
     if (this.protocolVersion > 0) records.push({ type: 'protocol-version', version: this.protocolVersion })
     const brokers = [...this.brokers.values()]
     for (const { isFenced: _, isStopping: __, isFull: ___, ...broker } of brokers) {
@@ -237,6 +247,7 @@ export class MetadataState implements MetadataImage {
       this.#byName,
       this.#nameById,
       this.#nameByKey,
+      this.#deleted,
       this.#drafts,
       this.#brokerConfigs,
       this.#groupConfigs
@@ -251,6 +262,7 @@ export class MetadataState implements MetadataImage {
     switch (record.type) {
       case 'cluster':
         this.clusterId = record.clusterId
+        for (const id of record.deletedTopicIds ?? []) this.#deleted.add(id)
         return null
       case 'protocol-version':
         this.protocolVersion = record.version
@@ -374,6 +386,7 @@ export class MetadataState implements MetadataImage {
     this.#byName.delete(topic.name)
     this.#drafts.delete(topic.name)
     this.#nameById.delete(topicId)
+    this.#deleted.add(topicId)
     this.#nameByKey.delete(collisionKey(topic.name))
     this.topicsVersion++
     return topic.name

@@ -1,8 +1,11 @@
 // Reads and writes meta.properties, the file that says which broker a log directory belongs to.
 import { resolve } from 'node:path'
-import { type Disk, readWhole, replaceWhole } from '@streambus/base'
+import { crc32c, type Disk, readWhole, replaceWhole } from '@streambus/base'
+import { isDiskFull } from '@streambus/storage-log'
 
 const FILE = 'meta.properties'
+/** Always of version 1. A format that this release must not open has to remove or replace it. */
+export const META_PROPERTIES_COPY = `${FILE}.copy`
 const VERSION = '1'
 /** With a journal. Releases that know of none must not start there: they would miss what only that has. */
 const JOURNAL_VERSION = '2'
@@ -14,22 +17,64 @@ export interface MetaProperties {
   readonly directoryId: string
   /** Addresses of the cluster that it was made to join. */
   readonly joins?: string
+  /** Ids that the directory had before its broker lost its Raft vote. The metadata may still name them. */
+  readonly formerIds?: readonly string[]
 }
 
 /** Whether a broker, ours or Kafka's, has claimed the directory. */
 export function hasMetaProperties(disk: Disk, directory: string): boolean {
-  return disk.exists(`${directory}/${FILE}`)
+  return [FILE, META_PROPERTIES_COPY].some(name => disk.exists(`${directory}/${name}`))
+}
+
+/** Whether the file system of a claimed directory is case-insensitive, as those of macOS and Windows are by default. */
+export function ignoresCase(disk: Disk, directory: string): boolean {
+  return disk.exists(`${directory}/${FILE.toUpperCase()}`)
 }
 
 /**
- * Null when the directory is new. Throws when the file is there and cannot be believed: the data might be another
- * broker's.
+ * From the copy if the file is corrupt or missing. Null when the directory is new. Throws when the file is there and
+ * neither can be believed: the data might be another broker's.
  */
 export function readMetaProperties(disk: Disk, directory: string): MetaProperties | null {
   const path = `${directory}/${FILE}`
-  if (!disk.exists(path)) return null
+  const text = readText(disk, path)
+  const properties = parse(text) ?? parse(readText(disk, `${directory}/${META_PROPERTIES_COPY}`))
+  if (properties !== null || text === null) return properties
+  throw new Error(`${path} is damaged or of another version; restore it, or start on an empty log.dirs`)
+}
+
+/** Durable when it returns. */
+export function writeMetaProperties(disk: Disk, directory: string, properties: MetaProperties): void {
+  replaceWhole(disk, `${directory}/${FILE}`, Buffer.from(print(properties)))
+  if (disk.exists(`${directory}/${META_PROPERTIES_COPY}`)) saveCopy(disk, directory, properties)
+}
+
+function readText(disk: Disk, path: string): string | null {
+  return disk.exists(path) ? readWhole(disk, path).toString('utf8') : null
+}
+
+/** The checksum comes before what it covers, so that a shortened file does not look like one of an earlier release. */
+function print(properties: MetaProperties): string {
+  return `version=${VERSION}\nchecksum=${checksumOf(properties)}\n${identityLines(properties)}`
+}
+
+function identityLines({ clusterId, nodeId, directoryId, joins, formerIds }: MetaProperties): string {
+  const own = `cluster.id=${clusterId}\nnode.id=${nodeId}\ndirectory.id=${directoryId}\n`
+  const former = formerIds === undefined ? '' : `former.directory.ids=${formerIds.join(',')}\n`
+  return `${own}${former}${joins === undefined ? '' : `cluster.join=${joins}\n`}`
+}
+
+/** It leaves out the version, which earlier releases change in place. */
+function checksumOf(properties: MetaProperties): string {
+  return crc32c(Buffer.from(identityLines(properties)))
+    .toString(16)
+    .padStart(8, '0')
+}
+
+/** Null for a missing or corrupt file. Kafka and earlier releases write no checksum. */
+function parse(text: string | null): MetaProperties | null {
   const entries = new Map<string, string>()
-  for (const line of readWhole(disk, path).toString('utf8').split('\n')) {
+  for (const line of text?.split('\n') ?? []) {
     const at = line.indexOf('=')
     if (!line.startsWith('#') && at > 0) entries.set(line.slice(0, at), line.slice(at + 1))
   }
@@ -37,19 +82,45 @@ export function readMetaProperties(disk: Disk, directory: string): MetaPropertie
   const directoryId = entries.get('directory.id') ?? ''
   const nodeId = entries.get('node.id') ?? ''
   const isKnown = entries.get('version') === VERSION || entries.get('version') === JOURNAL_VERSION
-  if (!isKnown || clusterId === '' || directoryId === '' || !/^\d{1,10}$/.test(nodeId)) {
-    throw new Error(`${path} is damaged or of another version; restore it, or start on an empty log.dirs`)
-  }
+  if (!isKnown || clusterId === '' || directoryId === '' || !/^\d{1,10}$/.test(nodeId)) return null
   const joins = entries.get('cluster.join')
-  return { clusterId, nodeId: Number(nodeId), directoryId, ...(joins !== undefined && { joins }) }
+  const formerIds = entries.get('former.directory.ids')?.split(',')
+  const optional = { ...(joins !== undefined && { joins }), ...(formerIds !== undefined && { formerIds }) }
+  const properties = { clusterId, nodeId: Number(nodeId), directoryId, ...optional }
+  const checksum = checksumOf(properties)
+  return (entries.get('checksum') ?? checksum) === checksum ? properties : null
 }
 
-/** Durable when it returns. */
-export function writeMetaProperties(disk: Disk, directory: string, properties: MetaProperties): void {
-  const { clusterId, nodeId, directoryId, joins } = properties
-  const own = `version=${VERSION}\ncluster.id=${clusterId}\nnode.id=${nodeId}\ndirectory.id=${directoryId}\n`
-  const text = joins === undefined ? own : `${own}cluster.join=${joins}\n`
-  replaceWhole(disk, `${directory}/${FILE}`, Buffer.from(text))
+/** The first copy is not synced: if a power cut tears it, the next start writes it again. */
+function saveCopy(disk: Disk, directory: string, properties: MetaProperties): void {
+  const path = `${directory}/${META_PROPERTIES_COPY}`
+  const [found, wanted] = [readText(disk, path), print(properties)]
+  if (found === wanted) return
+  if (found !== null) return replaceWhole(disk, path, Buffer.from(wanted))
+  const file = disk.open(path, { create: true })
+  try {
+    file.write([Buffer.from(wanted)], 0)
+  } finally {
+    file.close()
+  }
+}
+
+/** Gives the file a checksum and a copy, or restores it from the copy. True: it was corrupt or missing. */
+function protect(disk: Disk, directory: string, properties: MetaProperties): boolean {
+  const text = readText(disk, `${directory}/${FILE}`)
+  const isDamaged = parse(text) === null
+  if (isDamaged) writeMetaProperties(disk, directory, properties)
+  try {
+    if (!isDamaged && text?.includes('\nchecksum=') === false) {
+      const version = /^version=.*$/m.exec(text)?.[0] ?? ''
+      replaceWhole(disk, `${directory}/${FILE}`, Buffer.from(print(properties).replace(/^.*/, version)))
+    }
+    saveCopy(disk, directory, properties)
+  } catch (error) {
+    // A broker has to start on a full disk; the next start tries again.
+    if (!isDiskFull(error)) throw error
+  }
+  return isDamaged
 }
 
 /** Before a log directory gets a journal, and after it has lost it. Durable when it returns. False: it was noted. */
@@ -79,6 +150,8 @@ export function claimDirectories(options: {
   readonly clusterId: string
   readonly directoryIds: ReadonlyMap<string, string>
   readonly begun: readonly string[]
+  /** Those whose file was restored from its copy. */
+  readonly restored: readonly string[]
 } {
   const { disk, directories, nodeId, newId } = options
   const found = directories.map(directory => ({ directory, properties: readMetaProperties(disk, directory) }))
@@ -100,13 +173,15 @@ export function claimDirectories(options: {
   // Only now: a refused start must not have claimed anything.
   const joining = options.joins === undefined ? {} : { joins: options.joins }
   const directoryIds = new Map<string, string>()
+  const restored: string[] = []
   for (const { directory, properties } of found) {
-    const directoryId = properties?.directoryId ?? newId()
-    if (properties === null) writeMetaProperties(disk, directory, { clusterId, nodeId, directoryId, ...joining })
-    directoryIds.set(directory, directoryId)
+    const own = properties ?? { clusterId, nodeId, directoryId: newId(), ...joining }
+    if (properties === null) writeMetaProperties(disk, directory, own)
+    if (protect(disk, directory, own)) restored.push(directory)
+    directoryIds.set(directory, own.directoryId)
   }
   const begun = found.filter(({ properties }) => properties === null).map(({ directory }) => directory)
-  return { clusterId, directoryIds, begun }
+  return { clusterId, directoryIds, begun, restored }
 }
 
 /** Throws for directories without data of a broker, before anything is written: for `log.dirs.require.data`. */

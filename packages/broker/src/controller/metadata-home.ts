@@ -2,10 +2,11 @@
 import type { Disk } from '@streambus/base'
 import { type LogDirectory, METADATA_DIRECTORY } from '@streambus/storage-log'
 import type { FormerMetadataPlace } from './former-metadata.ts'
-import { hasMetaProperties, readMetaProperties } from './meta-properties.ts'
+import { hasMetaProperties, META_PROPERTIES_COPY, readMetaProperties } from './meta-properties.ts'
 
 /** Of format 1, where it looked like a partition. An older release refuses to start without it. */
 const FORMER_DIRECTORY = `${METADATA_DIRECTORY}-0`
+const FROM_CLUSTER = 'If other brokers have the metadata, name them in cluster.join: this broker then fetches it'
 
 export interface MetadataHome {
   readonly directory: string
@@ -28,9 +29,10 @@ export function holdsMetadata(disk: Disk, { path }: LogDirectory): boolean {
 /**
  * Where the metadata log is: in the log directory that holds it, whatever its place in `log.dirs`; in the first one
  * of a new broker. Throws when partitions or an identity are there and the metadata is not: starting without it would
- * set all partitions aside as unknown, or forget the topics of a directory that is not mounted.
+ * set all partitions aside as unknown, or forget the topics of a directory that is not mounted. A broker that `isJoining`
+ * fetches it from its cluster instead.
  */
-export function metadataHome(disk: Disk, directories: readonly LogDirectory[]): MetadataHome {
+export function metadataHome(disk: Disk, directories: readonly LogDirectory[], isJoining = false): MetadataHome {
   const holders = directories.filter(directory => holdsMetadata(disk, directory))
   const [holder, second] = holders
   if (holder !== undefined && second !== undefined) {
@@ -38,10 +40,10 @@ export function metadataHome(disk: Disk, directories: readonly LogDirectory[]): 
   }
   if (holder !== undefined) return homeIn(disk, holder, directories)
   const used = directories.find(isUsed) ?? directories.find(({ path }) => readMetaProperties(disk, path) !== null)
-  if (used !== undefined) {
+  if (used !== undefined && !isJoining) {
     const what = isUsed(used) ? 'holds partitions' : 'belongs to a broker that has run (meta.properties)'
     const missing = `${used.path} ${what}, but no entry of log.dirs holds ${METADATA_DIRECTORY}`
-    throw new Error(`${missing}: add the log directory that does, or start on an empty one`)
+    throw new Error(`${missing}: add the log directory that does, or start on an empty one. ${FROM_CLUSTER}`)
   }
   const [first] = directories as [LogDirectory]
   // Before the directories get their identity: a crash in between must not look like metadata that is gone.
@@ -60,7 +62,7 @@ const FILES_OF_KAFKA = ['bootstrap.checkpoint', 'replication-offset-checkpoint']
 export function refuseKafkaData(disk: Disk, paths: readonly string[]): void {
   const holdsMetadataOfKafka = (path: string): boolean => disk.exists(`${path}/${FORMER_DIRECTORY}/quorum-state`)
   // Beside metadata of ours these files are what somebody has left there.
-  const names = [METADATA_DIRECTORY, FORMER_DIRECTORY]
+  const names = [METADATA_DIRECTORY, FORMER_DIRECTORY, META_PROPERTIES_COPY]
   const isOurs = paths.some(path => names.some(name => disk.exists(`${path}/${name}`)))
   const holdsFilesOfKafka = (path: string): boolean =>
     !isOurs && hasMetaProperties(disk, path) && FILES_OF_KAFKA.some(name => disk.exists(`${path}/${name}`))
@@ -95,7 +97,9 @@ function homeIn(disk: Disk, directory: LogDirectory, all: readonly LogDirectory[
       const used = all.find(isUsed)
       if (used === undefined) return
       const missing = `${used.path} holds partitions, but the metadata in ${directory.path}/${METADATA_DIRECTORY} is gone`
-      throw new Error(`${missing}: restore it from a copy of this log directory, or start on an empty one`)
+      throw new Error(
+        `${missing}: restore it from a copy of this log directory, or start on an empty one. ${FROM_CLUSTER}`
+      )
     },
     refuseIfJoining() {
       const { joins } = readMetaProperties(disk, directory.path) ?? {}

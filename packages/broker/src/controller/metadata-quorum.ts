@@ -183,7 +183,8 @@ export class MetadataQuorum implements MetadataStream {
     if (network === null) this.#refuseWithoutOthers()
     network?.attach(driver)
     if (network !== null) this.#tick()
-    if (network === null || isAlone(driver.raft.membership, opened.identity.id)) await started.promise
+    const leadsAlone = isAlone(driver.raft.membership, opened.identity.id) && !driver.raft.isRecovering
+    if (network === null || leadsAlone) await started.promise
     isStarted = true
     // Not before: until now it was the only copy.
     home.removeFormer()
@@ -322,11 +323,18 @@ export class MetadataQuorum implements MetadataStream {
     )
   }
 
-  /** Partitions come after records about them: without any record, the log is not there any more. */
+  /**
+   * Partitions come after records about them: without any record, the log is not there any more. A member of a cluster
+   * fetches it again, and opens no partition until it has caught up.
+   */
   #refuseIfLost({ storage, stored, pieces }: OpenedStorage): void {
-    if (stored.entries.length > 0 || pieces.length > 0) return
+    const { home, network = null, isJoining = false } = this.#options
+    const isRecovering = stored.recoverTo !== null
+    if (network !== null && (isJoining || isRecovering)) return
     try {
-      this.#options.home.refuseIfUsed()
+      if (stored.entries.length === 0 && pieces.length === 0) home.refuseIfUsed()
+      if (isRecovering)
+        throw new Error(`${home.directory} lacks entries that only other brokers have: set cluster.listener`)
     } catch (error) {
       storage.closeUnclean()
       throw error

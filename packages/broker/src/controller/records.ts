@@ -10,7 +10,8 @@ import type { ScramCredential, ScramMechanism } from '../security/sasl/scram-cre
 
 /** What the metadata log holds. The state of the cluster is these records, applied in order. */
 export type MetadataRecord =
-  | { readonly type: 'cluster'; readonly clusterId: string }
+  /** `deletedTopicIds`: in snapshots only, oldest first. */
+  | { readonly type: 'cluster'; readonly clusterId: string; readonly deletedTopicIds?: readonly string[] }
   /** Every broker supports this inter-broker protocol version, and may use it from now on. */
   | { readonly type: 'protocol-version'; readonly version: number }
   /** A broker has started. `isClean`: its last stop lost nothing, so its leaderships simply go on. */

@@ -1,8 +1,12 @@
 // Checks whether a topic name is valid and whether it collides with another.
+import { SCHEMAS_TOPIC } from '@streambus/schema-registry/log'
+
 const NAME = /^[a-zA-Z0-9._-]+$/
 const NAME_LENGTH_MAX = 249
 /** Its directory would be that of the metadata log. */
 const METADATA_TOPIC = '__cluster_metadata'
+/** Its directories would have the names of the journal files. */
+const JOURNAL_TOPIC = '.journal'
 
 export const OFFSETS_TOPIC = '__consumer_offsets'
 export const TRANSACTIONS_TOPIC = '__transaction_state'
@@ -14,6 +18,7 @@ export function nameProblem(name: string): string | null {
   if (name === '') return 'a topic name must not be empty'
   if (name === '.' || name === '..') return `a topic must not be named "${name}"`
   if (name === METADATA_TOPIC) return `${METADATA_TOPIC} is an internal topic of the broker`
+  if (name === JOURNAL_TOPIC) return `${JOURNAL_TOPIC} is reserved for files of the broker`
   if (name.length > NAME_LENGTH_MAX)
     return `a topic name has at most ${NAME_LENGTH_MAX} characters; this one has ${name.length}`
   return NAME.test(name) ? null : 'a topic name consists of letters, digits, ".", "_" and "-"'
@@ -22,4 +27,35 @@ export function nameProblem(name: string): string | null {
 /** Names that differ only in "." and "_" collide in metric names, as in Kafka. */
 export function collisionKey(name: string): string {
   return name.replaceAll('.', '_')
+}
+
+/** The broker creates these topics when it first needs them, so no other topic may take their place. */
+const RESERVED = [...INTERNAL_TOPICS, SCHEMAS_TOPIC]
+
+/** Finds the collisions of new topic names with reserved ones, and on a case-insensitive file system with all others. */
+export class NameCollisions {
+  /** By name in lower case; null where case matters. */
+  readonly #byFolded: Map<string, string> | null
+
+  /** `topics` is read only if `ignoresCase`. */
+  constructor(topics: Iterable<{ readonly name: string }>, ignoresCase: boolean) {
+    const names = ignoresCase ? [...RESERVED, METADATA_TOPIC, JOURNAL_TOPIC, ...Array.from(topics, nameOf)] : null
+    this.#byFolded = names === null ? null : new Map(names.map(name => [name.toLowerCase(), name]))
+  }
+
+  /** Why a new topic cannot have this name; null when it can. */
+  problemOf(name: string): string | null {
+    const reserved = RESERVED.find(each => each !== name && each === collisionKey(name))
+    if (reserved !== undefined) return `${name} collides with ${reserved}: "." and "_" are the same in metric names`
+    const other = this.#byFolded?.get(name.toLowerCase()) ?? name
+    return other === name ? null : `${name} collides with ${other}: the file system of log.dirs ignores case`
+  }
+
+  add(name: string): void {
+    this.#byFolded?.set(name.toLowerCase(), name)
+  }
+}
+
+function nameOf({ name }: { readonly name: string }): string {
+  return name
 }

@@ -73,7 +73,7 @@ const quotaEntity = struct({ user: optional(nullable(string)), clientId: optiona
 
 /** Metadata records by wire name. The controller writes one only when the cluster's version has reached `since`. */
 export const RECORDS = {
-  cluster: { since: 0, shape: struct({ clusterId: string }) },
+  cluster: { since: 0, shape: struct({ clusterId: string, deletedTopicIds: optional(array(string)) }) },
   'protocol-version': { since: 1, shape: struct({ version: number }) },
   broker: { since: 0, shape: struct({ ...broker, epoch: optional(number) }) },
   'broker-state': { since: 0, shape: struct(brokerState) },

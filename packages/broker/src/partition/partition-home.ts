@@ -1,5 +1,5 @@
 // Finds the log directory of a partition from the metadata, and refuses to start it anew if its log is missing.
-import { type Disk, parentOf } from '@streambus/base'
+import { type Disk, DiskError, parentOf } from '@streambus/base'
 import type { LogDirectory } from '@streambus/storage-log'
 import type { PartitionImage, TopicImage } from '../controller/image.ts'
 import { readTopicId, setAside } from './partition-files.ts'
@@ -48,11 +48,20 @@ export interface PartitionHomesOptions {
   readonly onStray: (directory: string) => void
 }
 
+/** For the directory of an earlier topic with the same name. */
+export interface Deletions {
+  wasDeleted(topicId: string): boolean
+  /** The directory has been renamed to `path`, and is to be removed. */
+  onDeleted(path: string, topicId: string): void
+}
+
 /** Finds the log directory of a partition; the metadata has the last word (KIP-858). */
 export class PartitionHomes {
   readonly #options: PartitionHomesOptions
+  readonly #deletions: Deletions | null
 
-  constructor(options: PartitionHomesOptions) {
+  constructor(options: PartitionHomesOptions, deletions: Deletions | null = null) {
+    this.#deletions = deletions
     this.#options = options
   }
 
@@ -95,11 +104,21 @@ export class PartitionHomes {
       const path = directory.partitionPath(topic.name, index)
       if (!disk.exists(path)) return []
       const id = readTopicId(disk, path)
+      if (id !== topic.id && this.#deletions?.wasDeleted(id ?? '') === true) return this.#delete(path, id ?? '')
+      if (id !== topic.id) refuseOtherCase(disk, path)
       if (id === null || isSameTopic(id, topic.id)) return [{ directory, isThere: true, hasTopicId: id === topic.id }]
-      // An older topic of this name whose deletion was not finished, or metadata that was lost: kept for a person.
+      // A corrupt id, or a topic that the metadata does not know: quarantined.
       this.#setAside(path, id)
       return []
     })
+  }
+
+  #delete(path: string, topicId: string): [] {
+    const { disk } = this.#options
+    const aside = setAside(disk, path, topicId, 'deleted')
+    disk.syncDirectory(parentOf(path))
+    this.#deletions?.onDeleted(aside, topicId)
+    return []
   }
 
   #setAside(path: string, topicId: string): void {
@@ -116,4 +135,17 @@ export class PartitionHomes {
     const wayOut = `if it is lost for good, set log.dirs.lost=${directoryId}, and its partitions start again, empty`
     return new PartitionMissing(`${what}: mount it again or add it to log.dirs, and restart; ${wayOut}`)
   }
+}
+
+/**
+ * On a case-insensitive file system, `path` may lead to the directory of a topic whose name differs only in case. Throws
+ * DiskError, so that the partition is opened once the other topic is gone.
+ */
+function refuseOtherCase(disk: Disk, path: string): void {
+  const name = path.slice(path.lastIndexOf('/') + 1)
+  const names = disk.list(parentOf(path)).map(entry => entry.name)
+  if (names.includes(name)) return
+  const other = names.find(each => each.toLowerCase() === name.toLowerCase())
+  const message = `${path} is the directory ${other}, because the file system ignores case: delete one of the two topics`
+  throw new DiskError({ code: 'EEXIST', operation: 'mkdir', path, message })
 }

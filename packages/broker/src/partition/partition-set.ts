@@ -24,6 +24,7 @@ import { applyRole, endCopy, type Held, type ReplicationHost } from './held-part
 import { inTurns } from './in-turns.ts'
 import { LateSyncs } from './late-syncs.ts'
 import type { Leadership } from './leadership.ts'
+import { setAsideLeftovers } from './leftover-directories.ts'
 import { OFFLINE_REPORT, reportReplica, reportUnreadable } from './log-report.ts'
 import { NewPartitions } from './new-partitions.ts'
 import { PartitionCopy } from './partition-copy.ts'
@@ -113,12 +114,16 @@ export class PartitionSet {
   readonly #deleted: DeletedPartitions
   /** Partitions of deleted topics whose directories have their names still, by topic id. */
   readonly #retiring = new Map<string, number>()
+  #image: MetadataImage | null = null
   #isClosed = false
 
   constructor(options: PartitionSetOptions) {
     this.#options = options
     this.lateSyncs = new LateSyncs(options.clock)
-    this.#homes = new PartitionHomes(options)
+    this.#homes = new PartitionHomes(options, {
+      wasDeleted: topicId => this.#image?.wasDeleted(topicId) === true,
+      onDeleted: (path, topicId) => this.#deleted.add(path, topicId)
+    })
     this.#new = new NewPartitions(options)
     this.#in = new Map(options.directories.map(directory => [directory, new Set()]))
     const isStalled = (path: string): boolean => {
@@ -287,6 +292,7 @@ export class PartitionSet {
    * of this one; `close` ends it. Partitions that are not open yet are unknown to `find`.
    */
   *applySteps(image: MetadataImage, topics: Iterable<string>): Generator<void, void> {
+    this.#image = image
     for (const name of topics) {
       const wanted = image.topicByName(name)
       const present = this.#byName.get(name)
@@ -342,22 +348,10 @@ export class PartitionSet {
 
   /** The same, a partition per step. */
   *straySteps(image: MetadataImage): Generator<void, void> {
-    const { disk, directories, nodeId, onStray } = this.#options
+    const { disk, directories } = this.#options
+    const isHeld = (topic: string, index: number): boolean => this.#byName.get(topic)?.partitions[index] !== undefined
     for (const directory of directories) {
-      const strays: string[] = []
-      for (const { topic, partition, path } of directory.partitions()) {
-        yield
-        const present = image.topicByName(topic)
-        const replicas = present?.partitions[partition]?.replicas
-        if (replicas?.includes(nodeId) === true) continue
-        const id = readTopicId(disk, path)
-        // It has moved to other brokers, and the end of this one came first.
-        if (replicas !== undefined && id === present?.id) setAside(disk, path, id, 'deleted')
-        // Without an id it is none of ours: the metadata log, or a directory that a person made.
-        else if (id !== null) strays.push(setAside(disk, path, id, 'stray'))
-      }
-      if (strays.length > 0) disk.syncDirectory(directory.path)
-      for (const stray of strays) onStray(stray)
+      yield* setAsideLeftovers(directory, { ...this.#options, image, isHeld })
       for (const { path, topicId } of findDeleted(disk, directory.path)) this.#deleted.add(path, topicId)
     }
   }

@@ -86,3 +86,38 @@ test('a directory with a journal is not for releases that know of none, until a 
   noteJournal(disk, '/a', false)
   expect(line()).toBe('version=1')
 })
+
+describe('damage to the file of a claimed directory', () => {
+  const path = '/a/meta.properties'
+
+  test('no flipped bit, cut or deletion changes the identity, and the next claim restores the file', () => {
+    const disk = new MemoryDisk()
+    claim(disk)
+    const [expected, bytes] = [readMetaProperties(disk, '/a'), readWhole(disk, path)]
+    for (let bit = 0; bit < bytes.length * 8; bit++) {
+      for (const damage of [
+        () => disk.flipBit(path, bit >> 3, bit & 7),
+        () => replaceWhole(disk, path, bytes.subarray(0, bit >> 3)),
+        () => disk.unlink(path)
+      ]) {
+        replaceWhole(disk, path, bytes)
+        damage()
+        claim(disk)
+        disk.unlink(`${path}.copy`)
+        expect(readMetaProperties(disk, '/a'), `bit ${bit}`).toEqual(expected)
+        claim(disk)
+      }
+    }
+  })
+
+  test('a file of an earlier release gets a checksum and a copy, and keeps its version', () => {
+    const disk = new MemoryDisk()
+    disk.makeDirectory('/a')
+    replaceWhole(disk, path, Buffer.from('version=2\ncluster.id=c\nnode.id=1\ndirectory.id=d\n'))
+    claim(disk)
+    const text = readWhole(disk, path).toString()
+    expect(text).toMatch(/^version=2\n/)
+    replaceWhole(disk, path, Buffer.from(text.replace('directory.id=d', 'directory.id=e')))
+    expect(readMetaProperties(disk, '/a')?.directoryId).toBe('d')
+  })
+})

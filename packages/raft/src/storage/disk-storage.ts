@@ -103,7 +103,7 @@ export class DiskStorage implements RaftStorage {
     const snapshots = new SnapshotStore(options.snapshots ?? new FileDatabase(disk, `${directory}/snapshots`))
     const copy = new LogCopy(disk, clock, `${directory}/log.copy`)
     const { latest, isDamaged: isSnapshotDamaged } = await snapshots.open()
-    const found = readVote(voteFile)
+    const found = voteFile.tryRead()
     // Without a vote, what is there must be that of a single voter, or it could vote twice.
     const unknown = { ...identity, term: 0, vote: null, recoverTo: null, isAlone: true }
     const vote = found === null || found instanceof VoteUnreadable ? unknown : found
@@ -269,7 +269,9 @@ export class DiskStorage implements RaftStorage {
   #keepVote(vote: VoteState | null, restart: SnapshotInfo | null, entries: readonly Entry[]): void {
     const known = this.#vote
     const membership = membershipIn(entries) ?? restart?.membership
-    const isStillAlone = membership === undefined ? known.isAlone : isAlone(known.id, membership)
+    // A founder that fetches its log again passes through the time when it was the only voter.
+    const isStillAlone =
+      membership === undefined ? known.isAlone : known.recoverTo === null && isAlone(known.id, membership)
     const next = { ...known, ...vote, isAlone: isStillAlone }
     this.#isTermInLog &&= isStillAlone && next.vote === known.id
     if (this.#isTermInLog) this.#vote = next
@@ -329,9 +331,9 @@ function begin({ founding, identity }: DiskStorageOptions, { log, recoverTo }: O
 
 function keptVote(vote: StoredVote, { snapshot, entries, recoverTo, term }: Begun): StoredVote {
   const last = entries.at(-1) ?? snapshot
-  const isSingle = isAlone(vote.id, membershipIn(entries) ?? snapshot.membership)
-  // The file of a single voter does not have each of its terms, but its log has.
-  return { ...vote, recoverTo, isAlone: isSingle, term: isSingle ? Math.max(vote.term, last.term, term) : vote.term }
+  const isSingle = recoverTo === null && isAlone(vote.id, membershipIn(entries) ?? snapshot.membership)
+  // The file of a single voter does not have each of its terms, nor has that of a new member with an old log.
+  return { ...vote, recoverTo, isAlone: isSingle, term: Math.max(vote.term, last.term, term) }
 }
 
 interface Kept {
@@ -356,15 +358,6 @@ function differs(found: StoredVote, kept: StoredVote): boolean {
 function isNoRoom(error: unknown): error is Error {
   const cause = error instanceof AppendRefused ? error.cause : error
   return cause instanceof DiskError && isShortage(cause)
-}
-
-function readVote(file: VoteFile): StoredVote | VoteUnreadable | null {
-  try {
-    return file.read()
-  } catch (error) {
-    if (error instanceof VoteUnreadable) return error
-    throw error
-  }
 }
 
 function membershipIn(entries: readonly Entry[]): Membership | undefined {

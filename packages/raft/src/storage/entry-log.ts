@@ -69,6 +69,7 @@ export class EntryLog {
         config: CONFIG,
         probe: withoutFalseAlarms(options.probe ?? SILENT_LOG_PROBE),
         cleanStart: false,
+        storesLostRanges: false,
         ...(isNew ? { logStartOffset: options.beginsAt } : {}),
         recoveryPoint: this.#mark.offset,
         lowerRecoveryPoint: offset => {
@@ -92,6 +93,11 @@ export class EntryLog {
     const mark = new DurableMark(disk, markPath(directory))
     mark.close()
     return mark.offset - 1
+  }
+
+  /** Whether the log or its durable mark exists. */
+  static hasTraces(disk: Disk, directory: string): boolean {
+    return disk.exists(directory) || disk.exists(markPath(directory))
   }
 
   /** The log is not there any more, and nothing is expected of the next one. */

@@ -1,6 +1,6 @@
 // Fits the log to the latest snapshot at a start. What cannot be read is set aside, never deleted.
 import type { Clock, Disk, DiskError } from '@streambus/base'
-import { LogCorrupt, type LogProbe } from '@streambus/storage-log'
+import { findLastBatch, LogCorrupt, type LogProbe } from '@streambus/storage-log'
 import type { Entry, Position, SnapshotInfo } from '../core/entry.ts'
 import { NOBODY } from '../core/membership.ts'
 import { EntryLog } from './entry-log.ts'
@@ -90,7 +90,8 @@ export class Opening {
     const entries = log.readFrom(log.firstIndex)
     const snapshot = beforeFounding(entries)
     if (entries.length === 0 && vote.isAlone && isBegun) throw this.#corrupt('there is neither a log nor a snapshot')
-    if (entries.length > 0 && log.firstIndex > snapshot.index + 1) throw this.#gap(log.firstIndex)
+    // A single voter's empty log may begin anywhere: its founding was interrupted.
+    if ((entries.length > 0 || !vote.isAlone) && log.firstIndex > snapshot.index + 1) throw this.#gap(log.firstIndex)
     return { log, entries, snapshot, recoverTo: vote.recoverTo }
   }
 
@@ -169,7 +170,9 @@ export class Opening {
     const { disk, onDamage } = this.#options
     const { vote, voteFile, isSnapshotDamaged } = this.#known
     const snapshot = this.#snapshot
-    const reach = EntryLog.reachOf(disk, this.#directory)
+    // After a power cut the mark may be behind, and it may be damaged itself.
+    const lastStored = (findLastBatch(disk, this.#directory)?.endOffset ?? 0) - 1
+    const reach = Math.max(EntryLog.reachOf(disk, this.#directory), lastStored)
     const recoverTo = { index: Math.max(reach, vote.recoverTo?.index ?? 0, snapshot.index), term: vote.term }
     // Before anything moves: a crash in between must not leave a voter that has forgotten.
     voteFile.write({ ...vote, recoverTo })

@@ -49,6 +49,16 @@ export class VoteFile {
     return JSON.parse(json) as StoredVote
   }
 
+  /** As `read`, but returns VoteUnreadable. */
+  tryRead(): StoredVote | VoteUnreadable | null {
+    try {
+      return this.read()
+    } catch (error) {
+      if (error instanceof VoteUnreadable) return error
+      throw error
+    }
+  }
+
   unreadable(): VoteUnreadable {
     return new VoteUnreadable(this.#path)
   }

@@ -33,6 +33,7 @@ export interface RecoverOptions {
   readonly onChecked?: (bytes: number) => void
   /** See LogOptions. */
   readonly syncsLater?: boolean
+  readonly storesLostRanges?: boolean
   /** Called before a segment is quarantined: its records no longer count as durable. */
   readonly lowerRecoveryPoint: (offset: number) => void
 }
@@ -80,7 +81,7 @@ export function recoverLog(options: RecoverOptions): RecoveredLog {
   )
   const epochs = new EpochCache(disk, `${directory}/${EPOCH_CHECKPOINT}`)
   const snapshots = new SnapshotFiles(disk, directory, plan.snapshots)
-  const lost = new LostRanges(disk, directory, names)
+  const lost = new LostRanges(disk, directory, { names, isStored: options.storesLostRanges ?? true })
   const files = { epochs, snapshots, lost, gaps: new CompactionGaps(disk, directory, names) }
   const active = segments.at(-1)
   if (active === undefined) {

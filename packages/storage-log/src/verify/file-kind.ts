@@ -50,6 +50,7 @@ const NAMED: ReadonlyMap<string, StoredFileKind> = new Map([
   [PURGED_OFFSET_FILE, 'other'],
   ['partition.metadata', 'other'],
   ['meta.properties', 'other'],
+  ['meta.properties.copy', 'other'],
   ['bootstrap.checkpoint', 'other'],
   ['quorum-state', 'other'],
   ['.lock', 'other'],

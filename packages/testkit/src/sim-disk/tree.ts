@@ -61,6 +61,7 @@ export class DiskTree {
 
   create(path: string): MemoryInode {
     const { directory, name } = this.#parent(path, 'open')
+    checkName(name, 'open', path)
     const inode = new MemoryInode(this.#fileCount++, this.sequence)
     this.#change(`create ${path}`, [{ directory, name, node: inode }])
     return inode
@@ -73,6 +74,7 @@ export class DiskTree {
       at = `${at}/${name}`
       let next = node.entries.get(name)
       if (next === undefined) {
+        checkName(name, 'mkdir', path)
         next = new MemoryDirectory()
         this.#change(`mkdir ${at}`, [{ directory: node, name, node: next }])
       }
@@ -84,6 +86,7 @@ export class DiskTree {
   rename(from: string, to: string): void {
     const source = this.#parent(from, 'rename')
     const target = this.#parent(to, 'rename')
+    checkName(target.name, 'rename', to)
     const node = source.directory.entries.get(source.name)
     if (node === undefined) throw failure('ENOENT', 'rename', from)
     this.#change(`rename ${from} → ${to}`, [
@@ -230,4 +233,11 @@ function put(names: Map<string, MemoryNode>, { name, node }: Effect): void {
 
 function parts(path: string): string[] {
   return path.split('/').filter(name => name !== '')
+}
+
+/** The limit of ext4, XFS, APFS and NTFS. */
+const NAME_BYTES_MAX = 255
+
+function checkName(name: string, operation: string, path: string): void {
+  if (Buffer.byteLength(name) > NAME_BYTES_MAX) throw failure('ENAMETOOLONG', operation, path)
 }

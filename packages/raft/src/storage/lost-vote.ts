@@ -1,0 +1,77 @@
+// Detects a node that no longer knows its term and vote, and lets it continue as a new member.
+import { LogCorrupt, SILENT_LOG_PROBE } from '@streambus/storage-log'
+import type { Entry, Membership, SnapshotInfo } from '../core/entry.ts'
+import { isVoter } from '../core/membership.ts'
+import { EntryLog } from './entry-log.ts'
+import { FileDatabase } from './file-database.ts'
+import { LogCopy } from './log-copy.ts'
+import { Opening, type OpeningOptions } from './opening.ts'
+import { SnapshotStore } from './snapshot-store.ts'
+import { type Identity, VoteFile, VoteUnreadable } from './vote-file.ts'
+
+export interface LostVoteOptions extends Pick<OpeningOptions, 'disk' | 'clock' | 'directory' | 'onFatal' | 'onDamage'> {
+  readonly identity: Identity
+}
+
+/**
+ * `kept`: `DiskStorage.open` decides; that includes a single voter, which needs no vote. `lost`: the node is one of
+ * several members and must not use its id again. `empty`: nothing is stored, so the node is new or has lost everything.
+ */
+export type VoteStatus = 'kept' | 'lost' | 'empty'
+
+/** For snapshots in files. Costs one small read unless the vote or the log is missing. Throws DiskError. */
+export async function voteStatus(options: LostVoteOptions): Promise<VoteStatus> {
+  const { disk, directory, identity } = options
+  const found = new VoteFile(disk, `${directory}/vote`).tryRead()
+  const hasLog = EntryLog.hasTraces(disk, `${directory}/log`)
+  if (found !== null && !(found instanceof VoteUnreadable)) {
+    if (found.isAlone || found.cluster !== identity.cluster) return 'kept'
+    // Without the log and its durable mark, nothing says which entries the node has acknowledged.
+    return hasLog && found.id === identity.id ? 'kept' : 'lost'
+  }
+  // Only a single voter has a copy of its log.
+  if (found === null && disk.exists(`${directory}/log.copy`)) return 'kept'
+  if (found === null && !hasLog && !disk.exists(`${directory}/snapshots`)) return 'empty'
+  try {
+    const { voters } = await storedMembership(options)
+    if (voters.length === 0) return 'empty'
+    return voters.length === 1 && isVoter({ voters, learners: [] }, identity.id) ? 'kept' : 'lost'
+  } catch (error) {
+    if (error instanceof LogCorrupt) return 'kept'
+    throw error
+  }
+}
+
+/**
+ * A node that forgot its vote could vote twice in a term, or acknowledge a deposed leader's entries. Under an id that
+ * was never used it has promised nothing, and the leader adds it like any new member. Its log and snapshots stay: they
+ * are valid whoever holds them. Durable when it returns. Throws DiskError.
+ */
+export function becomeNewMember({
+  disk,
+  directory,
+  identity
+}: Pick<LostVoteOptions, 'disk' | 'directory' | 'identity'>): void {
+  new VoteFile(disk, `${directory}/vote`).write({ ...identity, term: 0, vote: null, recoverTo: null, isAlone: false })
+}
+
+/** Opens the log as a single voter would, which never writes the vote. Throws LogCorrupt, DiskError. */
+async function storedMembership(options: LostVoteOptions): Promise<Membership> {
+  const { disk, clock, directory, identity } = options
+  const { latest, isDamaged } = await new SnapshotStore(new FileDatabase(disk, `${directory}/snapshots`)).open()
+  const known = {
+    voteFile: new VoteFile(disk, `${directory}/vote`),
+    vote: { ...identity, term: 0, vote: null, recoverTo: null, isAlone: true },
+    snapshot: latest?.info ?? null,
+    isSnapshotDamaged: isDamaged,
+    isBegun: isDamaged,
+    copy: new LogCopy(disk, clock, `${directory}/log.copy`)
+  }
+  const { log, entries, snapshot } = new Opening({ ...options, probe: SILENT_LOG_PROBE }, known).open()
+  log.closeUnclean()
+  return latestMembership(entries, snapshot)
+}
+
+function latestMembership(entries: readonly Entry[], snapshot: SnapshotInfo): Membership {
+  return entries.findLast(entry => entry.kind === 'membership')?.membership ?? snapshot.membership
+}

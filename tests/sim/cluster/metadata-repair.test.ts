@@ -1,0 +1,108 @@
+// Damage to the metadata log, the identity or the journal of one broker heals without an operator.
+import { readWhole } from '@streambus/base'
+import { expect, test } from 'vitest'
+import type { Damage, Target } from '../../safety/damage.ts'
+import type { PartitionRef } from '../../safety/session.ts'
+import { forceSnapshot } from './force-snapshot.ts'
+import { withSimCluster } from './scripted.ts'
+import type { SimCluster, StopKind } from './sim-cluster.ts'
+
+const METADATA = '/data/__cluster_metadata'
+const KINDS = ['flip', 'truncate', 'delete'] as const
+const LIMIT = { timeout: 120_000 }
+
+/** A replicated partition, and one that only `victim` has. */
+async function withRecords(cluster: SimCluster, victim: number): Promise<PartitionRef[]> {
+  const topic = await cluster.admin.createTopic({ name: 'shared', assignment: [cluster.ids] })
+  const own = await cluster.admin.createTopic({ name: 'own', assignment: [[victim]] })
+  const partitions = [topic, own].map(each => ({ topic: each, index: 0 }))
+  for (const partition of partitions) await cluster.produce(partition, ['a', 'b'])
+  return partitions
+}
+
+function damageOf(cluster: SimCluster, victim: number, target: Target, kind: (typeof KINDS)[number]): Damage | null {
+  const { path, isDirectory } = target
+  if (kind === 'delete') return { kind, path }
+  const usedBytes = isDirectory
+    ? 0
+    : readWhole(cluster.machine(victim).disk, path).findLastIndex(byte => byte !== 0) + 1
+  if (usedBytes === 0) return null
+  const position = cluster.random.below(usedBytes)
+  return kind === 'flip' ? { kind, path, position, bit: cluster.random.below(8) } : { kind, path, sizeBytes: position }
+}
+
+interface Round {
+  readonly victim: number
+  readonly how: StopKind
+  readonly isFullStop: boolean
+  readonly partitions: readonly PartitionRef[]
+  /** Of the path; the last match is damaged. */
+  readonly file: RegExp
+  readonly kind: (typeof KINDS)[number]
+}
+
+async function damageAndHeal(cluster: SimCluster, { victim, how, isFullStop, partitions, file, kind }: Round) {
+  const stopped = isFullStop ? cluster.ids : [victim]
+  await cluster.stop(how, ...stopped)
+  const target = cluster.files(victim).findLast(({ path }) => file.test(path))
+  const damage = target === undefined ? null : damageOf(cluster, victim, target, kind)
+  if (damage !== null) cluster.damage(victim, damage)
+  cluster.start(...stopped)
+  await cluster.healed()
+  for (const partition of partitions) {
+    expect((await cluster.read(partition, victim)).records.map(({ value }) => value)).toEqual(['a', 'b'])
+  }
+  expect(cluster.files(victim).filter(({ path }) => path.endsWith('-stray'))).toEqual([])
+}
+
+const LOG_FILES = [
+  /metadata\/log\/\d+\.log$/,
+  /log\/leader-epoch-checkpoint$/,
+  /log\.durable$/,
+  /\/vote$/,
+  /metadata\/log$/
+]
+const SNAPSHOT_FILES = [/manifest\./, /piece\./, /log\/log-start-offset$/, /snapshots$/]
+const OTHER_FILES = [/meta\.properties$/, /\.journal-\d$/, /__cluster_metadata$/]
+
+test.for([
+  { brokers: 3, victim: 1, how: 'kill', isFullStop: true, hasSnapshot: false },
+  { brokers: 3, victim: 2, how: 'graceful', isFullStop: false, hasSnapshot: true },
+  { brokers: 2, victim: 2, how: 'kill', isFullStop: false, hasSnapshot: false }
+] as const)('any file of broker $victim of $brokers, full stop $isFullStop, snapshot $hasSnapshot', LIMIT, setup =>
+  withSimCluster({ brokers: setup.brokers }, async cluster => {
+    const partitions = await withRecords(cluster, setup.victim)
+    if (setup.hasSnapshot) await forceSnapshot(cluster)
+    const hasSnapshot = cluster.files(setup.victim).some(({ path }) => path.includes('manifest.'))
+    expect(hasSnapshot).toBe(setup.hasSnapshot)
+    for (const file of [...(hasSnapshot ? SNAPSHOT_FILES : []), ...LOG_FILES, ...OTHER_FILES]) {
+      for (const kind of KINDS) await damageAndHeal(cluster, { ...setup, partitions, file, kind })
+    }
+  })
+)
+
+test('a broker without cluster.join is repaired by the leader that connects to it', LIMIT, () => {
+  const settings: Record<string, string> = {}
+  return withSimCluster({ brokers: 3, settings }, async cluster => {
+    const partitions = await withRecords(cluster, 1)
+    settings['cluster.join'] = ''
+    for (const file of LOG_FILES) {
+      await damageAndHeal(cluster, { victim: 1, how: 'kill', isFullStop: false, partitions, file, kind: 'delete' })
+    }
+  })
+})
+
+test.for(['vote', 'log', ''])('a voter that lost "%s" does not elect one that lacks committed entries', LIMIT, name =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    await cluster.stop('graceful', 3)
+    await cluster.admin.createTopic({ name: 'committed', assignment: [[1, 2]] })
+    await cluster.stop('kill', 1, 2)
+    cluster.damage(2, { kind: 'delete', path: `${METADATA}/${name}`.replace(/\/$/, '') })
+    cluster.start(2, 3)
+    await cluster.sleep(10_000)
+    expect([2, 3].map(id => cluster.machine(id).running?.quorum.status.leader ?? null)).toEqual([null, null])
+    cluster.start(1)
+    await cluster.healed()
+    expect(cluster.image.topicByName('committed')).toBeDefined()
+  })
+)
