@@ -29,8 +29,8 @@ export function holdsMetadata(disk: Disk, { path }: LogDirectory): boolean {
 /**
  * Where the metadata log is: in the log directory that holds it, whatever its place in `log.dirs`; in the first one
  * of a new broker. Throws when partitions or an identity are there and the metadata is not: starting without it would
- * set all partitions aside as unknown, or forget the topics of a directory that is not mounted. A broker that `isJoining`
- * fetches it from its cluster instead.
+ * set all partitions aside as unknown, or forget the topics of a directory that is not mounted. A broker that
+ * `isJoining` fetches it from its cluster instead.
  */
 export function metadataHome(disk: Disk, directories: readonly LogDirectory[], isJoining = false): MetadataHome {
   const holders = directories.filter(directory => holdsMetadata(disk, directory))

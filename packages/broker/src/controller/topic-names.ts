@@ -1,6 +1,4 @@
 // Checks whether a topic name is valid and whether it collides with another.
-import { SCHEMAS_TOPIC } from '@streambus/schema-registry/log'
-
 const NAME = /^[a-zA-Z0-9._-]+$/
 const NAME_LENGTH_MAX = 249
 /** Its directory would be that of the metadata log. */
@@ -30,9 +28,9 @@ export function collisionKey(name: string): string {
 }
 
 /** The broker creates these topics when it first needs them, so no other topic may take their place. */
-const RESERVED = [...INTERNAL_TOPICS, SCHEMAS_TOPIC]
+const RESERVED = [...INTERNAL_TOPICS]
 
-/** Finds the collisions of new topic names with reserved ones, and on a case-insensitive file system with all others. */
+/** Finds collisions of new topic names with reserved ones, and on a case-insensitive file system with all others. */
 export class NameCollisions {
   /** By name in lower case; null where case matters. */
   readonly #byFolded: Map<string, string> | null

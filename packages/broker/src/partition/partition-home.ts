@@ -138,8 +138,8 @@ export class PartitionHomes {
 }
 
 /**
- * On a case-insensitive file system, `path` may lead to the directory of a topic whose name differs only in case. Throws
- * DiskError, so that the partition is opened once the other topic is gone.
+ * On a case-insensitive file system, `path` may lead to the directory of a topic whose name differs only in case.
+ * Throws DiskError, so that the partition is opened once the other topic is gone.
  */
 function refuseOtherCase(disk: Disk, path: string): void {
   const name = path.slice(path.lastIndexOf('/') + 1)

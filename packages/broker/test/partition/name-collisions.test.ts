@@ -44,7 +44,7 @@ test('names that differ in case are two topics on a case-sensitive file system',
 })
 
 test('the journal files and the internal topics keep their names', async () => {
-  const names = ['.journal', '__consumer.offsets', '_.transaction_state', '.schemas']
+  const names = ['.journal', '__consumer.offsets', '_.transaction_state']
   expect(await create(await started(new MemoryDisk()), ...names)).toEqual(names.map(() => INVALID))
 })
 
