@@ -256,7 +256,7 @@ class FetchCall implements FetchWatcher {
         bytesAtOnce: Math.max(0, bytesAtOnce - wholeBudgetBytes + budgetBytes)
       }
       const { answer, read } = this.#read(want, limits)
-      if (reportsMissing(answer)) this.#doubt(want.leader, answer)
+      if (reportsMissing(answer)) this.#doubt(want, answer)
       responses[want.topicIndex]?.partitions.push(answer)
       if (typeof want.leader !== 'string') want.leader.replica.probe.fetchAnswered(answer.errorCode)
       if (read === null) continue
@@ -269,11 +269,13 @@ class FetchCall implements FetchWatcher {
     return { errorCode: Errors.NONE.code, sessionId: 0, responses, ...this.#leaders(responses) }
   }
 
-  /** Only the current leader knows that records are missing. A follower may lag, or be resyncing. */
-  #doubt(leader: Want['leader'], response: PartitionAnswer): void {
-    if (!(leader instanceof Leadership)) {
+  /** Only the current leader knows that records are missing. A follower knows only which ones were deleted. */
+  #doubt({ leader, request }: Want, response: PartitionAnswer): void {
+    if (leader instanceof Leadership) {
+      if (leader.inSync !== null) this.#unconfirmed.push({ leader, response })
+    } else if (typeof leader !== 'string' && request.fetchOffset >= leader.replica.log.logStartOffset) {
       Object.assign(response, NO_DIVERGENCE, { errorCode: Errors.NOT_LEADER_OR_FOLLOWER.code })
-    } else if (leader.inSync !== null) this.#unconfirmed.push({ leader, response })
+    }
   }
 
   #leaders(responses: readonly TopicAnswer[]): Pick<Input<FetchResponse>, 'nodeEndpoints'> {

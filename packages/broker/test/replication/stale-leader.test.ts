@@ -106,11 +106,14 @@ describe.each(Object.entries(SAYS))('when the cluster says %s', (word, { isUpToD
   })
 })
 
-test('a follower sends a consumer to the leader instead of reporting an offset out of range', async () => {
+test('a follower sends a consumer to the leader unless its offset was deleted', async () => {
   const clock = new ManualClock()
   const copy = new PartitionCopy(newReplica(clock).replica)
   const partitions = { leader: () => 'NOT_LEADER_OR_FOLLOWER', copy: () => copy }
   const handler = fetchHandler({ partitions, clock, probe: SILENT_PARTITION_PROBE, bytesMax: () => 1_000 } as never)
   const response = await handler.handle({ ...fetchOf([AHEAD]), rackId: 'a' }, context as never)
   expect(lastOf(response)?.errorCode).toBe(Errors.NOT_LEADER_OR_FOLLOWER.code)
+  copy.replica.restartAt(AHEAD.fetchOffset + 1)
+  const deleted = await handler.handle({ ...fetchOf([AHEAD]), rackId: 'a' }, context as never)
+  expect(lastOf(deleted)?.errorCode).toBe(Errors.OFFSET_OUT_OF_RANGE.code)
 })
