@@ -67,6 +67,7 @@ export function createMetadata(
     directoryId,
     network: peers?.network ?? null,
     isJoining: peers?.isJoining ?? false,
+    protocolVersion: (): number => metadata.image.protocolVersion,
     lostVoters: new Set(settings()['cluster.voters.lost'])
   })
   const metadata = new MetadataStore(clock)

@@ -10,7 +10,8 @@ export function checkBatchSize(sizeBytes: number, origin: AppendOrigin, config: 
     const message = `a batch of ${sizeBytes} bytes is larger than max.message.bytes (${maxMessageBytes})`
     throw new AppendRefused('MESSAGE_TOO_LARGE', message)
   }
-  if (sizeBytes > segmentBytes) {
+  // Raft limits its entries itself, and cannot take back one that it has proposed.
+  if (sizeBytes > segmentBytes && origin !== 'raft') {
     const message = `a batch of ${sizeBytes} bytes is larger than segment.bytes (${segmentBytes})`
     throw new AppendRefused('RECORD_LIST_TOO_LARGE', message)
   }

@@ -174,3 +174,11 @@ limitTest('the largest batch, in a transaction with the longest id', async (clus
   expect(await cluster.admin.deleteTopic(topic)).toBe('NONE')
   await restart(cluster)
 })
+
+limitTest('a metadata batch as large as the failover of 100,000 partitions', async cluster => {
+  const quorums = cluster.ids.flatMap(id => cluster.machine(id).running?.quorum ?? [])
+  const name = 'x'.repeat(300 * 100_000)
+  const leader = quorums.find(({ status }) => status.role === 'leader') ?? expect.fail('there is a controller')
+  await leader.propose([{ type: 'config', resource: 'group', name, key: 'k', value: null }])
+  await restart(cluster)
+})

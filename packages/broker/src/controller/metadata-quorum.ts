@@ -28,6 +28,10 @@ import { SentSnapshots } from './sent-snapshots.ts'
 
 /** The log behind the last snapshot is read at each start, and is in memory. */
 const SNAPSHOT_AFTER_BYTES = 1024 * 1024
+/** A broker's failover is one entry, with 230 to 300 bytes for each of up to 100,000 partitions. */
+const ENTRY_BYTES_MAX = 48 * 1024 * 1024
+/** A release of protocol version 0 exits on an entry whose batch exceeds a segment of its metadata log. */
+const VERSION_0_ENTRY_BYTES_MAX = 16 * 1024 * 1024 - 1024
 const RECORDS_PER_PIECE = 1_000
 const TICK_MS = 50
 const HAND_OVER_MS_MAX = 1_000
@@ -63,6 +67,8 @@ export interface MetadataQuorumOptions {
   readonly network?: MemberNetwork | null
   /** A new broker waits to become a member of a cluster that exists. Default: it begins one. */
   readonly isJoining?: boolean
+  /** Of the cluster, now. Default: 0. */
+  readonly protocolVersion?: () => number
   /** Ids of log directories of members that are lost for good [cluster.voters.lost]. */
   readonly lostVoters?: ReadonlySet<string>
 }
@@ -164,6 +170,7 @@ export class MetadataQuorum implements MetadataStream {
       prng,
       snapshotAfterBytes: SNAPSHOT_AFTER_BYTES,
       keepEntries: 0,
+      limits: { commandBytesMax: ENTRY_BYTES_MAX },
       send: message => network?.send(message),
       onLeading(term) {
         quorumProbe?.elected()
@@ -267,10 +274,13 @@ export class MetadataQuorum implements MetadataStream {
   async propose(records: readonly MetadataRecord[]): Promise<void> {
     if (this.#running === null) throw new ProposalRefused('NOT_CONTROLLER', 'the metadata log is not open')
     const { driver } = this.#running
+    const command = this.#codec.encodeAll(records)
+    const isVersion0 = (this.#options.protocolVersion?.() ?? 0) === 0
+    if (isVersion0 && command.length > VERSION_0_ENTRY_BYTES_MAX) throw refusalFor('too-large')
     this.#pendingCount++
     try {
       const outcome = await new Promise<Outcome<void>>(resolve => {
-        driver.propose(this.#codec.encodeAll(records), resolve)
+        driver.propose(command, resolve)
       })
       if (!outcome.isDone) throw refusalFor(outcome.why)
     } finally {

@@ -300,3 +300,10 @@ describe('metadata of format 1', () => {
     }
   })
 })
+
+test('at protocol version 0, an entry that such a broker could not store is rejected', async () => {
+  const { quorum, store } = await open(new MemoryDisk())
+  await expect(quorum.propose([topic('x'.repeat(8 * 1024 * 1024))])).rejects.toThrow('too-large')
+  await quorum.propose([topic('t')])
+  expect(store.image.topicCount).toBe(1)
+})
