@@ -53,7 +53,7 @@ export const CLUSTER_BUGS: readonly Bug[] = [
     "settings.flushPolicy !== 'os' || log.durableEndOffset >= log.logEndOffset"
   ]),
   bug('c11', 'records are committed that one disk has', 'broker/src/partition/in-sync-set.ts', [
-    'if (this.size < this.minInSync(minInsync)) return -1',
+    'if (this.size < this.minInSync(minInsync) || this.#hasEligible) return -1',
     ''
   ]),
   bug('c12', 'a broker joins the in-sync set before it has caught up', 'broker/src/partition/in-sync-set.ts', [

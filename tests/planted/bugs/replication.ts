@@ -46,7 +46,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     'follower.isJoining'
   ]),
   bug('p10', 'records are committed by fewer replicas than the topic wants', 'partition/in-sync-set.ts', [
-    'if (this.size < this.minInSync(minInsync)) return -1',
+    'if (this.size < this.minInSync(minInsync) || this.#hasEligible) return -1',
     ''
   ]),
   rareBug(

@@ -290,7 +290,7 @@ class ProduceCall {
 
   /** What is wrong before anybody looks at the records; null: nothing. */
   #refusalOf(leader: Leadership, records: Buffer): PartitionAnswer | null {
-    const { index, settings, directory } = leader.replica
+    const { index, directory } = leader.replica
     if (records.length < RECORDS_START) {
       return this.#refused(index, Errors.INVALID_RECORD.code, 'records are missing or shorter than a batch header')
     }

@@ -33,7 +33,8 @@ test.each<Row>([
   ['an ISR member that is no replica', LED, { isr: [1, 9] }, 'alter_in_sync', /broker 9 is not/],
   ['a new leader in the old epoch', LED, { leader: 2 }, 'elect_leaders', /new leader epoch/],
   ['a stale record', LED, { partitionEpoch: 6 }, 'assign_directories', /epoch decreases/]
-])('%s', (_, before, change, event, expected) => {
+])('%s', (...row) => {
+  const [, before, change, event, expected] = row
   const reason = changeViolation(before, { ...before, partitionEpoch: 8, ...change }, { event, minInSync: 2 })
   expect(reason).toEqual(expected === null ? null : expect.stringMatching(expected))
 })

@@ -1,7 +1,6 @@
 // Acts that make alerts on clients fire: bad connections, and producers with wrong sequences or epochs.
 import { connectionScenarios } from '../../../../tools/drill/connections.ts'
 import { mustRun } from '../../../../tools/drill/run-cli.ts'
-import { untilAborted } from '../../../../tools/drill/scenario.ts'
 import { type Act, drillOn } from '../act.ts'
 import { RawClient } from '../raw-client.ts'
 import { steadily } from '../steady.ts'
