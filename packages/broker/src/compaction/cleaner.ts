@@ -147,7 +147,7 @@ export class LogCleaner {
     const { log } = partition
     const before = log.sizeBytes
     const { truncationCount } = partition
-    const { logStartOffset } = log
+    const input = { ...this.#inputOf(round), purgeLimit: partition.purgeLimit }
     const isTruncated = (): boolean => partition.truncationCount !== truncationCount
     let isWhole = true
     const onGroup = (group: CleanedGroup): void => {
@@ -165,14 +165,13 @@ export class LogCleaner {
     probe.started()
     try {
       const { bytesPerSecond } = settings()
-      const input = { ...this.#inputOf(round), purgeLimit: partition.purgeLimit }
       const result = await runner.run({ input, bytesPerSecond, onGroup })
       if (result.outcome !== 'done' || !isWhole || isTruncated() || partition.isGone || this.#isStopped) return false
       home.saveFirstDirtyOffset(partition.topic, partition.index, result.endOffset)
       probe.compacted(partition, result.stats, Math.max(0, before - log.sizeBytes))
       return true
     } catch (error) {
-      const hasLostInput = isTruncated() || log.logStartOffset !== logStartOffset
+      const hasLostInput = isTruncated() || input.segments.some(({ endOffset }) => endOffset <= log.logStartOffset)
       if (!hasLostInput || !isMissingInput(error)) this.#failed(partition, error as Error)
       return false
     } finally {
@@ -196,7 +195,7 @@ export class LogCleaner {
   #failed(partition: Replica, error: Error): void {
     if (partition.isGone || this.#isStopped) return
     if (!(error instanceof DiskError)) this.#giveUp(partition, error)
-    else if (error.operation === 'read') this.#giveUp(partition, error)
+    else if (error.operation === 'read' || error.code === 'ENOENT') this.#giveUp(partition, error)
     else if (isShortage(error)) this.#options.probe.failed(partition, error, false)
     else this.#options.onFatal(error)
   }

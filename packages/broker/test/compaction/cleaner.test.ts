@@ -189,6 +189,25 @@ test('a log that was cut while a round ran keeps nothing of the round', async ()
   await cleaner.stop()
 })
 
+test('a round whose deleted segments retention removes meanwhile is repeated', async () => {
+  const plane = await openCompacted()
+  fill(plane)
+  await plane.settle()
+  const log = plane.partitions.find('orders', 0)?.log as Log
+  log.deleteRecordsBefore(30)
+  const inner = inlineRunner(plane.disk, plane.clock)
+  const run: CompactionRunner['run'] = job => {
+    log.applyRetention(plane.clock.wallMs())
+    return inner.run(job)
+  }
+  const { cleaner, seen, pass } = cleanerOf(plane, { runner: { ...inner, run } })
+  cleaner.start()
+  await pass()
+  await pass()
+  expect(seen).toMatchObject({ compacted: ['orders-0'], failed: [], fatal: [] })
+  await cleaner.stop()
+})
+
 // The later ones may lack the tombstone of a record that is still in the one left out.
 test('when a round leaves one group out, none of the later ones comes in', async () => {
   const plane = await openCompacted()
@@ -224,6 +243,7 @@ test.each([
   { error: new DiskError({ code: 'ENOSPC', operation: 'write', path: '/x' }), failed: 2, isFinal: false, fatal: 0 },
   { error: new DiskError({ code: 'EIO', operation: 'read', path: '/x' }), failed: 1, isFinal: true, fatal: 0 },
   { error: new DiskError({ code: 'EIO', operation: 'fdatasync', path: '/x' }), failed: 0, isFinal: false, fatal: 2 },
+  { error: new DiskError({ code: 'ENOENT', operation: 'open', path: '/x' }), failed: 1, isFinal: true, fatal: 0 },
   { error: new CompactionFailed('out of memory'), failed: 1, isFinal: true, fatal: 0 }
 ])('$error.message: tried again, given up or fatal', async ({ error, failed, isFinal, fatal }) => {
   const plane = await openCompacted()

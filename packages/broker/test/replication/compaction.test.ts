@@ -27,7 +27,7 @@ describe('tombstones and markers', () => {
     for (const id of [1, 2]) await partition.purge(id, [2])
     expect([partition.records(1), partition.records(2)]).toEqual([KEPT, KEPT])
     // Everything else is still compacted.
-    expect(partition.node(1).firstDirtyOffset).toBe(partition.leadership.replica.log.activeSegment.baseOffset)
+    expect(partition.node(2).firstDirtyOffset).toBe(partition.node(2).replica.log.activeSegment.baseOffset)
     for (const id of BROKERS) await partition.purge(id, [3, 2])
     for (const id of BROKERS) expect(partition.records(id)).toEqual(['later=fine', 'marker'])
     expect(partition.events).toEqual([])
