@@ -156,9 +156,8 @@ test('planted: the first replica that restarts is elected', () => {
       fc.integer({ min: 2, max: 4 }),
       steps,
       orders,
-      fc.nat(),
-      fc.nat(),
-      (count, history, order, bad, keep) => {
+      fc.tuple(fc.nat(), fc.nat()),
+      (count, history, order, [bad, keep]) => {
         const replicas = [1, 2, 3, 4].slice(0, count)
         const model = new Model(replicas, 2)
         for (const [each, at] of history) model.step(each, 1 + (at % count))

@@ -91,7 +91,7 @@ test('an RPC that a controller of version 0 does not know fails at once, without
     reached: async () => {},
     timeoutMs: () => 30_000
   })
-  const local = { raiseVersion: async (_: { version: number; validateOnly: boolean }) => ({ errorCode: 0 }) }
+  const local = { raiseVersion: async (_request: { version: number; validateOnly: boolean }) => ({ errorCode: 0 }) }
   const raised = route.through(local, ['raiseVersion']).raiseVersion({ version: 1, validateOnly: false })
   calls.told('2-d', pack(['error', 1, 'NOT_CONTROLLER', 'this version does not know raiseVersion']))
   await expect(raised).rejects.toMatchObject({ errorName: 'UNSUPPORTED_VERSION', message: /broker 2 .* upgrade it/ })
