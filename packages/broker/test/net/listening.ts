@@ -57,14 +57,14 @@ export async function listen(
   execute: Execute,
   limits: Partial<ListenerLimits> = {},
   clock = requestClock,
-  address = ADDRESS
+  overrides: Partial<ListenerOptions> = {}
 ) {
   const answerBudget = new AnswerBudget(ANSWER_BYTES_MAX)
   const { counts, probe } = tally()
   const reasons: string[] = []
   const listener = new Listener({
     name: 'PLAINTEXT',
-    ...address,
+    ...ADDRESS,
     authenticate: null,
     port: 0,
     nextConnectionId: () => 1,
@@ -81,7 +81,8 @@ export async function listen(
       opened() {},
       closed: (_peer, { detail }) => void (detail === 'closed by the peer' || reasons.push(detail)),
       rejected() {}
-    }
+    },
+    ...overrides
   })
   const { port } = await listener.start()
   cleanups.push(() => listener.stop(100))

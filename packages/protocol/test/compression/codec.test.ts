@@ -115,3 +115,10 @@ test('thousands of tiny zstd frames are refused, because each costs a decoder', 
   const frames = Array.from({ length: 10_000 }, () => compress('zstd', Buffer.from('x')))
   expect(() => decompress('zstd', Buffer.concat(frames), LIMIT)).toThrow('more than 64 frames')
 })
+
+test('64 zstd frames are the limit', () => {
+  const frames = (count: number) =>
+    Buffer.concat(Array.from({ length: count }, () => compress('zstd', Buffer.from('x'))))
+  expect(decompress('zstd', frames(64), LIMIT)).toHaveLength(64)
+  expect(() => decompress('zstd', frames(65), LIMIT)).toThrow('more than 64 frames')
+})
