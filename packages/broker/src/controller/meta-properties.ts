@@ -91,18 +91,10 @@ function parse(text: string | null): MetaProperties | null {
   return (entries.get('checksum') ?? checksum) === checksum ? properties : null
 }
 
-/** The first copy is not synced: if a power cut tears it, the next start writes it again. */
 function saveCopy(disk: Disk, directory: string, properties: MetaProperties): void {
   const path = `${directory}/${META_PROPERTIES_COPY}`
-  const [found, wanted] = [readText(disk, path), print(properties)]
-  if (found === wanted) return
-  if (found !== null) return replaceWhole(disk, path, Buffer.from(wanted))
-  const file = disk.open(path, { create: true })
-  try {
-    file.write([Buffer.from(wanted)], 0)
-  } finally {
-    file.close()
-  }
+  const text = print(properties)
+  if (readText(disk, path) !== text) replaceWhole(disk, path, Buffer.from(text))
 }
 
 /** Gives the file a checksum and a copy, or restores it from the copy. True: it was corrupt or missing. */

@@ -21,9 +21,9 @@ export async function repairLostVote(options: MetadataRepairOptions): Promise<Me
   const { disk, home, isJoining, isNewDirectory, newId, onDamage } = options
   const { directory, logDirectory } = home
   const before = readMetaProperties(disk, logDirectory) as MetaProperties
-  if (isNewDirectory || home.former !== null) return before
+  if (home.former !== null) return before
   const status = await voteStatus({ ...options, directory, identity: identityOf(before) })
-  if (status === 'kept' || (status === 'empty' && !isJoining)) return before
+  if (status === 'kept' || (status === 'empty' && (isNewDirectory || !isJoining))) return before
   const after = { ...before, directoryId: newId(), formerIds: [...(before.formerIds ?? []), before.directoryId] }
   // In this order, a crash in between finds the vote lost again.
   writeMetaProperties(disk, logDirectory, after)

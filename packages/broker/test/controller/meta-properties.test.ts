@@ -93,6 +93,8 @@ describe('damage to the file of a claimed directory', () => {
   test('no flipped bit, cut or deletion changes the identity, and the next claim restores the file', () => {
     const disk = new MemoryDisk()
     claim(disk)
+    disk.syncDirectory('/')
+    disk.crash()
     const [expected, bytes] = [readMetaProperties(disk, '/a'), readWhole(disk, path)]
     for (let bit = 0; bit < bytes.length * 8; bit++) {
       for (const damage of [
