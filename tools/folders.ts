@@ -52,6 +52,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'packages/cli/src': 'The command line; main.ts is its process',
   'packages/cli/src/acl': 'Access rules, as tools see them',
   'packages/cli/src/backup': 'Copies of log directories',
+  'packages/cli/src/backup/cluster': 'Backups of a whole cluster over the network, and their restore',
   'packages/cli/src/brokers': 'How a cluster is, what is wrong with it, and moves of partitions between brokers',
   'packages/cli/src/commands': 'One file for each command',
   'packages/cli/src/consume': 'Reads records and prints them',

@@ -58,9 +58,12 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'broker/copied-metadata',
     // Shows where partitions would go before they do.
     'broker/replica-plan',
+    // A restore writes the metadata of a new cluster before it starts.
+    'broker/restored-metadata',
     'protocol',
     'protocol/consumer-protocol',
     'protocol/records',
+    'protocol/transaction-records',
     'schema-registry/codec',
     'schema-registry/typescript',
     'storage-log',

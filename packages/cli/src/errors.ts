@@ -1,5 +1,6 @@
 // Reports any error of a command as one paragraph or a JSON object, and chooses the exit code.
 import { BrokerError, WireError } from '@streambus/wire-client'
+import { DamagedError } from './damaged-error.ts'
 import { ExitCode } from './exit-codes.ts'
 import { InterruptedError } from './interrupted-error.ts'
 import type { Io } from './io.ts'
@@ -30,6 +31,7 @@ function describeError(error: unknown): Report {
   if (error instanceof InterruptedError) {
     return { exitCode: ExitCode.interrupted, code: 'INTERRUPTED', message: error.message }
   }
+  if (error instanceof DamagedError) return { exitCode: ExitCode.damaged, code: 'DAMAGED', message: error.message }
   if (error instanceof OutputError) {
     return { exitCode: ExitCode.output, code: 'OUTPUT', message: error.message }
   }

@@ -2,6 +2,7 @@
 import fs from 'node:fs'
 import { setTimeout as pause } from 'node:timers/promises'
 import { METADATA_DIRECTORY } from '@streambus/storage-log'
+import { copyWhole, makeDirectory, modeOf, syncPath } from './files.ts'
 
 const SNAPSHOTS = 'snapshots'
 const VOTE = 'vote'
@@ -19,12 +20,12 @@ export async function copyMetadataState(from: string, to: string): Promise<numbe
   let bytes = 0
   // The log of a young broker has everything by itself.
   if (fs.existsSync(`${source}/${SNAPSHOTS}`)) {
-    fs.mkdirSync(`${target}/${SNAPSHOTS}`, { recursive: true })
+    makeDirectory(`${target}/${SNAPSHOTS}`, modeOf(`${source}/${SNAPSHOTS}`))
     bytes += await copySnapshots(`${source}/${SNAPSHOTS}`, `${target}/${SNAPSHOTS}`)
   }
   // The last, for its term must not be older than that of anything else.
   if (fs.existsSync(`${source}/${VOTE}`)) bytes += copyWhole(`${source}/${VOTE}`, `${target}/${VOTE}`)
-  for (const directory of [target, to]) syncDirectory(directory)
+  for (const directory of [target, to]) syncPath(directory)
   return bytes
 }
 
@@ -35,7 +36,7 @@ async function copySnapshots(source: string, target: string): Promise<number> {
       for (const name of fs.readdirSync(source)) {
         if (!name.endsWith('.tmp')) bytes += copyWhole(`${source}/${name}`, `${target}/${name}`)
       }
-      syncDirectory(target)
+      syncPath(target)
       return bytes
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
@@ -44,20 +45,4 @@ async function copySnapshots(source: string, target: string): Promise<number> {
     }
   }
   throw new Error(`the snapshots in ${source} are replaced faster than they can be copied; try again`)
-}
-
-/** Each of these files is replaced as a whole, never changed. */
-function copyWhole(source: string, target: string): number {
-  const content = fs.readFileSync(source)
-  fs.writeFileSync(target, content, { flush: true })
-  return content.length
-}
-
-function syncDirectory(path: string): void {
-  const descriptor = fs.openSync(path, 'r')
-  try {
-    fs.fsyncSync(descriptor)
-  } finally {
-    fs.closeSync(descriptor)
-  }
 }

@@ -1,15 +1,21 @@
 // Reads and writes backup.json, which describes a backup and exists only if the backup is complete.
 import fs from 'node:fs'
+import { crc32 } from 'node:zlib'
 import { UsageError } from '../usage-error.ts'
+import { syncPath } from './files.ts'
 
 const FILE = 'backup.json'
 
-export interface Manifest {
+interface Summary {
   /** RFC 3339: what was acknowledged before is in it. */
   readonly createdAt: string
   readonly clusterId: string
   readonly partitions: number
   readonly bytes: number
+}
+
+/** Version 1: a copy of one broker's log directories. */
+export interface BrokerManifest extends Summary {
   readonly logDirs: readonly {
     /** Of the directory in the backup. */
     readonly name: string
@@ -18,23 +24,60 @@ export interface Manifest {
   }[]
 }
 
-export function writeManifest(backup: string, manifest: Manifest): void {
-  const text = `${JSON.stringify({ version: 1, ...manifest }, null, 2)}\n`
-  fs.writeFileSync(`${backup}/${FILE}`, text, { flag: 'wx', flush: true })
+/** Version 2: the metadata and the batches of a whole cluster. Checksums are CRC-32. */
+export interface ClusterManifest extends Summary {
+  readonly brokerIds: readonly number[]
+  readonly metadataChecksum: number
+  readonly topics: readonly SavedTopic[]
+}
+
+export interface SavedTopic {
+  readonly name: string
+  readonly topicId: string
+  readonly segmentBytes: number
+  /** In index order. */
+  readonly partitions: readonly SavedPartition[]
+}
+
+export interface SavedPartition {
+  readonly startOffset: number
+  readonly endOffset: number
+  /** No batch has a higher one. */
+  readonly leaderEpoch: number
+  /** Of its file; there is none when this is 0. */
+  readonly bytes: number
+  readonly checksum: number
+}
+
+/** The last step of a backup; everything else is durable by then. */
+export function writeManifest(backup: string, manifest: BrokerManifest | ClusterManifest): void {
+  const value =
+    'logDirs' in manifest ? { version: 1, ...manifest } : { version: 2, ...manifest, checksum: checksumOf(manifest) }
+  const path = `${backup}/${FILE}`
+  fs.writeFileSync(`${path}.tmp`, `${JSON.stringify(value, null, 2)}\n`, { flag: 'wx', mode: 0o600, flush: true })
+  syncPath(backup)
+  fs.renameSync(`${path}.tmp`, path)
+  syncPath(backup)
 }
 
 /** Throws UsageError when there is no whole backup. */
-export function readManifest(backup: string): Manifest {
+export function readManifest(backup: string): BrokerManifest | ClusterManifest {
   const path = `${backup}/${FILE}`
   if (!fs.existsSync(backup)) throw new UsageError(`${backup} does not exist`)
-  if (!fs.existsSync(path)) {
+  if (!fs.readdirSync(backup).includes(FILE)) {
     throw new UsageError(`${backup} is not a complete backup: it has no ${FILE}`)
   }
+  const text = fs.readFileSync(path, 'utf8')
   try {
-    const value = JSON.parse(fs.readFileSync(path, 'utf8')) as Manifest & { readonly version: number }
-    if (value.version === 1 && value.logDirs.length > 0) return value
+    const { version, checksum, ...manifest } = JSON.parse(text) as BrokerManifest & Record<string, unknown>
+    if (version === 1 && manifest.logDirs.length > 0) return manifest
+    if (version === 2 && checksum === checksumOf(manifest)) return manifest
   } catch {
     // Said below.
   }
   throw new UsageError(`${path} cannot be read: it is damaged, or of a later version`)
+}
+
+function checksumOf(manifest: object): number {
+  return crc32(JSON.stringify(manifest))
 }

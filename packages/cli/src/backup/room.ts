@@ -8,12 +8,24 @@ import { UsageError } from '../usage-error.ts'
 const REFUSED_BYTES = 1024 ** 3
 const REFUSED_SHARE = 0.05
 
-/** Throws UsageError when what is in `directories` does not fit into `target`, which need not be there yet. */
-export function requireRoom(target: string, directories: readonly string[]): void {
+/** Throws UsageError. */
+export function requireOutside(target: string, directories: readonly string[]): void {
+  const inside = directories.find(directory => `${target}/`.startsWith(`${directory}/`))
+  if (inside !== undefined) throw new UsageError(`${target} is inside ${inside}; a backup belongs on another disk`)
+}
+
+/**
+ * Throws UsageError when `needed` bytes, by default what is in `directories`, do not fit into `target`, which need not
+ * be there yet.
+ */
+export function requireRoom(
+  target: string,
+  directories: readonly string[],
+  needed: number = directories.reduce((sum, directory) => sum + bytesIn(directory), 0)
+): void {
   const place = nearestThere(target)
   const { bavail, blocks, bsize } = fs.statfsSync(place)
   const isShared = directories.some(directory => fs.statSync(directory).dev === fs.statSync(place).dev)
-  const needed = directories.reduce((sum, directory) => sum + bytesIn(directory), 0)
   const problem = roomProblem(needed, { free: bavail * bsize, total: blocks * bsize, isShared })
   if (problem !== null) throw new UsageError(`${target} has no room: ${problem}`)
 }

@@ -1,12 +1,15 @@
-// `streambus backup`: copies a broker's log directories into a new directory and checks the copy.
+// `streambus backup`: copies a broker's log directories, or a whole cluster, into a new directory and checks the copy.
 import fs from 'node:fs'
 import path from 'node:path'
 import { damageIn } from '../backup/check-copy.ts'
-import { clearAway, copyLogs } from '../backup/copy-logs.ts'
+import { backupCluster } from '../backup/cluster/backup-cluster.ts'
+import { LogsCopy } from '../backup/copy-logs.ts'
+import { clearAway, makeDirectory, PRIVATE } from '../backup/files.ts'
 import { clusterOf, type LogDirsOption, logDirectories, nodeOf } from '../backup/log-directories.ts'
 import { longWork } from '../backup/long-work.ts'
-import { type Manifest, writeManifest } from '../backup/manifest.ts'
-import { requireRoom } from '../backup/room.ts'
+import { type BrokerManifest, writeManifest } from '../backup/manifest.ts'
+import { requireOutside, requireRoom } from '../backup/room.ts'
+import { cutTransactions } from '../backup/transaction-cut.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { formatBytes } from '../output/format.ts'
@@ -15,40 +18,20 @@ import { printJson } from '../output/table.ts'
 import { UsageError } from '../usage-error.ts'
 
 export interface BackupOptions extends LogDirsOption {
+  readonly cluster?: boolean
   readonly progress?: boolean
   /** `--no-verify` */
   readonly verify?: boolean
 }
 
-/** Copies the log directories of a broker, running or not, into a new directory, and reads the copy from end to end. */
 export async function backup(call: Call<BackupOptions>): Promise<number> {
-  const { io, args, options } = call
+  const { args, options } = call
   const target = path.resolve(args[0] as string)
+  if (options.cluster === true && options.logDirs !== undefined)
+    throw new UsageError('--cluster reads from the running brokers, --log-dirs from the files of one: give one of them')
   requireNothingAt(target)
-  const directories = await logDirectories(call)
-  const inside = directories.find(directory => `${target}/`.startsWith(`${directory}/`))
-  if (inside !== undefined) throw new UsageError(`${target} is inside ${inside}; a backup belongs on another disk`)
-  requireRoom(target, directories)
-  const copies = directories.map((from, index) => ({ from, to: `${target}/log-dir-${index}` }))
-  const createdAt = new Date(io.clock.wallMs()).toISOString()
   try {
-    const { manifest, damage } = await longWork(call, async onBytes => {
-      const copied = await copyLogs(copies, { onBytes })
-      const places = copies.map(({ from, to }) => ({ name: path.basename(to), path: from }))
-      const clusterId = clusterOf(directories[0] as string) ?? ''
-      const written: Manifest = { createdAt, clusterId, ...copied, logDirs: places }
-      const found =
-        options.verify === false
-          ? []
-          : await damageIn(
-              copies.map(({ to }) => to),
-              onBytes
-            )
-      writeManifest(target, written)
-      return { manifest: written, damage: found }
-    })
-    print(call, { target, manifest, damage })
-    return damage.length > 0 ? ExitCode.damaged : ExitCode.ok
+    return await (options.cluster === true ? ofCluster(call, target) : ofBroker(call, target))
   } catch (error) {
     // Half a backup is worse than none: somebody may count on it.
     clearAway([target])
@@ -63,9 +46,63 @@ function requireNothingAt(target: string): void {
   throw new UsageError(`${target} exists already; each backup needs a directory of its own, such as one for each day`)
 }
 
+/** The originals may be protected by a parent directory only. False: it exists, and belongs to another user. */
+function makePrivate(target: string): boolean {
+  makeDirectory(target, PRIVATE)
+  try {
+    fs.chmodSync(target, PRIVATE)
+    return true
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'EPERM') return false
+    throw error
+  }
+}
+
+async function ofCluster(call: Call<BackupOptions>, target: string): Promise<number> {
+  const { io, options } = call
+  const { manifest, hasSecure } = await backupCluster(call, target, () => makePrivate(target))
+  const { createdAt, clusterId, partitions, bytes, brokerIds } = manifest
+  if (options.json) {
+    printJson(io.stdout, { backup: target, createdAt, clusterId, partitions, bytes, brokerIds, hasSecure, damage: [] })
+    return ExitCode.ok
+  }
+  const whose = `everything that cluster ${clusterId} has, and was acknowledged before ${createdAt}`
+  io.stdout.line(`${target}: ${partitions} partitions, ${formatBytes(bytes)}; ${whose}`)
+  if (!hasSecure && options.security != null)
+    io.stdout.line('keys, certificates and scram.users.file are not in it: keep copies of them, too')
+  io.stdout.line(`to bring it back: streambus restore ${shellArguments([target])} --log-dirs DIRECTORY [--brokers N]`)
+  return ExitCode.ok
+}
+
+async function ofBroker(call: Call<BackupOptions>, target: string): Promise<number> {
+  const { io, options } = call
+  const directories = await logDirectories(call)
+  requireOutside(target, directories)
+  requireRoom(target, directories)
+  const copies = directories.map((from, index) => ({ from, to: `${target}/log-dir-${index}` }))
+  const targets = copies.map(({ to }) => to)
+  if (!makePrivate(target)) for (const each of targets) makeDirectory(each, PRIVATE)
+  const createdAt = new Date(io.clock.wallMs()).toISOString()
+  const { manifest, damage } = await longWork(call, async onBytes => {
+    const copy = new LogsCopy(copies, { onBytes })
+    await copy.refresh()
+    const cut = await cutTransactions(copy, io.clock)
+    const copied = await copy.finish()
+    // First, because opening a log repairs what it can.
+    const found = options.verify === false ? [] : await damageIn(targets, onBytes)
+    cut?.settle(() => onBytes(0))
+    const logDirs = copies.map(({ from, to }) => ({ name: path.basename(to), path: from }))
+    const written = { createdAt, clusterId: clusterOf(directories[0] as string) ?? '', ...copied, logDirs }
+    writeManifest(target, written)
+    return { manifest: written, damage: found }
+  })
+  print(call, { target, manifest, damage })
+  return damage.length > 0 ? ExitCode.damaged : ExitCode.ok
+}
+
 function print(
   { io, options }: Call<BackupOptions>,
-  { target, manifest, damage }: { target: string; manifest: Manifest; damage: readonly string[] }
+  { target, manifest, damage }: { target: string; manifest: BrokerManifest; damage: readonly string[] }
 ): void {
   if (options.json) return printJson(io.stdout, { backup: target, ...manifest, damage })
   const { partitions, bytes, createdAt, logDirs } = manifest

@@ -3,12 +3,16 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { nodeClock, nodeDisk, nodePrng } from '@streambus/base/node'
 import { foundOwnCluster, type OwnCluster } from '@streambus/broker/copied-metadata'
+import { METADATA_DIRECTORY } from '@streambus/storage-log'
 import { damageIn } from '../backup/check-copy.ts'
-import { clearAway, copyLogs } from '../backup/copy-logs.ts'
-import { type LogDirsOption, namedDirectories } from '../backup/log-directories.ts'
+import { type ClusterRestoreOptions, restoreCluster } from '../backup/cluster/restore-cluster.ts'
+import { type CopiedDirectory, LogsCopy } from '../backup/copy-logs.ts'
+import { clearAway, modeOf, PRIVATE, restrictTree } from '../backup/files.ts'
+import { namedDirectories } from '../backup/log-directories.ts'
 import { longWork } from '../backup/long-work.ts'
-import { type Manifest, readManifest } from '../backup/manifest.ts'
+import { type BrokerManifest, readManifest } from '../backup/manifest.ts'
 import { requireRoom } from '../backup/room.ts'
+import { requireEmpty } from '../backup/targets.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call, Io } from '../io.ts'
 import { formatBytes } from '../output/format.ts'
@@ -16,17 +20,25 @@ import { shellWord } from '../output/shell.ts'
 import { printJson } from '../output/table.ts'
 import { UsageError } from '../usage-error.ts'
 
-export interface RestoreOptions extends LogDirsOption {
-  readonly progress?: boolean
-}
+export type RestoreOptions = ClusterRestoreOptions
 
 const NAMED_MAX = 10
 
 /** Copies a backup into empty log directories, and reads them from end to end. Starts nothing. */
 export async function restore(call: Call<RestoreOptions>): Promise<number> {
-  const { io, args, options } = call
-  const source = path.resolve(args[0] as string)
+  const source = path.resolve(call.args[0] as string)
   const manifest = readManifest(source)
+  if ('logDirs' in manifest) return restoreBroker(call, source, manifest)
+  await restoreCluster(call, source, manifest)
+  return ExitCode.ok
+}
+
+async function restoreBroker(call: Call<RestoreOptions>, source: string, manifest: BrokerManifest): Promise<number> {
+  const { io, options } = call
+  if ((options.brokers ?? options.nodeId ?? options.restoreId) !== undefined) {
+    const wayOut = 'restore it without them, let other brokers join, and run `streambus cluster reassign`'
+    throw new UsageError(`--brokers, --node-id and --restore-id need a backup made with --cluster: ${wayOut}`)
+  }
   const targets = targetsOf(manifest, options.logDirs)
   const copies = manifest.logDirs.map(({ name }, index) => ({
     from: `${source}/${name}`,
@@ -37,9 +49,13 @@ export async function restore(call: Call<RestoreOptions>): Promise<number> {
     copies.map(({ from }) => from)
   )
   const { copied, damage, own } = await longWork(call, async onBytes => {
-    const done = await copyLogs(copies, { onBytes })
+    const copy = new LogsCopy(copies, { onBytes })
+    await copy.refresh()
+    const done = await copy.finish()
     const found = await damageIn(targets, onBytes)
-    return { copied: done, damage: found, own: await ownClusterOf(targets, found) }
+    const ownCluster = await ownClusterOf(targets, found)
+    for (const each of copies) keepMetadataModes(each)
+    return { copied: done, damage: found, own: ownCluster }
   }).catch((error: unknown) => {
     // So that the next attempt finds them empty again.
     clearAway(targets)
@@ -67,6 +83,15 @@ async function ownClusterOf(directories: readonly string[], damage: string[]): P
   }
 }
 
+/** The metadata, which has the credentials, and meta.properties were written anew with our umask. */
+function keepMetadataModes({ from, to }: CopiedDirectory): void {
+  for (const name of [METADATA_DIRECTORY, 'meta.properties'].filter(each => fs.existsSync(`${from}/${each}`))) {
+    const mode = modeOf(`${from}/${name}`)
+    fs.chmodSync(`${to}/${name}`, mode | (name === METADATA_DIRECTORY ? PRIVATE : 0o600))
+    if (name === METADATA_DIRECTORY) restrictTree(`${to}/${name}`, mode)
+  }
+}
+
 function tellOfOthers({ stdout }: Io, { clusterId, others, missing, missingId }: OwnCluster): void {
   if (others.length === 0) return
   stdout.line(
@@ -81,18 +106,12 @@ function tellOfOthers({ stdout }: Io, { clusterId, others, missing, missingId }:
 }
 
 /** As many empty directories as were copied. Throws UsageError. */
-function targetsOf({ logDirs }: Manifest, given: string | undefined): readonly string[] {
+function targetsOf({ logDirs }: BrokerManifest, given: string | undefined): readonly string[] {
   const targets = given === undefined ? logDirs.map(each => each.path) : namedDirectories(given)
   if (targets.length !== logDirs.length || new Set(targets).size !== targets.length) {
     const places = logDirs.map(each => each.path).join(', ')
     throw new UsageError(`--log-dirs: the backup has ${logDirs.length} log directories (${places}); name as many`)
   }
-  for (const target of targets) {
-    const names = fs.existsSync(target) ? fs.readdirSync(target).filter(name => name !== 'lost+found') : []
-    if (names.length === 0) continue
-    throw new UsageError(
-      `${target} is not empty, and restore overwrites nothing: stop its broker and move it away (mv ${shellWord(target)} ${shellWord(`${target}.old`)}), or name another one with --log-dirs`
-    )
-  }
+  requireEmpty(targets)
   return targets
 }

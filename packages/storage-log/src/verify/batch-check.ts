@@ -105,7 +105,8 @@ function headerProblem(batch: StoredBatch, count: number): string | null {
   if (codecName(attributes & CODEC_BITS) === undefined) return `codec ${attributes & CODEC_BITS} does not exist`
   if (producerId < NONE || !Number.isSafeInteger(producerId)) return `producer id ${producerId}`
   if (producerId >= 0 && producerEpoch < 0) return `producer ${producerId} with epoch ${producerEpoch}`
-  if (producerId >= 0 && !batch.isControl && baseSequence < 0)
+  // The group coordinator writes transactional offset commits without a sequence.
+  if (producerId >= 0 && !batch.isControl && baseSequence < (batch.isTransactional ? NONE : 0))
     return `producer ${producerId} with sequence ${baseSequence}`
   if (batch.isTransactional && producerId < 0) return 'a transactional batch without a producer id'
   return batch.maxTimestamp < NONE || !Number.isSafeInteger(batch.maxTimestamp)

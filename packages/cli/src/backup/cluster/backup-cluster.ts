@@ -1,0 +1,100 @@
+// `streambus backup --cluster`: copies all partitions and the metadata of a running cluster, over the network.
+import { nodeDisk } from '@streambus/base/node'
+import { describeLogDirsApi } from '@streambus/protocol'
+import type { ClusterClient } from '@streambus/wire-client'
+import { sayTryingAgain, withCluster } from '../../cluster.ts'
+import { DamagedError } from '../../damaged-error.ts'
+import type { Call } from '../../io.ts'
+import { SECURE_DIRECTORY } from '../../secure/directory.ts'
+import { copySecure } from '../copy-secure.ts'
+import { restrictTree } from '../files.ts'
+import { clusterOf } from '../log-directories.ts'
+import { longWork } from '../long-work.ts'
+import { type ClusterManifest, writeManifest } from '../manifest.ts'
+import { requireOutside, requireRoom } from '../room.ts'
+import { DamagedBatch } from './partition-copy.ts'
+import { readMetadata } from './restore-brokers.ts'
+import { readSaved } from './restore-partition.ts'
+import { partitionPath, saveCluster } from './save.ts'
+import { TryAgain } from './source.ts'
+import { WireSource } from './wire-source.ts'
+
+/** Longer than a failover by session timeout, with a coordinator that has to load. */
+const PATIENCE_MS = 60_000
+/** The size of the backup is not known beforehand, so room is checked for so much at a time. */
+const ROOM_STEP_BYTES = 64 * 1024 * 1024
+
+export interface ClusterBackup {
+  readonly manifest: ClusterManifest
+  /** It has the keys and passwords of `start --secure`, which only a broker's own machine can read. */
+  readonly hasSecure: boolean
+}
+
+type BackupCall = Call<{ readonly progress?: boolean; readonly verify?: boolean }>
+
+/** `prepare` creates `target`. Rejects with DamagedError when the cluster serves, or the disk keeps, damaged data. */
+export function backupCluster(call: BackupCall, target: string, prepare: () => void): Promise<ClusterBackup> {
+  const { io, options } = call
+  return withCluster(call, async cluster => {
+    const local = await localLogDirs(cluster)
+    requireOutside(target, local)
+    prepare()
+    return longWork(call, async report => {
+      let roomBytes = 0
+      const onBytes = (bytes: number): void => {
+        report(bytes)
+        roomBytes -= bytes
+        if (roomBytes >= 0 || local.length === 0) return
+        requireRoom(target, local, ROOM_STEP_BYTES)
+        roomBytes = ROOM_STEP_BYTES
+      }
+      const manifest = await saveCluster({
+        source: new WireSource(cluster),
+        disk: nodeDisk,
+        clock: io.clock,
+        directory: target,
+        patienceMs: options.isTimeoutGiven === true ? options.timeout : PATIENCE_MS,
+        onRetry: error => sayTryingAgain(call, error),
+        onBytes
+      }).catch(giveUp)
+      const hasSecure = local.some(directory => copyReadableSecure(directory, target))
+      if (options.verify !== false) await verify(target, manifest, report)
+      restrictTree(target, 0)
+      writeManifest(target, manifest)
+      return { manifest, hasSecure }
+    })
+  })
+}
+
+/** The backup may run as another user than the broker. */
+function copyReadableSecure(directory: string, target: string): boolean {
+  try {
+    return copySecure(directory, target) > 0
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EACCES') throw error
+    nodeDisk.removeDirectory(`${target}/${SECURE_DIRECTORY}`)
+    return false
+  }
+}
+
+function giveUp(error: unknown): never {
+  if (error instanceof DamagedBatch) throw new DamagedError(`${error.message}; there is no backup`)
+  if (!(error instanceof TryAgain)) throw error
+  const wayOut = '`streambus cluster status` says what is wrong with the cluster'
+  throw new Error(`no backup was made: ${error.message}; ${wayOut}`, { cause: error })
+}
+
+async function verify(backup: string, manifest: ClusterManifest, onBytes: (bytes: number) => void): Promise<void> {
+  readMetadata({ disk: nodeDisk, backup, manifest })
+  for (const { topicId, partitions } of manifest.topics) {
+    for (const [index, saved] of partitions.entries())
+      await readSaved({ disk: nodeDisk, path: partitionPath(backup, topicId, index), saved, onBytes })
+  }
+}
+
+/** The log directories of the bootstrap broker, if it runs on this machine. */
+async function localLogDirs(cluster: ClusterClient): Promise<readonly string[]> {
+  const { clusterId } = await cluster.retry(() => cluster.metadata([]))
+  const { results } = await cluster.sendToAny(describeLogDirsApi, { topics: [] })
+  return results.map(({ logDir }) => logDir).filter(directory => clusterOf(directory) === clusterId)
+}

@@ -1,0 +1,61 @@
+// File operations of backup and restore: fsync, and modes that keep secrets from other users.
+import fs from 'node:fs'
+import path from 'node:path'
+
+export const PRIVATE = 0o700
+
+/** Of a file or a directory. */
+export function syncPath(target: string): void {
+  const descriptor = fs.openSync(target, 'r')
+  try {
+    fs.fsyncSync(descriptor)
+  } finally {
+    fs.closeSync(descriptor)
+  }
+}
+
+export function modeOf(target: string): number {
+  return fs.statSync(target).mode & 0o777
+}
+
+/** With exactly this mode, and a durable name. One that exists, such as a mount point, stays as it is. */
+export function makeDirectory(target: string, mode: number): void {
+  if (fs.existsSync(target)) return
+  fs.mkdirSync(path.dirname(target), { recursive: true })
+  fs.mkdirSync(target, { mode })
+  // Its owner has to fill it, even if the original was made read-only.
+  fs.chmodSync(target, mode | PRIVATE)
+  syncPath(path.dirname(target))
+}
+
+/** With exactly this mode, whatever the umask is. Durable except for its name. Returns the bytes. */
+export function writeFile(target: string, content: Uint8Array, mode: number): number {
+  fs.writeFileSync(target, content, { mode, flush: true })
+  fs.chmodSync(target, mode | 0o600)
+  return content.length
+}
+
+/** A file that is replaced as a whole, never changed. Returns the bytes. */
+export function copyWhole(source: string, target: string): number {
+  return writeFile(target, fs.readFileSync(source), modeOf(source))
+}
+
+/** Takes from everything in `directory` the rights that `mode` does not give: for files made with our own umask. */
+export function restrictTree(directory: string, mode: number): void {
+  for (const entry of fs.readdirSync(directory, { withFileTypes: true })) {
+    if (entry.name === 'lost+found') continue
+    const target = `${directory}/${entry.name}`
+    fs.chmodSync(target, modeOf(target) & (mode | PRIVATE))
+    if (entry.isDirectory()) restrictTree(target, mode)
+  }
+}
+
+/** Takes away what an interrupted copy has left in directories that were empty, and maybe mounted. */
+export function clearAway(directories: readonly string[]): void {
+  for (const directory of directories) {
+    const names = fs.existsSync(directory) ? fs.readdirSync(directory) : []
+    for (const name of names.filter(each => each !== 'lost+found')) {
+      fs.rmSync(`${directory}/${name}`, { recursive: true, force: true })
+    }
+  }
+}

@@ -1,0 +1,42 @@
+// Opens a partition's log without a broker, and aborts the transactions that are open in it.
+import type { Clock, Disk } from '@streambus/base'
+import { buildEndMarker, summaryOfBuilt } from '@streambus/protocol/records'
+import { LOG_CONFIG_DEFAULTS, Log, SILENT_LOG_PROBE } from '@streambus/storage-log'
+
+export interface OfflineLogOptions {
+  readonly disk: Disk
+  readonly clock: Clock
+  readonly directory: string
+  readonly segmentBytes?: number
+  readonly recoveryPoint?: number
+  readonly logStartOffset?: number
+}
+
+/** Segments roll by size only, so that all replicas of a partition get the same files. Throws LogCorrupt, DiskError. */
+export function openOfflineLog({
+  segmentBytes = LOG_CONFIG_DEFAULTS.segmentBytes,
+  ...options
+}: OfflineLogOptions): Log {
+  const never = Number.MAX_SAFE_INTEGER
+  return Log.open({
+    ...options,
+    config: { ...LOG_CONFIG_DEFAULTS, segmentBytes, segmentMs: never, producerIdExpirationMs: never },
+    probe: SILENT_LOG_PROBE,
+    cleanStart: false,
+    // The call that has failed throws, too.
+    onFatal() {}
+  })
+}
+
+export function appendOwn(log: Log, batch: Buffer): void {
+  const options = { leaderEpoch: Math.max(log.latestEpoch, 0), origin: 'coordinator' } as const
+  log.append(batch, 0, batch.length, summaryOfBuilt(batch), options)
+}
+
+/** No coordinator of the restored cluster knows them, so they would hold back read_committed consumers forever. */
+export function abortOpenTransactions(log: Log, timestamp: number): void {
+  for (const { producerId, epoch: producerEpoch, coordinatorEpoch: last } of Array.from(log.openTransactions())) {
+    const coordinatorEpoch = Math.max(last, 0)
+    appendOwn(log, buildEndMarker({ producerId, producerEpoch, coordinatorEpoch, timestamp, isCommit: false }))
+  }
+}

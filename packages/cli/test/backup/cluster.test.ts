@@ -1,0 +1,153 @@
+// `backup --cluster` of real brokers, and `restore` of it onto other numbers of brokers.
+import fs from 'node:fs'
+import { freePort, startBroker, startCluster, tempDir } from '@streambus/testkit'
+import { expect, onTestFinished, test } from 'vitest'
+import { run } from '../fake-io.ts'
+import { cli, expectWhole, Transfers } from './transfers.ts'
+
+const CONFIG = {
+  'offsets.topic.num.partitions': 3,
+  'transaction.state.log.num.partitions': 3,
+  'log.cleaner.backoff.ms': 200,
+  'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+  'super.users': 'User:ANONYMOUS'
+}
+
+function place(): string {
+  const directory = tempDir('backup')
+  onTestFinished(() => directory.remove())
+  return directory.path
+}
+
+async function startOn(directories: readonly string[]): Promise<string> {
+  const peers = await Promise.all(directories.map(async () => `127.0.0.1:${await freePort()}`))
+  const join = directories.length > 1 && { 'cluster.join': peers.join(',') }
+  const brokers = await Promise.all(
+    directories.map(async (dataDir, at) => {
+      const listeners = `PLAINTEXT://127.0.0.1:${await freePort()}`
+      const config = { ...CONFIG, ...join, listeners, 'cluster.listener': peers[at] as string }
+      const broker = await startBroker({ dataDir, config })
+      onTestFinished(() => broker.kill())
+      return broker.bootstrap
+    })
+  )
+  return brokers.join(',')
+}
+
+function settingsIn(bootstrap: string): Promise<string[]> {
+  const lists = [
+    ['user', 'list'],
+    ['acl', 'list'],
+    ['quota', 'list'],
+    ['consume', 'single']
+  ]
+  return Promise.all(lists.map(command => cli([...command, '--json', '-b', bootstrap])))
+}
+
+test('five brokers with mixed replication factors and a failover are restored onto three, and onto one', async () => {
+  const root = place()
+  const cluster = await startCluster(5, { memory: true, config: CONFIG })
+  onTestFinished(() => cluster.stop())
+  const at = ['-b', cluster.bootstrap]
+  const small = ['-c', 'segment.bytes=1024', ...at]
+  await cli(['topic', 'create', 'credit', '-r', '5', '-c', 'retention.ms=86400000', ...small])
+  await cli(['topic', 'create', 'debit', '-r', '3', ...small])
+  await cli(['topic', 'create', 'balance', '-r', '3', '-c', 'cleanup.policy=compact', ...small])
+  await cli(['topic', 'create', 'single', '-r', '1', ...at])
+  await cli(['produce', 'single', ...at], 'one\ntwo\n')
+  await cli(['user', 'add', 'ann', ...at], 'a long password\n')
+  await cli(['acl', 'add', 'ann', 'read', '--topic', 'credit', '--group', 'g', ...at])
+  await cli(['quota', 'set', '--user', 'ann', '--produce', '1MB', ...at])
+  const settings = await settingsIn(cluster.bootstrap)
+  const topics = { plain: ['credit', 'debit'], compacted: 'balance' }
+  const loads = ['a', 'b'].map(id => new Transfers(cluster.bootstrap, { id, topics: [...topics.plain, 'balance'] }))
+  const stop = async (): Promise<void> => void (await Promise.all(loads.map(load => load.stop())))
+  onTestFinished(stop)
+  for (const load of loads) await load.more(15)
+
+  const before = loads.map(({ id, acknowledged }) => ({ id, acknowledged: [...acknowledged] }))
+  const [single, ...leaders] = await Promise.all(['single', 'credit', 'debit', 'balance'].map(n => cluster.leaderOf(n)))
+  const backup = cli(['backup', '--cluster', `${root}/backup`, ...at])
+  await expect.poll(() => fs.existsSync(`${root}/backup/partitions`), { interval: 1 }).toBe(true)
+  await leaders.find(leader => leader !== single)?.kill()
+  await backup
+  await stop()
+  await cluster.stop()
+
+  const three = [1, 2, 3].map(id => `${root}/three-${id}`)
+  for (const [index, directory] of three.entries()) {
+    const own = ['--brokers', '3', '--node-id', `${index + 1}`, '--restore-id', 'first']
+    await cli(['restore', `${root}/backup`, '--log-dirs', directory, ...own])
+  }
+  await cli(['restore', `${root}/backup`, '--log-dirs', `${root}/one`, '--brokers', '1'])
+  for (const directories of [three, [`${root}/one`]]) {
+    const bootstrap = await startOn(directories)
+    for (const each of before) await expectWhole(bootstrap, { ...each, ...topics })
+    expect(await settingsIn(bootstrap)).toEqual(settings)
+    const described = await cli(['topic', 'describe', 'credit', '--json', '-b', bootstrap])
+    expect(described).toContain('86400000')
+    expect(JSON.parse(described)[0].partitions[0].replicas).toHaveLength(directories.length)
+  }
+})
+
+async function smallBackup(root: string): Promise<string> {
+  const broker = await startBroker({ memory: true, config: { 'schema.registry.listener': '127.0.0.1:0' } })
+  onTestFinished(() => broker.stop())
+  await cli(['produce', 'orders', '-b', broker.bootstrap], 'one\ntwo\n')
+  const schema = { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{"schema": "\\"int\\""}' }
+  await fetch(`${broker.schemaRegistryUrl}/subjects/users-value/versions`, schema)
+  await cli(['backup', '--cluster', `${root}/backup`, '-b', broker.bootstrap])
+  return broker.bootstrap
+}
+
+test('one broker is restored onto two, and only its owner can read the backup and the result', async () => {
+  const root = place()
+  await smallBackup(root)
+  const said = await cli(['restore', `${root}/backup`, '--log-dirs', `${root}/data`, '--brokers', '2'])
+  expect(said).toContain(`streambus start --log-dirs ${root}/data --brokers 2`)
+  const all = fs.readdirSync(root, { recursive: true, encoding: 'utf8' })
+  if (process.platform !== 'win32') expect(all.filter(name => fs.statSync(`${root}/${name}`).mode & 0o077)).toEqual([])
+  const bootstrap = await startOn([`${root}/data/1`, `${root}/data/2`])
+  expect(await cli(['consume', 'orders', '-b', bootstrap])).toBe('one\ntwo\n')
+  expect(await cli(['consume', '_schemas', '-b', bootstrap])).toContain('users-value')
+})
+
+test('a backup with a file that is missing, cut off or changed is refused, and nothing is left of the restore', async () => {
+  const root = place()
+  await smallBackup(root)
+  const [batches] = fs.readdirSync(`${root}/backup/partitions`)
+  const flip = (at: number) => (bytes: Buffer) => bytes.fill((bytes[at] as number) ^ 1, at, at + 1)
+  const faults: [string, (bytes: Buffer) => Buffer | null, number][] = [
+    ['backup.json', () => null, 2],
+    ['backup.json', bytes => Buffer.from(bytes.toString().replace('"endOffset": 2', '"endOffset": 3')), 2],
+    ['metadata.msgpack', () => null, 4],
+    ['metadata.msgpack', flip(20), 4],
+    [`partitions/${batches}`, () => null, 4],
+    [`partitions/${batches}`, bytes => bytes.subarray(0, -1), 4],
+    ...[7, 11, 15, 70].map((at): (typeof faults)[number] => [`partitions/${batches}`, flip(at), 4])
+  ]
+  for (const [name, change, exitCode] of faults) {
+    const path = `${root}/backup/${name}`
+    const sound = fs.readFileSync(path)
+    const changed = change(Buffer.from(sound))
+    if (changed === null) fs.rmSync(path)
+    else fs.writeFileSync(path, changed)
+    const result = await run(['restore', `${root}/backup`, '--log-dirs', `${root}/data`])
+    expect([name, result.exitCode], result.stderr).toEqual([name, exitCode])
+    expect(fs.existsSync(`${root}/data`) ? fs.readdirSync(`${root}/data`) : []).toEqual([])
+    fs.writeFileSync(path, sound)
+  }
+})
+
+test('options that do not go together are refused', async () => {
+  const root = place()
+  const bootstrap = await smallBackup(root)
+  const restore = ['restore', `${root}/backup`, '--log-dirs', `${root}/data`]
+  for (const args of [
+    ['backup', '--cluster', `${root}/other`, '--log-dirs', root, '-b', bootstrap],
+    ['restore', `${root}/backup`],
+    [...restore, '--brokers', '2', '--node-id', '1'],
+    [...restore, '--brokers', '2', '--node-id', '3', '--restore-id', 'x']
+  ])
+    expect((await run(args)).exitCode, args.join(' ')).toBe(2)
+})
