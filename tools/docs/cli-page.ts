@@ -11,7 +11,7 @@ Every command of \`streambus\` with its \`--help\`, written by \`npm run docs:cl
 
 In a clone the command is \`npx streambus\`, in the image \`docker exec streambus streambus\`. Most of it works with
 Apache Kafka, too. \`cluster health\`, \`group lag\`, \`top\` and \`doctor\` also ask the admin port of StreamBus.
-\`dump-log\`, \`verify-log\`, \`backup\` and \`restore\` work on files.
+\`dump-log\`, \`verify-log\`, \`restore\`, and \`backup\` without \`--cluster\`, work on files.
 
 | To choose | Use | Or the variable | Default |
 |---|---|---|---|

@@ -10,8 +10,6 @@ import { originalReplicas } from './controller/reassignment.ts'
 import { type MetadataRecord, RecordCodec } from './controller/records.ts'
 import { randomUuid } from './controller/uuid.ts'
 
-export { writeTopicId } from './partition/partition-files.ts'
-
 const RECORDS_PER_ENTRY = 1_000
 /** Producers that outlive the old cluster have ids that were assigned after the backup; new ones must not get them. */
 const SKIPPED_PRODUCER_IDS = 2 ** 32

@@ -8,6 +8,7 @@ import {
   type Input
 } from '@streambus/protocol'
 import type { ConfigValues } from '../config/schema.ts'
+import { superUsersOf } from '../config/settings/access.ts'
 import { topicSettings } from '../config/topic.ts'
 import type { MetadataImage } from '../controller/image.ts'
 import { RecordCodec } from '../controller/records.ts'
@@ -19,6 +20,7 @@ const EMPTY = Buffer.alloc(0)
 export interface ExportMetadataDependencies {
   readonly image: MetadataImage
   readonly settings: () => ConfigValues
+  readonly hasAuthorizer: boolean
   /** True once `image` has everything that was committed before the call. Default: there is only this broker. */
   readonly isUpToDate?: (() => Promise<boolean>) | undefined
 }
@@ -26,13 +28,19 @@ export interface ExportMetadataDependencies {
 export function exportMetadataHandler({
   image,
   settings,
+  hasAuthorizer,
   isUpToDate = async () => true
 }: ExportMetadataDependencies): Handler<ExportMetadataRequest, ExportMetadataResponse> {
   return {
     api: exportMetadataApi,
-    async handle({ includeRecords }, { access }) {
+    async handle({ includeRecords }, { access, session }) {
       if (!access.isAllowed('CLUSTER_ACTION', 'CLUSTER', CLUSTER_NAME)) {
         return refusal('CLUSTER_AUTHORIZATION_FAILED', 'a backup needs ClusterAction on the cluster')
+      }
+      // No other API discloses credentials, so "no authorizer" does not open this one to every user.
+      const superUsers = superUsersOf(settings()['super.users'])
+      if (!hasAuthorizer && superUsers.size > 0 && !superUsers.has(session.principal)) {
+        return refusal('CLUSTER_AUTHORIZATION_FAILED', 'without an authorizer, a backup needs one of super.users')
       }
       if (!(await isUpToDate())) return refusal('NOT_CONTROLLER', 'the metadata quorum has no leader')
       const values = settings()

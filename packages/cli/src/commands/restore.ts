@@ -85,7 +85,9 @@ async function ownClusterOf(directories: readonly string[], damage: string[]): P
 
 /** The metadata, which has the credentials, and meta.properties were written anew with our umask. */
 function keepMetadataModes({ from, to }: CopiedDirectory): void {
-  for (const name of [METADATA_DIRECTORY, 'meta.properties'].filter(each => fs.existsSync(`${from}/${each}`))) {
+  for (const name of [METADATA_DIRECTORY, 'meta.properties', 'meta.properties.copy'].filter(each =>
+    fs.existsSync(`${from}/${each}`)
+  )) {
     const mode = modeOf(`${from}/${name}`)
     fs.chmodSync(`${to}/${name}`, mode | (name === METADATA_DIRECTORY ? PRIVATE : 0o600))
     if (name === METADATA_DIRECTORY) restrictTree(`${to}/${name}`, mode)

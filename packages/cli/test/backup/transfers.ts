@@ -171,7 +171,11 @@ export async function expectWhole(
   const [group] = JSON.parse(await cli(['group', 'describe', id, '--json', '-b', bootstrap]))
   expect(group.partitions[0].committed).toBe(first.at(-1))
   const again = new Transfers(bootstrap, { id, topics: [...plain, compacted], first: 1_000_000 })
-  await again.more(2).finally(() => again.stop())
+  try {
+    await again.more(2)
+  } finally {
+    await again.stop()
+  }
   for (const topic of [...plain, compacted])
     await expect.poll(() => numbersIn(bootstrap, topic, id)).toContain(again.acknowledged.at(-1))
 }

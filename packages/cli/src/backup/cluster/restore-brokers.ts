@@ -1,8 +1,8 @@
 // Turns a cluster backup into the log directories of the brokers of a new cluster.
 import { crc32 } from 'node:zlib'
 import { type Clock, type Disk, type Prng, readWhole } from '@streambus/base'
-import { planRestore, type RestorePlan, writeRestoredMetadata, writeTopicId } from '@streambus/broker/restored-metadata'
-import { LogDirectory } from '@streambus/storage-log'
+import { planRestore, type RestorePlan, writeRestoredMetadata } from '@streambus/broker/restored-metadata'
+import { LogDirectory, writeTopicId } from '@streambus/storage-log'
 import { DamagedError } from '../../damaged-error.ts'
 import { type ClusterManifest } from '../manifest.ts'
 import { restorePartition } from './restore-partition.ts'

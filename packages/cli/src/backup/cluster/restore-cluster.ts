@@ -51,7 +51,7 @@ export async function restoreCluster(
     .reduce((sum, each) => sum + each, 0)
   for (const root of roots) requireRoom(root, [], bytes / roots.length)
   try {
-    for (const directory of [...roots, ...[...logDirs.values()].flat()]) makeDirectory(directory, PRIVATE)
+    for (const directory of [roots, ...logDirs.values()].flat()) makeDirectory(directory, PRIVATE)
     copySecure(backup, roots[0] as string, [backup])
     await longWork(call, onBytes =>
       restoreBrokers({ ...saved, clock: io.clock, prng: nodePrng, plan, logDirs, onBytes })
@@ -99,7 +99,7 @@ function print(
   const which = `broker ${[...logDirs.keys()].join(', ')} of the new cluster ${clusterId}`
   io.stdout.line(`${roots.join(', ')}: ${which}; ${partitions} partitions as of ${createdAt}, ${formatBytes(bytes)}`)
   if (reducedCount > 0)
-    io.stdout.line(`${reducedCount} partitions have fewer replicas than before: ${brokerIds.length}`)
+    io.stdout.line(`partitions whose replication factor is reduced to ${brokerIds.length}: ${reducedCount}`)
   if (droppedSettings.length > 0)
     io.stdout.line(`the dynamic settings of broker ${droppedSettings.join(', ')} are left out: there is no such broker`)
   const start = (directories: readonly string[]): string =>
