@@ -1,11 +1,32 @@
-import { describe, expect, test } from 'vitest'
+import fs from 'node:fs'
+import { tempDir } from '@streambus/testkit'
+import { describe, expect, onTestFinished, test } from 'vitest'
 import { commandLines } from './command-line.ts'
 import { broken, explain } from './compare.ts'
+import { exportLines } from './entry-points.ts'
 import { readPromises } from './promises.ts'
 import { surface } from './surface.ts'
 
 test('whatever was released is still there', async () => {
   expect(broken(readPromises(), await surface()).map(explain)).toEqual([])
+})
+
+test('members of classes are listed through re-exports and base classes, without private ones', () => {
+  const { path: root, remove } = tempDir('released')
+  onTestFinished(remove)
+  const files = {
+    'package.json': '{"name": "p", "exports": {".": "./index.ts"}}',
+    'index.ts': "export { Inner as Outer } from './inner.ts'",
+    'base.ts': 'export class Base { inherited(): void {} }',
+    'inner.ts': `import { Base } from './base.ts'
+      export class Inner extends Base { field = 1; #own = 2; get size() { return 3 } static open(): void {} }`
+  }
+  fs.mkdirSync(`${root}/packages/p`, { recursive: true })
+  for (const [name, text] of Object.entries(files)) fs.writeFileSync(`${root}/packages/p/${name}`, text)
+  expect(exportLines(root)).toEqual([
+    'export p Outer',
+    ...['inherited()', 'field', 'size', 'open() static'].map(member => `member p Outer.${member}`)
+  ])
 })
 
 describe('the comparison', () => {

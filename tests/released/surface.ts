@@ -1,4 +1,4 @@
-/** All that programs can rely on, a line each: exports, commands, exit codes, metrics, settings, routes, JSON. */
+/** What programs rely on, a line each: exports, members, commands, exit codes, metrics, settings, routes, JSON. */
 import fs from 'node:fs'
 import path from 'node:path'
 import { ExitCode } from '@streambus/cli'

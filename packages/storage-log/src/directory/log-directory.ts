@@ -63,6 +63,7 @@ export class LogDirectory {
   #firstDirty: Map<string, OffsetEntry>
   #logStarts: Map<string, OffsetEntry>
   #highWatermarks: Map<string, OffsetEntry>
+  readonly #alsoCheckpointed: (() => CheckpointedLog)[] = []
   #onJournal: (isThere: boolean) => void = () => {}
 
   /** Creates the directory when it is missing and locks it. Throws DiskError; ELOCKED names the holder. */
@@ -222,12 +223,18 @@ export class LogDirectory {
     this.#saveFirstDirty(new Map(kept))
   }
 
+  /** Adds a log that is not among those given to `saveCheckpoints`: it is saved with them from now on. */
+  alsoCheckpoint(row: () => CheckpointedLog): void {
+    this.#alsoCheckpointed.push(row)
+  }
+
   /** Durable when it returns. To be called about once a minute, and at a clean stop before `markClean`. */
   saveCheckpoints(logs: Iterable<CheckpointedLog>): void {
     const recovery: OffsetEntry[] = []
     const starts: OffsetEntry[] = []
     const highWatermarks: OffsetEntry[] = []
-    for (const { topic, partition, recoveryPoint, logStartOffset, highWatermark } of logs) {
+    const all = [...logs, ...this.#alsoCheckpointed.map(row => row())]
+    for (const { topic, partition, recoveryPoint, logStartOffset, highWatermark } of all) {
       recovery.push({ topic, partition, offset: recoveryPoint })
       if (highWatermark !== undefined) highWatermarks.push({ topic, partition, offset: highWatermark })
       if (logStartOffset > 0) starts.push({ topic, partition, offset: logStartOffset })

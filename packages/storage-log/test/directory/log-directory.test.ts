@@ -132,3 +132,13 @@ test('checkpoints, the marker and the lock find room on a full disk; what found 
   const full = new FullForLocks(disk)
   expect(LogDirectory.open(full, '/data').ballast.isThere).toBe(false)
 })
+
+test('a log that is registered with alsoCheckpoint is saved with the others, as it is then', () => {
+  const directory = LogDirectory.open(new MemoryDisk(), '/data')
+  let recoveryPoint = 1
+  directory.alsoCheckpoint(() => ({ topic: 'own', partition: 0, recoveryPoint, logStartOffset: 1 }))
+  recoveryPoint = 5
+  directory.saveCheckpoints([{ topic: 'orders', partition: 0, recoveryPoint: 3, logStartOffset: 0 }])
+  expect(directory.checkpointOf('own', 0)).toEqual({ recoveryPoint: 5, logStartOffset: 1 })
+  expect(directory.checkpointOf('orders', 0)).toEqual({ recoveryPoint: 3 })
+})
