@@ -61,10 +61,12 @@ describe('commands of docs/OPERATIONS.md', () => {
   let broker: TestBroker
   const guide = fs.readFileSync(path.join(root, 'docs/OPERATIONS.md'), 'utf8')
   const elsewhere = tempDir('guide')
+  let restoreCount = 0
   const streambus = (line: string) => {
+    const logDirs = line.startsWith('streambus restore') ? `${elsewhere.path}/new-${restoreCount++}` : broker.dataDir
     const args = line
       .replaceAll('/var/backups', elsewhere.path)
-      .replaceAll('/var/lib/streambus', line.startsWith('streambus restore') ? `${elsewhere.path}/new` : broker.dataDir)
+      .replaceAll('/var/lib/streambus', logDirs)
       .split(' ')
       .slice(1)
     const env = { STREAMBUS_BOOTSTRAP: broker.bootstrap, STREAMBUS_ADMIN: new URL(broker.adminUrl).host }
