@@ -5,6 +5,7 @@ const PATTERN = /^(\d{20})\.(log|index|timeindex|txnindex|snapshot)$/
 
 export const EPOCH_CHECKPOINT = 'leader-epoch-checkpoint'
 export const LOG_START_FILE = 'log-start-offset'
+export const LOG_START_COPY = 'log-start-offset.copy'
 export const COMPACTION_GAPS_FILE = 'compaction-gaps'
 export const LOST_RANGES_FILE = 'lost-ranges'
 /** Leftovers of an interrupted replace or delete; they hold nothing that is not elsewhere or unwanted. */

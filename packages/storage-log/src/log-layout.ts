@@ -126,6 +126,10 @@ export class LogLayout {
     this.lost.truncateFromStart(offset)
   }
 
+  copyLogStart(): void {
+    this.#start.saveCopy()
+  }
+
   /** No file changes its name any more. */
   close(): void {
     this.#start.abandon()

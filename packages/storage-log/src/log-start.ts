@@ -1,7 +1,7 @@
 // Stores the first valid offset of a log in a small file of its own.
 import { type Disk, type DiskWork, syncedDirectory, syncedFile } from '@streambus/base'
 import { checkpointBytes, readCheckpoint, writeCheckpoint } from './directory/checkpoints.ts'
-import { LOG_START_FILE } from './file-names.ts'
+import { LOG_START_COPY, LOG_START_FILE } from './file-names.ts'
 
 /**
  * The log start offset, kept in the partition's own directory so that DeleteRecords costs one small file and not the
@@ -11,9 +11,10 @@ import { LOG_START_FILE } from './file-names.ts'
  */
 export function readLogStart(
   disk: Disk,
-  directory: string
+  directory: string,
+  name: string = LOG_START_FILE
 ): { readonly offset: number | null; readonly problem: string | null } {
-  const path = `${directory}/${LOG_START_FILE}`
+  const path = `${directory}/${name}`
   if (!disk.exists(path)) return { offset: null, problem: null }
   const { rows, problem } = readCheckpoint(disk, path, 1)
   if (problem !== null) return { offset: null, problem }
@@ -86,9 +87,16 @@ export class LogStart {
     this.#offset = offset
   }
 
+  /** Writes the second file, which recovery falls back on. Durable when it returns. Throws DiskError. */
+  saveCopy(): void {
+    writeCheckpoint(this.#disk, `${this.#directory}/${LOG_START_COPY}`, [String(this.#offset)])
+  }
+
   /** After records were cut off, in either direction. Durable when it returns. Throws DiskError. */
   reset(offset: number): void {
     this.abandon()
+    const copy = `${this.#directory}/${LOG_START_COPY}`
+    if (offset < this.#offset && this.#disk.exists(copy)) this.#disk.unlink(copy)
     if (offset < this.#stored || offset > this.#durable) this.#write(offset)
     this.#offset = offset
   }

@@ -366,6 +366,15 @@ export class Log {
     this.#tail.withRoom(() => this.#layout.moveLogStart(offset))
   }
 
+  /** Stores the log start a second time, so that it survives the loss of its file; not on a full disk. */
+  copyLogStart(): void {
+    try {
+      this.#tail.guarded(() => this.#layout.copyLogStart())
+    } catch (error) {
+      if (!(error instanceof DiskError && isShortage(error))) throw error
+    }
+  }
+
   /**
    * For many logs at once, which wait for the disk side by side: `deleteRecordsBefore(offset)` will not wait for it on
    * the event loop. A start after a crash may delete these records already. Where there is no room, nothing happens.

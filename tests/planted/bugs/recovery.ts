@@ -152,7 +152,7 @@ export const RECOVERY_BUGS: readonly Bug[] = [
     id: '49',
     name: 'deleted records come back after a crash',
     file: RECOVERY,
-    edits: [['offset === null ? {', 'true ? {']],
+    edits: [['if (offset !== null) return { offset, isOwn: true, problem }', '']],
     test: START
   }
 ]

@@ -91,6 +91,8 @@ export class Replica {
   #damagedUntil = -1
   #settings: TopicSettings
   #sawTransactions = false
+  /** Another replica outside the ISR has all committed records, as right after a failover. */
+  #hasEligiblePeer = false
   /** Null: nobody has asked. */
   #counts: RecordCounts | null = null
 
@@ -169,6 +171,7 @@ export class Replica {
     this.isAlone = roles.replicas.length === 1
     this.isMoving = roles.adding?.includes(nodeId) === true
     this.isBackedUp = roles.leader >= 0 && roles.isr.some(id => id !== nodeId)
+    this.#hasEligiblePeer = roles.eligible?.some(id => id !== nodeId) === true
     this.uncleanEpoch = roles.uncleanEpoch ?? -1
     this.wasInIsr ||= roles.isr.includes(nodeId)
     if (this.isAlone) return
@@ -184,7 +187,7 @@ export class Replica {
   watchDamage(): void {
     this.log.watchDamage((error, endOffset) => {
       this.damaged(error, endOffset)
-      return this.isBackedUp
+      return this.isBackedUp || this.#hasEligiblePeer
     })
   }
 
@@ -299,6 +302,8 @@ export class Replica {
     if (offset <= this.log.logStartOffset) return
     this.directory.checkSyncs()
     this.log.deleteRecordsBefore(offset)
+    // A replica that forgot the deletion could still be elected, and would serve the records again.
+    if (!this.isAlone) this.log.copyLogStart()
     this.#onDeletable()
   }
 

@@ -3,6 +3,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { CompactionRunner } from '../../src/compaction/runner.ts'
 import { BROKERS, CompactedPartition, DIRECTORY } from './compacted-partition.ts'
+import { NO_NEWS, rolesOf } from './replicas.ts'
 
 const PRODUCER = 7
 
@@ -207,6 +208,41 @@ describe('a leader that lacks committed records', () => {
     await partition.fetch(2)
     expect(Object.keys(partition.view(2)).join('')).toBe('abcdefg')
   })
+})
+
+describe('a replica that loses its log start file', () => {
+  const lose = (partition: CompactedPartition, id: number): number => {
+    partition.restart(id, ({ disk }) => disk.unlink(`${DIRECTORY}/log-start-offset`))
+    return partition.node(id).replica.log.logStartOffset
+  }
+
+  test('keeps the log start of DeleteRecords, as leader and as follower', async () => {
+    const partition = new CompactedPartition()
+    await partition.pad()
+    await partition.fetch(2)
+    partition.leadership.deleteRecordsBefore(1)
+    partition.node(2).following?.accept({ ...NO_NEWS, highWatermark: 3, logStartOffset: 1 })
+    expect([lose(partition, 1), lose(partition, 2)]).toEqual([1, 1])
+  })
+
+  test('does not return to a log start from before its log was reset', async () => {
+    const partition = new CompactedPartition()
+    await partition.pad()
+    partition.leadership.deleteRecordsBefore(1)
+    partition.node(1).replica.restartAt(0)
+    await partition.pad()
+    expect(lose(partition, 1)).toBe(0)
+  })
+})
+
+test('a leader withholds a corrupt batch while an eligible replica has it', async () => {
+  const partition = new CompactedPartition()
+  await partition.write('key', 'value')
+  partition.restart(1, ({ disk }) => void disk.open(`${DIRECTORY}/${'0'.repeat(20)}.log`).write([Buffer.from('!')], 72))
+  const { leadership } = partition
+  leadership.replica.updateRoles({ ...rolesOf([1]), index: 0, eligible: [2] }, 1)
+  const read = { fromOffset: 0, bytesMax: 1_000, minOneBatch: true }
+  expect(() => leadership.read(read, 'uncommitted')).toThrow('is corrupt')
 })
 
 const BROKER = fc.constantFrom(...BROKERS)

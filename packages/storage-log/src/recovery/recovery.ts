@@ -4,7 +4,14 @@ import { namesIn, recoverSwaps } from '../compaction/swap.ts'
 import { CompactionGaps } from '../compaction-gaps.ts'
 import { EpochCache } from '../epoch-cache.ts'
 import { isShortage, LogCorrupt } from '../errors.ts'
-import { CORRUPT_SUFFIX, EPOCH_CHECKPOINT, LOG_START_FILE, parseLogFileName, tornFileName } from '../file-names.ts'
+import {
+  CORRUPT_SUFFIX,
+  EPOCH_CHECKPOINT,
+  LOG_START_COPY,
+  LOG_START_FILE,
+  parseLogFileName,
+  tornFileName
+} from '../file-names.ts'
 import type { LogProbe } from '../log-probe.ts'
 import { readLogStart, writeLogStart } from '../log-start.ts'
 import { LostRanges } from '../lost-ranges.ts'
@@ -121,10 +128,12 @@ interface FoundLogStart {
   readonly problem: string | null
 }
 
-/** The partition's own file is believed; without it, the checkpoint of the log directory, a minute old at most. */
+/** The partition's own file is believed; without it, its copy or the log directory's checkpoint, if that is higher. */
 function findLogStart({ context, logStartOffset }: RecoverOptions): FoundLogStart {
   const { offset, problem } = readLogStart(context.disk, context.directory)
-  return offset === null ? { offset: logStartOffset, isOwn: false, problem } : { offset, isOwn: true, problem }
+  if (offset !== null) return { offset, isOwn: true, problem }
+  const copied = readLogStart(context.disk, context.directory, LOG_START_COPY).offset ?? 0
+  return { offset: Math.max(logStartOffset, copied), isOwn: false, problem }
 }
 
 /**

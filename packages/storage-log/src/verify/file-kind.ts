@@ -2,7 +2,13 @@
 import { CLEANER_CHECKPOINT } from '../compaction/cleaner-checkpoint.ts'
 import { PURGED_OFFSET_FILE } from '../compaction/purged-offset.ts'
 import { HIGH_WATERMARK_CHECKPOINT, LOG_START_CHECKPOINT, RECOVERY_POINT_CHECKPOINT } from '../directory/checkpoints.ts'
-import { COMPACTION_GAPS_FILE, EPOCH_CHECKPOINT, LOG_START_FILE, LOST_RANGES_FILE } from '../file-names.ts'
+import {
+  COMPACTION_GAPS_FILE,
+  EPOCH_CHECKPOINT,
+  LOG_START_COPY,
+  LOG_START_FILE,
+  LOST_RANGES_FILE
+} from '../file-names.ts'
 
 export type StoredFileKind =
   | 'log'
@@ -39,6 +45,7 @@ const MANIFEST = /^(\d{20})\.swap$/
 const NAMED: ReadonlyMap<string, StoredFileKind> = new Map([
   [EPOCH_CHECKPOINT, 'epochs'],
   [LOG_START_FILE, 'log-start'],
+  [LOG_START_COPY, 'other'],
   [RECOVERY_POINT_CHECKPOINT, 'offset-checkpoint'],
   [LOG_START_CHECKPOINT, 'offset-checkpoint'],
   [HIGH_WATERMARK_CHECKPOINT, 'offset-checkpoint'],
