@@ -7,6 +7,7 @@ export const EPOCH_CHECKPOINT = 'leader-epoch-checkpoint'
 export const LOG_START_FILE = 'log-start-offset'
 export const LOG_START_COPY = 'log-start-offset.copy'
 export const COMPACTION_GAPS_FILE = 'compaction-gaps'
+export const COMPACTED_EPOCHS_FILE = 'compacted-epochs'
 export const LOST_RANGES_FILE = 'lost-ranges'
 /** Leftovers of an interrupted replace or delete; they hold nothing that is not elsewhere or unwanted. */
 export const LEFTOVER_SUFFIXES = ['.tmp', '.part', '.cleaned', '.deleted'] as const

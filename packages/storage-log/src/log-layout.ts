@@ -1,5 +1,6 @@
 // Changes the files of a log (new segments, deletion, truncation, snapshots) so that a crash does no harm.
 import { assert, type Clock, type DiskWork } from '@streambus/base'
+import { saveCompactedEpochs, truncateCompactedEpochs } from './compacted-epochs.ts'
 import type { CleanedGroup } from './compaction/rewrite.ts'
 import { dropCleaned, swapIn } from './compaction/swap.ts'
 import type { CompactionGaps } from './compaction-gaps.ts'
@@ -157,6 +158,7 @@ export class LogLayout {
   cutAt(offset: number, nowMs: number): void {
     const endOffset = this.#batchStart(offset)
     this.lost.save()
+    truncateCompactedEpochs(this.#context.disk, this.#context.directory, endOffset)
     this.#options.lowerRecoveryPoint(endOffset)
     this.#cutOff(this.segments.removeFrom(offset))
     const { active } = this
@@ -176,6 +178,7 @@ export class LogLayout {
   /** Drops all records; the next one gets `offset`. */
   restartAt(offset: number, nowMs: number): void {
     this.lost.save()
+    truncateCompactedEpochs(this.#context.disk, this.#context.directory, 0)
     this.#options.lowerRecoveryPoint(0)
     // Upwards the log start goes first: after a crash, the next start drops what lies below it. Downwards it goes last:
     // records that were deleted must not come back.
@@ -202,6 +205,9 @@ export class LogLayout {
     const replaced = this.segments.all.filter(({ baseOffset }) => group.replaced.includes(baseOffset))
     this.lost.save()
     this.#gaps.record([group], this.segments.all)
+    const ended = this.epochs.entries.filter(({ startOffset }) => startOffset < this.active.baseOffset)
+    const starts = ended.map(({ epoch, startOffset }) => ({ leaderEpoch: epoch, baseOffset: startOffset }))
+    saveCompactedEpochs(disk, directory, starts)
     for (const segment of replaced) segment.release()
     if (!swapIn(disk, directory, group)) return false
     const createdMs = replaced[0]?.createdMs ?? nowMs

@@ -1,10 +1,12 @@
 // Recovers a partition's log at start: repairs or removes files until the log can be written to again.
 import { DiskError, type DiskFile, makeDurableDirectory, parentOf } from '@streambus/base'
+import { type EpochStart, readCompactedEpochs } from '../compacted-epochs.ts'
 import { namesIn, recoverSwaps } from '../compaction/swap.ts'
 import { CompactionGaps } from '../compaction-gaps.ts'
 import { EpochCache } from '../epoch-cache.ts'
 import { isShortage, LogCorrupt } from '../errors.ts'
 import {
+  COMPACTED_EPOCHS_FILE,
   CORRUPT_SUFFIX,
   EPOCH_CHECKPOINT,
   LOG_START_COPY,
@@ -20,7 +22,6 @@ import { ProducerState } from '../producer/producer-state.ts'
 import { SnapshotFiles } from '../producer/snapshot-files.ts'
 import type { Segment, SegmentContext } from '../segment/segment.ts'
 import { createSegment, deleteSegment, openSegment } from '../segment/segment-life.ts'
-import type { StoredBatch } from '../segment/stored-batch.ts'
 import { classifyBadTail, isZeroUntil } from './bad-tail.ts'
 import { findHoles } from './find-holes.ts'
 import { planRecovery, type RecoveryPlan } from './recovery-plan.ts'
@@ -106,7 +107,7 @@ export function recoverLog(options: RecoverOptions): RecoveredLog {
   if (endOffset < floor) return startOver(options, files, segments, floor)
   if (epochs.problem !== null) reportEpochs(options, epochs.problem)
   if (epochs.wasIntact) epochs.truncateFromEnd(endOffset + 1)
-  else epochs.rebuild(batchesOf(segments))
+  else epochs.rebuild(epochStartsOf(context, names, segments))
   snapshots.dropAbove(endOffset)
   const replay = { segments, snapshots, nowMs, expirationMs: options.producerIdExpirationMs }
   const producers = loadProducerState(replay, endOffset)
@@ -338,11 +339,22 @@ function startOver(options: RecoverOptions, files: LogFiles, found: readonly Seg
   return { ...files, segments, durableEndOffset: floor, producers, logStartOffset: floor, isTailUntouched: false }
 }
 
-/** One after the other in the same object. */
-function* batchesOf(segments: readonly Segment[]): Generator<StoredBatch, void> {
+/** What was saved before compaction, then every batch; an object may be reused for the next one. */
+function* epochStartsOf(
+  { disk, directory }: SegmentContext,
+  names: readonly string[],
+  segments: readonly Segment[]
+): Generator<EpochStart, void> {
+  const { endOffset } = segments.at(-1) as Segment
+  const saved = names.includes(COMPACTED_EPOCHS_FILE) ? readCompactedEpochs(disk, directory) : []
+  yield* saved.filter(({ baseOffset }) => baseOffset < endOffset)
   for (const segment of segments) {
     if (segment.sizeBytes === 0) continue
     const scanner = segment.scan()
-    while (segment.advance(scanner)) yield scanner.batch
+    const { batch } = scanner
+    while (segment.advance(scanner)) {
+      // An epoch that was not saved has all of its batches, so it does not start in the gap before them.
+      yield saved.length === 0 ? batch : { leaderEpoch: batch.leaderEpoch, baseOffset: batch.baseOffset }
+    }
   }
 }

@@ -3,6 +3,7 @@ import { CLEANER_CHECKPOINT } from '../compaction/cleaner-checkpoint.ts'
 import { PURGED_OFFSET_FILE } from '../compaction/purged-offset.ts'
 import { HIGH_WATERMARK_CHECKPOINT, LOG_START_CHECKPOINT, RECOVERY_POINT_CHECKPOINT } from '../directory/checkpoints.ts'
 import {
+  COMPACTED_EPOCHS_FILE,
   COMPACTION_GAPS_FILE,
   EPOCH_CHECKPOINT,
   LOG_START_COPY,
@@ -53,6 +54,7 @@ const NAMED: ReadonlyMap<string, StoredFileKind> = new Map([
   ['replication-offset-checkpoint', 'offset-checkpoint'],
   ['.kafka_cleanshutdown', 'clean-marker'],
   [COMPACTION_GAPS_FILE, 'other'],
+  [COMPACTED_EPOCHS_FILE, 'other'],
   [LOST_RANGES_FILE, 'other'],
   [PURGED_OFFSET_FILE, 'other'],
   ['partition.metadata', 'other'],

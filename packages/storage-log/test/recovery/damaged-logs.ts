@@ -18,7 +18,7 @@ export function storedLog(then?: (disk: MemoryDisk, log: Log) => void): MemoryDi
     const builder = new RecordBatchBuilder()
     builder.append({ key: Buffer.from(i % 3 === 0 ? `k${i}` : 'k'), value: Buffer.alloc(250, 'v'), timestamp: 1000 })
     const bytes = builder.build()
-    log.append(bytes, 0, bytes.length, summary, { leaderEpoch: Math.floor(i / 9), origin: 'client' })
+    log.append(bytes, 0, bytes.length, summary, { leaderEpoch: Math.floor(i / 7), origin: 'client' })
   }
   then?.(disk, log)
   log.closeClean()

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import { type Log, LogDirectory } from '../../src/index.ts'
 import { append, DIRECTORY, newDisk, openLog, readAll } from '../helpers.ts'
-import { flipBit } from './damaged-logs.ts'
+import { compact, flipBit, removeFiles, storedLog } from './damaged-logs.ts'
 
 const RECORDS = 24
 
@@ -76,4 +76,17 @@ describe.for([true, false])('after a stop (clean: %s)', isClean => {
       }
     }
   })
+})
+
+test('a compacted log keeps its epoch history without its checkpoint, also after a truncation', () => {
+  const history = (log: Log) => Array.from({ length: log.logEndOffset }, (_, offset) => log.epochOf(offset))
+  for (const endOffset of [40, 15]) {
+    const disk = storedLog(compact)
+    const { log } = openLog(disk)
+    log.truncateTo(endOffset)
+    for (let i = 0; i < 20; i++) append(log, {}, { leaderEpoch: 9, origin: 'client' })
+    disk.kill()
+    removeFiles(disk, /^leader-epoch-checkpoint$/)
+    expect(history(openLog(disk).log)).toEqual(history(log))
+  }
 })
