@@ -41,7 +41,7 @@ function answersOf(log: Log): unknown {
     epochs: offsets.map(offset => log.epochOf(offset)),
     epochEnds: [0, 1, 2, 3, 4, 5, 6, 7].map(epoch => log.endOffsetForEpoch(epoch)),
     times: offsets.map(offset => log.offsetForTimestamp(1000 + offset)),
-    producers: Array.from(log.activeProducers(), ({ producerId }) => producerId).sort(),
+    producers: Array.from(log.activeProducers(), ({ producerId }) => producerId).sort((a, b) => a - b),
     records: readAll(log).toString('base64')
   }
 }
