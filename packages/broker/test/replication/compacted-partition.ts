@@ -154,7 +154,9 @@ export class CompactedPartition {
       ageNowMs: () => this.clock.wallMs(),
       settings: () => ({ backoffMs: 1, dedupeBufferBytes: 4096, ioBufferBytes: 4096, bytesPerSecond: 1e9 }),
       probe: {
-        ...{ compacted() {}, uncleanable() {}, looked() {} },
+        compacted() {},
+        uncleanable() {},
+        looked() {},
         started: () => void (isIdle = false),
         ended: () => ended.resolve(),
         failed: () => void this.events.push(`compaction failed ${id}`)

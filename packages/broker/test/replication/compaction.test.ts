@@ -60,7 +60,7 @@ describe('tombstones and markers', () => {
     const partition = await withLaggingReplica()
     partition.assign([1])
     await partition.purge(1, [])
-    partition.restart(1, ({ disk }) => void disk.open(`${DIRECTORY}/purged-offset`).write([Buffer.from('9')], 4))
+    partition.restart(1, ({ disk }) => disk.open(`${DIRECTORY}/purged-offset`).write([Buffer.from('9')], 4))
     partition.assign(BROKERS)
     await partition.fetch(3)
     expect([partition.events, partition.view(3)]).toEqual([['resynced 3'], { later: 'fine' }])
@@ -238,7 +238,7 @@ describe('a replica that loses its log start file', () => {
 test('a leader withholds a corrupt batch while an eligible replica has it', async () => {
   const partition = new CompactedPartition()
   await partition.write('key', 'value')
-  partition.restart(1, ({ disk }) => void disk.open(`${DIRECTORY}/${'0'.repeat(20)}.log`).write([Buffer.from('!')], 72))
+  partition.restart(1, ({ disk }) => disk.open(`${DIRECTORY}/${'0'.repeat(20)}.log`).write([Buffer.from('!')], 72))
   const { leadership } = partition
   leadership.replica.updateRoles({ ...rolesOf([1]), index: 0, eligible: [2] }, 1)
   const read = { fromOffset: 0, bytesMax: 1_000, minOneBatch: true }
