@@ -144,6 +144,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'tests/sim/checks': 'What must hold in every run',
   'tests/sim/bootstrap': 'New brokers that find or create their cluster, on a simulated network',
   'tests/sim/cluster': 'Whole brokers, with only their disks, clocks and connections simulated',
+  'tests/sim/cluster/registry': 'The schema registry under leader changes',
   'tests/sim/cluster/safety': 'Faults combined with damage, compaction and admin operations',
   'tests/sim/members': 'Members of both protocols',
   'tests/sim/replication': 'Brokers that replicate partitions, and whatever may happen to them',

@@ -213,6 +213,8 @@ const WORLD_ALLOWED = [
   'packages/broker/src/compaction/worker-',
   // Threads that check logs.
   'packages/broker/src/recovery/worker-',
+  // The thread of the schema registry.
+  'packages/broker/src/schemas/worker-',
   'packages/broker/src/broker.ts',
   'packages/broker/src/main.ts',
   'packages/raft/bench/',
@@ -237,7 +239,8 @@ const REAL_WORLD_ALLOWED = [
   'packages/broker/src/main.ts',
   // Another thread's composition.
   'packages/broker/src/compaction/worker-main.ts',
-  'packages/broker/src/recovery/worker-main.ts'
+  'packages/broker/src/recovery/worker-main.ts',
+  'packages/broker/src/schemas/worker-main.ts'
 ]
 
 const LIBRARIES: Readonly<Record<string, readonly string[]>> = {
@@ -260,6 +263,7 @@ const LIBRARIES: Readonly<Record<string, readonly string[]>> = {
     'packages/console/src/records/'
   ],
   jose: ['packages/broker/', 'tests/compat/'],
+  '@bufbuild/protobuf': ['packages/schema-registry/'],
   ajv: ['packages/schema-registry/'],
   'ajv-draft-04': ['packages/schema-registry/'],
   avsc: ['packages/schema-registry/'],

@@ -15,7 +15,8 @@ export const STARTS = [
   'cli/bin/streambus.js',
   'testkit/src/index.ts',
   'broker/src/compaction/worker-main.ts',
-  'broker/src/recovery/worker-main.ts'
+  'broker/src/recovery/worker-main.ts',
+  'broker/src/schemas/worker-main.ts'
 ]
 
 /** '@streambus/base/node' → 'base/src/node/index': each entry point of our packages, as a path below dist. */
@@ -80,6 +81,7 @@ export function writeLicences(output) {
       const [file] = globSync('{LICENSE,LICENCE,license}*', { cwd: folder })
       return `${path.basename(folder)}\n\n${readFileSync(path.join(folder, file), 'utf8').trim()}\n`
     })
+  licences.push('google/type/*.proto of googleapis\n\nCopyright Google LLC. Apache License 2.0, as in LICENSE.\n')
   writeFileSync(path.join(DIST, 'LICENSES.txt'), licences.join('\n---\n\n'))
 }
 

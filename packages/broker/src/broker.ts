@@ -34,7 +34,7 @@ import { addressText, connectionsOf, type LiveListener, liveListeners, warnOfUnr
 import { logDirViews } from './live-log-dirs.ts'
 import { createMetadata, type LiveMetadata } from './live-metadata.ts'
 import { openPeers } from './live-peers.ts'
-import { LiveSchemas } from './live-schemas.ts'
+import { LiveSchemas, type SchemaThreadOption } from './live-schemas.ts'
 import { openUpkeep } from './live-upkeep.ts'
 import { LiveView } from './live-view.ts'
 import { countDescriptors, openFilesMax, segmentFilesThatFit } from './net/descriptor-limit.ts'
@@ -69,7 +69,7 @@ const IDLE_BUFFER_BYTES_MAX = 16 * 1024 * 1024
 /** Topics are not created into less free space than this. */
 const ROOM_BYTES_MIN = 1024 * 1024
 
-export interface BrokerOptions {
+export interface BrokerOptions extends SchemaThreadOption {
   readonly config: Config
   readonly disk: Disk
   readonly clock: Clock
@@ -132,7 +132,7 @@ export class Broker {
   #doors: LiveDoors | null = null
   readonly #openFiles = new OpenFiles(segmentFilesThatFit(openFilesMax()))
   readonly #instruments: Instruments
-  readonly #schemas: LiveSchemas
+  readonly schemas: LiveSchemas
 
   constructor(options: BrokerOptions) {
     const { config, clock, version } = options
@@ -191,7 +191,7 @@ export class Broker {
       pools: { input: this.#pool, output: this.#fetchPool },
       openFiles: this.#openFiles
     })
-    this.#schemas = new LiveSchemas({
+    this.schemas = new LiveSchemas({
       ...this.#options,
       settings: () => this.#settings,
       repeated: this.#repeated,
@@ -224,7 +224,7 @@ export class Broker {
       const running = await this.#startStorage(cancelled)
       goOnUnless(cancelled)
       const kafka = await this.#startListeners(running)
-      const schemaRegistry = await this.#schemas.start()
+      const schemaRegistry = await this.schemas.start()
       await running.peers?.ready(connectionsOf(this.#listeners))
       this.#view.setStatus('running')
       const logDirs = this.#view.logDirectories().map(({ path, isNew = false }) => ({ path, isNew }))
@@ -247,7 +247,7 @@ export class Broker {
     this.#view.setStatus('stopping')
     this.#lifecycle.stopping()
     if (isClean) await this.#running?.peers?.handOver()
-    const stopping = [this.#schemas, ...this.#listeners.map(({ listener }) => listener)].map(part => part.stop(graceMs))
+    const stopping = [this.schemas, ...this.#listeners.map(({ listener }) => listener)].map(part => part.stop(graceMs))
     this.#running?.parked.releaseAll()
     this.#running?.coordinators.close('NOT_COORDINATOR')
     await Promise.all(stopping)
@@ -270,7 +270,7 @@ export class Broker {
   disconnect(): void {
     for (const { listener } of this.#listeners) listener.disconnect()
     this.#admin?.disconnect()
-    this.#schemas.disconnect()
+    this.schemas.disconnect()
   }
 
   async #startAdmin(): Promise<Addresses['admin']> {
@@ -283,7 +283,7 @@ export class Broker {
       health: this.#health,
       metrics: this.metrics,
       repeated: this.#repeated,
-      schemas: this.#schemas,
+      schemas: this.schemas,
       running: () => this.#whileRunning(),
       kafkaAddress: () => this.#kafkaAddress()
     })
@@ -376,7 +376,7 @@ export class Broker {
     const { retentionClock } = upkeep
     const on = { controller, partitions, retentionClock, timelines, others: peers }
     const coordinators = liveCoordinators({ ...common, ...on })
-    peers?.serve(new Map([...coordinators.transactions.services(), ...this.#schemas.services()]))
+    peers?.serve(new Map([...coordinators.transactions.services(), ...this.schemas.services()]))
     const parked = new ParkedFetches()
     const running = {
       ...metadata,
@@ -520,7 +520,7 @@ export class Broker {
       offsetsTopic: groups.topic,
       transactions,
       parked,
-      schemas: this.#schemas.checks,
+      schemas: this.schemas.checks,
       desk: running.desk,
       logDirs: () => logDirViews(directories, this.#view.logDirectories(), partitions),
       probe: this.#instruments.partitions,

@@ -22,13 +22,20 @@ import type { RepeatedLines } from './observability/repeated-lines.ts'
 import type { PartitionSet } from './partition/partition-set.ts'
 import { AnywhereLog, type AskSchemas, type SchemaPlace } from './schemas/anywhere-log.ts'
 import { BatchChecks } from './schemas/batch-checks.ts'
+import { handleAsLeader } from './schemas/leader-answer.ts'
 import { refusal, SchemaApi } from './schemas/schema-api.ts'
 import { SchemaRoute } from './schemas/schema-route.ts'
 import { SchemaTopic } from './schemas/topic-log.ts'
+import { RegistryWorker } from './schemas/worker-host.ts'
 
 const BODY_BYTES_MAX = 2 * 1024 * 1024
 
-export interface LiveSchemasOptions {
+export interface SchemaThreadOption {
+  /** Whether the schema registry parses and compares schemas in a thread. Default: on the event loop. */
+  readonly hasSchemaThread?: boolean
+}
+
+export interface LiveSchemasOptions extends SchemaThreadOption {
   readonly config: Config
   /** In force now. */
   readonly settings: () => ConfigValues
@@ -54,6 +61,8 @@ export interface LiveSchemasOptions {
 export class LiveSchemas {
   /** For the admin port, beside its own routes. */
   readonly mounted: MountedApi
+  /** Answers requests without HTTP. */
+  readonly route: SchemaRoute
   /** For topics whose records need a schema. */
   readonly checks: BatchChecks
   /** For people who look at records. */
@@ -62,7 +71,7 @@ export class LiveSchemas {
   readonly #options: LiveSchemasOptions
   readonly #log: Log
   readonly #own: SchemaTopic
-  readonly #route: SchemaRoute
+  readonly #worker: RegistryWorker | null
   #server: AdminServer | null = null
 
   constructor(options: LiveSchemasOptions) {
@@ -73,7 +82,9 @@ export class LiveSchemas {
     const place = (): SchemaPlace => this.#place()
     const ask: AskSchemas = (...question) => this.#ask(...question)
     this.#own = this.#topic()
+    this.#worker = options.hasSchemaThread === true ? new RegistryWorker(this.#own, probe, clock) : null
     const api = new SchemaApi({
+      worker: this.#worker,
       topic: new AnywhereLog({ clock, own: this.#own, place, ask }),
       probe,
       monotonicMs: () => clock.monotonicMs(),
@@ -89,13 +100,13 @@ export class LiveSchemas {
       isLatest: () => place() === 'here',
       probe
     })
-    this.#route = new SchemaRoute({ clock, place, ask, handle: request => api.handle(request) })
+    this.route = new SchemaRoute({ clock, place, ask, handle: request => handleAsLeader(this.#own, api, request) })
     this.recordReader = () => api.recordReader()
     this.catalogue = () => api.catalogue()
     this.mounted = {
       bodyBytesMax: BODY_BYTES_MAX,
       owns: path => SchemaApi.owns(path),
-      handle: request => this.#route.handle(request),
+      handle: request => this.route.handle(request),
       refuse: refusal,
       // The others that are sent with POST ask whether a schema is there, or would fit.
       isChange: (method, route) => method !== 'POST' || route === '/subjects/:subject/versions'
@@ -104,10 +115,12 @@ export class LiveSchemas {
 
   /** For the other brokers of a cluster. */
   services(): Services {
-    const page = async (fromOffset: number): Promise<unknown> =>
-      this.#place() === 'here' ? this.#own.page(fromOffset) : null
+    const page = async (fromOffset: number): Promise<unknown> => {
+      await this.#own.awaitEnd()
+      return this.#place() === 'here' ? this.#own.page(fromOffset) : null
+    }
     return new Map<RpcName, (...args: never[]) => Promise<unknown>>([
-      ['schemaRequest', this.#route.answer.bind(this.#route)],
+      ['schemaRequest', this.route.answer.bind(this.route)],
       ['schemaPage', page]
     ])
   }
@@ -146,11 +159,13 @@ export class LiveSchemas {
 
   async stop(graceMs: number): Promise<void> {
     await this.#server?.stop(graceMs)
+    this.#worker?.stop()
   }
 
   /** Closes port and connections before it returns. */
   disconnect(): void {
     this.#server?.disconnect()
+    this.#worker?.stop()
   }
 
   #warnOfOpenAddress(host: string): void {
@@ -191,7 +206,11 @@ export class LiveSchemas {
     if (running === null) return 'the broker stops'
     const { controller } = running
     if (controller.image.topicByName(SCHEMAS_TOPIC) !== undefined) return null
-    const configs = new Map([['cleanup.policy', 'compact']])
+    const configs = new Map([
+      ['cleanup.policy', 'compact'],
+      // Whatever the cluster's default: a leader without the last records would assign their ids again.
+      ['unclean.leader.election.enable', 'false']
+    ])
     const topic = { name: SCHEMAS_TOPIC, partitionCount: 1, replicationFactor: -1, assignments: null, configs }
     const [created] = await controller.createTopics([topic], { validateOnly: false })
     if (created === undefined || !('errorMessage' in created)) return null

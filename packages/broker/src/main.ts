@@ -150,7 +150,8 @@ function createBroker(config: Config, errors: LineOutput): Created {
     metrics,
     onFatal: die(ExitCode.disk),
     onLeft,
-    logChecker: new CheckThreads()
+    logChecker: new CheckThreads(),
+    hasSchemaThread: true
   })
   for (const note of config.notes) log.info(note, { event: 'settings_note' })
   return { broker, log, config, left }

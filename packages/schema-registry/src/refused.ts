@@ -1,4 +1,4 @@
-// What the registry refuses, with the codes and sentences of Confluent's, which clients look at.
+// What the registry refuses, with the error codes that clients of Confluent's REST API expect.
 
 /** The first three digits of a code are the HTTP status. */
 export class RegistryRefused extends Error {
@@ -16,55 +16,54 @@ export class RegistryRefused extends Error {
 }
 
 export const refused = {
-  subjectNotFound: (subject: string) => new RegistryRefused(40401, `Subject '${subject}' not found.`),
-  versionNotFound: (version: number) => new RegistryRefused(40402, `Version ${version} not found.`),
+  subjectNotFound: (subject: string) => new RegistryRefused(40401, `subject '${subject}' not found`),
+  versionNotFound: (version: number) => new RegistryRefused(40402, `version ${version} not found`),
   schemaNotFound: (id?: number | string) =>
-    new RegistryRefused(40403, id === undefined ? 'Schema not found' : `Schema ${id} not found`),
-  subjectSoftDeleted: (subject: string) =>
-    new RegistryRefused(40404, `Subject '${subject}' was soft deleted. Set permanent=true to delete permanently`),
-  subjectNotSoftDeleted: (subject: string) =>
-    new RegistryRefused(40405, `Subject '${subject}' was not deleted first before being permanently deleted`),
+    new RegistryRefused(40403, id === undefined ? 'schema not found in this subject' : `schema ${id} not found`),
+  subjectSoftDeleted: (subject: string) => new RegistryRefused(40404, alreadyDeleted(`subject '${subject}'`)),
+  subjectNotSoftDeleted: (subject: string) => new RegistryRefused(40405, stillLive(`subject '${subject}'`)),
   versionSoftDeleted: (subject: string, version: number) =>
-    new RegistryRefused(
-      40406,
-      `Subject '${subject}' Version ${version} was soft deleted. Set permanent=true to delete permanently`
-    ),
+    new RegistryRefused(40406, alreadyDeleted(`version ${version} of '${subject}'`)),
   versionNotSoftDeleted: (subject: string, version: number) =>
-    new RegistryRefused(
-      40407,
-      `Subject '${subject}' Version ${version} was not deleted first before being permanently deleted`
-    ),
-  noConfig: (subject: string) =>
-    new RegistryRefused(40408, `Subject '${subject}' does not have subject-level compatibility configured`),
-  noMode: (subject: string) =>
-    new RegistryRefused(40409, `Subject '${subject}' does not have subject-level mode configured`),
+    new RegistryRefused(40407, stillLive(`version ${version} of '${subject}'`)),
+  noConfig: (subject: string) => new RegistryRefused(40408, inherits(subject, 'config')),
+  noMode: (subject: string) => new RegistryRefused(40409, inherits(subject, 'mode')),
   incompatible: (subject: string, problems: readonly string[]) =>
     new RegistryRefused(
       // Confluent's registry has said 40901 since 8.0.4, and 409 before: programs look for the latter.
       409,
-      `Schema being registered is incompatible with an earlier schema for subject "${subject}", details: [${problems.join(', ')}]`
+      `this schema is incompatible with an earlier schema of '${subject}': [${problems.join(', ')}]`
     ),
   invalidSchema: (message: string) => new RegistryRefused(42201, message),
   invalidVersion: (version: string) =>
-    new RegistryRefused(
-      42202,
-      `The specified version '${version}' is not a valid version id. Allowed values are between [1, 2^31-1] and the string "latest"`
-    ),
+    new RegistryRefused(42202, `a version is "latest" or a positive 32-bit integer, not '${version}'`),
   invalidLevel: () =>
     new RegistryRefused(
       42203,
-      'Invalid compatibility level. Valid values are none, backward, forward, full, backward_transitive, forward_transitive, and full_transitive'
+      'compatibility is NONE, BACKWARD, FORWARD or FULL, the last three also with _TRANSITIVE; compatibilityPolicy is STRICT or LENIENT'
     ),
-  invalidMode: () => new RegistryRefused(42204, 'Invalid mode. Valid values are READWRITE, READONLY, and IMPORT'),
+  invalidMode: () => new RegistryRefused(42204, 'mode is READWRITE, READONLY, READONLY_OVERRIDE or IMPORT'),
   notPermitted: (message: string) => new RegistryRefused(42205, message),
   referenceExists: (subject: string, version: number) =>
     new RegistryRefused(
       42206,
-      `One or more references exist to the schema {magic=1,keytype=SCHEMA,subject=${subject},version=${version}}.`
+      `other schemas refer to version ${version} of '${subject}'; its route /referencedby lists them`
     ),
-  invalidSubject: (subject: string) => new RegistryRefused(42208, `The specified subject '${subject}' is not a valid.`),
+  invalidSubject: (subject: string) => new RegistryRefused(42208, `'${subject}' cannot be the name of a subject`),
   tooLarge: (message: string) => new RegistryRefused(42209, message),
   invalidRules: (message: string) => new RegistryRefused(42210, message),
-  contextNotEmpty: (context: string) => new RegistryRefused(42211, `The specified context '${context}' is not empty.`),
+  contextNotEmpty: (context: string) => new RegistryRefused(42211, `context '${context}' still has subjects`),
   store: (message: string) => new RegistryRefused(50001, message)
+}
+
+function alreadyDeleted(what: string): string {
+  return `${what} is soft-deleted already; ?permanent=true removes it`
+}
+
+function stillLive(what: string): string {
+  return `${what} is live; a hard delete needs a soft delete first`
+}
+
+function inherits(subject: string, setting: string): string {
+  return `subject '${subject}' has no ${setting} of its own; ?defaultToGlobal=true shows the one that applies`
 }

@@ -15,6 +15,8 @@ export interface SchemaVersion extends StoredSchema {
 /** Of one context: ids are not shared between them. */
 interface Ids {
   max: number
+  /** From the last `max-id` record. */
+  recordedMax: number
   /** By id, the versions that have it; several subjects may have the same schema. */
   readonly versions: Map<number, Map<string, SchemaVersion>>
   readonly byGuid: Map<string, number>
@@ -91,6 +93,10 @@ export class RegistryState {
     return this.#ids.get(context)?.max ?? 0
   }
 
+  recordedMaxId(context: string): number {
+    return this.#ids.get(context)?.recordedMax ?? 0
+  }
+
   /** Versions whose schema refers to one. */
   referrers(subject: string, version: number): readonly SchemaVersion[] {
     return [...(this.#referrers.get(referenceKey(subject, version)) ?? [])]
@@ -144,6 +150,12 @@ export class RegistryState {
         return
       case 'clear-subject':
         return this.#clear(record.subject)
+      case 'max-id': {
+        const ids = this.#idsOf(record.context)
+        ids.recordedMax = record.id
+        ids.max = Math.max(ids.max, record.id)
+        return
+      }
       case 'context':
         if (record.isThere && record.context !== DEFAULT_CONTEXT) this.#contexts.add(record.context)
         else this.#contexts.delete(record.context)
@@ -203,7 +215,7 @@ export class RegistryState {
   }
 
   #idsOf(context: string): Ids {
-    return getOr(this.#ids, context, () => ({ max: 0, versions: new Map(), byGuid: new Map() }))
+    return getOr(this.#ids, context, () => ({ max: 0, recordedMax: 0, versions: new Map(), byGuid: new Map() }))
   }
 }
 

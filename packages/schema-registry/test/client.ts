@@ -15,6 +15,7 @@ export interface Answer {
 export class TestClient {
   readonly log: MemorySchemaLog
   readonly damaged: number[] = []
+  readonly conflicts: string[] = []
   readonly seen: string[] = []
   readonly #api: RegistryApi
 
@@ -25,7 +26,11 @@ export class TestClient {
       compatibilityChecked: (level, isCompatible) => void this.seen.push(`${level} ${isCompatible}`),
       schemaLookedUp: isFound => void this.seen.push(`found ${isFound}`)
     }
-    const registry = new Registry(log, offset => void this.damaged.push(offset))
+    const registry = new Registry(
+      log,
+      offset => void this.damaged.push(offset),
+      ({ message }) => void this.conflicts.push(message)
+    )
     this.#api = new RegistryApi({ registry, probe, clusterId: () => 'cluster', version: '1.2.3' }, error => {
       throw error
     })

@@ -1,5 +1,11 @@
 // The topic in memory, with compaction: the last record of each key stays.
-import type { NewRecord, SchemaLog, StoredRecord } from '../src/log/schema-log.ts'
+import {
+  type LogPosition,
+  type NewRecord,
+  type SchemaLog,
+  type StoredRecord,
+  WriterFenced
+} from '../src/log/schema-log.ts'
 
 export class MemorySchemaLog implements SchemaLog {
   incarnation = 'first'
@@ -14,10 +20,11 @@ export class MemorySchemaLog implements SchemaLog {
     return endOffset
   }
 
-  async append(records: readonly NewRecord[]): Promise<void> {
+  async append(records: readonly NewRecord[], expected?: LogPosition): Promise<void> {
     const { failure } = this
     this.failure = null
     if (failure !== null) throw failure
+    if (expected !== undefined && expected.endOffset !== this.endOffset) throw new WriterFenced()
     for (const record of records)
       this.records.push({ ...record, offset: this.endOffset++, timestampMs: 1_700_000_000_000 })
   }

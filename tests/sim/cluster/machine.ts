@@ -73,6 +73,10 @@ export class Machine {
     return this.#disk
   }
 
+  get broker(): Broker | null {
+    return this.#broker
+  }
+
   /** What the broker consists of; null while there is none. */
   get running(): Running | null {
     return this.#broker?.parts ?? null

@@ -1,17 +1,19 @@
-// `npm run test:cluster-sim` and `test:safety-sim`: simulate a whole cluster with many seeds, or replay a single one.
+// `npm run test:cluster-sim`, `test:safety-sim`, `test:registry-sim`: simulate a cluster with many seeds, or replay one.
 import { parseArgs } from 'node:util'
+import { simulateRegistry } from './registry/simulate-registry.ts'
 import { FEATURES, type Feature } from './safety/plan.ts'
 import { simulateSafety } from './safety/simulate-safety.ts'
 import { type ClusterOutcome, simulateCluster } from './simulate-cluster.ts'
 
 const SCENARIOS = {
   failover: { script: 'test:cluster-sim', seeds: 10_000, simulate: simulateCluster },
-  safety: { script: 'test:safety-sim', seeds: 3_000, simulate: simulateSafety }
+  safety: { script: 'test:safety-sim', seeds: 3_000, simulate: simulateSafety },
+  registry: { script: 'test:registry-sim', seeds: 100, simulate: simulateRegistry }
 }
 
-const USAGE = `usage: npm run test:cluster-sim|test:safety-sim -- [options]
+const USAGE = `usage: npm run test:cluster-sim|test:safety-sim|test:registry-sim -- [options]
   --seed S      the first seed (default 1); S,S,… runs just those
-  --seeds N     the number of seeds (default 10000, for test:safety-sim 3000; with --seed 1)
+  --seeds N     the number of seeds (default 10000, for test:safety-sim 3000, for test:registry-sim 100; with --seed 1)
   --trace       prints all that happens; without it, the end of each seed that fails
   --quiet       prints one line for each seed that fails
   --without F,F for test:safety-sim, leaves out: ${FEATURES.join(', ')}`
@@ -25,7 +27,7 @@ const [text, flag] = [{ type: 'string' }, { type: 'boolean', default: false }] a
 const { values } = parseArgs({
   options: { scenario: text, seeds: text, seed: text, without: text, trace: flag, quiet: flag }
 })
-const scenario = values.scenario === 'safety' ? SCENARIOS.safety : SCENARIOS.failover
+const scenario = Object.entries(SCENARIOS).find(([name]) => name === values.scenario)?.[1] ?? SCENARIOS.failover
 const listed = (values.seed ?? '1').split(',').map(Number)
 const count = Number(values.seeds ?? (values.seed === undefined ? scenario.seeds : 1))
 const without = (values.without?.split(',') ?? []) as Feature[]

@@ -1,6 +1,7 @@
 // What the simulation of a cluster uses of the inside of the broker and the CLI. Modules that brokers load on demand
 // are loaded here: an event must not wait for a file.
 import '../../../packages/broker/src/live-cluster.ts'
+import '@streambus/schema-registry'
 
 export { findCluster, type NewcomerOptions } from '../../../packages/broker/src/cluster/newcomer.ts'
 export { readQuestion } from '../../../packages/broker/src/cluster/node-ids.ts'

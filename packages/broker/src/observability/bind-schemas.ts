@@ -13,6 +13,8 @@ export function bindSchemas(
   log: Log,
   repeated: RepeatedLines
 ): SchemaProbe & BatchChecksProbe {
+  // The topic is read again after each leader change.
+  const conflicts = new Set<string>()
   const checked = (isValid: boolean): void => {
     cells.schemaValidations.add(1)
     if (!isValid) cells.schemaValidationErrors.add(1)
@@ -38,6 +40,10 @@ export function bindSchemas(
         offset,
         err: error
       }),
+    conflict({ message, id, ...place }) {
+      if (!conflicts.has(message)) log.error(message, { event: 'schema_id_conflict', schema_id: id, ...place })
+      conflicts.add(message)
+    },
     uncounted(error) {
       const fields = { event: 'schemas_unreadable', err: error }
       repeated.remind('schemas-unreadable', {

@@ -1,6 +1,12 @@
 // The topic `_schemas` wherever it is led, for checks and views that need schemas on every broker.
 import type { Clock } from '@streambus/base'
-import { type NewRecord, type SchemaLog, SchemaLogError, type StoredRecord } from '@streambus/schema-registry/log'
+import {
+  type LogPosition,
+  type NewRecord,
+  type SchemaLog,
+  SchemaLogError,
+  type StoredRecord
+} from '@streambus/schema-registry/log'
 import type { SchemaPage, SchemaTopic } from './topic-log.ts'
 
 /** So long a schema that was deleted may still count on brokers that do not lead the topic. */
@@ -49,11 +55,12 @@ export class AnywhereLog implements SchemaLog {
 
   /** Nothing of importance can be missing. */
   get isFresh(): boolean {
-    return this.isHere || this.#options.clock.monotonicMs() - this.#seenMs < FRESH_MS
+    return this.isHere ? this.#options.own.isEndKnown : this.#options.clock.monotonicMs() - this.#seenMs < FRESH_MS
   }
 
   /** Asks how far the topic is, if another broker leads it. Rejects with SchemaLogError when nobody says so. */
   async look(): Promise<void> {
+    if (this.isHere) await this.#options.own.awaitEnd()
     if (!this.isHere) await this.#page(Number.MAX_SAFE_INTEGER)
   }
 
@@ -64,8 +71,12 @@ export class AnywhereLog implements SchemaLog {
     return nextOffset
   }
 
-  append(records: readonly NewRecord[]): Promise<void> {
-    return this.#options.own.append(records)
+  settle(): Promise<void> {
+    return this.#options.own.settle()
+  }
+
+  append(records: readonly NewRecord[], expected?: LogPosition): Promise<void> {
+    return this.#options.own.append(records, expected)
   }
 
   async #page(fromOffset: number): Promise<SchemaPage> {

@@ -1,6 +1,7 @@
 // The schema registry as the broker serves it. Its code is loaded, and its topic read, by the first request.
 import type {
   Catalogue,
+  IdConflict,
   RecordCheck,
   RecordReader,
   Registry,
@@ -20,6 +21,7 @@ export interface SchemaProbe extends RegistryProbe {
   answered(route: string, status: number, durationMs: number): void
   /** A record of the topic cannot be read, and is left out. */
   damaged(offset: number, error: Error): void
+  conflict(conflict: IdConflict): void
   bug(error: Error): void
   /** Its topic cannot be read. */
   uncounted(error: Error): void
@@ -31,6 +33,8 @@ export interface SchemaApiOptions {
   readonly monotonicMs: () => number
   readonly clusterId: () => string
   readonly version: string
+  /** Answers the requests that may parse schemas off the event loop. */
+  readonly worker?: { handle(request: RegistryRequest): Promise<RegistryResponse> } | null
   /** Null while the registry can be asked; else why not. */
   readonly notReady: () => string | null
 }
@@ -54,11 +58,11 @@ export class SchemaApi {
   }
 
   async handle(request: RegistryRequest): Promise<RegistryResponse> {
-    const { probe, monotonicMs, notReady } = this.#options
+    const { probe, monotonicMs, notReady, worker } = this.#options
     const startedMs = monotonicMs()
     const problem = notReady()
     if (problem !== null) return refusal(503, problem)
-    const { api } = await this.#load()
+    const api = worker && !isPlainRead(request) ? worker : (await this.#load()).api
     const answer = await api.handle(request)
     probe.answered(answer.route, answer.status, monotonicMs() - startedMs)
     return answer
@@ -119,11 +123,20 @@ export class SchemaApi {
   async #create(): Promise<Loaded> {
     const { topic, probe, clusterId, version } = this.#options
     const { Registry, RegistryApi: Api } = await import('@streambus/schema-registry')
-    const registry = new Registry(topic, (offset, error) => probe.damaged(offset, error))
+    const registry = new Registry(
+      topic,
+      (offset, error) => probe.damaged(offset, error),
+      conflict => probe.conflict(conflict)
+    )
     const api = new Api({ registry, probe, clusterId, version }, error => probe.bug(error))
     this.#registry = registry
     return { registry, api }
   }
+}
+
+/** Such a request is answered from stored text. */
+function isPlainRead({ method, query }: RegistryRequest): boolean {
+  return (method === 'GET' || method === 'HEAD') && !query.has('format')
 }
 
 /** In the form in which clients of the registry know errors. */

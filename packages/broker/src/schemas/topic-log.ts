@@ -1,9 +1,16 @@
 // The topic `_schemas` as the schema registry sees it: committed records in order, and appends that are committed.
 import { type Clock, DiskError } from '@streambus/base'
 import { forEachRecord, HEADER_BYTES, isControl, RecordBatchBuilder, walkBatches } from '@streambus/protocol/records'
-import { type NewRecord, type SchemaLog, SchemaLogError, type StoredRecord } from '@streambus/schema-registry/log'
+import {
+  type LogPosition,
+  type NewRecord,
+  type SchemaLog,
+  SchemaLogError,
+  type StoredRecord,
+  WriterFenced
+} from '@streambus/schema-registry/log'
 import { AppendRefused, isUnreadable } from '@streambus/storage-log'
-import type { NotLed } from '../partition/commit-queue.ts'
+import type { CommitWaiter, NotLed } from '../partition/commit-queue.ts'
 import { inTurns } from '../partition/in-turns.ts'
 import type { Leadership } from '../partition/leadership.ts'
 import type { Replica } from '../partition/replica.ts'
@@ -38,11 +45,44 @@ export class SchemaTopic implements SchemaLog {
   }
 
   get incarnation(): string {
-    return this.#found()?.replica.topicId ?? ''
+    const leader = this.#found()
+    return leader === null ? '' : incarnationOf(leader)
   }
 
   get endOffset(): number {
     return this.#found()?.replica.highWatermark ?? 0
+  }
+
+  /** False until a new leader has committed the records that the previous leader may have acknowledged. */
+  get isEndKnown(): boolean {
+    const leader = this.#options.leader()
+    return typeof leader === 'string' || leader.isEndKnown
+  }
+
+  /** Waits for `isEndKnown`, at most for the commit timeout. What is committed can be served either way. */
+  async awaitEnd(): Promise<void> {
+    if (this.isEndKnown) return
+    try {
+      await this.settle()
+    } catch (error) {
+      if (!(error instanceof SchemaLogError)) throw error
+    }
+  }
+
+  /** False when another broker may have acknowledged records that this one does not have. */
+  async isComplete(): Promise<boolean> {
+    const leader = this.#options.leader()
+    if (typeof leader === 'string') return leader === 'UNKNOWN_TOPIC_OR_PARTITION'
+    return leader.isEndKnown && (await leader.whetherEnded()) === null
+  }
+
+  async settle(): Promise<void> {
+    const leader = this.#found()
+    if (leader === null || leader.isAllCommitted) return
+    if (leader.inSyncCount < leader.minInSync) throw new SchemaLogError('it has too few in-sync replicas')
+    await committed('an earlier write is not committed', waiter =>
+      leader.whenAllCommitted(this.#options.commitTimeoutMs(), waiter)
+    )
   }
 
   async read(fromOffset: number, onRecord: (record: StoredRecord) => void): Promise<number> {
@@ -59,8 +99,9 @@ export class SchemaTopic implements SchemaLog {
 
   /** Throws SchemaLogError, also when this broker does not lead the topic. */
   page(fromOffset: number): SchemaPage {
-    const { replica } = this.#leader()
-    const { highWatermark: endOffset, topicId: incarnation } = replica
+    const leader = this.#leader()
+    const { replica } = leader
+    const [endOffset, incarnation] = [replica.highWatermark, incarnationOf(leader)]
     const offset = Math.max(fromOffset, replica.sharedLogStart)
     const records: StoredRecord[] = []
     if (offset >= endOffset) return { incarnation, endOffset, records, nextOffset: offset }
@@ -79,10 +120,12 @@ export class SchemaTopic implements SchemaLog {
     }
   }
 
-  async append(records: readonly NewRecord[]): Promise<void> {
+  async append(records: readonly NewRecord[], expected?: LogPosition): Promise<void> {
     const problem = await this.#options.ensure()
     if (problem !== null) throw new SchemaLogError(problem)
     const leader = this.#leader()
+    // Nothing is awaited between this check and the append.
+    if (expected !== undefined && !endsAt(leader, expected)) throw new WriterFenced()
     const { refusal } = leader.replica.directory
     if (refusal !== null) throw new SchemaLogError(refusal)
     const timestamp = this.#options.clock.wallMs()
@@ -122,18 +165,31 @@ export class SchemaTopic implements SchemaLog {
       const message = `${batch.length} bytes; max.message.bytes is ${maxMessageBytes}`
       throw new SchemaLogError(message, true)
     }
-    const { promise, resolve, reject } = Promise.withResolvers<void>()
     try {
-      leader.whenCommitted(leader.appendOwn(batch), this.#options.commitTimeoutMs(), {
-        committed: resolve,
-        failed: error => reject(new SchemaLogError(`not acknowledged in time (${error}): the record may still come`))
-      })
+      const appended = leader.appendOwn(batch)
+      return committed('the write is not acknowledged and may still take effect', waiter =>
+        leader.whenCommitted(appended, this.#options.commitTimeoutMs(), waiter)
+      )
     } catch (error) {
       if (error instanceof AppendRefused || error instanceof DiskError) throw new SchemaLogError(error.message)
       throw error
     }
-    return promise
   }
+}
+
+/** With the leader epoch: after an unclean election the same offsets may hold other records. */
+function incarnationOf({ replica, epoch }: Leadership): string {
+  return `${replica.topicId}:${epoch}`
+}
+
+function endsAt(leader: Leadership, { incarnation, endOffset }: LogPosition): boolean {
+  return incarnationOf(leader) === incarnation && leader.replica.log.logEndOffset === endOffset
+}
+
+function committed(problem: string, wait: (waiter: CommitWaiter) => void): Promise<void> {
+  return new Promise((resolve, reject) =>
+    wait({ committed: resolve, failed: error => reject(new SchemaLogError(`${problem} (${error})`)) })
+  )
 }
 
 function* readSteps(

@@ -26,6 +26,7 @@ test('a topic that cannot be read does not look like one without schemas', async
       schemaLookedUp() {},
       answered() {},
       damaged() {},
+      conflict() {},
       bug() {},
       uncounted: error => void uncounted.push(error.message)
     },

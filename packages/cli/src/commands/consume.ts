@@ -32,6 +32,7 @@ export interface ConsumeOptions extends AdminOption {
   readonly printOffsets?: boolean
   readonly progress?: boolean
   readonly schema?: boolean
+  readonly logicalTypes?: boolean
 }
 
 /** How long a topic that is read to its end may give nothing when --timeout does not say. */
@@ -112,7 +113,7 @@ async function read(call: Call<ConsumeOptions>, cluster: ClusterClient, reading:
   const patienceMs = stopsAtEnd ? GIVE_UP_MS : Number.POSITIVE_INFINITY
   const giveUpMs = options.isTimeoutGiven === true ? options.timeout : patienceMs
   const common = { cluster, clock: io.clock, topic, stopsAtEnd, isDone, giveUpMs, onTrouble: tellTrouble(call) }
-  const schemas = options.schema ? await openSchemas(call) : null
+  const schemas = options.schema || options.logicalTypes ? await openSchemas(call) : null
   const makeDeliver = (ranges: ReadonlyMap<number, Range>) => {
     const deliver = deliverer(call, { ranges, stopsAtEnd, state, schemas })
     return schemas === null
@@ -131,11 +132,14 @@ async function read(call: Call<ConsumeOptions>, cluster: ClusterClient, reading:
 }
 
 async function openSchemas(call: Call<ConsumeOptions>): Promise<ReadSchemas> {
-  const [{ ReadSchemas: Schemas }, { SchemaRegistry }] = await Promise.all([
+  const [{ ReadSchemas: Schemas, warner }, { SchemaRegistry }] = await Promise.all([
     import('../schema/record-schemas.ts'),
     import('../schema/registry.ts')
   ])
-  return new Schemas(await SchemaRegistry.of(call))
+  return new Schemas(await SchemaRegistry.of(call), {
+    warn: warner(call.io.stderr),
+    hasLogicalTypes: call.options.logicalTypes === true
+  })
 }
 
 function countMaxOf({ count }: ConsumeOptions): number {

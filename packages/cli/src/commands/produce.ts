@@ -1,6 +1,6 @@
 // `streambus produce`: sends records from files or standard input to a topic.
 import { randomInt } from 'node:crypto'
-import { TextError } from '@streambus/base'
+import { decodeText, TextError } from '@streambus/base'
 import { initProducerIdApi } from '@streambus/protocol'
 import type { CodecName } from '@streambus/protocol/records'
 import type { ClusterClient, TopicMetadata } from '@streambus/wire-client'
@@ -40,6 +40,9 @@ export interface ProduceOptions extends AdminOption {
   readonly batchBytes: number
   readonly progress?: boolean
   readonly schema?: boolean
+  readonly keySchema?: boolean
+  readonly message?: string
+  readonly keyMessage?: string
 }
 
 /** The request wants one although there is no transaction; Java's default. */
@@ -169,18 +172,21 @@ async function sendSource(
     key: options.key === undefined ? null : Buffer.from(options.key),
     separator: separatorOf(options),
     nullText: options.null === undefined ? null : unescape(options.null),
+    skipsBlankLines: options.schema === true,
     notice: text => io.stderr.line(`streambus: ${source.name}: ${text}`)
   }
   const before = counters.records
-  const encode = options.schema ? await encoderOf(call) : null
-  const take: RecordTaker = (key, given, extras) => {
-    const value = given === null || encode === null ? given : encode(given)
+  const encode = options.schema || options.keySchema ? await encodersOf(call) : null
+  const take: RecordTaker = (givenKey, given, extras) => {
+    const key = givenKey === null ? null : (encode?.key?.(givenKey) ?? givenKey)
+    const value = given === null ? null : (encode?.value?.(given) ?? given)
     producer.append(key, value, extras)
     counters.records++
     counters.bytes += (value?.length ?? 0) + (key?.length ?? 0)
   }
   try {
-    if (options.raw) take(rules.key, await readAll(source))
+    if (options.raw)
+      take(rules.key, options.schema ? Buffer.from(decodeText(await readAll(source))) : await readAll(source))
     else await sendLines(producer, source, { rules, take, isBinary: options.binary === true })
   } catch (error) {
     // An interrupt destroys the stream under the loop; that is no failure.
@@ -191,9 +197,17 @@ async function sendSource(
   }
 }
 
-async function encoderOf(call: Call<ProduceOptions>): Promise<(json: Buffer) => Buffer> {
-  const { valueEncoder } = await import('../schema/record-schemas.ts')
-  return valueEncoder(call, call.args[0] as string)
+type Encoder = ((json: Buffer) => Buffer) | null
+
+async function encodersOf(call: Call<ProduceOptions>): Promise<{ key: Encoder; value: Encoder }> {
+  const { fieldEncoder, warner } = await import('../schema/record-schemas.ts')
+  const { SchemaRegistry } = await import('../schema/registry.ts')
+  const { schema, keySchema, message, keyMessage } = call.options
+  const [registry, topic, warn] = [await SchemaRegistry.of(call), call.args[0] as string, warner(call.io.stderr)]
+  return {
+    key: keySchema ? await fieldEncoder(registry, { topic, field: 'key' }, { warn, message: keyMessage }) : null,
+    value: schema ? await fieldEncoder(registry, { topic, field: 'value' }, { warn, message }) : null
+  }
 }
 
 function isOfInput(error: unknown): error is Error {
@@ -221,6 +235,9 @@ async function sendLines(
 
 function refuseContradictions(options: ProduceOptions): void {
   const { key, keySeparator, format, raw, keepPartitions, partition, null: nullText } = options
+  if ((options.message !== undefined && !options.schema) || (options.keyMessage !== undefined && !options.keySchema)) {
+    throw new UsageError('--message needs --schema, and --key-message needs --key-schema')
+  }
   if (key !== undefined && keySeparator !== undefined) {
     throw new UsageError('--key and --key-separator exclude each other: the key is fixed, or in the line')
   }

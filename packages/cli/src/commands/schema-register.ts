@@ -1,6 +1,7 @@
 // `streambus schema register`: makes a file the next version of a subject, or only says whether it could be.
 import fs from 'node:fs'
 import path from 'node:path'
+import { decodeText } from '@streambus/base'
 import type { AdminOption } from '../admin-port.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
@@ -19,7 +20,7 @@ interface Options extends AdminOption {
 export async function schemaRegister(call: Call<Options>): Promise<number> {
   const { io, args, options } = call
   const [subject = '', file = ''] = args
-  const schemaType = TYPES[path.extname(file)]
+  const schemaType = TYPES[path.extname(file).toLowerCase()]
   if (schemaType === undefined) throw new UsageError(`${file} is none of ${Object.keys(TYPES).join(', ')}`)
   const schema = readText(file)
   const registry = await SchemaRegistry.of(call)
@@ -45,7 +46,7 @@ export async function schemaRegister(call: Call<Options>): Promise<number> {
 
 function readText(file: string): string {
   try {
-    return fs.readFileSync(file, 'utf8')
+    return decodeText(fs.readFileSync(file)).replace(/\r\n?/g, '\n')
   } catch (error) {
     throw new UsageError(`${file} cannot be read: ${(error as Error).message}`)
   }

@@ -26,6 +26,7 @@ export function defineConsume(definition: Definition): void {
         .default('raw')
     )
     .option('--schema', 'print keys and values that have a schema as JSON; asks the schema registry')
+    .option('--logical-types', 'as --schema, with decimals, dates, times and UUIDs as people write them')
     .option('--keys', 'print the key and a tab before the value')
     .option('--null <text>', 'text to print for a key or value that is null (default: nothing)')
     .option('--headers', 'print headers as name=value,… and a tab before the value')

@@ -20,6 +20,9 @@ export function defineProduce(definition: Definition): void {
         .default('raw')
     )
     .option('--schema', 'values are JSON; send them as the newest schema of TOPIC-value says')
+    .option('--key-schema', 'keys are JSON; send them as the newest schema of TOPIC-key says')
+    .option('--message <name>', 'with --schema: the Protobuf message of the values (default: the first)')
+    .option('--key-message <name>', 'with --key-schema: the Protobuf message of the keys (default: the first)')
     .option(
       '--null <text>',
       'send a key or value with exactly this text as null; a null value (tombstone) deletes its key'

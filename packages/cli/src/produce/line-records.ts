@@ -1,4 +1,5 @@
 // Turns lines of input into records, for the formats raw, JSON and CSV.
+import { isUtf8 } from 'node:buffer'
 import type { RecordExtras } from './batch-writer.ts'
 import { CsvRecords } from './csv-records.ts'
 import { InputError } from './input-error.ts'
@@ -14,6 +15,8 @@ export interface LineRules {
   readonly separator: Buffer | null
   /** A key or value that is exactly this is null. */
   readonly nullText: Buffer | null
+  /** Lines are JSON documents, so a blank one is no record. */
+  readonly skipsBlankLines?: boolean
   /** Gets what the user should know of the input, a sentence each. */
   readonly notice: (text: string) => void
 }
@@ -37,6 +40,8 @@ function jsonRecords({ key }: LineRules, take: RecordTaker): LineRecords {
   return {
     take(bytes, start, end) {
       line++
+      if (!isUtf8(bytes.subarray(start, end)))
+        throw new InputError(`line ${line} is not UTF-8; save the input as UTF-8`)
       const text = bytes.toString('utf8', start, end)
       if (text.trim() === '') return
       try {
@@ -55,7 +60,7 @@ const TAB = 0x09
 const SPREADSHEET_SEPARATORS: ReadonlySet<string> = new Set([',', ';', '\t'])
 const BLANKS: ReadonlySet<number> = new Set([0x20, 0x09, 0x0d])
 
-function rawRecords({ key, separator, nullText, notice }: LineRules, take: RecordTaker): LineRecords {
+function rawRecords({ key, separator, nullText, notice, skipsBlankLines }: LineRules, take: RecordTaker): LineRecords {
   const orNull = (bytes: Buffer): Buffer | null => (nullText?.equals(bytes) ? null : bytes)
   let line = 0
   let isLastEmpty = false
@@ -88,6 +93,7 @@ function rawRecords({ key, separator, nullText, notice }: LineRules, take: Recor
       line++
       const text = bytes.subarray(start, end)
       if (separator !== null) return withKey(text)
+      if (skipsBlankLines === true && orNull(text) !== null && text.every(byte => BLANKS.has(byte))) return
       if (line === 1 && isConsumed(text)) {
         notice(
           'these lines are what `consume --json` prints, and are sent as text; --format json makes records of them'

@@ -1,25 +1,40 @@
 // Turns records that were written with schemas into JSON, and JSON into such records.
+import { isUtf8 } from 'node:buffer'
 import type { RecordView } from '@streambus/protocol/records'
-import { type RecordCodec, recordCodec } from '@streambus/schema-registry/codec'
-import type { AdminOption } from '../admin-port.ts'
+import { type CodecOptions, type RecordCodec, recordCodec } from '@streambus/schema-registry/codec'
 import { DamagedBatch, walkRecords } from '../consume/walk-records.ts'
-import type { Call } from '../io.ts'
 import { InputError } from '../produce/input-error.ts'
-import { type RegisteredSchema, SchemaRegistry } from './registry.ts'
+import type { RegisteredSchema, SchemaRegistry } from './registry.ts'
 
 const ID_BYTES = 5
+/** Distinct warnings of one run. */
+const WARNINGS_MAX = 20
 
 /** The parts of a record that are printed. */
 export type Readable = Pick<RecordView, 'offset' | 'timestamp' | 'key' | 'value' | 'headers'>
 
+/** Prints each warning once. */
+export function warner(stderr: { line(text: string): void }): (text: string) => void {
+  const said = new Set<string>()
+  return text => {
+    if (said.has(text) || said.size > WARNINGS_MAX) return
+    said.add(text)
+    stderr.line(`streambus: warning: ${said.size > WARNINGS_MAX ? 'further warnings are not shown' : text}`)
+  }
+}
+
 /** For records that are read. What has no schema stays as it is. */
 export class ReadSchemas {
   readonly #registry: SchemaRegistry
+  readonly #options: CodecOptions
   /** By id; null: there is no such schema, and the bytes are something else. */
   readonly #codecs = new Map<number, RecordCodec | null>()
+  /** Ids of which a record could not be decoded. */
+  readonly #failed = new Set<number>()
 
-  constructor(registry: SchemaRegistry) {
+  constructor(registry: SchemaRegistry, options: CodecOptions = {}) {
     this.#registry = registry
+    this.#options = options
   }
 
   /** Asks for the schemas of these batches that are not known yet. */
@@ -40,45 +55,60 @@ export class ReadSchemas {
   }
 
   decoded({ offset, timestamp, key, value, headers }: Readable): Readable {
-    return { offset, timestamp, headers, key: this.#decode(key), value: this.#decode(value) }
+    return { offset, timestamp, headers, key: this.#decode(key, offset), value: this.#decode(value, offset) }
   }
 
   async #codecOf(id: number): Promise<RecordCodec | null> {
     const found = await this.#registry.find<RegisteredSchema>(`/schemas/ids/${id}?subject=`)
-    return found === null ? null : codecOf(this.#registry, found)
+    if (found === null) return null
+    const { schemaType = 'AVRO', schema } = found
+    const references = await this.#registry.referenced(found)
+    const warn = (text: string): void => this.#options.warn?.(`schema ${id}: ${text}`)
+    try {
+      return recordCodec({ schemaType, schema, references }, { ...this.#options, warn })
+    } catch (error) {
+      warn(`${(error as Error).message}; its records are printed as they are`)
+      return null
+    }
   }
 
-  #decode(bytes: Buffer | null): Buffer | null {
-    const codec = this.#codecs.get(idOf(bytes) ?? -1) ?? null
+  #decode(bytes: Buffer | null, offset: number): Buffer | null {
+    const id = idOf(bytes) ?? -1
+    const codec = this.#codecs.get(id) ?? null
     if (bytes === null || codec === null) return bytes
     try {
       return Buffer.from(codec.decode(bytes.subarray(ID_BYTES)))
-    } catch {
-      // Bytes that only look as if an id were in front of them.
+    } catch (error) {
+      const text = `offset ${offset} does not fit schema ${id} (${(error as Error).message})`
+      if (!this.#failed.has(id)) this.#options.warn?.(`${text}; such records are printed as they are`)
+      this.#failed.add(id)
       return bytes
     }
   }
 }
 
-/** For the values of a topic that are sent. Throws InputError for what does not fit. */
-export async function valueEncoder(call: Call<AdminOption>, topic: string): Promise<(json: Buffer) => Buffer> {
-  const registry = await SchemaRegistry.of(call)
-  const schema = await registry.version(`${topic}-value`, 'latest')
-  const codec = await codecOf(registry, schema)
+/** Encodes JSON with the latest schema of TOPIC-key or TOPIC-value. The encoder throws InputError. */
+export async function fieldEncoder(
+  registry: SchemaRegistry,
+  { topic, field }: { readonly topic: string; readonly field: 'key' | 'value' },
+  options: CodecOptions
+): Promise<(json: Buffer) => Buffer> {
+  const found = await registry.version(`${topic}-${field}`, 'latest')
+  const { id, schemaType = 'AVRO', schema } = found
+  if (options.message !== undefined && schemaType !== 'PROTOBUF') {
+    throw new InputError(`a message can be chosen in a Protobuf schema only, and schema ${id} is ${schemaType}`)
+  }
+  const codec = recordCodec({ schemaType, schema, references: await registry.referenced(found) }, options)
   const prefix = Buffer.alloc(ID_BYTES)
-  prefix.writeInt32BE(schema.id, 1)
+  prefix.writeInt32BE(id, 1)
   return json => {
+    if (!isUtf8(json) || json.includes(0)) throw new InputError(`a ${field} is not UTF-8; save the input as UTF-8`)
     try {
       return Buffer.concat([prefix, codec.encode(json.toString('utf8'))])
     } catch (error) {
-      throw new InputError(`a value does not fit schema ${schema.id}: ${(error as Error).message}`)
+      throw new InputError(`a ${field} does not fit schema ${id}: ${(error as Error).message}`)
     }
   }
-}
-
-async function codecOf(registry: SchemaRegistry, found: RegisteredSchema): Promise<RecordCodec> {
-  const { schemaType = 'AVRO', schema } = found
-  return recordCodec({ schemaType, schema, references: await registry.referenced(found) })
 }
 
 function idOf(bytes: Buffer | null): number | null {

@@ -63,12 +63,16 @@ export class SchemaRegistry {
 
   /** The texts of all that a schema refers to, by name; inner ones first. */
   async referenced(
-    { references = [] }: RegisteredSchema,
+    { references = [], subject: parent }: RegisteredSchema,
     texts = new Map<string, string>()
   ): Promise<Map<string, string>> {
     for (const { name, subject, version } of references) {
       if (texts.has(name)) continue
-      const schema = await this.version(subject, version === -1 ? 'latest' : version)
+      // A reference is in the context of its referrer, and stays readable after a soft delete.
+      const full = subject.startsWith(':.') ? subject : `${/^:\.[^:]*:/.exec(parent)?.[0] ?? ''}${subject}`
+      const schema = await this.ask<RegisteredSchema>(
+        `/subjects/${encodeURIComponent(full)}/versions/${version}?deleted=true`
+      )
       await this.referenced(schema, texts)
       texts.set(name, schema.schema)
     }

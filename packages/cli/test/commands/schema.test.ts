@@ -53,7 +53,7 @@ test('what is not compatible is told, and registers nothing', async () => {
 
 test('mistakes are named', async () => {
   expect((await schema('register', 'x', 'order.txt')).stderr).toContain('order.txt is none of .avsc, .json, .proto')
-  expect((await schema('types', 'nothing')).stderr).toContain("Subject 'nothing-value' not found")
+  expect((await schema('types', 'nothing')).stderr).toContain("subject 'nothing-value' not found")
   const proto = write('m.proto', 'syntax = "proto3"; message M { int32 id = 1; }')
   await schema('register', 'm-value', proto)
   expect((await schema('types', 'm')).stderr).toContain('streambus schema show m-value > m.proto')
@@ -75,7 +75,7 @@ test('a file may use schemas that are registered, each by the name that stands i
   const inContext = [':.team:bills-value', bill, '--reference', 'money.proto=:.team:money:1'] as const
   expect((await schema('register', ...inContext)).exitCode).toBe(0)
   const missing = await schema('register', 'bills-value', bill, '--reference', 'money.proto=money:7')
-  expect([missing.exitCode, missing.stderr]).toEqual([1, expect.stringContaining('Version 7 not found')])
+  expect([missing.exitCode, missing.stderr]).toEqual([1, expect.stringContaining('version 7 not found')])
   expect((await schema('register', 'bills-value', bill, '--reference', 'money')).exitCode).toBe(2)
 })
 
@@ -110,4 +110,22 @@ test('records are written from JSON and read as JSON, whatever they are written 
     const wrong = await run(['produce', topic, '--schema', ...at], { stdin: Buffer.from(`${line}\n{"id":\n`) })
     expect([wrong.exitCode, wrong.stderr]).toEqual([1, expect.stringContaining('does not fit schema')])
   }
+})
+
+test('keys, logical types, and files as Windows saves them', async () => {
+  const at = ['-b', broker.bootstrap, '--admin', new URL(broker.adminUrl).host]
+  const price = { name: 'price', type: { type: 'bytes', logicalType: 'decimal', precision: 9, scale: 2 } }
+  const file = path.join(folder.path, 'SAVED.AVSC')
+  fs.writeFileSync(file, `\ufeff${JSON.stringify(order(price, { name: 'name', type: 'string' }))}\r\n`, 'utf16le')
+  expect((await schema('register', 'saved-value', file)).exitCode).toBe(0)
+  expect((await schema('register', 'saved-key', write('key.avsc', '"long"'))).exitCode).toBe(0)
+  const value = '{"price":"12.34","name":"Müller"}'
+  const produce = (stdin: Buffer, ...more: readonly string[]): Promise<Outcome> =>
+    run(['produce', 'saved', '--schema', '--key-schema', ...more, ...at], { stdin })
+  expect((await produce(Buffer.from(`7|${value}\r\n\r\n`), '-K', '|')).exitCode).toBe(0)
+  expect((await produce(Buffer.from(`${value}\n\n`), '--key', '8')).exitCode).toBe(0)
+  const latin = await produce(Buffer.from(`${value}\n`, 'latin1'))
+  expect([latin.exitCode, latin.stderr]).toEqual([1, expect.stringContaining('a value is not UTF-8')])
+  const read = await run(['consume', 'saved', '--logical-types', '--keys', ...at])
+  expect(read.stdout.toString().trim().split('\n').toSorted()).toEqual([`7\t${value}`, `8\t${value}`])
 })

@@ -117,8 +117,14 @@ interface VersionsProps {
 function linesOf({ schema, schemaType }: SchemaVersionFacts): string[] {
   if (schemaType === 'PROTOBUF') return schema.trimEnd().split('\n')
   try {
-    return JSON.stringify(JSON.parse(schema), null, 2).split('\n')
+    return JSON.stringify(JSON.parse(schema, keepDigits), null, 2).split('\n')
   } catch {
     return schema.split('\n')
   }
+}
+
+/** A 64-bit default would be rounded. Older browsers give no source text. */
+function keepDigits(_key: string, value: unknown, context?: { readonly source?: string }): unknown {
+  if (typeof value !== 'number' || context?.source === undefined) return value
+  return (JSON as unknown as { rawJSON(text: string): unknown }).rawJSON(context.source)
 }

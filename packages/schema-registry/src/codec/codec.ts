@@ -8,6 +8,15 @@ export interface WrittenSchema {
   readonly references: ReadonlyMap<string, string>
 }
 
+export interface CodecOptions {
+  /** Told when a value is not carried over exactly, such as a rounded float or an unknown field. */
+  readonly warn?: (text: string) => void
+  /** `decode` prints decimals, dates, times and UUIDs as people write them. `encode` always takes both forms. */
+  readonly hasLogicalTypes?: boolean
+  /** The Protobuf message that `encode` writes. Default: the first of the file. */
+  readonly message?: string | undefined
+}
+
 /** Both throw an error that says what does not fit. */
 export interface RecordCodec {
   /** One line of JSON. */

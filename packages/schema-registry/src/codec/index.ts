@@ -1,27 +1,30 @@
 // Records as JSON and back, for people: what is behind the schema id.
 import { jsonFormat } from '../schema/json/format.ts'
-import { parseJson, writeJson } from '../schema/json-text.ts'
+import { writeJson } from '../schema/json-text.ts'
 import { avroCodec } from './avro.ts'
-import type { RecordCodec, WrittenSchema } from './codec.ts'
+import type { CodecOptions, RecordCodec, WrittenSchema } from './codec.ts'
+import { parseRecordJson } from './json-input.ts'
 import { protobufCodec } from './protobuf.ts'
 
-export type { RecordCodec, WrittenSchema } from './codec.ts'
+export type { CodecOptions, RecordCodec, WrittenSchema } from './codec.ts'
 
-export function recordCodec(written: WrittenSchema): RecordCodec {
+const UTF8 = new TextDecoder('utf-8', { fatal: true })
+
+export function recordCodec(written: WrittenSchema, options: CodecOptions = {}): RecordCodec {
   switch (written.schemaType) {
     case 'AVRO':
-      return avroCodec(written)
+      return avroCodec(written, options)
     case 'JSON':
       return jsonCodec(written)
     case 'PROTOBUF':
-      return protobufCodec(written)
+      return protobufCodec(written, options)
   }
 }
 
 function jsonCodec({ schema, references }: WrittenSchema): RecordCodec {
   const parsed = jsonFormat().parse(schema, references, false)
   return {
-    decode: payload => oneLine(payload.toString('utf8')),
+    decode: payload => oneLine(UTF8.decode(payload)),
     encode(json) {
       const payload = Buffer.from(oneLine(json))
       parsed.checkPayload(payload)
@@ -31,5 +34,5 @@ function jsonCodec({ schema, references }: WrittenSchema): RecordCodec {
 }
 
 function oneLine(json: string): string {
-  return writeJson(parseJson(json))
+  return writeJson(parseRecordJson(json))
 }

@@ -1,43 +1,53 @@
 // Protobuf messages as JSON and back, with the indexes that say which message of the file it is.
-import protobuf from 'protobufjs'
-import { parseJson } from '../schema/json-text.ts'
+import type { DescMessage } from '@bufbuild/protobuf'
+import { BinaryWriter } from '@bufbuild/protobuf/wire'
+import { PayloadReader } from '../schema/payload-reader.ts'
 import { ParsedProto } from '../schema/protobuf/format.ts'
 import type { ProtoMessage } from '../schema/protobuf/model.ts'
-import { joined } from '../schema/protobuf/types.ts'
-import type { RecordCodec, WrittenSchema } from './codec.ts'
-import { messageOf } from './protobuf-json.ts'
+import { checkMessage, readIndexes } from '../schema/protobuf/payload.ts'
+import { joined, type ProtoTypes } from '../schema/protobuf/types.ts'
+import type { CodecOptions, RecordCodec, WrittenSchema } from './codec.ts'
+import { parseRecordJson } from './json-input.ts'
+import { MessageReader } from './protobuf-input.ts'
+import { MessagePrinter } from './protobuf-output.ts'
+import { registryOf } from './protobuf-registry.ts'
 
-const AS_JSON = { longs: String, enums: String, bytes: String, json: true }
-/** The first message of the file. */
-const FIRST = Buffer.from([0])
-
-export function protobufCodec({ schema, references }: WrittenSchema): RecordCodec {
-  const { file, files } = new ParsedProto(schema, references, false).types
-  const root = new protobuf.Root()
-  for (const { text } of files.imported.values()) protobuf.parse(text, root)
-  protobuf.parse(schema, root)
-  const typeAt = (indexes: readonly number[]): protobuf.Type => {
-    let among: readonly ProtoMessage[] = file.messages
-    let name = file.package
-    for (const index of indexes) {
-      const message = among[index]
-      if (message === undefined) throw new Error(`the schema has no message ${indexes.join('.')}`)
-      name = joined(name, message.name)
-      among = message.messages
-    }
-    return root.lookupType(name)
-  }
+export function protobufCodec({ schema, references }: WrittenSchema, options: CodecOptions = {}): RecordCodec {
+  const { types } = new ParsedProto(schema, references, false)
+  const { warn = () => {}, message } = options
+  const registry = registryOf(types)
+  const printer = new MessagePrinter(registry, options)
+  const input = new MessageReader(registry, warn)
   return {
     decode(payload) {
-      const reader = protobuf.Reader.create(payload)
-      const count = reader.sint32()
-      const indexes = count === 0 ? [0] : Array.from({ length: Math.min(count, payload.length) }, () => reader.sint32())
-      const type = typeAt(indexes)
-      return JSON.stringify(type.toObject(type.decode(reader), AS_JSON))
+      const reader = new PayloadReader(payload)
+      const found = readIndexes(types, reader)
+      const bytes = payload.subarray(reader.position)
+      checkMessage(found, reader)
+      if (found.isAmbiguous) {
+        warn(`read as ${found.fullName}; a serializer that counts map entries as nested messages means an earlier one`)
+      }
+      return printer.print(registry.getMessage(found.fullName) as DescMessage, bytes)
     },
     encode(json) {
-      const type = typeAt([0])
-      return Buffer.concat([FIRST, type.encode(type.fromObject(messageOf(type, parseJson(json)))).finish()])
+      const { fullName, prefix } = locate(types, message)
+      return Buffer.concat([prefix, input.encode(registry.getMessage(fullName) as DescMessage, parseRecordJson(json))])
     }
   }
+}
+
+/** `name` is with or without the package; the default is the first message of the file. */
+function locate({ file }: ProtoTypes, name = file.messages[0]?.name): { fullName: string; prefix: Uint8Array } {
+  if (name === undefined) throw new Error('the schema has no message')
+  const local = name.startsWith(`${file.package}.`) ? name.slice(file.package.length + 1) : name
+  let among: readonly ProtoMessage[] = file.messages
+  const indexes = local.split('.').map(part => {
+    const index = among.findIndex(each => each.name === part)
+    if (index < 0) throw new Error(`the schema has no message ${name}`)
+    among = among[index]?.messages ?? []
+    return index
+  })
+  const writer = new BinaryWriter()
+  for (const number of indexes.join() === '0' ? [0] : [indexes.length, ...indexes]) writer.sint32(number)
+  return { fullName: joined(file.package, local), prefix: writer.finish() }
 }

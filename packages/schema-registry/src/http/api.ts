@@ -91,7 +91,8 @@ function withoutContext({ path, query }: RegistryRequest): {
   const segments = segmentsOf(path)
   if (segments[0] !== 'contexts' || segments.length <= 2) return { path: segments, query }
   const context = contextNamed(segments[1] ?? '')
-  if (context === null) throw new RegistryRefused(400, `Context name '${segments[1] ?? ''}' cannot contain a colon`)
+  if (context === null)
+    throw new RegistryRefused(400, `'${segments[1] ?? ''}' has a colon, so it cannot name a context`)
   const prefix = contextPrefix(context)
   const rest = segments.slice(2)
   const changed = new URLSearchParams(query)

@@ -19,7 +19,7 @@ export function schemaRequest(body: JsonObject): SchemaRequest {
   if (unsupported !== undefined) throw new RegistryRefused(422, `${unsupported} is not supported`)
   const named = textIn(body, 'schemaType') ?? 'AVRO'
   const schemaType = SCHEMA_TYPES.find(type => type === named)
-  if (schemaType === undefined) throw refused.invalidSchema(`Invalid schema type ${named}`)
+  if (schemaType === undefined) throw refused.invalidSchema(`schemaType is AVRO, JSON or PROTOBUF, not ${named}`)
   return {
     schemaType,
     schema: textIn(body, 'schema') ?? '',

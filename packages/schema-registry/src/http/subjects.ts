@@ -166,8 +166,10 @@ class SubjectRoutes {
       throw refused.versionNotFound(version)
     const compared = version === null ? state.versions(subject) : one === undefined ? [] : [one]
     const problems = this.#problems(call, () => {
-      const { parsed } = new Lookup(registry.schemas, state).candidate(request, subject, call.flag('normalize'))
-      return new Registration(registry.schemas, state).problems(parsed, subject, compared, request)
+      const candidate = new Lookup(registry.schemas, state).candidate(request, subject, call.flag('normalize'))
+      const registration = new Registration(registry.schemas, state)
+      registration.validate(candidate, subject)
+      return registration.problems(candidate.parsed, subject, compared, request)
     })
     probe.compatibilityChecked(rulesFor(state, subject).level, problems.length === 0)
     return { is_compatible: problems.length === 0, ...(call.flag('verbose') ? { messages: problems } : {}) }

@@ -57,9 +57,9 @@ function ruleOf(json: Json, list: (typeof RULE_LISTS)[number], names: Set<string
   if (typeof name !== 'string' || !/^[A-Za-z][\w-]*$/.test(name)) {
     throw refused.invalidRules(`a rule of ${list} has no name that begins with a letter`)
   }
-  if (names.has(name)) throw refused.invalidRules(`Found rule with duplicate name '${name}'`)
+  if (names.has(name)) throw refused.invalidRules(`two rules are named '${name}'`)
   names.add(name)
-  if (typeof type !== 'string') throw refused.invalidRules(`Missing rule type: ${name}`)
+  if (typeof type !== 'string') throw refused.invalidRules(`rule '${name}' has no type`)
   const modes = list === 'migrationRules' ? MIGRATION_MODES : DOMAIN_MODES
   if (mode !== undefined && (typeof mode !== 'string' || !modes.includes(mode))) {
     throw refused.invalidRules(`Rule ${name}: the mode of ${list} can only be ${modes.join(', ')}`)

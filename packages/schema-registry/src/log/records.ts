@@ -48,8 +48,12 @@ export type RegistryRecord =
   /** Forgets what is soft-deleted. */
   | { readonly kind: 'clear-subject'; readonly subject: string | null }
   | { readonly kind: 'context'; readonly context: string; readonly isThere: boolean }
+  /** The highest id that a context has assigned. It outlives the hard delete of that schema. */
+  | { readonly kind: 'max-id'; readonly context: string; readonly id: number }
 
 const TENANT = 'default'
+/** Followed by the context. The key type is NOOP, which other registries and earlier releases skip. */
+const MAX_ID_PREFIX = '__streambus_max_id:'
 
 export function encodeRecord(record: RegistryRecord): NewRecord {
   const { key, value } = textsOf(record)
@@ -85,6 +89,8 @@ function textsOf(record: RegistryRecord): { readonly key: JsonObject; readonly v
       const context = { tenant: TENANT, context: record.context }
       return { key: { keytype: 'CONTEXT', ...context, magic: 0 }, value: record.isThere ? context : null }
     }
+    case 'max-id':
+      return { key: { keytype: 'NOOP', subject: MAX_ID_PREFIX + record.context, magic: 0 }, value: { id: record.id } }
   }
 }
 
@@ -126,6 +132,10 @@ export function decodeRecord({ key: keyBytes, value: valueBytes }: StoredRecord)
       return value === null ? null : { kind: 'clear-subject', subject }
     case 'CONTEXT':
       return { kind: 'context', context: textOf(key, 'context') ?? '', isThere: value !== null }
+    case 'NOOP':
+      return value !== null && subject?.startsWith(MAX_ID_PREFIX) === true
+        ? { kind: 'max-id', context: subject.slice(MAX_ID_PREFIX.length), id: integerOf(value, 'id') }
+        : null
     default:
       return null
   }

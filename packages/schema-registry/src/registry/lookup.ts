@@ -9,6 +9,7 @@ import {
 } from '../log/contract.ts'
 import { guidOf } from '../log/guid.ts'
 import type { SchemaReference } from '../log/records.ts'
+import { RegistryRefused } from '../refused.ts'
 import { type Json, type JsonObject, writeJson } from '../schema/json-text.ts'
 import type { ParsedSchema } from '../schema/parsed-schema.ts'
 import type { RegistryState, SchemaVersion } from '../state.ts'
@@ -30,6 +31,7 @@ export interface SchemaRequest extends SchemaText {
 export interface Candidate {
   readonly parsed: ParsedSchema
   readonly request: SchemaRequest
+  readonly isNormalized: boolean
 }
 
 export interface LookupOptions {
@@ -51,11 +53,32 @@ export class Lookup {
     const parsed = this.#schemas.parse(request, subject, this.#state)
     const isOrdered = isNormalized || configInScope(this.#state, subject)['normalize'] === true
     const references = isOrdered ? orderedReferences(request.references) : request.references
-    return { parsed, request: { ...request, references, schema: isOrdered ? parsed.normalized() : parsed.canonical } }
+    const schema = isOrdered ? parsed.normalized() : parsed.canonical
+    return { parsed, request: { ...request, references, schema }, isNormalized: isOrdered }
+  }
+
+  /** The live version with exactly this text. Nothing is parsed, so it finds whatever another registry has accepted. */
+  verbatim(
+    request: SchemaRequest,
+    subject: string,
+    { isNormalized }: Pick<LookupOptions, 'isNormalized'>
+  ): SchemaVersion | null {
+    if (isNormalized || configInScope(this.#state, subject)['normalize'] === true) return null
+    const found = this.#byGuid(request, subject)
+    return found === undefined || found.isDeleted ? null : found
+  }
+
+  #byGuid(request: SchemaRequest, subject: string): SchemaVersion | undefined {
+    const context = contextOf(subject)
+    const id = this.#state.idOfGuid(context, guidOf(request))
+    const sharing = id === undefined ? [] : this.#state.byId(context, id)
+    return sharing.find(version => version.subject === subject && version.schemaType === request.schemaType)
   }
 
   /** The version of a subject that has this schema; the latest, if several do. */
   find(request: SchemaRequest, subject: string, options: LookupOptions): SchemaVersion | null {
+    const verbatim = this.verbatim(request, subject, options)
+    if (verbatim !== null) return verbatim
     const candidate = this.candidate(request, subject, options.isNormalized)
     const found = this.match(candidate, subject, options.withDeleted)
     if (found !== null) return found
@@ -66,15 +89,25 @@ export class Lookup {
     return this.match({ ...candidate, request: inherited }, subject, options.withDeleted)
   }
 
-  match({ parsed, request }: Candidate, subject: string, withDeleted: boolean): SchemaVersion | null {
-    const context = contextOf(subject)
-    const id = this.#state.idOfGuid(context, guidOf(request))
+  match(candidate: Candidate, subject: string, withDeleted: boolean): SchemaVersion | null {
     const isThere = ({ isDeleted }: SchemaVersion): boolean => withDeleted || !isDeleted
-    const same =
-      id === undefined ? undefined : this.#state.byId(context, id).find(version => version.subject === subject)
+    const same = this.#byGuid(candidate.request, subject)
     if (same !== undefined && isThere(same)) return same
-    const others = this.#state.versions(subject).toReversed()
-    return others.find(version => isThere(version) && this.#isSame({ parsed, request }, version)) ?? null
+    const alike = this.#state.versions(subject).filter(each => isThere(each) && this.#isAlike(candidate.request, each))
+    if (alike.length === 0) return null
+    const identityOf = (schema: ParsedSchema): string =>
+      (candidate.isNormalized ? schema.identity?.() : undefined) ?? schema.formatted('resolved')
+    const wanted = identityOf(candidate.parsed)
+    const isSame = (version: SchemaVersion): boolean => {
+      try {
+        return identityOf(this.#schemas.of(version, this.#state)) === wanted
+      } catch (error) {
+        // A stored schema that cannot be parsed here is not this one.
+        if (error instanceof RegistryRefused) return false
+        throw error
+      }
+    }
+    return alike.findLast(isSame) ?? null
   }
 
   /** A subject without a context may be one of any context. */
@@ -88,18 +121,15 @@ export class Lookup {
     return null
   }
 
-  /** The same schema in other words, or with its references written out. */
-  #isSame({ parsed, request }: Candidate, version: SchemaVersion): boolean {
+  /** Apart from the text. References may be written out in the request. */
+  #isAlike(request: SchemaRequest, version: SchemaVersion): boolean {
     if (version.schemaType !== request.schemaType) return false
     if (!sameContract(withoutVersion(version.metadata), withoutVersion(request.metadata))) return false
     if (!sameContract(version.ruleSet, request.ruleSet)) return false
     const isInline = request.references.length === 0 && version.references.length > 0
-    if (
-      !isInline &&
-      this.#exact(request.references, version.subject) !== this.#exact(version.references, version.subject)
+    return (
+      isInline || this.#exact(request.references, version.subject) === this.#exact(version.references, version.subject)
     )
-      return false
-    return this.#schemas.of(version, this.#state).formatted('resolved') === parsed.formatted('resolved')
   }
 
   /** With numbers in place of "the latest". */

@@ -10,6 +10,10 @@ import { relativeTo } from '../subject-name.ts'
 
 /** Parsed schemas in memory: some 20 KB each. */
 const KEPT_MAX = 1000
+/** Of their texts together. */
+const KEPT_CHARS_MAX = 16 * 1024 * 1024
+/** Of a schema with all that it refers to. */
+const TOTAL_CHARS_MAX = 4 * 1024 * 1024
 /** Of schemas that refer to others. */
 const DEPTH_MAX = 50
 
@@ -26,6 +30,7 @@ export class ParsedSchemas {
     [avroFormat, jsonFormat(), protobufFormat].map(format => [format.type, format])
   )
   readonly #kept = new Map<SchemaVersion, ParsedSchema>()
+  #keptChars = 0
 
   /** A registered one. Throws RegistryRefused for what another registry took and this one cannot read. */
   of(version: SchemaVersion, state: RegistryState): ParsedSchema {
@@ -34,14 +39,27 @@ export class ParsedSchemas {
     // Behind the others: the first one is the next to go.
     this.#kept.delete(version)
     this.#kept.set(version, schema)
-    const [oldest] = this.#kept.keys()
-    if (this.#kept.size > KEPT_MAX && oldest !== undefined) this.#kept.delete(oldest)
+    if (known === undefined) this.#keptChars += version.schema.length
+    for (const oldest of this.#kept.keys()) {
+      if (this.#kept.size <= KEPT_MAX && this.#keptChars <= KEPT_CHARS_MAX) break
+      this.#kept.delete(oldest)
+      this.#keptChars -= oldest.schema.length
+    }
     return schema
   }
 
-  /** One that is to be registered or compared. Throws RegistryRefused with what is wrong in it. */
+  /** One from a request, under the lenient rules of stored schemas. Throws RegistryRefused. */
   parse(text: SchemaText, subject: string, state: RegistryState): ParsedSchema {
-    return this.#parse(text, { subject, state, isNew: true })
+    return this.#parse(text, { subject, state, isNew: false })
+  }
+
+  /** Applies the strict rules for new schemas. Throws RegistryRefused with what is wrong. */
+  validate(text: SchemaText, subject: string, state: RegistryState): void {
+    const texts = [text.schema, ...this.referenced(text, subject, state).values()]
+    if (texts.reduce((sum, { length }) => sum + length, 0) > TOTAL_CHARS_MAX) {
+      throw refused.tooLarge(`a schema and its references may have ${TOTAL_CHARS_MAX} characters together`)
+    }
+    this.#parse(text, { subject, state, isNew: true })
   }
 
   /** The texts that a schema refers to, also through others; inner ones first. */
@@ -58,7 +76,7 @@ export class ParsedSchemas {
         const full = relativeTo(parent, target)
         const found = version === -1 ? state.latest(full) : state.version(full, version)
         if (found === undefined) {
-          throw refused.invalidSchema(`No schema reference found for subject "${target}" and version ${version}`)
+          throw refused.invalidSchema(`reference ${name}: '${target}' has no version ${version}`)
         }
         follow(found.references, full, depth + 1)
         texts.set(name, found.schema)
@@ -73,12 +91,18 @@ export class ParsedSchemas {
     { subject, state, isNew }: { readonly subject: string; readonly state: RegistryState; readonly isNew: boolean }
   ): ParsedSchema {
     const format = this.#formats.get(text.schemaType)
-    if (format === undefined) throw refused.invalidSchema(`Invalid schema type ${text.schemaType}`)
-    try {
-      return format.parse(text.schema, this.referenced(text, subject, state), isNew)
-    } catch (error) {
-      if (!(error instanceof SchemaInvalid)) throw error
-      throw refused.invalidSchema(`Invalid schema of type ${text.schemaType}, details: ${error.message}`)
-    }
+    if (format === undefined) throw refused.invalidSchema(`schemaType ${text.schemaType} is not supported`)
+    return refusingInvalid(format.type, () => format.parse(text.schema, this.referenced(text, subject, state), isNew))
+  }
+}
+
+/** Turns SchemaInvalid into the response 42201. */
+export function refusingInvalid<T>(type: SchemaType, work: () => T): T {
+  try {
+    return work()
+  } catch (error) {
+    // A long chain of named types overflows the stack.
+    if (!(error instanceof SchemaInvalid || error instanceof RangeError)) throw error
+    throw refused.invalidSchema(`invalid ${type} schema: ${error.message}`)
   }
 }

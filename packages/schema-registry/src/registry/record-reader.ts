@@ -1,5 +1,5 @@
 // Shows people what a record says that was written with a schema.
-import type { RecordCodec, WrittenSchema } from '../codec/codec.ts'
+import type { CodecOptions, RecordCodec, WrittenSchema } from '../codec/codec.ts'
 import type { RegistryState, SchemaVersion } from '../state.ts'
 import { contextOf } from '../subject-name.ts'
 import type { ParsedSchemas } from './parsed-schemas.ts'
@@ -7,10 +7,14 @@ import type { ParsedSchemas } from './parsed-schemas.ts'
 export class RecordReader {
   readonly #schemas: ParsedSchemas
   readonly #state: RegistryState
-  readonly #protobuf: (schema: WrittenSchema) => Pick<RecordCodec, 'decode'>
+  readonly #protobuf: (schema: WrittenSchema, options?: CodecOptions) => Pick<RecordCodec, 'decode'>
   readonly #codecs = new Map<SchemaVersion, Pick<RecordCodec, 'decode'>>()
 
-  constructor(schemas: ParsedSchemas, state: RegistryState, protobuf: (schema: WrittenSchema) => RecordCodec) {
+  constructor(
+    schemas: ParsedSchemas,
+    state: RegistryState,
+    protobuf: (schema: WrittenSchema, options?: CodecOptions) => RecordCodec
+  ) {
     this.#schemas = schemas
     this.#state = state
     this.#protobuf = protobuf
@@ -33,7 +37,11 @@ export class RecordReader {
     if (known !== undefined) return known
     const { schema, subject } = version
     const references = this.#schemas.referenced(version, subject, this.#state)
-    const codec = this.#protobuf({ schemaType: 'PROTOBUF', schema, references })
+    // The console has no place for a warning: it shows the bytes instead of a value that may be incomplete.
+    const warn = (text: string): never => {
+      throw new Error(text)
+    }
+    const codec = this.#protobuf({ schemaType: 'PROTOBUF', schema, references }, { warn })
     this.#codecs.set(version, codec)
     return codec
   }

@@ -7,11 +7,14 @@ import { compatibilityProblems } from '../schema/compatibility.ts'
 import { type JsonObject, member } from '../schema/json-text.ts'
 import type { ParsedSchema } from '../schema/parsed-schema.ts'
 import type { RegistryState, SchemaVersion } from '../state.ts'
-import { contextOf, contextPrefix } from '../subject-name.ts'
+import { contextOf } from '../subject-name.ts'
 import type { Decision } from './decision.ts'
 import { type Candidate, inheritContract, Lookup, type SchemaRequest } from './lookup.ts'
-import type { ParsedSchemas } from './parsed-schemas.ts'
+import { type ParsedSchemas, refusingInvalid } from './parsed-schemas.ts'
 import { configInScope, modeInScope, refuseReadOnly, rulesFor } from './settings.ts'
+
+/** Records carry the id as a signed 32-bit integer. */
+const ID_MAX = 2 ** 31 - 1
 
 export interface RegisterOptions {
   readonly isNormalized: boolean
@@ -46,9 +49,12 @@ export class Registration {
     const latest = this.#state.latest(subject)
     const next = (versions.at(-1)?.version ?? 0) + 1
     const request = isImport ? given : this.#complete(given, { subject, latest, next })
+    const verbatim = this.#ifWanted(this.#lookup.verbatim(request, subject, options), request)
+    if (verbatim !== null) return { records: [], answer: registered(verbatim) }
     const candidate = this.#lookup.candidate(request, subject, options.isNormalized)
-    const known = this.#known(candidate, subject)
+    const known = this.#ifWanted(this.#lookup.match(candidate, subject, false), request)
     if (known !== null) return { records: [], answer: registered(known) }
+    this.#validateNew(request, subject)
     this.#refuseByMode(subject, given)
     const isChecked = !isImport && !options.isForced
     if (isChecked) {
@@ -56,7 +62,8 @@ export class Registration {
       if (problems.length > 0) throw refused.incompatible(subject, problems)
     }
     const version = given.version <= 0 ? next : given.version
-    if (version !== next && !isImport) throw refused.invalidSchema('Version is not one more than previous version')
+    if (version !== next && !isImport)
+      throw refused.invalidSchema(`the next version of '${subject}' is ${next}, not ${version}`)
     const { id, isNew } = this.#idFor(candidate.request, subject)
     const { schemaType, references, metadata, ruleSet, schema } = candidate.request
     const value = { id, schemaType, references, metadata, ruleSet, schema, isDeleted: false }
@@ -66,6 +73,17 @@ export class Registration {
       { kind: 'schema', subject, version, value } as const
     ]
     return { records, answer: { ...candidate.request, id, version, guid: guidOf(candidate.request), isNew, isChecked } }
+  }
+
+  /** Throws RegistryRefused if registering this schema would fail validation. */
+  validate(candidate: Candidate, subject: string): void {
+    if (this.#lookup.match(candidate, subject, false) === null) this.#validateNew(candidate.request, subject)
+  }
+
+  /** Imported schemas passed the rules of their own registry, which may have been laxer. */
+  #validateNew(request: SchemaRequest, subject: string): void {
+    const isOff = configInScope(this.#state, subject)['validateNewSchemas'] === false
+    if (!isOff && modeInScope(this.#state, subject) !== 'IMPORT') this.#schemas.validate(request, subject, this.#state)
   }
 
   /** Why a schema may not follow the versions of a subject; soft-deleted ones do not count. */
@@ -83,7 +101,7 @@ export class Registration {
       .toReversed()
       .map(version => ({ version: version.version, schema: () => this.#schemas.of(version, this.#state) }))
     const rules = rulesFor(this.#state, subject)
-    const problems = compatibilityProblems(schema, earlier, rules)
+    const problems = refusingInvalid(schema.type, () => compatibilityProblems(schema, earlier, rules))
     return problems.length === 0 ? [] : [...problems, `{compatibility: '${rules.level}'}`]
   }
 
@@ -98,7 +116,7 @@ export class Registration {
   ): SchemaRequest {
     const config = configInScope(this.#state, subject)
     const isEmpty = given.schema.trim() === ''
-    if (isEmpty && latest === undefined) throw refused.invalidSchema('Empty schema')
+    if (isEmpty && latest === undefined) throw refused.invalidSchema('the request has no schema')
     const text = isEmpty && latest !== undefined ? latest : given
     const { schemaType, schema, references } = text
     const request = inheritContract({ ...given, schemaType, schema, references }, latest, config)
@@ -106,32 +124,32 @@ export class Registration {
     return isVersioned ? { ...request, metadata: withVersion(request.metadata, next) } : request
   }
 
-  #known(candidate: Candidate, subject: string): SchemaVersion | null {
-    const found = this.#lookup.match(candidate, subject, false)
-    const { id, version } = candidate.request
+  /** Null unless `found` has the id and version that the request asks for. */
+  #ifWanted(found: SchemaVersion | null, { id, version }: SchemaRequest): SchemaVersion | null {
     if (found === null || (id >= 0 && id !== found.id)) return null
-    const wanted = version === -1 ? this.#state.latest(subject)?.version : version
+    const wanted = version === -1 ? this.#state.latest(found.subject)?.version : version
     return wanted === 0 || wanted === found.version ? found : null
   }
 
   #refuseByMode(subject: string, { id }: SchemaRequest): void {
     refuseReadOnly(this.#state, subject)
     const mode = modeInScope(this.#state, subject)
-    const place = `Subject ${subject} in context ${contextPrefix(contextOf(subject))}`
-    if (id >= 0 && mode !== 'IMPORT') throw refused.notPermitted(`${place} is not in import mode`)
-    if (id < 0 && mode === 'IMPORT') throw refused.notPermitted(`${place} is not in read-write mode`)
+    if (id >= 0 && mode !== 'IMPORT') throw refused.notPermitted(`an explicit id needs the mode IMPORT on '${subject}'`)
+    if (id < 0 && mode === 'IMPORT') throw refused.notPermitted(`'${subject}' has the mode IMPORT, which needs an id`)
   }
 
   /** The same schema has the same id in all subjects of a context. */
   #idFor(request: SchemaRequest, subject: string): { readonly id: number; readonly isNew: boolean } {
     const context = contextOf(subject)
     const known = this.#state.idOfGuid(context, guidOf(request))
-    if (request.id < 0)
-      return known === undefined ? { id: this.#state.maxId(context) + 1, isNew: true } : { id: known, isNew: false }
+    if (request.id < 0 && known !== undefined) return { id: known, isNew: false }
+    const nextId = this.#state.maxId(context) + 1
+    if ((request.id < 0 ? nextId : request.id) > ID_MAX) throw refused.notPermitted(`a schema id is at most ${ID_MAX}`)
+    if (request.id < 0) return { id: nextId, isNew: true }
     const [other] = this.#state.byId(context, request.id)
     if (other !== undefined && other.guid !== guidOf(request)) {
       throw refused.notPermitted(
-        `Overwrite new schema with id ${request.id} in context ${contextPrefix(context)} is not permitted.`
+        `id ${request.id} belongs to another schema, version ${other.version} of '${other.subject}'`
       )
     }
     return { id: request.id, isNew: other === undefined }

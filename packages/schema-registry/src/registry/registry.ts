@@ -1,11 +1,12 @@
 // The registry over its topic. Every request first takes in what was written since, by this registry or another one;
 // what a request writes is taken in from the topic, too, so that there is one way for a record to count.
 import { decodeRecord, encodeRecord } from '../log/records.ts'
-import { type SchemaLog, SchemaLogError, type StoredRecord } from '../log/schema-log.ts'
+import { type SchemaLog, SchemaLogError, type StoredRecord, WriterFenced } from '../log/schema-log.ts'
 import { refused } from '../refused.ts'
 import { RegistryState } from '../state.ts'
 import { Catalogue } from './catalogue.ts'
 import type { Decision } from './decision.ts'
+import { conflictOf, type IdConflict, maxIdRecords } from './ids.ts'
 import { ParsedSchemas } from './parsed-schemas.ts'
 import { RecordCheck } from './record-check.ts'
 import { RecordReader } from './record-reader.ts'
@@ -13,40 +14,56 @@ import { RecordReader } from './record-reader.ts'
 /** Told of a record that cannot be read: it is left out. */
 export type OnDamaged = (offset: number, error: Error) => void
 
+/** Of one write, when other records keep arriving between its decision and its append. */
+const ATTEMPTS_MAX = 10
+
+/** What has been read of one incarnation of the log. */
+class View {
+  readonly incarnation: string
+  readonly state = new RegistryState()
+  nextOffset = 0
+  reading: Promise<void> | null = null
+
+  constructor(incarnation: string) {
+    this.incarnation = incarnation
+  }
+}
+
 export class Registry {
   readonly schemas = new ParsedSchemas()
-  #state = new RegistryState()
-  #incarnation = ''
   readonly #log: SchemaLog
   readonly #onDamaged: OnDamaged
-  #nextOffset = 0
-  #reading: Promise<void> | null = null
+  readonly #onConflict: (conflict: IdConflict) => void
+  #view = new View('')
   #writing: Promise<unknown> = Promise.resolve()
 
-  constructor(log: SchemaLog, onDamaged: OnDamaged) {
+  constructor(log: SchemaLog, onDamaged: OnDamaged, onConflict: (conflict: IdConflict) => void = () => {}) {
     this.#log = log
     this.#onDamaged = onDamaged
+    this.#onConflict = onConflict
   }
 
   /** Up to date with all that is committed. */
   async state(): Promise<RegistryState> {
     try {
-      return await this.#takeIn()
+      return (await this.#catchUp()).state
     } catch (error) {
       if (!(error instanceof SchemaLogError)) throw error
-      throw refused.store(`Error while reading the topic: ${error.message}`)
+      throw refused.store(`the topic _schemas cannot be read: ${error.message}`)
     }
   }
 
-  async #takeIn(): Promise<RegistryState> {
-    if (this.#incarnation !== this.#log.incarnation) this.#beginAnew()
-    while (this.#nextOffset < this.#log.endOffset) {
-      this.#reading ??= this.#read().finally(() => {
-        this.#reading = null
+  async #catchUp(): Promise<View> {
+    for (;;) {
+      const { incarnation, endOffset } = this.#log
+      if (this.#view.incarnation !== incarnation) this.#view = new View(incarnation)
+      const view = this.#view
+      if (view.nextOffset >= endOffset) return view
+      view.reading ??= this.#read(view).finally(() => {
+        view.reading = null
       })
-      await this.#reading
+      await view.reading
     }
-    return this.#state
   }
 
   /** For records that are written with schemas. */
@@ -56,8 +73,9 @@ export class Registry {
 
   /** The same at once; null while there is more to take in. */
   recordCheckNow(): RecordCheck | null {
-    const isUpToDate = this.#incarnation === this.#log.incarnation && this.#nextOffset >= this.#log.endOffset
-    return isUpToDate ? new RecordCheck(this.schemas, this.#state) : null
+    const { incarnation, nextOffset, state } = this.#view
+    const isUpToDate = incarnation === this.#log.incarnation && nextOffset >= this.#log.endOffset
+    return isUpToDate ? new RecordCheck(this.schemas, state) : null
   }
 
   /** For people who look at records. */
@@ -72,42 +90,48 @@ export class Registry {
     return new Catalogue(this.schemas, await this.state())
   }
 
-  /** One after the other: each decision sees what the one before has written. Throws RegistryRefused. */
+  /**
+   * Decides on the whole log and appends only if the log still ends there, so `decide` may run more than once.
+   * Throws RegistryRefused.
+   */
   write<T>(decide: (state: RegistryState) => Decision<T>): Promise<T> {
-    const result = this.#writing.then(async () => {
-      const { records, answer } = decide(await this.state())
-      if (records.length > 0) await this.#append(records)
-      return answer
-    })
+    const result = this.#writing.then(() => this.#write(decide))
     this.#writing = result.catch(() => undefined)
     return result
   }
 
-  #beginAnew(): void {
-    this.#incarnation = this.#log.incarnation
-    this.#state = new RegistryState()
-    this.#nextOffset = 0
-  }
-
-  async #append(records: Decision<unknown>['records']): Promise<void> {
-    try {
-      await this.#log.append(records.map(encodeRecord))
-    } catch (error) {
-      if (!(error instanceof SchemaLogError)) throw error
-      if (error.isTooLarge) throw refused.tooLarge('Register operation failed because schema is too large')
-      throw refused.store(`Error while writing to the topic: ${error.message}`)
+  async #write<T>(decide: (state: RegistryState) => Decision<T>): Promise<T> {
+    for (let attempt = 1; ; attempt++) {
+      try {
+        await this.#log.settle?.()
+        const view = await this.#catchUp()
+        const { records, answer } = decide(view.state)
+        if (records.length === 0) return answer
+        const batch = [...maxIdRecords(view.state, records), ...records].map(encodeRecord)
+        await this.#log.append(batch, { incarnation: view.incarnation, endOffset: view.nextOffset })
+        return answer
+      } catch (error) {
+        if (error instanceof WriterFenced && attempt < ATTEMPTS_MAX) continue
+        if (!(error instanceof SchemaLogError)) throw error
+        if (error.isTooLarge) throw refused.tooLarge(`the schema is too large for the topic _schemas: ${error.message}`)
+        throw refused.store(`the topic _schemas cannot be written: ${error.message}`)
+      }
     }
-    await this.state()
   }
 
-  async #read(): Promise<void> {
-    this.#nextOffset = await this.#log.read(this.#nextOffset, record => this.#apply(record))
+  async #read(view: View): Promise<void> {
+    view.nextOffset = await this.#log.read(view.nextOffset, record => this.#apply(view, record))
   }
 
-  #apply(stored: StoredRecord): void {
+  #apply(view: View, stored: StoredRecord): void {
+    // A read that fails later must not apply this record twice.
+    view.nextOffset = stored.offset + 1
     try {
       const record = decodeRecord(stored)
-      if (record !== null) this.#state.apply(record, stored.timestampMs)
+      if (record === null) return
+      const conflict = conflictOf(view.state, record, stored.offset)
+      if (conflict !== null) this.#onConflict(conflict)
+      view.state.apply(record, stored.timestampMs)
     } catch (error) {
       this.#onDamaged(stored.offset, error as Error)
     }

@@ -1,7 +1,7 @@
 // Compatibility, modes and the other settings of subjects, contexts and the whole registry.
 import { metadataOf, ruleSetOf } from '../log/contract.ts'
 import { MODES, type Mode, type RegistryRecord } from '../log/records.ts'
-import { refused } from '../refused.ts'
+import { RegistryRefused, refused } from '../refused.ts'
 import { COMPATIBILITY_LEVELS, type CompatibilityLevel, type CompatibilityRules } from '../schema/compatibility.ts'
 import type { Json, JsonObject } from '../schema/json-text.ts'
 import { member } from '../schema/json-text.ts'
@@ -14,6 +14,7 @@ const DEFAULT_LEVEL: CompatibilityLevel = 'BACKWARD'
 const CONFIG_KEYS = [
   'alias',
   'normalize',
+  'validateNewSchemas',
   'compatibilityLevel',
   'compatibilityPolicy',
   'compatibilityGroup',
@@ -22,6 +23,8 @@ const CONFIG_KEYS = [
   'defaultRuleSet',
   'overrideRuleSet'
 ] as const
+
+const NOT_SUPPORTED = ['validateFields', 'validateRules']
 
 /** What counts for a subject: of each setting the nearest one. */
 export function configInScope(state: RegistryState, subject: string | null): JsonObject {
@@ -57,6 +60,8 @@ export function rulesFor(state: RegistryState, subject: string): CompatibilityRu
 /** A field that is null is unset; one that is missing stays. */
 export function updateConfig(state: RegistryState, subject: string | null, update: JsonObject): Decision<JsonObject> {
   refuseReadOnly(state, subject)
+  const unsupported = NOT_SUPPORTED.find(key => update[key] === true)
+  if (unsupported !== undefined) throw new RegistryRefused(422, `${unsupported} is not supported`)
   const changed = { ...state.config(subject) } as Record<string, Json>
   for (const key of CONFIG_KEYS) {
     const value = member(update, key === 'compatibilityLevel' ? 'compatibility' : key)
@@ -91,6 +96,9 @@ function checkedSetting(key: (typeof CONFIG_KEYS)[number], value: Json): Json {
       return ruleSetOf(value)
     case 'normalize':
       return value === true
+    case 'validateNewSchemas':
+      if (typeof value !== 'boolean') throw new RegistryRefused(422, `${key} is true or false`)
+      return value
     case 'alias':
     case 'compatibilityGroup':
       return typeof value === 'string' ? value : null
@@ -134,7 +142,7 @@ export function updateMode(
   const records: RegistryRecord[] = []
   if (mode === 'IMPORT' && modeInScope(state, subject) !== 'IMPORT' && !isForced) {
     if (state.hasSubject(subject ?? '', false))
-      throw refused.notPermitted('Cannot import since found existing subjects')
+      throw refused.notPermitted('live subjects could collide with an import; delete them, or add ?force=true')
     const isWhole = parseSubject(subject ?? '').subject === ''
     const names = isWhole
       ? [...state.subjectNames].filter(name => contextOf(name) === contextOf(subject ?? ''))
@@ -162,6 +170,7 @@ export function deleteMode(state: RegistryState, subject: string | null, isRecur
 
 export function refuseReadOnly(state: RegistryState, subject: string | null): void {
   if (!modeInScope(state, subject).startsWith('READONLY')) return
-  const context = subject === null ? '' : contextPrefix(contextOf(subject))
-  throw refused.notPermitted(`Subject ${subject ?? ''} in context ${context} is in read-only mode`)
+  throw refused.notPermitted(
+    `${subject === null ? 'the registry' : `'${subject}'`} is read-only; PUT /mode changes that`
+  )
 }

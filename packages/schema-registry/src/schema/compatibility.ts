@@ -56,7 +56,7 @@ function between(schema: ParsedSchema, old: ParsedSchema, { level, policy }: Com
 }
 
 function otherType(schema: ParsedSchema, old: ParsedSchema): string {
-  return `Incompatible because of different schema type: the new schema is ${schema.type}, the old one ${old.type}`
+  return `the new schema is ${schema.type}, the old one ${old.type}`
 }
 
 function shortened(text: string): string {

@@ -8,6 +8,9 @@ export interface Finding {
   readonly describe: (reader: string, writer: string) => string
 }
 
+/** Of one pair of schemas. Types that are used many times would multiply their findings. */
+export const FINDINGS_MAX = 100
+
 export function findingText({ rule, path, describe }: Finding, reader: string, writer: string): string {
   return `{errorType:"${rule}", path:"${path}", description:"${describe(reader, writer)}"}`
 }

@@ -26,6 +26,16 @@ const exactJson = JSON as unknown as {
 /** Throws SyntaxError with a position. */
 export function parseJson(text: string): Json {
   checkDepth(text)
+  // A reviver makes parsing several times slower, and short integers need none.
+  return /[:,[]\s*-?\d+[.eE]|\d{16}|-0|^\s*-?\d/.test(text) ? withDigits(text) : (JSON.parse(text) as Json)
+}
+
+/** Keeps the value of each number, but not its spelling. Faster than `parseJson`. */
+export function parseJsonValue(text: string): Json {
+  return /\d[\d.]{15}|\d[eE][+-]?\d{3}/.test(text) ? withDigits(text) : (JSON.parse(text) as Json)
+}
+
+function withDigits(text: string): Json {
   return exactJson.parse(text, (_key, value, { source }) =>
     typeof value === 'number' && source !== undefined && String(value) !== source ? exactJson.rawJSON(source) : value
   ) as Json

@@ -12,6 +12,8 @@ export interface ParsedSchema {
   readonly canonical: string
   /** A canonical text that leaves out what has no meaning, such as the order of properties. */
   normalized(): string
+  /** Equal for two spellings of one schema whose normalized texts may differ. Never stored. */
+  identity?(): string
   /** The text in a form that some clients ask for; the canonical one for a format that is not known. */
   formatted(format: string): string
   /** Why this schema cannot read what was written with `writer`, a schema of the same type; empty when it can. */

@@ -3,6 +3,10 @@
 /** Data that is nested deeper is none that a program would write. */
 export const DEPTH_MAX = 500
 
+/** Values without bytes, such as records of nulls, can multiply exponentially. */
+const VALUES_BASE = 100_000
+const VALUES_PER_BYTE = 20
+
 export class PayloadProblem extends Error {
   override readonly name = 'PayloadProblem'
 
@@ -11,7 +15,7 @@ export class PayloadProblem extends Error {
   }
 }
 
-const TEXT = new TextDecoder('utf-8', { fatal: true })
+const TEXT = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
 /** Reads from the front. Its problems name the field at `path`. */
 export class PayloadReader {
@@ -19,6 +23,7 @@ export class PayloadReader {
   readonly #bytes: Uint8Array
   readonly #end: number
   position: number
+  #values = 0
 
   constructor(bytes: Uint8Array, position = 0, end = bytes.length) {
     this.#bytes = bytes
@@ -45,13 +50,13 @@ export class PayloadReader {
     this.position += count
   }
 
-  text(byteCount: number): void {
+  text(byteCount: number): string {
     const from = this.position
     this.skip(byteCount)
     try {
-      TEXT.decode(this.#bytes.subarray(from, this.position))
+      return TEXT.decode(this.#bytes.subarray(from, this.position))
     } catch {
-      this.fail('not a text in UTF-8')
+      return this.fail('not a text in UTF-8')
     }
   }
 
@@ -75,6 +80,7 @@ export class PayloadReader {
   /** What `step` finds wrong is in that field. */
   within(name: string | number, step: () => void): void {
     if (this.path.length >= DEPTH_MAX) this.fail(`nested deeper than ${DEPTH_MAX}`)
+    if (++this.#values > VALUES_BASE + VALUES_PER_BYTE * this.#end) this.fail('too many values for its size')
     this.path.push(name)
     step()
     this.path.pop()

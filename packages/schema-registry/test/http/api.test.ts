@@ -73,7 +73,7 @@ describe('registration', () => {
       schemaType: 'PROTOBUF'
     })
     expect(changed.body['message']).toContain('FIELD_SCALAR_KIND_CHANGED')
-    expect((await client.register('p', ORDER)).body['message']).toContain('different schema type')
+    expect((await client.register('p', ORDER)).body['message']).toContain('the new schema is AVRO')
     expect((await client.get('/schemas/types')).body).toEqual(['JSON', 'PROTOBUF', 'AVRO'])
   })
 
@@ -102,7 +102,9 @@ describe('registration', () => {
     expect(fault).toMatchObject({ status: 422, body: { error_code: 42201 } })
     expect(fault.body['message']).toContain('Invalid default for field R.a')
     expect(await client.register('x', '"string"', { schemaType: 'XML' })).toMatchObject({ body: { error_code: 42201 } })
-    expect(await client.register('x', '')).toMatchObject({ body: { error_code: 42201, message: 'Empty schema' } })
+    expect(await client.register('x', '')).toMatchObject({
+      body: { error_code: 42201, message: 'the request has no schema' }
+    })
     expect(await client.send('POST', '/subjects/x/versions', 5)).toMatchObject({ status: 400 })
     expect(await client.register('__GLOBAL', '"string"')).toMatchObject({ body: { error_code: 42208 } })
     expect(client.log.records).toEqual([])
@@ -258,6 +260,7 @@ describe('the topic', () => {
       '{"keytype":"CONFIG","magic":0} {"compatibilityLevel":"FULL"}',
       '{"keytype":"SCHEMA","subject":"s","version":1,"magic":1} {"subject":"s","version":1,"id":1,"schemaType":"AVRO","schema":"\\"string\\"","deleted":false}',
       '{"keytype":"DELETE_SUBJECT","subject":"s","magic":0} {"subject":"s","version":1}',
+      '{"keytype":"NOOP","subject":"__streambus_max_id:.","magic":0} {"id":1}',
       '{"keytype":"SCHEMA","subject":"s","version":1,"magic":1} null'
     ])
   })

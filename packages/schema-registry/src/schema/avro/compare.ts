@@ -1,6 +1,6 @@
 // Can a reader's Avro schema read what was written with another one? The rules are the specification's (schema
-// resolution) as Avro's Java library applies them; all differences are found, not only the first.
-import type { Finding } from '../finding.ts'
+// resolution) as Avro's Java library applies them; it does not stop at the first difference.
+import { FINDINGS_MAX, type Finding } from '../finding.ts'
 import {
   type AvroEnum,
   type AvroField,
@@ -10,7 +10,8 @@ import {
   type AvroType,
   type AvroUnion,
   branchName,
-  fullName
+  fullName,
+  isNamed
 } from './types.ts'
 
 /** Which other types a reader's primitive takes. */
@@ -29,6 +30,7 @@ export function compareAvro(reader: AvroType, writer: AvroType): readonly Findin
 class Comparison {
   /** Empty while a pair is compared: a type that contains itself can be read unless something else forbids it. */
   readonly #seen = new Map<AvroType, Map<AvroType, readonly Finding[]>>()
+  readonly #branches = new Map<AvroUnion, ReadonlyMap<string, readonly { readonly branch: AvroType }[]>>()
 
   types(reader: AvroType, writer: AvroType, path: string): readonly Finding[] {
     let ofReader = this.#seen.get(reader)
@@ -36,7 +38,7 @@ class Comparison {
     const known = ofReader.get(writer)
     if (known !== undefined) return known
     ofReader.set(writer, [])
-    const findings = this.#compare(reader, writer, path)
+    const findings = this.#compare(reader, writer, path).slice(0, FINDINGS_MAX)
     ofReader.set(writer, findings)
     return findings
   }
@@ -72,11 +74,25 @@ class Comparison {
   }
 
   #union(reader: AvroUnion, writer: AvroType, path: string): readonly Finding[] {
-    const isReadable = reader.branches.some(branch => this.types(branch, writer, path).length === 0)
+    const isReadable = this.#candidates(reader, writer).some(branch => this.types(branch, writer, path).length === 0)
     if (isReadable) return []
     const sentence = (r: string, w: string): string =>
       `no type in the union of the ${r} schema (${reader.branches.map(branchName).join(', ')}) can read ${label(writer)} of the ${w} schema`
     return [finding('MISSING_UNION_BRANCH', path, sentence)]
+  }
+
+  /** A named type can only be read by a branch with its name or an alias for it. */
+  #candidates(reader: AvroUnion, writer: AvroType): readonly AvroType[] {
+    let byName = this.#branches.get(reader)
+    if (byName === undefined) {
+      const names = reader.branches.flatMap(branch =>
+        (isNamed(branch) ? [branch.name, ...branch.aliases] : ['']).map(name => ({ name, branch }))
+      )
+      byName = Map.groupBy(names, ({ name }) => name)
+      this.#branches.set(reader, byName)
+    }
+    const wanted = isNamed(writer) ? [writer.name, fullName(writer)] : ['']
+    return wanted.flatMap(name => byName.get(name) ?? []).map(({ branch }) => branch)
   }
 
   #names(reader: AvroNamed, writer: AvroNamed, path: string): readonly Finding[] {
@@ -87,9 +103,10 @@ class Comparison {
   }
 
   #fields(reader: AvroRecord, writer: AvroRecord, path: string): readonly Finding[] {
+    const written = new Map(writer.fields.map(field => [field.name, field]))
     return reader.fields.flatMap((field, index) => {
       const place = `${path}/fields/${index}`
-      const sources = writer.fields.filter(({ name }) => name === field.name || field.aliases.includes(name))
+      const sources = [...new Set([field.name, ...field.aliases])].flatMap(name => written.get(name) ?? [])
       const [source] = sources
       if (source === undefined) return field.fallback === undefined ? [withoutDefault(reader, field, place)] : []
       if (sources.length > 1) return [ambiguous(reader, field, place)]
@@ -121,7 +138,8 @@ function ambiguous(record: AvroRecord, { name }: AvroField, path: string): Findi
 }
 
 function symbols(reader: AvroEnum, writer: AvroEnum, path: string): readonly Finding[] {
-  const missing = writer.symbols.filter(symbol => !reader.symbols.includes(symbol))
+  const known = new Set(reader.symbols)
+  const missing = writer.symbols.filter(symbol => !known.has(symbol))
   if (missing.length === 0 || reader.fallback !== null) return []
   const sentence = (r: string, w: string): string =>
     `the enum ${fullName(reader)} of the ${r} schema lacks ${missing.join(', ')} of the ${w} schema and has no default`

@@ -31,8 +31,8 @@ export function isDefaultOf(type: AvroType, value: Json): boolean {
       if (!isObject(value)) return false
       return type.fields.every(field => {
         const own = member(value, field.name)
-        const given = own === undefined ? field.fallback : own
-        return given !== undefined && isDefaultOf(field.type, given)
+        // The field's own default was checked where the field is defined.
+        return own === undefined ? field.fallback !== undefined : isDefaultOf(field.type, own)
       })
   }
 }

@@ -25,14 +25,14 @@ export class ParsedAvro implements ParsedSchema {
     const names = new Map<string, AvroNamed>()
     for (const [name, referenced] of references) {
       try {
-        parseAvro(json(referenced), { names, checksDefaults: false })
+        parseAvro(json(referenced), { names, isStrict: false })
       } catch (error) {
         if (error instanceof SchemaInvalid) throw new SchemaInvalid(`reference ${name}: ${error.message}`)
         throw error
       }
     }
     this.#known = [...names.keys()]
-    this.root = parseAvro(json(text), { names, checksDefaults: isNew })
+    this.root = parseAvro(json(text), { names, isStrict: isNew })
     this.canonical = printAvro(this.root, { known: this.#known, isNormalized: false })
   }
 
@@ -53,7 +53,7 @@ export class ParsedAvro implements ParsedSchema {
   }
 
   jsonOf(bytes: Uint8Array): string {
-    return avroJson(this.root, bytes, new PayloadReader(bytes))
+    return avroJson(this.root, bytes, 'plain')
   }
 }
 

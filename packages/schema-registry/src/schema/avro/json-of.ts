@@ -1,81 +1,126 @@
-// Avro's bytes as JSON, for people who look at a record. Long numbers keep all their digits.
-import type { PayloadReader } from '../payload-reader.ts'
+// Avro's bytes as JSON. Long numbers keep all their digits.
+import { decimalText, fromTwosComplement } from '../decimal.ts'
+import { floatText, shortestFloat } from '../float-text.ts'
+import { PayloadReader } from '../payload-reader.ts'
+import { timeText } from '../time-text.ts'
+import { logicalOf, looksLikeNumber } from './logical.ts'
+import { checkAvro } from './payload.ts'
 import { type AvroType, branchName } from './types.ts'
 
-const TEXT = new TextDecoder()
+/**
+ * `avro` is the JSON encoding of the specification. `logical` is that with decimals, dates, times and UUIDs as people
+ * write them. `plain` is for the console: unions do not name their branch, and bytes are hexadecimal.
+ */
+export type AvroStyle = 'avro' | 'logical' | 'plain'
 
-/** `reader` reads `bytes` from their beginning. Throws PayloadProblem. */
-export function avroJson(root: AvroType, bytes: Uint8Array, reader: PayloadReader): string {
-  const data = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-  const taken = (count: number): Uint8Array => {
-    const from = reader.position
-    reader.skip(count)
-    return bytes.subarray(from, reader.position)
+/** Longer decimals are shown as bytes: printing them takes quadratic time. */
+const DECIMAL_BYTES_MAX = 512
+
+/** Throws PayloadProblem. */
+export function avroJson(root: AvroType, bytes: Uint8Array, style: AvroStyle): string {
+  checkAvro(root, new PayloadReader(bytes))
+  return new Decoder(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength), style).value(root)
+}
+
+class Decoder {
+  readonly #bytes: Buffer
+  readonly #reader: PayloadReader
+  readonly #style: AvroStyle
+
+  constructor(bytes: Buffer, style: AvroStyle) {
+    this.#bytes = bytes
+    this.#reader = new PayloadReader(bytes)
+    this.#style = style
   }
-  const text = (): string => JSON.stringify(TEXT.decode(taken(Number(reader.zigZag()))))
-  const number = (size: 4 | 8): string => {
-    const from = reader.position
-    reader.skip(size)
-    const value = size === 4 ? Number(data.getFloat32(from, true).toPrecision(7)) : data.getFloat64(from, true)
-    return Number.isFinite(value) ? String(value) : JSON.stringify(String(value))
-  }
-  const within = (name: string | number, type: AvroType): string => {
-    let found = ''
-    reader.within(name, () => {
-      found = valueOf(type)
-    })
-    return found
-  }
-  const valueOf = (type: AvroType): string => {
+
+  value(type: AvroType): string {
+    const reader = this.#reader
     switch (type.kind) {
       case 'null':
         return 'null'
       case 'boolean':
         return String(reader.byte() === 1)
       case 'int':
-      case 'long':
-        return String(reader.zigZag())
-      case 'float':
-        return number(4)
-      case 'double':
-        return number(8)
-      case 'string':
-        return text()
-      case 'bytes':
-        return JSON.stringify(Buffer.from(taken(Number(reader.zigZag()))).toString('hex'))
-      case 'fixed':
-        return JSON.stringify(Buffer.from(taken(type.size)).toString('hex'))
-      case 'enum':
-        return JSON.stringify(type.symbols[Number(reader.zigZag())] ?? reader.fail('none of its symbols'))
-      case 'union': {
-        const branch = type.branches[Number(reader.zigZag())] ?? reader.fail('none of its types')
-        return within(branchName(branch), branch)
+      case 'long': {
+        const count = reader.zigZag()
+        const logical = this.#style === 'logical' ? logicalOf(type) : null
+        const text = logical !== null && 'places' in logical ? timeText(count, logical) : null
+        return text === null ? String(count) : `"${text}"`
       }
-      case 'record':
-        return `{${type.fields.map(field => `${JSON.stringify(field.name)}:${within(field.name, field.type)}`).join()}}`
+      case 'float': {
+        const value = this.#take(4).readFloatLE()
+        return floatText(this.#style === 'avro' ? value : shortestFloat(value))
+      }
+      case 'double':
+        return floatText(this.#take(8).readDoubleLE())
+      case 'string':
+        return this.#text()
+      case 'bytes':
+        return this.#binary(type, this.#take(Number(reader.zigZag())))
+      case 'fixed':
+        return this.#binary(type, this.#take(type.size))
+      case 'enum':
+        return JSON.stringify(type.symbols[Number(reader.zigZag())])
+      case 'union': {
+        const branch = type.branches[Number(reader.zigZag())] as AvroType
+        const value = this.value(branch)
+        return this.#style === 'plain' || branch.kind === 'null'
+          ? value
+          : `{${JSON.stringify(branchName(branch))}:${value}}`
+      }
+      case 'record': {
+        const members = type.fields.map(
+          field => `${JSON.stringify(field.name)}:${this.#within(field.name, field.type)}`
+        )
+        return `{${members.join()}}`
+      }
       case 'array':
-        return `[${blocksOf(reader, index => within(index, type.items)).join()}]`
+        return `[${this.#blocks(index => this.#within(index, type.items))}]`
       case 'map':
-        return `{${blocksOf(reader, index => `${text()}:${within(index, type.values)}`).join()}}`
+        return `{${this.#blocks(index => `${this.#text()}:${this.#within(index, type.values)}`)}}`
     }
   }
-  const found = valueOf(root)
-  if (reader.remaining > 0) reader.fail(`${reader.remaining} bytes too many`)
-  return found
-}
 
-function blocksOf(reader: PayloadReader, itemOf: (index: number) => string): string[] {
-  const items: string[] = []
-  for (;;) {
-    const count = Number(reader.zigZag())
-    if (count === 0) return items
-    // A negative count is followed by the size of the block.
-    if (count < 0) reader.zigZag()
-    const from = reader.position
-    for (let left = Math.abs(count); left > 0; left--) {
-      items.push(itemOf(items.length))
-      // Items without bytes, such as nulls, can be as many as anybody says.
-      if (reader.position === from) break
+  #binary(type: AvroType, bytes: Buffer): string {
+    const kind = logicalOf(type)
+    const text = bytes.toString(this.#style === 'plain' ? 'hex' : 'latin1')
+    // The bytes "12" are 125.94 at scale 2, and would be read back as twelve.
+    if (
+      kind?.kind === 'decimal' &&
+      bytes.length <= DECIMAL_BYTES_MAX &&
+      (this.#style !== 'avro' || looksLikeNumber(text))
+    ) {
+      return `"${decimalText(fromTwosComplement(bytes), kind.scale)}"`
+    }
+    if (kind?.kind !== 'uuid' || this.#style !== 'logical') return JSON.stringify(text)
+    return `"${bytes.toString('hex').replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')}"`
+  }
+
+  #text(): string {
+    return JSON.stringify(this.#reader.text(Number(this.#reader.zigZag())))
+  }
+
+  #take(count: number): Buffer {
+    this.#reader.skip(count)
+    return this.#bytes.subarray(this.#reader.position - count, this.#reader.position)
+  }
+
+  #within(name: string | number, type: AvroType): string {
+    let text = ''
+    this.#reader.within(name, () => {
+      text = this.value(type)
+    })
+    return text
+  }
+
+  #blocks(itemAt: (index: number) => string): string {
+    const items: string[] = []
+    for (;;) {
+      const count = Number(this.#reader.zigZag())
+      if (count === 0) return items.join()
+      // A negative count is followed by the size of the block.
+      if (count < 0) this.#reader.zigZag()
+      for (let left = Math.abs(count); left > 0; left--) items.push(itemAt(items.length))
     }
   }
 }

@@ -25,8 +25,8 @@ const ORDERS = ['ascending', 'descending', 'ignore']
 export interface ParseOptions {
   /** Types that may be used by name; what the schema defines is added. */
   readonly names: Map<string, AvroNamed>
-  /** Defaults must fit their types. Schemas that were stored long ago need not. */
-  readonly checksDefaults: boolean
+  /** Names must be identifiers, and defaults must fit their types. Old versions of Avro checked neither. */
+  readonly isStrict: boolean
 }
 
 /** Throws SchemaInvalid. */
@@ -118,14 +118,14 @@ function parseRecord(json: JsonObject, context: Context): AvroNamed {
 
 function parseField(json: Json, context: Context, record: string): AvroField {
   if (!isObject(json)) throw new SchemaInvalid(`a field of ${record} is no object: ${excerpt(json)}`)
-  const name = checkedName(member(json, 'name'), `a field of ${record}`)
+  const name = checkedName(member(json, 'name'), `a field of ${record}`, context)
   const given = member(json, 'type')
   if (given === undefined) throw new SchemaInvalid(`No field type: ${record}.${name}`)
   const type = parseType(given, context)
   const order = (textOf(json, 'order') ?? 'ascending').toLowerCase()
   if (!ORDERS.includes(order)) throw new SchemaInvalid(`"order" of ${record}.${name} is none of ${ORDERS.join(', ')}`)
   const fallback = member(json, 'default')
-  if (fallback !== undefined && context.checksDefaults && !isDefaultOf(type, fallback)) {
+  if (fallback !== undefined && context.isStrict && !isDefaultOf(type, fallback)) {
     throw new SchemaInvalid(`Invalid default for field ${record}.${name}: ${excerpt(fallback)} is no ${typeText(type)}`)
   }
   return {
@@ -147,11 +147,12 @@ function parseEnum(json: JsonObject, context: Context): AvroNamed {
   const named = header(json, context)
   const listed = member(json, 'symbols')
   if (!isArray(listed)) throw new SchemaInvalid(`Enum ${fullName(named)} has no symbols`)
-  const symbols = listed.map(symbol => checkedName(symbol, `a symbol of ${fullName(named)}`))
-  const duplicate = symbols.find((symbol, index) => symbols.indexOf(symbol) !== index)
+  const symbols = listed.map(symbol => checkedName(symbol, `a symbol of ${fullName(named)}`, context))
+  const seen = new Set<string>()
+  const duplicate = symbols.find(symbol => seen.size === seen.add(symbol).size)
   if (duplicate !== undefined) throw new SchemaInvalid(`Duplicate enum symbol: ${duplicate} in ${fullName(named)}`)
   const fallback = textOf(json, 'default')
-  if (fallback !== null && !symbols.includes(fallback)) {
+  if (context.isStrict && fallback !== null && !symbols.includes(fallback)) {
     throw new SchemaInvalid(`The default of enum ${fullName(named)}, ${fallback}, is none of its symbols`)
   }
   const properties = propertiesOf(json, RESERVED_IN_ENUM)
@@ -187,7 +188,7 @@ function header(json: JsonObject, context: Context): Pick<AvroNamed, 'name' | 'n
   if (typeof given !== 'string') throw new SchemaInvalid(`No name in schema: ${excerpt(json)}`)
   const dot = given.lastIndexOf('.')
   const namespace = dot === -1 ? (textOf(json, 'namespace') ?? context.namespace) : given.slice(0, dot)
-  const name = checkedName(given.slice(dot + 1), 'a type')
+  const name = checkedName(given.slice(dot + 1), 'a type', context)
   const aliases = aliasesOf(json).map(alias => {
     if (alias.includes('.')) return alias.replace(/^\./, '')
     return fullName({ name: alias, namespace })
@@ -195,9 +196,9 @@ function header(json: JsonObject, context: Context): Pick<AvroNamed, 'name' | 'n
   return { name, namespace, doc: textOf(json, 'doc'), aliases }
 }
 
-function checkedName(name: Json | undefined, owner: string): string {
+function checkedName(name: Json | undefined, owner: string, { isStrict }: Context): string {
   if (typeof name !== 'string') throw new SchemaInvalid(`${owner} has no name`)
-  if (!NAME.test(name)) throw new SchemaInvalid(`Illegal name of ${owner}: ${writeJson(name)}`)
+  if (isStrict && !NAME.test(name)) throw new SchemaInvalid(`Illegal name of ${owner}: ${writeJson(name)}`)
   return name
 }
 

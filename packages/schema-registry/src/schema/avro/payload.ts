@@ -32,7 +32,7 @@ function readValue(type: AvroType, reader: PayloadReader): void {
     case 'bytes':
       return reader.skip(Number(reader.zigZag()))
     case 'string':
-      return reader.text(Number(reader.zigZag()))
+      return void reader.text(Number(reader.zigZag()))
     case 'fixed':
       return reader.skip(type.size)
     case 'enum': {

@@ -1,11 +1,8 @@
-// Compares two JSON Schemas node by node, with the rules of Confluent's registry: does the new one take all that the
-// old one took? Differences that do not matter for that are not reported.
-import type { Finding } from '../finding.ts'
+// Walks pairs of JSON Schema nodes, each pair once even in recursive schemas, and collects the rules that they break.
+import { FINDINGS_MAX, type Finding } from '../finding.ts'
 import { SchemaInvalid } from '../parsed-schema.ts'
 import type { JsonNode, Lazy } from './node.ts'
 
-/** Of one pair; a schema whose parts refer to each other would repeat the same ones endlessly. */
-const FINDINGS_MAX = 100
 /** Of pairs of nodes. Half a second of work. */
 const STEPS_MAX = 200_000
 
@@ -54,10 +51,9 @@ export class Comparison {
   }
 
   /** The same for what may be missing: a schema where there was none asks for more. */
-  optional(old: Lazy | null, fresh: Lazy | null): void {
+  optional(rule: string, old: Lazy | null, fresh: Lazy | null): void {
     if (fresh === null) return
-    if (old === null)
-      this.add('SCHEMA_ADDED', (r, w) => `the ${r} schema says what may be here, the ${w} schema does not`)
+    if (old === null) this.add(rule, (r, w) => `the ${r} schema has a subschema here, the ${w} schema has none`)
     else this.nodes(old(), fresh())
   }
 
@@ -65,14 +61,22 @@ export class Comparison {
     return this.#pair(old, fresh).length === 0
   }
 
-  add(rule: string, describe: Finding['describe']): void {
-    if (!this.#allowed.has(rule)) this.#push({ rule, path: this.#path.join(''), describe })
+  /** `below` leads from the current place to that of the finding. */
+  add(rule: string, describe: Finding['describe'], below: readonly string[] = []): void {
+    if (!this.#allowed.has(rule)) this.#push({ rule, path: this.#path.join('') + pointerOf(below), describe })
   }
 
-  at(key: string, run: () => void): void {
-    this.#path.push(`/${key.replaceAll('~', '~0').replaceAll('/', '~1')}`)
+  at(keys: readonly string[], run: () => void): void {
+    this.#path.push(pointerOf(keys))
     run()
     this.#path.pop()
+  }
+
+  /** Throws SchemaInvalid past the limit. */
+  spend(steps: number): void {
+    this.#steps += steps
+    if (this.#steps > STEPS_MAX)
+      throw new SchemaInvalid(`too much to compare: more than ${STEPS_MAX} pairs of subschemas`)
   }
 
   #push(finding: Finding): void {
@@ -88,9 +92,7 @@ export class Comparison {
       if (doomed === undefined) this.#isAssuming = true
       return doomed ?? []
     }
-    if (++this.#steps > STEPS_MAX) {
-      throw new SchemaInvalid(`too much to compare: more than ${STEPS_MAX} pairs of subschemas`)
-    }
+    this.spend(1)
     put(this.#open, { old, fresh }, [])
     const { path, findings } = { path: this.#path, findings: this.#findings }
     this.#path = []
@@ -103,6 +105,10 @@ export class Comparison {
     put(this.#verdicts, { old, fresh }, own)
     return own
   }
+}
+
+function pointerOf(keys: readonly string[]): string {
+  return keys.map(key => `/${key.replaceAll('~', '~0').replaceAll('/', '~1')}`).join('')
 }
 
 function put(verdicts: Verdicts, { old, fresh }: { old: JsonNode; fresh: JsonNode }, found: readonly Finding[]): void {

@@ -15,10 +15,15 @@ const DRAFTS: Readonly<Record<string, Draft>> = {
 /** What a schema without `$schema`, or with one of its own, is read as. */
 const DEFAULT_DRAFT: Draft = 7
 
-export function draftOf(schema: Json): Draft {
+export function draftOf(schema: Json, fallback: Draft = DEFAULT_DRAFT): Draft {
   const uri = isObject(schema) ? member(schema, '$schema') : undefined
-  if (typeof uri !== 'string') return DEFAULT_DRAFT
-  return DRAFTS[uri.replace(/^https?:\/\//, '').replace(/#$/, '')] ?? DEFAULT_DRAFT
+  const key = typeof uri === 'string' ? withoutScheme(uri) : ''
+  return Object.hasOwn(DRAFTS, key) ? (DRAFTS[key] as Draft) : fallback
+}
+
+/** Schemas name the drafts with http and https, with and without an empty fragment. */
+export function withoutScheme(uri: string): string {
+  return uri.replace(/^https?:\/\//, '').replace(/#$/, '')
 }
 
 export function idKeyword(draft: Draft): 'id' | '$id' {

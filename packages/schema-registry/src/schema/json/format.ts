@@ -1,6 +1,6 @@
 // JSON Schema for the registry.
 import type { Finding } from '../finding.ts'
-import { type Json, parseJson, sortKeys, writeJson } from '../json-text.ts'
+import { isObject, type Json, parseJson, parseJsonValue, sortKeys, writeJson } from '../json-text.ts'
 import {
   type CompatibilityPolicy,
   type ParsedSchema,
@@ -8,56 +8,59 @@ import {
   type SchemaFormat,
   SchemaInvalid
 } from '../parsed-schema.ts'
+import { PayloadProblem } from '../payload-reader.ts'
 import { compareJsonSchemas } from './compare.ts'
-import { draftOf } from './draft.ts'
+import { type Draft, draftOf } from './draft.ts'
 import { Loader } from './load.ts'
-import { MetaSchemas } from './meta-schemas.ts'
+import { META_SCHEMAS } from './meta-schemas.ts'
 import type { JsonNode } from './node.ts'
-import { type CheckJson, jsonChecker } from './payload.ts'
 import { References } from './references.ts'
+import { Validator } from './validator.ts'
+
+const UTF8 = new TextDecoder('utf-8', { fatal: true })
 
 export function jsonFormat(): SchemaFormat {
-  const metaSchemas = new MetaSchemas()
+  const metaValidators = new Map<Draft, Validator>()
+  const checkAgainstDraft = (json: Json, bytes: number): void => {
+    const draft = draftOf(json)
+    const validator = metaValidators.get(draft) ?? new Validator(new References(META_SCHEMAS[draft], new Map()))
+    metaValidators.set(draft, validator)
+    const failure = validator.failureOf(json, bytes)
+    if (failure !== null) throw new SchemaInvalid(`${['#', ...failure.path].join('/')} ${failure.reason}`)
+  }
   return {
     type: 'JSON',
     parse: (text, references, isNew) => {
       const json = read(text)
-      if (isNew) {
-        const problem = metaSchemas.problemOf(json, draftOf(json))
-        if (problem !== null) throw new SchemaInvalid(problem)
-      }
-      return new ParsedJsonSchema(json, references, { metaSchemas, isNew })
+      if (isNew) checkAgainstDraft(json, text.length)
+      if (!isObject(json) && typeof json !== 'boolean')
+        throw new SchemaInvalid('a JSON Schema is an object or a boolean')
+      return new ParsedJsonSchema(json, references, isNew)
     }
   }
 }
 
 export class ParsedJsonSchema implements ParsedSchema {
   readonly type = 'JSON'
-  readonly canonical: string
   readonly json: Json
-  readonly #load: () => JsonNode
-  readonly #compile: () => CheckJson
+  readonly #references: References
+  readonly #validator: Validator
+  #canonical: string | null = null
+  #root: JsonNode | null = null
 
-  constructor(
-    json: Json,
-    texts: ReferencedTexts,
-    { metaSchemas, isNew }: { readonly metaSchemas: MetaSchemas; readonly isNew: boolean }
-  ) {
+  constructor(json: Json, texts: ReferencedTexts, isNew: boolean) {
     this.json = json
-    this.canonical = writeJson(json)
-    const registered = new Map([...texts].map(([name, text]) => [name, read(text)]))
-    const references = new References(registered, uri => metaSchemas.find(uri))
-    const root = references.root(json)
-    const loader = new Loader(references)
-    if (isNew) loader.checkReferences(root)
-    let node: JsonNode | null = null
-    this.#load = () => (node ??= loader.load(root))
-    let check: CheckJson | null = null
-    this.#compile = () => (check ??= jsonChecker(metaSchemas.create(draftOf(json)), json, registered))
+    this.#references = new References(json, new Map([...texts].map(([name, text]) => [name, read(text)])))
+    if (isNew) this.#references.check()
+    this.#validator = new Validator(this.#references)
+  }
+
+  get canonical(): string {
+    return (this.#canonical ??= writeJson(this.json))
   }
 
   get root(): JsonNode {
-    return this.#load()
+    return (this.#root ??= new Loader(this.#references).load(this.#references.root))
   }
 
   normalized(): string {
@@ -69,11 +72,20 @@ export class ParsedJsonSchema implements ParsedSchema {
   }
 
   findings(writer: ParsedSchema, policy: CompatibilityPolicy): readonly Finding[] {
-    return writer instanceof ParsedJsonSchema ? compareJsonSchemas(writer.#load(), this.#load(), policy) : []
+    return writer instanceof ParsedJsonSchema ? compareJsonSchemas(writer.root, this.root, policy) : []
   }
 
   checkPayload(bytes: Uint8Array): void {
-    this.#compile()(bytes)
+    const failure = this.#validator.failureOf(payloadOf(bytes), bytes.length)
+    if (failure !== null) throw new PayloadProblem(failure.path, failure.reason)
+  }
+}
+
+function payloadOf(bytes: Uint8Array): Json {
+  try {
+    return parseJsonValue(UTF8.decode(bytes))
+  } catch (error) {
+    throw new PayloadProblem([], `not JSON: ${(error as Error).message}`)
   }
 }
 

@@ -2,7 +2,8 @@
 import { comparable, isArray, isObject, type Json, type JsonObject, member, writeJson } from '../json-text.ts'
 import { SchemaInvalid } from '../parsed-schema.ts'
 import type { JsonArrayNode, JsonNode, JsonObjectNode, Lazy, Rest } from './node.ts'
-import { ownBase, type Place, type References } from './references.ts'
+import { compilePattern } from './pattern.ts'
+import { type Place, type References, referenceOf } from './references.ts'
 
 const STRING_KEYWORDS = ['minLength', 'maxLength', 'pattern', 'format']
 const NUMBER_KEYWORDS = ['minimum', 'maximum', 'exclusiveMinimum', 'exclusiveMaximum', 'multipleOf']
@@ -52,24 +53,9 @@ export class Loader {
     if (!isObject(schema)) throw new SchemaInvalid('a JSON Schema is an object or a boolean')
     const known = this.#nodes.get(schema)
     if (known !== undefined) return known
-    const node = this.#build(schema, { ...place, base: ownBase(schema, place.draft, place.base) }, steps)
+    const node = this.#build(schema, place, steps)
     this.#nodes.set(schema, node)
     return node
-  }
-
-  /** Follows every reference, so that one that leads nowhere is found. */
-  checkReferences(place: Place): void {
-    const { schema, draft } = place
-    if (isArray(schema)) {
-      for (const item of schema) this.checkReferences({ ...place, schema: item })
-    }
-    if (!isObject(schema)) return
-    const base = ownBase(schema, draft, place.base)
-    const reference = referenceOf(schema)
-    if (reference !== null) this.#references.find(reference, { ...place, base })
-    for (const [key, value] of Object.entries(schema)) {
-      if (key !== 'enum' && key !== 'const' && key !== 'default') this.checkReferences({ schema: value, draft, base })
-    }
   }
 
   #build(schema: JsonObject, place: Place, steps: number): JsonNode {
@@ -146,7 +132,7 @@ export class Loader {
       withDefault: new Set(properties.filter(([, json]) => hasDefault(json)).map(([name]) => name)),
       required: new Set(isArray(required) ? required.map(wordOf) : []),
       patterns: entriesOf(schema, 'patternProperties').map(([pattern, json]) => ({
-        pattern,
+        matches: matcherOf(pattern),
         schema: this.#child(json, place)
       })),
       additional: this.#rest(member(schema, 'additionalProperties'), place) ?? 'open',
@@ -180,14 +166,15 @@ export class Loader {
     return json === false ? 'closed' : this.#child(json, place)
   }
 
-  #child(schema: Json, { draft, base }: Place): Lazy {
-    return once(() => this.load({ schema, draft, base }))
+  #child(schema: Json, parent: Place): Lazy {
+    return once(() => this.load(this.#references.placeOf(schema, parent)))
   }
 }
 
-function referenceOf(schema: JsonObject): string | null {
-  const reference = member(schema, '$ref') ?? member(schema, '$dynamicRef') ?? member(schema, '$recursiveRef')
-  return typeof reference === 'string' ? reference : null
+/** A pattern that RE2 cannot run matches nothing. */
+function matcherOf(source: string): (name: string) => boolean {
+  const pattern = compilePattern(source)
+  return name => pattern?.matcher(name).find() === true
 }
 
 function speaks(schema: JsonObject, keyword: string, { draft }: Place): boolean {

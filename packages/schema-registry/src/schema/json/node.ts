@@ -34,7 +34,7 @@ export interface JsonObjectNode {
   /** Names of properties that have a default. */
   readonly withDefault: ReadonlySet<string>
   readonly required: ReadonlySet<string>
-  readonly patterns: readonly { readonly pattern: string; readonly schema: Lazy }[]
+  readonly patterns: readonly { readonly matches: (name: string) => boolean; readonly schema: Lazy }[]
   readonly additional: Rest
   /** Null when the schema does not say. */
   readonly unevaluated: Rest | null

@@ -1,47 +1,55 @@
-// Finds what a `$ref` refers to: in the same schema, or in one that is registered and listed as a reference.
+// Finds what a `$ref` refers to: in the same schema, a registered reference or a meta-schema. Nothing is fetched.
 import { isArray, isObject, type Json, type JsonObject, member } from '../json-text.ts'
 import { SchemaInvalid } from '../parsed-schema.ts'
 import { type Draft, draftOf, idKeyword } from './draft.ts'
+import { metaSchemaAt } from './meta-schemas.ts'
 
 /** Schemas without an id get one, so that relative references have something to be relative to. */
 const NO_ID = 'registry:/'
+/** Keywords whose values are instances, in which `$ref` and `$id` mean nothing. */
+const DATA = new Set(['enum', 'const', 'default', 'examples'])
+/** Keywords whose values map names to schemas; those names are not keywords. */
+const MAPS = new Set(['properties', 'patternProperties', 'definitions', '$defs', 'dependencies', 'dependentSchemas'])
+const REFERENCES = ['$ref', '$dynamicRef', '$recursiveRef']
+/** Of `$ref` and `allOf` in a row, which apply to the same value. */
+const CHAIN_MAX = 100
 
 export interface Place {
   readonly schema: Json
   readonly draft: Draft
-  /** What references in it are relative to. */
+  /** The URI that references in it are relative to, its own id applied. */
   readonly base: string
 }
 
 export class References {
+  readonly root: Place
   /** Every schema that has an id, by it, and every registered one by the name it is referred to with. */
   readonly #resources = new Map<string, Place>()
   readonly #anchors = new Map<string, Place>()
-  readonly #metaSchema: (uri: string) => Json | undefined
+  readonly #places = new Map<JsonObject, Place>()
+  /** Subschemas of the root document that have a reference. */
+  readonly #referrers: readonly Place[]
 
-  constructor(registered: ReadonlyMap<string, Json>, metaSchema: (uri: string) => Json | undefined) {
-    this.#metaSchema = metaSchema
-    for (const [name, schema] of registered) {
-      const draft = draftOf(schema)
-      const place = { schema, draft, base: ownBase(schema, draft, resolve(name, NO_ID)) }
-      this.#resources.set(withoutFragment(name), place)
-      this.#resources.set(resolve(name, NO_ID), place)
-      this.#index(place)
+  constructor(schema: Json, registered: ReadonlyMap<string, Json>) {
+    const draft = draftOf(schema)
+    this.root = this.#addDocument(schema, NO_ID, draft)
+    this.#referrers = [...this.#places].flatMap(([json, place]) => (referenceOf(json) === null ? [] : [place]))
+    for (const [name, json] of registered) {
+      const place = this.#addDocument(json, resolve(withoutFragment(name), NO_ID), draft)
+      for (const uri of [withoutFragment(name), resolve(withoutFragment(name), this.root.base)]) {
+        if (!this.#resources.has(uri)) this.#resources.set(uri, place)
+      }
     }
   }
 
-  /** Where a schema begins whose references are to be found. */
-  root(schema: Json): Place {
-    const draft = draftOf(schema)
-    const place = { schema, draft, base: ownBase(schema, draft, NO_ID) }
-    this.#index(place)
-    return place
+  /** The place of a subschema of `parent`. */
+  placeOf(schema: Json, { draft, base }: Place): Place {
+    return (isObject(schema) ? this.#places.get(schema) : undefined) ?? { schema, draft, base }
   }
 
   /** Throws SchemaInvalid. */
   find(reference: string, { base }: Place): Place {
-    const mark = reference.indexOf('#')
-    const fragment = mark === -1 ? '' : decode(reference.slice(mark + 1))
+    const fragment = fragmentOf(reference)
     const target = withoutFragment(reference)
     const uri = target === '' ? base : resolve(target, base)
     const resource = this.#resources.get(uri) ?? this.#resources.get(target) ?? this.#meta(uri)
@@ -51,59 +59,92 @@ export class References {
       )
     }
     if (fragment === '') return resource
-    const found = fragment.startsWith('/')
-      ? this.#pointer(resource, fragment)
-      : this.#anchors.get(`${resource.base}#${fragment}`)
+    const found = fragment.startsWith('/') ? this.#pointer(resource, fragment) : this.anchor(resource.base, fragment)
     if (found === undefined) throw new SchemaInvalid(`$ref "${reference}": there is no #${fragment}`)
     return found
   }
 
-  #meta(uri: string): Place | undefined {
-    const schema = this.#metaSchema(uri)
-    return schema === undefined ? undefined : { schema, draft: draftOf(schema), base: uri }
+  /** An empty name stands for the resource itself. */
+  anchor(base: string, name: string): Place | undefined {
+    return name === '' ? this.#resources.get(base) : this.#anchors.get(`${base}#${name}`)
   }
 
-  #pointer({ schema, draft, base }: Place, pointer: string): Place | undefined {
-    let current: Json | undefined = schema
-    let currentBase = base
+  /** Throws SchemaInvalid for a reference that leads nowhere, or into a loop that no value could get out of. */
+  check(): void {
+    const finite = new Set<JsonObject>()
+    const follow = (place: Place, length: number): void => {
+      const { schema } = place
+      if (!isObject(schema) || finite.has(schema)) return
+      const reference = referenceOf(schema)
+      if (length > CHAIN_MAX && reference !== null) {
+        throw new SchemaInvalid(`$ref "${reference}" leads back to itself, or through more than ${CHAIN_MAX} schemas`)
+      }
+      const target = reference === null ? null : this.find(reference, place)
+      if (target !== null && reference === schema['$ref']) follow(target, length + 1)
+      const parts = reference !== null && place.draft <= 7 ? undefined : member(schema, 'allOf')
+      if (isArray(parts)) for (const part of parts) follow(this.placeOf(part, place), length + 1)
+      finite.add(schema)
+    }
+    for (const place of this.#referrers) follow(place, 0)
+  }
+
+  #meta(uri: string): Place | undefined {
+    const schema = metaSchemaAt(uri)
+    return schema === undefined ? undefined : this.#addDocument(schema, uri, draftOf(schema))
+  }
+
+  #pointer(resource: Place, pointer: string): Place | undefined {
+    let place = resource
     for (const token of pointer.slice(1).split('/')) {
       const key = token.replaceAll('~1', '/').replaceAll('~0', '~')
-      if (isArray(current)) current = current[Number(key)]
-      else if (isObject(current)) current = member(current, key)
-      else return undefined
-      if (current === undefined) return undefined
-      currentBase = ownBase(current, draft, currentBase)
+      const { schema } = place
+      const next = isArray(schema) ? schema[Number(key)] : isObject(schema) ? member(schema, key) : undefined
+      if (next === undefined) return undefined
+      place = this.placeOf(next, place)
     }
-    return { schema: current, draft, base: currentBase }
+    return place
   }
 
-  #index({ schema, draft, base }: Place): void {
-    if (isArray(schema)) {
-      for (const item of schema) this.#index({ schema: item, draft, base })
-      return
+  #addDocument(schema: Json, uri: string, draft: Draft): Place {
+    const outer = { schema, draft: draftOf(schema, draft), base: uri }
+    this.#index(schema, outer)
+    const place = this.placeOf(schema, outer)
+    if (!this.#resources.has(uri)) this.#resources.set(uri, place)
+    return place
+  }
+
+  #index(schema: Json, outer: Place): void {
+    if (isArray(schema)) for (const item of schema) this.#index(item, outer)
+    if (!isObject(schema) || this.#places.has(schema)) return
+    const id = member(schema, idKeyword(outer.draft))
+    // Up to draft 7, `$ref` hides its siblings. A document keeps its id all the same.
+    const isHidden = outer.draft <= 7 && typeof schema['$ref'] === 'string' && schema !== outer.schema
+    const own = typeof id === 'string' && !isHidden ? id : ''
+    const isResource = withoutFragment(own) !== ''
+    const base = isResource ? resolve(withoutFragment(own), outer.base) : outer.base
+    const place = { schema, base, draft: isResource ? draftOf(schema, outer.draft) : outer.draft }
+    this.#places.set(schema, place)
+    if (isResource && !this.#resources.has(base)) this.#resources.set(base, place)
+    for (const name of [fragmentOf(own), schema['$anchor'], schema['$dynamicAnchor']]) {
+      if (typeof name === 'string' && name !== '') this.#anchors.set(`${base}#${name}`, place)
     }
-    if (!isObject(schema)) return
-    const own = ownBase(schema, draft, base)
-    const place = { schema, draft, base: own }
-    if (own !== base || !this.#resources.has(own)) this.#resources.set(own, place)
-    for (const anchor of anchorsOf(schema, draft)) this.#anchors.set(`${own}#${anchor}`, place)
     for (const [key, value] of Object.entries(schema)) {
-      if (key !== 'enum' && key !== 'const' && key !== 'default') this.#index({ schema: value, draft, base: own })
+      if (!DATA.has(key)) this.#index(MAPS.has(key) && isObject(value) ? Object.values(value) : value, place)
     }
   }
 }
 
-function anchorsOf(schema: JsonObject, draft: Draft): string[] {
-  const id = member(schema, idKeyword(draft))
-  const byId = typeof id === 'string' && id.startsWith('#') ? [id.slice(1)] : []
-  const named = [member(schema, '$anchor'), member(schema, '$dynamicAnchor')]
-  return [...byId, ...named.filter(name => typeof name === 'string')]
+export function referenceOf(schema: JsonObject): string | null {
+  return REFERENCES.map(key => schema[key]).find(value => typeof value === 'string') ?? null
 }
 
-/** The id that a schema gives itself, relative to the one around it. */
-export function ownBase(schema: Json, draft: Draft, base: string): string {
-  const id = isObject(schema) ? member(schema, idKeyword(draft)) : undefined
-  return typeof id === 'string' && !id.startsWith('#') ? resolve(withoutFragment(id), base) : base
+export function fragmentOf(uri: string): string {
+  const fragment = uri.slice(withoutFragment(uri).length + 1)
+  try {
+    return decodeURIComponent(fragment)
+  } catch {
+    return fragment
+  }
 }
 
 function resolve(uri: string, base: string): string {
@@ -113,12 +154,4 @@ function resolve(uri: string, base: string): string {
 function withoutFragment(uri: string): string {
   const mark = uri.indexOf('#')
   return mark === -1 ? uri : uri.slice(0, mark)
-}
-
-function decode(fragment: string): string {
-  try {
-    return decodeURIComponent(fragment)
-  } catch {
-    return fragment
-  }
 }

@@ -27,17 +27,22 @@ function checkMessage(message: ProtoMessage, scope: string, types: ProtoTypes): 
       )
     }
     numbers.set(field.number, field)
-    checkReserved(message, field, name)
     checkType(field, name, types)
   }
+  checkReserved(message, fields, name)
   for (const inner of innerMessages(message)) checkMessage(inner, name, types)
   for (const item of message.enums) checkEnum(item, types.file.syntax === 'proto3')
 }
 
-function checkReserved(message: ProtoMessage, { name, number }: ProtoField, owner: string): void {
-  for (const value of message.reserved.flatMap(({ values }) => values)) {
-    const isReserved = typeof value === 'string' ? value === name : number >= value[0] && number <= value[1]
-    if (isReserved) throw new SchemaInvalid(`field '${name}' = ${number} of ${owner} uses what is reserved`)
+function checkReserved(message: ProtoMessage, fields: readonly ProtoField[], owner: string): void {
+  const values = message.reserved.flatMap(statement => statement.values)
+  const names = new Set(values.filter(value => typeof value === 'string'))
+  const ranges = values.filter(value => typeof value !== 'string').sort((left, right) => right[0] - left[0])
+  for (const { name, number } of fields.toSorted((left, right) => left.number - right.number)) {
+    while ((ranges.at(-1)?.[1] ?? number) < number) ranges.pop()
+    if (names.has(name) || (ranges.at(-1)?.[0] ?? number + 1) <= number) {
+      throw new SchemaInvalid(`field '${name}' = ${number} of ${owner} uses what is reserved`)
+    }
   }
 }
 

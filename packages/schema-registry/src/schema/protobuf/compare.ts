@@ -1,7 +1,8 @@
-// Can a reader's Protobuf schema read what was written with another one? The rules are those of Confluent's registry:
-// fields are told by their numbers, may come and go, and keep what they are on the wire.
-import type { Finding } from '../finding.ts'
-import { allFields, innerMessages, type ProtoField, type ProtoMessage, type ProtoOneOf, SCALARS } from './model.ts'
+// Can a reader's Protobuf schema read what was written with another one? Fields are identified by number, may be added
+// and removed, and must keep their encoding.
+import { FINDINGS_MAX, type Finding } from '../finding.ts'
+import { isMapEntry } from './map-entries.ts'
+import { allFields, innerMessages, type ProtoField, type ProtoMessage, type ProtoOneOf } from './model.ts'
 import { joined, type ProtoType, type ProtoTypes } from './types.ts'
 
 /** Scalars of one row are the same on the wire. */
@@ -28,10 +29,41 @@ interface Scope {
   readonly path: string
 }
 
-interface Use {
+/** What a field's type is on the wire. */
+interface Encoding {
+  readonly written: string
   readonly label: string
-  readonly type: string
+  readonly form: 'scalar' | 'map' | 'message'
+  /** The row of WIRE_KINDS for a scalar; the name without the package for a message. */
+  readonly identity: number | string
+  readonly type: ProtoType | undefined
 }
+
+/** The first row whose property differs is the broken rule. */
+const ENCODING_RULES: readonly {
+  readonly rule: string
+  readonly differs: (reader: Encoding, writer: Encoding) => boolean
+}[] = [
+  { rule: 'FIELD_KIND_CHANGED', differs: (reader, writer) => reader.form !== writer.form },
+  {
+    rule: 'FIELD_SCALAR_KIND_CHANGED',
+    differs: (reader, writer) => reader.form === 'scalar' && reader.identity !== writer.identity
+  },
+  {
+    rule: 'FIELD_NAMED_TYPE_CHANGED',
+    differs: (reader, writer) =>
+      reader.type && writer.type
+        ? reader.identity !== writer.identity
+        : reader.form === 'message' && reader.written !== writer.written
+  },
+  {
+    rule: 'FIELD_NUMERIC_LABEL_CHANGED',
+    differs: (reader, writer) =>
+      reader.form === 'scalar' && reader.identity !== TEXT && new Set([reader.label, writer.label, '']).size === 3
+  }
+]
+
+type Use = Pick<ProtoField, 'label' | 'type' | 'map'>
 
 class Comparison {
   readonly #reader: ProtoTypes
@@ -56,13 +88,14 @@ class Comparison {
       )
     }
     this.#messages(now.messages, before.messages, { reader: now.package, writer: before.package, path: '' })
-    return this.#findings
+    return this.#findings.slice(0, FINDINGS_MAX)
   }
 
   #messages(now: readonly ProtoMessage[], before: readonly ProtoMessage[], scope: Scope): void {
-    for (const message of before) {
+    const byName = new Map(now.map(message => [message.name, message]))
+    for (const message of before.filter(each => !isMapEntry(each))) {
       const path = `${scope.path}/${message.name}`
-      const same = now.find(({ name }) => name === message.name)
+      const same = byName.get(message.name)
       const inner = { reader: joined(scope.reader, message.name), writer: joined(scope.writer, message.name), path }
       if (same !== undefined) this.#message(same, message, inner)
       else
@@ -75,10 +108,9 @@ class Comparison {
   }
 
   #message(now: ProtoMessage, before: ProtoMessage, scope: Scope): void {
-    if (!this.#seen.has(before)) {
-      this.#seen.add(before)
-      this.#fields(now, before, scope)
-    }
+    if (this.#seen.has(before)) return
+    this.#seen.add(before)
+    this.#fields(now, before, scope)
     this.#messages(innerMessages(now), innerMessages(before), scope)
   }
 
@@ -86,13 +118,21 @@ class Comparison {
     const ofReader = new Map(allFields(now).map(item => [item.field.number, item]))
     const ofWriter = new Map(allFields(before).map(item => [item.field.number, item]))
     for (const oneOf of now.oneOfs) this.#exclusive(oneOf, ofWriter, scope)
+    // A oneof may go as a whole, but not in part.
+    const surviving = new Set(now.oneOfs.map(({ name }) => name))
+    for (const [number, { oneOf }] of ofWriter) if (oneOf !== null && ofReader.has(number)) surviving.add(oneOf)
     for (const [number, { field, oneOf }] of ofWriter) {
-      if (!ofReader.has(number)) this.#removed(field, { oneOf, scope, before, ofReader })
+      if (ofReader.has(number)) continue
+      const describe = (r: string, w: string): string =>
+        `field '${field.name}' = ${number} of ${scope.writer} in the ${w} schema is missing in the ${r} schema`
+      if (field.label === 'required') this.#add('REQUIRED_FIELD_REMOVED', `${scope.path}/${number}`, describe)
+      if (oneOf !== null && surviving.has(oneOf))
+        this.#add('ONEOF_FIELD_REMOVED', `${scope.path}/${oneOf}/${number}`, describe)
     }
     for (const [number, { field, oneOf }] of ofReader) {
       const path = `${scope.path}${oneOf === null ? '' : `/${oneOf}`}/${number}`
       const old = ofWriter.get(number)
-      if (old !== undefined) this.#types(useOf(field), useOf(old.field), { ...scope, path })
+      if (old !== undefined) this.#types(field, old.field, { ...scope, path })
       else if (field.label === 'required') {
         this.#add(
           'REQUIRED_FIELD_ADDED',
@@ -125,88 +165,43 @@ class Comparison {
     this.#add(rule, `${path}/${oneOf.name}`, describe)
   }
 
-  #removed(
-    { name, number, label }: ProtoField,
-    {
-      oneOf,
-      scope,
-      before,
-      ofReader
-    }: { oneOf: string | null; scope: Scope; before: ProtoMessage; ofReader: ReadonlyMap<number, unknown> }
-  ): void {
-    const describe = (r: string, w: string): string =>
-      `field '${name}' = ${number} of ${scope.writer} in the ${w} schema is missing in the ${r} schema`
-    if (oneOf === null) {
-      if (label === 'required') this.#add('REQUIRED_FIELD_REMOVED', `${scope.path}/${number}`, describe)
-      return
-    }
-    // A oneof may go as a whole.
-    const siblings = before.oneOfs.find(item => item.name === oneOf)?.fields ?? []
-    const isThere = this.#hasOneOf(scope.reader, oneOf) || siblings.some(field => ofReader.has(field.number))
-    if (isThere) this.#add('ONEOF_FIELD_REMOVED', `${scope.path}/${oneOf}/${number}`, describe)
-  }
-
-  #hasOneOf(message: string, name: string): boolean {
-    const type = this.#reader.get(message)
-    return type?.kind === 'message' && type.message.oneOfs.some(oneOf => oneOf.name === name)
-  }
-
   #types(now: Use, before: Use, scope: Scope): void {
-    const [newMap, oldMap] = [mapOf(now.type), mapOf(before.type)]
-    if (newMap !== null && oldMap !== null) {
-      for (const index of [0, 1] as const) {
-        this.#types({ label: '', type: newMap[index] }, { label: '', type: oldMap[index] }, scope)
+    if (now.map !== null && before.map !== null) {
+      for (const part of ['key', 'value'] as const) {
+        this.#types(
+          { label: '', map: null, type: now.map[part] },
+          { label: '', map: null, type: before.map[part] },
+          scope
+        )
       }
       return
     }
-    const newType = this.#reader.find(now.type, scope.reader)
-    const oldType = this.#writer.find(before.type, scope.writer)
-    const describe = (r: string, w: string): string =>
-      `the type is ${now.type} in the ${r} schema and ${before.type} in the ${w} schema`
-    const newKind = newMap === null ? wireKind(now.type, newType) : null
-    const oldKind = oldMap === null ? wireKind(before.type, oldType) : null
-    if (newMap !== null || oldMap !== null || (newKind === null) !== (oldKind === null)) {
-      return this.#add('FIELD_KIND_CHANGED', scope.path, describe)
-    }
-    if (newKind === null) return this.#messageTypes({ now, before, newType, oldType }, scope)
-    if (newKind !== oldKind) return this.#add('FIELD_SCALAR_KIND_CHANGED', scope.path, describe)
-    if (now.label === '' || before.label === '' || now.label === before.label || newKind === TEXT) return
-    const labels = (r: string, w: string): string =>
-      `the field is ${now.label} in the ${r} schema and ${before.label} in the ${w} schema`
-    this.#add('FIELD_NUMERIC_LABEL_CHANGED', scope.path, labels)
-  }
-
-  #messageTypes(
-    {
-      now,
-      before,
-      newType,
-      oldType
-    }: { now: Use; before: Use; newType: ProtoType | undefined; oldType: ProtoType | undefined },
-    { path }: Scope
-  ): void {
-    const describe = (r: string, w: string): string =>
-      `the type is ${now.type} in the ${r} schema and ${before.type} in the ${w} schema`
-    const isSame =
-      newType === undefined || oldType === undefined
-        ? now.type === before.type
-        : localName(newType) === localName(oldType)
-    if (!isSame) return this.#add('FIELD_NAMED_TYPE_CHANGED', path, describe)
-    // Messages of the schema itself are compared by name anyway.
-    if (newType?.kind !== 'message' || oldType?.kind !== 'message' || newType.origin === oldType.origin) return
-    const known = this.#findings.length
-    const inner = {
-      reader: newType.fullName,
-      writer: oldType.fullName,
-      path: `/${localName(newType).replaceAll('.', '/')}`
-    }
-    this.#message(newType.message, oldType.message, inner)
-    if (this.#findings.length > known)
+    const reader = encodingOf(now, this.#reader.find(now.type, scope.reader))
+    const writer = encodingOf(before, this.#writer.find(before.type, scope.writer))
+    const shown = ({ label, written }: Encoding): string => `${label} ${written}`.trim()
+    const broken = ENCODING_RULES.find(({ differs }) => differs(reader, writer))
+    if (broken !== undefined) {
+      this.#add(
+        broken.rule,
+        scope.path,
+        (r, w) => `the type is ${shown(reader)} in the ${r} schema and ${shown(writer)} in the ${w} schema`
+      )
+    } else if (this.#breaksImported(reader, writer)) {
       this.#add(
         'FIELD_NAMED_TYPE_CHANGED',
-        path,
+        scope.path,
         (r, w) => `${now.type} of the ${r} schema cannot read that of the ${w} schema`
       )
+    }
+  }
+
+  /** Compares two messages from different files. Those of the schemas themselves are compared by name anyway. */
+  #breaksImported({ type: now, identity }: Encoding, { type: before }: Encoding): boolean {
+    if (now?.kind !== 'message' || before?.kind !== 'message' || now.origin === before.origin) return false
+    const known = this.#findings.length
+    const path = `/${String(identity).replaceAll('.', '/')}`
+    this.#message(now.message, before.message, { reader: now.fullName, writer: before.fullName, path })
+    return this.#findings.length > known
   }
 
   #add(rule: string, path: string, describe: Finding['describe']): void {
@@ -214,19 +209,12 @@ class Comparison {
   }
 }
 
-function useOf({ label, type }: ProtoField): Use {
-  return { label, type }
-}
-
-function mapOf(type: string): readonly [key: string, value: string] | null {
-  const [, key, value] = /^map<([^,]+), (.+)>$/.exec(type) ?? []
-  return key === undefined || value === undefined ? null : [key, value]
-}
-
-/** Null for a message. */
-function wireKind(type: string, found: ProtoType | undefined): number | null {
-  if (SCALARS.includes(type)) return WIRE_KINDS.findIndex(kinds => kinds.includes(type))
-  return found?.kind === 'enum' ? ENUM : null
+function encodingOf({ type: written, label, map }: Use, type: ProtoType | undefined): Encoding {
+  const common = { written, label, type }
+  if (map !== null) return { ...common, form: 'map', identity: written }
+  const row = type?.kind === 'enum' ? ENUM : WIRE_KINDS.findIndex(kinds => kinds.includes(written))
+  if (row >= 0) return { ...common, form: 'scalar', identity: row }
+  return { ...common, form: 'message', identity: type === undefined ? written : localName(type) }
 }
 
 function localName({ fullName, package: own }: ProtoType): string {

@@ -1,10 +1,11 @@
 // The files that a schema imports, directly and through others.
 import { SchemaInvalid } from '../parsed-schema.ts'
 import type { ProtoFile } from './model.ts'
-import { isOpaqueFile, wellKnownFile, wellKnownText } from './well-known.ts'
+import { isOpaqueFile, wellKnownFile } from './well-known.ts'
 
 export interface ProtoReference {
   readonly file: ProtoFile
+  /** Tells files apart: the registered text, or the path of a built-in file. */
   readonly text: string
 }
 
@@ -35,5 +36,5 @@ export class SchemaFiles {
 
 function wellKnown(path: string): ProtoReference | undefined {
   const file = wellKnownFile(path)
-  return file === undefined ? undefined : { file, text: wellKnownText(path) ?? '' }
+  return file === undefined ? undefined : { file, text: path }
 }

@@ -1,16 +1,21 @@
 // Protobuf for the registry.
+
+import { toBinary } from '@bufbuild/protobuf'
+import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt'
 import type { Finding } from '../finding.ts'
 import { type ParsedSchema, type ReferencedTexts, type SchemaFormat, SchemaInvalid } from '../parsed-schema.ts'
 import { PayloadReader } from '../payload-reader.ts'
 import { checkProto } from './check.ts'
 import { compareProto } from './compare.ts'
-import { fromDescriptor, toDescriptor } from './descriptor.ts'
-import type { ProtoReference } from './files.ts'
+import type { ProtoReference, ProtoReferences } from './files.ts'
+import { decodeDescriptor, fromDescriptor } from './from-descriptor.ts'
 import type { ProtoFile } from './model.ts'
 import { normalizeProto } from './normalize.ts'
+import { OptionCodec } from './options.ts'
 import { parseProto } from './parse.ts'
 import { checkProtobuf } from './payload.ts'
 import { printProto } from './print.ts'
+import { toDescriptor } from './to-descriptor.ts'
 import { ProtoTypes } from './types.ts'
 
 export const protobufFormat: SchemaFormat = {
@@ -20,26 +25,39 @@ export const protobufFormat: SchemaFormat = {
 
 export class ParsedProto implements ParsedSchema {
   readonly type = 'PROTOBUF'
-  readonly canonical: string
   readonly types: ProtoTypes
+  readonly #isDescriptor: boolean
+  #canonical: string | null = null
 
   constructor(text: string, references: ReferencedTexts, isNew: boolean) {
-    const file = read(text)
-    this.types = new ProtoTypes(
-      file,
-      new Map([...references].map(([name, referenced]) => [name, reference(name, referenced)]))
-    )
+    const files = new Map<string, ProtoReference>()
+    for (const [name, referenced] of references) files.set(name, reference(name, referenced, files))
+    this.types = new ProtoTypes(read(text, files), files)
+    this.#isDescriptor = isSerialized(text)
     if (isNew) checkProto(this.types)
-    this.canonical = printProto(file)
   }
 
+  get canonical(): string {
+    return (this.#canonical ??= printProto(this.types.file))
+  }
+
+  /** A serializer that sends a descriptor counts map entries in its message indexes, with or without `normalize`. */
   normalized(): string {
-    return printProto(normalizeProto(this.types))
+    return printProto(normalizeProto(this.types, this.#isDescriptor ? 'trailing' : 'all'))
+  }
+
+  /** The trip through a descriptor removes every choice of spelling. */
+  identity(): string {
+    const options = new OptionCodec(this.types)
+    const descriptor = toDescriptor(normalizeProto(this.types, 'all'), this.types, options)
+    return [printProto(fromDescriptor(descriptor, options.decode)), ...options.dropped].join('\n')
   }
 
   /** `serialized` is the FileDescriptorProto in Base64, which Python's client works with. */
   formatted(format: string): string {
-    return format === 'serialized' ? toDescriptor(this.types) : this.canonical
+    if (format !== 'serialized') return this.canonical
+    const descriptor = toDescriptor(this.types.file, this.types, new OptionCodec(this.types))
+    return Buffer.from(toBinary(FileDescriptorProtoSchema, descriptor)).toString('base64')
   }
 
   findings(writer: ParsedSchema): readonly Finding[] {
@@ -53,17 +71,27 @@ export class ParsedProto implements ParsedSchema {
 
 /** Clients send the text of a file or its serialized descriptor. */
 export function isSerialized(text: string): boolean {
-  return /^[A-Za-z0-9+/\s]+={0,2}\s*$/.test(text)
+  return /^[A-Za-z0-9+/\s]+(?:={1,2}\s*)?$/.test(text)
 }
 
-function read(text: string): ProtoFile {
-  const file = isSerialized(text) ? fromDescriptor(text) : null
-  return file ?? parseProto(text)
-}
-
-function reference(name: string, text: string): ProtoReference {
+function read(text: string, references: ProtoReferences): ProtoFile {
+  const descriptor = isSerialized(text) ? decodeDescriptor(text) : null
+  if (descriptor === null) return parseProto(text)
+  // Custom options are extensions, which the file itself or its imports declare.
+  const types = new ProtoTypes(
+    fromDescriptor(descriptor, () => []),
+    references
+  )
   try {
-    return { file: read(text), text }
+    return fromDescriptor(descriptor, new OptionCodec(types).decode)
+  } catch (error) {
+    throw new SchemaInvalid(`the options of the descriptor cannot be read: ${(error as Error).message}`)
+  }
+}
+
+function reference(name: string, text: string, inner: ProtoReferences): ProtoReference {
+  try {
+    return { file: read(text, inner), text }
   } catch (error) {
     if (error instanceof SchemaInvalid) throw new SchemaInvalid(`reference ${name}: ${error.message}`)
     throw error

@@ -22,6 +22,8 @@ export interface ProtoField {
   /** As written; `map<string, int64>` for a map. */
   readonly type: string
   readonly map: { readonly key: string; readonly value: string } | null
+  /** The entry message of a map, as written, if the file declares it. */
+  readonly entry?: string | undefined
   /** The message that a proto2 group defines where it is used. */
   readonly group: ProtoMessage | null
   readonly options: readonly ProtoOption[]
@@ -105,6 +107,7 @@ export interface ProtoFile {
 }
 
 export const FIELD_NUMBER_MAX = 2 ** 29 - 1
+export const ENUM_NUMBER_MAX = 2 ** 31 - 1
 
 export const SCALARS = [
   'double',
@@ -123,6 +126,22 @@ export const SCALARS = [
   'string',
   'bytes'
 ]
+
+const WIRE_TYPES: ReadonlyMap<string, number> = new Map([
+  ...['double', 'fixed64', 'sfixed64'].map(type => [type, 1] as const),
+  ...['string', 'bytes'].map(type => [type, 2] as const),
+  ...['float', 'fixed32', 'sfixed32'].map(type => [type, 5] as const)
+])
+
+/** Of a scalar or an enum. */
+export function wireTypeOf(type: string): number {
+  return WIRE_TYPES.get(type) ?? 0
+}
+
+/** The default of `json_name`. */
+export function jsonNameOf(name: string): string {
+  return name.replace(/_+(.?)/g, (_all, char: string) => char.toUpperCase())
+}
 
 /** Every field of a message, those of its oneofs included, with the oneof that it is in. */
 export function allFields(message: ProtoMessage): { readonly field: ProtoField; readonly oneOf: string | null }[] {

@@ -1,9 +1,10 @@
 // The same .proto file with everything in order whose order has no meaning, and with full names of types.
+import { foldEntries } from './map-entries.ts'
 import type { ProtoEnum, ProtoField, ProtoFile, ProtoMessage, ProtoOption } from './model.ts'
 import { joined, type ProtoTypes } from './types.ts'
 
-/** Messages and enums keep their order: what a serializer writes counts on it. */
-export function normalizeProto(types: ProtoTypes): ProtoFile {
+/** Messages and enums keep their order: what a serializer writes counts on it. `entries`: see `foldEntries`. */
+export function normalizeProto(types: ProtoTypes, entries: 'all' | 'trailing'): ProtoFile {
   const { file } = types
   const imports = new Map(file.imports.map(item => [item.path, item]))
   return {
@@ -11,7 +12,7 @@ export function normalizeProto(types: ProtoTypes): ProtoFile {
     syntax: file.syntax === 'proto2' ? null : file.syntax,
     imports: [...imports.values()].toSorted(by(({ path }) => path)),
     options: sorted(file.options),
-    messages: file.messages.map(message => normalizeMessage(message, file.package, types)),
+    messages: file.messages.map(message => normalizeMessage(foldEntries(message, entries), file.package, types)),
     enums: file.enums.map(normalizeEnum)
   }
 }
@@ -38,7 +39,8 @@ function normalizeField(field: ProtoField, scope: string, types: ProtoTypes): Pr
     return found === undefined ? type : `.${found.fullName}`
   }
   const type = field.map === null ? full(field.type) : `map<${field.map.key}, ${full(field.map.value)}>`
-  return { ...field, type: field.group === null ? type : field.type, options: sorted(field.options) }
+  const entry = field.entry === undefined ? undefined : full(field.entry)
+  return { ...field, entry, type: field.group === null ? type : field.type, options: sorted(field.options) }
 }
 
 function normalizeEnum(item: ProtoEnum): ProtoEnum {

@@ -1,6 +1,7 @@
 // Text → .proto file: proto2, proto3 and editions. Of the libraries that read .proto files without a native part, none
 // keeps public imports and the difference between `SPEED` and `"SPEED"`, so that none can write a file again.
 import { SchemaInvalid } from '../parsed-schema.ts'
+import { linkEntries } from './map-entries.ts'
 import {
   FIELD_NUMBER_MAX,
   type Label,
@@ -95,7 +96,7 @@ class Parser {
       else if (tokens.skip('oneof')) message.oneOfs.push(this.#oneOf())
       else message.fields.push(this.#field())
     })
-    return message
+    return linkEntries(message)
   }
 
   #oneOf(): ProtoOneOf {

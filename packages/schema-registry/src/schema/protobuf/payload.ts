@@ -1,7 +1,7 @@
 // Can a program with this Protobuf schema read these bytes? Fields that it does not know are skipped, as everywhere.
 
 import type { PayloadReader } from '../payload-reader.ts'
-import { allFields, type ProtoField, type ProtoMessage } from './model.ts'
+import { allFields, type ProtoField, type ProtoMessage, SCALARS, wireTypeOf } from './model.ts'
 import { joined, type ProtoTypes } from './types.ts'
 
 const VARINT = 0
@@ -11,16 +11,8 @@ const GROUP = 3
 const GROUP_END = 4
 const FIXED_32 = 5
 
-const WIRE_TYPES: Readonly<Record<string, number>> = {
-  double: FIXED_64,
-  fixed64: FIXED_64,
-  sfixed64: FIXED_64,
-  float: FIXED_32,
-  fixed32: FIXED_32,
-  sfixed32: FIXED_32,
-  string: BYTES,
-  bytes: BYTES
-}
+/** By number. Wide messages are read many times. */
+const FIELDS = new WeakMap<ProtoMessage, { all: ReadonlyMap<number, ProtoField>; required: readonly ProtoField[] }>()
 
 interface Scope {
   readonly types: ProtoTypes
@@ -28,8 +20,23 @@ interface Scope {
   readonly fullName: string
 }
 
-/** Serializers write which message of the file it is in front of its bytes. Throws PayloadProblem. */
+export interface IndexedMessage extends Scope {
+  /** An enclosing message has map entries or groups whose position the schema text does not record. */
+  readonly isAmbiguous: boolean
+}
+
+/** Throws PayloadProblem. */
 export function checkProtobuf(types: ProtoTypes, reader: PayloadReader): void {
+  checkMessage(readIndexes(types, reader), reader)
+}
+
+/** Checks all remaining bytes. Throws PayloadProblem. */
+export function checkMessage(scope: Scope, reader: PayloadReader): void {
+  readMessage(scope, reader, { end: 0, group: 0 })
+}
+
+/** Serializers write which message of the file it is in front of its bytes. Throws PayloadProblem. */
+export function readIndexes(types: ProtoTypes, reader: PayloadReader): IndexedMessage {
   const count = Number(reader.zigZag())
   if (count < 0 || count > reader.remaining) reader.fail(`${count} message indexes`)
   // No index at all is short for the first message.
@@ -37,13 +44,29 @@ export function checkProtobuf(types: ProtoTypes, reader: PayloadReader): void {
   let among = types.file.messages
   let fullName = types.file.package
   let message: ProtoMessage | undefined
+  let isAmbiguous = false
   for (const index of indexes) {
+    if (message !== undefined && index > 0) {
+      isAmbiguous ||= message.fields.some(
+        ({ map, entry, group }) => group !== null || (map !== null && entry === undefined)
+      )
+    }
     message = among[index]
     if (message === undefined) return reader.fail(`the schema has no message ${indexes.join('.')}`)
     fullName = joined(fullName, message.name)
     among = message.messages
   }
-  if (message !== undefined) readMessage({ types, message, fullName }, reader, { end: 0, group: 0 })
+  return { types, message: message as ProtoMessage, fullName, isAmbiguous }
+}
+
+function fieldsOf(message: ProtoMessage): NonNullable<ReturnType<typeof FIELDS.get>> {
+  let known = FIELDS.get(message)
+  if (known === undefined) {
+    const all = new Map(allFields(message).map(({ field }) => [field.number, field]))
+    known = { all, required: message.fields.filter(({ label }) => label === 'required') }
+    FIELDS.set(message, known)
+  }
+  return known
 }
 
 /** `end`: how many bytes remain behind the message; `group`: the number that ends it instead, or 0. */
@@ -52,7 +75,7 @@ function readMessage(
   reader: PayloadReader,
   { end, group }: { readonly end: number; readonly group: number }
 ): void {
-  const fields = new Map(allFields(scope.message).map(({ field }) => [field.number, field]))
+  const { all: fields, required } = fieldsOf(scope.message)
   const seen = new Set<number>()
   while (reader.remaining > end) {
     const tag = reader.varint()
@@ -72,8 +95,8 @@ function readMessage(
   }
   if (group !== 0) reader.fail('the bytes end within a group')
   if (reader.remaining < end) reader.fail('a field is longer than its message')
-  for (const { name, label, number } of fields.values()) {
-    if (label === 'required' && !seen.has(number)) reader.fail(`${name} is required and missing`)
+  for (const { name, number } of required) {
+    if (!seen.has(number)) reader.fail(`${name} is required and missing`)
   }
 }
 
@@ -88,8 +111,18 @@ function readField(
     return readMessage(group, reader, { end: 0, group: field.number })
   }
   const found = field.map === null ? scope.types.find(field.type, scope.fullName) : undefined
+  // The type is from an import that is not registered.
+  if (field.map === null && found === undefined && !SCALARS.includes(field.type))
+    return skipValue(reader, wireType, field.number)
+  // Editions write a message like a group with `features.message_encoding = DELIMITED`.
+  if (found?.kind === 'message' && wireType === GROUP && /^\d/.test(scope.types.file.syntax ?? '')) {
+    return readMessage({ ...scope, message: found.message, fullName: found.fullName }, reader, {
+      end: 0,
+      group: field.number
+    })
+  }
   const isMessage = field.map !== null || found?.kind === 'message'
-  const expected = isMessage ? BYTES : (WIRE_TYPES[field.type] ?? VARINT)
+  const expected = isMessage ? BYTES : wireTypeOf(field.type)
   const isPacked = wireType === BYTES && expected !== BYTES && field.label === 'repeated'
   if (wireType !== expected && !isPacked) reader.fail(`wire type ${wireType} for ${field.type}`)
   if (wireType !== BYTES) return skipValue(reader, wireType, field.number)

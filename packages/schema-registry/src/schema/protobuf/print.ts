@@ -80,7 +80,8 @@ function serviceText({ name, options, methods }: ProtoService): string {
   return block(`service ${name}`, [options.map(statement), written])
 }
 
-function fieldText({ name, number, label, type, group, options }: ProtoField): string {
+function fieldText({ name, number, label, type, group, entry, options }: ProtoField): string {
+  if (entry !== undefined) return `repeated ${entry} ${name} = ${number}${inline(options)};\n`
   const prefix = label === '' ? '' : `${label} `
   if (group !== null)
     return `${prefix}group ${messageText(group).replace(/^message (\w+)/, `$1 = ${number}${inline(options)}`)}`

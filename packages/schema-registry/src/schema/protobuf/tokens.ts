@@ -21,6 +21,9 @@ const TOKEN = new RegExp(
   'y'
 )
 
+/** Resolving a type costs the length of its scope. */
+const NAME_CHARS_MAX = 1_024
+
 export class Tokens {
   readonly #text: string
   #at = 0
@@ -88,6 +91,9 @@ export class Tokens {
       const [all, name, number, text, symbol] = match
       this.#at += all.length
       for (const char of all) if (char === '\n') this.#line++
+      if (name !== undefined && name.length > NAME_CHARS_MAX) {
+        throw new SchemaInvalid(`line ${line}: a name has more than ${NAME_CHARS_MAX} characters`)
+      }
       if (name !== undefined) return { kind: 'name', text: name, line }
       if (number !== undefined) return { kind: 'number', text: number, line }
       if (text !== undefined) return { kind: 'text', text: unescaped(text.slice(1, -1)), line }
@@ -107,7 +113,7 @@ function integerOf(text: string): number {
 
 const ESCAPES: Readonly<Record<string, string>> = { a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' }
 
-function unescaped(text: string): string {
+export function unescaped(text: string): string {
   return text.replace(/\\(?:[xX][\da-fA-F]{1,2}|u[\da-fA-F]{4}|U[\da-fA-F]{8}|[0-7]{1,3}|[^])/g, escape => {
     const code = escape.slice(1)
     if (/^[xX]./.test(code)) return String.fromCharCode(Number.parseInt(code.slice(1), 16))

@@ -1,6 +1,14 @@
 // The messages and enums that a schema can use, by their full names, and which of them a name means.
 import { type ProtoReferences, SchemaFiles } from './files.ts'
-import { innerMessages, type ProtoEnum, type ProtoFile, type ProtoMessage, SCALARS } from './model.ts'
+import {
+  innerMessages,
+  type ProtoEnum,
+  type ProtoExtend,
+  type ProtoField,
+  type ProtoFile,
+  type ProtoMessage,
+  SCALARS
+} from './model.ts'
 
 export type ProtoType = {
   readonly fullName: string
@@ -9,10 +17,18 @@ export type ProtoType = {
   readonly origin: string
 } & ({ readonly kind: 'message'; readonly message: ProtoMessage } | { readonly kind: 'enum'; readonly enum: ProtoEnum })
 
+export interface ProtoExtension {
+  readonly field: ProtoField
+  /** The package or message that declares it. */
+  readonly scope: string
+}
+
 export class ProtoTypes {
   readonly file: ProtoFile
   readonly files: SchemaFiles
   readonly #types = new Map<string, ProtoType>()
+  readonly #extensions: (ProtoExtension & { readonly extendee: string })[] = []
+  #byExtendee: ReadonlyMap<string | undefined, readonly ProtoExtension[]> | null = null
 
   constructor(file: ProtoFile, references: ProtoReferences) {
     this.file = file
@@ -37,8 +53,20 @@ export class ProtoTypes {
     return this.#types.get(fullName)
   }
 
+  /** From the file and its imports. */
+  extensionsOf(fullName: string): readonly ProtoExtension[] {
+    this.#byExtendee ??= Map.groupBy(this.#extensions, ({ extendee, scope }) => this.find(extendee, scope)?.fullName)
+    return this.#byExtendee.get(fullName) ?? []
+  }
+
+  #addExtends(blocks: readonly ProtoExtend[], scope: string): void {
+    for (const { extendee, fields } of blocks)
+      for (const field of fields) this.#extensions.push({ extendee, field, scope })
+  }
+
   #addFile(file: ProtoFile, origin: string): void {
     const own = { package: file.package, origin }
+    this.#addExtends(file.extends, file.package)
     for (const message of file.messages) this.#addMessage(message, file.package, own)
     for (const item of file.enums)
       this.#add({ ...own, kind: 'enum', enum: item, fullName: joined(file.package, item.name) })
@@ -47,6 +75,7 @@ export class ProtoTypes {
   #addMessage(message: ProtoMessage, scope: string, own: Pick<ProtoType, 'package' | 'origin'>): void {
     const fullName = joined(scope, message.name)
     this.#add({ ...own, kind: 'message', message, fullName })
+    this.#addExtends(message.extends, fullName)
     for (const inner of innerMessages(message)) this.#addMessage(inner, fullName, own)
     for (const item of message.enums)
       this.#add({ ...own, kind: 'enum', enum: item, fullName: joined(fullName, item.name) })

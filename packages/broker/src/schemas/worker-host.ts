@@ -1,0 +1,116 @@
+// Passes registry requests to a worker thread, and serves that thread's reads and appends of `_schemas`.
+import { Worker } from 'node:worker_threads'
+import type { Clock } from '@streambus/base'
+import type { RegistryRequest, RegistryResponse } from '@streambus/schema-registry'
+import { type LogPosition, SchemaLogError, WriterFenced } from '@streambus/schema-registry/log'
+import { refusal, type SchemaProbe } from './schema-api.ts'
+import type { SchemaTopic } from './topic-log.ts'
+import type { Failure, FromWorker, LogCall, ReadRecords, ToWorker } from './worker-protocol.ts'
+
+/** A thread that stays silent this long with requests pending is replaced, so no schema can block the registry. */
+const SILENCE_MS_MAX = 30_000
+
+type Topic = Pick<SchemaTopic, 'incarnation' | 'endOffset' | 'page' | 'settle' | 'append'>
+
+/** The first request starts the thread, and later ones reuse it. An idle thread does not keep the process alive. */
+export class RegistryWorker {
+  readonly #topic: Topic
+  readonly #probe: SchemaProbe
+  readonly #pending = new Map<number, (response: RegistryResponse) => void>()
+  #worker: Worker | null = null
+  #lastId = 0
+  readonly #clock: Clock
+  #watchdog: ReturnType<Clock['after']> | null = null
+
+  constructor(topic: Topic, probe: SchemaProbe, clock: Clock) {
+    this.#clock = clock
+    this.#topic = topic
+    this.#probe = probe
+  }
+
+  handle({ query, ...request }: RegistryRequest): Promise<RegistryResponse> {
+    const worker = (this.#worker ??= this.#start())
+    const id = ++this.#lastId
+    const message: ToWorker = { kind: 'request', id, request, query: query.toString(), position: this.#position() }
+    worker.postMessage(message)
+    worker.ref()
+    if (this.#pending.size === 0) this.#watch(true)
+    return new Promise(resolve => void this.#pending.set(id, resolve))
+  }
+
+  stop(): void {
+    void this.#worker?.terminate()
+    this.#failAll('the broker stops: try again')
+  }
+
+  #watch(isBusy: boolean): void {
+    this.#watchdog?.cancel()
+    if (!isBusy) return
+    this.#watchdog = this.#clock.after(SILENCE_MS_MAX, () => {
+      const message = `the registry thread was stopped after ${SILENCE_MS_MAX} ms without progress`
+      this.#probe.bug(new Error(message))
+      void this.#worker?.terminate()
+      this.#failAll(message)
+    })
+  }
+
+  #start(): Worker {
+    const worker = new Worker(new URL('./worker-main.ts', import.meta.url), { name: 'schemas' })
+    const lost = (error: Error): void => {
+      if (this.#worker !== worker) return
+      this.#probe.bug(error)
+      this.#failAll('the registry thread has ended; the log of the broker has the reason')
+    }
+    worker.on('message', (message: FromWorker) => this.#received(worker, message))
+    worker.on('error', lost)
+    worker.on('exit', code => lost(new Error(`the registry thread exited with code ${code}`)))
+    return worker
+  }
+
+  #failAll(message: string): void {
+    this.#worker = null
+    this.#watch(false)
+    for (const resolve of this.#pending.values()) resolve(refusal(503, message))
+    this.#pending.clear()
+  }
+
+  #received(worker: Worker, message: FromWorker): void {
+    if (this.#worker !== worker) return
+    if (message.kind === 'probe') return (this.#probe[message.event] as (...args: unknown[]) => void)(...message.args)
+    const { id } = message
+    if (message.kind === 'response') {
+      this.#pending.get(id)?.(message.response)
+      this.#pending.delete(id)
+      if (this.#pending.size === 0) worker.unref()
+      this.#watch(this.#pending.size > 0)
+      return
+    }
+    const reply = (read: ReadRecords | null, failure: Failure | null): void =>
+      worker.postMessage({ kind: 'result', id, read, failure, position: this.#position() } satisfies ToWorker)
+    this.#serve(message.call).then(
+      read => reply(read, null),
+      (error: Error) => reply(null, failureOf(error))
+    )
+  }
+
+  async #serve(call: LogCall): Promise<ReadRecords | null> {
+    if (call.method === 'read') return this.#topic.page(call.fromOffset)
+    await (call.method === 'settle' ? this.#topic.settle() : this.#topic.append(call.records, call.expected))
+    return null
+  }
+
+  #position(): LogPosition | Failure {
+    try {
+      return { incarnation: this.#topic.incarnation, endOffset: this.#topic.endOffset }
+    } catch (error) {
+      return failureOf(error as Error)
+    }
+  }
+}
+
+function failureOf(error: Error): Failure {
+  const { message } = error
+  if (error instanceof WriterFenced) return { kind: 'fenced', message }
+  if (!(error instanceof SchemaLogError)) return { kind: 'bug', message: error.stack ?? message }
+  return { kind: error.isTooLarge ? 'too-large' : 'log', message }
+}

@@ -1,0 +1,82 @@
+// The thread that answers registry requests which parse or compare schemas. It has its own copy of the registry state.
+import { parentPort } from 'node:worker_threads'
+import { assert } from '@streambus/base'
+import { Registry, RegistryApi } from '@streambus/schema-registry'
+import { type LogPosition, type SchemaLog, SchemaLogError, WriterFenced } from '@streambus/schema-registry/log'
+import type { Failure, FromWorker, LogCall, ProbeEvent, ReadRecords, ToWorker } from './worker-protocol.ts'
+
+assert(parentPort !== null, 'this file runs as a worker thread')
+const port = parentPort
+const calls = new Map<number, PromiseWithResolvers<ReadRecords | null>>()
+let lastCallId = 0
+let position: LogPosition | Failure = { incarnation: '', endOffset: 0 }
+
+function send(message: FromWorker): void {
+  port.postMessage(message)
+}
+
+function errorOf({ kind, message }: Failure): Error {
+  if (kind === 'fenced') return new WriterFenced()
+  return kind === 'bug' ? new Error(message) : new SchemaLogError(message, kind === 'too-large')
+}
+
+function end(): LogPosition {
+  if ('kind' in position) throw errorOf(position)
+  return position
+}
+
+function ask(call: LogCall): Promise<ReadRecords | null> {
+  const pending = Promise.withResolvers<ReadRecords | null>()
+  calls.set(++lastCallId, pending)
+  send({ kind: 'call', id: lastCallId, call })
+  return pending.promise
+}
+
+function report(event: ProbeEvent): (...args: unknown[]) => void {
+  return (...args) => send({ kind: 'probe', event, args })
+}
+
+const log: SchemaLog = {
+  get incarnation() {
+    return end().incarnation
+  },
+  get endOffset() {
+    return end().endOffset
+  },
+  async read(fromOffset, onRecord) {
+    const read = await ask({ method: 'read', fromOffset })
+    assert(read !== null, 'a read returns records')
+    for (const record of read.records) onRecord(record)
+    return read.nextOffset
+  },
+  settle: async () => void (await ask({ method: 'settle' })),
+  append: async (records, expected) => void (await ask({ method: 'append', records, expected }))
+}
+
+const api = new RegistryApi(
+  {
+    registry: new Registry(log, report('damaged'), report('conflict')),
+    probe: {
+      schemaRegistered: report('schemaRegistered'),
+      compatibilityChecked: report('compatibilityChecked'),
+      schemaLookedUp: report('schemaLookedUp')
+    },
+    // The event loop answers the routes that show these.
+    clusterId: () => '',
+    version: ''
+  },
+  report('bug')
+)
+
+port.on('message', (message: ToWorker) => {
+  const { id } = message
+  position = message.position
+  if (message.kind === 'request') {
+    const request = { ...message.request, query: new URLSearchParams(message.query) }
+    void api.handle(request).then(response => send({ kind: 'response', id, response }))
+    return
+  }
+  if (message.failure === null) calls.get(id)?.resolve(message.read)
+  else calls.get(id)?.reject(errorOf(message.failure))
+  calls.delete(id)
+})

@@ -1,0 +1,196 @@
+// Encodes one JSON value as Avro. Logical types may be written as people write them; missing fields get their defaults.
+import { isDefaultOf } from '../schema/avro/defaults.ts'
+import { type DecimalType, logicalOf, looksLikeNumber } from '../schema/avro/logical.ts'
+import {
+  type AvroFixed,
+  type AvroPrimitive,
+  type AvroRecord,
+  type AvroType,
+  type AvroUnion,
+  branchName
+} from '../schema/avro/types.ts'
+import { decimalOf, decimalText, fromTwosComplement, scaledInteger, twosComplement } from '../schema/decimal.ts'
+import { digitsOf, isArray, isObject, type Json, member, parseJson, writeJson } from '../schema/json-text.ts'
+import { parseTime } from '../schema/time-text.ts'
+import { wellFormed } from './json-input.ts'
+import { floatingNumber, invalid, wholeNumber } from './numbers.ts'
+
+const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i
+
+export class AvroWriter {
+  readonly #chunks: Uint8Array[] = []
+  readonly #path: (string | number)[] = []
+  readonly #warn: (text: string) => void
+  /** In a default, a union does not name its branch and a string is never a decimal number. */
+  #isDefault = false
+
+  constructor(warn: (text: string) => void) {
+    this.#warn = text => void (this.#isDefault || warn(this.#placed(text)))
+  }
+
+  /** Throws an error that names the field. */
+  encode(type: AvroType, value: Json): Buffer {
+    try {
+      this.#value(type, value)
+    } catch (error) {
+      throw new Error(this.#placed((error as Error).message))
+    }
+    return Buffer.concat(this.#chunks)
+  }
+
+  #placed(text: string): string {
+    return this.#path.length === 0 ? text : `${this.#path.slice(0, 50).join('.')}: ${text}`
+  }
+
+  #value(type: AvroType, value: Json): void {
+    switch (type.kind) {
+      case 'null':
+        return value === null ? undefined : invalid(type.kind, value)
+      case 'boolean':
+        return void this.#chunks.push(
+          Uint8Array.of(typeof value === 'boolean' ? Number(value) : invalid(type.kind, value))
+        )
+      case 'int':
+      case 'long':
+        return this.#long(integerOf(type, value))
+      case 'float':
+      case 'double':
+        return this.#float(
+          type.kind,
+          this.#isDefault && typeof value === 'string' && decimalOf(value) ? parseJson(String(Number(value))) : value
+        )
+      case 'string':
+        return this.#sized(Buffer.from(typeof value === 'string' ? wellFormed(value) : invalid(type.kind, value)))
+      case 'bytes':
+        return this.#sized(this.#bytes(type, value))
+      case 'fixed': {
+        const bytes = this.#bytes(type, value)
+        if (bytes.length !== type.size)
+          throw new Error(`${branchName(type)} has ${type.size} bytes, not ${bytes.length}`)
+        return void this.#chunks.push(bytes)
+      }
+      case 'enum': {
+        const index = type.symbols.indexOf(value as string)
+        return this.#long(index >= 0 ? index : invalid(branchName(type), value))
+      }
+      case 'array':
+        return this.#block(type.items, isArray(value) ? [...value.entries()] : invalid(type.kind, value))
+      case 'map':
+        return this.#block(type.values, isObject(value) ? Object.entries(value) : invalid(type.kind, value))
+      case 'record':
+        return this.#record(type, value)
+      case 'union':
+        return this.#union(type, value)
+    }
+  }
+
+  #record(type: AvroRecord, value: Json): void {
+    if (!isObject(value)) return invalid(branchName(type), value)
+    const names = new Set(type.fields.map(({ name }) => name))
+    const unknown = this.#isDefault ? undefined : Object.keys(value).find(name => !names.has(name))
+    if (unknown !== undefined) throw new Error(`${branchName(type)} has no field ${unknown}`)
+    const wasDefault = this.#isDefault
+    for (const { name, type: inner, fallback } of type.fields) {
+      const given = member(value, name)
+      if (given === undefined && (fallback === undefined || !isDefaultOf(inner, fallback))) {
+        throw new Error(`${branchName(type)} needs the field ${name}`)
+      }
+      this.#isDefault = wasDefault || given === undefined
+      this.#within(name, inner, given === undefined ? (fallback as Json) : given)
+    }
+    this.#isDefault = wasDefault
+  }
+
+  #union({ branches }: AvroUnion, value: Json): void {
+    const write = (index: number, inner: Json): void => {
+      const branch = branches[index]
+      if (branch === undefined) {
+        const names = branches.map(branchName).join(', ')
+        throw new Error(`invalid union: ${writeJson(value).slice(0, 200)}; write {"TYPE": value} with one of ${names}`)
+      }
+      this.#long(index)
+      this.#value(branch, inner)
+    }
+    if (this.#isDefault || value === null)
+      return write(
+        branches.findIndex(branch => isDefaultOf(branch, value)),
+        value
+      )
+    if (isObject(value)) {
+      const [[name, inner] = ['', null], ...more] = Object.entries(value)
+      return write(more.length > 0 ? -1 : branches.findIndex(branch => branchName(branch) === name), inner)
+    }
+    // A bare value is unambiguous where the only other branch is null.
+    const [only, ...others] = branches.filter(({ kind }) => kind !== 'null')
+    write(only === undefined || others.length > 0 ? -1 : branches.indexOf(only), value)
+  }
+
+  #bytes(type: AvroPrimitive | AvroFixed, value: Json): Buffer {
+    const logical = this.#isDefault ? null : logicalOf(type)
+    const isText = typeof value === 'string'
+    if (logical?.kind === 'decimal' && (!isText || looksLikeNumber(value))) {
+      return decimalBytes(value, logical, type.kind === 'fixed' ? type.size : undefined)
+    }
+    if (!isText) return invalid(branchName(type), value)
+    if (logical?.kind === 'uuid' && UUID.test(value)) return Buffer.from(value.replaceAll('-', ''), 'hex')
+    const bytes = Buffer.from(value, 'latin1')
+    if (bytes.toString('latin1') !== value)
+      throw new Error(`invalid bytes: ${writeJson(value)}; each character is one byte, at most \\u00ff`)
+    const meant =
+      logical?.kind === 'decimal' ? `, which is ${decimalText(fromTwosComplement(bytes), logical.scale)}` : ''
+    if (logical !== null && /^[ -~]*$/.test(value)) this.#warn(`${writeJson(value)} is written as raw bytes${meant}`)
+    return bytes
+  }
+
+  #float(name: 'float' | 'double', value: Json): void {
+    const bytes = Buffer.alloc(name === 'float' ? 4 : 8)
+    const number = floatingNumber(value, { name, bits: name === 'float' ? 32 : 64 }, this.#warn)
+    bytes[name === 'float' ? 'writeFloatLE' : 'writeDoubleLE'](number)
+    this.#chunks.push(bytes)
+  }
+
+  #block(type: AvroType, items: readonly (readonly [string | number, Json])[]): void {
+    if (items.length > 0) this.#long(items.length)
+    for (const [key, item] of items) {
+      if (typeof key === 'string') this.#sized(Buffer.from(wellFormed(key)))
+      this.#within(key, type, item)
+    }
+    this.#long(0)
+  }
+
+  #within(key: string | number, type: AvroType, value: Json): void {
+    this.#path.push(key)
+    this.#value(type, value)
+    this.#path.pop()
+  }
+
+  #sized(bytes: Buffer): void {
+    this.#long(bytes.length)
+    this.#chunks.push(bytes)
+  }
+
+  #long(value: bigint | number): void {
+    const bytes: number[] = []
+    let rest = (BigInt(value) << 1n) ^ (BigInt(value) >> 63n)
+    for (; rest >= 0x80n; rest >>= 7n) bytes.push(Number(rest & 0x7fn) | 0x80)
+    this.#chunks.push(Uint8Array.of(...bytes, Number(rest)))
+  }
+}
+
+function integerOf(type: AvroPrimitive, value: Json): bigint {
+  const logical = typeof value === 'string' ? logicalOf(type) : null
+  const number =
+    logical !== null && 'places' in logical ? parseJson(String(parseTime(value as string, logical))) : value
+  return wholeNumber(number, { name: type.kind, bits: type.kind === 'int' ? 32 : 64, isUnsigned: false })
+}
+
+function decimalBytes(value: Json, { precision, scale }: DecimalType, size: number | undefined): Buffer {
+  const shown = writeJson(value)
+  const decimal = decimalOf(typeof value === 'string' ? value : (digitsOf(value) ?? ''))
+  if (decimal === null) throw new Error(`invalid decimal: ${shown}; write it as 1234.5`)
+  if (decimal.exponent < -scale) throw new Error(`${shown} has more than ${scale} decimal places`)
+  const units = scaledInteger(decimal, scale)
+  const bytes = units === null || String(units).replace('-', '').length > precision ? null : twosComplement(units, size)
+  if (bytes === null) throw new Error(`${shown} does not fit decimal(${precision}, ${scale})`)
+  return bytes
+}

@@ -1,0 +1,184 @@
+// JSON → a Protobuf message. Takes ProtoJSON, and well-known types also with their fields, as `consume` prints them.
+import {
+  create,
+  type DescField,
+  type DescMessage,
+  type DescOneof,
+  type FileRegistry,
+  fromJson,
+  type JsonValue,
+  ScalarType,
+  toBinary
+} from '@bufbuild/protobuf'
+import { type ReflectMessage, reflect } from '@bufbuild/protobuf/reflect'
+import { FeatureSet_FieldPresence as Presence } from '@bufbuild/protobuf/wkt'
+import { decimalOf, scaledInteger, twosComplement } from '../schema/decimal.ts'
+import { digitsOf, isArray, isObject, type Json, type JsonObject, parseJson } from '../schema/json-text.ts'
+import { parseTime } from '../schema/time-text.ts'
+import { wellFormed } from './json-input.ts'
+import { floatingNumber, invalid, wholeNumber } from './numbers.ts'
+import { ANY, AS_STRING, keysOf, packedType } from './protobuf-output.ts'
+import { namesOf } from './protobuf-registry.ts'
+
+const WRAPPER = /^google\.protobuf\.(Double|Float|U?Int(32|64)|Bool|String|Bytes)Value$/
+const VALUE = 'google.protobuf.Value'
+const DYNAMIC = /^google\.protobuf\.(Struct|Value|ListValue)$/
+const BASE64 = /^(?:[\w+/-]{4})*(?:[\w+/-]{2}(?:==)?|[\w+/-]{3}=?)?$/
+const NUMERAL = /^-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?$/
+
+export class MessageReader {
+  readonly #registry: FileRegistry
+  readonly #warn: (text: string) => void
+  readonly #fields = new Map<DescMessage, ReadonlyMap<string, DescField>>()
+
+  constructor(registry: FileRegistry, warn: (text: string) => void) {
+    this.#registry = registry
+    this.#warn = warn
+  }
+
+  /** Throws for what does not fit. */
+  encode(type: DescMessage, value: Json): Uint8Array {
+    return toBinary(type, this.#message(type, value).message)
+  }
+
+  #message(type: DescMessage, value: Json): ReflectMessage {
+    if (DYNAMIC.test(type.typeName)) return this.#dynamic(type, value)
+    if (isObject(value))
+      return this.#object(type, type.typeName === ANY && '@type' in value ? this.#packed(value) : value)
+    if (WRAPPER.test(type.typeName)) return this.#object(type, { value })
+    const fields = typeof value === 'string' || digitsOf(value) !== null ? logicalFields(type.typeName, value) : null
+    if (fields !== null) return this.#object(type, fields)
+    return AS_STRING.test(type.typeName) && typeof value === 'string'
+      ? reflect(type, fromJson(type, value))
+      : invalid(type.name, value)
+  }
+
+  /** Free-form JSON. An object that has exactly the fields of the type is read as those. */
+  #dynamic(type: DescMessage, value: Json): ReflectMessage {
+    if (isObject(value) && isSpelledOut(type.name, value)) return this.#object(type, value)
+    const plain = JSON.stringify(value, (_key, item: Json) =>
+      digitsOf(item) === null ? item : floatingNumber(item, { name: type.name, bits: 64 }, this.#warn)
+    )
+    return reflect(type, fromJson(type, JSON.parse(plain) as JsonValue))
+  }
+
+  #packed({ '@type': typeUrl = null, ...fields }: JsonObject): JsonObject {
+    const type = typeof typeUrl === 'string' ? packedType(this.#registry, typeUrl) : undefined
+    if (type === undefined) {
+      throw new Error(
+        `the schema does not define ${JSON.stringify(typeUrl)}; write this Any as {"typeUrl": …, "value": BASE64}`
+      )
+    }
+    const isWrapped = [AS_STRING, DYNAMIC].some(names => names.test(type.typeName)) || type.typeName === ANY
+    const content = isWrapped && Object.keys(fields).join() === 'value' ? (fields['value'] ?? null) : fields
+    return { typeUrl, value: Buffer.from(this.encode(type, content)).toString('base64') }
+  }
+
+  #object(type: DescMessage, value: JsonObject): ReflectMessage {
+    const message = reflect(type, create(type))
+    const given = new Map<DescField | DescOneof, string>()
+    for (const [key, item] of Object.entries(value)) {
+      const field = this.#fieldsOf(type).get(key)
+      if (field === undefined) throw new Error(`${type.name} has no field ${key}`)
+      if (item === null && !(field.fieldKind === 'message' && field.message.typeName === VALUE)) continue
+      const rival = given.get(field.oneof ?? field)
+      if (rival !== undefined) {
+        throw new Error(
+          `${type.name} takes ${rival} or ${key}, not both: they are ${field.oneof ? 'in one oneof' : 'one field'}`
+        )
+      }
+      given.set(field.oneof ?? field, key)
+      this.#set(message, field, item)
+    }
+    const missing = type.fields.find(field => field.presence === Presence.LEGACY_REQUIRED && !given.has(field))
+    if (missing !== undefined) throw new Error(`${type.name} needs the field ${namesOf(missing)[0]}`)
+    return message
+  }
+
+  #set(message: ReflectMessage, field: DescField, value: Json): void {
+    const [name] = namesOf(field)
+    if (field.fieldKind === 'list') {
+      const list = message.get(field)
+      for (const item of isArray(value) ? value : invalid(name, value)) list.add(this.#item(field, item))
+    } else if (field.fieldKind === 'map') {
+      const map = message.get(field)
+      for (const [text, item] of isObject(value) ? Object.entries(value) : invalid(name, value)) {
+        const isFlag = field.mapKey === ScalarType.BOOL && (text === 'true' || text === 'false')
+        const key = this.#scalar(name, field.mapKey, isFlag ? text === 'true' : text)
+        if (map.has(key)) throw new Error(`${name} has the key ${text} twice`)
+        map.set(key, this.#item(field, item))
+      }
+    } else message.set(field, this.#item(field, value))
+  }
+
+  #item(field: DescField, value: Json): unknown {
+    const [name] = namesOf(field)
+    if (field.message !== undefined) return this.#message(field.message, value)
+    if (field.enum === undefined) return this.#scalar(name, field.scalar, value)
+    const known = field.enum.values.find(each => each.name === value || each.number === value)
+    if (known !== undefined) return known.number
+    return field.enum.open && typeof value === 'number'
+      ? this.#scalar(name, ScalarType.INT32, value)
+      : invalid(name, value)
+  }
+
+  #scalar(name: string, type: ScalarType, value: Json): unknown {
+    const isText = typeof value === 'string'
+    if (type === ScalarType.STRING) return isText ? wellFormed(value) : invalid(name, value)
+    if (type === ScalarType.BOOL) return typeof value === 'boolean' ? value : invalid(name, value)
+    if (type === ScalarType.BYTES)
+      return isText && BASE64.test(value) ? Buffer.from(value, 'base64') : invalid(name, value)
+    const number = isText && NUMERAL.test(value) ? parseJson(value) : value
+    if (type === ScalarType.FLOAT || type === ScalarType.DOUBLE) {
+      return floatingNumber(number, { name, bits: type === ScalarType.FLOAT ? 32 : 64 }, text =>
+        this.#warn(`${name}: ${text}`)
+      )
+    }
+    const bits = ScalarType[type].endsWith('64') ? 64 : 32
+    const whole = wholeNumber(number, { name, bits, isUnsigned: /^[UF]/.test(ScalarType[type]) })
+    return bits === 64 ? whole : Number(whole)
+  }
+
+  /** By every name that a field may have; its own name wins. */
+  #fieldsOf(type: DescMessage): ReadonlyMap<string, DescField> {
+    let fields = this.#fields.get(type)
+    if (fields === undefined) {
+      const named = (index: 0 | 1): [string, DescField][] => type.fields.map(field => [namesOf(field)[index], field])
+      fields = new Map([...named(1), ...[...keysOf(type)].map(([field, key]) => [key, field] as const), ...named(0)])
+      this.#fields.set(type, fields)
+    }
+    return fields
+  }
+}
+
+function isSpelledOut(typeName: string, value: Json | undefined): boolean {
+  if (!isObject(value)) return false
+  const [[key, inner] = [], ...more] = Object.entries(value)
+  if (key === undefined || more.length > 0) return key === undefined && typeName !== 'Value'
+  if (typeName === 'Struct')
+    return key === 'fields' && isObject(inner) && Object.values(inner).every(item => isSpelledOut('Value', item))
+  return typeName === 'ListValue' ? key === 'values' : /^(null|number|string|bool|struct|list)(Value|_value)$/.test(key)
+}
+
+/** The fields of a type that people write as a string or a number; null for other types. */
+function logicalFields(typeName: string, value: Json): JsonObject | null {
+  const text = typeof value === 'string' ? value : (digitsOf(value) ?? '')
+  if (typeName === 'google.protobuf.Timestamp') {
+    const total = parseTime(text, { kind: 'timestamp', places: 9 })
+    const nanos = ((total % 10n ** 9n) + 10n ** 9n) % 10n ** 9n
+    return { seconds: String((total - nanos) / 10n ** 9n), nanos: Number(nanos) }
+  }
+  if (typeName === 'google.type.Date') {
+    parseTime(text, { kind: 'date', places: 0 })
+    return { year: Number(text.slice(0, 4)), month: Number(text.slice(5, 7)), day: Number(text.slice(8)) }
+  }
+  const decimal = typeName === 'confluent.type.Decimal' ? decimalOf(text) : null
+  const scale = Math.max(-(decimal?.exponent ?? 0), /\.(\d*)$/.exec(text)?.[1]?.length ?? 0)
+  const units = decimal === null ? null : scaledInteger(decimal, scale)
+  if (units === null) return null
+  return {
+    value: twosComplement(units)?.toString('base64') ?? '',
+    precision: String(units).replace('-', '').length,
+    scale
+  }
+}

@@ -1,0 +1,100 @@
+// A Protobuf message as JSON. Unlike ProtoJSON, well-known types show their fields unless `hasLogicalTypes` is set.
+import {
+  type DescField,
+  type DescMessage,
+  type FileRegistry,
+  fromBinary,
+  ScalarType,
+  toJsonString
+} from '@bufbuild/protobuf'
+import { isReflectList, isReflectMap, isReflectMessage, type ReflectMessage, reflect } from '@bufbuild/protobuf/reflect'
+import { type Any, FieldDescriptorProto_Type as Type } from '@bufbuild/protobuf/wkt'
+import { floatText, shortestFloat } from '../schema/float-text.ts'
+import type { CodecOptions } from './codec.ts'
+import { namesOf } from './protobuf-registry.ts'
+
+export const ANY = 'google.protobuf.Any'
+/** ProtoJSON writes these as a string. */
+export const AS_STRING = /^google\.protobuf\.(Timestamp|Duration|FieldMask)$/
+
+export class MessagePrinter {
+  readonly #registry: FileRegistry
+  readonly #options: CodecOptions
+
+  constructor(registry: FileRegistry, options: CodecOptions) {
+    this.#registry = registry
+    this.#options = options
+  }
+
+  print(type: DescMessage, bytes: Uint8Array): string {
+    return this.#message(reflect(type, fromBinary(type, bytes)))
+  }
+
+  #message(message: ReflectMessage): string {
+    const { desc } = message
+    if (this.#options.hasLogicalTypes === true && AS_STRING.test(desc.typeName) && message.getUnknown() === undefined) {
+      try {
+        return toJsonString(desc, message.message)
+      } catch {
+        // Out of the range of the string form.
+      }
+    }
+    return `{${this.#members(message).join()}}`
+  }
+
+  #members(message: ReflectMessage): string[] {
+    const { typeName } = message.desc
+    const unknown = new Set(message.getUnknown()?.map(({ no }) => no))
+    if (unknown.size > 0)
+      this.#options.warn?.(`the schema cannot show field ${[...unknown].join(', ')} of ${typeName}, which is left out`)
+    if (typeName === ANY) {
+      const { typeUrl, value } = message.message as Any
+      const type = packedType(this.#registry, typeUrl)
+      if (type !== undefined && type.typeName !== ANY) {
+        return [`"@type":${JSON.stringify(typeUrl)}`, ...this.#members(reflect(type, fromBinary(type, value)))]
+      }
+    }
+    const keys = keysOf(message.desc)
+    const present = message.sortedFields.filter(field => message.isSet(field))
+    return present.map(field => `${JSON.stringify(keys.get(field))}:${this.#value(field, message.get(field))}`)
+  }
+
+  #value(field: DescField, value: unknown): string {
+    if (isReflectList(value)) return `[${[...value].map(item => this.#value(field, item)).join()}]`
+    if (isReflectMap(value))
+      return `{${[...value].map(([key, item]) => `${JSON.stringify(String(key))}:${this.#value(field, item)}`).join()}}`
+    if (isReflectMessage(value)) return this.#message(value)
+    if (field.enum !== undefined)
+      return JSON.stringify(field.enum.values.find(({ number }) => number === value)?.name ?? value)
+    if (value instanceof Uint8Array) return `"${Buffer.from(value).toString('base64')}"`
+    if (typeof value !== 'number') return JSON.stringify(typeof value === 'bigint' ? String(value) : value)
+    return floatText(
+      field.scalar === ScalarType.FLOAT && this.#options.hasLogicalTypes === true ? shortestFloat(value) : value
+    )
+  }
+}
+
+export function packedType(registry: FileRegistry, typeUrl: string): DescMessage | undefined {
+  return registry.getMessage(typeUrl.slice(typeUrl.lastIndexOf('/') + 1))
+}
+
+const KEYS = new WeakMap<DescMessage, ReadonlyMap<DescField, string>>()
+
+/** In camel case, except where two fields would then have the same key. */
+export function keysOf(type: DescMessage): ReadonlyMap<DescField, string> {
+  const known = KEYS.get(type)
+  if (known !== undefined) return known
+  const byKey = Map.groupBy(type.fields, field => {
+    const [name] = namesOf(field)
+    const group = field.message?.name ?? ''
+    if (field.proto.type === Type.GROUP) return group.charAt(0).toLowerCase() + group.slice(1)
+    return name.replace(/(?<=[^.])_([a-z])(?=\w*$)/g, (_all, char: string) => char.toUpperCase())
+  })
+  const keys = new Map(
+    [...byKey].flatMap(([key, fields]) =>
+      fields.map(field => [field, fields.length > 1 ? namesOf(field)[0] : key] as const)
+    )
+  )
+  KEYS.set(type, keys)
+  return keys
+}

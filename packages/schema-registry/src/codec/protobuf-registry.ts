@@ -1,0 +1,83 @@
+// Builds the runtime types of @bufbuild/protobuf for a schema and its imports.
+import { create, createFileRegistry, type DescField, type FileRegistry } from '@bufbuild/protobuf'
+import {
+  type DescriptorProto,
+  type FileDescriptorProto,
+  FileDescriptorSetSchema,
+  FieldDescriptorProto_Type as Type
+} from '@bufbuild/protobuf/wkt'
+import { foldEntries } from '../schema/protobuf/map-entries.ts'
+import { jsonNameOf, type ProtoFile, type ProtoMessage } from '../schema/protobuf/model.ts'
+import { OptionCodec } from '../schema/protobuf/options.ts'
+import { toDescriptor } from '../schema/protobuf/to-descriptor.ts'
+import { joined, type ProtoTypes } from '../schema/protobuf/types.ts'
+
+export function registryOf(types: ProtoTypes): FileRegistry {
+  const options = new OptionCodec(types)
+  const { imported } = types.files
+  const describe = (name: string, file: ProtoFile): FileDescriptorProto => {
+    const messages = file.messages.map(message => withExtensions(foldEntries(message, 'all'), file.package, types))
+    const imports = file.imports.filter(({ path }) => imported.has(path))
+    const descriptor = toDescriptor({ ...file, messages, imports, extends: [], services: [] }, types, options)
+    // The library's JSON for well-known types needs their field names.
+    if (file.package !== 'google.protobuf') for (const message of descriptor.messageType) prepare(message, types)
+    return Object.assign(descriptor, { name })
+  }
+
+  const files: FileDescriptorProto[] = []
+  const seen = new Set<string>()
+  // Imports come before the files that use them.
+  const add = (name: string, file: ProtoFile | undefined): void => {
+    if (file === undefined || seen.has(name)) return
+    seen.add(name)
+    for (const { path } of file.imports) add(path, imported.get(path)?.file)
+    files.push(describe(name, file))
+  }
+  add('(schema)', types.file)
+  return createFileRegistry(create(FileDescriptorSetSchema, { file: files }))
+}
+
+/** The names that a field has in the schema: its own, and its `json_name`. */
+export function namesOf(field: DescField): readonly [name: string, jsonName: string] {
+  const [name = '', ...jsonName] = field.jsonName.split(' ')
+  return jsonName.length === 0 ? [field.name, field.jsonName] : [name, jsonName.join(' ')]
+}
+
+/** Extensions become fields named `.package.name`, unless the extendee cannot see their type. */
+function withExtensions(message: ProtoMessage, scope: string, types: ProtoTypes): ProtoMessage {
+  const name = joined(scope, message.name)
+  const { origin } = types.get(name) ?? {}
+  const extensions = types.extensionsOf(name).flatMap(({ field, scope: own }) => {
+    const found = types.find(field.type, own)
+    if (
+      field.group !== null ||
+      scope.startsWith('google.protobuf') ||
+      (found !== undefined && origin !== '' && found.origin !== origin)
+    )
+      return []
+    return [
+      { ...field, name: `.${joined(own, field.name)}`, type: found === undefined ? field.type : `.${found.fullName}` }
+    ]
+  })
+  const messages = message.messages.map(inner => withExtensions(inner, name, types))
+  return { ...message, fields: [...message.fields, ...extensions], extends: [], messages }
+}
+
+/** The library keeps `foo_bar` and `fooBar` in one property, so fields are named by number. */
+function prepare(message: DescriptorProto, types: ProtoTypes): void {
+  for (const field of message.field) {
+    if (
+      field.type === Type.MESSAGE &&
+      !field.typeName.endsWith('Entry') &&
+      types.find(field.typeName, '') === undefined
+    ) {
+      // The import that defines it is not registered: its bytes are shown.
+      field.type = Type.BYTES
+    }
+    if (message.options?.mapEntry === true) continue
+    field.jsonName = `${field.name} ${field.jsonName || jsonNameOf(field.name)}`
+    field.name = `f${field.number}`
+  }
+  for (const oneOf of message.oneofDecl) oneOf.name = `o_${oneOf.name}`
+  for (const inner of message.nestedType) prepare(inner, types)
+}

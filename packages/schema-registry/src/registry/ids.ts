@@ -1,0 +1,44 @@
+// One id per schema: keeps the highest id through hard deletes, and detects stored records that contradict each other.
+import type { RegistryRecord } from '../log/records.ts'
+import type { RegistryState } from '../state.ts'
+import { contextOf } from '../subject-name.ts'
+import { modeInScope } from './settings.ts'
+
+/** A stored record that reuses an id or a version number. Two unfenced writers leave such records. */
+export interface IdConflict {
+  readonly offset: number
+  readonly id: number
+  readonly subject: string
+  readonly version: number
+  readonly message: string
+}
+
+/** Call it before `record` is applied. */
+export function conflictOf(state: RegistryState, record: RegistryRecord, offset: number): IdConflict | null {
+  if (record.kind !== 'schema' || record.value === null) return null
+  const { subject, version, value } = record
+  const place = { offset, id: value.id, subject, version }
+  const [owner] = state.byId(contextOf(subject), value.id)
+  if (owner !== undefined && owner.schema !== value.schema) {
+    const first = `version ${owner.version} of ${owner.subject}`
+    const message = `schema id ${value.id} belongs to ${first}; version ${version} of ${subject} reuses it and is ignored`
+    return { ...place, message }
+  }
+  const replaced = state.version(subject, version)
+  if (replaced === undefined || replaced.id === value.id || modeInScope(state, subject) === 'IMPORT') return null
+  return {
+    ...place,
+    message: `version ${version} of ${subject} had schema id ${replaced.id}; id ${value.id} replaces it`
+  }
+}
+
+/** The records to write with `records` so that compaction cannot erase the highest id of a context. */
+export function maxIdRecords(state: RegistryState, records: readonly RegistryRecord[]): RegistryRecord[] {
+  const schemas = records.filter(record => record.kind === 'schema')
+  return [...Map.groupBy(schemas, ({ subject }) => contextOf(subject))].flatMap(([context, changes]) => {
+    const id = state.maxId(context)
+    if (state.recordedMaxId(context) >= id || changes.some(({ value }) => value !== null && value.id >= id)) return []
+    const isRemoved = changes.some(({ subject, version }) => state.version(subject, version)?.id === id)
+    return isRemoved || state.byId(context, id).length === 0 ? [{ kind: 'max-id', context, id } as const] : []
+  })
+}

@@ -1,0 +1,70 @@
+// Exact arithmetic on numbers as they are written in JSON. In binary floating point, 19.99 is no multiple of 0.01.
+
+/** Of a number that is treated exactly. BigInt conversion is quadratic beyond that. */
+const DIGITS_MAX = 2_000
+
+/** `units` × 10^`exponent`. `units` has no trailing zeros, so equal numbers have equal fields. */
+export interface Decimal {
+  readonly units: bigint
+  readonly exponent: number
+}
+
+/** Null for text that is not a decimal number. */
+export function decimalOf(text: string): Decimal | null {
+  const match = text.length > DIGITS_MAX ? null : /^([+-]?)(\d*)(?:\.(\d*))?(?:[eE]([+-]?\d{1,9}))?$/.exec(text)
+  const [, sign = '', whole = '', fraction = '', power = '0'] = match ?? []
+  const digits = whole + fraction
+  if (digits === '') return null
+  let end = digits.length
+  while (digits[end - 1] === '0') end--
+  if (end === 0) return { units: 0n, exponent: 0 }
+  return { units: BigInt(sign + digits.slice(0, end)), exponent: Number(power) + whole.length - end }
+}
+
+export function compareDecimals(left: Decimal, right: Decimal): number {
+  const scaled = (own: Decimal, other: Decimal): bigint => own.units * powerOfTen(own.exponent - other.exponent)
+  return Math.sign(Number(scaled(left, right) - scaled(right, left)))
+}
+
+export function isMultipleOf(value: Decimal, step: Decimal): boolean {
+  if (value.units === 0n || step.units === 0n) return value.units === 0n
+  return (
+    value.exponent >= step.exponent && (value.units * powerOfTen(value.exponent - step.exponent)) % step.units === 0n
+  )
+}
+
+/** `value` × 10^`scale`; null unless that is an integer of reasonable size. */
+export function scaledInteger({ units, exponent }: Decimal, scale: number): bigint | null {
+  const shift = exponent + scale
+  return shift < 0 || shift > DIGITS_MAX ? null : units * powerOfTen(shift)
+}
+
+/** `units` / 10^`scale`, with all `scale` decimal places. */
+export function decimalText(units: bigint, scale: number): string {
+  const digits = String(units < 0n ? -units : units).padStart(scale + 1, '0')
+  const point = digits.length - scale
+  return `${units < 0n ? '-' : ''}${digits.slice(0, point)}${scale > 0 ? '.' : ''}${digits.slice(point)}`
+}
+
+/** Capped where a larger power changes neither an order nor a remainder of numbers with DIGITS_MAX digits. */
+function powerOfTen(exponent: number): bigint {
+  return 10n ** BigInt(Math.min(Math.max(exponent, 0), 4 * DIGITS_MAX))
+}
+
+/** Big-endian two's complement, in the fewest bytes or in `size`. Null if `size` is too small. */
+export function twosComplement(value: bigint, size?: number): Buffer | null {
+  const needed = Math.floor((value < 0n ? ~value : value).toString(2).length / 8) + 1
+  const length = size ?? needed
+  return length < needed
+    ? null
+    : Buffer.from(
+        BigInt.asUintN(length * 8, value)
+          .toString(16)
+          .padStart(length * 2, '0'),
+        'hex'
+      )
+}
+
+export function fromTwosComplement(bytes: Buffer): bigint {
+  return BigInt.asIntN(bytes.length * 8, BigInt(`0x0${bytes.toString('hex')}`))
+}

@@ -1,0 +1,189 @@
+// The JSON Schema keywords that apply subschemas to a value or to its parts.
+import { isArray, isObject, type Json, type JsonObject, member, numberOf } from '../json-text.ts'
+import { requires } from './assertions.ts'
+import {
+  below,
+  type Check,
+  type Covered,
+  type Evaluation,
+  type Failure,
+  fail,
+  firstFailure,
+  type Keyword,
+  type Site
+} from './evaluation.ts'
+import { compilePattern } from './pattern.ts'
+import { fragmentOf } from './references.ts'
+
+export const APPLICATORS: Readonly<Record<string, Keyword>> = {
+  $ref: (uri, { references, place, at }) => (typeof uri === 'string' ? at(references.find(uri, place)) : null),
+  $recursiveRef: (uri, site) => (site.place.draft === 2019 ? dynamicReference(uri, site) : null),
+  $dynamicRef: (uri, site) => (site.place.draft >= 2020 ? dynamicReference(uri, site) : null),
+  allOf(argument, site) {
+    const parts = checksOf(argument, site)
+    return (value, run, covered) => firstFailure(parts, part => part(value, run, covered))
+  },
+  anyOf(argument, site) {
+    const parts = checksOf(argument, site)
+    return (value, run, covered) => {
+      const passes = (part: Check): boolean => attempt(part, value, run, covered)
+      // Every passing branch covers properties, so none may be skipped when those are collected.
+      const isValid = covered === null ? parts.some(passes) : parts.filter(passes).length > 0
+      return isValid ? null : fail('must match a schema in anyOf')
+    }
+  },
+  oneOf(argument, site) {
+    const parts = checksOf(argument, site)
+    return (value, run, covered) => {
+      const { length } = parts.filter(part => attempt(part, value, run, covered))
+      return length === 1 ? null : fail(`must match exactly one schema in oneOf, and matches ${length}`)
+    }
+  },
+  not(argument, { sub }) {
+    const excluded = sub(argument)
+    return (value, run) => (excluded(value, run, null) === null ? fail('must NOT be valid') : null)
+  },
+  if(argument, { schema, place, sub }) {
+    if (place.draft < 7) return null
+    const [condition, whenTrue, whenFalse] = [sub(argument), sub(schema['then'] ?? true), sub(schema['else'] ?? true)]
+    return (value, run, covered) =>
+      (attempt(condition, value, run, covered) ? whenTrue : whenFalse)(value, run, covered)
+  },
+  properties(argument, { sub }) {
+    const declared = objectOf(argument)
+    return eachProperty(name => (Object.hasOwn(declared, name) ? sub(declared[name] as Json) : null))
+  },
+  patternProperties(argument, { sub }) {
+    const checks = Object.entries(objectOf(argument)).map(([source, schema]) => {
+      const pattern = compilePattern(source)
+      return eachProperty((name, run) => (run.matches(pattern, name) ? sub(schema) : null))
+    })
+    return (value, run, covered) => firstFailure(checks, check => check(value, run, covered))
+  },
+  additionalProperties(argument, { schema, sub }) {
+    const declared = objectOf(schema['properties'])
+    const patterns = Object.keys(objectOf(schema['patternProperties'])).map(compilePattern)
+    const check = argument === false ? 'additional' : sub(argument)
+    return eachProperty((name, run) =>
+      Object.hasOwn(declared, name) || patterns.some(pattern => run.matches(pattern, name)) ? null : check
+    )
+  },
+  propertyNames(argument, { place, sub }) {
+    const check = sub(argument)
+    return (value, run) => {
+      if (place.draft < 6 || !isObject(value)) return null
+      const invalid = Object.keys(value).find(name => check(name, run, null) !== null)
+      return invalid === undefined ? null : fail(`property name must be valid (${invalid})`)
+    }
+  },
+  dependencies,
+  dependentRequired: (argument, site) => (site.place.draft >= 2019 ? dependencies(argument, site) : null),
+  dependentSchemas: (argument, site) => (site.place.draft >= 2019 ? dependencies(argument, site) : null),
+  prefixItems: (argument, site) => (site.place.draft >= 2020 ? tuple(argument, site) : null),
+  items(argument, site) {
+    if (isArray(argument)) return tuple(argument, site)
+    return itemsAfter(site.place.draft >= 2020 ? site.schema['prefixItems'] : undefined, site.sub(argument))
+  },
+  additionalItems: (argument, { schema, sub }) =>
+    isArray(schema['items']) ? itemsAfter(schema['items'], sub(argument)) : null,
+  contains(argument, { schema, place: { draft }, sub }) {
+    const check = sub(argument)
+    const limit = (keyword: string): number | null => (draft >= 2019 ? numberOf(schema[keyword]) : null)
+    const [min, max] = [limit('minContains') ?? 1, limit('maxContains') ?? Number.POSITIVE_INFINITY]
+    return (value, run, covered) => {
+      if (draft < 6 || !isArray(value)) return null
+      const found = value.flatMap((item, index) => (check(item, run, null) === null ? [index] : []))
+      if (draft >= 2020) for (const index of found) covered?.add(index)
+      if (found.length < min) return fail(`must contain at least ${min} valid item(s)`)
+      return found.length > max ? fail(`must contain at most ${max} valid item(s)`) : null
+    }
+  },
+  // These two come last: they apply to what all other keywords have left.
+  unevaluatedProperties(argument, { place, sub }) {
+    const check = argument === false ? 'unevaluated' : sub(argument)
+    return place.draft < 2019 ? null : eachProperty((name, _run, covered) => (covered?.has(name) ? null : check))
+  },
+  unevaluatedItems(argument, { place, sub }) {
+    const check = sub(argument)
+    return place.draft < 2019 ? null : eachItem((index, covered) => (covered?.has(index) ? null : check))
+  }
+}
+
+function objectOf(json: Json | undefined): JsonObject {
+  return isObject(json) ? json : {}
+}
+
+function checksOf(schemas: Json, { sub }: Site): Check[] {
+  return isArray(schemas) ? schemas.map(sub) : []
+}
+
+/** A branch that fails covers nothing. */
+function attempt(check: Check, value: Json, run: Evaluation, covered: Covered): boolean {
+  const own: Covered = covered === null ? null : new Set()
+  if (check(value, run, own) !== null) return false
+  for (const key of own ?? []) covered?.add(key)
+  return true
+}
+
+/** `select` gives the check of a property, null for none, or the adjective of a forbidden one. */
+function eachProperty(select: (name: string, run: Evaluation, covered: Covered) => Check | string | null): Check {
+  return (value, run, covered) => {
+    if (!isObject(value)) return null
+    const names = Object.keys(value)
+    run.spend(names.length / 8)
+    return firstFailure(names, (name): Failure | null => {
+      const check = select(name, run, covered)
+      if (check === null) return null
+      if (typeof check === 'string') return fail(`must NOT have ${check} properties (${name})`)
+      covered?.add(name)
+      return below(name, check(value[name] as Json, run, null))
+    })
+  }
+}
+
+function eachItem(select: (index: number, covered: Covered) => Check | null): Check {
+  return (value, run, covered) => {
+    if (!isArray(value)) return null
+    run.spend(value.length / 8)
+    return firstFailure(value.keys(), index => {
+      const check = select(index, covered)
+      if (check === null) return null
+      covered?.add(index)
+      return below(index, check(value[index] as Json, run, null))
+    })
+  }
+}
+
+function tuple(schemas: Json, site: Site): Check {
+  const checks = checksOf(schemas, site)
+  return eachItem(index => checks[index] ?? null)
+}
+
+function itemsAfter(prefix: Json | undefined, check: Check): Check {
+  const first = isArray(prefix) ? prefix.length : 0
+  return eachItem(index => (index >= first ? check : null))
+}
+
+function dependencies(argument: Json, { sub }: Site): Check {
+  const entries = Object.entries(objectOf(argument))
+  const checks = new Map(entries.map(([name, json]) => [name, isArray(json) ? requires(json) : sub(json)]))
+  return (value, run, covered) => {
+    const names = Object.keys(objectOf(value))
+    run.spend(names.length / 8)
+    return firstFailure(names, name => checks.get(name)?.(value, run, covered) ?? null)
+  }
+}
+
+/** If the static target declares the anchor as dynamic, the outermost resource in scope that does so replaces it. */
+function dynamicReference(uri: Json, { references, place, at }: Site): Check | null {
+  if (typeof uri !== 'string') return null
+  const target = references.find(uri, place)
+  const name = fragmentOf(uri)
+  const [keyword, anchor] = place.draft === 2019 ? ['$recursiveAnchor', true] : ['$dynamicAnchor', name]
+  const isDynamic = (schema: Json | undefined): boolean => member(objectOf(schema), keyword) === anchor
+  if (!isDynamic(target.schema)) return at(target)
+  return (value, run, covered) => {
+    const base = run.scope.find(each => isDynamic(references.anchor(each, name)?.schema))
+    return at(references.anchor(base ?? target.base, name) ?? target)(value, run, covered)
+  }
+}

@@ -1,0 +1,134 @@
+// The JSON Schema keywords that test a value without a subschema. `format` is an annotation and tests nothing.
+import { compareDecimals, type Decimal, decimalOf, isMultipleOf } from '../decimal.ts'
+import { digitsOf, isArray, isObject, type Json, numberOf, writeJson } from '../json-text.ts'
+import { type Check, type Evaluation, fail, type Keyword } from './evaluation.ts'
+import { compilePattern } from './pattern.ts'
+
+/** Characters of a string that count as one step. */
+const CHARS_PER_STEP = 64
+
+const TYPES: ReadonlyMap<Json, (value: Json) => boolean> = new Map<Json, (value: Json) => boolean>([
+  ['null', value => value === null],
+  ['boolean', value => typeof value === 'boolean'],
+  ['string', value => typeof value === 'string'],
+  ['number', value => numberOf(value) !== null],
+  ['integer', value => (typeof value === 'number' ? Number.isInteger(value) : (exact(value)?.exponent ?? -1) >= 0)],
+  ['array', isArray],
+  ['object', isObject]
+])
+
+export const ASSERTIONS: Readonly<Record<string, Keyword>> = {
+  type(argument, { schema }) {
+    const names = isArray(argument) ? argument : [argument]
+    // OpenAPI's `nullable` is common in generated schemas.
+    const tests = [...names, ...(schema['nullable'] === true ? ['null'] : [])].flatMap(name => TYPES.get(name) ?? [])
+    const reason = `must be ${names.filter(name => typeof name === 'string').join()}`
+    return value => (tests.some(test => test(value)) ? null : fail(reason))
+  },
+  enum: argument => (isArray(argument) ? among(argument, 'must be equal to one of the allowed values') : null),
+  const: (argument, { place }) => (place.draft > 4 ? among([argument], 'must be equal to constant') : null),
+  minimum: (limit, { schema }) => bound(limit, schema['exclusiveMinimum'] === true ? '>' : '>='),
+  maximum: (limit, { schema }) => bound(limit, schema['exclusiveMaximum'] === true ? '<' : '<='),
+  exclusiveMinimum: limit => bound(limit, '>'),
+  exclusiveMaximum: limit => bound(limit, '<'),
+  multipleOf(argument) {
+    const step = exact(argument)
+    return value => {
+      const number = exact(value)
+      return step === null || number === null || isMultipleOf(number, step)
+        ? null
+        : fail(`must be multiple of ${writeJson(argument)}`)
+    }
+  },
+  minLength: limit => size(limit, 'fewer', 'characters'),
+  maxLength: limit => size(limit, 'more', 'characters'),
+  minItems: limit => size(limit, 'fewer', 'items'),
+  maxItems: limit => size(limit, 'more', 'items'),
+  minProperties: limit => size(limit, 'fewer', 'properties'),
+  maxProperties: limit => size(limit, 'more', 'properties'),
+  pattern(argument) {
+    if (typeof argument !== 'string') return null
+    const pattern = compilePattern(argument)
+    return (value, run) =>
+      typeof value !== 'string' || run.matches(pattern, value) ? null : fail(`must match pattern "${argument}"`)
+  },
+  uniqueItems: argument => (value, run) => {
+    if (argument !== true || !isArray(value)) return null
+    return new Set(value.map(item => keyOf(item, run))).size === value.length
+      ? null
+      : fail('must NOT have duplicate items')
+  },
+  required: argument => (isArray(argument) ? requires(argument) : null)
+}
+
+export function requires(names: readonly Json[]): Check {
+  return (value, run) => {
+    if (!isObject(value)) return null
+    for (const name of names) {
+      run.spend(1)
+      if (typeof name === 'string' && !Object.hasOwn(value, name)) return fail(`must have required property '${name}'`)
+    }
+    return null
+  }
+}
+
+function exact(value: Json): Decimal | null {
+  const digits = digitsOf(value)
+  return digits === null ? null : decimalOf(digits)
+}
+
+function among(values: readonly Json[], reason: string): Check {
+  const keys = new Set(values.map(value => keyOf(value, null)))
+  return (value, run) => (keys.has(keyOf(value, run)) ? null : fail(reason))
+}
+
+/** The same for equal values: `1.0` is 1, and the order of properties does not count. */
+function keyOf(value: Json, run: Evaluation | null): string {
+  run?.spend(typeof value === 'string' ? 1 + value.length / CHARS_PER_STEP : 1)
+  if (isArray(value)) return `[${value.map(item => keyOf(item, run)).join()}]`
+  if (isObject(value)) {
+    const members = Object.entries(value).map(([name, item]) => `${writeJson(name)}:${keyOf(item, run)}`)
+    return `{${members.sort().join()}}`
+  }
+  const number = exact(value)
+  return number === null ? writeJson(value) : `${number.units}e${number.exponent}`
+}
+
+function bound(limit: Json, operator: '<' | '<=' | '>' | '>='): Check | null {
+  const rounded = numberOf(limit)
+  if (rounded === null) return null
+  return value => {
+    const number = numberOf(value)
+    if (number === null) return null
+    const order = number === rounded ? exactOrder(value, limit) : number - rounded
+    return operator.includes(order < 0 ? '<' : order > 0 ? '>' : '=')
+      ? null
+      : fail(`must be ${operator} ${writeJson(limit)}`)
+  }
+}
+
+/** Of two numbers that round to the same double. */
+function exactOrder(value: Json, limit: Json): number {
+  const [left, right] = [exact(value), exact(limit)]
+  return left === null || right === null ? 0 : compareDecimals(left, right)
+}
+
+const SIZES = {
+  characters: (value: Json) =>
+    typeof value === 'string' ? value.replace(/[\u{10000}-\u{10ffff}]/gu, '_').length : null,
+  items: (value: Json) => (isArray(value) ? value.length : null),
+  properties: (value: Json) => (isObject(value) ? Object.keys(value).length : null)
+}
+
+function size(argument: Json, forbidden: 'fewer' | 'more', unit: keyof typeof SIZES): Check | null {
+  const limit = numberOf(argument)
+  if (limit === null) return null
+  return (value, run) => {
+    const count = SIZES[unit](value)
+    if (count === null) return null
+    run.spend(unit === 'properties' ? count : count / CHARS_PER_STEP)
+    return (forbidden === 'more' ? count > limit : count < limit)
+      ? fail(`must NOT have ${forbidden} than ${limit} ${unit}`)
+      : null
+  }
+}

@@ -1,0 +1,71 @@
+// Validates JSON against a JSON Schema. A subschema is prepared when a value first reaches it, and no code is
+// generated, so a wide schema costs no more than the parts that records use.
+import { isObject, type Json, type JsonObject } from '../json-text.ts'
+import { APPLICATORS } from './applicators.ts'
+import { ASSERTIONS } from './assertions.ts'
+import { type Check, type Covered, Evaluation, type Failure, fail, type Site } from './evaluation.ts'
+import type { Place, References } from './references.ts'
+
+const KEYWORDS = Object.entries({ ...ASSERTIONS, ...APPLICATORS })
+
+const ALWAYS: Check = (_value, run) => {
+  run.spend(1)
+  return null
+}
+const NEVER: Check = (_value, run) => {
+  run.spend(1)
+  return fail('is not allowed here')
+}
+
+export class Validator {
+  readonly #references: References
+  readonly #checks = new Map<JsonObject, Check>()
+
+  constructor(references: References) {
+    this.#references = references
+  }
+
+  /** Null for a valid value; else the path is outermost first. Throws PayloadProblem past the work limit. */
+  failureOf(value: Json, valueBytes: number): Failure | null {
+    const check = this.#checkAt(this.#references.root)
+    const run = new Evaluation(valueBytes, true)
+    const failure = check(value, run, null)
+    if (failure === null) return null
+    // Under `not` or `oneOf`, assuming a match is what rejects the value.
+    if (run.hasGuessed && check(value, new Evaluation(valueBytes, false), null) === null) return null
+    return { ...failure, path: failure.path.toReversed() }
+  }
+
+  #checkAt(place: Place): Check {
+    const { schema, draft, base } = place
+    if (!isObject(schema)) return schema === false ? NEVER : ALWAYS
+    const known = this.#checks.get(schema)
+    if (known !== undefined) return known
+    const collects = draft >= 2019 && ('unevaluatedProperties' in schema || 'unevaluatedItems' in schema)
+    let keywords: readonly Check[] | null = null
+    const check: Check = (value, run, covered) => {
+      keywords ??= this.#keywordsOf(schema, place)
+      // `unevaluated*` does not see what the siblings of this schema have covered.
+      const own: Covered = collects ? new Set() : covered
+      let failure: Failure | null = null
+      run.enter(base)
+      for (const keyword of keywords) failure ??= keyword(value, run, own)
+      run.scope.pop()
+      if (own !== covered) for (const key of own ?? []) covered?.add(key)
+      return failure
+    }
+    this.#checks.set(schema, check)
+    return check
+  }
+
+  #keywordsOf(schema: JsonObject, place: Place): Check[] {
+    const references = this.#references
+    const at = (target: Place): Check => this.#checkAt(target)
+    const site: Site = { schema, place, references, at, sub: json => at(references.placeOf(json, place)) }
+    const hidesSiblings = place.draft <= 7 && typeof schema['$ref'] === 'string'
+    return KEYWORDS.flatMap(([name, build]) => {
+      const argument = schema[name]
+      return argument === undefined || (hidesSiblings && name !== '$ref') ? [] : (build(argument, site) ?? [])
+    })
+  }
+}

@@ -1,0 +1,221 @@
+// Options as a .proto file writes them ↔ the bytes of a descriptor's options message, custom options included.
+import { type DescMessage, type Message, toBinary } from '@bufbuild/protobuf'
+import { BinaryReader, BinaryWriter, WireType } from '@bufbuild/protobuf/wire'
+import { file_google_protobuf_descriptor } from '@bufbuild/protobuf/wkt'
+import type { ReadOptions } from './from-descriptor.ts'
+import { allFields, type OptionValue, type ProtoField, type ProtoOption, wireTypeOf } from './model.ts'
+import { joined, type ProtoType, ProtoTypes } from './types.ts'
+import { wellKnownFile } from './well-known.ts'
+
+/** A field or an extension of a message that options are made of. */
+interface Member {
+  /** `doc` for a field, `[confluent.field_meta]` for an extension. */
+  readonly key: string
+  readonly field: ProtoField
+  readonly scope: string
+}
+
+type Members = ReadonlyMap<string | number, Member>
+type Entries = (readonly [name: string, value: OptionValue])[]
+
+const WIDE = ['int64', 'uint64', 'sint64', 'fixed64', 'sfixed64'] as const
+const NARROW = ['int32', 'uint32', 'sint32', 'fixed32', 'sfixed32'] as const
+const DEPTH_MAX = 32
+
+let descriptorTypes: ProtoTypes | null = null
+
+export class OptionCodec {
+  /** Options that no import defines, or whose value has another type. A descriptor cannot hold them. */
+  readonly dropped: string[] = []
+  readonly #types: ProtoTypes
+  readonly #members = new Map<string, Members>()
+
+  constructor(types: ProtoTypes) {
+    this.#types = types
+  }
+
+  /** `scope` is the full name of what the options belong to. */
+  encode(typeName: string, options: readonly ProtoOption[], scope: string): Uint8Array {
+    const parts = options.flatMap(option => {
+      const [first = '', ...rest] = (option.name.match(/\([^)]*\)|[^.()]+/g) ?? []).map(name =>
+        name.replace(/^\((.*)\)$/, '[$1]')
+      )
+      const value = rest.reduceRight<OptionValue>(
+        (inner, name) => ({ kind: 'message', entries: [[name, inner]] }),
+        option.value
+      )
+      try {
+        return [this.#write(this.#membersOf(typeName), [[first, value]], scope)]
+      } catch {
+        this.dropped.push(`${scope} ${JSON.stringify(option)}`)
+        return []
+      }
+    })
+    return Buffer.concat(parts)
+  }
+
+  readonly decode: ReadOptions = options => {
+    if (options === undefined) return []
+    const schema = file_google_protobuf_descriptor.messages.find(({ typeName }) => typeName === options.$typeName)
+    const entries = this.#read(
+      this.#membersOf(options.$typeName),
+      toBinary(schema as DescMessage, options as Message),
+      0
+    )
+    const named = (key: string): string => key.replace(/^\[(.*)\]$/, '($1)')
+    return entries.flatMap(([key, value]): ProtoOption[] => {
+      if (key === 'features' && value.kind === 'message')
+        return value.entries.map(([inner, own]) => ({ name: `${key}.${named(inner)}`, value: own }))
+      return (value.kind === 'list' ? value.items : [value]).map(item => ({ name: named(key), value: item }))
+    })
+  }
+
+  #write(members: Members, entries: Readonly<Entries>, scope: string): Uint8Array {
+    const writer = new BinaryWriter()
+    for (const [key, value] of entries) {
+      const member = members.get(key) ?? extensionIn(members, key, scope)
+      const { number, type } = member.field
+      const found = this.#typeOf(member)
+      for (const item of value.kind === 'list' ? value.items : [value]) {
+        const inner = this.#innerMembers(member)
+        if ((inner !== null) !== (item.kind === 'message')) throw new TypeError(key)
+        if (inner !== null && item.kind === 'message')
+          writer.tag(number, WireType.LengthDelimited).bytes(this.#write(inner, item.entries, scope))
+        else if (found?.kind === 'enum') {
+          const named = found.enum.values.find(({ name }) => name === wordOf(item))
+          writer.tag(number, WireType.Varint).int32(named?.number ?? Number(wordOf(item)))
+        } else writeScalar(writer.tag(number, wireTypeOf(type)), type, wordOf(item))
+      }
+    }
+    return writer.finish()
+  }
+
+  /** By field number, with the parts of one message merged, so that equal options read the same. */
+  #read(members: Members, bytes: Uint8Array, depth: number): Entries {
+    if (depth > DEPTH_MAX) throw new RangeError(`an option is nested more than ${DEPTH_MAX} levels deep`)
+    const reader = new BinaryReader(bytes)
+    const found: { member: Member; data: Uint8Array }[] = []
+    while (reader.pos < reader.len) {
+      const [number, wireType] = reader.tag()
+      const member = members.get(number)
+      const data = wireType === WireType.LengthDelimited ? reader.bytes() : reader.skip(wireType, number)
+      if (member !== undefined) found.push({ member, data })
+    }
+    found.sort((left, right) => left.member.field.number - right.member.field.number)
+    return [...Map.groupBy(found, ({ member }) => member)].flatMap(([member, parts]): Entries => {
+      const { label, map } = member.field
+      const isList = label === 'repeated' || map !== null
+      const inner = this.#innerMembers(member)
+      const data = parts.map(part => part.data)
+      const items =
+        inner === null
+          ? data.flatMap(each => this.#scalars(member, each))
+          : (isList ? data : [Buffer.concat(data)]).map(
+              (each): OptionValue => ({ kind: 'message', entries: this.#read(inner, each, depth + 1) })
+            )
+      if (map !== null) items.sort((left, right) => (JSON.stringify(left) < JSON.stringify(right) ? -1 : 1))
+      return isList ? [[member.key, { kind: 'list', items }]] : items.slice(-1).map(item => [member.key, item])
+    })
+  }
+
+  /** Several if they are packed. */
+  #scalars(member: Member, data: Uint8Array): OptionValue[] {
+    const { type } = member.field
+    if (type === 'string' || type === 'bytes')
+      return [{ kind: 'text', text: Buffer.from(data).toString(type === 'bytes' ? 'latin1' : 'utf8') }]
+    const found = this.#typeOf(member)
+    const method = [...WIDE, ...NARROW, 'bool' as const, 'float' as const, 'double' as const].find(
+      name => name === type
+    )
+    const reader = new BinaryReader(data)
+    const words: string[] = []
+    while (reader.pos < reader.len && (method !== undefined || found?.kind === 'enum')) {
+      const value = reader[method ?? 'int32']()
+      const named = found?.kind === 'enum' ? found.enum.values.find(({ number }) => number === value) : undefined
+      words.push(named?.name ?? String(value).replace('Infinity', 'inf').replace('NaN', 'nan'))
+    }
+    return words.map(word => ({ kind: 'word', word }))
+  }
+
+  #typeOf({ field, scope }: Member): ProtoType | undefined {
+    return this.#find(field.type, scope)
+  }
+
+  /** A file may set standard options without importing descriptor.proto. */
+  #find(name: string, scope: string): ProtoType | undefined {
+    const file = wellKnownFile('google/protobuf/descriptor.proto')
+    if (file !== undefined) descriptorTypes ??= new ProtoTypes(file, new Map())
+    return this.#types.find(name, scope) ?? descriptorTypes?.find(name, scope)
+  }
+
+  /** Null unless the member is a message or a map. */
+  #innerMembers(member: Member): Members | null {
+    const { field, scope } = member
+    const part = (name: string, number: number, type: string): Member => ({
+      key: name,
+      scope,
+      field: { ...field, name, number, type, map: null }
+    })
+    if (field.map !== null) return indexed([part('key', 1, field.map.key), part('value', 2, field.map.value)])
+    const found = this.#typeOf(member)
+    return found?.kind === 'message' ? this.#membersOf(found.fullName) : null
+  }
+
+  #membersOf(typeName: string): Members {
+    const known = this.#members.get(typeName)
+    if (known !== undefined) return known
+    const found = this.#find(`.${typeName}`, '')
+    const own = found?.kind === 'message' ? allFields(found.message) : []
+    const members = indexed([
+      ...own.map(({ field }) => ({ key: field.name, field, scope: typeName })),
+      ...this.#types
+        .extensionsOf(typeName)
+        .map(({ field, scope }) => ({ key: `[${joined(scope, field.name)}]`, field, scope }))
+    ])
+    this.#members.set(typeName, members)
+    return members
+  }
+}
+
+function indexed(members: readonly Member[]): Members {
+  return new Map<string | number, Member>(
+    members.flatMap(member => [[member.key, member] as const, [member.field.number, member] as const])
+  )
+}
+
+/** Resolves `[name]` from the innermost scope outwards. */
+function extensionIn(members: Members, key: string, scope: string): Member {
+  const name = key.slice(1, -1)
+  const outer = name.startsWith('.') || scope === '' ? [] : scope.split('.')
+  for (let count = outer.length; count >= 0 && key.startsWith('['); count--) {
+    const found = members.get(`[${joined(outer.slice(0, count).join('.'), name.replace(/^\./, ''))}]`)
+    if (found !== undefined) return found
+  }
+  throw new TypeError(key)
+}
+
+function writeScalar(writer: BinaryWriter, type: string, word: string): BinaryWriter {
+  if (type === 'string') return writer.string(word)
+  if (type === 'bytes') return writer.bytes(Buffer.from(word, 'latin1'))
+  if (type === 'bool') return writer.bool(/^(true|t|1)$/i.test(word))
+  if (type === 'float' || type === 'double') return writer[type](floatOf(word))
+  const integer = integerOf(word)
+  const [wide, narrow] = [WIDE.find(name => name === type), NARROW.find(name => name === type)]
+  if (integer !== null && wide !== undefined) return writer[wide](integer)
+  if (integer !== null && narrow !== undefined) return writer[narrow](Number(integer))
+  throw new TypeError(word)
+}
+
+export function wordOf(value: OptionValue): string {
+  return value.kind === 'text' ? value.text : value.kind === 'word' ? value.word : ''
+}
+
+/** Decimal, octal or hexadecimal. */
+export function integerOf(word: string): bigint | null {
+  const [, sign, digits] = /^(-?)(0[xX][\da-fA-F]{1,16}|\d{1,24})$/.exec(word) ?? []
+  return digits === undefined ? null : BigInt(digits.replace(/^0(?=[0-7]+$)/, '0o')) * (sign === '-' ? -1n : 1n)
+}
+
+export function floatOf(word: string): number {
+  return Number(word.replace(/inf(inity)?$/i, 'Infinity').replace(/(?<=[\d.])f$/i, ''))
+}

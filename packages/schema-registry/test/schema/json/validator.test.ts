@@ -1,0 +1,65 @@
+import { expect, test } from 'vitest'
+import { jsonFormat } from '../../../src/schema/json/format.ts'
+
+const DRAFT_2020 = 'https://json-schema.org/draft/2020-12/schema'
+
+function problemOf(schema: object | string, json: string): string | null {
+  const parsed = jsonFormat().parse(typeof schema === 'string' ? schema : JSON.stringify(schema), new Map(), true)
+  try {
+    parsed.checkPayload(Buffer.from(json))
+    return null
+  } catch (error) {
+    return (error as Error).message
+  }
+}
+
+test.each(['http://json-schema.org/draft-07/schema#', DRAFT_2020])('each field has its own pattern: %s', $schema => {
+  const schema = { $schema, properties: { country: { pattern: '^[A-Z]{2}$' }, zip: { pattern: '^[0-9]{5}$' } } }
+  expect(problemOf(schema, '{"country":"DE","zip":"10115"}')).toBeNull()
+  expect(problemOf(schema, '{"country":"DE","zip":"DE"}')).toMatch(/^zip: must match/)
+  expect(problemOf(schema, '{"country":"no"}')).toMatch(/^country: must match/)
+})
+
+const tree = { $dynamicAnchor: 'node', $id: 'tree', properties: { next: { $dynamicRef: '#node' } } }
+
+test.each<[object | string, string, string]>([
+  [{ multipleOf: 0.01 }, '19.99', '19.991'],
+  ['{"maximum":9007199254740992}', '9007199254740992', '9007199254740993'],
+  [{ enum: [{ a: 1, b: [2] }] }, '{"b":[2.0],"a":1}', '{"a":1}'],
+  [{ uniqueItems: true }, '[1,"1"]', '[1,1.0]'],
+  [{ maxLength: 1 }, '"😀"', '"ab"'],
+  [{ pattern: '^\\p{Letter}\\u00e9\\s$' }, '"äé\\u00a0"', '"1é "'],
+  [{ $schema: 'https://json-schema.org/draft-07/schema#', id: 'order', type: 'null' }, 'null', '1'],
+  [{ nullable: true, oneOf: [{ type: 'string' }] }, '"a"', '1'],
+  [{ nullable: true, type: 'string' }, 'null', '1'],
+  [{ required: ['constructor'] }, '{"constructor":1}', '{}'],
+  [{ type: 'string', not: { pattern: '^(?=x)' } }, '"a"', '1'],
+  [
+    { properties: { default: { $id: 'a', type: 'null' }, b: { $ref: 'a' } }, examples: [{ $ref: 'x' }] },
+    '{"b":null}',
+    '{"b":1}'
+  ],
+  [{ $schema: DRAFT_2020, anyOf: [{ properties: { a: true } }], unevaluatedProperties: false }, '{"a":1}', '{"b":1}'],
+  [{ $schema: DRAFT_2020, prefixItems: [true], contains: { const: 2 }, unevaluatedItems: false }, '[1,2]', '[1,2,3]'],
+  [
+    { $schema: DRAFT_2020, $dynamicAnchor: 'node', $ref: 'tree', required: ['a'], $defs: { tree } },
+    '{"a":1}',
+    '{"a":1,"next":{}}'
+  ]
+])('%j accepts %s and rejects %s', (schema, valid, invalid) => {
+  expect(problemOf(schema, valid)).toBeNull()
+  expect(problemOf(schema, invalid)).not.toBeNull()
+})
+
+test('a schema that no value could get through is rejected when it is registered', () => {
+  expect(() => problemOf({ allOf: [{ $ref: '#' }] }, '1')).toThrow('leads back to itself')
+})
+
+test('a wide schema validates, and exponential work ends at the limit', () => {
+  const properties = Object.fromEntries(Array.from({ length: 3000 }, (_, n) => [`f${n}`, { type: 'string' }]))
+  expect(problemOf({ properties }, '{}')).toBeNull()
+  expect(problemOf({ properties }, '{"f2999":1}')).toBe('f2999: must be string')
+  const twice = (n: number): object => ({ oneOf: [1, 2].map(() => ({ $ref: `#/definitions/${n + 1}` })) })
+  const definitions = Object.fromEntries(Array.from({ length: 41 }, (_, n) => [n, n === 40 ? {} : twice(n)]))
+  expect(problemOf({ definitions, $ref: '#/definitions/0' }, '1')).toMatch(/^validation needs more than/)
+})

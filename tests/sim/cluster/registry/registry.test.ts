@@ -1,0 +1,32 @@
+import { createRequire } from 'node:module'
+import { expect, test } from 'vitest'
+import { withSimCluster } from '../scripted.ts'
+import { ask, schemaNamed, schemasLeader } from './client.ts'
+import type * as simulation from './simulate-registry.ts'
+
+// Loaded by Node, as in scripted.ts.
+const { simulateRegistry } = createRequire(import.meta.url)('./simulate-registry.ts') as typeof simulation
+
+test('a registration that timed out keeps its id from the next one', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const register = (broker: number, name: string): ReturnType<typeof ask> =>
+      ask(cluster, broker, `POST /subjects/${name}/versions`, schemaNamed(name))
+    await register(1, 'First')
+    await cluster.healed()
+    const leader = schemasLeader(cluster)
+    for (const id of cluster.ids) if (id !== leader) cluster.pause(id)
+    expect((await register(leader, 'Orders')).status).not.toBe(200)
+    const pending = register(leader, 'Payments')
+    await cluster.sleep(500)
+    cluster.start(...cluster.ids)
+    let answer = await pending
+    await cluster.healed()
+    if (answer.status !== 200) answer = await register(leader, 'Payments')
+    expect((await ask(cluster, leader, `GET /schemas/ids/${answer.body.id}`)).body.schema).toBe(schemaNamed('Payments'))
+  }))
+
+test.each([1, 2])('leader changes under concurrent registration, seed %i', async seed => {
+  const { violation, lines, counts } = await simulateRegistry({ seed, linesMax: 60 })
+  expect(violation, lines.join('\n')).toBeNull()
+  expect(counts.get('leader changes')).toBeGreaterThan(0)
+})
