@@ -7,11 +7,12 @@ import {
   exportMetadataApi,
   type Input
 } from '@streambus/protocol'
+import { isShownSetting } from '../config/describe.ts'
 import type { ConfigValues } from '../config/schema.ts'
 import { superUsersOf } from '../config/settings/access.ts'
 import { topicSettings } from '../config/topic.ts'
 import type { MetadataImage } from '../controller/image.ts'
-import { RecordCodec } from '../controller/records.ts'
+import { type MetadataRecord, RecordCodec } from '../controller/records.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import type { Handler } from './handler.ts'
 
@@ -37,12 +38,12 @@ export function exportMetadataHandler({
       if (!access.isAllowed('CLUSTER_ACTION', 'CLUSTER', CLUSTER_NAME)) {
         return refusal('CLUSTER_AUTHORIZATION_FAILED', 'a backup needs ClusterAction on the cluster')
       }
+      if (!(await isUpToDate())) return refusal('NOT_CONTROLLER', 'the metadata quorum has no leader')
       // No other API discloses credentials, so "no authorizer" does not open this one to every user.
       const superUsers = superUsersOf(settings()['super.users'])
-      if (!hasAuthorizer && superUsers.size > 0 && !superUsers.has(session.principal)) {
+      if (!hasAuthorizer && !superUsers.has(session.principal) && (superUsers.size > 0 || hasSecrets(image))) {
         return refusal('CLUSTER_AUTHORIZATION_FAILED', 'without an authorizer, a backup needs one of super.users')
       }
-      if (!(await isUpToDate())) return refusal('NOT_CONTROLLER', 'the metadata quorum has no leader')
       const values = settings()
       const topics = Array.from(image.topics(), ({ name, id: topicId, configs, partitions }) => {
         const { isCompacted, log } = topicSettings(configs, values)
@@ -60,6 +61,13 @@ export function exportMetadataHandler({
       }
     }
   }
+}
+
+function hasSecrets(image: MetadataImage): boolean {
+  const isSecret = (record: MetadataRecord): boolean =>
+    record.type === 'scram-user' ||
+    (record.type === 'config' && record.resource === 'broker' && !isShownSetting(record.key))
+  return image.records().some(isSecret)
 }
 
 function refusal(error: ErrorName, errorMessage: string): Input<ExportMetadataResponse> {
