@@ -139,7 +139,9 @@ export class Leadership {
       // Written by an earlier leader, and nobody waits for it here.
       log.requestSync()
       this.replica.limitPurgedOffset(Math.max(this.#startOffset, this.replica.highWatermark))
-    } else return
+    } else if (this.isEndKnown) return
+    // A follower that has become the only replica commits the records that it had not seen committed.
+    else this.replica.log.requestSync()
     this.#inSyncChanged()
   }
 
