@@ -312,10 +312,21 @@ export class Replica {
    * disk. `nowMs` is that of the retention clock, not of the wall clock. Throws DiskError.
    */
   *retain(nowMs: number): Generator<void, void> {
-    while (!this.directory.isStalled && this.log.retainStep(nowMs, this.highWatermark)) yield
+    while (!this.directory.isStalled && this.#retainStep(nowMs)) yield
     if (this.directory.isStalled) return
     this.log.maybeRoll(nowMs)
     this.log.expireProducers(nowMs)
+  }
+
+  /** Retention is the first to read a segment whose index is missing, and may find it corrupt. */
+  #retainStep(nowMs: number): boolean {
+    try {
+      return this.log.retainStep(nowMs, this.highWatermark)
+    } catch (error) {
+      if (!(error instanceof LogCorrupt)) throw error
+      if (!this.isAlone) this.damaged(error, this.log.logEndOffset)
+      return false
+    }
   }
 
   /**
