@@ -59,6 +59,8 @@ export class LogCleaner {
   readonly #options: LogCleanerOptions
   /** Not tried again: what stopped them would stop them again. */
   readonly #uncleanable = new Set<Replica>()
+  /** Their last round could not advance, because a marker that it needs is not durable yet. Skipped until a backoff. */
+  readonly #blocked = new Set<Replica>()
   #timer: Timer | null = null
   #running: Promise<void> | null = null
   #isStopped = false
@@ -91,6 +93,7 @@ export class LogCleaner {
 
   async #cleanAll(): Promise<void> {
     this.#forgetGone()
+    this.#blocked.clear()
     for (;;) {
       const candidate = this.#isStopped ? null : this.#dirtiest()
       if (candidate === null || !(await this.#clean(candidate))) return
@@ -111,7 +114,7 @@ export class LogCleaner {
     for (const home of this.#options.directories) {
       if (this.#options.isStalled(home) || this.#options.isFull(home)) continue
       for (const partition of this.#options.partitions.in(home)) {
-        const round = this.#roundOf(partition, home)
+        const round = this.#blocked.has(partition) ? null : this.#roundOf(partition, home)
         if (round === null) continue
         maxDirtyRatio = Math.max(maxDirtyRatio, round.plan.dirtyRatio)
         if (round.plan.isDue) backlogBytes += round.plan.dirtyBytes
@@ -167,6 +170,10 @@ export class LogCleaner {
       const { bytesPerSecond } = settings()
       const result = await runner.run({ input, bytesPerSecond, onGroup })
       if (result.outcome !== 'done' || !isWhole || isTruncated() || partition.isGone || this.#isStopped) return false
+      if (result.endOffset <= round.plan.firstDirtyOffset) {
+        this.#blocked.add(partition)
+        return true
+      }
       home.saveFirstDirtyOffset(partition.topic, partition.index, result.endOffset)
       probe.compacted(partition, result.stats, Math.max(0, before - log.sizeBytes))
       return true

@@ -319,3 +319,21 @@ test('the thread does what the event loop would do, reports errors as what they 
   expect((await slow).outcome).toBe('stopped')
   directory.remove()
 })
+
+test('a round that cannot advance is repeated after the backoff, not at once', async () => {
+  const plane = await openCompacted()
+  fill(plane)
+  await plane.settle()
+  const inline = inlineRunner(plane.disk, plane.clock)
+  let rounds = 0
+  const run: CompactionRunner['run'] = job => {
+    // As when the marker of the first dirty transaction is not durable. The tenth round ends a busy loop.
+    const upToOffset = ++rounds < 10 ? job.input.firstDirtyOffset : job.input.upToOffset
+    return inline.run({ ...job, input: { ...job.input, upToOffset } })
+  }
+  const { cleaner, seen, pass } = cleanerOf(plane, { runner: { run, stop() {} } })
+  cleaner.start()
+  await pass()
+  await pass()
+  expect({ rounds, compacted: seen.compacted }).toEqual({ rounds: 2, compacted: [] })
+})
