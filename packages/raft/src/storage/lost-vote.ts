@@ -15,7 +15,8 @@ export interface LostVoteOptions extends Pick<OpeningOptions, 'disk' | 'clock' |
 
 /**
  * `kept`: `DiskStorage.open` decides; that includes a single voter, which needs no vote. `lost`: the node is one of
- * several members and must not use its id again. `empty`: nothing is stored, so the node is new or has lost everything.
+ * several members and must not use its id again. `empty`: nothing readable is stored: the node is new or has lost both
+ * its vote and its log.
  */
 export type VoteStatus = 'kept' | 'lost' | 'empty'
 
@@ -37,8 +38,8 @@ export async function voteStatus(options: LostVoteOptions): Promise<VoteStatus> 
     if (voters.length === 0) return 'empty'
     return voters.length === 1 && isVoter({ voters, learners: [] }, identity.id) ? 'kept' : 'lost'
   } catch (error) {
-    if (error instanceof LogCorrupt) return 'kept'
-    throw error
+    if (!(error instanceof LogCorrupt)) throw error
+    return disk.exists(`${directory}/log.copy`) ? 'kept' : 'empty'
   }
 }
 
