@@ -48,6 +48,7 @@ export async function clusterLeave(call: Call<LeaveOptions>): Promise<number> {
       moved += plan.moves.length
       if (!isKnown || (await unregister(cluster, state, { id, isLast: round >= ROUNDS_MAX }))) {
         await untilOthersVote(call, cluster, id)
+        if (round < ROUNDS_MAX && isStillAssigned(await readClusterState(cluster), id)) continue
         return report(call, id, { moved, isOut: true })
       }
     }
@@ -81,6 +82,12 @@ async function planFor(
   const plan = await planMoves(cluster, state, { onto, down, isChosen, replicationFactor: null, isSpread: false })
   if (state.brokers.some(broker => broker.id === id && broker.isThere)) requireOthersLive(state, plan, id)
   return plan
+}
+
+/** A broker that is down can be unregistered with replicas that the plan has missed, such as those of a new topic. */
+function isStillAssigned({ partitions, moves }: ClusterState, id: number): boolean {
+  const leaving = new Set(moves.filter(({ removing }) => removing.includes(id)).map(nameOf))
+  return partitions.some(partition => partition.replicas.includes(id) && !leaving.has(nameOf(partition)))
 }
 
 function othersDown({ brokers }: ClusterState, id: number): ClusterState['brokers'] {
