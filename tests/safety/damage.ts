@@ -50,7 +50,7 @@ function classOf(name: string, directory: string | null, isDirectory: boolean): 
   if (directory === METADATA) return 'metadata'
   if (isDirectory) return 'partition'
   if (name.startsWith('.journal')) return 'journal'
-  if (name === 'meta.properties') return 'identity'
+  if (name.startsWith('meta.properties')) return 'identity'
   if (name === 'partition.metadata') return 'partition-id'
   return name.endsWith('.log') ? 'segment' : 'other'
 }

@@ -1,18 +1,21 @@
 // Runs the events of a timeline one by one until a script has ended, and lets all promises settle between two events.
 import { setImmediate } from 'node:timers'
 import type { Timeline } from '../timeline.ts'
-import { Violation } from '../violation.ts'
+import { holds, Violation } from '../violation.ts'
 
 /** Node drains its task queues after each immediate, so many of them can share one turn of its own event loop. */
 const EVENTS_PER_TURN = 256
 /** Of simulated time. A script that needs more is waiting for something that never happens. */
 const RUN_MS_MAX = 600_000
+/** More events in one millisecond are a busy loop. */
+const EVENTS_PER_MS_MAX = 50_000
 
 export class EventLoop {
   readonly #timeline: Timeline
   readonly #observers: (() => void)[] = []
   #failure: { readonly error: unknown } | null = null
   #isOver = false
+  #latest = { atMs: 0, eventCount: 0 }
   eventCount = 0
 
   constructor(timeline: Timeline) {
@@ -53,7 +56,9 @@ export class EventLoop {
     if (this.#isOver) return
     try {
       for (const observe of this.#observers) observe()
-      this.eventCount++
+      const { nowMs: atMs } = this.#timeline
+      if (atMs > this.#latest.atMs) this.#latest = { atMs, eventCount: this.eventCount }
+      holds(++this.eventCount < this.#latest.eventCount + EVENTS_PER_MS_MAX, 'BUSY_LOOP', () => 'time stands still')
       if (!this.#timeline.step(RUN_MS_MAX)) throw new Violation('NOT_HEALED', `the script hangs for ${RUN_MS_MAX} ms`)
     } catch (error) {
       this.fail(error)

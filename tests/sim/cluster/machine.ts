@@ -59,6 +59,8 @@ export class Machine {
   isLeaving = false
   /** When its last process exited; −1: none has. */
   exitedMs = -1
+  /** Its last process ended with a power loss. */
+  hasLostPower = false
 
   constructor(options: MachineOptions) {
     this.id = options.id
@@ -128,6 +130,7 @@ export class Machine {
     if (life === null) return
     this.#say(how === 'kill' ? 'is killed' : 'has no power')
     life.isOver = true
+    this.hasLostPower = how === 'power'
     this.exitedMs = this.#options.timeline.nowMs
     this.#life = null
     this.#broker = null

@@ -33,7 +33,9 @@ export function damageBroker(context: Context, id: number, voters: readonly numb
     // Without the only copy of the metadata or of an internal topic, nothing could be checked.
     if (sole.some(({ directory, ledger }) => ledger === undefined && destroys(target, directory))) return false
     if (target.class !== 'metadata' && target.class !== 'identity') return has('damage')
-    return has('metadata-damage') && !(isOnlyVoter && (target.isDirectory || target.class === 'identity'))
+    // The second copy of a single voter's log is not synced.
+    const hasOneCopy = target.isDirectory || (target.path.endsWith('.log') && cluster.machine(id).hasLostPower)
+    return has('metadata-damage') && !(isOnlyVoter && hasOneCopy)
   }
   const forfeited = new Set<PartitionLedger>()
   const damaged = new Set<string>()
@@ -85,7 +87,7 @@ function isOnlyCopy({ model }: Context, topic: TopicImage, partition: PartitionI
 
 /** Indexes, checkpoints and producer snapshots can be rebuilt from the segments. */
 function destroys(target: Target, directory: string): boolean {
-  if (target.class === 'journal' || target.class === 'identity') return true
+  if (target.class === 'journal' || target === WHOLE_DISK) return true
   return target.directory === directory && target.class !== 'other'
 }
 

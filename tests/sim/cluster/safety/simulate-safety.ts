@@ -50,9 +50,21 @@ export async function simulateSafety({ seed, linesMax = 0, without = [] }: Safet
     await cluster.run(() => new SafetyRun(context).play())
   } catch (error) {
     violation = error instanceof Violation ? error : new Violation('CRASH', String((error as Error).stack))
+    for (const line of replicaStates(cluster)) trace.add(line)
     trace.add(`VIOLATION ${violation.message}`)
   }
   return { seed, hash: trace.digest(), events: loop.eventCount, violation, lines: trace.lines(), counts }
+}
+
+/** For the trace of a seed that fails. */
+function* replicaStates({ machines }: SimCluster): Generator<string> {
+  for (const { id, running } of machines.values()) {
+    for (const { topic, index, log, lastStableOffset, highWatermark, isDamaged } of running?.partitions.all() ?? []) {
+      const offsets = `start=${log.logStartOffset} lso=${lastStableOffset} hw=${highWatermark}`
+      const ends = `durable=${log.durableEndOffset} end=${log.logEndOffset}`
+      yield `n${id} has ${topic.slice(0, 20)}-${index}: ${offsets} ${ends}${isDamaged ? ' damaged' : ''}`
+    }
+  }
 }
 
 class SafetyRun {

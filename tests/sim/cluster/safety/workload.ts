@@ -24,11 +24,17 @@ export class Workload {
   constructor(context: Context) {
     const { cluster, checks, count } = context
     this.#context = context
+    let lastError = ''
     this.#session = {
       ...cluster.session(),
       onAcknowledged(acknowledgement) {
         count('acknowledged')
         checks.acknowledged(acknowledgement)
+      },
+      onError(partition, error) {
+        const line = `Produce to ${labelOf(partition)} fails with ${error}`
+        if (line !== lastError) cluster.trace.add(line)
+        lastError = line
       }
     }
     this.#reader = cluster.session()

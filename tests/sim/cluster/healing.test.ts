@@ -1,0 +1,74 @@
+// Clusters that have to heal without an operator, in situations that the safety simulation reaches only by chance.
+import { expect, test } from 'vitest'
+import type { Configs } from '../../safety/admin.ts'
+import type { PartitionRef } from '../../safety/session.ts'
+import { withSimCluster } from './scripted.ts'
+import type { SimCluster } from './sim-cluster.ts'
+
+const FIRST_SEGMENT = '/data/orders-0/00000000000000000000'
+
+async function orders(cluster: SimCluster, replicas: readonly number[], configs: Configs = {}): Promise<PartitionRef> {
+  return { topic: await cluster.admin.createTopic({ name: 'orders', assignment: [replicas], configs }), index: 0 }
+}
+
+async function valuesOf(cluster: SimCluster, partition: PartitionRef, id?: number): Promise<(string | null)[]> {
+  return (await cluster.read(partition, id)).records.map(({ value }) => value)
+}
+
+test('a follower that becomes the only replica commits its tail without a further write', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const partition = await orders(cluster, [2, 3])
+    await cluster.produce(partition, ['a'])
+    // Before the follower learns the high watermark.
+    cluster.pause(2)
+    await cluster.admin.reassign(partition, [3])
+    cluster.start(2)
+    await cluster.healed()
+    expect(await valuesOf(cluster, partition)).toEqual(['a'])
+  }))
+
+test('a corrupt segment that retention reads first does not crash the broker', () =>
+  withSimCluster({ brokers: 1, settings: { 'log.retention.check.interval.ms': '100' } }, async cluster => {
+    const partition = await orders(cluster, [1], { 'segment.bytes': '1024' })
+    for (const value of 'abcd') await cluster.produce(partition, [value.repeat(400)])
+    await cluster.stop('graceful', 1)
+    cluster.damage(1, { kind: 'delete', path: `${FIRST_SEGMENT}.txnindex` })
+    cluster.damage(1, { kind: 'truncate', path: `${FIRST_SEGMENT}.log`, sizeBytes: 600 })
+    cluster.start(1)
+    await cluster.sleep(1_000)
+    expect(await cluster.produce(partition, ['e'])).toBe(4)
+  }))
+
+test('the copy of meta.properties survives a power loss after the first start', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    await cluster.stop('kill', 2)
+    cluster.machine(2).disk.crash()
+    cluster.damage(2, { kind: 'empty', path: '/data/meta.properties' })
+    cluster.start(2)
+    await cluster.healed()
+  }))
+
+test('a voter that has lost both its vote and its metadata log rejoins with its partitions', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const partition = await orders(cluster, [2])
+    await cluster.produce(partition, ['a'])
+    await cluster.stop('kill', 2)
+    cluster.damage(2, { kind: 'delete', path: '/data/__cluster_metadata/log' })
+    cluster.damage(2, { kind: 'flip', path: '/data/__cluster_metadata/vote', position: 50, bit: 1 })
+    cluster.start(2)
+    await cluster.healed()
+    expect(await valuesOf(cluster, partition)).toEqual(['a'])
+  }))
+
+test('`cluster leave` of a broker that is down also moves replicas that it was assigned meanwhile', () =>
+  withSimCluster({ brokers: 4 }, async cluster => {
+    await orders(cluster, [4, 1])
+    await cluster.stop('graceful', 4)
+    const left = cluster.leave(4)
+    await cluster.until(() =>
+      cluster.image.topicByName('orders')?.partitions[0]?.replicas[0] === 4 ? 'no plan' : null
+    )
+    const late = { topic: await cluster.admin.createTopic({ name: 'late', assignment: [[1, 4]] }), index: 0 }
+    expect(await left).toBe(true)
+    expect(cluster.partition(late)?.replicas).not.toContain(4)
+  }))
