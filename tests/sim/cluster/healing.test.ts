@@ -72,3 +72,15 @@ test('`cluster leave` of a broker that is down also moves replicas that it was a
     expect(await left).toBe(true)
     expect(cluster.partition(late)?.replicas).not.toContain(4)
   }))
+
+test('a broker that is unregistered during its startup exits', () =>
+  withSimCluster({ brokers: 4, diskMsMax: 20 }, async cluster => {
+    await cluster.stop('kill', 4)
+    const { epoch } = cluster.image.brokers.get(4)!
+    cluster.machine(4).isLeaving = true
+    cluster.start(4)
+    while (cluster.image.brokers.get(4)?.epoch === epoch) await cluster.sleep(1)
+    expect(await cluster.admin.unregister(4)).toBe('NONE')
+    await cluster.forget(4)
+    await cluster.healed()
+  }))

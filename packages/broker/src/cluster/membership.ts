@@ -322,15 +322,18 @@ export class Membership {
   async ready(): Promise<void> {
     const { store, nodeId } = this.#options
     await this.#sayReady()
-    store.onImage((_changed, image) => {
-      const broker = image.brokers.get(nodeId)
+    const checkRegistration = (): null => {
+      const broker = store.image.brokers.get(nodeId)
       // Others may have taken it for dead, and it was only slow.
       if (broker?.isFenced === true) void this.#sayReady()
       const hadLeft = this.#hasLeft
       this.#hasLeft = broker === undefined
       if (this.#hasLeft && !hadLeft) void this.#leave()
       return null
-    })
+    }
+    store.onImage(checkRegistration)
+    // The broker may have been unregistered during its startup.
+    checkRegistration()
   }
 
   /** Others may need its vote until they have taken it away: nobody could lead the metadata any more. */
