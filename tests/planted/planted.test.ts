@@ -38,7 +38,7 @@ test('ids and names are unique', () => {
 
 test('every bug has its test, and every such test its bug', () => {
   for (const path of new Set(BUGS.map(bug => dirname(bug.test)))) {
-    for (const name of readdirSync(join(ROOT, path))) {
+    for (const name of readdirSync(join(ROOT, path)).filter(each => each.endsWith('.ts'))) {
       const file = `${path}/${name}`
       const wanted = BUGS.filter(bug => bug.test === file).map(titleOf)
       expect([file, ...titlesIn(file).sort()]).toEqual([file, ...wanted.sort()])
