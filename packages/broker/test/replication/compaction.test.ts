@@ -245,6 +245,14 @@ test('a leader withholds a corrupt batch while an eligible replica has it', asyn
   expect(() => leadership.read(read, 'uncommitted')).toThrow('is corrupt')
 })
 
+test('compaction does not copy a batch whose base offset, which no CRC covers, is corrupt', async () => {
+  const partition = new CompactedPartition()
+  for (const key of 'abcdef') await partition.write(key, 'value')
+  partition.restart(1, ({ disk }) => disk.open(`${DIRECTORY}/${'0'.repeat(20)}.log`).write([Buffer.of(64)], 7))
+  await partition.compact(1)
+  expect([partition.events, partition.node(1).firstDirtyOffset]).toEqual([['compaction failed 1'], -1])
+})
+
 const BROKER = fc.constantFrom(...BROKERS)
 const WRITE = fc.record({ key: fc.constantFrom('a', 'b', 'c'), isTombstone: fc.boolean() })
 const STEP = fc.oneof(

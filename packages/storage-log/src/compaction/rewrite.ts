@@ -1,5 +1,6 @@
 // Merges neighbouring segments into one compacted `.cleaned` segment.
 import type { Disk } from '@streambus/base'
+import { LogCorrupt } from '../errors.ts'
 import { logFileName } from '../file-names.ts'
 import { StoredBatch } from '../segment/stored-batch.ts'
 import type { BatchFilter } from './batch-filter.ts'
@@ -79,7 +80,16 @@ function copySegments(group: readonly SegmentFacts[], cleaned: CleanedSegment, o
       const file = options.disk.open(path, { readOnly: true })
       try {
         options.reader.begin(file, segment.sizeBytes)
-        while (options.reader.next()) if (!copyBatch(cleaned, options)) isChanged = true
+        const { batch } = options.reader
+        for (let position = 0, nextOffset = segment.baseOffset; options.reader.next(); position += batch.sizeBytes) {
+          // The CRC does not cover the base offset, and reads trust a segment that compaction has just written.
+          if (batch.baseOffset < nextOffset || batch.lastOffset >= segment.endOffset) {
+            const reason = `a batch cannot have offset ${batch.baseOffset} here`
+            throw new LogCorrupt({ path, position, reason, quarantined: null })
+          }
+          nextOffset = batch.lastOffset + 1
+          if (!copyBatch(cleaned, options)) isChanged = true
+        }
       } finally {
         file.close()
       }
