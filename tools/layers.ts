@@ -21,6 +21,8 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'base',
     // Loaded by brokers that prove to each other who they are.
     'base/certificates',
+    // Loaded by the first listener with TLS.
+    'base/keystore',
     'base/node',
     // Its pages are loaded by the first browser; the history is kept from the start.
     'console',
@@ -47,6 +49,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   cli: [
     'base',
     'base/certificates',
+    'base/keystore',
     'base/node',
     'broker',
     // Decides as a broker does, for `acl test`.
@@ -152,11 +155,11 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   // Access rules are metadata.
   controller: ['inter-broker', 'protocol', 'protocol/records', 'raft/embedded', 'security', 'storage-log'],
   'inter-broker': [],
-  security: [],
+  security: ['base/certificates', 'base/keystore'],
   // A topic's settings become a log's configuration; rules about certificates are checked with the others.
   config: ['protocol/records', 'security', 'storage-log'],
   // The log's interface and the read-only view of the broker; never what binds metrics.
-  admin: ['coordinator', 'observability', 'metrics'],
+  admin: ['coordinator', 'observability', 'metrics', 'security'],
   observability: [
     'compaction',
     'controller',
@@ -262,6 +265,7 @@ const LIBRARIES: Readonly<Record<string, readonly string[]>> = {
     'packages/raft/src/transport/',
     'packages/console/src/records/'
   ],
+  'node-forge': ['packages/base/src/node/keystore/', 'tests/security/'],
   jose: ['packages/broker/', 'tests/compat/'],
   '@bufbuild/protobuf': ['packages/schema-registry/'],
   ajv: ['packages/schema-registry/'],

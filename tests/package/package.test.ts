@@ -8,6 +8,9 @@ import { gunzipSync } from 'node:zlib'
 import { type TempDir, tempDir } from '@streambus/testkit'
 import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { encodeStore } from '../security/keystores.ts'
+import { checkedPorts, LOCAL_DEFAULTS } from '../security/listed-ports.ts'
+import { issue } from '../security/pki.ts'
 import { writeExamples } from './examples.ts'
 import { createProject, type Project, pack, run, throughCommand } from './project.ts'
 
@@ -44,6 +47,19 @@ test('the installed command starts a broker, which gives back what it was sent',
   const lines = fc.sample(text, { seed, numRuns: 50 })
   expect(await throughCommand(project, lines), `SEED=${seed}`).toEqual(lines)
 })
+
+test.skipIf(process.platform !== 'linux')(
+  'the installed broker reads PKCS12, and lists the ports that it has open',
+  async () => {
+    const { key, certificate } = issue('broker', null)
+    const keystore = path.join(directory.path, 'broker.p12')
+    fs.writeFileSync(keystore, encodeStore({ type: 'PKCS12', password: 'changeit', key, chain: [certificate] }))
+    const tls = `ssl.keystore.location: ${keystore}\nssl.keystore.password: changeit\n`
+    const defaults = LOCAL_DEFAULTS.replace('schema.registry.listener: ', '$&https://') + tls
+    const command = path.join(directory.path, 'node_modules/streambus/dist/cli/bin/streambus.js')
+    expect(await checkedPorts(command, defaults, false)).toContain('SCHEMA_REGISTRY: TLS, none')
+  }
+)
 
 test('a start that traces says what to install', () => {
   const start = ['node_modules/streambus/dist/cli/bin/streambus.js', 'start', '--listeners', 'PLAINTEXT://127.0.0.1:0']

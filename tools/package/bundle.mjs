@@ -9,7 +9,8 @@ const PACKAGES = fileURLToPath(new URL('../../packages/', import.meta.url))
  * Libraries that dist has inside, as far as they are used: the script of msgpackr's native part would run wherever it is
  * installed, every start loads commander and pino, and the others are mostly files that nobody needs.
  */
-export const CARRIED = /^(commander|pino|msgpackr|ajv|ajv-draft-04|yaml|preact|@preact\/signals|htm|uplot)(\/|$)/
+export const CARRIED =
+  /^(commander|pino|msgpackr|ajv|ajv-draft-04|node-forge|yaml|preact|@preact\/signals|htm|uplot)(\/|$)/
 
 const OURS = /^(@streambus\/|[./])/
 

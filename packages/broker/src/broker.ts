@@ -51,6 +51,7 @@ import { RepeatedLines } from './observability/repeated-lines.ts'
 import { TopicLines } from './observability/topic-lines.ts'
 import { type RequestWatch, watchRequests } from './observability/watch-requests.ts'
 import { type ClaimedDirectories, claimLogDirs, markAsLeft } from './open-directories.ts'
+import { announcePorts } from './open-ports.ts'
 import { DiskWatch } from './partition/disk-watch.ts'
 import { inTurns } from './partition/in-turns.ts'
 import { ParkedFetches } from './partition/parked-fetches.ts'
@@ -63,6 +64,7 @@ import type { Running } from './running.ts'
 import { Quotas } from './security/quota/quotas.ts'
 import { goOnUnless, StartCancelled, stepsUnless } from './start-cancelled.ts'
 import { listenInstead } from './taken-port.ts'
+import { tlsChangeProblem } from './tls-change-check.ts'
 
 /** Idle buffers kept for reuse by sockets and by fetches. */
 const IDLE_BUFFER_BYTES_MAX = 16 * 1024 * 1024
@@ -130,6 +132,7 @@ export class Broker {
   #requests: RequestWatch | null = null
   readonly #audit: LiveAudit
   #doors: LiveDoors | null = null
+  #ports: ReturnType<typeof announcePorts> = () => []
   readonly #openFiles = new OpenFiles(segmentFilesThatFit(openFilesMax()))
   readonly #instruments: Instruments
   readonly schemas: LiveSchemas
@@ -228,6 +231,7 @@ export class Broker {
       await running.peers?.ready(connectionsOf(this.#listeners))
       this.#view.setStatus('running')
       const logDirs = this.#view.logDirectories().map(({ path, isNew = false }) => ({ path, isNew }))
+      this.#ports = announcePorts(this.#options, { kafka, admin, schemaRegistry }, running)
       const addresses = { kafka: kafka.map(addressText), admin: admin === null ? null : addressText(admin) }
       this.#lifecycle.started({ ...addresses, logDirs: logDirs.map(({ path }) => path) })
       const isRunning = (): boolean => this.#view.status() === 'running'
@@ -280,6 +284,7 @@ export class Broker {
       ...this.#options,
       settings: () => this.#settings,
       view: this.#view,
+      ports: () => this.#ports(),
       health: this.#health,
       metrics: this.metrics,
       repeated: this.#repeated,
@@ -510,6 +515,7 @@ export class Broker {
     const accessOf = liveAccess({ config, metrics, audit, ...reports })
     const registry = createRegistry({
       hasAuthorizer: accessOf !== null,
+      localProblem: change => tlsChangeProblem({ ...this.#options, configs, image: controller.image }, change),
       nodeId: values['node.id'],
       configs,
       controller,
@@ -553,7 +559,9 @@ export class Broker {
         log.error('a request handler failed', { event: 'handler_failed', ...who, err: error as Error })
       }
     })
-    const doors = await this.#openDoors(controller)
+    const doors = new LiveDoors({ ...this.#options, controller, metrics, repeated: this.#repeated })
+    this.#doors = doors
+    await doors.open()
     this.#listeners = liveListeners({
       ...this.#options,
       repeated: this.#repeated,
@@ -566,14 +574,6 @@ export class Broker {
     })
     const bound = await Promise.all(this.#listeners.map(({ listener }) => listenInstead(() => listener.start(), clock)))
     return bound.slice(0, config.listeners.length)
-  }
-
-  async #openDoors(controller: Commands): Promise<LiveDoors> {
-    const { metrics } = this
-    const settings = (): ConfigValues => this.#settings
-    this.#doors = new LiveDoors({ ...this.#options, controller, settings, metrics, repeated: this.#repeated })
-    await this.#doors.open()
-    return this.#doors
   }
 
   /** Resolves with what kept a log from being closed clean. */

@@ -31,21 +31,21 @@ export function authorizerOf(values: ConfigValues, rules: RuleSet): Authorizer |
 }
 
 /** What clients may do; null: everybody may do everything. */
-export function liveAccess({
-  config,
-  metrics,
-  audit,
-  ...reports
-}: LiveAccessOptions): ((session: Session) => Access) | null {
-  for (const gap of accessGaps(config, reports.image)) reports.log.warn(gap, { event: 'access_open' })
-  const authorizer = authorizerOf(config.values, reports.image.acls)
-  if (authorizer === null) return null
+export function liveAccess(options: LiveAccessOptions): ((session: Session) => Access) | null {
+  const { config, image, log } = options
+  for (const gap of accessGaps(config, image)) log.warn(gap, { event: 'access_open' })
+  const authorizer = authorizerOf(config.values, image.acls)
+  return authorizer === null ? null : accessBy(authorizer, accessProbe(options))
+}
+
+/** Reports decisions to the metrics, the log and the audit log. */
+export function accessProbe({ metrics, audit, ...reports }: Omit<LiveAccessOptions, 'config'>): AccessProbe {
   const probe = bindAuthorization(metrics, reports)
-  if (audit === null) return accessBy(authorizer, probe)
-  return accessBy(authorizer, {
+  if (audit === null) return probe
+  return {
     decided(judgement) {
       probe.decided(judgement)
       audit.decided(judgement)
     }
-  })
+  }
 }

@@ -5,20 +5,19 @@ import type { Health } from './admin/health.ts'
 import type { AdminResponse } from './admin/route.ts'
 import { adminRoutes } from './admin/routes/index.ts'
 import { AdminServer } from './admin/server.ts'
-import { Tokens } from './admin/tokens.ts'
-import { AdminUsers, isOpenPath, type Role } from './admin/users.ts'
+import type { Tokens } from './admin/tokens.ts'
+import { isOpenPath } from './admin/users.ts'
 import { type Address, isLoopback } from './config/listeners.ts'
 import type { Config, HttpAddress } from './config/load.ts'
 import type { ConfigValues } from './config/schema.ts'
-import { ADMIN_TOKEN } from './config/settings/admin.ts'
 import { LiveConsole, type RunningParts } from './live-console.ts'
+import { httpSecurity } from './live-http-access.ts'
 import { httpsOf } from './live-https.ts'
 import type { LiveSchemas } from './live-schemas.ts'
 import type { AuditEvents } from './observability/audit-events.ts'
-import type { BrokerView } from './observability/broker-view.ts'
+import type { BrokerView, OpenPort } from './observability/broker-view.ts'
 import type { Log, LogControl } from './observability/log.ts'
 import type { RepeatedLines } from './observability/repeated-lines.ts'
-import { checkPassword } from './security/sasl/credentials.ts'
 
 export interface LiveAdminOptions {
   readonly config: Config
@@ -32,6 +31,7 @@ export interface LiveAdminOptions {
   readonly repeated: RepeatedLines
   readonly audit: AuditEvents | null
   readonly view: BrokerView
+  readonly ports: () => readonly OpenPort[]
   readonly health: Health
   readonly metrics: BrokerMetrics
   readonly schemas: Pick<LiveSchemas, 'mounted' | 'recordReader' | 'catalogue'>
@@ -44,8 +44,7 @@ export interface LiveAdminOptions {
 /** The admin port of a broker. Rejects with a sentence for the operator: about the file of tokens, or a certificate. */
 export async function liveAdmin(address: HttpAddress, options: LiveAdminOptions): Promise<AdminServer> {
   const log = options.log.named('admin')
-  const tokens = openTokens(options, log)
-  const users = usersOf(options)
+  const { tokens, users, accessOf } = httpSecurity('ADMIN', options)
   if (!isLoopback(address.host) && users === null) warnOfOpenAddress(address, tokens, log)
   const heapSnapshotBytesMax = (): number => options.settings()['admin.heap.snapshot.max.bytes']
   const webConsole = new LiveConsole(options)
@@ -53,42 +52,13 @@ export async function liveAdmin(address: HttpAddress, options: LiveAdminOptions)
   const routes = adminRoutes({ ...options, log, heapSnapshotBytesMax, page })
   const mounted = [options.schemas.mounted, webConsole.mounted]
   const isMetricsOpen = options.config.values['admin.metrics.open']
-  const tls = address.isTls
-    ? await httpsOf('ADMIN', { ...options, isOpen: path => isOpenPath(path, isMetricsOpen) })
-    : null
-  return new AdminServer({ ...address, ...options, log, tokens, users, routes, mounted, tls })
-}
-
-/** Null: nobody has to log in. They have the passwords that they have for listeners with SASL. */
-function usersOf({ config, clock, running }: LiveAdminOptions): AdminUsers | null {
-  const listed = config.values['admin.users'].map(each => each.split(':') as [string, Role])
-  if (listed.length === 0) return null
-  const check = async (user: string, password: string): Promise<boolean | null> => {
-    const image = running()?.controller.image
-    return image === undefined ? null : checkPassword(user, password, { listed: new Map(), scram: image.scramUsers })
-  }
-  return new AdminUsers({ roles: new Map(listed), check, clock, isMetricsOpen: config.values['admin.metrics.open'] })
+  const isOpen = (path: string): boolean => isOpenPath(path, isMetricsOpen)
+  const tls = address.isTls ? await httpsOf('ADMIN', { ...options, isOpen }) : null
+  return new AdminServer({ ...address, ...options, log, tokens, users, accessOf, isOpen, routes, mounted, tls })
 }
 
 function warnOfOpenAddress({ host }: Address, tokens: Tokens, log: Log): void {
   const levels = tokens.isConfigured ? '' : ', and change log levels: set admin.tokens'
   const message = `admin.listener is bound to ${host || 'all addresses'}: whoever reaches it can see topics, groups and metrics${levels}`
   log.warn(message, { event: 'open_listener', host })
-}
-
-function openTokens({ config, disk, clock, repeated }: LiveAdminOptions, log: Log): Tokens {
-  const { 'admin.tokens': listed, 'admin.tokens.file': file } = config.values
-  const fields = { event: 'admin_tokens_lost' }
-  const onProblem = (message: string): void => {
-    repeated.remind('admin-tokens', {
-      log,
-      level: 'error',
-      message: `${message}; none of its tokens is accepted`,
-      fields
-    })
-  }
-  const tokens = new Tokens({ listed, filePath: file || null, format: ADMIN_TOKEN, disk, clock, onProblem })
-  const problem = tokens.problem()
-  if (problem !== null) throw new Error(problem)
-  return tokens
 }

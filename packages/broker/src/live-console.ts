@@ -1,14 +1,15 @@
 // Connects the web console to the running broker, and keeps the history that its graphs show.
 import type { Clock, Timer } from '@streambus/base'
-import type { ConsoleAnswer, ConsoleApi, Totals } from '@streambus/console'
+import type { ConsoleAnswer, ConsoleApi, ConsoleSources, Totals } from '@streambus/console'
 import { GROUPS_SAMPLE_MS, History, quantileBetween, SAMPLE_MS, type Sample } from '@streambus/console/history'
 import type { BrokerMetrics, Histogram } from '@streambus/metrics'
 import type { CheckReport, Health } from './admin/health.ts'
-import type { MountedApi } from './admin/mounted.ts'
+import type { MountedApi, MountedRequest } from './admin/mounted.ts'
 import type { Config } from './config/load.ts'
 import { consoleAccess } from './console-access.ts'
 import { ConsoleLogs } from './console-logs.ts'
 import { commitOffsets } from './console-offsets.ts'
+import { restrictedSources } from './console-rights.ts'
 import { abortTransaction } from './console-transactions.ts'
 import type { Commands } from './controller/controller.ts'
 import type { Groups } from './coordinator/group/groups.ts'
@@ -20,6 +21,7 @@ import type { AuditEvents } from './observability/audit-events.ts'
 import type { BrokerView } from './observability/broker-view.ts'
 import { clientText, type Log } from './observability/log.ts'
 import type { PartitionSet } from './partition/partition-set.ts'
+import type { HttpAccess } from './security/acl/http-access.ts'
 
 const BODY_BYTES_MAX = 2 * 1024 * 1024
 /** Health checks write to the disk: pages that ask more often get what was found last. */
@@ -54,6 +56,8 @@ export class LiveConsole {
   readonly #produce: LatencyWindow
   readonly #fetch: LatencyWindow
   #api: Promise<ConsoleApi> | null = null
+  /** One for each caller, because it remembers the topic rates that it has shown. */
+  readonly #restricted = new WeakMap<HttpAccess, ConsoleApi>()
   #timer: Timer
   #catalogue: ConfigCatalogue | null = null
   #last: Totals | null = null
@@ -69,7 +73,7 @@ export class LiveConsole {
     this.mounted = {
       bodyBytesMax: BODY_BYTES_MAX,
       owns: path => path.startsWith('/console/'),
-      handle: async request => (await this.#load()).handle(request),
+      handle: async request => (await this.#apiFor(request)).handle(request),
       refuse: (status, message) => {
         const text = JSON.stringify({ message })
         return { status, contentType: 'application/json; charset=utf-8', text, route: '/console/' }
@@ -91,15 +95,28 @@ export class LiveConsole {
   }
 
   #load(): Promise<ConsoleApi> {
-    this.#api ??= this.#create()
+    this.#api ??= this.#create(this.#sources())
     return this.#api
   }
 
-  async #create(): Promise<ConsoleApi> {
+  async #apiFor({ access, path }: MountedRequest): Promise<ConsoleApi> {
+    if (access === undefined || !path.startsWith('/console/api/')) return this.#load()
+    const api =
+      this.#restricted.get(access) ??
+      (await this.#create(restrictedSources(this.#sources(), this.#options.view, access)))
+    this.#restricted.set(access, api)
+    return api
+  }
+
+  async #create(sources: ConsoleSources): Promise<ConsoleApi> {
+    const { ConsoleApi: Api } = await import('@streambus/console')
+    return new Api(sources)
+  }
+
+  #sources(): ConsoleSources {
     const { view, metrics, clock } = this.#options
     const log = this.#options.log.named('admin.console')
-    const { ConsoleApi: Api } = await import('@streambus/console')
-    return new Api({
+    return {
       facts: view,
       history: this.#history,
       totals: () => this.#totals(),
@@ -122,13 +139,14 @@ export class LiveConsole {
         log.info(`${what} in the console`, { event: 'console_change', ...fields })
         this.#options.audit?.consoleChanged(what, fields)
       },
+      recordsRead: (caller, topic) => this.#options.audit?.consoleRead(caller, topic),
       access: () => {
         const image = this.#options.running()?.controller.image
         return image === undefined ? null : consoleAccess(this.#options.config.values, image)
       },
       topicSettings: (own, name) =>
         this.#configs()?.describeTopic(own, this.#options.running()?.controller.image.topicByName(name)) ?? []
-    })
+    }
   }
 
   #configs(): ConfigCatalogue | null {

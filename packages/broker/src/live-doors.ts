@@ -2,7 +2,7 @@
 import type { Disk } from '@streambus/base'
 import type { ListenerAddress, Protocol } from './config/listeners.ts'
 import type { Commands } from './controller/controller.ts'
-import { LiveCertificate, type LiveCertificateOptions, settingsOf } from './live-certificate.ts'
+import { LiveCertificate, type LiveCertificateOptions } from './live-certificate.ts'
 import type { Authenticate } from './live-sasl.ts'
 import type { Door } from './net/door.ts'
 import type { AuditEvents } from './observability/audit-events.ts'
@@ -26,12 +26,11 @@ export class LiveDoors {
 
   /** Rejects with a sentence for the operator. For listeners that need neither nothing is loaded. */
   async open(): Promise<void> {
-    const { config, disk, controller } = this.#options
+    const { config, controller } = this.#options
+    if (config.values['scram.users.file'] !== '') await (await import('./seed-users.ts')).seedUsers(this.#options)
     for (const { name } of this.#listeners(protocol => protocol.startsWith('SASL_'))) {
-      const { addFirstUsers, liveSasl } = await import('./live-sasl.ts')
-      await addFirstUsers(config.values['scram.users.file'], disk, controller)
-      const settings = settingsOf(name, this.#options)
-      this.#authenticates.set(name, await liveSasl(name, settings, { ...this.#options, image: controller.image }))
+      const { liveSasl } = await import('./live-sasl.ts')
+      this.#authenticates.set(name, await liveSasl(name, { ...this.#options, image: controller.image }))
     }
     for (const { name } of this.#listeners(protocol => protocol.endsWith('SSL'))) {
       this.#certificates.set(name, await LiveCertificate.open(name, this.#options))

@@ -5,15 +5,14 @@ import { errorByCode } from '@streambus/protocol'
 import { SCHEMAS_TOPIC } from '@streambus/schema-registry/log'
 import type { MountedApi } from './admin/mounted.ts'
 import { AdminServer, type BoundHttp } from './admin/server.ts'
-import { Tokens } from './admin/tokens.ts'
 import { isLoopback } from './config/listeners.ts'
 import type { Config } from './config/load.ts'
 import type { ConfigValues } from './config/schema.ts'
-import { ADMIN_TOKEN } from './config/settings/admin.ts'
 import type { Commands } from './controller/controller.ts'
 import { CoordinatorRefused } from './coordinator/runtime/coordinator-refused.ts'
 import type { OtherBrokers, Services } from './coordinator/runtime/other-brokers.ts'
 import type { RpcName } from './inter-broker/table.ts'
+import { httpSecurity } from './live-http-access.ts'
 import { httpsOf } from './live-https.ts'
 import type { AuditEvents } from './observability/audit-events.ts'
 import { bindSchemas, observeSchemas } from './observability/bind-schemas.ts'
@@ -29,6 +28,8 @@ import { SchemaTopic } from './schemas/topic-log.ts'
 import { RegistryWorker } from './schemas/worker-host.ts'
 
 const BODY_BYTES_MAX = 2 * 1024 * 1024
+/** A POST there finds the id of a schema, or tests its compatibility. */
+const LOOKUP_PATH = /^(\/contexts\/[^/]+)?\/(subjects\/[^/]+\/?|compatibility\/.+)$/
 
 export interface SchemaThreadOption {
   /** Whether the schema registry parses and compares schemas in a thread. Default: on the event loop. */
@@ -106,7 +107,9 @@ export class LiveSchemas {
     this.mounted = {
       bodyBytesMax: BODY_BYTES_MAX,
       owns: path => SchemaApi.owns(path),
-      handle: request => this.route.handle(request),
+      handle: ({ method, path, query, accept, body, access }) =>
+        this.route.handle({ method, path, query, accept, body, rights: access?.registryRights() }),
+      isLookup: path => LOOKUP_PATH.test(path),
       refuse: refusal,
       // The others that are sent with POST ask whether a schema is there, or would fit.
       isChange: (method, route) => method !== 'POST' || route === '/subjects/:subject/versions'
@@ -127,11 +130,10 @@ export class LiveSchemas {
 
   /** The port that it opened. Rejects with the system's error when one that was asked for is taken. */
   async start(): Promise<BoundHttp | null> {
-    const { config, disk, clock } = this.#options
+    const { config } = this.#options
     const address = config.schemaRegistryListener
     if (address === null) return null
-    // Whoever reaches the listeners of Kafka clients may write records without a token; schemas are no other thing.
-    const tokens = new Tokens({ listed: [], filePath: null, format: ADMIN_TOKEN, disk, clock, onProblem: () => {} })
+    const security = httpSecurity('SCHEMA_REGISTRY', this.#options)
     const mounted: MountedApi = { ...this.mounted, owns: () => true }
     // Whatever it serves may be secret: nothing is answered without TLS.
     const tls = address.isTls ? await httpsOf('SCHEMA_REGISTRY', { ...this.#options, isOpen: () => false }) : null
@@ -142,12 +144,12 @@ export class LiveSchemas {
       title: 'schema registry',
       routes: [],
       mounted: [mounted],
-      tokens,
+      ...security,
       tls
     })
     try {
       const bound = await this.#server.start()
-      if (!isLoopback(address.host)) this.#warnOfOpenAddress(address.host)
+      if (!isLoopback(address.host) && security.users === null) this.#warnOfOpenAddress(address.host)
       return bound
     } catch (error) {
       if (!address.isPreset) throw error

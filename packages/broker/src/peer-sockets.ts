@@ -17,13 +17,10 @@ export async function peerSockets(
   { disk, clock, onRefused }: PeerSocketsOptions
 ): Promise<Sockets> {
   const { plainSockets, tlsSockets } = await import('@streambus/raft/network')
-  const [authority, authorityKey] = ['cluster.ssl.ca.location', 'cluster.ssl.ca.key.location'] as const
-  if (values[authority] === '') return plainSockets()
+  if (values['cluster.ssl.ca.location'] === '') return plainSockets()
   const { peerCertificate, peerIdOf } = await import('@streambus/base/certificates')
-  const { readTlsFile } = await import('./security/tls/material.ts')
-  const [certificate = '', key = ''] = [authority, authorityKey].map(name =>
-    readTlsFile(disk, name, values[name]).toString()
-  )
+  const { readClusterCa } = await import('./security/tls/cluster-ca.ts')
+  const { certificate, key, chain } = readClusterCa(disk, values, clock.wallMs())
   let own: KeyAndCertificate | null = null
   const now = (): number => clock.wallMs()
   const isMember = (shown: Parameters<typeof peerIdOf>[0]): boolean =>
@@ -35,6 +32,6 @@ export async function peerSockets(
       hosts: [],
       nowMs: now()
     })
-    return { key: own.key, cert: own.certificate, ca: certificate, isMember }
+    return { key: own.key, cert: own.certificate, ca: chain, isMember }
   }, onRefused)
 }

@@ -1,8 +1,10 @@
 // Reads the settings of a client, as Kafka's tools and kcat have them, into what a connection needs.
 import fs from 'node:fs'
-import { readProperties } from '@streambus/broker/config'
+import { decodeText } from '@streambus/base'
+import type { Keystore } from '@streambus/base/keystore'
+import { parseJaas, readProperties } from '@streambus/broker/config'
 import type { ClientLogin, ClientSecurity, ClientTls } from '@streambus/wire-client'
-import { UsageError } from './usage-error.ts'
+import { parsePairs, UsageError } from './usage-error.ts'
 
 export interface ClientSettings {
   readonly security: ClientSecurity
@@ -17,17 +19,13 @@ type Get = (...names: readonly string[]) => string
 
 /**
  * `pairs` (`-X key=value`) win over the file. Names of Java's clients and of librdkafka are read; whatever says nothing
- * about security is left alone. Throws UsageError.
+ * about security is left alone. Rejects with UsageError.
  */
-export function readClientSettings(file: string | undefined, pairs: readonly string[]): ClientSettings {
+export async function readClientSettings(file: string | undefined, pairs: readonly string[]): Promise<ClientSettings> {
   const values = new Map<string, string>()
   const text = file === undefined ? '' : fileText('--command-config', file)
   for (const { name, text: value } of readProperties(file ?? '', text)) values.set(name, value)
-  for (const pair of pairs) {
-    const at = pair.indexOf('=')
-    if (at < 1) throw new UsageError(`-X ${pair}: must be key=value, such as security.protocol=SASL_SSL`)
-    values.set(pair.slice(0, at).trim(), pair.slice(at + 1))
-  }
+  for (const { name, value } of parsePairs(pairs, '-X')) values.set(name.trim(), value)
   const identification = values.get('ssl.endpoint.identification.algorithm')?.trim().toLowerCase()
   const get: Get = (...names) => names.map(name => values.get(name)?.trim() ?? '').find(value => value !== '') ?? ''
   const login = loginOf(get)
@@ -40,7 +38,7 @@ export function readClientSettings(file: string | undefined, pairs: readonly str
   }
   return {
     security: {
-      tls: protocol.endsWith('SSL') ? tlsOf(get, identification !== '' && identification !== 'none') : null,
+      tls: protocol.endsWith('SSL') ? await tlsOf(get, identification !== '' && identification !== 'none') : null,
       login: protocol.startsWith('SASL_') ? login : null
     },
     bootstrap: get('bootstrap.servers', 'metadata.broker.list') || null
@@ -58,60 +56,96 @@ function loginOf(get: Get): ClientLogin | null {
     if (token === '') throw new UsageError('sasl.mechanism=OAUTHBEARER needs a token: -X sasl.oauthbearer.token=…')
     return { mechanism, token }
   }
-  const jaas = get('sasl.jaas.config')
-  const username = get('sasl.username') || ofJaas(jaas, 'username')
-  const password = get('sasl.password') || ofJaas(jaas, 'password')
+  const jaas = jaasOptions(get('sasl.jaas.config'))
+  const username = get('sasl.username') || (jaas.get('username') ?? '')
+  const password = get('sasl.password') || (jaas.get('password') ?? '')
   if (username === '') throw new UsageError(`sasl.mechanism=${mechanism} needs sasl.username and sasl.password`)
   return { mechanism, username, password }
 }
 
-/** `username="alice"` in the line that Java's clients have. */
-function ofJaas(line: string, option: string): string {
-  const [, quoted, bare] = new RegExp(`\\s${option}=(?:"((?:\\\\.|[^"\\\\])*)"|([^\\s;"]+))`).exec(line) ?? []
-  return quoted?.replaceAll(/\\(.)/g, '$1') ?? bare ?? ''
+function jaasOptions(text: string): ReadonlyMap<string, string> {
+  if (text === '') return new Map()
+  const entry = parseJaas(text)
+  if ('problem' in entry) throw new UsageError(`sasl.jaas.config cannot be read: ${entry.problem}`)
+  return entry.options
 }
 
-function tlsOf(get: Get, checksHostName: boolean): ClientTls {
-  const ca = pemOf(get, ['ssl.ca.pem', 'ssl.truststore.certificates'], ['ssl.ca.location', 'ssl.truststore.location'])
-  const store = get('ssl.keystore.location')
-  const isPkcs12 = store !== '' && fileBytes('ssl.keystore.location', store)[0] === 0x30
-  const cert = pemOf(
-    get,
-    ['ssl.certificate.pem', 'ssl.keystore.certificate.chain'],
-    ['ssl.certificate.location', 'ssl.keystore.location']
-  )
-  const key = pemOf(get, ['ssl.key.pem', 'ssl.keystore.key'], ['ssl.key.location', 'ssl.keystore.location'])
-  const passphrase = get('ssl.key.password', 'ssl.keystore.password')
-  const identity = isPkcs12 ? { pfx: fileBytes('ssl.keystore.location', store) } : cert === '' ? {} : { cert, key }
+async function tlsOf(get: Get, checksHostName: boolean): Promise<ClientTls> {
+  const ca = await trustAnchorsOf(get)
   return {
     ...(ca === '' ? {} : { ca }),
-    ...identity,
-    ...(passphrase === '' ? {} : { passphrase }),
+    ...(await identityOf(get)),
     checksHostName,
     checksCertificate: get('enable.ssl.certificate.verification').toLowerCase() !== 'false'
   }
 }
 
-function pemOf(get: Get, texts: readonly string[], paths: readonly string[]): string {
-  const text = get(...texts)
-  if (text !== '') return text
-  for (const name of paths) {
-    const path = get(name)
-    if (path !== '') return pemFile(name, path)
-  }
-  return ''
+async function trustAnchorsOf(get: Get): Promise<string> {
+  const inline = get('ssl.ca.pem', 'ssl.truststore.certificates')
+  const name = ['ssl.ca.location', 'ssl.truststore.location'].find(each => get(each) !== '')
+  if (inline !== '' || name === undefined) return reflowed(inline)
+  const path = get(name)
+  if (isPem(name, path)) return fileText(name, path)
+  const anchors = await inKeystore(
+    { name, path, password: get('ssl.truststore.password') },
+    store => store.trustAnchors
+  )
+  if (anchors.length === 0) throw new UsageError(`${name} ${path} has no trusted certificate entry`)
+  return anchors.join('')
 }
 
-function pemFile(name: string, path: string): string {
-  const bytes = fileBytes(name, path)
-  if (bytes.includes('-----BEGIN') || name === 'ssl.keystore.location') return bytes.toString('latin1')
-  throw new UsageError(
-    `${name} ${path} is no PEM file. If it is a Java keystore, write its certificates into one: keytool -exportcert -rfc -keystore ${path} -alias NAME > ca.pem`
-  )
+async function identityOf(get: Get): Promise<Pick<ClientTls, 'cert' | 'key' | 'passphrase'>> {
+  const name = 'ssl.keystore.location'
+  const path = get(name)
+  const passphrase = get('ssl.key.password', 'ssl.keystore.password')
+  if (path !== '' && !isPem(name, path)) {
+    const password = get('ssl.keystore.password', 'ssl.key.password')
+    const entry = await inKeystore({ name, path, password }, store => store.keyEntry(passphrase))
+    if (entry === null) throw new UsageError(`${name} ${path} has no private key entry`)
+    return { cert: entry.chain.join(''), key: entry.key }
+  }
+  const cert = pemOf(get, ['ssl.certificate.pem', 'ssl.keystore.certificate.chain'], ['ssl.certificate.location', name])
+  const key = pemOf(get, ['ssl.key.pem', 'ssl.keystore.key'], ['ssl.key.location', name])
+  return cert === '' ? {} : { cert, key, ...(passphrase === '' ? {} : { passphrase }) }
+}
+
+async function inKeystore<T>(
+  { name, path, password }: { readonly name: string; readonly path: string; readonly password: string },
+  read: (store: Keystore) => T
+): Promise<T> {
+  const { KeystoreError, readKeystore } = await import('@streambus/base/keystore')
+  try {
+    return read(readKeystore(fileBytes(name, path), password))
+  } catch (error) {
+    throw error instanceof KeystoreError ? new UsageError(`${name} ${path} ${error.message}`) : error
+  }
+}
+
+function pemOf(get: Get, texts: readonly string[], paths: readonly string[]): string {
+  const text = get(...texts)
+  const name = paths.find(each => get(each) !== '')
+  if (text !== '' || name === undefined) return reflowed(text)
+  if (!isPem(name, get(name))) throw new UsageError(`${name} ${get(name)} is not a PEM file`)
+  return fileText(name, get(name))
+}
+
+/** PEM text in a properties file is often one long line. */
+function reflowed(pem: string): string {
+  return pem.replaceAll(/\s*(-----(?:BEGIN|END) [A-Z0-9 ]+-----)\s*/g, '\n$1\n')
+}
+
+function isPem(name: string, path: string): boolean {
+  return fileText(name, path).includes('-----BEGIN')
 }
 
 function fileText(name: string, path: string): string {
-  return fileBytes(name, path).toString('utf8')
+  const bytes = fileBytes(name, path)
+  try {
+    return decodeText(bytes)
+  } catch {
+    // Java's encoding of properties files.
+    return bytes.toString('latin1')
+  }
 }
 
 function fileBytes(name: string, path: string): Buffer {

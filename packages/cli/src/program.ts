@@ -44,6 +44,13 @@ async function report({ io, program }: Definition, error: unknown): Promise<numb
   return reportError(io, error, { json, verbose })
 }
 
+/** A misspelt option or a stray argument may carry a password. */
+function withoutValues(message: string): string {
+  return message
+    .replace(/(unknown (?:option|command) '[^=\n]*=).*'/, "$1…'")
+    .replace(/(too many arguments.* but got \d+):.*/, '$1.')
+}
+
 function buildProgram(io: Io): Command {
   const named = brokerOf(io.env)
   const program = new Command('streambus')
@@ -65,7 +72,7 @@ function buildProgram(io: Io): Command {
     .configureOutput({
       writeOut: text => io.stdout.write(fitHelp(text, io.stdout.size.columns)),
       writeErr: text => io.stderr.write(text),
-      outputError: (text, write) => write(text.replace(/^error: /, 'streambus: '))
+      outputError: (text, write) => write(withoutValues(text).replace(/^error: /, 'streambus: '))
     })
     .exitOverride()
     .showHelpAfterError('(--help says more)')

@@ -1,4 +1,5 @@
 // Converts settings with units, such as 3d or 5GB, into the numbers that brokers expect.
+import { isSecret } from '@streambus/broker/config'
 import { parseDuration } from './time-text.ts'
 import { parsePairs, UsageError } from './usage-error.ts'
 
@@ -63,7 +64,7 @@ function bytesOf(name: string, text: string): number {
   throw new UsageError(`${name} is '${text}'; a number of bytes, or a size such as 512MiB or 5GB is expected`)
 }
 
-/** `retention.ms=259200000`, as it is sent. */
+/** `retention.ms=259200000`, as it is sent, except for secrets. */
 export function settingText({ name, value }: SettingPair): string {
-  return `${name}=${value}`
+  return `${name}=${isSecret(name) ? '(hidden)' : value}`
 }

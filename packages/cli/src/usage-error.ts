@@ -13,9 +13,15 @@ export function parseWhole(text: string, option: string, range: { min: number; m
 
 /** `name=value` pairs, in order. Throws UsageError. The value may be empty and may contain '='. */
 export function parsePairs(pairs: readonly string[], option: string): { name: string; value: string }[] {
-  return pairs.map(pair => {
+  return pairs.map((pair, index) => {
     const at = pair.indexOf('=')
-    if (at <= 0) throw new UsageError(`${option} '${pair}' is not NAME=VALUE`)
+    if (at <= 0) throw new UsageError(`${option} ${shownPair(pair, index)} is not NAME=VALUE`)
     return { name: pair.slice(0, at), value: pair.slice(at + 1) }
   })
+}
+
+/** A malformed pair is quoted only if it is a plain setting name; anything else may be a secret. */
+function shownPair(pair: string, index: number): string {
+  const isName = /^[a-z]+(\.[a-z]+)+$/.test(pair) && !/(password|secret|token|key|jaas)./.test(pair)
+  return isName ? `'${pair}'` : `number ${index + 1}`
 }

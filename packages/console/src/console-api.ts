@@ -31,21 +31,26 @@ const POLICY = [
 const PAGE_HEADERS = { 'Content-Security-Policy': POLICY, 'Referrer-Policy': 'no-referrer' }
 const FILES = '/console/'
 const DATA = '/console/api/'
+const CLUSTER_DATA: ReadonlySet<string> = new Set(['cluster', 'access', 'verdict'])
 const HOUR_MS = 3_600_000
 
 export interface ConsoleSources extends HomeSources, TopicSources, ChangeSources, RecordsSources, AccessSources {
   /** Null: there are no schemas. */
   readonly catalogue: () => Promise<SchemaFacts | null>
+  /** Why the caller's ACLs forbid describing the cluster; null when they do not. Default: there are no ACLs. */
+  readonly clusterRefusal?: () => string | null
 }
 
 export class ConsoleApi {
   readonly #assets = new Assets()
   readonly #handlers: ReadonlyMap<string, Handler>
   readonly #status: () => string
+  readonly #clusterRefusal: () => string | null
 
   constructor(sources: ConsoleSources) {
     const { facts, history, wallMs } = sources
     this.#status = () => facts.status()
+    this.#clusterRefusal = sources.clusterRefusal ?? (() => null)
     const topics = new Topics(sources)
     const records = new RecordsApi(sources)
     this.#handlers = new Map([
@@ -92,6 +97,8 @@ export class ConsoleApi {
     // Half of a broker would look like one that has lost its topics.
     const status = this.#status()
     if (status !== 'running') return refused(DATA, 503, `The broker is ${status}.`)
+    const forbidden = CLUSTER_DATA.has(path.slice(DATA.length)) ? this.#clusterRefusal() : null
+    if (forbidden !== null) return refused(DATA, 403, forbidden)
     const handler = this.#handlers.get(`${request.method} ${path.slice(DATA.length)}`)
     return handler === undefined ? refused(DATA, 404, 'The console has no such data.') : handler(request)
   }

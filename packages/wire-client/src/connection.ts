@@ -33,7 +33,7 @@ import {
   type PeerVersions,
   unsupportedError
 } from './negotiation.ts'
-import type { ClientSecurity, ClientTls } from './security.ts'
+import { type ClientSecurity, type ClientTls, normalizedLogin } from './security.ts'
 
 export interface ConnectionOptions {
   readonly address: Address
@@ -126,6 +126,16 @@ export class Connection {
 
   /** Connects and negotiates versions. Rejects with a WireError. */
   static async open(options: ConnectionOptions): Promise<Connection> {
+    try {
+      return await Connection.#open(options)
+    } catch (error) {
+      const security = (error as WireError).failure === 'authentication' ? normalizedLogin(options.security) : null
+      if (security === null) throw error
+      return Connection.#open({ ...options, security })
+    }
+  }
+
+  static async #open(options: ConnectionOptions): Promise<Connection> {
     const clock = options.clock ?? nodeClock
     const timeoutMs = options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS
     const startedMs = clock.monotonicMs()
@@ -357,6 +367,8 @@ export function tlsOptionsOf(
 ): ConnectionOptionsOfTls {
   return {
     ...material,
+    // As in Java, an intermediate CA or the broker's own certificate may be the trust anchor.
+    allowPartialTrustChain: material.ca !== undefined,
     ...(net.isIP(host) === 0 ? { servername: host } : {}),
     ...(checksHostName ? {} : { checkServerIdentity: () => undefined }),
     rejectUnauthorized: checksCertificate

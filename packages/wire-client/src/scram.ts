@@ -16,13 +16,13 @@ const NONCE_BYTES = 18
 
 const derive = promisify(pbkdf2)
 
-/** What is derived from a password before anything else; takes milliseconds. */
+/** What is derived from a password before anything else; takes milliseconds. No SASLprep, as in Java and librdkafka. */
 export function saltedPassword(
   mechanism: ScramName,
   { password, salt, iterations }: { readonly password: string; readonly salt: Uint8Array; readonly iterations: number }
 ): Promise<Buffer> {
   const { name, bytes } = HASHES[mechanism]
-  return derive(password.normalize('NFKC'), salt, iterations, bytes, name)
+  return derive(password, salt, iterations, bytes, name)
 }
 
 /** `exchange` sends a token and resolves to the answer. Throws a sentence about a broker that is not to be trusted. */

@@ -29,3 +29,11 @@ export interface ClientSecurity {
   /** Null: the broker asks for no name. */
   readonly login: ClientLogin | null
 }
+
+/** Earlier releases stored SCRAM credentials for the NFKC form of a password. Null: that is the same login. */
+export function normalizedLogin(security: ClientSecurity | null | undefined): ClientSecurity | null {
+  const login = security?.login
+  if (!login || login.mechanism === 'OAUTHBEARER' || login.mechanism === 'PLAIN') return null
+  const password = login.password.normalize('NFKC')
+  return password === login.password ? null : { ...security, login: { ...login, password } }
+}

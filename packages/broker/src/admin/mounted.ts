@@ -1,6 +1,7 @@
 // An API beside the admin routes, with paths, methods and errors of its own: the schema registry's, the console's.
 import type { IncomingMessage } from 'node:http'
 import type { Caller } from '../observability/audit-events.ts'
+import type { HttpAccess } from '../security/acl/http-access.ts'
 import { type TokenCheck, type Trust, trustOf } from './access.ts'
 import { readLimited } from './body.ts'
 import type { AdminResponse } from './route.ts'
@@ -18,6 +19,8 @@ export interface MountedRequest {
   /** The address that it comes from; empty when the client is gone. */
   readonly client: string
   readonly caller: Caller
+  /** The caller's ACLs. Missing: there is no authorizer. */
+  readonly access?: HttpAccess | undefined
   /** Aborted when the exchange is over: the client has its answer, or is gone. */
   readonly signal: AbortSignal
 }
@@ -30,6 +33,8 @@ export interface MountedApi {
   refuse(status: number, message: string): AdminResponse
   /** Whether a request on this route, which was not refused, has changed something. Default: it tells that itself. */
   isChange?(method: string, route: string): boolean
+  /** Whether a POST to this path only reads, so that it needs no more rights than a GET. */
+  isLookup?(path: string): boolean
   /** The server stops. */
   close?(): void
 }
@@ -45,17 +50,19 @@ export async function answerMounted(
     path,
     query,
     signal,
-    caller
-  }: Pick<MountedRequest, 'path' | 'query' | 'signal' | 'caller'> & { readonly request: IncomingMessage },
+    caller,
+    access
+  }: Pick<MountedRequest, 'path' | 'query' | 'signal' | 'caller' | 'access'> & { readonly request: IncomingMessage },
   tokens: TokenCheck
 ): Promise<AdminResponse> {
   const method = request.method ?? ''
   const { accept, authorization, 'accept-encoding': acceptEncoding } = request.headers
   const client = request.socket.remoteAddress ?? ''
   const trust = trustOf(request, tokens)
-  const asked = { method, path, query, accept, acceptEncoding, signal, client, caller, trust }
+  const asked = { method, path, query, accept, acceptEncoding, signal, client, caller, access, trust }
   if (READING.has(method)) return api.handle({ ...asked, body: '' })
-  if (tokens.isConfigured && !tokens.accepts(authorization)) {
+  const isLookup = method === 'POST' && api.isLookup?.(path) === true
+  if (!isLookup && tokens.isConfigured && !tokens.accepts(authorization)) {
     return api.refuse(401, 'send Authorization: Bearer TOKEN with a token of admin.tokens or admin.tokens.file')
   }
   if (method !== 'DELETE' && !CONTENT_TYPE.test(request.headers['content-type'] ?? '')) {

@@ -1,5 +1,7 @@
 // Types for the routes of the admin port, their requests and their responses.
 import type { Caller } from '../observability/audit-events.ts'
+import type { HttpAccess } from '../security/acl/http-access.ts'
+import type { Operation } from '../security/acl/terms.ts'
 
 /** One request as routes see it: no sockets, no streams. */
 export interface AdminRequest {
@@ -14,6 +16,8 @@ export interface AdminRequest {
   readonly body: unknown
   readonly correlationId: string
   readonly caller: Caller
+  /** The caller's ACLs. Missing: there is no authorizer. */
+  readonly access?: HttpAccess | undefined
   /** Aborted when the exchange is over: the client has its answer, or is gone. */
   readonly signal: AbortSignal
 }
@@ -47,6 +51,8 @@ export interface Route {
   readonly summary: string
   /** Default 'open'. */
   readonly access?: Access
+  /** What the ACLs have to allow on the cluster. Default: the route filters its response, or is open to probes. */
+  readonly clusterOperation?: Operation
   /** HEAD is refused: what GET does here costs too much for an answer without a body. */
   readonly hasNoHead?: true
   /** Shows what may be secret: the audit log has each look at it, as it has each change. */

@@ -6,6 +6,10 @@ import type { BrokerMetrics, Counter } from '@streambus/metrics'
 import type { AdminVisit, AuditEvents, Caller } from '../observability/audit-events.ts'
 import { clientText, type Log } from '../observability/log.ts'
 import type { RepeatedLines } from '../observability/repeated-lines.ts'
+import type { Subject } from '../security/acl/authorizer.ts'
+import { type HttpAccess, TOKEN_PRINCIPAL } from '../security/acl/http-access.ts'
+import { CLUSTER_NAME } from '../security/acl/terms.ts'
+import { ANONYMOUS } from '../security/session.ts'
 import { refusal, type TokenCheck } from './access.ts'
 import { readJson } from './body.ts'
 import { ClientErrors } from './client-errors.ts'
@@ -59,6 +63,10 @@ export interface AdminServerOptions {
   readonly tokens: Tokens
   /** Default: nobody has to log in. */
   readonly users?: AdminUsers | null
+  /** Default: there is no authorizer. */
+  readonly accessOf?: ((caller: Subject) => HttpAccess) | null
+  /** Whether probes and Prometheus may request a path, whatever the ACLs say. Default: none. */
+  readonly isOpen?: (path: string) => boolean
   /** Default: it speaks without TLS. */
   readonly tls?: AdminTls | null
   /** Where Kafka clients should connect instead, for the log: `host:port`. */
@@ -289,10 +297,11 @@ export class AdminServer {
     const entry = await this.#enter(exchange, route)
     if ('status' in entry) return entry
     const caller = this.#callerOf(exchange)
+    const access = this.#options.isOpen?.(path) ? undefined : this.#accessOf(exchange)
     if (found.kind === 'mounted') {
       exchange.isBeingHandled = true
       this.#connections.began(request.socket)
-      return answerMounted(found.api, { request, path, query, caller, signal: untilOver(response) }, entry)
+      return answerMounted(found.api, { request, path, query, caller, access, signal: untilOver(response) }, entry)
     }
     if (found.kind === 'unknown') {
       const paths = [...new Set(this.#router.routes.map(({ path }) => path))]
@@ -304,7 +313,7 @@ export class AdminServer {
       return { ...refused, headers: { Allow: allow } }
     }
     const { params } = found
-    const refused = refusal(found.route, entry, request.headers.authorization)
+    const refused = refusal(found.route, entry, request.headers.authorization) ?? aclRefusal(found.route, access)
     if (refused !== null) return refused
     const given = {
       params,
@@ -313,6 +322,7 @@ export class AdminServer {
       acceptEncoding: request.headers['accept-encoding'],
       correlationId: id,
       caller,
+      access,
       signal: untilOver(response)
     }
     let body: unknown
@@ -331,13 +341,26 @@ export class AdminServer {
     const { request } = exchange
     const { users = null, tokens } = this.#options
     const { path } = parseTarget(request.url ?? '/')
-    if (users === null || users.isOpen(path) || tokens.accepts(request.headers.authorization)) return tokens
+    if (users === null || (route !== null && users.isOpen(path)) || tokens.accepts(request.headers.authorization))
+      return tokens
     exchange.login = await users.enter(request)
     const { result: role } = exchange.login
     if (typeof role !== 'string') return role
     const rights = rightsOf(role, route)
     if (route === null || route.access === undefined || route.access === 'open' || rights.accepts('')) return rights
     return failure(403, 'forbidden', `the role ${role} is not enough for this; admin.users has the roles`)
+  }
+
+  /** After the login. The principal is the user, else the token, else the client certificate. */
+  #accessOf({ request: { headers, socket }, login }: Exchange): HttpAccess | undefined {
+    const { accessOf = null, tokens } = this.#options
+    if (accessOf === null) return undefined
+    const withoutLogin = (): string =>
+      tokens.accepts(headers.authorization) ? TOKEN_PRINCIPAL : (this.#entrance?.principalOf(socket) ?? ANONYMOUS)
+    return accessOf({
+      principal: login === null ? withoutLogin() : `User:${login.user}`,
+      host: socket.remoteAddress ?? ''
+    })
   }
 
   #callerOf({ request, login }: Exchange): Caller {
@@ -403,6 +426,12 @@ export class AdminServer {
       duration_ms: durationMs
     })
   }
+}
+
+function aclRefusal({ clusterOperation }: Route, access: HttpAccess | undefined): AdminResponse | null {
+  if (clusterOperation === undefined || (access?.isAllowed(clusterOperation, 'CLUSTER', CLUSTER_NAME) ?? true))
+    return null
+  return failure(403, 'forbidden', `the ACLs do not allow ${clusterOperation} on the cluster`)
 }
 
 function isAudited(found: Target, method = '', answered: string): boolean {

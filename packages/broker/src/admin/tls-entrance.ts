@@ -5,7 +5,10 @@ import type { Clock } from '@streambus/base'
 
 /** What speaks TLS with a client. */
 export interface StreamDoor {
-  openStream(accepted: Socket, visitor: { entered(): void; refused(reason: string): void }): Socket
+  openStream(
+    accepted: Socket,
+    visitor: { entered(principal: string | null): void; refused(reason: string): void }
+  ): Socket
 }
 
 export interface TlsEntranceOptions {
@@ -26,6 +29,7 @@ export class TlsEntrance {
   readonly #options: TlsEntranceOptions
   readonly #serve: (socket: Socket) => void
   readonly #waiting = new Set<Socket>()
+  readonly #principals = new WeakMap<Socket, string>()
 
   constructor(server: Server, options: TlsEntranceOptions) {
     this.#options = options
@@ -35,6 +39,11 @@ export class TlsEntrance {
       for (const listener of listeners) listener.call(server, socket)
     }
     server.on('connection', (accepted: Socket) => this.#receive(accepted))
+  }
+
+  /** The principal of the client's certificate, if it has presented one. */
+  principalOf(socket: Socket): string | undefined {
+    return this.#principals.get(socket)
   }
 
   /** Ends connections that are no requests yet: the server does not know them. */
@@ -66,7 +75,8 @@ export class TlsEntrance {
   #shakeHands(accepted: Socket, isOver: () => void): void {
     const { door, onEntered, onRefused } = this.#options
     const socket = door.openStream(accepted, {
-      entered: () => {
+      entered: principal => {
+        if (principal !== null) this.#principals.set(socket, principal)
         isOver()
         onEntered(accepted, socket)
         this.#serve(socket)

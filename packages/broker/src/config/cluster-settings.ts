@@ -29,10 +29,13 @@ export interface ClusterInput {
   readonly listeners: readonly ListenerAddress[]
   readonly protocols: readonly Protocol[]
   readonly advertised: readonly Address[]
-  /** What Kafka would open for its controller, and what it would speak there. */
-  readonly controller: (ListenerAddress & { readonly protocol: Protocol }) | null
+  /** What Kafka would open for its controller. */
+  readonly controller: ListenerAddress | null
+  /** Names a controller listener with TLS or SASL; null: there is none. */
+  readonly securedController: string | null
   /** Of the other listeners. */
   readonly portsTaken: readonly number[]
+  readonly willHaveClusterCa: boolean
 }
 
 export const CLUSTER_PORT = 9093
@@ -108,19 +111,27 @@ function listenerOf(input: ClusterInput, hasSeeds: boolean, problems: string[]):
     if (hasSeeds) problems.push('cluster.listener is none, and a broker that joins others needs one: leave it out')
     return null
   }
+  const [ca, caKey] = ['cluster.ssl.ca.location', 'cluster.ssl.ca.key.location'] as const
+  if ((values[ca] === '') !== (values[caKey] === '') && !input.willHaveClusterCa) {
+    problems.push(`${ca} and ${caKey} belong together: set both or neither`)
+  }
+  const demand = hasAuthority(input) ? null : securityDemand(input)
+  if (demand !== null) {
+    // A single node needs no cluster port.
+    if (text === 'auto' && !hasSeeds) return null
+    problems.push(`${demand}: ${AUTHORITY}`)
+  }
   if (text !== 'auto') {
     const address = parseAddress(text)
     if (address === null) problems.push(`cluster.listener is "${text}": must be host:port, auto or none`)
     return address && { ...address, isPreset: false }
   }
   if (controller !== null) {
-    const { name, host, port, protocol } = controller
-    if (hasSeeds && protocol !== 'PLAINTEXT' && !hasAuthority(input)) {
-      problems.push(`listener ${name} asks for ${protocol}: ${AUTHORITY}`)
-    }
+    const { host, port } = controller
+    if (!hasSeeds && !hasAuthority(input) && !input.protocols.includes('PLAINTEXT')) return null
     return { host, port, isPreset: !hasSeeds }
   }
-  return besideClients(input, hasSeeds, problems)
+  return besideClients(input, hasSeeds, demand === null ? problems : [])
 }
 
 /** Whoever reaches the port can do everything: it is no more open than what clients have. */
@@ -140,8 +151,18 @@ function besideClients(input: ClusterInput, hasSeeds: boolean, problems: string[
 
 const AUTHORITY = 'set cluster.ssl.ca.location and cluster.ssl.ca.key.location, so that brokers use TLS with each other'
 
-function hasAuthority({ values }: ClusterInput): boolean {
-  return values['cluster.ssl.ca.location'] !== ''
+/** The Kafka setting that asks for TLS or SASL between brokers. The cluster port carries metadata and records. */
+function securityDemand({ kafka, listeners, protocols, securedController }: ClusterInput): string | null {
+  if (securedController !== null) return securedController
+  const given = (name: string): string => kafka.get(name)?.text.trim().toUpperCase() ?? ''
+  const named = protocols[listeners.findIndex(({ name }) => name === given('inter.broker.listener.name'))]
+  if (named !== undefined && named !== 'PLAINTEXT') return `inter.broker.listener.name asks for ${named}`
+  const protocol = given('security.inter.broker.protocol')
+  return protocol === '' || protocol === 'PLAINTEXT' ? null : `security.inter.broker.protocol asks for ${protocol}`
+}
+
+function hasAuthority({ values, willHaveClusterCa }: ClusterInput): boolean {
+  return willHaveClusterCa || values['cluster.ssl.ca.location'] !== ''
 }
 
 interface QuorumMember {

@@ -73,7 +73,9 @@ function describeOfListeners(config: Config, { broker, clusterDefault }: Dynamic
     const synonyms = layers.flatMap(([text, source]) =>
       text === undefined ? [] : [{ name, value: setting.isSensitive ? null : text, source }]
     )
-    return [describe(name, setting, { value: synonyms[0]?.value ?? null, isReadOnly: false, synonyms })]
+    return [
+      describe(name, setting, { value: synonyms[0]?.value ?? null, isReadOnly: setting.dynamic === 'no', synonyms })
+    ]
   })
 }
 

@@ -56,21 +56,27 @@ export function layersOf(name: SettingName, config: Config | null, dynamic: Dyna
 /** Why a broker setting cannot be changed to `text` (null: back to the start value) at run time; null when it can. */
 export function dynamicProblem(name: string, text: string | null): string | null {
   const ofListener = listenerSetting(name)
-  if (ofListener !== null) return text === null ? null : textProblem(name, ofListener.setting, text)
+  if (ofListener !== null) {
+    if (text === null) return null
+    return ofListener.setting.dynamic === 'no' ? notDynamic(name) : textProblem(name, ofListener.setting, text)
+  }
   if (!isSettingName(name)) {
     if (isKafkaSetting(name)) return `${name} is a setting of Apache Kafka that has no effect here`
     return `${name} is not a broker setting${didYouMean(name, SETTING_NAMES)}`
   }
   const setting = SETTINGS[name] as Setting<unknown>
-  if (setting.dynamic === 'no')
-    return `${name} cannot be changed while the broker runs: set it in its configuration and restart it`
+  if (setting.dynamic === 'no') return notDynamic(name)
   return text === null ? null : textProblem(name, setting, text)
 }
 
-function textProblem(name: string, { parse, isSensitive }: Setting<unknown>, text: string): string | null {
+function notDynamic(name: string): string {
+  return `${name} cannot be changed while the broker runs: set it in its configuration and restart it`
+}
+
+function textProblem(name: string, { parse, isSensitive, redact }: Setting<unknown>, text: string): string | null {
   const parsed = parse(text)
   if (!('problem' in parsed)) return null
-  return `${name} is ${isSensitive ? 'a hidden value' : `"${text}"`}: must be ${parsed.problem}`
+  return `${name} is ${isSensitive ? 'a hidden value' : `"${redact?.(text) ?? text}"`}: must be ${parsed.problem}`
 }
 
 /** What cannot be read, or may no longer change at run time, was written by another version and counts as not set. */

@@ -1,5 +1,9 @@
 /** What others may read of settings without loading a broker. */
+
+export { type JaasEntry, parseJaas } from '../security/sasl/jaas.ts'
 export { ConfigErrors } from './errors.ts'
+export { isSecret } from './kafka-settings.ts'
+export { NO_DYNAMIC_SETTINGS, resolveListener } from './listener-settings.ts'
 export type { Address, ListenerAddress } from './listeners.ts'
 export { type Config, type ConfigInput, loadConfig } from './load.ts'
 export { readProperties } from './read-properties.ts'

@@ -1,5 +1,7 @@
 // Kafka settings that this broker does not have, and which of them it must refuse rather than ignore. From Apache
 // Kafka 3.9 to 4.3, because people bring their `server.properties`.
+import { splitPrefix } from './listener-settings.ts'
+
 /** Names by their type in Kafka. */
 const NAMES = {
   boolean: `
@@ -111,21 +113,45 @@ export const KAFKA_SETTING_NAMES: readonly string[] = [...TYPES.keys()]
 
 /** Whole families: what only ZooKeeper needs, and what belongs to parts and products that run beside Kafka. */
 const FAMILIES = /^(zookeeper|password\.encoder|rlmm\.config|rsm\.config|confluent|cruise\.control|strimzi)\./
-/** How Kafka's brokers log in at each other, and finer points of its own. */
-const SASL_FAMILIES = /^sasl\.(client|login|mechanism|oauthbearer)\./
+/** How Kafka's brokers log in to each other, which the cluster CA replaces. None of these decides about a client. */
+const OUTBOUND_SASL = [
+  /^sasl\.(client|login|mechanism)\./,
+  /^sasl\.oauthbearer\.(assertion\.|client\.credentials\.|jwks\.endpoint\.retry\.backoff(\.max)?\.ms$)/,
+  /^sasl\.oauthbearer\.(header\.urlencode|jwt\.retriever\.class|token\.endpoint\.url|scope(\.claim\.name)?)$/
+]
+/** Kafka's own classes, whose behaviour this broker has. */
+const BUILT_IN_CLASSES = [
+  'DefaultKafkaPrincipalBuilder',
+  '(OAuthBearerValidator|PlainServer|ScramServer)CallbackHandler',
+  '(Default|Broker)JwtValidator'
+].join('|')
 
 interface Asked {
   readonly names: RegExp
   /** What the user would count on, as the object of "asks for". */
   readonly what: string
+  /** The values that ask for what this broker does anyway. Default: ASKS_FOR_NOTHING. */
+  readonly except?: RegExp
 }
 
 const PROMISES: readonly Asked[] = [
-  { names: /^ssl\.engine\.factory\.class$|^security\.providers$/, what: 'TLS by code of your own' },
+  {
+    names: /^ssl\.(engine\.factory\.class|provider)$|^security\.providers$/,
+    what: 'TLS by code of your own',
+    except: /^(|null|SunJSSE|org\.apache\.kafka\.common\.security\.ssl\.DefaultSslEngineFactory)$/
+  },
+  {
+    names: /^ssl\.(key|trust)manager\.algorithm$/,
+    what: 'a custom key or trust manager',
+    except: /^(|PKIX|SunX509|NewSunX509)$/i
+  },
+  { names: /^ssl\.protocol$/, what: 'a protocol older than TLS 1.2', except: /^(|TLS|TLSv1\.[23])$/i },
+  { names: /^ssl\.allow\.(dn|san)\.changes$/, what: 'a check of the names in a new certificate', except: /^(|true)$/i },
   { names: /^(sasl\.kerberos|delegation\.token)\./, what: 'Kerberos or delegation tokens' },
   {
-    names: /^principal\.builder\.class$|^sasl\.server\.callback\.handler\.class$/,
-    what: 'authentication by code of your own'
+    names: /^principal\.builder\.class$|^sasl\.(server\.callback\.handler|oauthbearer\.jwt\.validator)\.class$/,
+    what: 'authentication by code of your own',
+    except: new RegExp(String.raw`^(|null|org\.apache\.kafka\.common\.security\.[a-z.]+\.(${BUILT_IN_CLASSES}))$`)
   },
   { names: /^max\.connection\.creation\.rate$|^max\.connections\.per\.ip\.overrides$/, what: 'limits per address' },
   { names: /^client\.quota\.callback\.class$/, what: 'quotas' },
@@ -137,32 +163,29 @@ const PROMISES: readonly Asked[] = [
 /** Kafka's defaults of these settings, which ask for nothing. */
 const ASKS_FOR_NOTHING = /^(|null|none|false|0|plaintext|2147483647)$/i
 
-/** What a setting of a listener of its own begins with. */
-const OF_ONE_LISTENER = /^listener\.name\.[^.]+\./
+/** With a listener prefix these must be known: a misspelt one would leave the listener without its protection. */
+const SECURITY_WORDS = /ssl|sasl|auth|principal|super\.users|\.acl\./i
 
 /** True for settings of Kafka that are not ours, whatever they ask for. */
 export function isKafkaSetting(name: string): boolean {
-  const plain = name.replace(OF_ONE_LISTENER, '')
-  // A typing error in one of these would leave a listener with a certificate that is not meant for it.
-  const isOfListener = plain !== name && !plain.startsWith('ssl.')
+  const plain = splitPrefix(name)?.plain ?? name
+  const isOfListener = plain !== name && !SECURITY_WORDS.test(plain)
   return (
     isOfListener ||
     TYPES.has(plain) ||
     FAMILIES.test(plain) ||
-    SASL_FAMILIES.test(plain) ||
+    OUTBOUND_SASL.some(names => names.test(plain)) ||
     PROMISES.some(({ names }) => names.test(plain))
   )
 }
 
 /** What a user who gives this counts on and would not get; null: nothing. */
 export function promiseOf(name: string, text: string): string | null {
-  if (ASKS_FOR_NOTHING.test(text.trim())) return null
-  const plain = name.replace(OF_ONE_LISTENER, '')
+  const plain = splitPrefix(name)?.plain ?? name
+  const promise = PROMISES.find(({ names }) => names.test(plain))
+  if ((promise?.except ?? ASKS_FOR_NOTHING).test(text.trim())) return null
   const isControllerAlone = plain === 'process.roles' && !/broker/i.test(text)
-  return (
-    PROMISES.find(({ names }) => names.test(plain))?.what ??
-    (isControllerAlone ? 'a controller without a broker' : null)
-  )
+  return promise?.what ?? (isControllerAlone ? 'a controller without a broker' : null)
 }
 
 /** Kafka's code for the type of a setting; that of text for what is in no list. */

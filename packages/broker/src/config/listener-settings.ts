@@ -1,7 +1,8 @@
-// Settings that may be given for one listener alone, such as `listener.name.internal.ssl.keystore.location`.
+// Resolves the security settings of a listener from all their spellings: global, per listener and per mechanism.
+import type { ListenerAddress, Protocol } from './listeners.ts'
 import type { ConfigValues } from './schema.ts'
 import type { Setting, ValueOf } from './setting.ts'
-import { SASL_SETTINGS, TLS_SETTINGS } from './settings/security.ts'
+import { jaasProblem, SASL_SETTINGS, TLS_SETTINGS } from './settings/security.ts'
 
 export const LISTENER_SETTINGS = { ...TLS_SETTINGS, ...SASL_SETTINGS } as const
 
@@ -10,49 +11,111 @@ export type ListenerSettingName = keyof typeof LISTENER_SETTINGS
 /** The values in force for one listener. */
 export type ListenerValues = { readonly [Name in ListenerSettingName]: ValueOf<(typeof LISTENER_SETTINGS)[Name]> }
 
+/** The part of the configuration that describes the listeners. */
+export interface ListenerConfig {
+  readonly values: ConfigValues
+  readonly listeners: readonly ListenerAddress[]
+  readonly protocols: readonly Protocol[]
+  readonly ofListeners: ReadonlyMap<string, { readonly text: string }>
+}
+
+type DynamicLayers = Readonly<Record<'broker' | 'clusterDefault', ReadonlyMap<string, string>>>
+type HttpPorts = Readonly<Record<'adminListener' | 'schemaRegistryListener', { readonly isTls: boolean } | null>>
+
+/** The names of the HTTP ports in `listener.name.…`. */
+export const HTTP_LISTENERS = ['ADMIN', 'SCHEMA_REGISTRY'] as const
+export const MECHANISM_PREFIXES = ['plain', 'scram-sha-256', 'scram-sha-512', 'oauthbearer', 'gssapi'] as const
+
 const NAMES = Object.keys(LISTENER_SETTINGS) as readonly ListenerSettingName[]
-/** Kafka has the name of a mechanism before some of them. */
-const OF_ONE_LISTENER = /^(listener\.name\.[^.]+\.(?:(?:plain|scram-sha-\d+|oauthbearer|gssapi)\.)?)(.+)$/i
-/** Given for another mechanism they say how brokers log in at each other. */
-const OF_PLAIN: ListenerSettingName = 'sasl.jaas.config'
+const PREFIXED = new RegExp(`^listener\\.name\\.([^.]+)\\.(?:(${MECHANISM_PREFIXES.join('|')})\\.)?(.+)$`, 'i')
+
+export interface PrefixedName {
+  /** Both in lower case, as in Kafka. */
+  readonly listener: string
+  readonly mechanism: string | null
+  readonly plain: string
+}
+
+/** `listener.name.LISTENER.[MECHANISM.]NAME`; null for any other name. */
+export function splitPrefix(name: string): PrefixedName | null {
+  const [, listener, mechanism, plain = ''] = PREFIXED.exec(name) ?? []
+  if (listener === undefined) return null
+  return { listener: listener.toLowerCase(), mechanism: mechanism?.toLowerCase() ?? null, plain }
+}
 
 export interface ListenerSetting {
-  /** As it is kept: the listener in lower case, as in Kafka. */
+  /** With its prefix in lower case. */
   readonly name: string
+  /** Its `parse` rejects every value when the prefix is one with which the setting would have no effect. */
   readonly setting: Setting<unknown>
 }
 
-/** Null for whatever else a setting may be called. */
+/** Null unless the name is a listener setting with a prefix. */
 export function listenerSetting(name: string): ListenerSetting | null {
-  const [, prefix = '', plain = ''] = OF_ONE_LISTENER.exec(name) ?? []
-  if (!Object.hasOwn(LISTENER_SETTINGS, plain)) return null
-  return { name: prefix.toLowerCase() + plain, setting: LISTENER_SETTINGS[plain as ListenerSettingName] }
+  const parts = splitPrefix(name)
+  if (parts === null || !Object.hasOwn(LISTENER_SETTINGS, parts.plain)) return null
+  const setting = LISTENER_SETTINGS[parts.plain as ListenerSettingName] as Setting<unknown>
+  const parse: Setting<unknown>['parse'] = text => {
+    const problem = prefixProblem(parts, text)
+    return problem === null ? setting.parse(text) : { problem }
+  }
+  return { name: nameOf(parts), setting: { ...setting, parse } }
 }
 
-/** What the listener has of its own wins over what all have; what was changed at run time wins over the start. */
-export function listenerValues(
+function nameOf({ listener, mechanism, plain }: PrefixedName): string {
+  return `listener.name.${listener}.${mechanism === null ? '' : `${mechanism}.`}${plain}`.toLowerCase()
+}
+
+function prefixProblem({ mechanism, plain }: PrefixedName, text: string): string | null {
+  if (mechanism === null) return null
+  if (mechanism === 'gssapi') return 'removed, because this broker does not support Kerberos'
+  if (plain === 'sasl.jaas.config') return jaasProblem(text, mechanism)
+  const isPerMechanism =
+    plain === 'connections.max.reauth.ms' || (mechanism === 'oauthbearer' && plain.startsWith('sasl.oauthbearer.'))
+  return isPerMechanism ? null : `given without "${mechanism}.", because it is not a setting of that mechanism`
+}
+
+/** Null for the HTTP ports. */
+export function protocolOf({ listeners, protocols }: ListenerConfig, listener: string): Protocol | null {
+  return protocols[listeners.findIndex(({ name }) => name === listener)] ?? null
+}
+
+/** The names of all listeners and HTTP ports that use TLS. */
+export function tlsListenersOf(config: ListenerConfig & HttpPorts): readonly string[] {
+  const ports = [config.adminListener, config.schemaRegistryListener]
+  return [
+    ...config.listeners.map(({ name }) => name).filter(name => protocolOf(config, name)?.endsWith('SSL')),
+    ...HTTP_LISTENERS.filter((_, at) => ports[at]?.isTls)
+  ]
+}
+
+export const NO_DYNAMIC_SETTINGS: DynamicLayers = { broker: new Map(), clusterDefault: new Map() }
+
+/**
+ * Kafka's precedence: mechanism prefix, listener prefix, no prefix. For each spelling: dynamic for this broker, dynamic
+ * for the cluster, static.
+ */
+export function resolveListener(
+  config: ListenerConfig,
+  { broker, clusterDefault }: DynamicLayers,
   listener: string,
-  values: ConfigValues,
-  given: ReadonlyMap<string, { readonly text: string }>,
-  /** What was changed at run time, the strongest first. */
-  dynamic: readonly ReadonlyMap<string, string>[]
+  mechanism: string | null = null
 ): ListenerValues {
-  const prefix = `listener.name.${listener.toLowerCase()}.`
-  const entries = NAMES.map(name => {
-    const { parse } = LISTENER_SETTINGS[name] as Setting<unknown>
-    const own = `${prefix}${name === OF_PLAIN ? 'plain.' : ''}${name}`
-    for (const text of [...dynamic.map(layer => layer.get(own)), given.get(own)?.text]) {
-      const parsed = text === undefined ? null : parse(text)
-      if (parsed !== null && 'value' in parsed) return [name, parsed.value]
+  const dynamic = [broker, clusterDefault].map(
+    layer => new Map(Array.from(layer, ([name, text]) => [listenerSetting(name)?.name ?? name, text]))
+  )
+  const valueOf = (plain: ListenerSettingName): unknown => {
+    const setting = LISTENER_SETTINGS[plain] as Setting<unknown>
+    const prefixed = [...new Set([mechanism, null])].map(each => nameOf({ listener, mechanism: each, plain }))
+    const own = prefixed.flatMap(name => [...dynamic.map(layer => layer.get(name)), config.ofListeners.get(name)?.text])
+    // KIP-684: SASL_SSL listeners ask for a client certificate only by a setting with their prefix.
+    const inherits = plain !== 'ssl.client.auth' || protocolOf(config, listener) !== 'SASL_SSL'
+    const inherited = inherits && setting.dynamic !== 'no' ? dynamic.map(layer => layer.get(plain)) : []
+    for (const text of [...own, ...inherited]) {
+      const parsed = text === undefined ? null : setting.parse(text)
+      if (parsed !== null && 'value' in parsed) return parsed.value
     }
-    return [name, values[name]]
-  })
-  return Object.fromEntries(entries) as ListenerValues
-}
-
-/** `LISTENER_NAME_SASL_SSL_SSL_KEYSTORE_LOCATION` → its setting; null: it is none. */
-export function listenerSettingOf(variable: string): string | null {
-  const [, rest = ''] = /^LISTENER_NAME_(.+)$/.exec(variable) ?? []
-  const name = NAMES.find(each => rest.endsWith(`_${each.replaceAll('.', '_').toUpperCase()}`))
-  return name === undefined ? null : `listener.name.${rest.slice(0, -name.length - 1).toLowerCase()}.${name}`
+    return inherits ? config.values[plain] : setting.default
+  }
+  return Object.fromEntries(NAMES.map(name => [name, valueOf(name)])) as ListenerValues
 }

@@ -43,8 +43,10 @@ export interface ParsedListeners {
   readonly advertised: readonly Address[]
   /** What the listener at the same position speaks. */
   readonly protocols: readonly Protocol[]
-  /** The first that was left out, and what it would speak. */
-  readonly controller: (ListenerAddress & { readonly protocol: Protocol }) | null
+  /** The first that was left out. */
+  readonly controller: ListenerAddress | null
+  /** Names a controller listener with TLS or SASL, and its protocol; null: there is none. */
+  readonly securedController: string | null
 }
 
 /** Names of listeners that Kafka's controller would have: here it needs none. */
@@ -81,13 +83,17 @@ export function parseListeners(
     problems.push(`advertised.listeners has ${name}, which is not in listeners: give both or neither`)
   }
   const left = opened.find(({ name }) => without.has(name))
-  // One that the map does not have is plain here, as in Kafka since 3.9.
-  const [protocol = 'PLAINTEXT'] = left ? protocolsOf(settings['listener.security.protocol.map'], [left], []) : []
+  // A node with the broker role alone names the controller listener without opening it. One that the map does not
+  // have is PLAINTEXT, as in Kafka.
+  const named = [...without].map(name => ({ name, host: '', port: 0 }))
+  const spoken = protocolsOf(settings['listener.security.protocol.map'], named, [])
+  const at = spoken.findIndex(protocol => protocol !== 'PLAINTEXT')
   return {
     listeners,
     protocols,
     advertised: listeners.map(listener => advertisedFor(listener, advertised, problems)),
-    controller: left ? { ...left, protocol } : null
+    controller: left ?? null,
+    securedController: at < 0 ? null : `listener ${named[at]?.name} asks for ${spoken[at]}`
   }
 }
 

@@ -12,6 +12,7 @@ import {
 } from './listeners.ts'
 import { plainPath } from './paths.ts'
 import { type ConfigValues, SETTING_NAMES, SETTINGS, type SettingName } from './schema.ts'
+import { securityNotes } from './security-notes.ts'
 import type { Setting } from './setting.ts'
 import type { Findings, Given, Settings } from './sort-entries.ts'
 import { type Environment, readEnvironment, readFile, readFlags } from './sources.ts'
@@ -21,6 +22,8 @@ export interface Config {
   readonly values: ConfigValues
   /** Where each setting that was given came from, for people. What is missing has its default. */
   readonly sources: ReadonlyMap<SettingName, string>
+  /** The settings whose value comes from the defaults file, which the operator has not chosen. */
+  readonly presets: ReadonlySet<SettingName>
   /** Settings of Apache Kafka that were given and have no effect here. */
   readonly ignored: ReadonlyMap<string, Given>
   /** What may surprise the operator, in sentences. */
@@ -65,6 +68,8 @@ export interface ConfigInput {
   readonly flags?: Readonly<Record<string, string>>
   /** For messages. Default: the command line. */
   readonly flagsFrom?: string
+  /** The caller adds a cluster CA before the start, as `--secure` does, so its absence is no error. */
+  readonly willHaveClusterCa?: boolean
 }
 
 /**
@@ -73,20 +78,32 @@ export interface ConfigInput {
  */
 export async function loadConfig(input: ConfigInput): Promise<Config> {
   const findings: Findings = { problems: [], notes: [] }
-  const { defaults = { path: '', text: '' }, environment = {} } = input
+  const { defaults = { path: '', text: '' }, environment = {}, willHaveClusterCa = false } = input
   const preset = await readFile(defaults.path, defaults.text, findings)
-  const layers = [
-    preset,
-    await readFile(input.filePath ?? 'the configuration file', input.fileText ?? '', findings),
-    readEnvironment(environment, findings),
-    readFlags(input.flags ?? {}, input.flagsFrom ?? 'command line', findings)
-  ]
+  const file = await readFile(input.filePath ?? 'the configuration file', input.fileText ?? '', findings)
+  const ofFlags: Findings = { problems: [], notes: [] }
+  const flags = readFlags(input.flags ?? {}, input.flagsFrom ?? 'command line', ofFlags)
+  const listeners = listenerNames([preset, file, readEnvironment(environment, { problems: [], notes: [] }), flags])
+  const layers = [preset, file, readEnvironment(environment, findings, listeners), flags]
+  findings.problems.push(...ofFlags.problems)
+  findings.notes.push(...ofFlags.notes)
   const given = new Map(layers.flatMap(layer => [...checked(layer, findings.problems)]))
   const ignored = new Map(layers.flatMap(layer => [...layer.ignored]))
   const ofListeners = new Map(layers.flatMap(layer => [...layer.ofListeners]))
   checkOfListeners(ofListeners, findings.problems)
   const isPreset = (name: SettingName): boolean => given.get(name) === preset.given.get(name)
-  return assemble({ given, ofListeners, ignored }, { environment, isPreset }, findings)
+  return assemble({ given, ofListeners, ignored }, { environment, isPreset, willHaveClusterCa }, findings)
+}
+
+function listenerNames(layers: readonly Settings[]): readonly string[] {
+  const text = layers.findLast(({ given }) => given.has('listeners'))?.given.get('listeners')?.text ?? ''
+  return text.match(/[\w.-]+(?=:\/\/)/g) ?? []
+}
+
+interface Surroundings {
+  readonly environment: Environment
+  readonly isPreset: (name: SettingName) => boolean
+  readonly willHaveClusterCa: boolean
 }
 
 /** Every value is checked, also one that is overridden: it is wrong all the same. */
@@ -108,20 +125,20 @@ function checkOfListeners(given: ReadonlyMap<string, Given>, problems: string[])
     const setting = listenerSetting(name)?.setting
     const parsed = setting?.parse(text)
     if (parsed === undefined || 'value' in parsed) continue
-    const shown = setting?.isSensitive === true ? 'a hidden value' : `"${text}"`
+    const shown = setting?.isSensitive === true ? 'a hidden value' : `"${setting?.redact?.(text) ?? text}"`
     problems.push(`${name} is ${shown} (${where}): must be ${parsed.problem}`)
   }
 }
 
 function assemble(
   { given, ofListeners, ignored }: Settings,
-  { environment, isPreset }: { readonly environment: Environment; readonly isPreset: (name: SettingName) => boolean },
+  { environment, isPreset, willHaveClusterCa }: Surroundings,
   { problems, notes }: Findings
 ): Config {
   const entries = SETTING_NAMES.map(name => [name, valueOf(SETTINGS[name] as Setting<unknown>, given.get(name))])
   const parsed = Object.fromEntries(entries) as ConfigValues
   const values = Object.freeze({ ...parsed, ...paths(parsed, environment, problems) })
-  const { listeners, protocols, advertised, controller } = parseListeners(
+  const { listeners, protocols, advertised, ...ofController } = parseListeners(
     values,
     { without: controllerListeners(ignored), isPreset: isPreset('advertised.listeners') },
     problems
@@ -142,7 +159,7 @@ function assemble(
     ({ port }) => port
   )
   const cluster = clusterConfig(
-    { values, kafka: ignored, listeners, protocols, advertised, controller, portsTaken },
+    { values, kafka: ignored, listeners, protocols, advertised, ...ofController, portsTaken, willHaveClusterCa },
     problems
   )
   checkDirectories(values['log.dirs'], problems)
@@ -153,9 +170,11 @@ function assemble(
   if (problems.length > 0) throw new ConfigErrors(problems)
   const sources = new Map([...given].map(([name, { where }]) => [name, where]))
   notes.push(...notesOn([...ignored.keys()].sort(), cluster), ...clusterNotes(cluster, sources))
+  notes.push(...securityNotes({ values, listeners, protocols, ofListeners, cluster }, ofController.controller))
   return Object.freeze({
     values,
     sources,
+    presets: new Set([...given.keys()].filter(isPreset)),
     ignored,
     notes,
     listeners,

@@ -20,7 +20,9 @@ export async function readYaml(path: string, text: string, problems: string[]): 
   const errors = documents.flatMap(document => document.errors)
   const tabbed = text.split('\n').findIndex(line => /^ *\t\s*[^\s#]/.test(line))
   if (errors.length > 0 && tabbed >= 0) problems.push(`${path} line ${tabbed + 1} begins with a tab: use spaces`)
-  else for (const { message, pos } of errors) problems.push(`${path} line ${lines.linePos(pos[0]).line}: ${message}`)
+  else
+    for (const { message, pos } of errors)
+      problems.push(`${path} line ${lines.linePos(pos[0]).line}: ${withoutSource(message)}`)
   const [first, second] = documents
   if (first === undefined || problems.length > 0) return []
   if (second !== undefined) {
@@ -29,6 +31,11 @@ export async function readYaml(path: string, text: string, problems: string[]): 
     return []
   }
   return new Reader(yaml, { path, lines, problems, document: first }).read()
+}
+
+/** Some messages of the parser end with the text that it has found, which may be a password. */
+function withoutSource(message: string): string {
+  return message.replace(/(: | token[: ]|(?<=escape sequence|tag|handle|directive) ).*$/s, '')
 }
 
 /** Between words, editors and web pages leave spaces that YAML does not take for any. */
@@ -75,6 +82,10 @@ class Reader {
       const where = this.#where(pair.key)
       // Said already.
       if (value === undefined) continue
+      if (this.#yaml.isMap(value) && value.flow === true && name.endsWith('.password')) {
+        this.#source.problems.push(`${name} (${where}) begins with {: put the value in quotes`)
+        continue
+      }
       if (this.#yaml.isMap(value) && depth < DEPTH_MAX) {
         this.#map(value, `${name}.`, depth + 1)
         continue
@@ -111,7 +122,8 @@ class Reader {
       return undefined
     }
     const target = node.resolve(document)
-    if (target === undefined) problems.push(`${this.#where(node)}: there is no anchor &${node.source}`)
+    if (target === undefined)
+      problems.push(`${this.#where(node)}: there is no anchor for this alias; quote a value that begins with *`)
     return target
   }
 

@@ -1,6 +1,6 @@
 // Sorts the settings from one source into StreamBus settings, Kafka settings without effect, and mistakes.
 import type { Entry } from './entry.ts'
-import { isKafkaSetting, KAFKA_SETTING_NAMES, promiseOf } from './kafka-settings.ts'
+import { isKafkaSetting, isSecret, KAFKA_SETTING_NAMES, promiseOf } from './kafka-settings.ts'
 import { listenerSetting } from './listener-settings.ts'
 import { isSettingName, SETTING_NAMES, SETTINGS, type SettingName } from './schema.ts'
 import type { Setting } from './setting.ts'
@@ -58,7 +58,7 @@ export function sortEntries(entries: readonly Entry[], rules: Rules, findings: F
     if (known !== undefined) reportTwice(name, { known, entry }, rules, findings)
     given.set(name, { text: textFor(name, entry), where: entry.where })
   }
-  for (const entry of entries) {
+  for (const [at, entry] of entries.entries()) {
     const { name, text, where } = entry
     const ofListener = listenerSetting(name)
     if (isSettingName(name)) add(name, entry)
@@ -68,7 +68,7 @@ export function sortEntries(entries: readonly Entry[], rules: Rules, findings: F
       const promise = promiseOf(name, text)
       if (promise === null) ignored.set(name, { text, where })
       else promised.set(promise, [...(promised.get(promise) ?? []), entry])
-    } else findings.problems.push((rules.unknown ?? unknownSetting)(entry))
+    } else findings.problems.push(rules.unknown?.(entry) ?? unknownSetting(entry, entries[at - 1]))
   }
   for (const entry of entries) {
     const alias = ALIASES.get(entry.name)
@@ -112,7 +112,24 @@ function brokenPromise(promise: string, asking: readonly Entry[]): string {
   )
 }
 
-function unknownSetting({ name, where }: Entry): string {
+/** A missing `=` or line continuation turns a secret into the name of an entry. */
+function mayBeSecret({ name, text }: Entry, previous: Entry | undefined): boolean {
+  if (text === '' && (isSecret(name) || !/^[a-z][a-z0-9_-]*(\.[a-z0-9_-]+)+$/.test(name))) return true
+  if (
+    /[^\w.-]/.test(name) ||
+    /^\w{40,}$/.test(name) ||
+    /^=+$/.test(text) ||
+    /(password|\.key|\.tokens)[^.]{2,}$/.test(name)
+  )
+    return true
+  return previous !== undefined && isSecret(previous.name) && (text === '' || !name.includes('.'))
+}
+
+function unknownSetting(entry: Entry, previous: Entry | undefined): string {
+  const { name, where } = entry
+  if (mayBeSecret(entry, previous)) {
+    return `an entry (${where}) is not a setting, and is hidden because it may be a secret: look for a missing = or \\`
+  }
   return `${name} (${where}) is not a setting${hintFor(name)}`
 }
 

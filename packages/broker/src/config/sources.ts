@@ -1,6 +1,6 @@
 // Reads settings from configuration files, environment variables and command-line flags.
 import { type Entry, withoutQuotes } from './entry.ts'
-import { listenerSettingOf } from './listener-settings.ts'
+import { listenerSettingOf } from './listener-variables.ts'
 import { readProperties } from './read-properties.ts'
 import { readYaml } from './read-yaml.ts'
 import { environmentName, SETTING_NAMES } from './schema.ts'
@@ -53,13 +53,26 @@ function isForeign(variable: string, text: string): boolean {
 
 export type Environment = Readonly<Record<string, string | undefined>>
 
-export function readEnvironment(environment: Environment, findings: Findings): Settings {
+/** Broker security settings as Kafka's images take them. Clients have no variables of these names. */
+const KAFKA_SECURITY_VARIABLE =
+  /^KAFKA_(?:CFG_)?(AUTHORIZER_CLASS_NAME|SSL_CLIENT_AUTH|SASL_ENABLED_MECHANISMS|LISTENER_NAME_\w+_(?:SSL|SASL)_\w+)$/
+
+/** `listeners`: the names of the broker's listeners, for variables with a listener prefix. */
+export function readEnvironment(
+  environment: Environment,
+  findings: Findings,
+  listeners: readonly string[] = []
+): Settings {
   const names = new Map([...ALIASES.keys(), ...SETTING_NAMES].map(name => [environmentName(name), name]))
   const entries: Entry[] = []
   for (const [variable, text] of Object.entries(environment)) {
+    const [, ofKafka] = KAFKA_SECURITY_VARIABLE.exec(variable) ?? []
+    if (ofKafka !== undefined && text && environment[environmentName(ofKafka)] === undefined) {
+      findings.problems.push(`environment variable ${variable} is not read: rename it to ${environmentName(ofKafka)}`)
+    }
     if (text === undefined || !variable.startsWith(environmentName('')) || isForeign(variable, text)) continue
     const rest = variable.slice(environmentName('').length)
-    const name = names.get(variable) ?? listenerSettingOf(rest) ?? rest.toLowerCase().replaceAll('_', '.')
+    const name = names.get(variable) ?? listenerSettingOf(rest, listeners) ?? rest.toLowerCase().replaceAll('_', '.')
     entries.push({ name, text: withoutQuotes(text), where: `environment variable ${variable}` })
   }
   const unknown = ({ where }: Entry): string => {

@@ -2,7 +2,7 @@
 import { decodeText, TextError } from '@streambus/base'
 import { withoutQuotes } from './entry.ts'
 import { ConfigErrors } from './errors.ts'
-import { type Config, loadConfig } from './load.ts'
+import { type Config, type ConfigInput, loadConfig } from './load.ts'
 import { DEFAULTS_VARIABLE, type Environment, FILE_VARIABLE } from './sources.ts'
 
 export interface StartInput {
@@ -10,12 +10,14 @@ export interface StartInput {
   readonly configFile?: string
   readonly flags?: Readonly<Record<string, string>>
   readonly environment: Environment
+  readonly willHaveClusterCa?: ConfigInput['willHaveClusterCa']
   /** Throws the system's errors. */
   readonly readFile: (path: string) => Uint8Array
 }
 
 /** Throws ConfigErrors with everything that is wrong. */
-export function startConfig({ configFile, flags = {}, environment, readFile }: StartInput): Promise<Config> {
+export function startConfig(input: StartInput): Promise<Config> {
+  const { configFile, flags = {}, environment, readFile, willHaveClusterCa = false } = input
   const variable = (name: string): string => withoutQuotes(environment[name] ?? '').trim()
   const read = (path: string, said: string): { path: string; text: string } | undefined =>
     path === '' ? undefined : { path, text: textOf(path, said, readFile) }
@@ -28,7 +30,8 @@ export function startConfig({ configFile, flags = {}, environment, readFile }: S
     ...(defaults === undefined ? {} : { defaults }),
     ...(file === undefined ? {} : { filePath: file.path, fileText: file.text }),
     environment,
-    flags
+    flags,
+    willHaveClusterCa
   })
 }
 

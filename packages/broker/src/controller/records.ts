@@ -3,7 +3,14 @@
 import { Packr } from 'msgpackr/pack'
 import { Unpackr } from 'msgpackr/unpack'
 import type { Shape } from '../inter-broker/shape.ts'
-import { isRecordType, LATEST_VERSION, metadataLevelOf, metadataRecord, RECORDS } from '../inter-broker/table.ts'
+import {
+  isRecordType,
+  LATEST_VERSION,
+  metadataLevelOf,
+  metadataRecord,
+  RECORDS,
+  SUBJECT_ACL_VERSION
+} from '../inter-broker/table.ts'
 import type { AclRule } from '../security/acl/rule.ts'
 import type { QuotaEntity, QuotaKey } from '../security/quota/quota-table.ts'
 import type { ScramCredential, ScramMechanism } from '../security/sasl/scram-credential.ts'
@@ -158,7 +165,8 @@ const DECLARED: Declared & Record<Undeclared, never> = RECORDS
 export function versionNeededBy(record: MetadataRecord): number {
   const { since, shape } = DECLARED[record.type]
   const fields: Readonly<Record<string, Shape<unknown>>> = shape.fields
-  let version: number = since
+  const isSubjectAcl = record.type === 'acl' && record.rule.resourceType === 'SUBJECT'
+  let version: number = isSubjectAcl ? SUBJECT_ACL_VERSION : since
   for (const [key, value] of Object.entries(record)) {
     if (value !== undefined) version = Math.max(version, fields[key]?.since ?? 0)
   }

@@ -2,6 +2,7 @@
 import type { Clock } from '@streambus/base'
 import { Errors } from '@streambus/protocol'
 import type { Commands, ConfigAlteration, Refusal } from '../controller/controller.ts'
+import { invalidConfig } from './config-changes.ts'
 import { invalid, type NamedResource, repeatedResources, resolveResource, resourceKey } from './config-resource.ts'
 import type { RequestContext } from './handler.ts'
 import { oneByOne } from './one-by-one.ts'
@@ -12,6 +13,8 @@ export interface AlterConfigsDependencies {
   readonly clock: Clock
   readonly nodeId: number
   readonly controller: Commands
+  /** Why this broker could not apply a change, which the controller cannot know. Default: it can. */
+  readonly localProblem?: ((change: ConfigAlteration) => Promise<string | null>) | undefined
 }
 
 /** An answer to one resource, in the shape both requests share. */
@@ -42,6 +45,11 @@ export async function alterResources<R extends NamedResource>(
       const asked = read(request)
       return 'errorCode' in asked ? asked : { ...target, ...asked, validateOnly }
     })
+    for (const [at, each] of alterations.entries()) {
+      if ('errorCode' in each || each.resource !== 'broker') continue
+      const problem = (await dependencies.localProblem?.(each)) ?? null
+      if (problem !== null) alterations[at] = invalidConfig(problem)
+    }
     const possible = alterations.filter((each): each is ConfigAlteration => !('errorCode' in each))
     const altered = (await controller.alterAllConfigs(possible)).values()
     return requests.map(({ resourceType, resourceName }, i) => {

@@ -66,6 +66,7 @@ import { describeTopicPartitionsHandler } from './75-describe-topic-partitions.t
 import { voterHandlers } from './80-change-voters.ts'
 import { exportMetadataHandler } from './1000-export-metadata.ts'
 import { holdCommitsHandler } from './1001-hold-commits.ts'
+import type { AlterConfigsDependencies } from './alter-resources.ts'
 import type { ConfigCatalogue } from './config-catalogue.ts'
 import type { Versions } from './features.ts'
 import type { AnyHandler } from './handler.ts'
@@ -96,6 +97,7 @@ export interface HandlerDependencies extends Pick<FetchDependencies, 'followers'
   readonly onStorageError: StorageErrorListener
   /** Access rules are in force. */
   readonly hasAuthorizer: boolean
+  readonly localProblem?: AlterConfigsDependencies['localProblem']
 }
 
 /** Every API this broker answers; what is not in this list is not advertised. */
@@ -226,11 +228,11 @@ function adminHandlers(dependencies: HandlerDependencies): AnyHandler[] {
     alterClientQuotasHandler({ controller }),
     ...aclHandlers({ controller, isEnabled: dependencies.hasAuthorizer }),
     describeConfigsHandler({ nodeId, image, configs, clock }),
-    alterConfigsHandler({ nodeId, controller, clock }),
+    alterConfigsHandler(dependencies),
     describeLogDirsHandler({ logDirs }),
     createPartitionsHandler({ controller, clock }),
     electLeadersHandler({ cluster, image }),
-    incrementalAlterConfigsHandler({ nodeId, controller, clock }),
+    incrementalAlterConfigsHandler(dependencies),
     updateFeaturesHandler({ controller, cluster, versions: () => versionsOf(dependencies) }),
     alterPartitionReassignmentsHandler({ cluster, image }),
     listPartitionReassignmentsHandler({ image }),

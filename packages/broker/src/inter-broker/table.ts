@@ -23,6 +23,8 @@ import {
 
 /** Version 1: after a restart, the controller compares the replicas' logs before it elects a leader. */
 export const LOG_COMPARISON_VERSION = 1
+/** Version 1: ACLs on schema subjects, which an older broker would neither enforce nor describe. */
+export const SUBJECT_ACL_VERSION = 1
 /** The highest version that this release supports. Version 0 is what releases without a version send. */
 export const LATEST_VERSION = 1
 
@@ -189,6 +191,8 @@ const schemaPage = struct({
   records: array(struct({ offset: number, key: nullable(bytes), value: nullable(bytes), timestampMs: number })),
   nextOffset: number
 })
+const grants = array(tuple(string, strings))
+const rights = struct({ cluster: strings, literals: grants, prefixes: grants })
 const logReport = struct({
   condition: string,
   lastEpoch: number,
@@ -265,7 +269,10 @@ export const RPCS = {
   transactionPlaces: rpc('transactionPlaces', [ids], struct({ shards: ids, places: strings })),
   schemaRequest: rpc(
     'schemaRequest',
-    [struct({ method: string, path: string, accept: optional(string), body: string }), string],
+    [
+      struct({ method: string, path: string, accept: optional(string), body: string, rights: optional(rights) }),
+      string
+    ],
     nullable(struct({ status: number, contentType: string, text: string, route: string }))
   ),
   schemaPage: rpc('schemaPage', [number], nullable(schemaPage))

@@ -4,6 +4,7 @@ import { constants } from 'node:crypto'
 import type net from 'node:net'
 import tls from 'node:tls'
 import type { Clock, ReadInto } from '@streambus/base'
+import { cipherOptions } from './cipher-suites.ts'
 import type { Door, HandshakeProbe, Visitor } from './door.ts'
 import { handshakeProblem, type Shown, silentRefusal } from './tls-problems.ts'
 import { TlsSocket, type TlsSocketOptions, tlsStream, verifyProblem } from './tls-socket.ts'
@@ -11,19 +12,15 @@ import { TlsSocket, type TlsSocketOptions, tlsStream, verifyProblem } from './tl
 export interface TlsDoorOptions {
   readonly cert?: string
   readonly key?: string
-  readonly pfx?: Buffer
   readonly passphrase?: string
   readonly ca?: readonly string[]
   readonly clientAuth: 'none' | 'requested' | 'required'
   readonly protocols: readonly string[]
   /** In OpenSSL's or in IANA's names; empty: all that are sound. */
   readonly cipherSuites: readonly string[]
-  /** The principal of a client with this certificate. */
-  readonly principalOf: (certificate: X509Certificate) => string
+  /** The principal of a client with this certificate. Null: no mapping rule matches, and the client is rejected. */
+  readonly principalOf: (certificate: X509Certificate) => string | null
 }
-
-/** The fastest first: a processor without AES instructions is rare among brokers. */
-const PREFERRED = 'TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256'
 
 type DoorClock = Pick<Clock, 'monotonicMs' | 'wallMs'>
 
@@ -90,9 +87,13 @@ export class TlsDoor implements Door {
       const problem = own === undefined ? null : verifyProblem(socket)
       if (problem !== null) return end(`the client's certificate is refused: ${problem}`)
       if (own === undefined && rejectUnauthorized) return end('the client has no certificate, and needs one')
+      const principal = own === undefined ? null : principalOf(own as X509Certificate)
+      if (own !== undefined && principal === null) {
+        return end("the client's certificate is refused: its subject matches no rule of ssl.principal.mapping.rules")
+      }
       end(null)
       this.#count(socket)
-      visitor.entered(own === undefined ? null : principalOf(own as X509Certificate))
+      visitor.entered(principal)
     })
     this.#explain(socket, {
       isOver: () => isOver,
@@ -125,15 +126,15 @@ export class TlsDoor implements Door {
   }
 }
 
-function contextOf({ cert, key, pfx, passphrase, ca, clientAuth, protocols, cipherSuites }: TlsDoorOptions) {
-  const versions = ['TLSv1.2', 'TLSv1.3'].filter(version => protocols.includes(version)) as tls.SecureVersion[]
+function contextOf({ cert, key, passphrase, ca, clientAuth, protocols, cipherSuites }: TlsDoorOptions) {
   return tls.createSecureContext({
-    ...(pfx === undefined ? { cert, key } : { pfx }),
+    cert,
+    key,
     ...(passphrase === undefined ? {} : { passphrase }),
-    ...(ca === undefined ? {} : { ca: [...ca] }),
-    minVersion: versions[0] ?? 'TLSv1.2',
-    maxVersion: versions.at(-1) ?? 'TLSv1.3',
-    ciphers: cipherSuites.length > 0 ? cipherSuites.join(':') : `${PREFERRED}:${tls.DEFAULT_CIPHERS}`,
+    // As in Java, every certificate of the truststore is a trust anchor: also an intermediate CA or a leaf.
+    ...(ca === undefined ? {} : { ca: [...ca], allowPartialTrustChain: true }),
+    ...cipherOptions(cipherSuites, protocols),
+    ...(cipherSuites.some(suite => /(^|_)DHE/.test(suite)) && { dhparam: 'auto' }),
     honorCipherOrder: true,
     // A resumed session has the certificate of its first connection, which may have been revoked or replaced since.
     secureOptions: clientAuth === 'none' ? 0 : constants.SSL_OP_NO_TICKET

@@ -159,6 +159,11 @@ export class AuditEvents implements AccessProbe {
     this.#options.write('console_change', 'done', { what, ...fields })
   }
 
+  /** Paging and live views repeat the request, so repetitions are counted for a minute. */
+  consoleRead(caller: AuditFields, topic: string): void {
+    this.#allowed.note('console_read', 'done', { common: caller, own: { topic: clientText(topic) }, id: {} })
+  }
+
   /** Of requests that change something. */
   requests(apis: readonly { readonly key: number; readonly name: string }[], image: MetadataImage): RequestProbe {
     const context = { image, isShown: this.#options.isShown }

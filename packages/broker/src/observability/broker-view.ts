@@ -18,6 +18,17 @@ export interface ListenerView {
   readonly connectionsMax: number
 }
 
+/** A listening socket of the broker. */
+export interface OpenPort {
+  readonly name: string
+  readonly host: string
+  readonly port: number
+  /** `TLS` or `none`. */
+  readonly encryption: string
+  /** What every client has to present, or `none`. */
+  readonly authentication: string
+}
+
 export interface PartitionView {
   readonly index: number
   /** −1: none. */

@@ -2,14 +2,13 @@ import { expect, test } from 'vitest'
 import { describeBroker } from '../../src/config/describe.ts'
 import { dynamicProblem } from '../../src/config/dynamic.ts'
 import { ConfigErrors } from '../../src/config/errors.ts'
-import { listenerValues } from '../../src/config/listener-settings.ts'
+import { resolveListener } from '../../src/config/listener-settings.ts'
 import { type Config, loadConfig } from '../../src/config/load.ts'
 
 const NONE = { broker: new Map<string, string>(), clusterDefault: new Map<string, string>() }
 
-function keystores(config: Config, dynamic: readonly ReadonlyMap<string, string>[] = []): readonly string[] {
-  const { values, ofListeners } = config
-  return ['SSL', 'INSIDE_1'].map(name => listenerValues(name, values, ofListeners, dynamic)['ssl.keystore.location'])
+function keystores(config: Config, broker = NONE.broker): readonly string[] {
+  return ['SSL', 'INSIDE_1'].map(name => resolveListener(config, { ...NONE, broker }, name)['ssl.keystore.location'])
 }
 
 test('what a listener has of its own wins, from a file, the environment or a running broker', async () => {
@@ -20,7 +19,7 @@ test('what a listener has of its own wins, from a file, the environment or a run
   })
   expect(keystores(config)).toEqual(['/ssl.pem', '/inside.pem'])
   const broker = new Map([['listener.name.ssl.ssl.keystore.location', '/new.pem']])
-  expect(keystores(config, [broker])).toEqual(['/new.pem', '/inside.pem'])
+  expect(keystores(config, broker)).toEqual(['/new.pem', '/inside.pem'])
   expect(keystores(await loadConfig({ flags: { 'ssl.keystore.location': '/all.pem' } }))).toEqual([
     '/all.pem',
     '/all.pem'

@@ -143,7 +143,7 @@ describe('errors', () => {
     ['a setting nested and dotted', 'num.partitions: 1\nnum: {partitions: 2}', /^num\.partitions is given twice/],
     ['a map as a value', 'num.partitions: {a: 1}', /^num\.partitions\.a \(c\.yaml line 1\) is not a setting/],
     ['maps in a list', 'log.dirs: [{a: 1}]', /^log\.dirs has no value/],
-    ['an alias that is not there', 'node.id: *x', /x/],
+    ['an alias that is not there', 'node.id: *x', /line 1: there is no anchor/],
     [
       'a setting named by every object',
       '__proto__: {polluted: 1}',

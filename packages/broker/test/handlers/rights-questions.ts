@@ -22,6 +22,7 @@ const NAMES: Readonly<Record<ResourceType, string>> = {
   CLUSTER: 'kafka-cluster',
   TRANSACTIONAL_ID: 'x',
   DELEGATION_TOKEN: '-',
+  SUBJECT: 'subject',
   USER: '-'
 }
 

@@ -14,7 +14,7 @@ import {
   WILDCARD,
   wordOf
 } from '@streambus/broker/access-rules'
-import { describeAclsApi } from '@streambus/protocol'
+import { describeAclsApi, exportMetadataApi } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
 import { check } from '../answers.ts'
 import { printable } from '../output/format.ts'
@@ -25,6 +25,7 @@ export interface ResourceOptions {
   readonly topic?: readonly string[]
   readonly group?: readonly string[]
   readonly transactionalId?: readonly string[]
+  readonly subject?: readonly string[]
   readonly cluster?: boolean
 }
 
@@ -36,7 +37,6 @@ export interface Resource {
 export type AnyOperation = AclRule['operation']
 
 const ANY_FILTER = {
-  resourceTypeFilter: ANY_CODE,
   resourceNameFilter: null,
   patternTypeFilter: ANY_CODE,
   principalFilter: null,
@@ -47,28 +47,39 @@ const ANY_FILTER = {
 
 /** Every rule of the cluster. Those of types that this program does not know are left out. */
 export async function allRules(cluster: ClusterClient): Promise<AclRule[]> {
-  const answer = await cluster.retry(async () => (await cluster.any()).send(describeAclsApi, ANY_FILTER))
-  check('access rules', answer)
-  return answer.resources.flatMap(resource =>
-    resource.acls.flatMap(({ principal, host, operation, permissionType }): AclRule[] => {
-      const words = {
-        resourceType: wordOf(RESOURCE_CODES, resource.resourceType),
-        patternType: wordOf(PATTERN_CODES, resource.patternType),
-        operation: wordOf(OPERATION_CODES, operation),
-        permission: wordOf(PERMISSION_CODES, permissionType)
-      }
-      if (Object.values(words).includes(undefined)) return []
-      return [{ ...(words as AclRule), resourceName: resource.resourceName, principal, host }]
-    })
-  )
+  const answers = await cluster.retry(async () => {
+    const broker = await cluster.any()
+    // Apache Kafka closes the connection for an unknown resource type. Brokers with this API know subjects.
+    const types = broker.versionOf(exportMetadataApi) === null ? [ANY_CODE] : [ANY_CODE, RESOURCE_CODES.SUBJECT]
+    return Promise.all(
+      types.map(resourceTypeFilter => broker.send(describeAclsApi, { ...ANY_FILTER, resourceTypeFilter }))
+    )
+  })
+  for (const answer of answers) check('access rules', answer)
+  return answers
+    .flatMap(({ resources }) => resources)
+    .flatMap(resource =>
+      resource.acls.flatMap(({ principal, host, operation, permissionType }): AclRule[] => {
+        const words = {
+          resourceType: wordOf(RESOURCE_CODES, resource.resourceType),
+          patternType: wordOf(PATTERN_CODES, resource.patternType),
+          operation: wordOf(OPERATION_CODES, operation),
+          permission: wordOf(PERMISSION_CODES, permissionType)
+        }
+        if (Object.values(words).includes(undefined)) return []
+        return [{ ...(words as AclRule), resourceName: resource.resourceName, principal, host }]
+      })
+    )
 }
 
 /** The resources that the options name, in the order of the help text. */
-export function resourcesOf({ topic = [], group = [], transactionalId = [], cluster }: ResourceOptions): Resource[] {
+export function resourcesOf(options: ResourceOptions): Resource[] {
+  const { topic = [], group = [], transactionalId = [], subject = [], cluster } = options
   return [
     ...topic.map((name): Resource => ({ type: 'TOPIC', name })),
     ...group.map((name): Resource => ({ type: 'GROUP', name })),
     ...transactionalId.map((name): Resource => ({ type: 'TRANSACTIONAL_ID', name })),
+    ...subject.map((name): Resource => ({ type: 'SUBJECT', name })),
     ...(cluster === true ? [{ type: 'CLUSTER', name: CLUSTER_NAME } as const] : [])
   ]
 }

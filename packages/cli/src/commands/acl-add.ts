@@ -50,7 +50,7 @@ function rulesOf({ args, options }: Call<AclAddOptions>): AclRule[] {
   const [name = '', ...words] = args
   const resources = resourcesOf(options)
   if (resources.length === 0) {
-    throw new UsageError('say for what: --topic, --group, --transactional-id or --cluster')
+    throw new UsageError('say for what: --topic, --group, --transactional-id, --subject or --cluster')
   }
   const operations = words.flatMap(word => word.split(',')).map(operationOf)
   return resources.flatMap(({ type, name: resourceName }) =>

@@ -31,7 +31,9 @@ export async function aclTest(call: Call<AclTestOptions>): Promise<number> {
   const operation = operationOf(word)
   const [resource, ...others] = resourcesOf(options)
   if (resource === undefined || others.length > 0 || operation === 'ALL') {
-    throw new UsageError('test one operation on one resource: --topic, --group, --transactional-id or --cluster')
+    throw new UsageError(
+      'test one operation on one resource: --topic, --group, --transactional-id, --subject or --cluster'
+    )
   }
   const principal = principalOf(name)
   const known = await withCluster(call, whatIsKnown)

@@ -22,6 +22,7 @@ function withResources(command: Command): Command {
     .option('-t, --topic <topic>', 'a topic; may be given several times', collect)
     .option('-g, --group <group>', 'a consumer group; may be given several times', collect)
     .option('--transactional-id <id>', 'a transactional id; may be given several times', collect)
+    .option('--subject <subject>', 'a schema subject; may be given several times', collect)
     .option('--cluster', 'the cluster itself')
 }
 

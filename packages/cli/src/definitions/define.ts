@@ -45,7 +45,7 @@ async function clientOptions(
 ): Promise<Pick<GlobalOptions, 'security'> & { readonly bootstrap?: string }> {
   if (commandConfig === undefined && pairs.length === 0) return {}
   const { readClientSettings } = await import('../client-security.ts')
-  const { security, bootstrap } = readClientSettings(commandConfig, pairs)
+  const { security, bootstrap } = await readClientSettings(commandConfig, pairs)
   const isNamed = program.getOptionValueSource('bootstrap') === 'cli' || io.env['STREAMBUS_BOOTSTRAP'] !== undefined
   return bootstrap === null || isNamed ? { security } : { security, bootstrap }
 }

@@ -7,7 +7,7 @@ import { judgeConfig } from './judge-config.ts'
 import { judgeGroups } from './judge-groups.ts'
 import { judgeLimits } from './judge-limits.ts'
 import { judgeAdvertised } from './judge-listeners.ts'
-import { judgeAdminIdentity, judgeBootstrap, judgeHealth } from './judge-ports.ts'
+import { judgeAdminIdentity, judgeBootstrap, judgeHealth, judgeOpenPorts } from './judge-ports.ts'
 import { judgeRequests } from './judge-requests.ts'
 import { judgeRuntime } from './judge-runtime.ts'
 import { judgeDisks, judgePartitions } from './judge-storage.ts'
@@ -17,6 +17,7 @@ const JUDGES: readonly ((gathered: Gathered) => Finding[])[] = [
   ({ bootstrap }) => judgeBootstrap(bootstrap),
   ({ admin, adminMissing }) => judgeHealth(admin, adminMissing),
   judgeAdminIdentity,
+  judgeOpenPorts,
   judgeAdvertised,
   judgePartitions,
   judgeDisks,

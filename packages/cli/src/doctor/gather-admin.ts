@@ -5,7 +5,7 @@ import { getJson } from '../admin-http.ts'
 import { momentAfter, momentOf, NEW_MS_MAX } from '../top/moments.ts'
 import type { Moment } from '../top/rates.ts'
 import { attempt } from './attempt.ts'
-import type { AdminFacts, HealthFacts } from './gathered.ts'
+import type { AdminFacts, HealthFacts, PortFacts } from './gathered.ts'
 
 export interface AdminOptions {
   readonly address: AdminAddress
@@ -16,14 +16,20 @@ export interface AdminOptions {
   readonly intervalMs: number
 }
 
-/** Asks the admin port for its health and twice for its metrics. Never rejects. */
+/** Asks the admin port for its health, its ports, and twice for its metrics. Never rejects. */
 export async function gatherAdmin(options: AdminOptions): Promise<AdminFacts> {
   const { address, clock, limitMs, intervalMs } = options
-  const [health, metrics] = await Promise.all([
+  const [health, ports, metrics] = await Promise.all([
     attempt('/health', () => healthOf(options), { clock, limitMs: 2 * limitMs }),
+    attempt('/api/v1/cluster', () => portsOf(options), { clock, limitMs: 2 * limitMs }),
     attempt('/metrics', () => metricsOf(options), { clock, limitMs: 2 * limitMs + intervalMs + NEW_MS_MAX })
   ])
-  return { address, health, metrics }
+  return { address, health, ports, metrics }
+}
+
+async function portsOf({ address, limitMs }: AdminOptions): Promise<readonly PortFacts[]> {
+  const body = (await getJson(address, '/api/v1/cluster', limitMs)) as { this_broker?: { ports?: PortFacts[] } } | null
+  return body?.this_broker?.ports ?? []
 }
 
 async function healthOf(options: AdminOptions): Promise<HealthFacts> {

@@ -79,8 +79,17 @@ export interface LogDirectoryFacts {
 export interface AdminFacts {
   readonly address: Address
   readonly health: Attempt<HealthFacts>
+  /** Missing or empty: the broker does not list them. */
+  readonly ports?: Attempt<readonly PortFacts[]>
   /** Two scrapes, one after the other. */
   readonly metrics: Attempt<Interval>
+}
+
+export interface PortFacts extends Address {
+  readonly name: string
+  /** Both are `none` when there is none. */
+  readonly encryption: string
+  readonly authentication: string
 }
 
 export interface HealthFacts {

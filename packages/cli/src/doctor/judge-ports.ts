@@ -3,6 +3,7 @@ import { formatAddress, WireError, type WireFailure } from '@streambus/wire-clie
 import { MetricsOffError } from '../top/scrape.ts'
 import { type Finding, failed, judged, ok, skipped, warning } from './finding.ts'
 import type { AdminFacts, Gathered, HealthFacts, KafkaPort } from './gathered.ts'
+import { isLoopback } from './hosts.ts'
 
 const SLOW_MS = 1_000
 
@@ -113,4 +114,19 @@ export function judgeAdminIdentity({ admin, metadata }: Gathered): Finding[] {
 function about(where: string, { message }: Error): string {
   const text = message.split('; ')[0] ?? message
   return text.includes(where) ? text : `${where}: ${text}`
+}
+
+/** Each port of the broker with its encryption and authentication. */
+export function judgeOpenPorts({ admin }: Gathered): Finding[] {
+  if (admin?.ports === undefined || admin.health.error !== null) return []
+  const ports = admin.ports.value ?? []
+  if (ports.length === 0) {
+    return [skipped('open ports', 'the admin port does not list them', 'log in as a user who may describe the cluster')]
+  }
+  return ports.map(port => {
+    const { name, host, encryption, authentication } = port
+    const found = `${name} ${formatAddress(port)}, encryption: ${encryption}, authentication: ${authentication}`
+    if (authentication !== 'none' || isLoopback(host)) return ok('open port', found)
+    return warning('open port', found, 'require authentication, or restrict who can reach it (docs/SECURITY.md)')
+  })
 }

@@ -44,10 +44,19 @@ export function planBrokers(count: number, config: Config): readonly BrokerPlan[
         'admin.listener': adminOf(adminListener, i),
         // The admin ports serve it, too.
         ...(i > 0 && { 'schema.registry.listener': 'none' }),
+        // The hash chain of an audit log has one writer.
+        ...(values['audit.log.path'] !== '' &&
+          count > 1 && { 'audit.log.path': numbered(values['audit.log.path'], i + 1) }),
         'log.dirs': values['log.dirs'].map(directory => path.join(directory, String(i + 1))).join(',')
       }
     }
   })
+}
+
+/** `audit.log` becomes `audit-2.log`. */
+function numbered(file: string, nodeId: number): string {
+  const { dir, name, ext } = path.parse(file)
+  return path.join(dir, `${name}-${nodeId}${ext}`)
 }
 
 function adminOf(listener: Config['adminListener'], index: number): string {

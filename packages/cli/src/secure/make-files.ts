@@ -8,12 +8,15 @@ import { newPassword } from '../password.ts'
 import { certificateHosts } from './certificate-hosts.ts'
 
 export const ADMIN = 'admin'
-const MECHANISM = 'SCRAM-SHA-512'
+const SCRAM_MECHANISMS = ['SCRAM-SHA-512', 'SCRAM-SHA-256'] as const
+/** The mechanisms with which `admin` can log in, the best first. */
+export const PASSWORD_MECHANISMS = [...SCRAM_MECHANISMS, 'PLAIN'] as const
 const ITERATIONS = 4_096
 const SALT_BYTES = 18
 const AUTHORITY_DAYS = 3_650
 const SERVER_DAYS = 825
 const ONLY_ME = 0o600
+const STRICT_TEXT = 'While this file exists, --secure uses its strict defaults: see docs/SECURITY.md.\n'
 
 /** Absolute paths. All but the first two hold secrets, and only their owner can read them. */
 export interface SecureFiles {
@@ -26,6 +29,8 @@ export interface SecureFiles {
   readonly clientProperties: string
   readonly kcat: string
   readonly token: string
+  /** Exists in setups that get the strict defaults. Earlier ones keep the behaviour that they were created with. */
+  readonly strict: string
 }
 
 export function filesIn(directory: string): SecureFiles {
@@ -39,7 +44,8 @@ export function filesIn(directory: string): SecureFiles {
     password: at('admin.password'),
     clientProperties: at('admin.properties'),
     kcat: at('admin.kcat.conf'),
-    token: at('admin.token')
+    token: at('admin.token'),
+    strict: at('strict')
   }
 }
 
@@ -50,7 +56,11 @@ export interface FileWish {
   readonly nowMs: number
   /** A new certificate for the broker, also if there is one, whose names it then has as well. */
   readonly isRenewal: boolean
+  /** For the client settings. Default: the one that they have, or SCRAM-SHA-512. */
+  readonly mechanism?: string | undefined
 }
+
+type Write = (file: string, text: string) => void
 
 /** What exists stays. Returns the names of the files that were written. Rejects with the system's errors. */
 export async function makeFiles(wish: FileWish): Promise<readonly string[]> {
@@ -78,20 +88,22 @@ export async function makeFiles(wish: FileWish): Promise<readonly string[]> {
     const server = makeCertificate({ commonName, authority, hosts: all, fromMs, days: SERVER_DAYS })
     write(files.broker, server.key + server.certificate)
   }
-  if (!isThere(files.users)) await makeAdmin(files, write)
-  else findAgain(files, write)
+  if (!isThere(files.users)) await makeAdmin(files, write, wish.mechanism ?? SCRAM_MECHANISMS[0])
+  else findAgain(files, write, wish.mechanism)
   if (!isThere(files.token)) write(files.token, `${randomBytes(32).toString('hex')}\n`)
   return made
 }
 
 /** Settings of clients name other files: after a restore these may be elsewhere. */
-function findAgain(files: SecureFiles, write: (file: string, text: string) => void): void {
+function findAgain(files: SecureFiles, write: Write, wanted: string | undefined): void {
   const all = [files.password, files.clientProperties, files.kcat]
   if (!all.every(file => fs.existsSync(file))) return
   const password = fs.readFileSync(files.password, 'utf8')
+  const mechanism =
+    wanted ?? /^sasl\.mechanism=(.+)$/m.exec(fs.readFileSync(files.kcat, 'utf8'))?.[1] ?? SCRAM_MECHANISMS[0]
   for (const [file, text] of [
-    [files.clientProperties, forJava(files, password)],
-    [files.kcat, forKcat(files, password)]
+    [files.clientProperties, forJava(files, password, mechanism)],
+    [files.kcat, forKcat(files, password, mechanism)]
   ] as const) {
     if (!fs.readFileSync(file, 'utf8').includes(`=${files.authority}\n`)) write(file, text)
   }
@@ -101,34 +113,37 @@ function readAuthority({ authority, authorityKey }: SecureFiles): KeyAndCertific
   return { certificate: fs.readFileSync(authority, 'utf8'), key: fs.readFileSync(authorityKey, 'utf8') }
 }
 
-async function makeAdmin(files: SecureFiles, write: (file: string, text: string) => void): Promise<void> {
+async function makeAdmin(files: SecureFiles, write: Write, mechanism: string): Promise<void> {
   const password = newPassword()
-  const salt = randomBytes(SALT_BYTES)
-  const salted = await saltedPassword(MECHANISM, { password, salt, iterations: ITERATIONS })
-  const [saltText, saltedText] = [salt, salted].map(bytes => bytes.toString('base64'))
+  const lines = SCRAM_MECHANISMS.map(async each => {
+    const salt = randomBytes(SALT_BYTES)
+    const salted = await saltedPassword(each, { password, salt, iterations: ITERATIONS })
+    const [saltText, saltedText] = [salt, salted].map(bytes => bytes.toString('base64'))
+    return `${each}=[name=${ADMIN},iterations=${ITERATIONS},salt="${saltText}",saltedpassword="${saltedText}"]\n`
+  })
+  const users = `# Each line is applied once.\n${(await Promise.all(lines)).join('')}`
+  // A new password in an existing setup does not change its defaults.
+  if (!fs.existsSync(files.token)) write(files.strict, STRICT_TEXT)
   write(files.password, password)
-  write(files.clientProperties, forJava(files, password))
-  write(files.kcat, forKcat(files, password))
+  write(files.clientProperties, forJava(files, password, mechanism))
+  write(files.kcat, forKcat(files, password, mechanism))
   // Last: where it is, the others are.
-  write(
-    files.users,
-    `# Added when the cluster has no users.\n${MECHANISM}=[name=${ADMIN},iterations=${ITERATIONS},salt="${saltText}",saltedpassword="${saltedText}"]\n`
-  )
+  write(files.users, users)
 }
 
-function forJava({ authority }: SecureFiles, password: string): string {
-  const module = 'org.apache.kafka.common.security.scram.ScramLoginModule'
+function forJava({ authority }: SecureFiles, password: string, mechanism: string): string {
+  const module = `org.apache.kafka.common.security.${mechanism === 'PLAIN' ? 'plain.Plain' : 'scram.Scram'}LoginModule`
   return `security.protocol=SASL_SSL
-sasl.mechanism=${MECHANISM}
+sasl.mechanism=${mechanism}
 sasl.jaas.config=${module} required username="${ADMIN}" password="${password}";
 ssl.truststore.type=PEM
 ssl.truststore.location=${authority}
 `
 }
 
-function forKcat({ authority }: SecureFiles, password: string): string {
+function forKcat({ authority }: SecureFiles, password: string, mechanism: string): string {
   return `security.protocol=SASL_SSL
-sasl.mechanism=${MECHANISM}
+sasl.mechanism=${mechanism}
 sasl.username=${ADMIN}
 sasl.password=${password}
 ssl.ca.location=${authority}

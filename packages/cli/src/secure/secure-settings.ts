@@ -1,17 +1,26 @@
 // The settings that make a broker ask for TLS and a name.
+import fs from 'node:fs'
 import os from 'node:os'
-import type { Config } from '@streambus/broker/config'
-import { ADMIN, type SecureFiles } from './make-files.ts'
+import { type Config, NO_DYNAMIC_SETTINGS, resolveListener } from '@streambus/broker/config'
+import { ADMIN, PASSWORD_MECHANISMS, type SecureFiles } from './make-files.ts'
 
-/** Those that nobody has given; what was given stays. Listeners without a protocol of their own get SASL_SSL. */
-export function secureSettings({ values, sources }: Config, files: SecureFiles): Readonly<Record<string, string>> {
+const REGISTRY = 'schema.registry.listener'
+
+/** The settings that the operator has not given. Listeners without a protocol of their own get SASL_SSL. */
+export function secureSettings(config: Config, files: SecureFiles): Readonly<Record<string, string>> {
+  const { values, sources, presets, ofListeners } = config
+  // The image opens the registry's port by default, which is not the operator's choice.
+  const isGiven = (name: string): boolean =>
+    ofListeners.has(name) || (sources.has(name as never) && !(name === REGISTRY && presets.has(REGISTRY)))
   const secured = (texts: readonly string[]): string =>
     texts
       .map(text => (text.includes('://') ? text.replace(/^PLAINTEXT:/i, 'SASL_SSL:') : `SASL_SSL://${text}`))
       .join(',')
-  const missing = Object.entries(settingsFor(files)).filter(([name]) => !sources.has(name as never))
+  const missing = Object.entries(settingsFor(files)).filter(([name]) => !isGiven(name))
+  const isRegistrySecured = isGiven(REGISTRY) && fs.existsSync(files.strict)
   return {
     ...Object.fromEntries(missing),
+    ...(isRegistrySecured && { [REGISTRY]: overTls(values[REGISTRY]) }),
     listeners: secured(values.listeners),
     'admin.listener': overTls(values['admin.listener']),
     'advertised.listeners': secured(values['advertised.listeners'])
@@ -19,14 +28,28 @@ export function secureSettings({ values, sources }: Config, files: SecureFiles):
 }
 
 /** Listeners that stay open to everybody, with the reason: somebody has given their protocol under another name. */
-export function openListeners({ values, protocols }: Pick<Config, 'values' | 'protocols'>): readonly string[] {
+export function openListeners(config: Config): readonly string[] {
+  const { listeners, protocols } = config
   const map = 'listener.security.protocol.map'
-  return values.listeners.flatMap((text, i) => {
-    if (!text.includes('://') || /^PLAINTEXT:/i.test(text)) return []
+  return listeners.flatMap(({ name, host, port }, i) => {
+    if (name === 'PLAINTEXT') return []
+    const text = `${name}://${host}:${port}`
+    const clientAuth = resolveListener(config, NO_DYNAMIC_SETTINGS, name)['ssl.client.auth']
     if (protocols[i] === 'PLAINTEXT') return [`${text} speaks no TLS and asks for no name: give it SASL_SSL in ${map}`]
-    const isAnybody = protocols[i] === 'SSL' && values['ssl.client.auth'] !== 'required'
+    const isAnybody = protocols[i] === 'SSL' && clientAuth !== 'required'
     return isAnybody ? [`${text} asks for no name: make it SASL_SSL, or set ssl.client.auth=required`] : []
   })
+}
+
+/** A listener and a mechanism with which `admin` can log in; null: no listener takes a password over TLS. */
+export function passwordLogin(config: Config): { readonly port: number; readonly mechanism: string } | null {
+  for (const [at, { name, port }] of config.listeners.entries()) {
+    if (config.protocols[at] !== 'SASL_SSL') continue
+    const enabled = resolveListener(config, NO_DYNAMIC_SETTINGS, name)['sasl.enabled.mechanisms']
+    const mechanism = PASSWORD_MECHANISMS.find(each => enabled.includes(each))
+    if (mechanism !== undefined) return { port, mechanism }
+  }
+  return null
 }
 
 /** Wherever the broker listens. */
@@ -40,8 +63,18 @@ export function settingsFor(files: SecureFiles): Readonly<Record<string, string>
     'admin.tokens.file': files.token,
     'admin.users': `${ADMIN}:admin`,
     // It asks nobody for a name; the admin port serves the same.
-    'schema.registry.listener': 'none'
+    [REGISTRY]: 'none',
+    ...(fs.existsSync(files.strict) && STRICT_SETTINGS)
   }
+}
+
+const STRICT_SETTINGS = {
+  'super.users': `User:${ADMIN};Token:admin`,
+  'scram.users.merge': 'true',
+  'admin.acl.required': 'true',
+  'schema.registry.login.required': 'true',
+  // The browser logs in with a password, whatever the Kafka listeners require.
+  'listener.name.admin.ssl.client.auth': 'none'
 }
 
 /** What was given with a protocol, or turned off, stays. */

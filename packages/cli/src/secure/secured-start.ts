@@ -8,23 +8,29 @@ import { beforeSecure } from './before-secure.ts'
 import { hostsWithoutCertificate } from './certificate-hosts.ts'
 import { clientHints } from './client-hints.ts'
 import { SECURE_DIRECTORY } from './directory.ts'
-import { filesIn, makeFiles, type SecureFiles } from './make-files.ts'
-import { hostsOf, openListeners, secureSettings, toldHosts } from './secure-settings.ts'
+import { ADMIN, filesIn, makeFiles, type SecureFiles } from './make-files.ts'
+import { hostsOf, openListeners, passwordLogin, secureSettings, toldHosts } from './secure-settings.ts'
 
 /**
  * The files are in the first log directory: whoever keeps the data keeps them, too. Rejects with ConfigErrors, and with
  * the system's errors.
  */
 export async function securedStart(given: RunOptions, io: Io): Promise<RunOptions> {
-  const config = await startConfig({
-    ...beforeSecure(given),
-    environment: io.env,
-    readFile: file => readFileSync(file)
-  })
+  const load = (options: RunOptions): Promise<Config> =>
+    startConfig({ ...beforeSecure(options), environment: io.env, readFile: file => readFileSync(file) })
+  const config = await load(given)
   const directory = path.join(config.values['log.dirs'][0] ?? '.', SECURE_DIRECTORY)
   const files = filesIn(directory)
-  const made = await makeFiles({ directory, hosts: hostsOf(config), nowMs: io.clock.wallMs(), isRenewal: false })
-  if (made.length > 0) sayHowClientsConnect(config, files, io)
+  const secured = (): RunOptions => ({ ...given, flags: { ...given.flags, ...secureSettings(config, files) } })
+  const mechanism = passwordLogin(await load(secured()))?.mechanism
+  const wish = { directory, hosts: hostsOf(config), nowMs: io.clock.wallMs(), isRenewal: false, mechanism }
+  const made = await makeFiles(wish)
+  // The settings depend on the files.
+  const result = await load(secured())
+  if (made.length > 0) sayHowClientsConnect(result, files, io)
+  if (result.schemaRegistryListener !== null && !result.values['schema.registry.login.required']) {
+    io.stderr.line('Still open to everybody: schema.registry.listener: set schema.registry.login.required=true')
+  }
   for (const open of openListeners(config)) io.stderr.line(`Still open to everybody: ${open}`)
   if (!config.sources.has('ssl.keystore.location')) {
     for (const host of hostsWithoutCertificate(files.broker, toldHosts(config))) {
@@ -32,13 +38,25 @@ export async function securedStart(given: RunOptions, io: Io): Promise<RunOption
       io.stderr.line(`Clients refuse ${host}, because the certificate is not for it: ${wayOut}`)
     }
   }
-  return { ...given, flags: { ...given.flags, ...secureSettings(config, files) } }
+  return secured()
 }
 
+/** Prints only the logins that work with the operator's own settings. */
 function sayHowClientsConnect(config: Config, files: SecureFiles, io: Io): void {
   io.stderr.line(`TLS and users are on; what clients need is in ${files.directory}:`)
   const [host = 'localhost'] = hostsOf(config)
-  const bootstrap = `${host}:${config.listeners[0]?.port ?? 9092}`
-  const consoleUrl = config.adminListener && `https://${host}:${config.adminListener.port}`
-  for (const line of clientHints(files, { bootstrap, consoleUrl })) io.stderr.line(`  ${line}`)
+  const { values, adminListener } = config
+  if (values['scram.users.file'] !== files.users) return io.stderr.line('  the users are those of scram.users.file')
+  const login = passwordLogin(config)
+  const hasRole = values['admin.users'].some(each => each.startsWith(`${ADMIN}:`))
+  const scheme = adminListener?.isTls ? 'https' : 'http'
+  const reachable = {
+    bootstrap: login && `${host}:${login.port}`,
+    consoleUrl: adminListener && hasRole ? `${scheme}://${host}:${adminListener.port}` : null,
+    ...(login && { mechanism: login.mechanism })
+  }
+  for (const line of clientHints(files, reachable)) io.stderr.line(`  ${line}`)
+  if (values['ssl.keystore.location'] !== files.broker) {
+    io.stderr.line(`  clients need the CA of ssl.keystore.location: append it to ${files.authority}`)
+  }
 }

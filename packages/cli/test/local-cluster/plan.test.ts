@@ -44,3 +44,8 @@ test('refuses what cannot be counted up', async () => {
   const two = { listeners: 'PLAINTEXT://:1,SSL://:2' }
   await expect(plan(3, two)).rejects.toThrow('--brokers takes one listener')
 })
+
+test('each broker has its own audit log', async () => {
+  const plans = await plan(2, { 'audit.log.path': 'logs/audit.log' })
+  expect(plans.map(({ settings }) => settings['audit.log.path'])).toEqual(['logs/audit-1.log', 'logs/audit-2.log'])
+})

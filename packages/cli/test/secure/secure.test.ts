@@ -20,13 +20,13 @@ test('what is made lets its administrator in, and nobody else', async () => {
   await make()
   const config = await loadConfig({ flags: { listeners: '127.0.0.1:0', 'admin.listener': '127.0.0.1:0' } })
   const settings = secureSettings(config, files)
-  expect(settings).toMatchObject({ listeners: 'SASL_SSL://127.0.0.1:0', 'super.users': 'User:admin' })
+  expect(settings).toMatchObject({ listeners: 'SASL_SSL://127.0.0.1:0', 'super.users': 'User:admin;Token:admin' })
   expect(settings['schema.registry.listener']).toBe('none')
   const broker = await startBroker({ config: settings })
   try {
     const list = (...options: string[]) => run(['-b', broker.bootstrap, ...options, 'user', 'list'])
     const listed = await list('--command-config', files.clientProperties)
-    expect(String(listed.stdout)).toMatch(/admin +SCRAM-SHA-512/)
+    expect(String(listed.stdout)).toMatch(/admin +SCRAM-SHA-256, ?SCRAM-SHA-512/)
     expect(await list('--command-config', files.clientProperties, '-X', 'sasl.password=x')).toMatchObject({
       exitCode: 3
     })

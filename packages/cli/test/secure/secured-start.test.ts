@@ -1,8 +1,8 @@
-import { writeFileSync } from 'node:fs'
+import { rmSync, writeFileSync } from 'node:fs'
 import { PassThrough } from 'node:stream'
 import { nodeClock } from '@streambus/base/node'
 import { loadConfig } from '@streambus/broker/config'
-import { tempDir } from '@streambus/testkit'
+import { startBroker, tempDir } from '@streambus/testkit'
 import { afterAll, expect, test } from 'vitest'
 import type { Io } from '../../src/io.ts'
 import { securedStart } from '../../src/secure/secured-start.ts'
@@ -18,7 +18,7 @@ async function secured(flags: Record<string, string>, configFile?: string) {
   const io = { env: {}, clock: nodeClock, stderr: new Sink(stderr, undefined) } as unknown as Io
   const given = { flags: { 'log.dirs': directory.path, ...flags }, ...(configFile !== undefined && { configFile }) }
   const { flags: all = {} } = await securedStart(given, io)
-  return { config: await loadConfig({ flags: all }), said: String(stderr.read() ?? '') }
+  return { flags: all, config: await loadConfig({ flags: all }), said: String(stderr.read() ?? '') }
 }
 
 test('a broker that joins a secured cluster starts, whatever its listeners are called', async () => {
@@ -54,4 +54,46 @@ test('of wrong settings those are named that are wrong, and nothing that --secur
   const { exitCode, stderr } = await run(['start', '--secure', ...join, '--set', 'num.partitions=x'])
   expect(exitCode).toBe(2)
   expect(stderr).toMatch(/an error:\n {2}- num\.partitions is "x".*\n$/)
+})
+
+test.each([
+  [{ 'sasl.enabled.mechanisms': 'PLAIN' }, true],
+  [{ 'listener.name.sasl_ssl.sasl.enabled.mechanisms': 'SCRAM-SHA-256' }, true],
+  [{ listeners: 'SSL://127.0.0.1:0', 'ssl.client.auth': 'required' }, false]
+])('with %o every login that is printed works', async (given, hasPasswordListener) => {
+  const place = tempDir('printed')
+  const secure = `${place.path}/.secure`
+  const ports = { listeners: '127.0.0.1:0', 'admin.listener': '127.0.0.1:0' }
+  const { flags, said } = await secured({
+    ...ports,
+    'log.dirs': place.path,
+    'ssl.truststore.location': `${secure}/ca.pem`,
+    ...given
+  })
+  const broker = await startBroker({ config: flags })
+  try {
+    expect([said.includes('kcat -b'), said.includes('browser'), said.includes('Still open')]).toEqual([
+      hasPasswordListener,
+      true,
+      false
+    ])
+    const login = ['-b', broker.bootstrap, '--admin', broker.adminUrl, '--command-config', `${secure}/admin.properties`]
+    for (const kind of hasPasswordListener ? ['schema', 'topic'] : ['schema']) {
+      expect(await run([...login, kind, 'list'])).toMatchObject({ exitCode: 0 })
+    }
+  } finally {
+    await broker.stop()
+    place.remove()
+  }
+})
+
+test('only new setups get the strict defaults', async () => {
+  const registry = { 'schema.registry.listener': '127.0.0.1:8081' }
+  const { config } = await secured(registry)
+  expect(config.values).toMatchObject({ 'admin.acl.required': true, 'schema.registry.login.required': true })
+  expect(config.schemaRegistryListener?.isTls).toBe(true)
+  rmSync(`${directory.path}/.secure/strict`)
+  const earlier = await secured(registry)
+  expect(earlier.config.values).toMatchObject({ 'admin.acl.required': false, 'super.users': 'User:admin', ...registry })
+  expect(earlier.said).toContain('Still open to everybody: schema.registry.listener')
 })

@@ -1,7 +1,7 @@
 // What the pages ask of records: a stream of those that match, one with all its bytes, and a new one.
 import { partitionForKey, type RecordView } from '@streambus/protocol/records'
 import { Unpackr } from 'msgpackr/unpack'
-import { type ConsoleAnswer, type ConsoleRequest, json, refused } from '../answer.ts'
+import { type Caller, type ConsoleAnswer, type ConsoleRequest, json, refused } from '../answer.ts'
 import type { BrokerFacts } from '../broker-facts.ts'
 import type { Journal } from '../journal.ts'
 import type { ScanHost } from '../turns.ts'
@@ -23,6 +23,10 @@ const unpackr = new Unpackr({ useRecords: false })
 export interface RecordsSources extends ScanHost, Journal {
   readonly facts: BrokerFacts
   readonly logs: LogSource
+  /** Why the caller's ACLs forbid it; null when they do not. Default: there are no ACLs. */
+  readonly topicRefusal?: (operation: 'READ' | 'WRITE', topic: string) => string | null
+  /** For the audit log. */
+  readonly recordsRead?: (caller: Caller, topic: string) => void
   /** Reads data that was written with a schema; null: there are no schemas. */
   readonly schemas: () => Promise<{ jsonOf(id: number, bytes: Uint8Array): string | null } | null>
 }
@@ -36,9 +40,12 @@ export class RecordsApi {
     this.#host = sources
   }
 
-  async search({ query, signal }: ConsoleRequest): Promise<ConsoleAnswer> {
+  async search({ query, signal, caller }: ConsoleRequest): Promise<ConsoleAnswer> {
     const question = readQuestion(query)
     if (typeof question === 'string') return refused(ROUTE, 400, question)
+    const forbidden = this.#forbidden('READ', question.topic)
+    if (forbidden !== null) return forbidden
+    this.#host.recordsRead?.(caller, question.topic)
     const bytesMax = query.get('whole') === '1' ? WHOLE_BYTES : LISTED_BYTES
     const schemas = await this.#host.schemas()
     const readers: Readers = {
@@ -60,11 +67,19 @@ export class RecordsApi {
     // What readers never saw must not come back to life.
     const committed = { ...question, kind: 'committed' } as const
     const request = { question: committed, to: query.get('to') ?? '', perSecond, isDryRun: query.get('dry') !== '0' }
+    const forbidden = this.#forbidden('READ', question.topic) ?? this.#forbidden('WRITE', request.to)
+    if (forbidden !== null) return forbidden
+    this.#host.recordsRead?.(caller, question.topic)
     const keep = (records: number): void => {
       this.#host.changed('records sent again', caller, { from: question.topic, to: request.to, records })
     }
     const run = (): AsyncGenerator<Redriven, void> => redrive(request, this.#source, this.#host)
     return this.#lines(() => (request.isDryRun ? run() : counted(run(), keep)), signal)
+  }
+
+  #forbidden(operation: 'READ' | 'WRITE', topic: string): ConsoleAnswer | null {
+    const reason = this.#host.topicRefusal?.(operation, topic) ?? null
+    return reason === null ? null : refused(ROUTE, 403, reason)
   }
 
   /** One line of JSON after the other; a problem is the last one. */
@@ -90,6 +105,8 @@ export class RecordsApi {
     const record = readProduced(body)
     if (record === null) return refused(ROUTE, 400, 'The page has sent no record.')
     const { topic, key, value, headers } = record
+    const forbidden = this.#forbidden('WRITE', topic)
+    if (forbidden !== null) return forbidden
     const count = this.#source.partitionCount(topic)
     if (count === null) return refused(ROUTE, 404, 'There is no such topic.')
     const bytes = key === null ? null : Buffer.from(key)

@@ -2,6 +2,7 @@
 import { RegistryRefused } from '../refused.ts'
 import { writeJson } from '../schema/json-text.ts'
 import { contextNamed, contextPrefix } from '../subject-name.ts'
+import { authorize } from './authorization.ts'
 import { Call, contentTypeFor, type RegistryRequest, type RegistryResponse } from './exchange.ts'
 import type { Answer, RegistryRoute, RouteContext } from './routes.ts'
 import { schemaRoutes } from './schemas.ts'
@@ -11,6 +12,7 @@ import { subjectRoutes } from './subjects.ts'
 
 export class RegistryApi {
   readonly #routes: readonly { readonly route: RegistryRoute; readonly segments: readonly string[] }[]
+  readonly #registry: RouteContext['registry']
   readonly #onBug: (error: Error) => void
 
   /** `onBug` hears what no request may cause. */
@@ -18,6 +20,7 @@ export class RegistryApi {
     this.#routes = [schemaRoutes, subjectRoutes, settingsRoutes, serverRoutes]
       .flatMap(routes => routes(context))
       .map(route => ({ route, segments: segmentsOf(route.path) }))
+    this.#registry = context.registry
     this.#onBug = onBug
   }
 
@@ -28,7 +31,9 @@ export class RegistryApi {
       const { path, query } = withoutContext(request)
       const found = this.#find(request.method, path)
       route = found.route.path
-      const answer = await found.route.answer(new Call(found.params, { query, body: request.body }))
+      const call = new Call(found.params, { ...request, query })
+      if (request.rights !== undefined) authorize(found.route, call, await this.#registry.state())
+      const answer = await found.route.answer(call)
       return { status: answer === null ? 204 : 200, contentType, text: textOf(answer), route }
     } catch (error) {
       const { status, code, message } = this.#refusalOf(error as Error)

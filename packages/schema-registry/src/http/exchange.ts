@@ -2,6 +2,17 @@
 
 import { RegistryRefused, refused } from '../refused.ts'
 import { isObject, type Json, type JsonObject, member, numberOf, parseJson } from '../schema/json-text.ts'
+import { parseSubject } from '../subject-name.ts'
+
+type Grant = readonly [name: string, operations: readonly string[]]
+
+/** The operations that a caller may perform. Subjects are named without their context. */
+export interface RegistryRights {
+  readonly cluster: readonly string[]
+  readonly literals: readonly Grant[]
+  /** For subjects that have no literal entry; the first that matches applies. */
+  readonly prefixes: readonly Grant[]
+}
 
 export interface RegistryRequest {
   readonly method: string
@@ -11,6 +22,8 @@ export interface RegistryRequest {
   readonly accept: string | undefined
   /** Empty when there is none. */
   readonly body: string
+  /** Default: the caller may do everything. */
+  readonly rights?: RegistryRights | undefined
 }
 
 export interface RegistryResponse {
@@ -26,11 +39,25 @@ export class Call {
   readonly query: URLSearchParams
   readonly #params: readonly string[]
   readonly #body: string
+  readonly #rights: RegistryRights | undefined
 
-  constructor(params: readonly string[], { query, body }: Pick<RegistryRequest, 'query' | 'body'>) {
+  constructor(params: readonly string[], { query, body, rights }: Pick<RegistryRequest, 'query' | 'body' | 'rights'>) {
     this.#params = params
     this.query = query
     this.#body = body
+    this.#rights = rights
+  }
+
+  may(operation: string, qualifiedSubject: string): boolean {
+    if (this.#rights === undefined) return true
+    const { literals, prefixes } = this.#rights
+    const { subject } = parseSubject(qualifiedSubject)
+    const grant = literals.find(([name]) => name === subject) ?? prefixes.find(([prefix]) => subject.startsWith(prefix))
+    return grant?.[1].includes(operation) === true
+  }
+
+  mayOnCluster(operation: string): boolean {
+    return this.#rights?.cluster.includes(operation) ?? true
   }
 
   /** What stands in the place of the path's first `:name`, second and so on. */

@@ -1,5 +1,5 @@
 // `/schemas`: by id, whatever subject they are in.
-import { refused } from '../refused.ts'
+import { RegistryRefused, refused } from '../refused.ts'
 import { SCHEMA_TYPES } from '../registry/parsed-schemas.ts'
 import type { Json } from '../schema/json-text.ts'
 import type { RegistryState, SchemaVersion } from '../state.ts'
@@ -14,7 +14,7 @@ export function schemaRoutes({ registry, probe }: RouteContext): readonly Regist
   /** The versions that share an id; throws when there is none. */
   const byId = async (call: Call): Promise<{ state: RegistryState; versions: readonly SchemaVersion[] }> => {
     const state = await registry.state()
-    const versions = sharing(state, call.id(0), call.query.get('subject'))
+    const versions = readable(sharing(state, call.id(0), call.query.get('subject')), call)
     probe.schemaLookedUp(versions.length > 0)
     if (versions.length === 0) throw refused.schemaNotFound(call.id(0))
     return { state, versions }
@@ -67,7 +67,7 @@ export function schemaRoutes({ registry, probe }: RouteContext): readonly Regist
       answer: async call => {
         const state = await registry.state()
         const [found] = byGuid(state, call.param(0))
-        const version = found === undefined ? undefined : state.byId(found.context, found.id)[0]
+        const version = found === undefined ? undefined : readable(state.byId(found.context, found.id), call)[0]
         if (version === undefined) throw refused.schemaNotFound(call.param(0))
         return schemaEntity({ ...version, schema: textOf(version, call, state) }, false)
       }
@@ -103,6 +103,15 @@ function sharing(state: RegistryState, id: number, wanted: string | null): reado
   return all
 }
 
+/** A schema that is registered under several subjects may be read through any of them. Throws RegistryRefused. */
+function readable(versions: readonly SchemaVersion[], call: Call): readonly SchemaVersion[] {
+  const allowed = versions.filter(({ subject }) => call.may('READ', subject))
+  if (allowed.length === 0 && versions.length > 0) {
+    throw new RegistryRefused(40301, 'the ACLs do not allow READ on any subject of this schema')
+  }
+  return allowed
+}
+
 function byGuid(state: RegistryState, guid: string): { readonly context: string; readonly id: number }[] {
   return state.contexts.flatMap(context => {
     const id = state.idOfGuid(context, guid.toLowerCase())
@@ -112,10 +121,12 @@ function byGuid(state: RegistryState, guid: string): { readonly context: string;
 
 function listSchemas(state: RegistryState, call: Call): Json {
   const subjects = subjectsWithPrefix(state, call.query.get('subjectPrefix') ?? '')
-  const versions = subjects.flatMap(subject => {
-    const found = state.versions(subject).filter(({ isDeleted }) => !isDeleted || call.flag('deleted'))
-    return call.flag('latestOnly') ? found.slice(-1) : found
-  })
+  const versions = subjects
+    .filter(subject => call.may('READ', subject))
+    .flatMap(subject => {
+      const found = state.versions(subject).filter(({ isDeleted }) => !isDeleted || call.flag('deleted'))
+      return call.flag('latestOnly') ? found.slice(-1) : found
+    })
   return call.page(versions, SCHEMAS_MAX).map(versionEntity)
 }
 

@@ -53,7 +53,11 @@ class SubjectRoutes {
   async list(call: Call): Promise<Json> {
     const state = await this.#context.registry.state()
     const subjects = subjectsWithPrefix(state, call.query.get('subjectPrefix') ?? ALL_CONTEXTS)
-    return call.page(subjects.filter(subject => this.#isShown(call, !state.hasSubject(subject, false))))
+    return call.page(
+      subjects.filter(
+        subject => call.may('DESCRIBE', subject) && this.#isShown(call, !state.hasSubject(subject, false))
+      )
+    )
   }
 
   /** Is this schema registered, and as what? */

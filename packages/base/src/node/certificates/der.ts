@@ -1,4 +1,4 @@
-// Writes ASN.1 in DER, as far as certificates need it.
+// Reads and writes ASN.1 in DER, as far as certificates need it.
 
 /** One value: its tag, its length and what it holds. */
 export function der(tag: number, ...content: readonly Uint8Array[]): Buffer {
@@ -47,4 +47,24 @@ function lengthOf(bytes: number): Buffer {
   const hex = bytes.toString(16)
   const digits = Buffer.from(hex.padStart(hex.length + (hex.length % 2), '0'), 'hex')
   return Buffer.concat([Buffer.from([0x80 | digits.length]), digits])
+}
+
+export interface DerElement {
+  readonly tag: number
+  readonly content: Buffer
+  readonly whole: Buffer
+}
+
+/** The values that follow each other in `bytes`, which OpenSSL has validated before. */
+export function elementsOf(bytes: Buffer): DerElement[] {
+  const found: DerElement[] = []
+  for (let at = 0; at < bytes.length; ) {
+    const short = bytes[at + 1] as number
+    const digits = short < 0x80 ? 0 : short & 0x7f
+    const from = at + 2 + digits
+    const end = from + (digits === 0 ? short : bytes.readUIntBE(at + 2, digits))
+    found.push({ tag: bytes[at] as number, content: bytes.subarray(from, end), whole: bytes.subarray(at, end) })
+    at = end
+  }
+  return found
 }

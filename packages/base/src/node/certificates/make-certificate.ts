@@ -10,6 +10,7 @@ import {
 } from 'node:crypto'
 import { isIP } from 'node:net'
 import { bits, der, integer, octets, oid, sequence, set, time, utf8, yes } from './der.ts'
+import { keyIdentifierOf, subjectFieldOf } from './fields.ts'
 
 /** Both as PEM. */
 export interface KeyAndCertificate {
@@ -23,6 +24,8 @@ export interface CertificateWish {
   readonly authority: KeyAndCertificate | null
   /** DNS names and addresses under which clients reach the server that shows it. */
   readonly hosts?: readonly string[]
+  /** With `authority`: the certificate is an intermediate CA. */
+  readonly isIntermediate?: boolean
   readonly fromMs: number
   readonly days: number
 }
@@ -31,7 +34,13 @@ const DAY_MS = 86_400_000
 /** Clocks of clients may be behind. */
 const EARLIER_MS = DAY_MS
 
-const ECDSA_WITH_SHA256 = sequence(oid('1.2.840.10045.4.3.2'))
+/** By the type of the signing key. */
+const SIGNATURES: Readonly<Record<string, { readonly algorithm: Buffer; readonly hash: string | null }>> = {
+  ec: { algorithm: sequence(oid('1.2.840.10045.4.3.2')), hash: 'sha256' },
+  rsa: { algorithm: sequence(oid('1.2.840.113549.1.1.11'), der(0x05)), hash: 'sha256' },
+  ed25519: { algorithm: sequence(oid('1.3.101.112')), hash: null },
+  ed448: { algorithm: sequence(oid('1.3.101.113')), hash: null }
+}
 const COMMON_NAME = '2.5.4.3'
 const ORGANIZATION = '2.5.4.10'
 const SERVER_AUTH = '1.3.6.1.5.5.7.3.1'
@@ -45,20 +54,22 @@ export function makeCertificate(wish: CertificateWish): KeyAndCertificate {
   const subject = nameOf(commonName)
   const issuer = authority === null ? null : new X509Certificate(authority.certificate)
   const signer: KeyObject = authority === null ? privateKey : createPrivateKey(authority.key)
+  const { algorithm, hash = null } = SIGNATURES[signer.asymmetricKeyType ?? ''] ?? {}
+  if (algorithm === undefined) throw new Error('the key of the CA must be an RSA, EC or EdDSA key')
   const signed = sequence(
     der(0xa0, integer(Buffer.from([2]))),
     integer(serialNumber()),
-    ECDSA_WITH_SHA256,
-    issuer === null ? subject : nameOf(commonNameOf(issuer)),
+    algorithm,
+    issuer === null ? subject : subjectFieldOf(issuer.raw).whole,
     sequence(time(fromMs - EARLIER_MS), time(fromMs + days * DAY_MS)),
     subject,
     spki,
     der(
       0xa3,
-      sequence(...extensions(wish, { own: keyId(spki), issuer: issuer === null ? null : keyId(spkiOf(issuer)) }))
+      sequence(...extensions(wish, { own: keyId(spki), issuer: issuer === null ? null : keyIdentifierOf(issuer.raw) }))
     )
   )
-  const certificate = sequence(signed, ECDSA_WITH_SHA256, bits(sign('sha256', signed, signer)))
+  const certificate = sequence(signed, algorithm, bits(sign(hash, signed, signer)))
   return {
     key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
     certificate: new X509Certificate(certificate).toString()
@@ -66,10 +77,10 @@ export function makeCertificate(wish: CertificateWish): KeyAndCertificate {
 }
 
 function extensions(
-  { authority, hosts = [] }: CertificateWish,
+  { authority, hosts = [], isIntermediate = false }: CertificateWish,
   keys: { readonly own: Buffer; readonly issuer: Buffer | null }
 ): readonly Buffer[] {
-  const isAuthority = authority === null
+  const isAuthority = authority === null || isIntermediate
   // Signs certificates and lists of revoked ones, or signs handshakes.
   const usage = isAuthority ? bits(Buffer.from([0x06]), 1) : bits(Buffer.from([0x80]), 7)
   const all = [
@@ -105,15 +116,6 @@ function addressBytes(address: string): Buffer {
 function nameOf(commonName: string): Buffer {
   const attribute = (id: string, text: string): Buffer => set(sequence(oid(id), utf8(text)))
   return sequence(attribute(ORGANIZATION, 'StreamBus'), attribute(COMMON_NAME, commonName))
-}
-
-/** Of an authority that was made here. */
-function commonNameOf({ subject }: X509Certificate): string {
-  return /^CN=(.*)$/m.exec(subject)?.[1] ?? ''
-}
-
-function spkiOf({ publicKey }: X509Certificate): Buffer {
-  return publicKey.export({ type: 'spki', format: 'der' })
 }
 
 function keyId(spki: Buffer): Buffer {

@@ -1,12 +1,13 @@
 // GET /api/v1/cluster: all brokers, the controller, and details of this broker.
-import type { BrokerView } from '../../observability/broker-view.ts'
+import type { BrokerView, OpenPort } from '../../observability/broker-view.ts'
 import { json, type Route } from '../route.ts'
 
-export function clusterRoute(view: BrokerView): Route {
+export function clusterRoute(view: BrokerView, ports: () => readonly OpenPort[] = () => []): Route {
   return {
     method: 'GET',
     path: '/api/v1/cluster',
     summary: "brokers, controller, and this broker's part",
+    clusterOperation: 'DESCRIBE',
     handle() {
       const { clusterId, controllerId, brokers, term, commitIndex } = view.cluster()
       const { topics, partitions, replicas } = view.counts()
@@ -24,6 +25,7 @@ export function clusterRoute(view: BrokerView): Route {
           version: view.version,
           status: view.status(),
           listeners: view.listeners().map(({ name, host, port }) => ({ name, host, port })),
+          ports: ports(),
           log_dirs: view.logDirectories().map(({ path, isNew = false, usedBytes, space, error }) => ({
             path,
             new: isNew,

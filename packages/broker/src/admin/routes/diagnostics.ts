@@ -38,6 +38,7 @@ function route({ name, summary, run }: Diagnosis, exclusive: Exclusive, log: Log
     path: `/api/v1/diagnostics/${name}`,
     summary,
     access: 'token',
+    clusterOperation: 'ALTER',
     hasNoHead: true,
     isAudited: true,
     async handle(request) {

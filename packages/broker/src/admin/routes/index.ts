@@ -1,10 +1,11 @@
 // Puts together all routes of the admin port.
 import type { Clock } from '@streambus/base'
 import type { BrokerMetrics } from '@streambus/metrics'
-import type { BrokerView } from '../../observability/broker-view.ts'
+import type { BrokerView, OpenPort } from '../../observability/broker-view.ts'
 import type { Log, LogControl } from '../../observability/log.ts'
 import type { Health } from '../health.ts'
 import { type AdminResponse, failure, json, type Route } from '../route.ts'
+import { visibleTo } from '../visible-view.ts'
 import { clusterRoute } from './cluster.ts'
 import { diagnosticsRoutes } from './diagnostics.ts'
 import { groupRoute } from './group.ts'
@@ -28,6 +29,8 @@ export interface AdminRoutesOptions {
   readonly clock: Clock
   readonly log: Log
   readonly logControl: LogControl
+  /** Default: none are listed. */
+  readonly ports?: () => readonly OpenPort[]
   readonly heapSnapshotBytesMax: () => number
   /** What a browser gets at `/`, by its `Accept-Encoding`. Default: the list that programs get. */
   readonly page?: (acceptEncoding: string | undefined) => Promise<AdminResponse>
@@ -45,9 +48,12 @@ export function adminRoutes(options: AdminRoutesOptions): readonly Route[] {
     readyRoute(health, view, '/ready'),
     monitoringHealthRoute(health),
     monitoringMetricsRoute(metrics, view),
-    clusterRoute(view),
-    ...[topicsRoute(view), topicRoute(view), groupsRoute(view), groupRoute(view), transactionsRoute(view, clock)].map(
-      route => onceStarted(view, route)
+    clusterRoute(view, options.ports),
+    ...[topicsRoute, topicRoute, groupsRoute, groupRoute, transactionsRoute].map(create =>
+      onceStarted(view, {
+        ...create(view, clock),
+        handle: request => create(visibleTo(view, request.access), clock).handle(request)
+      })
     ),
     getLogLevelRoute(logControl),
     putLogLevelRoute(logControl, log),

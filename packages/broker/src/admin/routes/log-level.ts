@@ -10,6 +10,7 @@ export function getLogLevelRoute(control: LogControl): Route {
     method: 'GET',
     path: '/api/v1/log-level',
     summary: 'log levels in force',
+    clusterOperation: 'DESCRIBE_CONFIGS',
     handle: () => json(200, describe(control))
   }
 }
@@ -20,6 +21,7 @@ export function putLogLevelRoute(control: LogControl, log: Log): Route {
     path: '/api/v1/log-level',
     summary: 'set the log level: {"level":"debug"}, or {"logger":"groups","level":"debug"}; level null removes it',
     access: 'token-if-set',
+    clusterOperation: 'ALTER_CONFIGS',
     handle({ body, correlationId, caller }) {
       const change = parse(body)
       if ('status' in change) return change

@@ -5,6 +5,7 @@ import type { BrokerView } from '../../observability/broker-view.ts'
 import { detailedSeries } from '../../observability/detailed-series.ts'
 import { detailedQuery } from '../detailed-query.ts'
 import { type AdminResponse, failure, type Route } from '../route.ts'
+import { visibleTo } from '../visible-view.ts'
 import { metricsAreOff } from './metrics.ts'
 
 /** Series of one answer: about 10 MB of text, and 30 MB of memory until they are sent. */
@@ -32,14 +33,14 @@ export function metricsDetailedRoute(sources: DetailedSources): Route {
     path: '/metrics/detailed',
     summary: 'metrics of all topics, partitions and groups: ?family=NAME&topic=NAME&group=NAME, each NAME or START*',
     hasNoHead: true,
-    async handle({ query, accept, signal }) {
+    async handle({ query, accept, signal, access }) {
       if (!isEnabled) return metricsAreOff()
       const asked = detailedQuery(query)
       if ('status' in asked) return asked
       if (answers >= ANSWERS_MAX || signal.aborted) return busy()
       answers++
       signal.addEventListener('abort', () => void answers--, { once: true })
-      const listings = await detailedSeries({ view, clock, seriesMax }, asked)
+      const listings = await detailedSeries({ view: visibleTo(view, access), clock, seriesMax }, asked)
       if (listings === null) return tooMany(seriesMax)
       const format = negotiate(accept)
       const pieces = writeSnapshot(listings, format, LINES_PER_TURN)

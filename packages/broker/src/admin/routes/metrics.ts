@@ -16,6 +16,7 @@ export function metricsRoute(metrics: BrokerMetrics): Route {
   return {
     method: 'GET',
     path: '/metrics',
+    clusterOperation: 'DESCRIBE',
     summary: 'Prometheus metrics, as text or OpenMetrics',
     async handle({ accept, acceptEncoding }) {
       if (!metrics.isEnabled) return metricsAreOff()

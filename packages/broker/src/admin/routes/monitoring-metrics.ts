@@ -17,6 +17,7 @@ export function monitoringMetricsRoute(metrics: BrokerMetrics, view: BrokerView)
     path: '/api/v1/monitoring/metrics',
     summary: 'the most important metrics as JSON',
     access: 'token',
+    clusterOperation: 'DESCRIBE',
     async handle() {
       if (!metrics.isEnabled) return metricsAreOff()
       await metrics.refresh()

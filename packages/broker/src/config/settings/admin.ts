@@ -27,6 +27,14 @@ export const ADMIN_SETTINGS = {
     allowed: 'a comma-separated list of NAME:ROLE, with the roles read, operate and admin',
     doc: 'Users of the broker who may log in to the admin port, with their roles. With any of them nobody else may use it, except for health checks, and holders of a token.'
   }),
+  'admin.acl.required': boolean({
+    default: false,
+    doc: 'With an authorizer: whether the console, the admin API and the schema registry need an ALLOW ACL beside the role or token. A DENY always applies.'
+  }),
+  'schema.registry.login.required': boolean({
+    default: false,
+    doc: 'Whether schema.registry.listener needs a user of admin.users or a token, as the admin port does.'
+  }),
   'admin.metrics.open': boolean({
     default: true,
     doc: 'Whether /metrics needs no login when admin.users is set.'

@@ -36,7 +36,8 @@ export function ruleFilter(filter: FilterCodes): ((rule: AclRule) => boolean) | 
   const isNamed = (rule: AclRule): boolean =>
     name === null || (filter.patternType === MATCH_CODE ? isAbout(rule, name) : rule.resourceName === name)
   return rule =>
-    (type === null || rule.resourceType === type) &&
+    // Kafka's clients cannot represent a subject, so only a filter for that type matches one.
+    (type === null ? rule.resourceType !== 'SUBJECT' : rule.resourceType === type) &&
     (pattern === null || rule.patternType === pattern) &&
     (operation === null || rule.operation === operation) &&
     (permission === null || rule.permission === permission) &&

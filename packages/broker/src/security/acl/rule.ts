@@ -32,6 +32,9 @@ export function ruleProblem({ resourceType, resourceName, patternType, principal
   if (resourceType === 'CLUSTER' && !(patternType === 'LITERAL' && isClusterName(resourceName))) {
     return `the only name for the CLUSTER resource is ${CLUSTER_NAME}`
   }
+  if (resourceType === 'SUBJECT' && resourceName.startsWith(':.')) {
+    return 'an ACL on a subject applies in every context: leave out the context'
+  }
   if (!/^[^:]+:./s.test(principal))
     return `principal "${principal}" has no type: write User:NAME, or User:* for everybody`
   if (host !== WILDCARD && canonicalHost(host) === null) return `host "${host}" is neither an IP address nor *`

@@ -29,7 +29,9 @@ export const RESOURCE_CODES = {
   CLUSTER: 4,
   TRANSACTIONAL_ID: 5,
   DELEGATION_TOKEN: 6,
-  USER: 7
+  USER: 7,
+  /** A subject of the schema registry. Not one of Kafka's types, so the code is far from theirs. */
+  SUBJECT: 100
 } as const
 
 /** LITERAL: one resource, or with the name `*` all. PREFIXED: all whose names begin so. */

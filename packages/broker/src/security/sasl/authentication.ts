@@ -13,7 +13,7 @@ export interface SaslRules {
   /** Of a request before the authentication. */
   readonly frameBytesMax: number
   /** After it a client has to authenticate again; 0: it need not. */
-  readonly reauthMs: number
+  reauthMs(mechanism: MechanismName): number
   /** How long a refused client waits for its answer. */
   readonly failureDelayMs: number
   begin(mechanism: MechanismName): Conversation
@@ -145,7 +145,8 @@ export class Authentication {
     }
     const { rules, clock, onProved } = this.#options
     const nowMs = clock.wallMs()
-    const ends = [untilMs, rules.reauthMs > 0 ? nowMs + rules.reauthMs : null].filter(end => end !== null)
+    const reauthMs = rules.reauthMs(this.#mechanism as MechanismName)
+    const ends = [untilMs, reauthMs > 0 ? nowMs + reauthMs : null].filter(end => end !== null)
     this.#untilMs = ends.length === 0 ? null : Math.min(...ends)
     this.#user = user
     this.#state = 'proved'

@@ -1,36 +1,57 @@
 // Reads the users with which a cluster begins, in the form of Kafka's `kafka-storage format --add-scram`.
-import { credentialOf, type ScramCredential, type ScramMechanism } from './scram-credential.ts'
+import { createHash, randomBytes } from 'node:crypto'
+import {
+  credentialOf,
+  hashBytes,
+  ITERATIONS_MAX,
+  ITERATIONS_MIN,
+  type ScramCredential,
+  type ScramMechanism,
+  saltPassword
+} from './scram-credential.ts'
 
 export interface FirstUser {
   readonly user: string
   readonly mechanism: ScramMechanism
   readonly credential: ScramCredential
+  /** Identifies the line by mechanism, name and given salt. It reveals nothing of the password. */
+  readonly id: string
 }
 
-const LINE = /^(SCRAM-SHA-(?:256|512))=\[(.*)\]$/
+const LINE = /^(SCRAM-SHA-(?:256|512))\s*=\s*\[((?:\s*\w+=(?:"[^"]*"\s*|[^,"]*)(?:,|(?=\]$)))+)\]$/
 const OPTION = /(\w+)=(?:"([^"]*)"|([^,"]*))/g
+const OPTION_NAMES = ['name', 'password', 'salt', 'saltedpassword', 'iterations']
+const SALT_BYTES = 18
+const FORMS = `SCRAM-SHA-512=[name=…,password="…"] or [name=…,iterations=…,salt="…",saltedpassword="…"], with ${ITERATIONS_MIN} to ${ITERATIONS_MAX} iterations`
 
 /** One user and mechanism a line; empty lines and lines that begin with # do not count. Problems quote nothing. */
-export function firstUsers(text: string): readonly FirstUser[] | { readonly problem: string } {
+export async function firstUsers(text: string): Promise<readonly FirstUser[] | { readonly problem: string }> {
   const lines = text.split(/\r\n?|\n/).map(line => line.trim())
   const users: FirstUser[] = []
   for (const [at, line] of lines.entries()) {
     if (line === '' || line.startsWith('#')) continue
-    const [, mechanism, options = ''] = LINE.exec(line) ?? []
-    const given = new Map(
-      [...options.matchAll(OPTION)].map(([, name = '', quoted, bare = '']) => [name, quoted ?? bare])
-    )
-    const [user = '', salt = '', salted = ''] = ['name', 'salt', 'saltedpassword'].map(name => given.get(name))
-    const iterations = Number(given.get('iterations') ?? 4_096)
-    if (mechanism === undefined || user === '' || salt === '' || salted === '' || !Number.isInteger(iterations)) {
-      return { problem: `line ${at + 1} must be SCRAM-SHA-512=[name=…,iterations=…,salt="…",saltedpassword="…"]` }
-    }
-    const credential = credentialOf(mechanism as ScramMechanism, {
-      saltedPassword: Buffer.from(salted, 'base64'),
-      salt: Buffer.from(salt, 'base64'),
-      iterations
-    })
-    users.push({ user, mechanism: mechanism as ScramMechanism, credential })
+    const user = await parseLine(line)
+    if (user === null) return { problem: `line ${at + 1} must be ${FORMS}` }
+    users.push(user)
   }
   return users
+}
+
+async function parseLine(line: string): Promise<FirstUser | null> {
+  const [, name, options = ''] = LINE.exec(line) ?? []
+  const mechanism = name as ScramMechanism
+  const given = new Map([...options.matchAll(OPTION)].map(([, key = '', quoted, bare = '']) => [key, quoted ?? bare]))
+  const [user = '', password = '', saltText = '', salted = '', count] = OPTION_NAMES.map(key => given.get(key))
+  const iterations = Number(count ?? ITERATIONS_MIN)
+  const isInRange = Number.isInteger(iterations) && iterations >= ITERATIONS_MIN && iterations <= ITERATIONS_MAX
+  if (user === '' || !isInRange || [...given.keys()].some(key => !OPTION_NAMES.includes(key))) return null
+  if (salted === '' ? password === '' : saltText === '') return null
+  const salt = saltText === '' ? randomBytes(SALT_BYTES) : Buffer.from(saltText, 'base64')
+  const saltedPassword =
+    salted === '' ? await saltPassword(mechanism, { password, salt, iterations }) : Buffer.from(salted, 'base64')
+  if (saltedPassword.length !== hashBytes(mechanism)) return null
+  const id = createHash('sha256')
+    .update(JSON.stringify([mechanism, user, saltText]))
+    .digest('base64url')
+  return { user, mechanism, id, credential: credentialOf(mechanism, { saltedPassword, salt, iterations }) }
 }

@@ -6,8 +6,8 @@ export type VerifyToken = (token: string) => Promise<Proved>
 
 /** Between the fields of a message. */
 const SEPARATOR = '\x01'
-/** n: the client binds to no channel; a: whom it acts for. */
-const HEADER = /^n,(?:a=([^,]*))?,$/
+/** The GS2 header: no channel binding, and an optional authorization identity. */
+const HEADER = /^[ny],(?:a=([^,]*))?,$/
 const TOKEN = /^auth=Bearer +([\w.~+/-]+=*)$/i
 
 /** A refused token is answered with the reason, and ends with the client's next message (RFC 7628, 3.2.3). */

@@ -9,7 +9,7 @@ export function plain(check: CheckPassword): Conversation {
     async next(token): Promise<Step> {
       const parts = token.toString('utf8').split('\0')
       const [authorizationId = '', user = '', password = ''] = parts
-      if (parts.length !== 3 || user === '') {
+      if (parts.length !== 3 || user === '' || password === '') {
         throw new AuthenticationError('malformed', 'the client has sent no name and password as PLAIN wants them')
       }
       if (authorizationId !== '' && authorizationId !== user) {

@@ -46,13 +46,13 @@ export function hmac(mechanism: ScramMechanism, key: Uint8Array, text: string): 
 
 const derive = promisify(pbkdf2)
 
-/** Takes milliseconds in the thread pool. */
+/** Takes milliseconds in the thread pool. Like Java and librdkafka, it uses the password without SASLprep. */
 export function saltPassword(
   mechanism: ScramMechanism,
   { password, salt, iterations }: { readonly password: string; readonly salt: Uint8Array; readonly iterations: number }
 ): Promise<Buffer> {
   const { name, bytes } = HASHES[mechanism]
-  return derive(password.normalize('NFKC'), salt, iterations, bytes, name)
+  return derive(password, salt, iterations, bytes, name)
 }
 
 export function credentialOf(
@@ -76,7 +76,11 @@ export async function hasPassword(
 ): Promise<boolean> {
   const { iterations } = credential
   const salt = Buffer.from(credential.salt, 'base64')
-  const saltedPassword = await saltPassword(mechanism, { password, salt, iterations })
-  const { storedKey } = credentialOf(mechanism, { saltedPassword, salt, iterations })
-  return timingSafeEqual(Buffer.from(storedKey, 'base64'), Buffer.from(credential.storedKey, 'base64'))
+  // Earlier releases of the CLI stored the credential of the NFKC form.
+  for (const form of new Set([password, password.normalize('NFKC')])) {
+    const saltedPassword = await saltPassword(mechanism, { password: form, salt, iterations })
+    const { storedKey } = credentialOf(mechanism, { saltedPassword, salt, iterations })
+    if (timingSafeEqual(Buffer.from(storedKey, 'base64'), Buffer.from(credential.storedKey, 'base64'))) return true
+  }
+  return false
 }

@@ -11,8 +11,8 @@ import {
   type ScramMechanism
 } from './scram-credential.ts'
 
-/** n: the client binds to no channel; a: whom it acts for; then its first message. */
-const CLIENT_FIRST = /^(n,(?:a=([^,]*))?,)(n=([^,]+),r=([\x21-\x2b\x2d-\x7e]+)(?:,(.*))?)$/s
+/** The GS2 header, then the first message. Flag y: the client supports channel binding, and the broker offers none. */
+const CLIENT_FIRST = /^([ny],(?:a=([^,]*))?,)(n=([^,]+),r=([\x21-\x2b\x2d-\x7e]+)(?:,(.*))?)$/s
 const CLIENT_FINAL = /^(c=([^,]*),r=([^,]*)(?:,.*)?),p=([^,]*)$/s
 const NONCE_BYTES = 18
 

@@ -1,10 +1,9 @@
 // Checks tokens of OAUTHBEARER by the keys of their issuer.
-import { createRemoteJWKSet, errors, type JWTPayload, type JWTVerifyGetKey, jwtVerify } from 'jose'
+import { errors, type JWTPayload, type JWTVerifyGetKey, jwtVerify } from 'jose'
 import { AuthenticationError, type Proved } from './mechanism.ts'
 import type { VerifyToken } from './oauth-bearer.ts'
 
 export interface TokenRules {
-  readonly keysUrl: string
   readonly issuer: string
   readonly audience: readonly string[]
   readonly nameClaim: string
@@ -13,15 +12,7 @@ export interface TokenRules {
 
 /** Public keys only: a token signed with a secret, or with nothing, is none. */
 const ALGORITHMS = ['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512', 'ES256', 'ES384', 'ES512', 'EdDSA']
-const PATIENCE_MS = 5_000
-/** Tokens with unknown keys do not make the broker ask more often. */
-const COOLDOWN_MS = 30_000
 const TOKEN_LENGTH_MAX = 64 * 1024
-
-export function tokenVerifier(rules: TokenRules): VerifyToken {
-  const url = new URL(rules.keysUrl)
-  return verifierWith(createRemoteJWKSet(url, { timeoutDuration: PATIENCE_MS, cooldownDuration: COOLDOWN_MS }), rules)
-}
 
 export function verifierWith(keys: JWTVerifyGetKey, rules: TokenRules): VerifyToken {
   return async token => {

@@ -1,15 +1,5 @@
 // Writes the subject of a certificate as Java does (RFC 2253), because Kafka's access rules name it so.
-
-/** A value in DER: what it is, and where its content lies. */
-interface Element {
-  readonly tag: number
-  readonly content: Buffer
-  readonly whole: Buffer
-}
-
-const VERSION = 0xa0
-/** Serial number, algorithm, issuer and time stand before the subject. */
-const BEFORE_SUBJECT = 4
+import { type DerElement, elementsOf, subjectFieldOf } from '@streambus/base/certificates'
 
 /** The attributes that RFC 2253 has a name for; others are written as numbers, with their value in DER. */
 const KEYWORDS: Readonly<Record<string, string>> = {
@@ -35,18 +25,14 @@ const TEXT: Readonly<Record<number, (content: Buffer) => string>> = {
 
 /** From the last attribute to the first. `certificate` is DER that OpenSSL has read before. */
 export function subjectOf(certificate: Buffer): string {
-  const [signed] = elementsOf(contentOf(certificate))
-  const fields = elementsOf((signed as Element).content)
-  const at = BEFORE_SUBJECT + (fields[0]?.tag === VERSION ? 1 : 0)
-  const parts = elementsOf((fields[at] as Element).content)
-  return parts
+  return elementsOf(subjectFieldOf(certificate).content)
     .reverse()
     .map(({ content }) => elementsOf(content).map(attribute).join('+'))
     .join(',')
 }
 
-function attribute({ content }: Element): string {
-  const [type, value] = elementsOf(content) as [Element, Element]
+function attribute({ content }: DerElement): string {
+  const [type, value] = elementsOf(content) as [DerElement, DerElement]
   const keyword = KEYWORDS[type.content.toString('hex')]
   const text = TEXT[value.tag]
   const name = keyword ?? dotted(type.content)
@@ -70,25 +56,4 @@ function dotted(type: Buffer): string {
   const [first = 0, ...rest] = numbers
   const root = Math.min(Math.floor(first / 40), 2)
   return [root, first - root * 40, ...rest].join('.')
-}
-
-function contentOf(der: Buffer): Buffer {
-  return (elementsOf(der)[0] as Element).content
-}
-
-function elementsOf(der: Buffer): Element[] {
-  const found: Element[] = []
-  for (let at = 0; at < der.length; ) {
-    const short = der[at + 1] as number
-    const digits = short < 0x80 ? 0 : short & 0x7f
-    const from = at + 2 + digits
-    const length = digits === 0 ? short : der.readUIntBE(at + 2, digits)
-    found.push({
-      tag: der[at] as number,
-      content: der.subarray(from, from + length),
-      whole: der.subarray(at, from + length)
-    })
-    at = from + length
-  }
-  return found
 }

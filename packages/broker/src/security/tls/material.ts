@@ -1,6 +1,7 @@
 // Reads keys and certificates from the settings and the files that they name, and explains what is wrong with them.
 import { X509Certificate } from 'node:crypto'
 import { type Disk, DiskError, readWhole } from '@streambus/base'
+import type { Keystore } from '@streambus/base/keystore'
 
 /** Kafka's settings, for one listener. */
 export interface TlsSettings {
@@ -10,18 +11,26 @@ export interface TlsSettings {
   readonly 'ssl.keystore.key': string
   readonly 'ssl.key.password': string
   readonly 'ssl.truststore.location': string
+  readonly 'ssl.truststore.password': string
   readonly 'ssl.truststore.certificates': string
 }
 
 /** For `tls.createSecureContext`. */
 export interface TlsMaterial {
-  readonly cert?: string
-  readonly key?: string
-  /** A PKCS12 file with both. */
-  readonly pfx?: Buffer
+  readonly cert: string
+  readonly key: string
   readonly passphrase?: string
   /** Who may sign certificates of clients. */
   readonly ca?: readonly string[]
+}
+
+export type TrustSettings = Pick<TlsSettings, Extract<keyof TlsSettings, `ssl.truststore.${string}`>>
+
+/** Where key material comes from. */
+export interface TlsSources {
+  readonly disk: Disk
+  /** Opens a JKS or PKCS12 file. Throws KeystoreError. */
+  readonly readKeystore: (bytes: Buffer, password: string) => Keystore
 }
 
 /** A sentence for the operator. It quotes no key and no password. */
@@ -30,20 +39,23 @@ export class TlsProblem extends Error {
 }
 
 const FILE_BYTES_MAX = 4 * 1024 * 1024
-const JKS_MAGIC = 0xfeed_feed
 const DER_SEQUENCE = 0x30
 const PEM_BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----([\s\S]*?)-----END \1-----/g
 
 /** Throws TlsProblem. What a file holds is told by its content: `ssl.keystore.type` is often wrong, as Java allows. */
-export function readMaterial(disk: Disk, settings: TlsSettings): TlsMaterial {
-  const ca = trusted(disk, settings)
+export function readMaterial(sources: TlsSources, settings: TlsSettings): TlsMaterial {
+  const { disk } = sources
+  const ca = readTrustAnchors(sources, settings)
   const common = ca.length === 0 ? {} : { ca }
   const location = settings['ssl.keystore.location']
   const chain = settings['ssl.keystore.certificate.chain']
   if (location === '' && chain === '') {
     throw new TlsProblem(
-      'there is no certificate: set ssl.keystore.location to a PEM file with the private key and the certificate chain, or start with --secure, which makes them'
+      'there is no certificate: set ssl.keystore.location to a JKS, PKCS12 or PEM file with the private key and the certificate chain, or start with --secure, which makes them'
     )
+  }
+  if (chain === '' && settings['ssl.keystore.key'] !== '') {
+    throw new TlsProblem('ssl.keystore.key needs ssl.keystore.certificate.chain')
   }
   if (chain !== '') {
     const cert = pemOf(disk, 'ssl.keystore.certificate.chain', chain)
@@ -51,11 +63,16 @@ export function readMaterial(disk: Disk, settings: TlsSettings): TlsMaterial {
     return { ...common, ...keyPair({ cert, key, where: 'ssl.keystore.key' }, settings['ssl.key.password']) }
   }
   const bytes = readTlsFile(disk, 'ssl.keystore.location', location)
-  refuseJks('ssl.keystore.location', location, bytes)
-  if (bytes[0] === DER_SEQUENCE) {
-    return { ...common, pfx: bytes, passphrase: settings['ssl.keystore.password'] || settings['ssl.key.password'] }
+  if (!isPem(bytes)) {
+    const { 'ssl.keystore.password': ofStore, 'ssl.key.password': ofKey } = settings
+    const entry = inKeystore(`ssl.keystore.location ${location}`, () =>
+      // An empty password opens a JKS file, whose key may have another password, but no PKCS12 file.
+      sources.readKeystore(bytes, ofStore || (bytes[0] === DER_SEQUENCE ? ofKey : '')).keyEntry(ofKey || ofStore)
+    )
+    if (entry === null) throw new TlsProblem(`ssl.keystore.location ${location} has no private key entry`)
+    return { ...common, cert: entry.chain.join(''), key: entry.key }
   }
-  const text = bytes.toString('latin1')
+  const text = pemText(bytes)
   return { ...common, ...keyPair({ cert: text, key: text, where: location }, settings['ssl.key.password']) }
 }
 
@@ -85,33 +102,53 @@ function keyPair(
   return { cert: certificates.join(''), key: keys[0], ...(passphrase === '' ? {} : { passphrase }) }
 }
 
-function trusted(disk: Disk, settings: TlsSettings): readonly string[] {
+/** The certificates to trust, as PEM; none when no truststore is set. Throws TlsProblem. */
+export function readTrustAnchors({ disk, readKeystore }: TlsSources, settings: TrustSettings): readonly string[] {
   const inline = settings['ssl.truststore.certificates']
   const location = settings['ssl.truststore.location']
-  const name = inline === '' ? 'ssl.truststore.location' : 'ssl.truststore.certificates'
   if (inline === '' && location === '') return []
-  const text = inline === '' ? trustFile(disk, location) : pemOf(disk, name, inline)
-  const certificates = blocks(text, type => type.endsWith('CERTIFICATE'))
+  const name = inline === '' ? 'ssl.truststore.location' : 'ssl.truststore.certificates'
+  const bytes = inline === '' ? readTlsFile(disk, name, location) : Buffer.from(pemOf(disk, name, inline))
+  if (!isPem(bytes)) {
+    const where = `${name} ${inline || location}`
+    const { trustAnchors } = inKeystore(where, () => readKeystore(bytes, settings['ssl.truststore.password']))
+    if (trustAnchors.length > 0) return trustAnchors
+    throw new TlsProblem(`${where} has no trusted certificate entry: add one with keytool -importcert`)
+  }
+  const certificates = blocks(pemText(bytes), type => type.endsWith('CERTIFICATE'))
   if (certificates.length === 0) throw new TlsProblem(`${name} has no certificate ("-----BEGIN CERTIFICATE-----")`)
   return certificates
 }
 
-function trustFile(disk: Disk, location: string): string {
-  const bytes = readTlsFile(disk, 'ssl.truststore.location', location)
-  refuseJks('ssl.truststore.location', location, bytes)
-  if (bytes[0] === DER_SEQUENCE) {
-    throw new TlsProblem(
-      `ssl.truststore.location ${location} is a PKCS12 file: certificates to trust must be PEM. Convert it with: openssl pkcs12 -in ${location} -nokeys -out ca.pem`
-    )
+function isPem(bytes: Buffer): boolean {
+  return pemText(bytes).includes('-----BEGIN')
+}
+
+/** PEM is ASCII, so dropping zero bytes also decodes the UTF-16 that PowerShell writes. */
+export function pemText(bytes: Buffer): string {
+  return bytes.toString('latin1').replaceAll('\0', '')
+}
+
+function inKeystore<T>(where: string, read: () => T): T {
+  try {
+    return read()
+  } catch (error) {
+    const { name, message } = error as Error
+    throw name === 'KeystoreError' ? new TlsProblem(`${where} ${message}`) : error
   }
-  return bytes.toString('latin1')
 }
 
 /** The text itself, or that of the file that it names. */
 function pemOf(disk: Disk, name: string, text: string): string {
   if (text.includes('-----BEGIN')) return text
   if (text.trim() === '') throw new TlsProblem(`${name} is not set`)
-  return readTlsFile(disk, name, text.trim()).toString('latin1')
+  try {
+    return pemText(readTlsFile(disk, name, text.trim()))
+  } catch (error) {
+    // The value may be a private key without its header line.
+    if (name !== 'ssl.keystore.key') throw error
+    throw new TlsProblem(`${name} is neither PEM text ("-----BEGIN PRIVATE KEY-----") nor the path of a readable file`)
+  }
 }
 
 /** Written anew: a PEM text in a properties file is often one long line. */
@@ -124,13 +161,6 @@ function blocks(text: string, isWanted: (type: string) => boolean): readonly str
       const lines = body.replaceAll(/\s+/g, '').match(/.{1,64}/g) ?? []
       return `-----BEGIN ${type}-----\n${lines.join('\n')}\n-----END ${type}-----\n`
     })
-}
-
-function refuseJks(name: string, location: string, bytes: Buffer): void {
-  if (bytes.length < 4 || bytes.readUInt32BE(0) !== JKS_MAGIC) return
-  throw new TlsProblem(
-    `${name} ${location} is a Java keystore (JKS), which only Java reads. Convert it with: keytool -importkeystore -srckeystore ${location} -destkeystore ${location}.p12 -deststoretype PKCS12`
-  )
 }
 
 /** `name`: of the setting. Throws TlsProblem. */

@@ -1,51 +1,73 @@
 // Turns the subject of a client's certificate into a principal, by ssl.principal.mapping.rules.
+import { type JavaRegex, translateJavaRegex } from './java-regex.ts'
 
 /** Kafka's separators; a slash or a comma inside of a rule is written with a backslash. */
 const RULE = /^RULE:((?:\\.|[^\\/])*)\/((?:\\.|[^\\/])*)\/([LU]?)$/s
 const DEFAULT = 'DEFAULT'
 
-interface Rule {
-  readonly pattern: RegExp
-  readonly replacement: string
-  readonly letters: string
-}
+/** Null: the rule does not match. */
+type Rule = (subject: string) => string | null
 
 /** What is wrong with the rules, as the rest of a sentence; null: nothing. */
 export function mappingProblem(text: string): string | null {
-  for (const rule of split(text)) {
-    if (rule === DEFAULT) continue
-    const [, pattern] = RULE.exec(rule) ?? []
-    if (pattern === undefined)
-      return `"${rule}" is neither DEFAULT nor RULE:pattern/replacement/, with L or U behind it`
-    try {
-      new RegExp(pattern, 'u')
-    } catch (error) {
-      return `"${pattern}" is no regular expression: ${(error as Error).message}`
-    }
+  try {
+    principalMapper(text)
+    return null
+  } catch (error) {
+    return (error as Error).message
   }
-  return null
 }
 
-/** The first rule whose pattern is the whole subject decides; without one the subject is the name. */
-export function principalMapper(text: string): (subject: string) => string {
-  const rules = split(text).map((rule): Rule | null => {
-    const [, pattern, replacement = '', letters = ''] = RULE.exec(rule) ?? []
-    if (pattern === undefined) return null
-    return {
-      pattern: new RegExp(`^(?:${pattern})$`, 'su'),
-      replacement: replacement.replaceAll(/\\(.)/g, '$1'),
-      letters
-    }
-  })
+/** The first rule whose pattern matches the whole subject decides. Null: none does, which Kafka rejects. */
+export function principalMapper(text: string): (subject: string) => string | null {
+  const rules = split(text.trim() || DEFAULT).map(parseRule)
   return subject => {
     for (const rule of rules) {
-      if (rule === null) return `User:${subject}`
-      if (!rule.pattern.test(subject)) continue
-      const name = subject.replace(rule.pattern, rule.replacement)
-      return `User:${rule.letters === 'L' ? name.toLowerCase() : rule.letters === 'U' ? name.toUpperCase() : name}`
+      const name = rule(subject)
+      if (name !== null) return `User:${name}`
     }
-    return `User:${subject}`
+    return null
   }
+}
+
+function parseRule(text: string): Rule {
+  if (text === DEFAULT) return subject => subject
+  const [, pattern, replacement = '', letters = ''] = RULE.exec(text) ?? []
+  if (pattern === undefined) {
+    throw new Error(`"${text}" is neither DEFAULT nor RULE:pattern/replacement/, with L or U behind it`)
+  }
+  let regex: JavaRegex
+  try {
+    regex = translateJavaRegex(pattern)
+  } catch (error) {
+    throw new Error(`"${pattern}" is no regular expression: ${(error as Error).message.replace(/^.*\/v: /s, '')}`)
+  }
+  const whole = new RegExp(`^(?:${regex.source})$`, 'v')
+  const each = new RegExp(regex.source, 'gv')
+  const template = templateOf(replacement, regex)
+  return subject => {
+    if (!whole.test(subject)) return null
+    // Kafka calls replaceAll, which also replaces a second, empty match of an unanchored pattern.
+    const name = subject.replaceAll(each, template)
+    return letters === 'L' ? name.toLowerCase() : letters === 'U' ? name.toUpperCase() : name
+  }
+}
+
+/** Java's replacement syntax as JavaScript's. A reference to a missing group is literal text, as in Kafka. */
+function templateOf(replacement: string, { groupCount, groupNumbers }: JavaRegex): string {
+  return replacement.replaceAll(/\\(.)|\$(\d+)|\$\{(\w+)\}|\$/gs, (whole, ...groups: (string | undefined)[]) => {
+    const [escaped, digits, name = ''] = groups
+    if (escaped !== undefined) return escaped === '$' ? '$$' : escaped
+    if (digits === undefined) {
+      if (!groupNumbers.has(name)) throw new Error(`"${replacement}" has ${whole}, which refers to no group`)
+      return `$<g${groupNumbers.get(name)}>`
+    }
+    let length = digits.length
+    while (length > 1 && Number(digits.slice(0, length)) > groupCount) length--
+    const number = Number(digits.slice(0, length))
+    if (number > groupCount) return `$${whole}`
+    return `${number === 0 ? '$&' : `$<g${number}>`}${digits.slice(length)}`
+  })
 }
 
 /** Commas separate rules, and stand in patterns: a rule ends where the next one begins. */

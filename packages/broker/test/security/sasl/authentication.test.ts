@@ -21,7 +21,7 @@ function begun(rules: Partial<SaslRules> = {}) {
     rules: {
       mechanisms: ['PLAIN', 'SCRAM-SHA-256'],
       frameBytesMax: 100,
-      reauthMs: 0,
+      reauthMs: () => 0,
       failureDelayMs: 0,
       begin: () => byName,
       ...rules
@@ -74,7 +74,7 @@ test('whoever asks on and on without a name is sent away', () => {
 })
 
 test('a proof that runs out is renewed by the same user with the same mechanism', async () => {
-  const { clock, authentication, events, enter } = begun({ reauthMs: 1_000 })
+  const { clock, authentication, events, enter } = begun({ reauthMs: () => 1_000 })
   expect(await enter('ann')).toMatchObject({ lifetimeMs: 1_000 })
   clock.advance(900)
   expect(authentication.choose('SCRAM-SHA-256', 1)).toBe('unknown')

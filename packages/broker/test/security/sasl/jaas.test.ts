@@ -19,3 +19,18 @@ test('a line for something else is refused without quoting it', () => {
   expect(problem).toMatch(/must begin with/)
   expect(problem).not.toContain('secret')
 })
+
+test('comments, quoted names and escapes are those of Java', () => {
+  const line = `/* a */ ${MODULE} required /* user_old="x" */ "user_a@b" = "/* \\t\\101 //" // user_gone="y"\n user_c=d; // end`
+  expect([...(usersOfJaas(line) as ReadonlyMap<string, string>)]).toEqual([
+    ['a@b', '/* \tA //'],
+    ['c', 'd']
+  ])
+})
+
+test.each(['user_a="secret', 'user_a secret', '# user_a="secret"', '/* user_a="secret"', '; user_a="secret"'])(
+  'the malformed options %s are rejected without quoting them',
+  options => {
+    expect(usersOfJaas(`${MODULE} required ${options}`)).toEqual({ problem: expect.not.stringContaining('secret') })
+  }
+)

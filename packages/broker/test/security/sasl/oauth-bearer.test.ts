@@ -3,7 +3,7 @@ import { beforeAll, expect, test } from 'vitest'
 import { oauthBearer } from '../../../src/security/sasl/oauth-bearer.ts'
 import { verifierWith } from '../../../src/security/sasl/verify-token.ts'
 
-const RULES = { keysUrl: '', issuer: 'https://issuer.test', audience: ['kafka'], nameClaim: 'sub', skewSeconds: 5 }
+const RULES = { issuer: 'https://issuer.test', audience: ['kafka'], nameClaim: 'sub', skewSeconds: 5 }
 const NOW = Math.floor(Date.now() / 1000)
 
 let issuer: Awaited<ReturnType<typeof generateKeyPair>>
@@ -26,16 +26,21 @@ const claims = (changed: Claims = {}) => ({ sub: 'ann', iss: RULES.issuer, aud: 
 const sign = (changed: Claims = {}, { privateKey } = issuer): Promise<string> =>
   new SignJWT(claims(changed)).setProtectedHeader({ alg: 'ES256', kid: 'k' }).sign(privateKey)
 
-async function enter(token: string) {
+async function enter(token: string, flag = 'n') {
   const keys = createLocalJWKSet({ keys: [{ ...(await exportJWK(issuer.publicKey)), kid: 'k', alg: 'ES256' }] })
   const conversation = oauthBearer(verifierWith(keys, RULES))
-  const step = await conversation.next(Buffer.from(`n,,\x01auth=Bearer ${token}\x01\x01`))
+  const step = await conversation.next(Buffer.from(`${flag},,\x01auth=Bearer ${token}\x01\x01`))
   // A refused client is told, and ends it itself.
   return step.proved === null ? conversation.next(Buffer.from('\x01')) : step
 }
 
 test('a token of the issuer names its user, until it runs out', async () => {
   expect(await enter(await sign())).toMatchObject({ proved: { user: 'ann', untilMs: (NOW + 600) * 1000 } })
+})
+
+test('a client that supports channel binding says so with the GS2 flag y', async () => {
+  expect(await enter(await sign(), 'y')).toMatchObject({ proved: { user: 'ann' } })
+  await expect(enter(await sign(), 'p=tls-unique')).rejects.toThrow('no token')
 })
 
 test.each([

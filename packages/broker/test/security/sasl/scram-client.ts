@@ -26,13 +26,7 @@ export async function login(
   const bare = `n=${escaped(user)},r=${nonce}`
   const first = String((await conversation.next(Buffer.from(header + bare))).reply)
   const [, r = '', s = '', i = ''] = /^r=([^,]+),s=([^,]+),i=(\d+)$/.exec(first) ?? []
-  const salted = pbkdf2Sync(
-    password.normalize('NFKC'),
-    Buffer.from(s, 'base64'),
-    Number(i),
-    hash === 'sha256' ? 32 : 64,
-    hash
-  )
+  const salted = pbkdf2Sync(password, Buffer.from(s, 'base64'), Number(i), hash === 'sha256' ? 32 : 64, hash)
   const withoutProof = `c=${Buffer.from(header).toString('base64')},r=${repeatsNonce ? nonce : ''}${r}`
   const said = `${bare},${first},${withoutProof}`
   const clientKey = hmac(salted, 'Client Key')

@@ -37,7 +37,7 @@ test('whoever knows the password comes in, and nobody else', async () => {
       const hash = mechanism === 'SCRAM-SHA-256' ? 'sha256' : 'sha512'
       const right = await login(scram(mechanism, users), { user, password, hash })
       expect(right).toMatchObject({ proved: { user }, isServerRight: true })
-      if (other.normalize('NFKC') === password.normalize('NFKC')) return
+      if (other === password) return
       await expect(login(scram(mechanism, users), { user, password: other, hash })).rejects.toThrow('password is wrong')
     }),
     { numRuns: 30 }
@@ -51,7 +51,7 @@ test.each([
   ['another channel binding', { change: (final: string) => final.replace('c=biws', 'c=eSws') }, 'does not go with'],
   ['a short proof', { change: (final: string) => final.replace(/p=.*/, 'p=YQ==') }, 'wrong length'],
   ['somebody else to act for', { header: 'n,a=admin,' }, 'act for somebody else'],
-  ['a wish to bind to the channel', { header: 'y,,' }, 'not as SCRAM wants it']
+  ['a wish to bind to the channel', { header: 'p=tls-unique,,' }, 'not as SCRAM wants it']
 ])('a client with %s is refused', async (_, more, problem) => {
   const users = await usersWith('ann', 'secret', 'SCRAM-SHA-256')
   const options = { user: 'ann', password: 'secret', hash: 'sha256', ...more } as const
@@ -75,4 +75,10 @@ test('unknown users get a salt that does not change, and nothing is said twice',
   const conversation = scram('SCRAM-SHA-256', users)
   await login(conversation, { user: 'ann', password: 'secret', hash: 'sha256' })
   expect(() => conversation.next(Buffer.from('again'))).toThrow('after the end')
+})
+
+test('a client that supports channel binding, which the broker does not offer, is accepted', async () => {
+  const users = await usersWith('ann', 'secret', 'SCRAM-SHA-256')
+  const options = { user: 'ann', password: 'secret', hash: 'sha256', header: 'y,,' } as const
+  expect(await login(scram('SCRAM-SHA-256', users), options)).toMatchObject({ proved: { user: 'ann' } })
 })

@@ -1,4 +1,5 @@
 import { makeCertificate } from '@streambus/base/certificates'
+import { readKeystore } from '@streambus/base/keystore'
 import { MemoryDisk } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { readMaterial, type TlsSettings } from '../../../src/security/tls/material.ts'
@@ -12,6 +13,7 @@ const NOTHING: TlsSettings = {
   'ssl.keystore.key': '',
   'ssl.key.password': '',
   'ssl.truststore.location': '',
+  'ssl.truststore.password': '',
   'ssl.truststore.certificates': ''
 }
 
@@ -23,7 +25,7 @@ function read(files: Readonly<Record<string, string | Buffer>>, settings: Partia
     file.write([Buffer.from(content)], 0)
     file.close()
   }
-  return readMaterial(disk, { ...NOTHING, ...settings })
+  return readMaterial({ disk, readKeystore }, { ...NOTHING, ...settings })
 }
 
 test('key and chain come from one file, from two, or from the settings themselves', () => {
@@ -43,12 +45,12 @@ test.each([
   [
     { '/k': Buffer.from('feedfeed00', 'hex') },
     { 'ssl.keystore.location': '/k' },
-    /keytool -importkeystore -srckeystore \/k/
+    /ssl\.keystore\.location \/k is truncated/
   ],
   [
     { '/k': key + certificate, '/t': Buffer.from('3082', 'hex') },
     { 'ssl.keystore.location': '/k', 'ssl.truststore.location': '/t' },
-    /openssl pkcs12 -in \/t -nokeys/
+    /ssl\.truststore\.location \/t is not a valid JKS, PKCS12 or PEM file/
   ]
 ])('what is wrong is said with the way out', (files, settings, problem) => {
   expect(() => read(files, settings)).toThrow(problem)

@@ -1,0 +1,107 @@
+// Applies the ACLs to HTTP requests: the console, the admin API and the schema registry.
+import type { Access } from '../access.ts'
+import type { Session } from '../session.ts'
+import type { Authorizer, Decision, Subject } from './authorizer.ts'
+import type { RuleSet } from './rule-set.ts'
+import type { AccessProbe } from './session-access.ts'
+import { CLUSTER_NAME, type Operation, type ResourceType, WILDCARD } from './terms.ts'
+
+/** The principal of every bearer token. Its type keeps it apart from all users. */
+export const TOKEN_PRINCIPAL = 'Token:admin'
+
+const REGISTRY_OPERATIONS = [
+  'READ',
+  'WRITE',
+  'DELETE',
+  'ALTER',
+  'DESCRIBE',
+  'DESCRIBE_CONFIGS',
+  'ALTER_CONFIGS'
+] as const
+/** No subject name has it, so a prefix followed by it stands for the names that match no longer pattern. */
+const NO_NAME = '\0'
+const UNKNOWN: Decision = { isAllowed: false, reason: 'no-match', rule: null }
+
+type Grant = [name: string, operations: readonly string[]]
+
+/** The authorizer's decisions for one caller as plain data, because the registry may run on another broker. */
+export interface RegistryRights {
+  readonly cluster: readonly string[]
+  readonly literals: readonly Grant[]
+  /** The longest first; the last one is the empty prefix. */
+  readonly prefixes: readonly Grant[]
+}
+
+export interface HttpAccess extends Pick<Access, 'isAllowed' | 'wouldAllow'> {
+  registryRights(): RegistryRights
+}
+
+export interface HttpPolicy {
+  /** Null while the ACLs are not loaded: then only super users are allowed. */
+  readonly current: () => {
+    readonly authorizer: Authorizer
+    readonly rules: RuleSet
+    readonly probe: AccessProbe
+  } | null
+  readonly superUsers: ReadonlySet<string>
+  /** False: the role or token allows whatever no ACL denies. */
+  readonly requiresAllow: boolean
+}
+
+export class CallerAccess implements HttpAccess {
+  readonly #policy: HttpPolicy
+  readonly #session: Session
+  #rights: { readonly version: number; readonly table: RegistryRights } | null = null
+
+  constructor(policy: HttpPolicy, caller: Subject, listener: string) {
+    this.#policy = policy
+    this.#session = { ...caller, listener, connectionId: 0, port: 0, software: null, advertised: { host: '', port: 0 } }
+  }
+
+  isAllowed(operation: Operation, type: ResourceType, name: string): boolean {
+    const decision = this.#decide(operation, type, name)
+    this.#policy.current()?.probe.decided({ session: this.#session, operation, type, name, decision })
+    return decision.isAllowed
+  }
+
+  wouldAllow(operation: Operation, type: ResourceType, name: string): boolean {
+    return this.#decide(operation, type, name).isAllowed
+  }
+
+  registryRights(): RegistryRights {
+    const rules = this.#policy.current()?.rules
+    const version = rules?.version ?? -1
+    if (this.#rights?.version !== version) this.#rights = { version, table: this.#tabulate(rules) }
+    return this.#rights.table
+  }
+
+  /** A subject's literal name or else its longest prefix determines all ACLs that match it. */
+  #tabulate(rules: RuleSet | undefined): RegistryRights {
+    const operationsOn = (type: ResourceType, name: string): readonly string[] =>
+      REGISTRY_OPERATIONS.filter(operation => this.wouldAllow(operation, type, name))
+    const all = Array.from(rules?.ofType('SUBJECT') ?? [], ({ rule }) => rule)
+    const namesOf = (patternType: string): string[] => [
+      ...new Set(all.filter(rule => rule.patternType === patternType).map(rule => rule.resourceName))
+    ]
+    const prefixes: Grant[] = [['', operationsOn('SUBJECT', NO_NAME)]]
+    // Patterns of other principals mostly change nothing for this one.
+    const differs = ([name, operations]: Grant): boolean =>
+      prefixes.find(([prefix]) => name.startsWith(prefix))?.[1].join() !== operations.join()
+    for (const prefix of namesOf('PREFIXED').sort((a, b) => a.length - b.length)) {
+      const grant: Grant = [prefix, operationsOn('SUBJECT', prefix + NO_NAME)]
+      if (differs(grant)) prefixes.unshift(grant)
+    }
+    const literals = namesOf('LITERAL')
+      .filter(name => name !== WILDCARD)
+      .map((name): Grant => [name, operationsOn('SUBJECT', name)])
+    return { cluster: operationsOn('CLUSTER', CLUSTER_NAME), literals: literals.filter(differs), prefixes }
+  }
+
+  #decide(operation: Operation, type: ResourceType, name: string): Decision {
+    const { current, superUsers, requiresAllow } = this.#policy
+    const authorizer = current()?.authorizer
+    if (authorizer === undefined) return { ...UNKNOWN, isAllowed: superUsers.has(this.#session.principal) }
+    const decision = authorizer.decide(this.#session, operation, { type, name })
+    return requiresAllow || decision.rule !== null ? decision : { ...decision, isAllowed: true }
+  }
+}

@@ -1,0 +1,76 @@
+// Caches the signing keys of an identity provider (JWKS), and keeps the last ones while the provider is unavailable.
+import { createLocalJWKSet, errors, type JSONWebKeySet, type JWTVerifyGetKey } from 'jose'
+
+/** Neither tokens with unknown keys nor an outage make the broker ask more often. */
+const COOLDOWN_MS = 30_000
+
+export interface KeyCacheOptions {
+  /** Resolves with the JWKS document. */
+  readonly load: () => Promise<string>
+  readonly refreshMs: number
+  readonly clock: { monotonicMs(): number }
+  readonly onFailure: (error: Error) => void
+}
+
+export class KeyCache {
+  readonly #options: KeyCacheOptions
+  #keys: JWTVerifyGetKey | null = null
+  #loadedMs = Number.NEGATIVE_INFINITY
+  #attemptedMs = Number.NEGATIVE_INFINITY
+  #failure: Error | null = null
+  #loading: Promise<void> | null = null
+
+  constructor(options: KeyCacheOptions) {
+    this.#options = options
+  }
+
+  readonly keyFor: JWTVerifyGetKey = async (header, token) => {
+    const { clock, refreshMs } = this.#options
+    if (clock.monotonicMs() - this.#loadedMs >= refreshMs) {
+      // During an outage clients with known keys do not wait for the timeout of each retry.
+      const isOutage = this.#failure !== null && this.#keys !== null
+      const refreshed = this.refresh()
+      if (!isOutage) await refreshed
+    }
+    try {
+      return await this.#current()(header, token)
+    } catch (error) {
+      if (!(error instanceof errors.JWKSNoMatchingKey)) throw error
+      await this.refresh()
+      return this.#current()(header, token)
+    }
+  }
+
+  /** Resolves with the reason why the last attempt failed, or null. */
+  async refresh(): Promise<Error | null> {
+    const { clock, refreshMs } = this.#options
+    // Without any key nobody can log in, so each login may retry.
+    const waitMs = this.#keys === null ? 0 : Math.min(COOLDOWN_MS, refreshMs)
+    if (this.#loading === null && clock.monotonicMs() - this.#attemptedMs >= waitMs) {
+      this.#attemptedMs = clock.monotonicMs()
+      this.#loading = this.#load().finally(() => {
+        this.#loading = null
+      })
+    }
+    await this.#loading
+    return this.#failure
+  }
+
+  #current(): JWTVerifyGetKey {
+    if (this.#keys === null) throw new Error(`the JWKS cannot be loaded: ${this.#failure?.message}`)
+    return this.#keys
+  }
+
+  async #load(): Promise<void> {
+    const { load, clock, onFailure } = this.#options
+    try {
+      this.#keys = createLocalJWKSet(JSON.parse(await load()) as JSONWebKeySet)
+      this.#loadedMs = clock.monotonicMs()
+      this.#failure = null
+    } catch (error) {
+      // The message of JSON.parse quotes the document, which may be a private key named by mistake.
+      this.#failure = error instanceof SyntaxError ? new Error('the document is not JSON') : (error as Error)
+      onFailure(this.#failure)
+    }
+  }
+}

@@ -1,0 +1,36 @@
+// Decides which right each route needs, and looks it up in the rights that come with a request.
+import { RegistryRefused } from '../refused.ts'
+import { isObject } from '../schema/json-text.ts'
+import type { RegistryState } from '../state.ts'
+import { normalizeSubject, parseSubject } from '../subject-name.ts'
+import type { Call } from './exchange.ts'
+import type { RegistryRoute } from './routes.ts'
+
+/** Throws RegistryRefused. Routes that list subjects or find schemas by id filter their results instead. */
+export function authorize({ method, path }: RegistryRoute, call: Call, state: RegistryState): void {
+  const demand = (operation: string, subject: string | null): void => {
+    if (subject === null ? call.mayOnCluster(operation) : call.may(operation, subject)) return
+    const resource = subject === null ? 'the cluster' : `subject ${subject}`
+    throw new RegistryRefused(40301, `the ACLs do not allow ${operation} on ${resource}`)
+  }
+  const subject = normalizeSubject(call.param(0))
+  if (/^\/(config|mode)/.test(path)) {
+    const isOfSubject = parseSubject(subject).subject !== ''
+    demand(method === 'GET' ? 'DESCRIBE_CONFIGS' : 'ALTER_CONFIGS', isOfSubject ? subject : null)
+  } else if (path.startsWith('/contexts')) demand(method === 'GET' ? 'DESCRIBE' : 'ALTER', null)
+  else if (path.includes('/:subject')) {
+    const isRegistration = method === 'POST' && path === '/subjects/:subject/versions'
+    const operation = method === 'DELETE' ? 'DELETE' : isRegistration ? 'WRITE' : 'READ'
+    demand(operation, subject)
+    const alias = state.config(subject)?.['alias']
+    if (typeof alias === 'string' && alias !== '') demand(operation, alias)
+    // A response may include a referenced schema.
+    if (method === 'POST') for (const referenced of referencedSubjects(call)) demand('READ', referenced)
+  }
+}
+
+function referencedSubjects(call: Call): readonly string[] {
+  const references = call.body()['references']
+  const subjects = Array.isArray(references) ? references.map(each => isObject(each) && each['subject']) : []
+  return subjects.filter(subject => typeof subject === 'string')
+}
