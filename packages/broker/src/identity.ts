@@ -83,9 +83,11 @@ function identityIn(disk: Disk, directories: readonly string[]): MetaProperties 
   return null
 }
 
-/** It has a log of metadata: its own, or that of the cluster which takes it in. */
+/** It has a metadata log, of its own or of the cluster that takes it in, or the copy that restores that log. */
 function hasBegun(disk: Disk, directories: readonly string[]): boolean {
-  const hasLog = directories.some(directory => disk.exists(`${directory}/${METADATA_DIRECTORY}/log`))
+  const hasLog = directories.some(directory =>
+    ['log', 'log.copy'].some(name => disk.exists(`${directory}/${METADATA_DIRECTORY}/${name}`))
+  )
   return hasLog || hasFormerMetadata(disk, directories)
 }
 

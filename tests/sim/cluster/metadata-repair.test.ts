@@ -92,6 +92,13 @@ test('a broker without cluster.join is repaired by the leader that connects to i
   })
 })
 
+test('the only voter of two brokers restores a missing metadata log directory from its copy', LIMIT, () =>
+  withSimCluster({ brokers: 2 }, async cluster => {
+    const round = { victim: 1, how: 'kill', isFullStop: true, file: /metadata\/log$/, kind: 'delete' } as const
+    await damageAndHeal(cluster, { ...round, partitions: await withRecords(cluster, 1) })
+  })
+)
+
 test.for(['vote', 'log', ''])('a voter that lost "%s" does not elect one that lacks committed entries', LIMIT, name =>
   withSimCluster({ brokers: 3 }, async cluster => {
     await cluster.stop('graceful', 3)
