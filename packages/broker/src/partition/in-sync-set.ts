@@ -184,6 +184,14 @@ export class InSyncSet {
     return Math.max(0, offset)
   }
 
+  /** The highest log end of all followers; Infinity while one has not fetched from this leader. */
+  get furthestFollowerEnd(): number {
+    return Math.max(
+      0,
+      ...this.#followers.map(({ endOffset }) => (endOffset < 0 ? Number.POSITIVE_INFINITY : endOffset))
+    )
+  }
+
   /** The lowest log start of the followers that can be elected; Infinity: none can. */
   get lowWatermark(): number {
     const electable = this.#followers.filter(each => this.#counts(each) || this.#maybeEligible.includes(each.brokerId))

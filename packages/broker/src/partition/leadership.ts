@@ -158,6 +158,8 @@ export class Leadership {
   /** To be called a few times a second: finds followers that are behind. */
   reviewFollowers(): void {
     this.#inSync?.review(this.#end)
+    if (this.replica.isDamaged && this.#inSync?.size === 1)
+      this.replica.abandonLostRanges(this.#inSync.furthestFollowerEnd)
     for (const watcher of this.#tailWatchers) watcher.review()
   }
 

@@ -24,8 +24,6 @@ export function reportUnreadable(last: LastBatch | null): LogReport {
 }
 
 function conditionOf({ log, isDamaged, wasInIsr }: Replica): LogCondition {
-  // As leader it would make its followers delete the records that it has lost.
-  if (log.lostRanges.some(({ fromOffset }) => fromOffset < log.logStartOffset)) return 'unreadable'
   if (isDamaged) return 'damaged'
   return wasInIsr || log.isEndVerified ? 'verified' : 'intact'
 }

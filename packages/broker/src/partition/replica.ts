@@ -13,6 +13,7 @@ import {
   isUnreadable,
   type Log,
   LogCorrupt,
+  type LostRange,
   type ReadOptions,
   type ReadResult,
   type RecordCount,
@@ -89,6 +90,8 @@ export class Replica {
   readonly #onDamaged: () => void
   /** Retention will have deleted the damage when the log begins here. */
   #damagedUntil = -1
+  /** The lost ranges that begin here or later are on no other replica either. */
+  #abandonedFrom = Number.POSITIVE_INFINITY
   #settings: TopicSettings
   #sawTransactions = false
   /** Another replica outside the ISR has all committed records, as right after a failover. */
@@ -199,13 +202,28 @@ export class Replica {
   }
 
   /**
-   * Reads as `Log.read` does. With other replicas it never skips a lost range, which a reader would take for a
-   * compaction gap: it stops before the range, and throws LogCorrupt there.
+   * No other replica's log goes beyond `endOffset`, so nothing can repair the lost ranges from there on, and reads skip
+   * them. The replica stays damaged, and resyncs once a follower has copied what is left.
+   */
+  abandonLostRanges(endOffset: number): void {
+    this.#abandonedFrom = Math.min(this.#abandonedFrom, endOffset)
+  }
+
+  /** The lost ranges that another replica may have. */
+  get #repairableRanges(): readonly LostRange[] {
+    const { lostRanges } = this.log
+    if (lostRanges.length === 0) return lostRanges
+    return this.isAlone ? [] : lostRanges.filter(({ fromOffset }) => fromOffset < this.#abandonedFrom)
+  }
+
+  /**
+   * Reads as `Log.read` does, but never skips a lost range that another replica may have, because a reader would take
+   * it for a compaction gap: it stops before the range, and throws LogCorrupt there.
    */
   read(options: ReadOptions): ReadResult {
     const { log } = this
     const { fromOffset, untilOffset } = options
-    const lost = this.isAlone ? undefined : log.lostRanges.find(range => range.untilOffset > fromOffset)
+    const lost = this.#repairableRanges.find(range => range.untilOffset > fromOffset)
     if (lost === undefined || lost.fromOffset >= untilOffset || fromOffset < this.sharedLogStart)
       return log.read(options)
     if (fromOffset < lost.fromOffset && gapEnd(log, fromOffset) < lost.fromOffset) {
@@ -222,8 +240,8 @@ export class Replica {
 
   /** The log start that others see. A lost first segment raises the log's own, but other replicas have its records. */
   get sharedLogStart(): number {
-    const { logStartOffset, lostRanges } = this.log
-    return this.isAlone ? logStartOffset : Math.min(logStartOffset, lostRanges[0]?.fromOffset ?? logStartOffset)
+    const { logStartOffset } = this.log
+    return Math.min(logStartOffset, this.#repairableRanges[0]?.fromOffset ?? logStartOffset)
   }
 
   /** Where a reader has to stop. */
