@@ -53,6 +53,11 @@ export function damageBroker(context: Context, id: number, voters: readonly numb
       if (ledger !== undefined && /start/.test(target.path)) ledger.deletedBefore = 0
     }
   }
+  // A known gap: until the next checkpoint, these two files are a replica's only record of a DeleteRecords request.
+  for (const ledger of model.partitions) {
+    const path = `${LOG_DIR}/${ledger.topic.name}-${ledger.index}/log-start-offset`
+    if (damaged.has(path) && damaged.has(`${path}.copy`)) ledger.deletedBefore = 0
+  }
   return [...forfeited].map(ledger => {
     const isIntact = ({ path, class: kind, directory }: Target, broker: number): boolean =>
       kind === 'segment' &&
