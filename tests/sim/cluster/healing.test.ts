@@ -84,3 +84,13 @@ test('a broker that is unregistered during its startup exits', () =>
     await cluster.forget(4)
     await cluster.healed()
   }))
+
+test('`cluster leave` repeats itself for a broker that registers again while it runs', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    await cluster.stop('graceful', 3)
+    const left = cluster.leave(3)
+    while (cluster.image.brokers.has(3)) await cluster.sleep(1)
+    cluster.start(3)
+    expect(await left).toBe(true)
+    expect([...cluster.image.brokers.keys()].toSorted((a, b) => a - b)).toEqual([1, 2])
+  }))

@@ -205,7 +205,9 @@ export class SimCluster {
     const clock = new Life(this.#timeline)
     const sockets = this.#wires.socketsOf(`client ${id}`, clock)
     const { ids } = this
-    const brokers = ids.map((_, i) => ids[(i + id) % ids.length] as number)
+    // The next brokers to join come last: the present ones may all leave.
+    const future = [1, 2, 3].map(count => this.#lastId + count)
+    const brokers = [...ids.map((_, i) => ids[(i + id) % ids.length] as number), ...future]
     return { client: openClient({ id, clock, sockets, brokers }), clock, random: this.random.fork(`client ${id}`) }
   }
 
@@ -249,8 +251,13 @@ export class SimCluster {
       if (error instanceof TypeError) throw error
       this.trace.add(`cluster leave fails: ${error.message}`)
     })
-    if (exitCode === 0) await this.forget(id)
-    return exitCode === 0
+    if (exitCode !== 0) return false
+    // A broker that starts after it was unregistered joins again.
+    const isBack = (): boolean => this.machine(id).life !== null && this.image.brokers.has(id)
+    await this.until(() => (isBack() || this.machine(id).life === null ? null : `${nameOf(id)} does not exit`))
+    if (isBack()) return false
+    await this.forget(id)
+    return true
   }
 
   /** Waits until a decommissioned broker has exited, and takes its machine away. */

@@ -48,7 +48,7 @@ export async function clusterLeave(call: Call<LeaveOptions>): Promise<number> {
       moved += plan.moves.length
       if (!isKnown || (await unregister(cluster, state, { id, isLast: round >= ROUNDS_MAX }))) {
         await untilOthersVote(call, cluster, id)
-        if (round < ROUNDS_MAX && isStillAssigned(await readClusterState(cluster), id)) continue
+        if (round < ROUNDS_MAX && isStillInUse(await readClusterState(cluster), id)) continue
         return report(call, id, { moved, isOut: true })
       }
     }
@@ -84,8 +84,12 @@ async function planFor(
   return plan
 }
 
-/** A broker that is down can be unregistered with replicas that the plan has missed, such as those of a new topic. */
-function isStillAssigned({ partitions, moves }: ClusterState, id: number): boolean {
+/**
+ * A broker that is down can be unregistered with replicas that the plan has missed, such as those of a new topic. If it
+ * was restarting, it registers again.
+ */
+function isStillInUse({ brokers, partitions, moves }: ClusterState, id: number): boolean {
+  if (brokers.some(broker => broker.id === id)) return true
   const leaving = new Set(moves.filter(({ removing }) => removing.includes(id)).map(nameOf))
   return partitions.some(partition => partition.replicas.includes(id) && !leaving.has(nameOf(partition)))
 }
