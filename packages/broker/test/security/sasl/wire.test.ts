@@ -1,8 +1,16 @@
 // Bytes on a listener that asks for a name: what is served before the name is proved, and tokens without requests.
 import { once } from 'node:events'
 import net from 'node:net'
-import { apiByKey, apiVersionsApi, encodeRequestFrame, metadataApi, saslHandshakeApi } from '@streambus/protocol'
+import {
+  apiByKey,
+  apiVersionsApi,
+  encodeRequestFrame,
+  metadataApi,
+  saslAuthenticateApi,
+  saslHandshakeApi
+} from '@streambus/protocol'
 import { startBroker, type TestBroker } from '@streambus/testkit'
+import { Connection } from '@streambus/wire-client'
 import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 
@@ -106,4 +114,27 @@ test('a large request before the name is refused by its length alone', async () 
   length.writeInt32BE(600_000)
   socket.write(length)
   expect(await next()).toBeNull()
+})
+
+test('the re-authentication interval with a mechanism prefix is the session lifetime', async () => {
+  const config = {
+    listeners: 'SASL_PLAINTEXT://127.0.0.1:0',
+    'sasl.enabled.mechanisms': 'PLAIN',
+    'sasl.jaas.config': JAAS,
+    'connections.max.reauth.ms': 9_000,
+    'listener.name.sasl_plaintext.plain.connections.max.reauth.ms': 5_000
+  }
+  const own = await startBroker({ memory: true, config })
+  try {
+    const connection = await Connection.open({
+      address: { host: '127.0.0.1', port: Number(own.bootstrap.split(':')[1]) },
+      clientId: 'c'
+    })
+    await connection.send(saslHandshakeApi, { mechanism: 'PLAIN' })
+    const response = await connection.send(saslAuthenticateApi, { authBytes: Buffer.from('\0ann\0secret') })
+    await connection.close()
+    expect(response.sessionLifetimeMs).toBe(5_000)
+  } finally {
+    await own.stop()
+  }
 })
