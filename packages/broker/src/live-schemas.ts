@@ -55,7 +55,7 @@ export interface LiveSchemasOptions extends SchemaThreadOption {
     readonly controller: Commands
     readonly partitions: PartitionSet
     /** Null: this broker is alone. */
-    readonly peers: OtherBrokers | null
+    readonly peers: (OtherBrokers & { readonly dependencies: { isUpToDate(): Promise<boolean> } }) | null
   } | null
 }
 
@@ -197,6 +197,7 @@ export class LiveSchemas {
       clock,
       leader: () => running()?.partitions.leader(SCHEMAS_TOPIC, 0) ?? 'NOT_LEADER_OR_FOLLOWER',
       partitionCount: () => running()?.controller.image.topicByName(SCHEMAS_TOPIC)?.partitions.length ?? 0,
+      catchUp: async () => (await running()?.peers?.dependencies.isUpToDate()) ?? true,
       ensure: () => this.#ensureTopic(),
       commitTimeoutMs: () => settings()['offsets.commit.timeout.ms']
     })

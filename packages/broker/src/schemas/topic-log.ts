@@ -26,6 +26,8 @@ export interface SchemaTopicOptions {
   /** Makes the topic if there is none. Null, or why it is not there. */
   readonly ensure: () => Promise<string | null>
   readonly commitTimeoutMs: () => number
+  /** Catches up with the cluster's metadata; false when the controller does not answer. Default: a single broker. */
+  readonly catchUp?: () => Promise<boolean>
 }
 
 /** What another broker is told of the topic at once. */
@@ -72,8 +74,9 @@ export class SchemaTopic implements SchemaLog {
   /** False when another broker may have acknowledged records that this one does not have. */
   async isComplete(): Promise<boolean> {
     const leader = this.#options.leader()
-    if (typeof leader === 'string') return leader === 'UNKNOWN_TOPIC_OR_PARTITION'
-    return leader.isEndKnown && (await leader.whetherEnded()) === null
+    if (typeof leader !== 'string') return leader.isEndKnown && (await leader.whetherEnded()) === null
+    // The first registration may have created the topic on other brokers a moment ago.
+    return ((await this.#options.catchUp?.()) ?? true) && this.#options.leader() === 'UNKNOWN_TOPIC_OR_PARTITION'
   }
 
   async settle(): Promise<void> {

@@ -23,6 +23,7 @@ export async function schemaRegister(call: Call<Options>): Promise<number> {
   const schemaType = TYPES[path.extname(file).toLowerCase()]
   if (schemaType === undefined) throw new UsageError(`${file} is none of ${Object.keys(TYPES).join(', ')}`)
   const schema = readText(file)
+  if (schema.trim() === '') throw new Error(`${file} is empty`)
   const registry = await SchemaRegistry.of(call)
   const references = await Promise.all((options.reference ?? []).map(text => referenceOf(text, registry)))
   const body = { schemaType, schema, references }

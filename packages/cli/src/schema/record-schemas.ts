@@ -106,7 +106,8 @@ export async function fieldEncoder(
     try {
       return Buffer.concat([prefix, codec.encode(json.toString('utf8'))])
     } catch (error) {
-      throw new InputError(`a ${field} does not fit schema ${id}: ${(error as Error).message}`)
+      const cause = error instanceof SyntaxError ? 'it is not one complete JSON value: ' : ''
+      throw new InputError(`a ${field} does not fit schema ${id}: ${cause}${(error as Error).message}`)
     }
   }
 }

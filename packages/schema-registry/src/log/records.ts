@@ -166,8 +166,12 @@ export function referencesOf(json: Json | undefined): SchemaReference[] {
 
 function objectOf(bytes: Uint8Array | null): JsonObject | null {
   if (bytes === null) return null
-  const json = parseJson(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('utf8'))
-  return isObject(json) ? json : null
+  const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('utf8')
+  const json = JSON.parse(text) as Json
+  if (!isObject(json)) return null
+  // The event loop reads schemas of 1 MB. Only contracts and configs can hold numbers whose spelling matters.
+  const isPlain = 'schema' in json && !('metadata' in json || 'ruleSet' in json)
+  return isPlain ? json : (parseJson(text) as JsonObject)
 }
 
 function textOf(object: JsonObject, key: string): string | null {

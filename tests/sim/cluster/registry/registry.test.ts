@@ -25,6 +25,14 @@ test('a registration that timed out keeps its id from the next one', () =>
     expect((await ask(cluster, leader, `GET /schemas/ids/${answer.body.id}`)).body.schema).toBe(schemaNamed('Payments'))
   }))
 
+test('a broker that has not heard of the topic yet does not deny its first schema', () =>
+  withSimCluster({ brokers: 5 }, async cluster => {
+    cluster.isolate(5)
+    let answer = await ask(cluster, 1, 'POST /subjects/First/versions', schemaNamed('First'))
+    while (answer.status !== 200) answer = await ask(cluster, 1, 'POST /subjects/First/versions', schemaNamed('First'))
+    expect([0, 503]).toContain((await ask(cluster, 5, 'GET /schemas/ids/1')).status)
+  }))
+
 test.each([1, 2])('leader changes under concurrent registration, seed %i', async seed => {
   const { violation, lines, counts } = await simulateRegistry({ seed, linesMax: 60 })
   expect(violation, lines.join('\n')).toBeNull()

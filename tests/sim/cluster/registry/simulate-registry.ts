@@ -7,11 +7,20 @@ import { ask, schemaNamed, schemasLeader } from './client.ts'
 
 const FAULTS = ['graceful', 'kill', 'power', 'pause', 'isolate', 'pause followers', 'power all'] as const
 const FAULTS_PER_SEED = 4
+const LEADER_CHANGES_MIN = 2
 const CLIENTS = 4
 
 export async function simulateRegistry(options: { seed: number; linesMax: number }): Promise<ClusterOutcome> {
   const { seed } = options
-  const cluster = new SimCluster({ ...options, brokers: seed % 4 === 0 ? 5 : 3, delayMsMax: 10, diskMsMax: 10 })
+  // With a short timeout, writes fail while their records stay in the leader's log.
+  const settings = { 'offsets.commit.timeout.ms': seed % 2 === 0 ? '5000' : '200' }
+  const cluster = new SimCluster({
+    ...options,
+    settings,
+    brokers: seed % 4 === 0 ? 5 : 3,
+    delayMsMax: 10,
+    diskMsMax: 10
+  })
   const run = new RegistryRun(cluster)
   let violation: Violation | null = null
   try {
@@ -45,6 +54,7 @@ class RegistryRun {
     const clients = Array.from({ length: CLIENTS }, () => this.#client().catch(error => cluster.loop.fail(error)))
     await cluster.until(() => (this.#live.length > 0 ? null : 'no schema is registered'))
     for (let count = 0; count < FAULTS_PER_SEED; count++) await this.#fault()
+    while ((this.counts.get('leader changes') ?? 0) < LEADER_CHANGES_MIN) await this.#fault()
     this.#isOver = true
     await Promise.all(clients)
     await cluster.healed()
