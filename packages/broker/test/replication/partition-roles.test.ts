@@ -59,7 +59,7 @@ function openSet(disk = new MemoryDisk()) {
     }
     const topic = { name: 't', id: TOPIC_ID, partitions: [image], configs: new Map() }
     const topicByName = (name: string) => (name === 't' ? topic : undefined)
-    partitions.apply({ topicByName } as MetadataImage, ['t'])
+    partitions.apply({ topicByName, wasDeleted: (_id: string) => false as boolean } as MetadataImage, ['t'])
     return [...told]
   }
   const leader = () => {
