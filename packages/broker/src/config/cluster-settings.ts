@@ -98,10 +98,19 @@ function namesOnlyItself(input: ClusterInput, { members }: Quorum): boolean {
   if (id !== null) return id === values['node.id']
   const { host = '', port = -1 } = parseAddress(address) ?? {}
   const own = parseAddress(values['cluster.listener']) ?? controller
+  const bound = own ?? listeners[0]
+  if (areDistinctLoopbacks(host, bound?.host ?? '')) return false
   const isOwnHost = LOOPBACK.test(host) || [own, ...listeners, ...advertised].some(each => each?.host === host)
-  // Without a controller listener, as when the command line overrides `listeners`, Kafka's default entry stays its own.
-  const ownPorts = own === null ? [CLUSTER_PORT, (listeners[0]?.port ?? 0) + 1] : [own.port]
-  return isOwnHost && ownPorts.includes(port)
+  if (own !== null) return isOwnHost && port === own.port
+  // The command line may override the `listeners` of Kafka's default file, whose entry is then still this broker.
+  const isKafkaDefault = port === CLUSTER_PORT && kafka.has('controller.listener.names')
+  return isOwnHost && (isKafkaDefault || port === (bound?.port ?? 0) + 1)
+}
+
+/** Brokers on one machine may use the same port on 127.0.0.1, 127.0.0.2 and so on. */
+function areDistinctLoopbacks(one: string, other: string): boolean {
+  const ipOf = (host: string): string => (host.startsWith('127.') ? host : '127.0.0.1')
+  return LOOPBACK.test(one) && LOOPBACK.test(other) && ipOf(one) !== ipOf(other)
 }
 
 function listenerOf(input: ClusterInput, hasSeeds: boolean, problems: string[]): ClusterListener | null {

@@ -80,6 +80,19 @@ test.each([
   expect((await load(flags)).seeds).toEqual(seeds)
 })
 
+test.each([
+  ['127.0.0.1:9093', { listeners: 'PLAINTEXT://127.0.0.1:9092' }, false],
+  ['127.0.0.1:9093', { listeners: 'PLAINTEXT://127.0.0.1:9192' }, true],
+  ['localhost:9093', { listeners: 'PLAINTEXT://127.0.0.2:9092' }, true],
+  ['localhost:9093', { ...OF_KAFKA, listeners: 'PLAINTEXT://127.0.0.1:9192' }, false],
+  ['localhost:9093', { ...OF_KAFKA, listeners: 'PLAINTEXT://:9092,CONTROLLER://127.0.0.1:9093' }, false],
+  ['localhost:9093', { ...OF_KAFKA, listeners: 'PLAINTEXT://:9092,CONTROLLER://10.0.0.5:9093' }, false],
+  ['127.0.0.1:9093', { ...OF_KAFKA, listeners: 'PLAINTEXT://127.0.0.2:9092,CONTROLLER://127.0.0.2:9093' }, true]
+])('brokers on one machine tell whether bootstrap server %s is another broker: %j', async (entry, flags, isSeed) => {
+  const { seeds } = await load({ ...flags, 'controller.quorum.bootstrap.servers': entry })
+  expect(seeds).toEqual(isSeed ? [entry] : [])
+})
+
 const VOTERS = { ...OF_KAFKA, 'controller.quorum.voters': '1@a:9099,2@b:9099' }
 
 test.each([
