@@ -80,3 +80,34 @@ test('a partition without a leader ends the backup with its name', async () => {
   }
   await expect(save(100)).rejects.toEqual(new TryAgain('second-0 has no leader'))
 })
+
+test('failovers more frequent than the timeout do not end a backup that makes progress', async () => {
+  const { cluster, save } = setup(2)
+  cluster.run(3_000)
+  const fetch = cluster.fetch.bind(cluster)
+  let [fetches, failovers] = [0, 0]
+  cluster.fetch = async (...args) => {
+    if (++fetches % 10 !== 0 || failovers === 5) return fetch(...args)
+    failovers++
+    cluster.nowMs += 20_000
+    throw new TryAgain('not the leader')
+  }
+  await save(60_000)
+  expect(failovers).toBe(5)
+})
+
+test('a backup whose slow attempts all fail ends, although producers give it more to copy', async () => {
+  const { cluster, save } = setup(2)
+  let attempts = 0
+  cluster.hold = async () => {
+    cluster.run(50)
+    if (++attempts > 100) throw new Error('the backup does not end')
+    throw new TryAgain('the hold has expired')
+  }
+  const metadata = cluster.metadata.bind(cluster)
+  cluster.metadata = () => {
+    cluster.nowMs += 40_000
+    return metadata()
+  }
+  await expect(save(60_000)).rejects.toThrow(TryAgain)
+})

@@ -37,9 +37,17 @@ export class Copier {
   readonly #beganMs = new WeakMap<PartitionCopy, number>()
   /** The leader epoch in which each copy was last known to be a prefix of the log. */
   readonly #checkedEpochs = new WeakMap<PartitionCopy, number>()
+  /** The end offsets of the first pass. */
+  #firstEnds: ReadonlyMap<PartitionCopy, number> | null = null
 
   constructor(options: CopierOptions) {
     this.#options = options
+  }
+
+  /** How many offsets of the first pass are still to be copied; Infinity before it. New records do not change it. */
+  get backlog(): number {
+    if (this.#firstEnds === null) return Infinity
+    return [...this.#firstEnds].reduce((sum, [copy, end]) => sum + Math.max(0, end - copy.nextOffset), 0)
   }
 
   /** Where the partitions end now. */
@@ -67,6 +75,7 @@ export class Copier {
    */
   async catchUp(partitions: readonly LedPartition[]): Promise<Target[]> {
     const targets = await this.targets(partitions)
+    this.#firstEnds ??= new Map(targets.map(({ copy, endOffset }) => [copy, endOffset]))
     await this.#copy(targets, false)
     return targets
   }

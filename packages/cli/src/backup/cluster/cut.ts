@@ -6,12 +6,14 @@ import { allOf, Copier, type CopierOptions, type Target } from './copier.ts'
 import { type BackupSource, type ClusterMetadata, type LedPartition, nameOf, TryAgain } from './source.ts'
 
 const INTERNAL_TOPICS: readonly string[] = [OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SCHEMAS_TOPIC]
-/** An attempt that has copied for so long was making progress, whatever ended it. */
+/** An attempt that has copied for so long was probably making progress, whatever ended it. */
 const PROGRESS_MS = 60_000
+/** Of such attempts: producers can keep a backup busy that never gets its cut. */
+const LONG_ATTEMPTS_MAX = 5
 
 export interface CutOptions extends CopierOptions {
   readonly clock: Clock
-  /** For how long attempts may fail in a row. */
+  /** For how long attempts may fail without progress. */
   readonly patienceMs: number
   readonly onRetry: (error: TryAgain) => void
 }
@@ -34,6 +36,8 @@ export async function copyCut(options: CutOptions): Promise<Cut> {
   }
   const copier = new Copier({ ...options, onBytes })
   let sinceMs: number | null = null
+  let leastBacklog = Infinity
+  let longAttempts = 0
   for (let attempt = 0; ; attempt++) {
     const began = { atMs: clock.monotonicMs(), bytes }
     try {
@@ -41,7 +45,10 @@ export async function copyCut(options: CutOptions): Promise<Cut> {
     } catch (error) {
       if (!(error instanceof TryAgain)) throw error
       const nowMs = clock.monotonicMs()
-      if (sinceMs === null || (nowMs - began.atMs > PROGRESS_MS && bytes > began.bytes)) sinceMs = nowMs
+      const { backlog } = copier
+      const isLong = nowMs - began.atMs > PROGRESS_MS && bytes > began.bytes
+      if (sinceMs === null || backlog < leastBacklog || (isLong && ++longAttempts <= LONG_ATTEMPTS_MAX)) sinceMs = nowMs
+      leastBacklog = Math.min(leastBacklog, backlog)
       if (nowMs - sinceMs >= patienceMs) throw error
       onRetry(error)
       await sleep(clock, pauseMs(DEFAULT_RETRY, attempt))
