@@ -73,6 +73,7 @@ async function planFor(
   }
   const lost = lostWith(state, id)
   if (lost.length > 0 && !call.options.unclean) {
+    requireNoOtherHolder(state, lost, id)
     const what = `it is away, and nobody else has the records of ${listed(lost.map(nameOf))}`
     const wayOut = 'start it once more, or give up their records with --unclean'
     throw new BrokerError(Errors.INVALID_REQUEST, `broker ${id}`, `${what}; ${wayOut}`)
@@ -107,6 +108,17 @@ function requireOthersLive(state: ClusterState, { moves }: Plan, id: number): vo
   const remedy = `start it first; if it will not come back, run \`streambus cluster leave ${needed.id}\` first`
   const reason = `it is down, and partitions of broker ${id} would have fewer live replicas without it`
   throw new BrokerError(Errors.REPLICA_NOT_AVAILABLE, `broker ${needed.id}`, `${reason}: ${remedy}`)
+}
+
+/** An unclean election would discard records that another broker brings back when it restarts. Throws BrokerError. */
+function requireNoOtherHolder(state: ClusterState, offline: readonly PartitionState[], id: number): void {
+  for (const { id: other } of othersDown(state, id)) {
+    const held = offline.filter(({ replicas }) => replicas.includes(other))
+    if (held.length === 0) continue
+    const reason = `it is down, and may have the records of ${listed(held.map(nameOf))}`
+    const remedy = 'start it first; if it will not come back, --unclean gives up the records of all offline partitions'
+    throw new BrokerError(Errors.REPLICA_NOT_AVAILABLE, `broker ${other}`, `${reason}: ${remedy} of broker ${id}`)
+  }
 }
 
 /** Partitions without a leader: what they have is on a broker that is away. */

@@ -38,6 +38,15 @@ test('a live broker does not leave while another one restarts', { timeout: 120_0
   expect(await held()).toEqual({ 1: 1, 2: 1, 3: 0, 4: 1 })
 })
 
+test('an offline partition is not reported as lost while its other replica is down', { timeout: 120_000 }, async () => {
+  cluster = await startCluster(5, { memory: true })
+  await createOn('t', '4,5')
+  await kill(4, 5)
+  const { exitCode, stderr } = await cli('cluster', 'leave', '5', '--yes')
+  expect(exitCode).toBe(1)
+  expect(stderr).toMatch(/broker 4.*may have the records of t-0.*start it first/s)
+})
+
 test('two dead brokers leave one after the other, each giving up only its own replicas', {
   timeout: 120_000
 }, async () => {
