@@ -1,3 +1,4 @@
+import { Errors } from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import { AutoCreation } from '../../src/controller/auto-creation.ts'
 
@@ -69,4 +70,21 @@ test('a creation that fails fails everybody who waits for it, and nobody else', 
   await expect(second).rejects.toThrow('the log is gone')
   isBroken = false
   expect((await creation.ensure(['a'])).get('a')).toBe(37)
+})
+
+test('1,000 topics are created at once, then 100 per second', async () => {
+  let nowMs = 0
+  const creation = new AutoCreation({
+    exists: () => false,
+    monotonicMs: () => nowMs,
+    create: async names => names.map(() => 0)
+  })
+  const names = Array.from({ length: 1_001 }, (_, i) => `t${i}`)
+  expect([...(await creation.ensure(names))]).toEqual([['t1000', Errors.UNKNOWN_TOPIC_OR_PARTITION.code]])
+  const createdCounts = []
+  for (const ms of [1_000, 9, 2, 3_600_000]) {
+    nowMs += ms
+    createdCounts.push(names.length - (await creation.ensure(names)).size)
+  }
+  expect(createdCounts).toEqual([100, 0, 1, 1_000])
 })

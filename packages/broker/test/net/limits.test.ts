@@ -1,9 +1,16 @@
 // The documented limits on connections, at their boundaries.
 import { once } from 'node:events'
 import { ManualClock } from '@streambus/testkit'
-import { expect, test } from 'vitest'
-import type { Execute } from '../../src/pipeline/exchange.ts'
+import { expect, test, vi } from 'vitest'
+import { adopt } from '../../src/net/adopt.ts'
+import { AnswerBudget } from '../../src/net/answer-budget.ts'
+import { connectionsThatFit } from '../../src/net/descriptor-limit.ts'
+import type { Door } from '../../src/net/door.ts'
+import { MemoryBudget } from '../../src/net/memory-budget.ts'
+import { Turns } from '../../src/net/turns.ts'
+import type { Exchange, Execute } from '../../src/pipeline/exchange.ts'
 import { RequestClock } from '../../src/pipeline/request-clock.ts'
+import { Authentication } from '../../src/security/sasl/authentication.ts'
 import { connect, frame, listen, until } from './listening.ts'
 
 const echo: Execute = (bytes, _peer, exchange) => exchange.respond([frame(Buffer.from(bytes))])
@@ -45,4 +52,197 @@ test.for([
   clock.advance(1_000)
   await once(socket, 'close')
   expect(reasons).toEqual([expect.stringMatching(reason)])
+})
+
+test('connections take three quarters of the open files, and leave at least 64', () => {
+  const fitting = [13_335, 13_334, 13_333, 256, 255].map(filesMax => connectionsThatFit(10_000, filesMax))
+  expect(fitting).toEqual([10_000, 10_000, 9_999, 192, 191])
+})
+
+test('a third of the stall time applies while other connections wait for memory', async () => {
+  const clock = new ManualClock()
+  const budget = new MemoryBudget(1)
+  budget.wait(() => {})
+  const limits = { frameStallMs: 30_000 }
+  const { port, counts, reasons } = await listen(echo, limits, new RequestClock(clock, true), { clock, budget })
+  const { socket } = await connect(port)
+  socket.write(frame('incomplete').subarray(0, 6))
+  await until(() => counts.get('bytesIn') === 6)
+  clock.advance(10_000)
+  expect(reasons).toEqual([])
+  clock.advance(1_000)
+  expect(reasons).toEqual([expect.stringMatching(/stayed incomplete/)])
+})
+
+/** A SASL listener that accepts any token. */
+async function listenWithSasl() {
+  const clock = new ManualClock()
+  const authentications: Authentication[] = []
+  const authenticate = (): Authentication => {
+    const begin = () => ({ next: () => ({ reply: Buffer.alloc(0), proved: { user: 'ann', untilMs: null } }) })
+    const authentication = new Authentication({
+      rules: { mechanisms: ['PLAIN'], frameBytesMax: 524_288, reauthMs: () => 0, failureDelayMs: 0, begin },
+      clock,
+      probe: { succeeded() {}, failed() {}, expired() {} },
+      onProved() {}
+    })
+    authentications.push(authentication)
+    return authentication
+  }
+  const overrides = { clock, authenticate }
+  const listening = await listen(echo, { entryMs: 10_000 }, new RequestClock(clock, true), overrides)
+  const open = async () => {
+    const index = authentications.length
+    const client = await connect(listening.port)
+    await until(() => authentications.length > index)
+    const logIn = async (): Promise<void> => {
+      authentications[index]?.choose('PLAIN', 1)
+      await authentications[index]?.authenticate(Buffer.from('token'))
+    }
+    return { ...client, logIn }
+  }
+  return { ...listening, clock, open }
+}
+
+test('the size of a request before authentication', async () => {
+  const { open, counts } = await listenWithSasl()
+  const [anonymous, authenticated] = [await open(), await open()]
+  anonymous.socket.write(frame(Buffer.alloc(524_288)))
+  expect((await anonymous.received(1))[0]).toHaveLength(524_288)
+  anonymous.socket.write(frame(Buffer.alloc(524_289)).subarray(0, 4))
+  await once(anonymous.socket, 'close')
+  expect(counts.get('error frame-size')).toBe(1)
+  await authenticated.logIn()
+  authenticated.socket.write(frame(Buffer.alloc(524_289)))
+  expect((await authenticated.received(1))[0]).toHaveLength(524_289)
+})
+
+test('the authentication timeout, which requests do not extend', async () => {
+  const { open, clock, listener, reasons } = await listenWithSasl()
+  const [late, punctual] = [await open(), await open()]
+  clock.advance(10_000)
+  late.socket.write(frame('ApiVersions'))
+  await late.received(1)
+  await punctual.logIn()
+  expect(reasons).toEqual([])
+  clock.advance(1_000)
+  expect([reasons, listener.connectionCount]).toEqual([[expect.stringMatching(/within 10000 ms/)], 1])
+  await once(late.socket, 'close')
+})
+
+test('the authentication timeout applies to a TLS handshake without SASL', async () => {
+  const clock = new ManualClock()
+  const handshakes: (() => void)[] = []
+  const door: Door = {
+    open(accepted, read, visitor) {
+      handshakes.push(() => visitor.entered(null))
+      return adopt(accepted, read)
+    }
+  }
+  const requestClock = new RequestClock(clock, true)
+  const { port, listener, reasons } = await listen(echo, { entryMs: 10_000 }, requestClock, { clock, door })
+  await Promise.all([connect(port), connect(port)])
+  await until(() => handshakes.length === 2)
+  clock.advance(10_000)
+  handshakes[0]?.()
+  expect(reasons).toEqual([])
+  clock.advance(1_000)
+  expect([reasons, listener.connectionCount]).toEqual([[expect.stringMatching(/within 10000 ms/)], 1])
+})
+
+/** Sends `count` requests in one write. The clock stands still, so only a limit can stop their execution. */
+async function pipelined(count: number, onRequest: (exchange: Exchange, index: number) => void = () => {}) {
+  const exchanges: Exchange[] = []
+  const execute: Execute = (_bytes, _peer, exchange) => onRequest(exchange, exchanges.push(exchange) - 1)
+  const { port, counts } = await listen(execute, { inFlightMax: 500 }, new RequestClock(new ManualClock(), true))
+  const { socket } = await connect(port)
+  const bytes = Buffer.concat(Array.from({ length: count }, () => frame('x')))
+  socket.write(bytes)
+  await until(() => counts.get('bytesIn') === bytes.length)
+  return exchanges
+}
+
+test('in-flight requests of a connection', async () => {
+  const exchanges = await pipelined(502)
+  expect(exchanges).toHaveLength(500)
+  exchanges[0]?.respond([frame('response')])
+  await until(() => exchanges.length > 500)
+  expect(exchanges).toHaveLength(501)
+})
+
+test.for([
+  { bytes: 262_144, executed: 3 },
+  { bytes: 262_145, executed: 2 }
+])('$bytes unsent response bytes of a connection', async ({ bytes, executed }) => {
+  // The second response waits for the first, so the kernel's socket buffer takes none of it.
+  const exchanges = await pipelined(3, (exchange, index) => {
+    if (index === 1) exchange.respond([frame(Buffer.alloc(bytes - 4))])
+  })
+  expect(exchanges).toHaveLength(executed)
+  exchanges[0]?.respond([frame('response')])
+  await until(() => exchanges.length === 3)
+})
+
+test('a connection yields the event loop after 4 ms', async () => {
+  let nowMs = 0
+  const clock = new RequestClock({ monotonicMs: () => nowMs }, true)
+  const turns = new Turns()
+  const next = vi.spyOn(turns, 'next')
+  const yieldsBefore: number[] = []
+  const execute: Execute = (bytes, _peer, exchange) => {
+    yieldsBefore.push(next.mock.calls.length)
+    nowMs += Number(String(bytes))
+    clock.read()
+    exchange.respond([frame('response')])
+  }
+  const { socket, received } = await connect((await listen(execute, {}, clock, { turns })).port)
+  socket.write(Buffer.concat(['4', '0.01', '0'].map(frame)))
+  await received(3)
+  expect(yieldsBefore).toEqual([0, 0, 1])
+})
+
+test('the memory for requests, which only a single request may exceed', () => {
+  const budget = new MemoryBudget(1_000)
+  expect([budget.tryTake(600), budget.tryTake(401), budget.tryTake(400)]).toEqual([true, false, true])
+  expect(budget.tryTake(1, 600)).toBe(false)
+  budget.give(400)
+  expect(budget.tryTake(401, 600)).toBe(true)
+})
+
+test.for([
+  { usedBytes: 1_000, waitedMs: 1_000, evictions: 0 },
+  { usedBytes: 1_001, waitedMs: 999, evictions: 0 },
+  { usedBytes: 1_001, waitedMs: 1_000, evictions: 1 }
+])('the memory for responses: $usedBytes of 1000 bytes, unread for $waitedMs ms', each => {
+  const budget = new AnswerBudget(1_000)
+  const [slow, other] = [{ evict: vi.fn() }, { evict: vi.fn() }]
+  budget.take(each.usedBytes)
+  budget.waits(slow, 0)
+  budget.waits(other, each.waitedMs)
+  expect([slow.evict.mock.calls.length, other.evict.mock.calls.length]).toEqual([each.evictions, 0])
+})
+
+test('the time for which a slow reader keeps a deleted file', async () => {
+  const clock = new ManualClock()
+  const piece = Buffer.alloc(65_536)
+  // Far more than the kernel buffers for a client that does not read.
+  const segment = { length: 2 ** 30, isLastUser: false, next: () => piece, release() {} }
+  const released = vi.fn()
+  const execute: Execute = (_bytes, _peer, exchange) => {
+    exchange.afterWrite = released
+    exchange.respond([Buffer.of(0x40, 0, 0, 0), segment])
+  }
+  const { port, counts, reasons } = await listen(execute, {}, new RequestClock(clock, true), { clock })
+  const { socket } = await connect(port)
+  socket.pause()
+  socket.write(frame('fetch'))
+  await until(() => counts.has('requests'))
+  clock.advance(100_000)
+  segment.isLastUser = true
+  // The time counts from the listener's next check, a second later.
+  clock.advance(1_000 + 60_000)
+  expect(reasons).toEqual([])
+  clock.advance(1_000)
+  expect(reasons).toEqual([expect.stringMatching(/deleted file/)])
+  await until(() => released.mock.calls.length === 1)
 })
