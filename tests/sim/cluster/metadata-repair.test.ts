@@ -99,6 +99,21 @@ test('the only voter of two brokers restores a missing metadata log directory fr
   })
 )
 
+test('a new vote file has the term of the log, without which an earlier release does not start', LIMIT, () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    await damageAndHeal(cluster, {
+      victim: 2,
+      how: 'kill',
+      isFullStop: false,
+      partitions: [],
+      file: /\/vote$/,
+      kind: 'delete'
+    })
+    const { disk, running } = cluster.machine(2)
+    expect(readWhole(disk, `${METADATA}/vote`).toString()).toContain(`"term":${running?.quorum.status.term},`)
+  })
+)
+
 test.for(['vote', 'log', ''])('a voter that lost "%s" does not elect one that lacks committed entries', LIMIT, name =>
   withSimCluster({ brokers: 3 }, async cluster => {
     await cluster.stop('graceful', 3)

@@ -352,7 +352,9 @@ function saveKept(voteFile: VoteFile, { found, kept, isNew }: Kept): void {
 }
 
 function differs(found: StoredVote, kept: StoredVote): boolean {
-  return found.recoverTo !== kept.recoverTo || found.isAlone !== kept.isAlone
+  // Earlier releases take the term from the log only for a single voter.
+  const isTermBehind = !kept.isAlone && found.term < kept.term
+  return found.recoverTo !== kept.recoverTo || found.isAlone !== kept.isAlone || isTermBehind
 }
 
 function isNoRoom(error: unknown): error is Error {
