@@ -4,7 +4,15 @@ import { ClusterClient, Connection, parseBootstrap, sleep } from '@streambus/wir
 import { Random } from '../sim/random.ts'
 import { Violation } from '../sim/violation.ts'
 import { Admin, type NewTopic } from './admin.ts'
-import { applyDamage, describeDamage, drawDamage, drawTarget, type FileClass, targetsIn } from './damage.ts'
+import {
+  applyDamage,
+  describeDamage,
+  drawDamage,
+  drawTarget,
+  type FileClass,
+  type Target,
+  targetsIn
+} from './damage.ts'
 import { PartitionLedger } from './ledger.ts'
 import { IdempotentProducer, TransactionalProducer } from './producers.ts'
 import { healthProblem, IDS, type RealCluster } from './real-cluster.ts'
@@ -132,11 +140,13 @@ export class Campaign {
     const id = random.pick(IDS)
     const root = this.#cluster.dataDirOf(id)
     const wholeDisk = { path: root, class: 'identity', isDirectory: true, directory: null } as const
+    const damaged: Target[] = []
     for (let left = random.pick([1, 1, 2, 4]); left > 0 && nodeDisk.exists(root); left--) {
       const targets = [...targetsIn(nodeDisk, root), wholeDisk]
       const allowed = targets.filter(target => !this.#options.spared.includes(target.class))
-      const target = drawTarget(random, allowed)
+      const target = drawTarget(random, allowed, damaged)
       if (target === null) return
+      damaged.push(target)
       const damage = drawDamage(random, nodeDisk, target)
       report(describeDamage(damage))
       applyDamage(nodeDisk, damage)

@@ -55,8 +55,13 @@ function classOf(name: string, directory: string | null, isDirectory: boolean): 
   return name.endsWith('.log') ? 'segment' : 'other'
 }
 
-/** Null if there is no target. */
-export function drawTarget(random: Random, targets: readonly Target[]): Target | null {
+/**
+ * Null if there is no target. `earlier` has what is damaged already: meta.properties and its copy are never both
+ * damaged, because a broker that cannot tell whose data it has refuses to start.
+ */
+export function drawTarget(random: Random, all: readonly Target[], earlier: readonly Target[]): Target | null {
+  const isIdentityDamaged = earlier.some(target => target.class === 'identity')
+  const targets = all.filter(target => !isIdentityDamaged || target.class !== 'identity' || target.isDirectory)
   if (targets.length === 0) return null
   const classes = [...new Set(targets.map(target => target.class))]
   const drawn = random.pick(classes.flatMap(each => Array.from({ length: WEIGHTS[each] }, () => each)))

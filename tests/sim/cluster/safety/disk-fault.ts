@@ -38,21 +38,22 @@ export function damageBroker(context: Context, id: number, voters: readonly numb
     return has('metadata-damage') && !(isOnlyVoter && hasOneCopy)
   }
   const forfeited = new Set<PartitionLedger>()
-  const damaged = new Set<string>()
+  const targets: Target[] = []
   // A single voter survives damage to one of its two copies only.
   for (let left = isOnlyVoter ? 1 : random.pick([1, 1, 2, 4]); left > 0; left--) {
-    const target = drawTarget(random, [...cluster.files(id), WHOLE_DISK].filter(isAllowed))
+    const target = drawTarget(random, [...cluster.files(id), WHOLE_DISK].filter(isAllowed), targets)
     if (target === null) break
     count(`damage (${target === WHOLE_DISK ? 'disk' : target.class})`)
     if (target === WHOLE_DISK) cluster.machine(id).wipe()
     else cluster.damage(id, drawDamage(random, cluster.machine(id).disk, target))
-    damaged.add(target.path)
+    targets.push(target)
     for (const { directory, ledger } of sole) {
       if (ledger !== undefined && destroys(target, directory)) forfeited.add(ledger)
       // The log start offset had no other copy either.
       if (ledger !== undefined && /start/.test(target.path)) ledger.deletedBefore = 0
     }
   }
+  const damaged = new Set(targets.map(({ path }) => path))
   // A known gap: until the next checkpoint, these two files are a replica's only record of a DeleteRecords request.
   for (const ledger of model.partitions) {
     const path = `${LOG_DIR}/${ledger.topic.name}-${ledger.index}/log-start-offset`
