@@ -47,11 +47,14 @@ export class MetadataChecks {
   #afterEvent(): void {
     const { metadataIndex } = this.#cluster
     if (metadataIndex === this.#checkedIndex) return
+    // Entries that were applied together hide the states between them.
+    const isOneStep = metadataIndex === this.#checkedIndex + 1
     this.#checkedIndex = metadataIndex
-    for (const topic of this.#cluster.image.topics()) for (const each of topic.partitions) this.#observe(topic, each)
+    for (const topic of this.#cluster.image.topics())
+      for (const each of topic.partitions) this.#observe(topic, each, isOneStep)
   }
 
-  #observe(topic: TopicImage, partition: PartitionImage): void {
+  #observe(topic: TopicImage, partition: PartitionImage, isOneStep: boolean): void {
     const { index, leader, leaderEpoch, partitionEpoch, replicas, isr, eligible, adding, removing } = partition
     const key = `${topic.id}/${index}`
     const seen = this.#seen.get(key)
@@ -66,8 +69,7 @@ export class MetadataChecks {
     const model = this.#model.topics.get(topic.id)
     if (model !== undefined) model.fewestReplicas = Math.min(model.fewestReplicas, replicationFactorOf(partition))
     if (before === undefined || model?.partitions[index]?.isAbandoned === true) return
-    // Records that were applied together hide the states between them.
-    if (partitionEpoch === before.partitionEpoch + 1) this.#checkRemoval(topic, before, partition)
+    if (isOneStep || partitionEpoch === before.partitionEpoch + 1) this.#checkRemoval(topic, before, partition)
   }
 
   #checkRemoval(topic: TopicImage, before: PartitionImage, after: PartitionImage): void {
