@@ -73,6 +73,7 @@ export class Episode {
       [1, 'topics', () => operator.deleteTopic(random.pick([topic, this.#anyTopic()]), random.chance(0.7))],
       [1, 'topics', () => operator.addPartition(topic)],
       [6, 'reassign', () => operator.reassign(topic, ledger)],
+      [this.#context.has('crashes') ? 3 : 0, 'reassign', () => this.#reassignToStoppedBroker()],
       [1, 'configs', () => operator.replaceConfigs(topic)],
       [1, 'configs', () => operator.setMinIsr(topic)],
       [1, 'configs', () => operator.setClusterMinIsr()],
@@ -133,6 +134,25 @@ export class Episode {
     else if (kind === 'isolate') cluster.isolate(this.#victim())
     else cluster.diskMsMax = 300
     await cluster.sleep(random.pick([0, 300, FENCING_MS]))
+  }
+
+  /** Such a reassignment cannot complete. Often the old leader then fails, and the operator picks another target. */
+  async #reassignToStoppedBroker(): Promise<void> {
+    const { cluster, random } = this.#context
+    const { leader = -1 } = cluster.partition(this.#ledger) ?? {}
+    const [stopped, live] = shuffled(random, cluster.ids).filter(id => id !== leader)
+    if (stopped === undefined || live === undefined || !cluster.machines.has(leader)) return
+    await this.#stop('kill', stopped)
+    await cluster.sleep(200)
+    this.#operator.reassign(this.#topic, this.#ledger, [live, stopped])
+    await cluster.sleep(300)
+    if (random.chance(0.4)) return
+    await this.#stop('kill', leader)
+    this.#start(random.pick(cluster.ids.filter(id => id !== leader)))
+    await cluster.sleep(300)
+    this.#workload.write(this.#ledger, 2)
+    await cluster.sleep(200)
+    this.#operator.reassign(this.#topic, this.#ledger)
   }
 
   /** Lets the cleaner run, often while a follower is down, which is then made the leader. */

@@ -65,7 +65,7 @@ export class Operator {
   }
 
   /** A move, growth or shrink; for a partition that is being reassigned, a new target or a cancellation. */
-  reassign(topic: TopicModel, ledger: PartitionLedger): void {
+  reassign(topic: TopicModel, ledger: PartitionLedger, wanted?: readonly number[]): void {
     const { cluster, random, model, has } = this.#context
     const { replicas = [], adding = [], removing = [] } = cluster.partition(ledger) ?? {}
     if (replicas.length === 0 || this.isChangingMembers) return
@@ -73,7 +73,7 @@ export class Operator {
     const fewest = has('min-isr-above-rf') ? 1 : (topic.minIsr.latest ?? model.clusterMinIsr.latest ?? 1)
     const size = Math.max(fewest, replicas.length - adding.length + random.pick([-1, -1, 0, 0, 0, 1]))
     const isShrink = size < replicas.length && random.chance(0.5)
-    const target = isShrink ? shuffled(random, replicas).slice(0, size) : this.#drawReplicas(size)
+    const target = wanted ?? (isShrink ? shuffled(random, replicas).slice(0, size) : this.#drawReplicas(size))
     const isCancel = isMoving && random.chance(0.3)
     const kind = isCancel ? 'cancel reassignment' : isMoving ? 'retarget reassignment' : 'reassign'
     this.#startOn(topic, kind, `partition ${ledger.index} ${isCancel ? '' : `to ${target.join()}`}`, async () => {
