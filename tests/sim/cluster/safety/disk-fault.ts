@@ -64,7 +64,9 @@ export function damageBroker(context: Context, id: number, voters: readonly numb
       kind === 'segment' &&
       directory === `${ledger.topic.name}-${ledger.index}` &&
       !(broker === id && damaged.has(path))
-    const bytes = bytesOnDisks(context, isIntact)
+    // A former replica may still have files, which it deletes when it starts.
+    const { replicas = [] } = cluster.partition(ledger) ?? {}
+    const bytes = bytesOnDisks(context, (target, broker) => replicas.includes(broker) && isIntact(target, broker))
     ledger.isAbandoned = true
     count('only copy damaged')
     cluster.trace.add(`${labelOf(ledger)} had no other complete replica`)
