@@ -103,7 +103,7 @@ export class Episode {
   #start(id: number): void {
     const { cluster } = this.#context
     const hasLeft = this.#isSpared(id) && !cluster.image.brokers.has(id)
-    if (!hasLeft) cluster.start(id)
+    if (!hasLeft || cluster.machines.get(id)?.life?.isPaused === true) cluster.start(id)
   }
 
   async #stop(how: StopKind, ...ids: readonly number[]): Promise<void> {
