@@ -9,7 +9,9 @@ function avro(type: unknown, options: CodecOptions = {}, more = ''): RecordCodec
 }
 
 function proto(body: string, options: CodecOptions = {}, head = 'syntax = "proto3";'): RecordCodec {
-  const files = ['any', 'timestamp', 'duration', 'struct', 'wrappers'].map(name => `google/protobuf/${name}`)
+  const files = ['any', 'timestamp', 'field_mask', 'duration', 'struct', 'wrappers'].map(
+    name => `google/protobuf/${name}`
+  )
   const imports = [...files, 'google/type/date', 'google/type/color', 'confluent/type/decimal'].map(
     name => `import "${name}.proto";`
   )
@@ -95,7 +97,14 @@ describe('Protobuf', () => {
     ['google.protobuf.Duration', '"-2s"', '{"seconds":"-2"}'],
     ['google.protobuf.Int64Value', '9007199254740993', '{"value":"9007199254740993"}'],
     ['google.protobuf.Struct', '{"b":null}', '{"fields":{"b":{"nullValue":"NULL_VALUE"}}}'],
-    ['google.protobuf.Any', '{"@type":"t/M","a":{"typeUrl":"t/Other","value":"CAU="}}', null],
+    ['google.protobuf.Struct', '{"b":[-0.0]}', '{"fields":{"b":{"listValue":{"values":[{"numberValue":-0.0}]}}}}'],
+    [
+      'google.protobuf.ListValue',
+      '[true,"",{}]',
+      '{"values":[{"boolValue":true},{"stringValue":""},{"structValue":{}}]}'
+    ],
+    ['google.protobuf.Any', '{"typeUrl":"t/Other","value":"CAU="}', null],
+    ['google.protobuf.Any', '{"@type":"t/M","a":{}}', '{"typeUrl":"t/M","value":"CgA="}'],
     ['google.type.Date', '"2026-01-31"', '{"year":2026,"month":1,"day":31}'],
     ['google.type.Color', '{"red":0.5,"alpha":{"value":1}}', null],
     ['confluent.type.Decimal', '"12.34"', '{"value":"BNI=","precision":4,"scale":2}'],
@@ -109,6 +118,22 @@ describe('Protobuf', () => {
     const expected = `{"a":${printed ?? value}}`
     expect(again(codec, `{"a":${value}}`)).toBe(expected)
     expect(again(codec, expected)).toBe(expected)
+  })
+
+  test('with logical types, an Any of a known type shows its fields', () => {
+    const json = '{"a":{"@type":"t/M","a":{"typeUrl":"t/Other","value":"CAU="}}}'
+    expect(again(proto('message M { google.protobuf.Any a = 1; }', { hasLogicalTypes: true }), json)).toBe(json)
+  })
+
+  test.each([
+    ['Duration', '"1s30ms"', 'invalid Duration'],
+    ['Duration', '"1.0000000001s"', 'at most 9 decimal places'],
+    ['FieldMask', '"a\\ud800"', 'surrogate'],
+    ['Struct', '{"b":["\\ud800"]}', 'surrogate'],
+    ['Struct', '{"\\ud800":1}', 'surrogate'],
+    ['Struct', '[]', 'invalid "Struct"']
+  ])('%s rejects %s', (type, value, problem) => {
+    expect(() => proto(`message M { google.protobuf.${type} a = 1; }`).encode(`{"a":${value}}`)).toThrow(problem)
   })
 
   test('what a message cannot hold is rejected', () => {

@@ -6,7 +6,6 @@ import {
   type DescOneof,
   type FileRegistry,
   fromJson,
-  type JsonValue,
   ScalarType,
   toBinary
 } from '@bufbuild/protobuf'
@@ -24,6 +23,7 @@ const WRAPPER = /^google\.protobuf\.(Double|Float|U?Int(32|64)|Bool|String|Bytes
 const VALUE = 'google.protobuf.Value'
 const DYNAMIC = /^google\.protobuf\.(Struct|Value|ListValue)$/
 const BASE64 = /^(?:[\w+/-]{4})*(?:[\w+/-]{2}(?:==)?|[\w+/-]{3}=?)?$/
+const DURATION = /^-?\d+(\.\d{1,9})?s$/
 const NUMERAL = /^-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?$/
 
 export class MessageReader {
@@ -48,18 +48,20 @@ export class MessageReader {
     if (WRAPPER.test(type.typeName)) return this.#object(type, { value })
     const fields = typeof value === 'string' || digitsOf(value) !== null ? logicalFields(type.typeName, value) : null
     if (fields !== null) return this.#object(type, fields)
-    return AS_STRING.test(type.typeName) && typeof value === 'string'
-      ? reflect(type, fromJson(type, value))
-      : invalid(type.name, value)
+    if (!AS_STRING.test(type.typeName) || typeof value !== 'string') return invalid(type.name, value)
+    // The library ignores what follows the first `s`.
+    if (type.name === 'Duration' && !DURATION.test(value)) {
+      throw new Error(`invalid Duration: ${JSON.stringify(value)}; write it as 90.5s, with at most 9 decimal places`)
+    }
+    return reflect(type, fromJson(type, wellFormed(value)))
   }
 
   /** Free-form JSON. An object that has exactly the fields of the type is read as those. */
   #dynamic(type: DescMessage, value: Json): ReflectMessage {
     if (isObject(value) && isSpelledOut(type.name, value)) return this.#object(type, value)
-    const plain = JSON.stringify(value, (_key, item: Json) =>
-      digitsOf(item) === null ? item : floatingNumber(item, { name: type.name, bits: 64 }, this.#warn)
-    )
-    return reflect(type, fromJson(type, JSON.parse(plain) as JsonValue))
+    const fields = valueFields(value)
+    const own = type.name === 'Value' ? fields : fields[type.name === 'Struct' ? 'structValue' : 'listValue']
+    return isObject(own) ? this.#object(type, own) : invalid(type.name, value)
   }
 
   #packed({ '@type': typeUrl = null, ...fields }: JsonObject): JsonObject {
@@ -149,6 +151,18 @@ export class MessageReader {
     }
     return fields
   }
+}
+
+/** Free-form JSON as the fields of a `Value`. */
+function valueFields(value: Json): JsonObject {
+  if (value === null) return { nullValue: 'NULL_VALUE' }
+  if (isArray(value)) return { listValue: { values: value.map(valueFields) } }
+  if (isObject(value)) {
+    const entries = Object.entries(value).map(([key, item]) => [key, valueFields(item)] as const)
+    return { structValue: { fields: Object.fromEntries(entries) } }
+  }
+  if (typeof value === 'string') return { stringValue: value }
+  return typeof value === 'boolean' ? { boolValue: value } : { numberValue: value }
 }
 
 function isSpelledOut(typeName: string, value: Json | undefined): boolean {

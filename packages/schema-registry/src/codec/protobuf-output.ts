@@ -47,7 +47,7 @@ export class MessagePrinter {
     const unknown = new Set(message.getUnknown()?.map(({ no }) => no))
     if (unknown.size > 0)
       this.#options.warn?.(`the schema cannot show field ${[...unknown].join(', ')} of ${typeName}, which is left out`)
-    if (typeName === ANY) {
+    if (typeName === ANY && this.#options.hasLogicalTypes === true) {
       const { typeUrl, value } = message.message as Any
       const type = packedType(this.#registry, typeUrl)
       if (type !== undefined && type.typeName !== ANY) {
