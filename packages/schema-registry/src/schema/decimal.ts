@@ -22,14 +22,16 @@ export function decimalOf(text: string): Decimal | null {
 }
 
 export function compareDecimals(left: Decimal, right: Decimal): number {
-  const scaled = (own: Decimal, other: Decimal): bigint => own.units * powerOfTen(own.exponent - other.exponent)
+  const scaled = (own: Decimal, other: Decimal): bigint =>
+    own.units * powerOfTen(Math.min(own.exponent - other.exponent, bitsOf(other)))
   return Math.sign(Number(scaled(left, right) - scaled(right, left)))
 }
 
 export function isMultipleOf(value: Decimal, step: Decimal): boolean {
   if (value.units === 0n || step.units === 0n) return value.units === 0n
   return (
-    value.exponent >= step.exponent && (value.units * powerOfTen(value.exponent - step.exponent)) % step.units === 0n
+    value.exponent >= step.exponent &&
+    (value.units * powerOfTen(Math.min(value.exponent - step.exponent, bitsOf(step)))) % step.units === 0n
   )
 }
 
@@ -46,9 +48,13 @@ export function decimalText(units: bigint, scale: number): string {
   return `${units < 0n ? '-' : ''}${digits.slice(0, point)}${scale > 0 ? '.' : ''}${digits.slice(point)}`
 }
 
-/** Capped where a larger power changes neither an order nor a remainder of numbers with DIGITS_MAX digits. */
+/** Scaling another number by a larger power of ten changes neither its order to `units` nor its divisibility by it. */
+function bitsOf({ units }: Decimal): number {
+  return units.toString(2).length
+}
+
 function powerOfTen(exponent: number): bigint {
-  return 10n ** BigInt(Math.min(Math.max(exponent, 0), 4 * DIGITS_MAX))
+  return 10n ** BigInt(Math.max(exponent, 0))
 }
 
 /** Big-endian two's complement, in the fewest bytes or in `size`. Null if `size` is too small. */

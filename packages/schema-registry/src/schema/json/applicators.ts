@@ -12,7 +12,6 @@ import {
   type Keyword,
   type Site
 } from './evaluation.ts'
-import { compilePattern } from './pattern.ts'
 import { fragmentOf } from './references.ts'
 
 export const APPLICATORS: Readonly<Record<string, Keyword>> = {
@@ -26,7 +25,7 @@ export const APPLICATORS: Readonly<Record<string, Keyword>> = {
   anyOf(argument, site) {
     const parts = checksOf(argument, site)
     return (value, run, covered) => {
-      const passes = (part: Check): boolean => attempt(part, value, run, covered)
+      const passes = (part: Check): boolean => attempt(part, value, run, covered) !== 'invalid'
       // Every passing branch covers properties, so none may be skipped when those are collected.
       const isValid = covered === null ? parts.some(passes) : parts.filter(passes).length > 0
       return isValid ? null : fail('must match a schema in anyOf')
@@ -35,34 +34,43 @@ export const APPLICATORS: Readonly<Record<string, Keyword>> = {
   oneOf(argument, site) {
     const parts = checksOf(argument, site)
     return (value, run, covered) => {
-      const { length } = parts.filter(part => attempt(part, value, run, covered))
-      return length === 1 ? null : fail(`must match exactly one schema in oneOf, and matches ${length}`)
+      const verdicts = parts.map(part => attempt(part, value, run, covered))
+      const { length } = verdicts.filter(verdict => verdict === 'valid')
+      return length === 1 || (length === 0 && verdicts.includes('uncertain'))
+        ? null
+        : fail(`must match exactly one schema in oneOf, and matches ${length}`)
     }
   },
   not(argument, { sub }) {
     const excluded = sub(argument)
-    return (value, run) => (excluded(value, run, null) === null ? fail('must NOT be valid') : null)
+    return (value, run) => (attempt(excluded, value, run, null) === 'valid' ? fail('must NOT be valid') : null)
   },
   if(argument, { schema, place, sub }) {
     if (place.draft < 7) return null
     const [condition, whenTrue, whenFalse] = [sub(argument), sub(schema['then'] ?? true), sub(schema['else'] ?? true)]
-    return (value, run, covered) =>
-      (attempt(condition, value, run, covered) ? whenTrue : whenFalse)(value, run, covered)
+    return (value, run, covered) => {
+      const verdict = attempt(condition, value, run, covered)
+      if (verdict !== 'uncertain') return (verdict === 'valid' ? whenTrue : whenFalse)(value, run, covered)
+      const passing = [whenTrue, whenFalse].filter(branch => attempt(branch, value, run, covered) !== 'invalid')
+      return passing.length > 0 ? null : fail('must match the schema in then or in else')
+    }
   },
   properties(argument, { sub }) {
     const declared = objectOf(argument)
     return eachProperty(name => (Object.hasOwn(declared, name) ? sub(declared[name] as Json) : null))
   },
-  patternProperties(argument, { sub }) {
+  patternProperties(argument, { patterns, sub }) {
     const checks = Object.entries(objectOf(argument)).map(([source, schema]) => {
-      const pattern = compilePattern(source)
-      return eachProperty((name, run) => (run.matches(pattern, name) ? sub(schema) : null))
+      const pattern = patterns.of(source)
+      // A pattern that cannot be run may cover any property, but must reject none.
+      return eachProperty((name, run) => (run.matches(pattern, name) ? sub(pattern === null || schema) : null))
     })
     return (value, run, covered) => firstFailure(checks, check => check(value, run, covered))
   },
-  additionalProperties(argument, { schema, sub }) {
+  additionalProperties(argument, site) {
+    const { schema, sub } = site
     const declared = objectOf(schema['properties'])
-    const patterns = Object.keys(objectOf(schema['patternProperties'])).map(compilePattern)
+    const patterns = Object.keys(objectOf(schema['patternProperties'])).map(source => site.patterns.of(source))
     const check = argument === false ? 'additional' : sub(argument)
     return eachProperty((name, run) =>
       Object.hasOwn(declared, name) || patterns.some(pattern => run.matches(pattern, name)) ? null : check
@@ -92,10 +100,12 @@ export const APPLICATORS: Readonly<Record<string, Keyword>> = {
     const [min, max] = [limit('minContains') ?? 1, limit('maxContains') ?? Number.POSITIVE_INFINITY]
     return (value, run, covered) => {
       if (draft < 6 || !isArray(value)) return null
-      const found = value.flatMap((item, index) => (check(item, run, null) === null ? [index] : []))
+      const verdicts = value.map(item => attempt(check, item, run, null))
+      const found = verdicts.flatMap((verdict, index) => (verdict === 'invalid' ? [] : [index]))
       if (draft >= 2020) for (const index of found) covered?.add(index)
       if (found.length < min) return fail(`must contain at least ${min} valid item(s)`)
-      return found.length > max ? fail(`must contain at most ${max} valid item(s)`) : null
+      const { length } = verdicts.filter(verdict => verdict === 'valid')
+      return length > max ? fail(`must contain at most ${max} valid item(s)`) : null
     }
   },
   // These two come last: they apply to what all other keywords have left.
@@ -117,12 +127,16 @@ function checksOf(schemas: Json, { sub }: Site): Check[] {
   return isArray(schemas) ? schemas.map(sub) : []
 }
 
+/** `uncertain`: valid if the patterns that cannot be run have the assumed result. */
+type Verdict = 'valid' | 'invalid' | 'uncertain'
+
 /** A branch that fails covers nothing. */
-function attempt(check: Check, value: Json, run: Evaluation, covered: Covered): boolean {
+function attempt(check: Check, value: Json, run: Evaluation, covered: Covered): Verdict {
+  const { guesses } = run
   const own: Covered = covered === null ? null : new Set()
-  if (check(value, run, own) !== null) return false
+  if (check(value, run, own) !== null) return 'invalid'
   for (const key of own ?? []) covered?.add(key)
-  return true
+  return run.guesses === guesses ? 'valid' : 'uncertain'
 }
 
 /** `select` gives the check of a property, null for none, or the adjective of a forbidden one. */

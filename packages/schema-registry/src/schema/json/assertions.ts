@@ -2,7 +2,6 @@
 import { compareDecimals, type Decimal, decimalOf, isMultipleOf } from '../decimal.ts'
 import { digitsOf, isArray, isObject, type Json, numberOf, writeJson } from '../json-text.ts'
 import { type Check, type Evaluation, fail, type Keyword } from './evaluation.ts'
-import { compilePattern } from './pattern.ts'
 
 /** Characters of a string that count as one step. */
 const CHARS_PER_STEP = 64
@@ -46,9 +45,9 @@ export const ASSERTIONS: Readonly<Record<string, Keyword>> = {
   maxItems: limit => size(limit, 'more', 'items'),
   minProperties: limit => size(limit, 'fewer', 'properties'),
   maxProperties: limit => size(limit, 'more', 'properties'),
-  pattern(argument) {
+  pattern(argument, { patterns }) {
     if (typeof argument !== 'string') return null
-    const pattern = compilePattern(argument)
+    const pattern = patterns.of(argument)
     return (value, run) =>
       typeof value !== 'string' || run.matches(pattern, value) ? null : fail(`must match pattern "${argument}"`)
   },

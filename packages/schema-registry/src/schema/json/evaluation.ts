@@ -2,6 +2,7 @@
 import type { RE2JS } from 're2js'
 import type { Json, JsonObject } from '../json-text.ts'
 import { PayloadProblem } from '../payload-reader.ts'
+import type { Patterns } from './pattern.ts'
 import type { Place, References } from './references.ts'
 
 /** A few nested `anyOf` can ask for exponential work, so the steps are limited in proportion to the value. */
@@ -28,6 +29,7 @@ export interface Site {
   readonly schema: JsonObject
   readonly place: Place
   readonly references: References
+  readonly patterns: Patterns
   /** The check of a subschema, built on first use. */
   readonly sub: (schema: Json) => Check
   readonly at: (place: Place) => Check
@@ -39,16 +41,13 @@ export type Keyword = (argument: Json, site: Site) => Check | null
 export class Evaluation {
   /** The base URIs of the schemas being evaluated, outermost first. */
   readonly scope: string[] = []
-  /** Whether a pattern that RE2 cannot run has been consulted. */
-  hasGuessed = false
-  readonly #guess: boolean
+  /** How often a pattern that cannot be run was assumed to match. A pass that raises it is uncertain; a failure never is. */
+  guesses = 0
   readonly #stepsMax: number
   #steps = 0
 
-  /** `guess` is the result of patterns that RE2 cannot run. */
-  constructor(valueBytes: number, guess: boolean) {
+  constructor(valueBytes: number) {
     this.#stepsMax = STEPS_BASE + STEPS_PER_BYTE * valueBytes
-    this.#guess = guess
   }
 
   spend(steps: number): void {
@@ -63,9 +62,9 @@ export class Evaluation {
   }
 
   matches(pattern: RE2JS | null, text: string): boolean {
-    this.hasGuessed ||= pattern === null
+    if (pattern === null) this.guesses++
     this.spend(1 + ((pattern?.programSize() ?? 0) * text.length) / MATCH_COST)
-    return pattern === null ? this.#guess : pattern.matcher(text).find()
+    return pattern === null || pattern.matcher(text).find()
   }
 }
 

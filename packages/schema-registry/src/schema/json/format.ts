@@ -14,6 +14,7 @@ import { type Draft, draftOf } from './draft.ts'
 import { Loader } from './load.ts'
 import { META_SCHEMAS } from './meta-schemas.ts'
 import type { JsonNode } from './node.ts'
+import { checkPatterns } from './pattern.ts'
 import { References } from './references.ts'
 import { Validator } from './validator.ts'
 
@@ -51,7 +52,10 @@ export class ParsedJsonSchema implements ParsedSchema {
   constructor(json: Json, texts: ReferencedTexts, isNew: boolean) {
     this.json = json
     this.#references = new References(json, new Map([...texts].map(([name, text]) => [name, read(text)])))
-    if (isNew) this.#references.check()
+    if (isNew) {
+      this.#references.check()
+      checkPatterns(this.#references.subschemas)
+    }
     this.#validator = new Validator(this.#references)
   }
 

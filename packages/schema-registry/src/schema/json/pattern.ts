@@ -1,5 +1,7 @@
 // JSON Schema patterns on RE2, which matches in linear time whatever pattern a client registers.
 import { RE2JS } from 're2js'
+import { isObject, type JsonObject } from '../json-text.ts'
+import { SchemaInvalid } from '../parsed-schema.ts'
 
 /** ECMA-262 counts these as `\s`; RE2 counts ASCII only. */
 const SPACE = String.raw`\t-\r \x{a0}\x{1680}\x{2000}-\x{200a}\x{2028}\x{2029}\x{202f}\x{205f}\x{3000}\x{feff}`
@@ -17,12 +19,59 @@ const CATEGORIES: ReadonlyMap<string, string> = new Map([
   ['Separator', 'Z']
 ])
 const TOKEN = /\\[pP]\{[\w=]+\}|\\u\{\w+\}|\\u[dD][89abAB]\w\w\\u\w{4}|\\u\w{4}|\\c[A-Za-z]|\\[^]|[[\]]/g
+const ATOM = /\\[pPu]\{[\w=]+\}|\\[^]|\[(?:\\[^]|[^\\\]])*\]?|\{(\d+)(?:,(\d*))?\}|[^]/g
 /** Compile time grows faster than the length. */
 const PATTERN_CHARS_MAX = 10_000
+/** Of one pattern and of all distinct patterns of a schema, by `sizeOf`. Validation compiles them on the event loop. */
+const PATTERN_SIZE_MAX = 20_000
+const TOTAL_SIZE_MAX = 200_000
 
-/** Null for a pattern that RE2 cannot run: one with lookaround or backreferences, or a very long one. */
-export function compilePattern(pattern: string): RE2JS | null {
+/** The compiled patterns of one schema. */
+export class Patterns {
+  readonly #compiled = new Map<string, RE2JS | null>()
+  #totalSize = 0
+
+  /** Null as for `compilePattern`, and past the total size, which only a schema that was not validated can reach. */
+  of(source: string): RE2JS | null {
+    if (!this.#compiled.has(source)) {
+      this.#totalSize += sizeOf(source) ?? 0
+      this.#compiled.set(source, this.#totalSize > TOTAL_SIZE_MAX ? null : compilePattern(source))
+    }
+    return this.#compiled.get(source) ?? null
+  }
+}
+
+/** Throws SchemaInvalid if the patterns of these subschemas are too large together. */
+export function checkPatterns(schemas: Iterable<JsonObject>): void {
+  const sources = [...schemas].flatMap(({ pattern, patternProperties }) => [
+    ...(typeof pattern === 'string' ? [pattern] : []),
+    ...(isObject(patternProperties) ? Object.keys(patternProperties) : [])
+  ])
+  const total = [...new Set(sources)].reduce((sum, source) => sum + (sizeOf(source) ?? 0), 0)
+  if (total > TOTAL_SIZE_MAX) {
+    throw new SchemaInvalid(
+      `its patterns have ${total} elements with repetitions expanded; the limit is ${TOTAL_SIZE_MAX}`
+    )
+  }
+}
+
+/** The number of elements with counted repetitions expanded, as RE2 compiles them. Null for a pattern past a limit. */
+function sizeOf(pattern: string): number | null {
   if (pattern.length > PATTERN_CHARS_MAX) return null
+  const groupStarts: number[] = []
+  let [size, lastSize] = [0, 0]
+  for (const [token, min, max] of pattern.matchAll(ATOM)) {
+    if (min !== undefined) size += lastSize * Math.max(Number(max || min) - 1, 0)
+    else if (token === '(') groupStarts.push(size)
+    else if (token === ')') lastSize = size - (groupStarts.pop() ?? 0)
+    else [size, lastSize] = [size + 1, 1]
+  }
+  return size <= PATTERN_SIZE_MAX ? size : null
+}
+
+/** Null for a pattern that RE2 cannot run, such as one with lookaround or backreferences, and for a very large one. */
+export function compilePattern(pattern: string): RE2JS | null {
+  if (sizeOf(pattern) === null) return null
   try {
     return RE2JS.compile(inRe2Syntax(pattern))
   } catch {

@@ -42,6 +42,11 @@ export class References {
     }
   }
 
+  /** Of all documents. */
+  get subschemas(): Iterable<JsonObject> {
+    return this.#places.keys()
+  }
+
   /** The place of a subschema of `parent`. */
   placeOf(schema: Json, { draft, base }: Place): Place {
     return (isObject(schema) ? this.#places.get(schema) : undefined) ?? { schema, draft, base }

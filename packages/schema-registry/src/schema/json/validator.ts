@@ -4,6 +4,7 @@ import { isObject, type Json, type JsonObject } from '../json-text.ts'
 import { APPLICATORS } from './applicators.ts'
 import { ASSERTIONS } from './assertions.ts'
 import { type Check, type Covered, Evaluation, type Failure, fail, type Site } from './evaluation.ts'
+import { Patterns } from './pattern.ts'
 import type { Place, References } from './references.ts'
 
 const KEYWORDS = Object.entries({ ...ASSERTIONS, ...APPLICATORS })
@@ -19,6 +20,7 @@ const NEVER: Check = (_value, run) => {
 
 export class Validator {
   readonly #references: References
+  readonly #patterns = new Patterns()
   readonly #checks = new Map<JsonObject, Check>()
 
   constructor(references: References) {
@@ -28,12 +30,8 @@ export class Validator {
   /** Null for a valid value; else the path is outermost first. Throws PayloadProblem past the work limit. */
   failureOf(value: Json, valueBytes: number): Failure | null {
     const check = this.#checkAt(this.#references.root)
-    const run = new Evaluation(valueBytes, true)
-    const failure = check(value, run, null)
-    if (failure === null) return null
-    // Under `not` or `oneOf`, assuming a match is what rejects the value.
-    if (run.hasGuessed && check(value, new Evaluation(valueBytes, false), null) === null) return null
-    return { ...failure, path: failure.path.toReversed() }
+    const failure = check(value, new Evaluation(valueBytes), null)
+    return failure === null ? null : { ...failure, path: failure.path.toReversed() }
   }
 
   #checkAt(place: Place): Check {
@@ -61,7 +59,14 @@ export class Validator {
   #keywordsOf(schema: JsonObject, place: Place): Check[] {
     const references = this.#references
     const at = (target: Place): Check => this.#checkAt(target)
-    const site: Site = { schema, place, references, at, sub: json => at(references.placeOf(json, place)) }
+    const site: Site = {
+      schema,
+      place,
+      references,
+      patterns: this.#patterns,
+      at,
+      sub: json => at(references.placeOf(json, place))
+    }
     const hidesSiblings = place.draft <= 7 && typeof schema['$ref'] === 'string'
     return KEYWORDS.flatMap(([name, build]) => {
       const argument = schema[name]

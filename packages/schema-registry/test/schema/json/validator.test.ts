@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { jsonFormat } from '../../../src/schema/json/format.ts'
+import { compilePattern, Patterns } from '../../../src/schema/json/pattern.ts'
 
 const DRAFT_2020 = 'https://json-schema.org/draft/2020-12/schema'
 
@@ -34,6 +35,22 @@ test.each<[object | string, string, string]>([
   [{ nullable: true, type: 'string' }, 'null', '1'],
   [{ required: ['constructor'] }, '{"constructor":1}', '{}'],
   [{ type: 'string', not: { pattern: '^(?=x)' } }, '"a"', '1'],
+  [{ oneOf: [{ pattern: '^(?=a)' }, { pattern: '^(?!a)' }] }, '"a"', '1'],
+  [{ pattern: '^(?=a)', not: { pattern: '^(?=b)' } }, '"a"', '1'],
+  [
+    {
+      patternProperties: { '^(?!x)': { type: 'string' } },
+      additionalProperties: false,
+      properties: { x: { type: 'number' } }
+    },
+    '{"a":"s","x":1}',
+    '{"x":"s"}'
+  ],
+  ['{"items":{"if":{"pattern":"^(?=a)"},"then":{"maxLength":1},"else":{"minLength":3}}}', '["a","bbb"]', '["bb"]'],
+  [{ $schema: DRAFT_2020, contains: { pattern: '^(?=a)' }, maxContains: 1 }, '["a","b"]', '[1,2]'],
+  [{ multipleOf: 1024 }, '1e9999', '1e9'],
+  [{ multipleOf: 0.03 }, '3e9999', '1e9999'],
+  [{ minimum: 0 }, '1e-9999', '-1e-9999'],
   [
     { properties: { default: { $id: 'a', type: 'null' }, b: { $ref: 'a' } }, examples: [{ $ref: 'x' }] },
     '{"b":null}',
@@ -53,6 +70,18 @@ test.each<[object | string, string, string]>([
 
 test('a schema that no value could get through is rejected when it is registered', () => {
   expect(() => problemOf({ allOf: [{ $ref: '#' }] }, '1')).toThrow('leads back to itself')
+})
+
+test('patterns that would take long to compile are rejected, and are not compiled in a stored schema', () => {
+  const allOf = (suffixOf: (n: number) => string): object[] =>
+    Array.from({ length: 300 }, (_, n) => ({ pattern: `^(ab){0,500}${suffixOf(n)}` }))
+  expect(problemOf({ allOf: allOf(() => '$') }, '"c"')).toMatch(/^must match/)
+  expect(() => problemOf({ allOf: allOf(String) }, '1')).toThrow('the limit is 200000')
+  expect(compilePattern('[a-z]{1000}'.repeat(21))).toBeNull()
+  const patterns = new Patterns()
+  // RE2 rejects these at once; they count all the same.
+  for (let n = 0; n < 11; n++) patterns.of(`(?=${n})a{19000}`)
+  expect(patterns.of('a')).toBeNull()
 })
 
 test('a wide schema validates, and exponential work ends at the limit', () => {
