@@ -234,7 +234,7 @@ export class ClusterCommands {
         const next =
           reportsOf === undefined || partition.replicas.length === 1
             ? elect(partition, rule)
-            : electByLogs(partition, { ...rule, isRemoved, reports: reportsOf(topicId, partition) })
+            : electByLogs(partition, { ...rule, isForced, isRemoved, reports: reportsOf(topicId, partition) })
         // A replica that a reassignment has added may be all that is left.
         return next === partition ? 'ELIGIBLE_LEADERS_NOT_AVAILABLE' : finishReassignment(next, electorate)
       }

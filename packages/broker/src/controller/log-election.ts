@@ -31,6 +31,8 @@ export interface LogElection {
   /** `flush.policy=os`: after a power loss, every replica may lack records that it has confirmed. */
   readonly mayForget: boolean
   readonly isUncleanAllowed: boolean
+  /** An operator has requested this unclean election. Default: only the topic's setting allows one. */
+  readonly isForced?: boolean
 }
 
 interface Candidate extends LogReport {
@@ -45,7 +47,7 @@ export function electByLogs(partition: PartitionImage, election: LogElection): P
   const winner =
     complete ??
     findSurvivor(partition, candidates, election) ??
-    (election.isUncleanAllowed ? findBestEffort(candidates) : undefined)
+    (election.isUncleanAllowed ? findBestEffort(partition, candidates, election) : undefined)
   if (winner === undefined) return partition
   const isKept = (nodeId: number): boolean => candidates.every(each => each.nodeId !== nodeId || isIntact(each))
   const others = (partition.eligible ?? []).filter(nodeId => nodeId !== winner.nodeId && isKept(nodeId))
@@ -99,20 +101,31 @@ function findSurvivor(
   candidates: readonly Candidate[],
   election: LogElection
 ): Candidate | undefined {
-  const [furthest] = candidates
+  const eligible = candidates.filter(({ isEligible }) => isEligible)
+  const consistent = candidates.filter(each => each.isEligible || !eligible.some(other => hasDiverged(each, other)))
+  const [furthest] = consistent
   const isKnown = (nodeId: number): boolean => (election.reports.get(nodeId)?.condition ?? 'offline') !== 'offline'
   const isAllKnown = haveAllReported(partition, election) && (partition.eligible ?? []).every(isKnown)
   if (furthest === undefined || !isAllKnown) return undefined
-  const tied = candidates.filter(each => compareLogs(each, furthest) === 0)
+  const tied = consistent.filter(each => compareLogs(each, furthest) === 0)
   const isEmpty = ({ condition, endOffset }: Candidate): boolean => condition === 'unreadable' && endOffset === 0
   return tied.find(isIntact) ?? tied.find(({ condition }) => condition === 'damaged') ?? tied.find(isEmpty)
 }
 
-/** For an unclean election: the readable log that reaches furthest, or else a replica that starts empty. */
-function findBestEffort(candidates: readonly Candidate[]): Candidate | undefined {
+/**
+ * For an unclean election: the readable log that reaches furthest. An unreadable replica starts empty and would
+ * truncate all others, so the setting alone does not elect one while another replica is down.
+ */
+function findBestEffort(
+  partition: PartitionImage,
+  candidates: readonly Candidate[],
+  election: LogElection
+): Candidate | undefined {
   const readable = candidates.filter(each => isIntact(each) || each.condition === 'damaged')
   const tied = readable.filter(each => compareLogs(each, readable[0] as Candidate) === 0)
-  return tied.find(isIntact) ?? tied[0] ?? candidates.find(({ condition }) => condition === 'unreadable')
+  if (tied.length > 0) return tied.find(isIntact) ?? tied[0]
+  const mayStartEmpty = election.isForced === true || haveAllReported(partition, election)
+  return mayStartEmpty ? candidates.find(({ condition }) => condition === 'unreadable') : undefined
 }
 
 /** A replica that a reassignment adds has nothing of its own until it has joined the ISR. */
@@ -131,6 +144,14 @@ function extendsLog(log: LogReport, other: LogReport, { uncleanEpoch = -1 }: Par
   if (log.lastEpoch < uncleanEpoch) return false
   if (other.lastEpoch === -1 || log.highWatermark > other.endOffset) return true
   return log.epochs.findLast(([, startOffset]) => startOffset < other.endOffset)?.[0] === other.lastEpoch
+}
+
+/** `log` has uncommitted records of a later epoch at offsets where `other` has records of its own. */
+function hasDiverged(log: LogReport, other: LogReport): boolean {
+  const [, startOffset = log.endOffset] = log.epochs.find(([epoch]) => epoch > other.lastEpoch) ?? []
+  return (
+    other.lastEpoch >= 0 && log.highWatermark <= startOffset && startOffset < Math.min(log.endOffset, other.endOffset)
+  )
 }
 
 function isIntact({ condition }: LogReport): boolean {

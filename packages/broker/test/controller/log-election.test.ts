@@ -81,6 +81,17 @@ describe('with one eligible replica', () => {
     expect(run(ALL, { 1: lost, 2: lost, 3: lost }).leader).toBe(1)
   })
 
+  test('if it is damaged, the uncommitted tail of a deposed leader does not win over it', () => {
+    expect(run(ONE, { 1: reportOf([0, 0, 0], 'damaged'), 2: reportOf([0, 1]), 3: SHORT }).leader).toBe(1)
+    expect(run(ONE, { 1: reportOf([0], 'damaged'), 2: reportOf([0, 1]), 3: SHORT }).leader).toBe(2)
+  })
+
+  test('if it is lost and the others are down, only an operator can start it empty', () => {
+    const reports = { 1: reportOf([], 'unreadable') }
+    expect(run(ONE, reports, { isUncleanAllowed: true }).leader).toBe(-1)
+    expect(run(ONE, reports, { isUncleanAllowed: true, isForced: true }).leader).toBe(1)
+  })
+
   test('records that only it has are not given up without permission', () => {
     for (const own of [reportOf([0, 0, 1], 'unreadable'), reportOf([], 'offline')]) {
       const reports = { 1: own, 2: SHORT, 3: reportOf([0, 0]) }
