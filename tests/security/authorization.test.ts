@@ -94,11 +94,18 @@ describe.each([false, true])('with admin.acl.required=%s', isRequired => {
   test('a DENY on a subject holds for every route to its schema', async () => {
     await ask('bob', 'PUT /config/open-alias', { alias: 'pay-value' })
     const reference = { name: 'pay', subject: 'pay-value', version: 1 }
+    // Resolving an alias or a reference removes the default context from the front of a name.
+    const nested = ':.::.prod:pay-value'
+    await ask('root', 'POST /subjects/:.prod:pay-value/versions', schemaOf('pay'))
+    await ask('bob', 'PUT /config/open-nested', { alias: nested })
     for (const [line, body] of [
       ['GET /subjects/pay-value/versions/1'],
       ['GET /subjects/:.:pay%2Dvalue/versions/latest/schema'],
       ['GET /contexts/.staging/subjects/pay-value/versions'],
       ['GET /subjects/open-alias/versions/1'],
+      ['GET /subjects/open-nested/versions/1'],
+      ['DELETE /subjects/open-nested'],
+      ['POST /subjects/open-key/versions', { schema: '"pay"', references: [{ ...reference, subject: nested }] }],
       ['GET /schemas/ids/1'],
       ['DELETE /subjects/pay-value'],
       ['PUT /config/pay-value', { compatibility: 'NONE' }],

@@ -2,9 +2,10 @@
 import { RegistryRefused } from '../refused.ts'
 import { isObject } from '../schema/json-text.ts'
 import type { RegistryState } from '../state.ts'
-import { normalizeSubject, parseSubject } from '../subject-name.ts'
+import { normalizeSubject, parseSubject, relativeTo } from '../subject-name.ts'
 import type { Call } from './exchange.ts'
 import type { RegistryRoute } from './routes.ts'
+import { subjectOf } from './subjects.ts'
 
 /** Throws RegistryRefused. Routes that list subjects or find schemas by id filter their results instead. */
 export function authorize({ method, path }: RegistryRoute, call: Call, state: RegistryState): void {
@@ -22,10 +23,11 @@ export function authorize({ method, path }: RegistryRoute, call: Call, state: Re
     const isRegistration = method === 'POST' && path === '/subjects/:subject/versions'
     const operation = method === 'DELETE' ? 'DELETE' : isRegistration ? 'WRITE' : 'READ'
     demand(operation, subject)
-    const alias = state.config(subject)?.['alias']
-    if (typeof alias === 'string' && alias !== '') demand(operation, alias)
+    // Aliases and references are checked as the routes resolve them, because resolving can change the bare name.
+    const target = subjectOf(call, state)
+    demand(operation, target)
     // A response may include a referenced schema.
-    if (method === 'POST') for (const referenced of referencedSubjects(call)) demand('READ', referenced)
+    if (method === 'POST') for (const each of referencedSubjects(call)) demand('READ', relativeTo(target, each))
   }
 }
 

@@ -207,7 +207,7 @@ class SubjectRoutes {
 }
 
 /** A subject may be an alias of another one. */
-function subjectOf(call: Call, state: RegistryState): string {
+export function subjectOf(call: Call, state: RegistryState): string {
   const subject = normalizeSubject(call.param(0))
   const alias = state.config(subject)?.['alias']
   return typeof alias === 'string' && alias !== '' ? relativeTo(subject, alias) : subject
