@@ -9,6 +9,7 @@ import { placeReplicas } from './controller/placement.ts'
 import { originalReplicas } from './controller/reassignment.ts'
 import { type MetadataRecord, RecordCodec } from './controller/records.ts'
 import { randomUuid } from './controller/uuid.ts'
+import { SEEDED } from './security/sasl/first-users.ts'
 
 const RECORDS_PER_ENTRY = 1_000
 /** Producers that outlive the old cluster have ids that were assigned after the backup; new ones must not get them. */
@@ -46,12 +47,13 @@ export function planRestore(request: RestoreRequest): RestorePlan {
   const brokerEpoch = state.lastBrokerEpoch + 1
   const brokers = brokerIds.map(nodeId => ({ nodeId, rack: null }))
   const placed = new Map<string, readonly number[]>()
+  const keptResources = ['', SEEDED, ...brokerIds.map(String)]
   const droppedSettings = new Set<string>()
   let reducedCount = 0
   const kept = state.records().flatMap((record): MetadataRecord[] => {
     const { type } = record
     if (['cluster', 'broker', 'broker-state', 'broker-removed', 'producer-ids'].includes(type)) return []
-    if (type === 'config' && record.resource === 'broker' && !['', ...brokerIds.map(String)].includes(record.name)) {
+    if (type === 'config' && record.resource === 'broker' && !keptResources.includes(record.name)) {
       droppedSettings.add(record.name)
       return []
     }

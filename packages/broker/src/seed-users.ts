@@ -4,13 +4,7 @@ import type { Config } from './config/load.ts'
 import type { Commands } from './controller/controller.ts'
 import type { MetadataRecord } from './controller/records.ts'
 import type { Log } from './observability/log.ts'
-import { type FirstUser, firstUsers } from './security/sasl/first-users.ts'
-
-/**
- * The ids of the lines that were handled are config records of this broker resource. No client can address it, and
- * releases at protocol version 0 preserve it, so it needs no record type of its own.
- */
-const SEEDED = '__seeded_users'
+import { type FirstUser, firstUsers, SEEDED } from './security/sasl/first-users.ts'
 
 export interface SeedOptions {
   readonly config: Config

@@ -49,3 +49,11 @@ test('brokers that are restored with another restore id or broker count belong t
   const ids = [plan('a', [1, 2]), plan('b', [1, 2]), plan('a', [1, 2, 3])].map(({ clusterId }) => clusterId)
   expect(new Set(['old', ...ids]).size).toBe(4)
 })
+
+test('applied lines of scram.users.file stay applied, so that a deleted user does not return', () => {
+  const seeded = { type: 'config', resource: 'broker', name: '__seeded_users', key: 'line', value: '' } as const
+  const records = new RecordCodec().encodeAll([{ type: 'cluster', clusterId: 'old' }, seeded])
+  const plan = planRestore({ records, brokerIds: [1], seed: 'a' })
+  expect(plan.records).toContainEqual(seeded)
+  expect(plan.droppedSettings).toEqual([])
+})

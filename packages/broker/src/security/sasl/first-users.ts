@@ -18,6 +18,12 @@ export interface FirstUser {
   readonly id: string
 }
 
+/**
+ * The ids of the lines that were handled are config records of this broker resource. No client can address it, and
+ * releases at protocol version 0 preserve it, so it needs no record type of its own.
+ */
+export const SEEDED = '__seeded_users'
+
 const LINE = /^(SCRAM-SHA-(?:256|512))\s*=\s*\[((?:\s*\w+=(?:"[^"]*"\s*|[^,"]*)(?:,|(?=\]$)))+)\]$/
 const OPTION = /(\w+)=(?:"([^"]*)"|([^,"]*))/g
 const OPTION_NAMES = ['name', 'password', 'salt', 'saltedpassword', 'iterations']
