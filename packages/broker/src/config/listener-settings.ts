@@ -89,6 +89,20 @@ export function tlsListenersOf(config: ListenerConfig & HttpPorts): readonly str
   ]
 }
 
+/** A lower rank is a stronger spelling. */
+interface Ranked {
+  readonly value: unknown
+  readonly rank: number
+}
+
+/** Two forms of one store. The form with the stronger spelling unsets the other, so that it is never ignored. */
+const ALTERNATIVES: { readonly [Name in ListenerSettingName]?: ListenerSettingName } = {
+  'ssl.truststore.certificates': 'ssl.truststore.location',
+  'ssl.truststore.location': 'ssl.truststore.certificates',
+  'ssl.keystore.certificate.chain': 'ssl.keystore.location',
+  'ssl.keystore.key': 'ssl.keystore.location'
+}
+
 export const NO_DYNAMIC_SETTINGS: DynamicLayers = { broker: new Map(), clusterDefault: new Map() }
 
 /**
@@ -104,18 +118,25 @@ export function resolveListener(
   const dynamic = [broker, clusterDefault].map(
     layer => new Map(Array.from(layer, ([name, text]) => [listenerSetting(name)?.name ?? name, text]))
   )
-  const valueOf = (plain: ListenerSettingName): unknown => {
+  const lookUp = (plain: ListenerSettingName): Ranked => {
     const setting = LISTENER_SETTINGS[plain] as Setting<unknown>
     const prefixed = [...new Set([mechanism, null])].map(each => nameOf({ listener, mechanism: each, plain }))
     const own = prefixed.flatMap(name => [...dynamic.map(layer => layer.get(name)), config.ofListeners.get(name)?.text])
     // KIP-684: SASL_SSL listeners ask for a client certificate only by a setting with their prefix.
     const inherits = plain !== 'ssl.client.auth' || protocolOf(config, listener) !== 'SASL_SSL'
     const inherited = inherits && setting.dynamic !== 'no' ? dynamic.map(layer => layer.get(plain)) : []
-    for (const text of [...own, ...inherited]) {
+    const texts = [...own, ...inherited]
+    for (const [rank, text] of texts.entries()) {
       const parsed = text === undefined ? null : setting.parse(text)
-      if (parsed !== null && 'value' in parsed) return parsed.value
+      if (parsed !== null && 'value' in parsed) return { value: parsed.value, rank }
     }
-    return inherits ? config.values[plain] : setting.default
+    return { value: inherits ? config.values[plain] : setting.default, rank: texts.length }
+  }
+  const valueOf = (plain: ListenerSettingName): unknown => {
+    const { value, rank } = lookUp(plain)
+    const alternative = ALTERNATIVES[plain]
+    const other = alternative === undefined ? null : lookUp(alternative)
+    return other !== null && other.value !== '' && other.rank < rank ? '' : value
   }
   return Object.fromEntries(NAMES.map(name => [name, valueOf(name)])) as ListenerValues
 }

@@ -42,3 +42,17 @@ test('they are checked and described like others, and their secrets are not show
   await expect(wrong).rejects.toThrow(ConfigErrors)
   await expect(wrong).rejects.toThrow(/ssl\.keystore\.loc .*is not a setting[\s\S]*ssl\.client\.auth is "x"/)
 })
+
+test.each([
+  ['ssl.truststore.location', 'ssl.truststore.certificates'],
+  ['ssl.truststore.certificates', 'ssl.truststore.location'],
+  ['ssl.keystore.location', 'ssl.keystore.certificate.chain'],
+  ['ssl.keystore.location', 'ssl.keystore.key']
+] as const)('a listener-prefixed or dynamic %s replaces a global %s', async (own, global) => {
+  const flags = { [global]: '/all', [`listener.name.a.${own}`]: '/own' }
+  const config = await loadConfig({ flags })
+  const expected = { [own]: '/own', [global]: '' }
+  expect(resolveListener(config, NONE, 'A')).toMatchObject(expected)
+  expect(resolveListener(config, NONE, 'B')).toMatchObject({ [own]: '', [global]: '/all' })
+  expect(resolveListener(config, { ...NONE, broker: new Map([[own, '/own']]) }, 'B')).toMatchObject(expected)
+})

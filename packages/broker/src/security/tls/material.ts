@@ -107,6 +107,9 @@ export function readTrustAnchors({ disk, readKeystore }: TlsSources, settings: T
   const inline = settings['ssl.truststore.certificates']
   const location = settings['ssl.truststore.location']
   if (inline === '' && location === '') return []
+  if (inline !== '' && location !== '') {
+    throw new TlsProblem('ssl.truststore.location and ssl.truststore.certificates are both set: remove one')
+  }
   const name = inline === '' ? 'ssl.truststore.location' : 'ssl.truststore.certificates'
   const bytes = inline === '' ? readTlsFile(disk, name, location) : Buffer.from(pemOf(disk, name, inline))
   if (!isPem(bytes)) {

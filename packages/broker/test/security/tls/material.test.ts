@@ -41,6 +41,11 @@ test.each([
   [{}, {}, /there is no certificate: set ssl\.keystore\.location/],
   [{}, { 'ssl.keystore.location': '/k' }, /\/k does not exist/],
   [{ '/k': certificate }, { 'ssl.keystore.location': '/k' }, /\/k has no private key/],
+  [
+    { '/t': certificate },
+    { 'ssl.truststore.location': '/t', 'ssl.truststore.certificates': certificate },
+    /ssl\.truststore\.location and ssl\.truststore\.certificates are both set/
+  ],
   [{ '/k': key }, { 'ssl.keystore.location': '/k' }, /\/k has no certificate/],
   [
     { '/k': Buffer.from('feedfeed00', 'hex') },
