@@ -126,7 +126,15 @@ export async function listenerTls(
   { config, disk, clock }: Pick<LiveCertificateOptions, 'config' | 'disk' | 'clock'>
 ): Promise<ListenerTls> {
   const { ListenerTls: Tls } = await import('./listener-tls.ts')
-  return new Tls(listener, { disk, clock }, protocolOf(config, listener) === 'SSL')
+  return new Tls(listener, { disk, clock }, !hasLogin(config, listener))
+}
+
+/** Without a login the client certificate is the only identity. */
+function hasLogin(config: Config, listener: string): boolean {
+  const protocol = protocolOf(config, listener)
+  if (protocol !== null) return protocol !== 'SSL'
+  const { values } = config
+  return listener === 'ADMIN' ? values['admin.users'].length > 0 : values['schema.registry.login.required']
 }
 
 export function dynamicLayers({ values }: Config, image: MetadataImage | null): DynamicLayers {
