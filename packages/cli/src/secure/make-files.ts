@@ -88,7 +88,9 @@ export async function makeFiles(wish: FileWish): Promise<readonly string[]> {
     const server = makeCertificate({ commonName, authority, hosts: all, fromMs, days: SERVER_DAYS })
     write(files.broker, server.key + server.certificate)
   }
-  if (!isThere(files.users)) await makeAdmin(files, write, wish.mechanism ?? SCRAM_MECHANISMS[0])
+  // The users file may be removed once it is applied. A new password would then replace the only copy of the valid one.
+  const hasAdmin = isThere(files.users) || (isThere(files.password) && isThere(files.token))
+  if (!hasAdmin) await makeAdmin(files, write, wish.mechanism ?? SCRAM_MECHANISMS[0])
   else findAgain(files, write, wish.mechanism)
   if (!isThere(files.token)) write(files.token, `${randomBytes(32).toString('hex')}\n`)
   return made

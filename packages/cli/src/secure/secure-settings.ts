@@ -5,6 +5,7 @@ import { type Config, NO_DYNAMIC_SETTINGS, resolveListener } from '@streambus/br
 import { ADMIN, PASSWORD_MECHANISMS, type SecureFiles } from './make-files.ts'
 
 const REGISTRY = 'schema.registry.listener'
+const ADMIN_CLIENT_AUTH = 'listener.name.admin.ssl.client.auth'
 
 /** The settings that the operator has not given. Listeners without a protocol of their own get SASL_SSL. */
 export function secureSettings(config: Config, files: SecureFiles): Readonly<Record<string, string>> {
@@ -16,7 +17,10 @@ export function secureSettings(config: Config, files: SecureFiles): Readonly<Rec
     texts
       .map(text => (text.includes('://') ? text.replace(/^PLAINTEXT:/i, 'SASL_SSL:') : `SASL_SSL://${text}`))
       .join(',')
-  const missing = Object.entries(settingsFor(files)).filter(([name]) => !isGiven(name))
+  // A Kafka listener named ADMIN shares the prefix of the admin port, and must keep its client authentication.
+  const isShared = (name: string): boolean =>
+    name === ADMIN_CLIENT_AUTH && config.listeners.some(listener => listener.name === 'ADMIN')
+  const missing = Object.entries(settingsFor(files)).filter(([name]) => !isGiven(name) && !isShared(name))
   const isRegistrySecured = isGiven(REGISTRY) && fs.existsSync(files.strict)
   return {
     ...Object.fromEntries(missing),
@@ -74,7 +78,7 @@ const STRICT_SETTINGS = {
   'admin.acl.required': 'true',
   'schema.registry.login.required': 'true',
   // The browser logs in with a password, whatever the Kafka listeners require.
-  'listener.name.admin.ssl.client.auth': 'none'
+  [ADMIN_CLIENT_AUTH]: 'none'
 }
 
 /** What was given with a protocol, or turned off, stays. */

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import type { RunOptions } from '@streambus/broker'
-import { type Config, startConfig } from '@streambus/broker/config'
+import { type Config, NO_DYNAMIC_SETTINGS, resolveListener, startConfig } from '@streambus/broker/config'
 import type { Io } from '../io.ts'
 import { beforeSecure } from './before-secure.ts'
 import { hostsWithoutCertificate } from './certificate-hosts.ts'
@@ -49,10 +49,12 @@ function sayHowClientsConnect(config: Config, files: SecureFiles, io: Io): void 
   if (values['scram.users.file'] !== files.users) return io.stderr.line('  the users are those of scram.users.file')
   const login = passwordLogin(config)
   const hasRole = values['admin.users'].some(each => each.startsWith(`${ADMIN}:`))
+  const clientAuth = resolveListener(config, NO_DYNAMIC_SETTINGS, 'ADMIN')['ssl.client.auth']
+  const takesPassword = hasRole && !(adminListener?.isTls && clientAuth === 'required')
   const scheme = adminListener?.isTls ? 'https' : 'http'
   const reachable = {
     bootstrap: login && `${host}:${login.port}`,
-    consoleUrl: adminListener && hasRole ? `${scheme}://${host}:${adminListener.port}` : null,
+    consoleUrl: adminListener && takesPassword ? `${scheme}://${host}:${adminListener.port}` : null,
     ...(login && { mechanism: login.mechanism })
   }
   for (const line of clientHints(files, reachable)) io.stderr.line(`  ${line}`)

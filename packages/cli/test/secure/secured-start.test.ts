@@ -1,7 +1,7 @@
-import { rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { PassThrough } from 'node:stream'
 import { nodeClock } from '@streambus/base/node'
-import { loadConfig } from '@streambus/broker/config'
+import { loadConfig, NO_DYNAMIC_SETTINGS, resolveListener } from '@streambus/broker/config'
 import { startBroker, tempDir } from '@streambus/testkit'
 import { afterAll, expect, test } from 'vitest'
 import type { Io } from '../../src/io.ts'
@@ -85,6 +85,35 @@ test.each([
     await broker.stop()
     place.remove()
   }
+})
+
+test('a Kafka listener named ADMIN still requires client certificates', async () => {
+  const place = tempDir('admin-listener')
+  const { config, said } = await secured({
+    'log.dirs': place.path,
+    listeners: 'ADMIN://127.0.0.1:9092',
+    'listener.security.protocol.map': 'ADMIN:SSL',
+    'ssl.client.auth': 'required'
+  })
+  place.remove()
+  expect(resolveListener(config, NO_DYNAMIC_SETTINGS, 'ADMIN')['ssl.client.auth']).toBe('required')
+  // The admin port has the same settings, so a password alone does not work there.
+  expect(said).not.toContain('browser')
+})
+
+test('removing the applied users file keeps the password of admin, and removing both makes a new one', async () => {
+  const place = tempDir('removed-users')
+  const secure = `${place.path}/.secure`
+  const password = async (): Promise<string> => {
+    await secured({ 'log.dirs': place.path })
+    return readFileSync(`${secure}/admin.password`, 'utf8')
+  }
+  const first = await password()
+  rmSync(`${secure}/users`)
+  expect(await password()).toBe(first)
+  rmSync(`${secure}/admin.password`)
+  expect(await password()).not.toBe(first)
+  place.remove()
 })
 
 test('only new setups get the strict defaults', async () => {
