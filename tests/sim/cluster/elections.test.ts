@@ -117,3 +117,19 @@ test('a partition with one replica keeps its records when a character of its top
     await cluster.healed()
     expect(await valuesOf(cluster, orders)).toEqual(VALUES)
   }))
+
+test('a follower outside the ISR fills the hole of a compacted leader that was the only ISR member', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const orders = await filled(cluster, 'orders', [3, 2], { 'cleanup.policy': 'compact' })
+    // The first attempt stays on broker 3 as an uncommitted tail.
+    cluster.isolate(3)
+    await cluster.produce(orders, [{ key: 'late', value: 'late' }])
+    await cluster.stop('kill', 3)
+    cluster.reconnect()
+    await cluster.stop('graceful', 2)
+    cluster.damage(2, { kind: 'empty', path: segment('orders', 2) })
+    cluster.start(2, 3)
+    await cluster.sleep(10_000)
+    await cluster.healed()
+    for (const id of [2, 3]) expect(await valuesOf(cluster, orders, id)).toEqual([...VALUES, 'late'])
+  }))

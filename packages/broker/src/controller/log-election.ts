@@ -44,15 +44,15 @@ interface Candidate extends LogReport {
 export function electByLogs(partition: PartitionImage, election: LogElection): PartitionImage {
   const candidates = candidatesOf(partition, election.reports)
   const complete = findComplete(partition, candidates, election)
-  const winner =
-    complete ??
-    findSurvivor(partition, candidates, election) ??
-    (election.isUncleanAllowed ? findBestEffort(partition, candidates, election) : undefined)
+  const survivor = complete ?? findSurvivor(partition, candidates, election)
+  const winner = survivor ?? (election.isUncleanAllowed ? findBestEffort(partition, candidates, election) : undefined)
   if (winner === undefined) return partition
   const isKept = (nodeId: number): boolean => candidates.every(each => each.nodeId !== nodeId || isIntact(each))
   const others = (partition.eligible ?? []).filter(nodeId => nodeId !== winner.nodeId && isKept(nodeId))
   const next = changed(partition, { leader: winner.nodeId, isr: [winner.nodeId], eligible: complete ? others : [] })
-  return complete ? next : { ...next, uncleanEpoch: next.leaderEpoch }
+  // An unclean epoch lets followers discard their logs, and they may have what a damaged leader lacks.
+  const isClean = complete !== undefined || (survivor?.isEligible === true && survivor.condition === 'damaged')
+  return isClean ? next : { ...next, uncleanEpoch: next.leaderEpoch }
 }
 
 /** The most complete log first; equal logs in the order of preferred leadership. */

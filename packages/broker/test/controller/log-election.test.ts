@@ -98,7 +98,8 @@ describe('with one eligible replica', () => {
       expect(run(ONE, reports).leader).toBe(-1)
       expect(run(ONE, reports, { isUncleanAllowed: true })).toMatchObject({ leader: 3, uncleanEpoch: 6 })
     }
-    expect(run(ONE, { 1: reportOf([0, 0, 1], 'damaged'), 2: SHORT, 3: SHORT }).leader).toBe(1)
+    const { leader, uncleanEpoch } = run(ONE, { 1: reportOf([0, 0, 1], 'damaged'), 2: SHORT, 3: SHORT })
+    expect([leader, uncleanEpoch]).toEqual([1, undefined])
   })
 })
 
