@@ -96,7 +96,7 @@ export class Lookup {
     const alike = this.#state.versions(subject).filter(each => isThere(each) && this.#isAlike(candidate.request, each))
     if (alike.length === 0) return null
     const identityOf = (schema: ParsedSchema): string =>
-      (candidate.isNormalized ? schema.identity?.() : undefined) ?? schema.formatted('resolved')
+      (candidate.isNormalized ? schema.identity?.() : schema.portable?.()) ?? schema.formatted('resolved')
     const wanted = identityOf(candidate.parsed)
     const isSame = (version: SchemaVersion): boolean => {
       try {

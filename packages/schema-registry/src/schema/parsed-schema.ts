@@ -14,6 +14,8 @@ export interface ParsedSchema {
   normalized(): string
   /** Equal for two spellings of one schema whose normalized texts may differ. Never stored. */
   identity?(): string
+  /** The canonical text without the differences between the registries and releases that may have stored it. */
+  portable?(): string
   /** The text in a form that some clients ask for; the canonical one for a format that is not known. */
   formatted(format: string): string
   /** Why this schema cannot read what was written with `writer`, a schema of the same type; empty when it can. */

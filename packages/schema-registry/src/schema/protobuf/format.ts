@@ -9,6 +9,7 @@ import { checkProto } from './check.ts'
 import { compareProto } from './compare.ts'
 import type { ProtoReference, ProtoReferences } from './files.ts'
 import { decodeDescriptor, fromDescriptor } from './from-descriptor.ts'
+import { foldEntries } from './map-entries.ts'
 import type { ProtoFile } from './model.ts'
 import { normalizeProto } from './normalize.ts'
 import { OptionCodec } from './options.ts'
@@ -51,6 +52,13 @@ export class ParsedProto implements ParsedSchema {
     const options = new OptionCodec(this.types)
     const descriptor = toDescriptor(normalizeProto(this.types, 'all'), this.types, options)
     return [printProto(fromDescriptor(descriptor, options.decode)), ...options.dropped].join('\n')
+  }
+
+  /** Stored text of a descriptor may spell out every map entry, or lack the label `optional` of proto2. */
+  portable(): string {
+    const { file } = this.types
+    const text = printProto({ ...file, messages: file.messages.map(message => foldEntries(message, 'trailing')) })
+    return (file.syntax ?? 'proto2') === 'proto2' ? text.replace(/^( +)optional /gm, '$1') : text
   }
 
   /** `serialized` is the FileDescriptorProto in Base64, which Python's client works with. */
