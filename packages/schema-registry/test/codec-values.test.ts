@@ -73,6 +73,15 @@ describe('Avro', () => {
     )
   })
 
+  test('a decimal that is not in the expected form is a warning in both directions', () => {
+    const warnings: string[] = []
+    const codec = avro(DECIMAL, { warn: text => void warnings.push(text) })
+    for (const a of ['12.34\t', '1\u00a0234,50', '¥500', '\u0004Ò']) codec.encode(JSON.stringify({ a }))
+    expect(warnings.splice(0)).toEqual(Array(3).fill(expect.stringContaining('is written as raw bytes')))
+    expect(again(codec, '{"a":0.49}')).toBe('{"a":"0.49"}')
+    expect(warnings).toEqual([expect.stringContaining('printed as its value')])
+  })
+
   test('defaults are exact, and any branch of a union may have them', () => {
     expect(again(avro('long', {}, ',"default":9007199254740993'), '{}')).toBe('{"a":9007199254740993}')
     expect(again(avro(['string', 'null'], {}, ',"default":null'), '{}')).toBe('{"a":null}')

@@ -74,7 +74,8 @@ function bytesOf(record: Record<string, unknown>, name: string): Buffer | null {
     throw new InputError(`"${name}Base64" is not Base64`)
   }
   if (text === null) return null
-  if (typeof text === 'string') return Buffer.from(text)
+  if (typeof text === 'string' && text.isWellFormed()) return Buffer.from(text)
+  if (typeof text === 'string') throw new InputError(`"${name}" has half of a surrogate pair, which UTF-8 cannot hold`)
   throw new InputError(`"${name}" is not text; convert it, for example with jq -c '.${name} |= tojson'`)
 }
 

@@ -170,6 +170,7 @@ describe('JSON', () => {
   it.each([
     ['{"key":"a"}', 'line 1: has neither "value" nor'],
     ['{"value":"a","vaule":"b"}', 'has "vaule"'],
+    ['{"value":"\\ud800"}', '"value" has half of a surrogate pair'],
     ['{"value":{"a":1}}', '"value" is not text; convert it'],
     ['{"valueBase64":"*"}', 'is not Base64'],
     ['{"value":"a","timestamp":"now"}', '"timestamp" is "now"'],

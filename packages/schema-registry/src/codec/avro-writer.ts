@@ -138,7 +138,7 @@ export class AvroWriter {
       throw new Error(`invalid bytes: ${writeJson(value)}; each character is one byte, at most \\u00ff`)
     const meant =
       logical?.kind === 'decimal' ? `, which is ${decimalText(fromTwosComplement(bytes), logical.scale)}` : ''
-    if (logical !== null && /^[ -~]*$/.test(value)) this.#warn(`${writeJson(value)} is written as raw bytes${meant}`)
+    if (logical !== null && isReadable(value)) this.#warn(`${writeJson(value)} is written as raw bytes${meant}`)
     return bytes
   }
 
@@ -175,6 +175,11 @@ export class AvroWriter {
     for (; rest >= 0x80n; rest >>= 7n) bytes.push(Number(rest & 0x7fn) | 0x80)
     this.#chunks.push(Uint8Array.of(...bytes, Number(rest)))
   }
+}
+
+/** Text that a person may have typed or pasted from a spreadsheet, as opposed to binary data. */
+function isReadable(text: string): boolean {
+  return /^[ -~]*$/.test(text) || (/\d/.test(text) && /^[ -~\s£¥]*$/.test(text))
 }
 
 function integerOf(type: AvroPrimitive, value: Json): bigint {

@@ -9,7 +9,7 @@ export function avroCodec({ schema, references }: WrittenSchema, options: CodecO
   const { root } = new ParsedAvro(schema, references, false)
   const { warn = () => {}, hasLogicalTypes = false } = options
   return {
-    decode: payload => avroJson(root, payload, hasLogicalTypes ? 'logical' : 'avro'),
+    decode: payload => avroJson(root, payload, hasLogicalTypes ? 'logical' : 'avro', warn),
     encode: json => new AvroWriter(warn).encode(root, parseRecordJson(json))
   }
 }

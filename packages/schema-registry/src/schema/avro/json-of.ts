@@ -13,21 +13,25 @@ import { type AvroType, branchName } from './types.ts'
  */
 export type AvroStyle = 'avro' | 'logical' | 'plain'
 
+type Warn = (text: string) => void
+
 /** Longer decimals are shown as bytes: printing them takes quadratic time. */
 const DECIMAL_BYTES_MAX = 512
 
 /** Throws PayloadProblem. */
-export function avroJson(root: AvroType, bytes: Uint8Array, style: AvroStyle): string {
+export function avroJson(root: AvroType, bytes: Uint8Array, style: AvroStyle, warn?: Warn): string {
   checkAvro(root, new PayloadReader(bytes))
-  return new Decoder(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength), style).value(root)
+  return new Decoder(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength), style, warn).value(root)
 }
 
 class Decoder {
   readonly #bytes: Buffer
   readonly #reader: PayloadReader
   readonly #style: AvroStyle
+  readonly #warn: Warn | undefined
 
-  constructor(bytes: Buffer, style: AvroStyle) {
+  constructor(bytes: Buffer, style: AvroStyle, warn: Warn | undefined) {
+    this.#warn = warn
     this.#bytes = bytes
     this.#reader = new PayloadReader(bytes)
     this.#style = style
@@ -90,6 +94,9 @@ class Decoder {
       bytes.length <= DECIMAL_BYTES_MAX &&
       (this.#style !== 'avro' || looksLikeNumber(text))
     ) {
+      if (this.#style === 'avro') {
+        this.#warn?.('a decimal whose bytes look like a number is printed as its value; --logical-types prints all so')
+      }
       return `"${decimalText(fromTwosComplement(bytes), kind.scale)}"`
     }
     if (kind?.kind !== 'uuid' || this.#style !== 'logical') return JSON.stringify(text)

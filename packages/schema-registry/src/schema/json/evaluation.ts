@@ -41,7 +41,7 @@ export type Keyword = (argument: Json, site: Site) => Check | null
 export class Evaluation {
   /** The base URIs of the schemas being evaluated, outermost first. */
   readonly scope: string[] = []
-  /** How often a pattern that cannot be run was assumed to match. A pass that raises it is uncertain; a failure never is. */
+  /** Assumed matches of patterns that cannot be run. A pass that adds one is uncertain; a failure never is. */
   guesses = 0
   readonly #stepsMax: number
   #steps = 0
