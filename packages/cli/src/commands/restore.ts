@@ -12,11 +12,11 @@ import { namedDirectories } from '../backup/log-directories.ts'
 import { longWork } from '../backup/long-work.ts'
 import { type BrokerManifest, readManifest } from '../backup/manifest.ts'
 import { requireRoom } from '../backup/room.ts'
+import { startHint } from '../backup/start-hint.ts'
 import { requireEmpty } from '../backup/targets.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call, Io } from '../io.ts'
 import { formatBytes } from '../output/format.ts'
-import { shellWord } from '../output/shell.ts'
 import { printJson } from '../output/table.ts'
 import { UsageError } from '../usage-error.ts'
 
@@ -68,7 +68,7 @@ async function restoreBroker(call: Call<RestoreOptions>, source: string, manifes
     io.stdout.line(`${targets.join(', ')}: ${what}`)
     for (const each of damage) io.stdout.line(`DAMAGED: ${each}`)
     if (own !== null) tellOfOthers(io, own)
-    io.stdout.line(`to go on: streambus start --log-dirs ${shellWord(targets.join(','))}`)
+    io.stdout.line(startHint(targets))
   }
   return damage.length > 0 ? ExitCode.damaged : ExitCode.ok
 }

@@ -1,7 +1,8 @@
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
-import { tempDir } from '@streambus/testkit'
+import { startBroker, tempDir } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { copySecure } from '../../src/backup/copy-secure.ts'
+import { run } from '../fake-io.ts'
 
 test('one of several brokers takes what all have in common, and a broker alone only its own', () => {
   const { path, remove } = tempDir('copy-secure')
@@ -13,4 +14,22 @@ test('one of several brokers takes what all have in common, and a broker alone o
   expect(copySecure(`${path}/logs`, `${path}/copy-of-logs`)).toBe(0)
   expect(existsSync(`${path}/copy-of-logs/.secure`)).toBe(false)
   remove()
+})
+
+test('the start command that restore prints keeps --secure', async () => {
+  const { path, remove } = tempDir('restore-secure')
+  const broker = await startBroker({ dataDir: `${path}/data` })
+  try {
+    mkdirSync(`${path}/data/.secure`)
+    writeFileSync(`${path}/data/.secure/ca.key`, 'secret')
+    for (const [name, flags] of Object.entries({ broker: [], cluster: ['--cluster'] })) {
+      const backup = await run(['-b', broker.bootstrap, 'backup', ...flags, `${path}/${name}`])
+      expect(backup).toMatchObject({ exitCode: 0 })
+      const { stdout } = await run(['restore', `${path}/${name}`, '--log-dirs', `${path}/${name}-restored`])
+      expect(String(stdout)).toContain('streambus start --secure --log-dirs')
+    }
+  } finally {
+    await broker.stop()
+    remove()
+  }
 })

@@ -4,7 +4,6 @@ import { nodeDisk, nodePrng } from '@streambus/base/node'
 import type { RestorePlan } from '@streambus/broker/restored-metadata'
 import type { Call } from '../../io.ts'
 import { formatBytes } from '../../output/format.ts'
-import { shellWord } from '../../output/shell.ts'
 import { printJson } from '../../output/table.ts'
 import { UsageError } from '../../usage-error.ts'
 import { copySecure } from '../copy-secure.ts'
@@ -13,6 +12,7 @@ import { type LogDirsOption, namedDirectories } from '../log-directories.ts'
 import { longWork } from '../long-work.ts'
 import type { ClusterManifest } from '../manifest.ts'
 import { requireRoom } from '../room.ts'
+import { startHint } from '../start-hint.ts'
 import { requireEmpty } from '../targets.ts'
 import { planOf, restoreBrokers } from './restore-brokers.ts'
 
@@ -102,11 +102,9 @@ function print(
     io.stdout.line(`partitions whose replication factor is reduced to ${brokerIds.length}: ${reducedCount}`)
   if (droppedSettings.length > 0)
     io.stdout.line(`the dynamic settings of broker ${droppedSettings.join(', ')} are left out: there is no such broker`)
-  const start = (directories: readonly string[]): string =>
-    `to go on: streambus start --log-dirs ${shellWord(directories.join(','))}`
-  if (brokerIds.length === 1) return io.stdout.line(start(roots))
+  if (brokerIds.length === 1) return io.stdout.line(startHint(roots))
   if (logDirs.size > 1 && brokerIds.every((id, at) => id === at + 1))
-    return io.stdout.line(`${start(roots)} --brokers ${brokerIds.length}`)
-  for (const directories of logDirs.values()) io.stdout.line(`${start(directories)} --join HOST:PORT,…`)
+    return io.stdout.line(`${startHint(roots)} --brokers ${brokerIds.length}`)
+  for (const directories of logDirs.values()) io.stdout.line(`${startHint(directories)} --join HOST:PORT,…`)
   io.stdout.line(`--join names the cluster.listener of each broker; the others wait for broker ${plan.founder.nodeId}`)
 }
