@@ -54,8 +54,21 @@ function isForeign(variable: string, text: string): boolean {
 export type Environment = Readonly<Record<string, string | undefined>>
 
 /** Broker security settings as Kafka's images take them. Clients have no variables of these names. */
-const KAFKA_SECURITY_VARIABLE =
-  /^KAFKA_(?:CFG_)?(AUTHORIZER_CLASS_NAME|SSL_CLIENT_AUTH|SASL_ENABLED_MECHANISMS|LISTENER_NAME_\w+_(?:SSL|SASL)_\w+)$/
+const KAFKA_SECURITY_NAME =
+  /^(AUTHORIZER_CLASS_NAME|SSL_CLIENT_AUTH|SASL_ENABLED_MECHANISMS|LISTENER_NAME_\w+_(?:SSL|SASL)_\w+)$/
+
+/** The name behind `KAFKA_` of a variable that asks for security; null for any other variable. */
+function kafkaSecurityName(variable: string, text: string): string | null {
+  const [, name = ''] = /^KAFKA_(?:CFG_)?(.+)$/.exec(variable) ?? []
+  if (name === 'LISTENERS') return /(?:SSL|SASL_PLAINTEXT):\/\//i.test(text) ? name : null
+  if (name !== 'LISTENER_SECURITY_PROTOCOL_MAP') return KAFKA_SECURITY_NAME.test(name) && text !== '' ? name : null
+  // Entries such as SSL:SSL are in the default map, whether a listener uses them or not.
+  const entries = withoutQuotes(text)
+    .toUpperCase()
+    .split(',')
+    .map(entry => entry.split(':').map(part => part.trim()))
+  return entries.some(([listener, protocol = '']) => listener !== protocol && /SSL|SASL/.test(protocol)) ? name : null
+}
 
 /** `listeners`: the names of the broker's listeners, for variables with a listener prefix. */
 export function readEnvironment(
@@ -66,8 +79,8 @@ export function readEnvironment(
   const names = new Map([...ALIASES.keys(), ...SETTING_NAMES].map(name => [environmentName(name), name]))
   const entries: Entry[] = []
   for (const [variable, text] of Object.entries(environment)) {
-    const [, ofKafka] = KAFKA_SECURITY_VARIABLE.exec(variable) ?? []
-    if (ofKafka !== undefined && text && environment[environmentName(ofKafka)] === undefined) {
+    const ofKafka = kafkaSecurityName(variable, text ?? '')
+    if (ofKafka !== null && environment[environmentName(ofKafka)] === undefined) {
       findings.problems.push(`environment variable ${variable} is not read: rename it to ${environmentName(ofKafka)}`)
     }
     if (text === undefined || !variable.startsWith(environmentName('')) || isForeign(variable, text)) continue

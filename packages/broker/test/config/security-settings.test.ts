@@ -96,6 +96,15 @@ test('a security variable of the Kafka image is rejected, unless its counterpart
 })
 
 test.each([
+  ['KAFKA_LISTENERS', 'PLAINTEXT://:9092,SASL_SSL://:9094', true],
+  ['KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP', 'INTERNAL:PLAINTEXT, EXTERNAL:ssl', true],
+  ['KAFKA_LISTENERS', 'PLAINTEXT://:9092', false],
+  ['KAFKA_LISTENER_SECURITY_PROTOCOL_MAP', 'CONTROLLER:PLAINTEXT,SSL:SSL,SASL_SSL:SASL_SSL', false]
+])('%s=%s stops the start: %s', async (variable, text, isRejected) => {
+  expect((await problemOf({ environment: { [variable]: text } })).includes(variable)).toBe(isRejected)
+})
+
+test.each([
   { 'listener.security.protocol.map': 'CONTROLLER:SSL' },
   { 'inter.broker.listener.name': 'SSL' },
   { 'security.inter.broker.protocol': 'SASL_SSL' }
