@@ -55,6 +55,9 @@ export class CountingDisk {
 function logsIn(frame: Buffer): number {
   let count = 0
   const end = frame.readUInt32BE(8)
-  for (let at = 22; at < end; count++) at += 18 + frame.readUInt16BE(at) + frame.readUInt32BE(at + 14)
+  for (let at = 22; at < end; at += 18 + frame.readUInt16BE(at) + frame.readUInt32BE(at + 14)) {
+    // An entry with a negative base offset holds a log's identity, not its records.
+    if (frame.readInt8(at + 2) >= 0) count++
+  }
   return count
 }
