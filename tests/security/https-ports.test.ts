@@ -1,9 +1,10 @@
 // The admin port and the schema registry's port check client certificates as the Kafka listeners do.
-import { writeFileSync } from 'node:fs'
+import { rmSync, writeFileSync } from 'node:fs'
 import https from 'node:https'
 import type { KeyAndCertificate } from '@streambus/base/certificates'
-import { startBroker, tempDir } from '@streambus/testkit'
-import { afterAll, expect, test } from 'vitest'
+import { Broker } from '@streambus/broker'
+import { freePort, type StartOptions, startBroker, tempDir } from '@streambus/testkit'
+import { afterAll, expect, test, vi } from 'vitest'
 import { run } from './cli.ts'
 import { issue } from './pki.ts'
 
@@ -21,10 +22,14 @@ const HTTPS = {
 }
 
 function listSubjects(url: string, client: KeyAndCertificate | null): Promise<number | 'rejected'> {
-  const options = { ca: ca.certificate, agent: false, ...(client && { key: client.key, cert: client.certificate }) }
+  return get(`${url}/subjects`, client ? { key: client.key, cert: client.certificate } : {})
+}
+
+function get(url: string, given: https.RequestOptions): Promise<number | 'rejected'> {
+  const options = { ca: ca.certificate, agent: false, ...given }
   return new Promise(resolve => {
     https
-      .get(`${url}/subjects`, options, response => resolve(response.resume().statusCode ?? 0))
+      .get(url, options, response => response.resume().on('end', () => resolve(response.statusCode ?? 0)))
       .on('error', () => resolve('rejected'))
   })
 }
@@ -53,6 +58,82 @@ test('a dynamic ssl.client.auth applies as soon as a restarted broker runs', asy
     for (const url of [broker.adminUrl, broker.schemaRegistryUrl]) {
       expect(await listSubjects(url, null)).toBe('rejected')
       expect(await listSubjects(url, issue('app', ca))).toBe(200)
+    }
+  } finally {
+    await broker.stop()
+  }
+})
+
+/** Options for a broker whose metadata has the dynamic settings. */
+async function withDynamic(name: string, config: object, settings: readonly string[]): Promise<StartOptions> {
+  const options = { dataDir: `${directory.path}/${name}`, config: { ...HTTPS, ...config } }
+  const first = await startBroker(options)
+  const change = await run(['-b', first.bootstrap, 'config', 'set', 'broker', '0', ...settings])
+  await first.stop()
+  expect(change).toMatchObject({ exitCode: 0 })
+  return options
+}
+
+/** Holds the startup at a late step, until `during` has finished. */
+async function startSlowly(options: StartOptions, during: (adminUrl: string) => Promise<void>) {
+  const adminUrl = `https://127.0.0.1:${await freePort()}`
+  const starting = vi.spyOn(Broker.prototype, 'start').mockImplementationOnce(function (this: Broker) {
+    starting.mockRestore()
+    vi.spyOn(this.schemas, 'start').mockImplementationOnce(() => during(adminUrl).then(() => this.schemas.start()))
+    return this.start()
+  })
+  return startBroker({ ...options, config: { ...options.config, 'admin.listener': adminUrl } })
+}
+
+test('a starting broker allows only super users and health probes, whatever its own ACLs allow', async () => {
+  const config = {
+    ...HTTPS,
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    'allow.everyone.if.no.acl.found': true,
+    'admin.tokens': 'a-token-of-sixteen-letters'
+  }
+  const token = { headers: { Authorization: `Bearer ${config['admin.tokens']}` } }
+  for (const [superUser, expected] of [
+    ['User:root', 403],
+    ['Token:admin', 200]
+  ] as const) {
+    const broker = await startSlowly({ config: { ...config, 'super.users': superUser } }, async url => {
+      expect(await get(`${url}/api/v1/log-level`, token)).toBe(expected)
+      expect(await get(`${url}/health/live`, {})).toBe(200)
+    })
+    const status = await get(`${broker.adminUrl}/api/v1/log-level`, token)
+    await broker.stop()
+    expect(status).toBe(200)
+  }
+})
+
+test('a connection from the startup does not bypass a dynamic ssl.client.auth', async () => {
+  const agent = new https.Agent({ keepAlive: true, maxSockets: 1 })
+  const broker = await startSlowly(await withDynamic('early', {}, ['ssl.client.auth=required']), async url => {
+    expect(await get(`${url}/health/live`, { agent })).toBe(200)
+  })
+  try {
+    expect(await get(`${broker.adminUrl}/subjects`, { agent })).toBe(503)
+    expect(await get(`${broker.adminUrl}/subjects`, { agent })).toBe('rejected')
+  } finally {
+    agent.destroy()
+    await broker.stop()
+  }
+})
+
+test.each(['keystore', 'truststore'])('a lost dynamic %s does not bring back the static truststore', async lost => {
+  const newCa = issue('new-ca', null)
+  const files = { keystore: server.key + server.certificate, truststore: newCa.certificate }
+  const pathOf = (store: string): string => `${directory.path}/${lost}-${store}.pem`
+  for (const [store, text] of Object.entries(files)) writeFileSync(pathOf(store), text)
+  const settings = Object.keys(files).map(store => `ssl.${store}.location=${pathOf(store)}`)
+  const options = await withDynamic(lost, { 'ssl.client.auth': 'required' }, settings)
+  rmSync(pathOf(lost))
+  const broker = await startBroker(options)
+  try {
+    for (const url of [broker.adminUrl, broker.schemaRegistryUrl]) {
+      expect(await listSubjects(url, issue('app', ca))).toBe('rejected')
+      expect(await listSubjects(url, issue('app', newCa))).toBe(lost === 'keystore' ? 200 : 'rejected')
     }
   } finally {
     await broker.stop()

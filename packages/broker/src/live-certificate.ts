@@ -13,6 +13,7 @@ import { TlsProblem } from './security/tls/material.ts'
 
 /** How often the files are read again. */
 const REREAD_MS = 10_000
+const TLS_SETTING = /(^|\.)ssl\./
 /** The settings of the broker's own key. The others decide who gets access. */
 const KEYSTORE_SETTING = /(^|\.)ssl\.(keystore|key)\./
 
@@ -37,6 +38,7 @@ export class LiveCertificate {
   #problem: string | null = null
   #timer: Timer | null = null
   #hasSeenMetadata = false
+  #isProvisional: boolean
 
   private constructor(listener: string, options: LiveCertificateOptions, tls: ListenerTls) {
     this.#listener = listener
@@ -44,6 +46,7 @@ export class LiveCertificate {
     this.#tls = tls
     this.#probe = bindTls(options.metrics, listener)
     this.#state = this.#initialState()
+    this.#isProvisional = options.image() === null
     this.door = tls.createDoor(this.#state, this.#probe)
     this.#probe.certificates(this.#state.expiries)
     this.#plan()
@@ -54,6 +57,11 @@ export class LiveCertificate {
     return new LiveCertificate(listener, options, await listenerTls(listener, options))
   }
 
+  /** The port opened before the metadata was loaded, and has not applied any dynamic settings yet. */
+  get isProvisional(): boolean {
+    return this.#isProvisional
+  }
+
   /** Applies what has changed in files and settings. An unusable change leaves the listener as it is. */
   reread(): void {
     const { config, image, log } = this.#options
@@ -61,9 +69,13 @@ export class LiveCertificate {
     if (image() === null && this.#hasSeenMetadata) return
     this.#hasSeenMetadata ||= image() !== null
     try {
-      const state = this.#tls.read(this.#settings(dynamicLayers(config, image())))
-      if (state.fingerprint === this.#state.fingerprint) return
-      this.#tls.update(this.door, state)
+      const layers = dynamicLayers(config, image())
+      const isFirst = this.#isProvisional && hasTlsSettings(layers)
+      const state = isFirst ? this.#initialState() : this.#tls.read(this.#settings(layers))
+      const isChanged = state.fingerprint !== this.#state.fingerprint
+      if (isChanged) this.#tls.update(this.door, state)
+      if (image() !== null) this.#isProvisional = false
+      if (!isChanged) return
       this.#state = state
       this.#problem = null
       this.#probe.certificates(state.expiries)
@@ -140,6 +152,10 @@ function hasLogin(config: Config, listener: string): boolean {
 export function dynamicLayers({ values }: Config, image: MetadataImage | null): DynamicLayers {
   const of = (name: string): ReadonlyMap<string, string> => image?.configsOf('broker', name) ?? new Map()
   return { broker: of(String(values['node.id'])), clusterDefault: of('') }
+}
+
+export function hasTlsSettings({ broker, clusterDefault }: DynamicLayers): boolean {
+  return [...broker.keys(), ...clusterDefault.keys()].some(name => TLS_SETTING.test(name))
 }
 
 function withoutKeystore(layer: ReadonlyMap<string, string>): ReadonlyMap<string, string> {

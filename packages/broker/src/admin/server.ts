@@ -86,6 +86,8 @@ export interface AdminTls {
   readonly door: StreamDoor
   /** What is answered without TLS all the same; for everything else clients are sent to https. */
   readonly isOpen: (path: string) => boolean
+  /** Whether the handshake used static settings that the metadata has since overridden. Default: never. */
+  readonly isOutdated?: (socket: Socket) => boolean
   /** Called when the server stops. */
   readonly close: () => void
 }
@@ -287,6 +289,7 @@ export class AdminServer {
     const { path } = parseTarget(request.url ?? '/')
     const { tls = null } = this.#options
     if (tls !== null && !isEncrypted(request.socket) && !tls.isOpen(path)) return toHttps(request)
+    if (tls?.isOutdated?.(request.socket)) return reconnect()
     const isVital = found.kind === 'route' && found.route.isVital === true
     if (!isVital && this.#underWay > this.#limits.inFlight) {
       this.#limited.requests.add(1)
@@ -444,6 +447,11 @@ function toHttps({ headers: { host = '' }, url = '' }: IncomingMessage): AdminRe
   const answer = failure(307, 'tls_needed', 'this port speaks TLS: use https')
   if (!/^[\w.:[\]-]+$/.test(host) || !url.startsWith('/')) return answer
   return { ...answer, headers: { Location: `https://${host}${url}` } }
+}
+
+function reconnect(): AdminResponse {
+  const answer = failure(503, 'tls_outdated', 'the broker has loaded its dynamic TLS settings: connect again')
+  return { ...answer, headers: { Connection: 'close', 'Retry-After': '0' } }
 }
 
 /** Split by hand: the URL parser throws for targets that a client may well send, such as `//`. */
