@@ -117,6 +117,31 @@ describe.each([false, true])('with admin.acl.required=%s', isRequired => {
     expect(await status('bob', 'GET /schemas/ids/2')).toBe(200)
   })
 
+  test('a DENY on a subject holds for the schemas that reference it, directly or not', async () => {
+    const referring = (name: string, type: string) => ({
+      schema: JSON.stringify({ type: 'record', name, fields: [{ name: 'field', type }] }),
+      references: [{ name: type, subject: type === 'pay' ? 'pay-value' : `open-${type}`, version: 1 }]
+    })
+    await ask('root', 'POST /subjects/open-inner/versions', referring('inner', 'pay'))
+    const outer = referring('outer', 'inner')
+    await ask('root', 'POST /subjects/open-outer/versions', outer)
+    const { id, guid } = JSON.parse((await ask('root', 'GET /subjects/open-outer/versions/1')).text)
+    for (const path of [
+      '/subjects/open-inner/versions/1',
+      '/subjects/open-outer/versions/latest/schema',
+      `/schemas/ids/${id}`,
+      `/schemas/ids/${id}/schema`,
+      `/schemas/guids/${guid}`
+    ]) {
+      expect(await status('bob', `GET ${path}?format=resolved`), path).toBe(403)
+      expect(await status('bob', `GET ${path}`), path).toBe(200)
+      expect(await status('app', `GET ${path}?format=resolved`), path).toBe(200)
+    }
+    for (const path of ['/subjects/open-outer', '/subjects/open-copy/versions'])
+      expect(await status('bob', `POST ${path}?format=resolved`, outer), path).toBe(403)
+    expect(await status('root', 'GET /subjects/open-copy/versions')).toBe(404)
+  })
+
   test('what no ACL allows needs one only with the setting', async () => {
     const expected = isRequired ? 403 : 200
     for (const caller of ['bob', 'token']) {

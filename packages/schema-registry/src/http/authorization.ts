@@ -1,9 +1,11 @@
 // Decides which right each route needs, and looks it up in the rights that come with a request.
+
+import { referencesOf } from '../log/records.ts'
 import { RegistryRefused } from '../refused.ts'
-import { isObject } from '../schema/json-text.ts'
 import type { RegistryState } from '../state.ts'
-import { normalizeSubject, parseSubject, relativeTo } from '../subject-name.ts'
+import { normalizeSubject, parseSubject } from '../subject-name.ts'
 import type { Call } from './exchange.ts'
+import { authorizeReferences } from './reference-rights.ts'
 import type { RegistryRoute } from './routes.ts'
 import { subjectOf } from './subjects.ts'
 
@@ -27,12 +29,7 @@ export function authorize({ method, path }: RegistryRoute, call: Call, state: Re
     const target = subjectOf(call, state)
     demand(operation, target)
     // A response may include a referenced schema.
-    if (method === 'POST') for (const each of referencedSubjects(call)) demand('READ', relativeTo(target, each))
+    if (method === 'POST')
+      authorizeReferences({ subject: target, references: referencesOf(call.body()['references']) }, call, state)
   }
-}
-
-function referencedSubjects(call: Call): readonly string[] {
-  const references = call.body()['references']
-  const subjects = Array.isArray(references) ? references.map(each => isObject(each) && each['subject']) : []
-  return subjects.filter(subject => typeof subject === 'string')
 }

@@ -6,6 +6,7 @@ import type { RegistryState, SchemaVersion } from '../state.ts'
 import { ALL_CONTEXTS, contextOf, contextPrefix, DEFAULT_CONTEXT, parseSubject } from '../subject-name.ts'
 import { schemaEntity, versionEntity, withQualifiedReferences } from './entities.ts'
 import type { Call } from './exchange.ts'
+import { authorizeFormat } from './reference-rights.ts'
 import type { RegistryRoute, RouteContext } from './routes.ts'
 
 const SCHEMAS_MAX = 1000
@@ -21,6 +22,7 @@ export function schemaRoutes({ registry, probe }: RouteContext): readonly Regist
   }
   const textOf = (version: SchemaVersion, call: Call, state: RegistryState): string => {
     const format = call.query.get('format') ?? ''
+    authorizeFormat(version, call, state)
     return format === '' ? version.schema : registry.schemas.of(version, state).formatted(format)
   }
   const alive = (versions: readonly SchemaVersion[], call: Call): readonly SchemaVersion[] =>

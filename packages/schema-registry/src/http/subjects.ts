@@ -10,6 +10,7 @@ import type { RegistryState, SchemaVersion } from '../state.ts'
 import { ALL_CONTEXTS, isValidSubject, normalizeSubject, relativeTo } from '../subject-name.ts'
 import { registeredEntity, schemaRequest, versionEntity, withQualifiedReferences } from './entities.ts'
 import type { Call } from './exchange.ts'
+import { authorizeFormat } from './reference-rights.ts'
 import type { RegistryRoute, RouteContext } from './routes.ts'
 import { subjectsWithPrefix } from './schemas.ts'
 
@@ -112,7 +113,9 @@ class SubjectRoutes {
       const format = call.query.get('format') || (isAsSent ? 'serialized' : '')
       if (format === '') return registeredEntity(registered)
       const state = await registry.state()
-      const schema = registry.schemas.parse(registered, subjectOf(call, state), state)
+      const subject = subjectOf(call, state)
+      authorizeFormat({ subject, references: registered.references }, call, state)
+      const schema = registry.schemas.parse(registered, subject, state)
       return registeredEntity({ ...registered, schema: schema.formatted(format) })
     } catch (error) {
       if (error instanceof RegistryRefused && error.status === 409) probe.compatibilityChecked(level, false)
@@ -202,6 +205,7 @@ class SubjectRoutes {
   #formatted(version: SchemaVersion, call: Call, state: RegistryState): SchemaVersion {
     const format = call.query.get('format') ?? ''
     if (format === '') return version
+    authorizeFormat(version, call, state)
     return { ...version, schema: this.#context.registry.schemas.of(version, state).formatted(format) }
   }
 }
