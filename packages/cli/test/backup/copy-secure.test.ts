@@ -1,5 +1,5 @@
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
-import { startBroker, tempDir } from '@streambus/testkit'
+import { freePort, startBroker, type TestBroker, tempDir } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { copySecure } from '../../src/backup/copy-secure.ts'
 import { run } from '../fake-io.ts'
@@ -30,6 +30,35 @@ test('the start command that restore prints keeps --secure', async () => {
     }
   } finally {
     await broker.stop()
+    remove()
+  }
+})
+
+test('restored brokers that start one by one each get .secure', async () => {
+  const { path, remove } = tempDir('restore-secure-ids')
+  const seed = `127.0.0.1:${await freePort()}`
+  const brokers: TestBroker[] = []
+  try {
+    for (const config of [
+      { 'node.id': 4, 'cluster.listener': seed },
+      { 'node.id': 7, 'cluster.listener': '127.0.0.1:0', 'cluster.join': seed }
+    ]) {
+      const listeners = `PLAINTEXT://127.0.0.1:${await freePort()}`
+      brokers.push(
+        await startBroker({ dataDir: `${path}/data-${config['node.id']}`, config: { ...config, listeners } })
+      )
+    }
+    const backup = await run(['-b', brokers[1]?.bootstrap ?? '', 'backup', '--cluster', `${path}/backup`])
+    expect(backup, String(backup.stderr)).toMatchObject({ exitCode: 0 })
+    mkdirSync(`${path}/backup/.secure`)
+    writeFileSync(`${path}/backup/.secure/ca.key`, 'secret', { mode: 0o600 })
+    const { stdout } = await run(['restore', `${path}/backup`, '--log-dirs', `${path}/restored`])
+    for (const id of [4, 7]) {
+      expect(String(stdout)).toContain(`streambus start --secure --log-dirs ${path}/restored/${id} --join`)
+      expect(statSync(`${path}/restored/${id}/.secure/ca.key`).mode & 0o777).toBe(0o600)
+    }
+  } finally {
+    for (const broker of brokers) await broker.kill()
     remove()
   }
 })

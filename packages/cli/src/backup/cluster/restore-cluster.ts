@@ -52,7 +52,7 @@ export async function restoreCluster(
   for (const root of roots) requireRoom(root, [], bytes / roots.length)
   try {
     for (const directory of [roots, ...logDirs.values()].flat()) makeDirectory(directory, PRIVATE)
-    copySecure(backup, roots[0] as string, [backup])
+    for (const directories of startDirectories(layout)) copySecure(backup, directories[0] as string, [backup])
     await longWork(call, onBytes =>
       restoreBrokers({ ...saved, clock: io.clock, prng: nodePrng, plan, logDirs, onBytes })
     )
@@ -83,6 +83,16 @@ function layoutOf(manifest: ClusterManifest, options: ClusterRestoreOptions): La
   return { brokerIds, roots, logDirs: new Map(here.map(id => [id, directoriesOf(id)])) }
 }
 
+/** `start --brokers N` runs the ids 1 to N. */
+function startsTogether({ brokerIds, logDirs }: Layout): boolean {
+  return logDirs.size > 1 && brokerIds.every((id, at) => id === at + 1)
+}
+
+/** The --log-dirs of each start command. `start --secure` looks for its files in the first one. */
+function startDirectories(layout: Layout): readonly (readonly string[])[] {
+  return startsTogether(layout) ? [layout.roots] : [...layout.logDirs.values()]
+}
+
 function print(
   { io, options }: Call<ClusterRestoreOptions>,
   of: { backup: string; manifest: ClusterManifest; plan: RestorePlan; layout: Layout; bytes: number }
@@ -103,8 +113,7 @@ function print(
   if (droppedSettings.length > 0)
     io.stdout.line(`the dynamic settings of broker ${droppedSettings.join(', ')} are left out: there is no such broker`)
   if (brokerIds.length === 1) return io.stdout.line(startHint(roots))
-  if (logDirs.size > 1 && brokerIds.every((id, at) => id === at + 1))
-    return io.stdout.line(`${startHint(roots)} --brokers ${brokerIds.length}`)
+  if (startsTogether(layout)) return io.stdout.line(`${startHint(roots)} --brokers ${brokerIds.length}`)
   for (const directories of logDirs.values()) io.stdout.line(`${startHint(directories)} --join HOST:PORT,…`)
   io.stdout.line(`--join names the cluster.listener of each broker; the others wait for broker ${plan.founder.nodeId}`)
 }
