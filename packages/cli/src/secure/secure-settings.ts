@@ -1,7 +1,7 @@
 // The settings that make a broker ask for TLS and a name.
 import fs from 'node:fs'
 import os from 'node:os'
-import { type Config, NO_DYNAMIC_SETTINGS, resolveListener } from '@streambus/broker/config'
+import { type Config, NO_DYNAMIC_SETTINGS, resolveListener, superUsersOf } from '@streambus/broker/config'
 import { ADMIN, PASSWORD_MECHANISMS, type SecureFiles } from './make-files.ts'
 
 const REGISTRY = 'schema.registry.listener'
@@ -43,6 +43,17 @@ export function openListeners(config: Config): readonly string[] {
     const isAnybody = protocols[i] === 'SSL' && clientAuth !== 'required'
     return isAnybody ? [`${text} asks for no name: make it SASL_SSL, or set ssl.client.auth=required`] : []
   })
+}
+
+/** The principals of the generated logins that need ACLs, because the operator's own `super.users` omits them. */
+export function lackingSuperUsers({ values }: Config, files: SecureFiles): readonly string[] {
+  if (values['authorizer.class.name'] === '') return []
+  const hasUser = values['scram.users.file'] === files.users
+  const hasToken = values['admin.tokens.file'] === files.token && values['admin.acl.required']
+  const superUsers = superUsersOf(values['super.users'])
+  return [...(hasUser ? [`User:${ADMIN}`] : []), ...(hasToken ? ['Token:admin'] : [])].filter(
+    principal => !superUsers.has(principal)
+  )
 }
 
 /** A listener and a mechanism with which `admin` can log in; null: no listener takes a password over TLS. */

@@ -9,7 +9,14 @@ import { hostsWithoutCertificate } from './certificate-hosts.ts'
 import { clientHints } from './client-hints.ts'
 import { SECURE_DIRECTORY } from './directory.ts'
 import { ADMIN, filesIn, makeFiles, type SecureFiles } from './make-files.ts'
-import { hostsOf, openListeners, passwordLogin, secureSettings, toldHosts } from './secure-settings.ts'
+import {
+  hostsOf,
+  lackingSuperUsers,
+  openListeners,
+  passwordLogin,
+  secureSettings,
+  toldHosts
+} from './secure-settings.ts'
 
 /**
  * The files are in the first log directory: whoever keeps the data keeps them, too. Rejects with ConfigErrors, and with
@@ -32,6 +39,10 @@ export async function securedStart(given: RunOptions, io: Io): Promise<RunOption
     io.stderr.line('Still open to everybody: schema.registry.listener: set schema.registry.login.required=true')
   }
   for (const open of openListeners(config)) io.stderr.line(`Still open to everybody: ${open}`)
+  const lacking = lackingSuperUsers(result, files)
+  if (lacking.length > 0) {
+    io.stderr.line(`super.users lacks ${lacking.join(' and ')}, so only what ACLs allow works with that login`)
+  }
   if (!config.sources.has('ssl.keystore.location')) {
     for (const host of hostsWithoutCertificate(files.broker, toldHosts(config))) {
       const wayOut = `streambus secure init --dir ${files.directory} --renew --host ${host}`

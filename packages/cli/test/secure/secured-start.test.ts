@@ -126,3 +126,16 @@ test('only new setups get the strict defaults', async () => {
   expect(earlier.config.values).toMatchObject({ 'admin.acl.required': false, 'super.users': 'User:admin', ...registry })
   expect(earlier.said).toContain('Still open to everybody: schema.registry.listener')
 })
+
+test("the start names the principals of --secure that the operator's super.users leaves out", async () => {
+  const place = tempDir('super-users')
+  const authorizer = { 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' }
+  const said = async (given: Record<string, string>): Promise<string> =>
+    (await secured({ 'log.dirs': place.path, ...given })).said
+  expect(await said({ ...authorizer, 'super.users': 'User:ann' })).toContain('lacks User:admin and Token:admin,')
+  expect(await said({ ...authorizer, 'super.users': 'User:admin' })).toContain('lacks Token:admin,')
+  expect(await said({ ...authorizer, 'super.users': 'User:admin', 'admin.acl.required': 'false' })).toBe('')
+  expect(await said({ 'super.users': 'User:ann' })).toBe('')
+  expect(await said(authorizer)).toBe('')
+  place.remove()
+})
