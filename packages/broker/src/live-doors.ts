@@ -1,8 +1,9 @@
 // Opens the doors of listeners with TLS or SASL.
 import type { Disk } from '@streambus/base'
 import type { ListenerAddress, Protocol } from './config/listeners.ts'
+import { clientAuthWarnings } from './config/security-notes.ts'
 import type { Commands } from './controller/controller.ts'
-import { LiveCertificate, type LiveCertificateOptions } from './live-certificate.ts'
+import { dynamicLayers, LiveCertificate, type LiveCertificateOptions } from './live-certificate.ts'
 import type { Authenticate } from './live-sasl.ts'
 import type { Door } from './net/door.ts'
 import type { AuditEvents } from './observability/audit-events.ts'
@@ -26,7 +27,10 @@ export class LiveDoors {
 
   /** Rejects with a sentence for the operator. For listeners that need neither nothing is loaded. */
   async open(): Promise<void> {
-    const { config, controller } = this.#options
+    const { config, controller, log } = this.#options
+    for (const warning of clientAuthWarnings(config, dynamicLayers(config, controller.image))) {
+      log.named('security').warn(warning, { event: 'client_auth_ignored' })
+    }
     if (config.values['scram.users.file'] !== '') await (await import('./seed-users.ts')).seedUsers(this.#options)
     for (const { name } of this.#listeners(protocol => protocol.startsWith('SASL_'))) {
       const { liveSasl } = await import('./live-sasl.ts')

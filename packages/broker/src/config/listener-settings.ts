@@ -19,7 +19,7 @@ export interface ListenerConfig {
   readonly ofListeners: ReadonlyMap<string, { readonly text: string }>
 }
 
-type DynamicLayers = Readonly<Record<'broker' | 'clusterDefault', ReadonlyMap<string, string>>>
+export type DynamicLayers = Readonly<Record<'broker' | 'clusterDefault', ReadonlyMap<string, string>>>
 type HttpPorts = Readonly<Record<'adminListener' | 'schemaRegistryListener', { readonly isTls: boolean } | null>>
 
 /** The names of the HTTP ports in `listener.name.…`. */
