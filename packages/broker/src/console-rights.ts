@@ -74,6 +74,6 @@ function restrictedCatalogue(catalogue: Catalogue, access: HttpAccess): Catalogu
     versions: subject => (mayRead(subject) ? catalogue.versions(subject) : []),
     levelOf: subject => catalogue.levelOf(subject),
     referrers: version => catalogue.referrers(version).filter(({ subject }) => mayRead(subject)),
-    problems: (subject, versions) => catalogue.problems(subject, versions)
+    compare: (subject, versions) => catalogue.compare(subject, versions)
   }
 }

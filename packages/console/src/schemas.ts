@@ -20,7 +20,7 @@ export interface SchemaFacts {
   /** Which changes a new version may bring: Kafka people know the names. */
   levelOf(subject: string): string
   referrers(version: SchemaVersionFacts): readonly SchemaVersionFacts[]
-  problems(subject: string, versions: { readonly reader: number; readonly writer: number }): readonly string[]
+  compare(subject: string, versions: { readonly reader: number; readonly writer: number }): Promise<readonly string[]>
 }
 
 export interface SubjectRow {
@@ -67,11 +67,11 @@ export function subjectList(
 }
 
 /** Two versions: the newest and the one before, if none are asked for. Null: there is no such subject. */
-export function subjectPage(
+export async function subjectPage(
   facts: SchemaFacts | null,
   name: string,
   { old: oldWanted, fresh: freshWanted, hasTopic }: Chosen
-): SubjectPage | null {
+): Promise<SubjectPage | null> {
   const row = facts === null ? null : rowOf(facts, name)
   if (facts === null || row === null) return null
   const versions = facts.versions(name)
@@ -79,7 +79,12 @@ export function subjectPage(
   if (fresh === undefined) return null
   const before = versions.findLast(({ version }) => version < fresh.version) ?? null
   const old = versions.find(({ version }) => version === oldWanted && version !== fresh.version) ?? before
-  const between = (reader: number, writer: number): readonly string[] => facts.problems(name, { reader, writer })
+  const between = (reader: number, writer: number): Promise<readonly string[]> =>
+    facts.compare(name, { reader, writer })
+  const [backward, forward] =
+    old === null
+      ? [[], []]
+      : await Promise.all([between(fresh.version, old.version), between(old.version, fresh.version)])
   const topic = topicOf(name)
   return {
     ...row,
@@ -87,8 +92,8 @@ export function subjectPage(
     numbers: versions.map(({ version }) => version).toReversed(),
     old,
     fresh,
-    backward: old === null ? [] : between(fresh.version, old.version),
-    forward: old === null ? [] : between(old.version, fresh.version),
+    backward,
+    forward,
     usedBy: facts.referrers(fresh).map(({ subject, version }) => ({ subject, version }))
   }
 }

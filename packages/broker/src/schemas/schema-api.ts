@@ -9,7 +9,8 @@ import type {
   RegistryProbe,
   RegistryRequest,
   RegistryResponse,
-  SchemaCounts
+  SchemaCounts,
+  SchemaTask
 } from '@streambus/schema-registry'
 import type { AnywhereLog } from './anywhere-log.ts'
 
@@ -34,7 +35,10 @@ export interface SchemaApiOptions {
   readonly clusterId: () => string
   readonly version: string
   /** Answers the requests that may parse schemas off the event loop. */
-  readonly worker?: { handle(request: RegistryRequest): Promise<RegistryResponse> } | null
+  readonly worker?: {
+    handle(request: RegistryRequest): Promise<RegistryResponse>
+    run(task: SchemaTask): Promise<readonly string[]>
+  } | null
   /** Null while the registry can be asked; else why not. */
   readonly notReady: () => string | null
 }
@@ -95,7 +99,8 @@ export class SchemaApi {
 
   /** The same. */
   catalogue(): Promise<Catalogue | null> {
-    return this.#ifThere(registry => registry.catalogue())
+    const { worker } = this.#options
+    return this.#ifThere(registry => registry.catalogue(worker ? task => worker.run(task) : null))
   }
 
   async #ifThere<T>(look: (registry: Registry) => Promise<T>): Promise<T | null> {

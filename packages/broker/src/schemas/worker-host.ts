@@ -1,7 +1,7 @@
 // Passes registry requests to a worker thread, and serves that thread's reads and appends of `_schemas`.
 import { Worker } from 'node:worker_threads'
 import type { Clock } from '@streambus/base'
-import type { RegistryRequest, RegistryResponse } from '@streambus/schema-registry'
+import type { RegistryRequest, RegistryResponse, SchemaTask } from '@streambus/schema-registry'
 import { type LogPosition, SchemaLogError, WriterFenced } from '@streambus/schema-registry/log'
 import { refusal, type SchemaProbe } from './schema-api.ts'
 import type { SchemaTopic } from './topic-log.ts'
@@ -29,13 +29,23 @@ export class RegistryWorker {
   }
 
   handle({ query, ...request }: RegistryRequest): Promise<RegistryResponse> {
-    const worker = (this.#worker ??= this.#start())
     const id = ++this.#lastId
-    const message: ToWorker = { kind: 'request', id, request, query: query.toString(), position: this.#position() }
+    return this.#send({ kind: 'request', id, request, query: query.toString(), position: this.#position() })
+  }
+
+  /** A task carries its schemas, so it needs no access to `_schemas`. Rejects if the thread ends. */
+  async run(task: SchemaTask): Promise<readonly string[]> {
+    const { status, text } = await this.#send({ kind: 'task', id: ++this.#lastId, task, position: this.#position() })
+    if (status !== 200) throw new Error((JSON.parse(text) as { message: string }).message)
+    return JSON.parse(text) as string[]
+  }
+
+  #send(message: ToWorker): Promise<RegistryResponse> {
+    const worker = (this.#worker ??= this.#start())
     worker.postMessage(message)
     worker.ref()
     if (this.#pending.size === 0) this.#watch(true)
-    return new Promise(resolve => void this.#pending.set(id, resolve))
+    return new Promise(resolve => void this.#pending.set(message.id, resolve))
   }
 
   stop(): void {

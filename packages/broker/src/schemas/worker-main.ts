@@ -1,13 +1,14 @@
 // The thread that answers registry requests which parse or compare schemas. It has its own copy of the registry state.
 import { parentPort } from 'node:worker_threads'
 import { assert } from '@streambus/base'
-import { Registry, RegistryApi } from '@streambus/schema-registry'
+import { Registry, RegistryApi, SchemaTasks } from '@streambus/schema-registry'
 import { type LogPosition, type SchemaLog, SchemaLogError, WriterFenced } from '@streambus/schema-registry/log'
 import type { Failure, FromWorker, LogCall, ProbeEvent, ReadRecords, ToWorker } from './worker-protocol.ts'
 
 assert(parentPort !== null, 'this file runs as a worker thread')
 const port = parentPort
 const calls = new Map<number, PromiseWithResolvers<ReadRecords | null>>()
+const tasks = new SchemaTasks()
 let lastCallId = 0
 let position: LogPosition | Failure = { incarnation: '', endOffset: 0 }
 
@@ -74,6 +75,11 @@ port.on('message', (message: ToWorker) => {
   if (message.kind === 'request') {
     const request = { ...message.request, query: new URLSearchParams(message.query) }
     void api.handle(request).then(response => send({ kind: 'response', id, response }))
+    return
+  }
+  if (message.kind === 'task') {
+    const text = JSON.stringify(tasks.run(message.task))
+    send({ kind: 'response', id, response: { status: 200, contentType: 'application/json', text, route: 'task' } })
     return
   }
   if (message.failure === null) calls.get(id)?.resolve(message.read)

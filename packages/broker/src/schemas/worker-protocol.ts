@@ -1,5 +1,5 @@
 // Messages between the broker and the registry thread.
-import type { RegistryRequest, RegistryResponse } from '@streambus/schema-registry'
+import type { RegistryRequest, RegistryResponse, SchemaTask } from '@streambus/schema-registry'
 import type { LogPosition, NewRecord, StoredRecord } from '@streambus/schema-registry/log'
 import type { SchemaProbe } from './schema-api.ts'
 
@@ -28,6 +28,7 @@ export type ToWorker = { readonly id: number; readonly position: LogPosition | F
       readonly request: Omit<RegistryRequest, 'query'>
       readonly query: string
     }
+  | { readonly kind: 'task'; readonly task: SchemaTask }
   | { readonly kind: 'result'; readonly read: ReadRecords | null; readonly failure: Failure | null }
 )
 

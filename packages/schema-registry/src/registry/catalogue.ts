@@ -2,12 +2,20 @@
 import type { RegistryState, SchemaVersion } from '../state.ts'
 import type { ParsedSchemas } from './parsed-schemas.ts'
 import { rulesFor } from './settings.ts'
+import { comparisonProblems, type RunTask } from './tasks.ts'
+
+interface VersionPair {
+  readonly reader: number
+  readonly writer: number
+}
 
 export class Catalogue {
   readonly #schemas: ParsedSchemas
   readonly #state: RegistryState
+  readonly #run: RunTask | null
 
-  constructor(schemas: ParsedSchemas, state: RegistryState) {
+  constructor(schemas: ParsedSchemas, state: RegistryState, run: RunTask | null = null) {
+    this.#run = run
     this.#schemas = schemas
     this.#state = state
   }
@@ -31,19 +39,27 @@ export class Catalogue {
   }
 
   /** Why programs with one version cannot read what was written with the other, each reason with its place. */
-  problems(subject: string, { reader, writer }: { readonly reader: number; readonly writer: number }): string[] {
+  problems(subject: string, { reader, writer }: VersionPair): string[] {
     const [now, before] = [this.#state.version(subject, reader), this.#state.version(subject, writer)]
     if (now === undefined || before === undefined) return []
-    if (now.schemaType !== before.schemaType) return [`one is ${now.schemaType}, the other ${before.schemaType}`]
-    const [ofReader, ofWriter] = reader > writer ? ['new', 'old'] : ['old', 'new']
+    const rules = { isReaderNewer: reader > writer, policy: rulesFor(this.#state, subject).policy }
+    return comparisonProblems(() => [this.#schemas.of(now, this.#state), this.#schemas.of(before, this.#state)], rules)
+  }
+
+  /** The same as `problems`, in a worker thread if there is one. */
+  async compare(subject: string, pair: VersionPair): Promise<readonly string[]> {
+    const [now, before] = [this.#state.version(subject, pair.reader), this.#state.version(subject, pair.writer)]
+    if (this.#run === null || now === undefined || before === undefined) return this.problems(subject, pair)
     try {
-      const findings = this.#schemas
-        .of(now, this.#state)
-        .findings(this.#schemas.of(before, this.#state), rulesFor(this.#state, subject).policy)
-      return findings.map(({ path, describe }) => `${path}: ${describe(ofReader ?? '', ofWriter ?? '')}`)
+      return await this.#run({
+        kind: 'compare',
+        reader: this.#schemas.source(now, subject, this.#state),
+        writer: this.#schemas.source(before, subject, this.#state),
+        isReaderNewer: pair.reader > pair.writer,
+        policy: rulesFor(this.#state, subject).policy
+      })
     } catch (error) {
-      // Of schemas that another registry took.
-      return [(error as Error).message]
+      return [`the versions could not be compared: ${(error as Error).message}`]
     }
   }
 }

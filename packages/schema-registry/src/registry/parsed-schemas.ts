@@ -3,7 +3,7 @@ import type { SchemaReference } from '../log/records.ts'
 import { refused } from '../refused.ts'
 import { avroFormat } from '../schema/avro/format.ts'
 import { jsonFormat } from '../schema/json/format.ts'
-import { type ParsedSchema, type SchemaFormat, SchemaInvalid, type SchemaType } from '../schema/parsed-schema.ts'
+import { type ParsedSchema, type ReferencedTexts, type SchemaFormat, SchemaInvalid, type SchemaType } from '../schema/parsed-schema.ts'
 import { protobufFormat } from '../schema/protobuf/format.ts'
 import type { RegistryState, SchemaVersion } from '../state.ts'
 import { relativeTo } from '../subject-name.ts'
@@ -25,17 +25,25 @@ export interface SchemaText {
   readonly references: readonly SchemaReference[]
 }
 
+/** A schema with the texts of its references. */
+export interface SchemaSource {
+  readonly schemaType: SchemaType
+  readonly schema: string
+  readonly references: ReferencedTexts
+}
+
+const FORMATS: ReadonlyMap<SchemaType, SchemaFormat> = new Map(
+  [avroFormat, jsonFormat(), protobufFormat].map(format => [format.type, format])
+)
+
 export class ParsedSchemas {
-  readonly #formats: ReadonlyMap<SchemaType, SchemaFormat> = new Map(
-    [avroFormat, jsonFormat(), protobufFormat].map(format => [format.type, format])
-  )
   readonly #kept = new Map<SchemaVersion, ParsedSchema>()
   #keptChars = 0
 
   /** A registered one. Throws RegistryRefused for what another registry took and this one cannot read. */
   of(version: SchemaVersion, state: RegistryState): ParsedSchema {
     const known = this.#kept.get(version)
-    const schema = known ?? this.#parse(version, { subject: version.subject, state, isNew: false })
+    const schema = known ?? this.parse(version, version.subject, state)
     // Behind the others: the first one is the next to go.
     this.#kept.delete(version)
     this.#kept.set(version, schema)
@@ -50,7 +58,7 @@ export class ParsedSchemas {
 
   /** One from a request, under the lenient rules of stored schemas. Throws RegistryRefused. */
   parse(text: SchemaText, subject: string, state: RegistryState): ParsedSchema {
-    return this.#parse(text, { subject, state, isNew: false })
+    return parseSource(this.source(text, subject, state), false)
   }
 
   /** Applies the strict rules for new schemas. Throws RegistryRefused with what is wrong. */
@@ -59,7 +67,7 @@ export class ParsedSchemas {
     if (texts.reduce((sum, { length }) => sum + length, 0) > TOTAL_CHARS_MAX) {
       throw refused.tooLarge(`a schema and its references may have ${TOTAL_CHARS_MAX} characters together`)
     }
-    this.#parse(text, { subject, state, isNew: true })
+    parseSource(this.source(text, subject, state), true)
   }
 
   /** The texts that a schema refers to, also through others; inner ones first. */
@@ -86,14 +94,17 @@ export class ParsedSchemas {
     return texts
   }
 
-  #parse(
-    text: SchemaText,
-    { subject, state, isNew }: { readonly subject: string; readonly state: RegistryState; readonly isNew: boolean }
-  ): ParsedSchema {
-    const format = this.#formats.get(text.schemaType)
-    if (format === undefined) throw refused.invalidSchema(`schemaType ${text.schemaType} is not supported`)
-    return refusingInvalid(format.type, () => format.parse(text.schema, this.referenced(text, subject, state), isNew))
+  /** Throws RegistryRefused if a reference is missing. */
+  source(text: SchemaText, subject: string, state: RegistryState): SchemaSource {
+    return { schemaType: text.schemaType, schema: text.schema, references: this.referenced(text, subject, state) }
   }
+}
+
+/** Throws RegistryRefused. */
+export function parseSource({ schemaType, schema, references }: SchemaSource, isNew: boolean): ParsedSchema {
+  const format = FORMATS.get(schemaType)
+  if (format === undefined) throw refused.invalidSchema(`schemaType ${schemaType} is not supported`)
+  return refusingInvalid(format.type, () => format.parse(schema, references, isNew))
 }
 
 /** Turns SchemaInvalid into the response 42201. */

@@ -10,6 +10,7 @@ import { conflictOf, type IdConflict, maxIdRecords } from './ids.ts'
 import { ParsedSchemas } from './parsed-schemas.ts'
 import { RecordCheck } from './record-check.ts'
 import { RecordReader } from './record-reader.ts'
+import type { RunTask } from './tasks.ts'
 
 /** Told of a record that cannot be read: it is left out. */
 export type OnDamaged = (offset: number, error: Error) => void
@@ -86,8 +87,8 @@ export class Registry {
   }
 
   /** For people who look at schemas. */
-  async catalogue(): Promise<Catalogue> {
-    return new Catalogue(this.schemas, await this.state())
+  async catalogue(run: RunTask | null = null): Promise<Catalogue> {
+    return new Catalogue(this.schemas, await this.state(), run)
   }
 
   /**

@@ -1,0 +1,57 @@
+// Costly work on schemas as plain data, so that a thread without the registry state can run it.
+import { createHash } from 'node:crypto'
+import type { CompatibilityPolicy, ParsedSchema } from '../schema/parsed-schema.ts'
+import { parseSource, type SchemaSource } from './parsed-schemas.ts'
+
+/** Few, because each may have megabytes of text. */
+const KEPT_MAX = 8
+
+export interface ComparisonRules {
+  readonly isReaderNewer: boolean
+  readonly policy: CompatibilityPolicy
+}
+
+export interface ComparisonTask extends ComparisonRules {
+  readonly kind: 'compare'
+  readonly reader: SchemaSource
+  readonly writer: SchemaSource
+}
+
+export type SchemaTask = ComparisonTask
+
+/** Resolves with the problems that the task finds. Rejects if it could not be run. */
+export type RunTask = (task: SchemaTask) => Promise<readonly string[]>
+
+export class SchemaTasks {
+  readonly #kept = new Map<string, ParsedSchema>()
+
+  run(task: SchemaTask): readonly string[] {
+    return comparisonProblems(() => [this.#parsed(task.reader), this.#parsed(task.writer)], task)
+  }
+
+  #parsed(source: SchemaSource): ParsedSchema {
+    const text = JSON.stringify([source.schemaType, source.schema, ...source.references])
+    const key = createHash('sha256').update(text).digest('base64')
+    const schema = this.#kept.get(key) ?? parseSource(source, false)
+    this.#kept.delete(key)
+    this.#kept.set(key, schema)
+    const [oldest = ''] = this.#kept.keys()
+    if (this.#kept.size > KEPT_MAX) this.#kept.delete(oldest)
+    return schema
+  }
+}
+
+export function comparisonProblems(
+  parse: () => readonly [reader: ParsedSchema, writer: ParsedSchema],
+  { isReaderNewer, policy }: ComparisonRules
+): string[] {
+  const [ofReader, ofWriter] = isReaderNewer ? (['new', 'old'] as const) : (['old', 'new'] as const)
+  try {
+    const [reader, writer] = parse()
+    if (reader.type !== writer.type) return [`one is ${reader.type}, the other ${writer.type}`]
+    return reader.findings(writer, policy).map(({ path, describe }) => `${path}: ${describe(ofReader, ofWriter)}`)
+  } catch (error) {
+    // An imported schema may not parse.
+    return [(error as Error).message]
+  }
+}
