@@ -173,8 +173,8 @@ class SubjectRoutes {
       throw refused.versionNotFound(version)
     const compared = version === null ? state.versions(subject) : one === undefined ? [] : [one]
     const problems = this.#problems(call, () => {
-      const candidate = new Lookup(registry.schemas, state).candidate(request, subject, call.flag('normalize'))
       const registration = new Registration(registry.schemas, state)
+      const candidate = registration.candidate(request, subject, call.flag('normalize'))
       registration.validate(candidate, subject)
       return registration.problems(candidate.parsed, subject, compared, request)
     })

@@ -57,6 +57,14 @@ export class Lookup {
     return { parsed, request: { ...request, references, schema }, isNormalized: isOrdered }
   }
 
+  /** Past the size limit and certainly not registered, because no version of the subject has its references. */
+  isOversizedAndNew(request: SchemaRequest, subject: string): boolean {
+    if (!this.#schemas.isTooLarge(request, subject, this.#state)) return false
+    const keyOf = ({ references }: SchemaText): string => this.#exact(orderedReferences(references), subject)
+    const wanted = keyOf(request)
+    return !this.#state.versions(subject).some(version => keyOf(version) === wanted)
+  }
+
   /** The live version with exactly this text. Nothing is parsed, so it finds whatever another registry has accepted. */
   verbatim(
     request: SchemaRequest,
@@ -79,6 +87,7 @@ export class Lookup {
   find(request: SchemaRequest, subject: string, options: LookupOptions): SchemaVersion | null {
     const verbatim = this.verbatim(request, subject, options)
     if (verbatim !== null) return verbatim
+    if (this.isOversizedAndNew(request, subject)) return null
     const candidate = this.candidate(request, subject, options.isNormalized)
     const found = this.match(candidate, subject, options.withDeleted)
     if (found !== null) return found

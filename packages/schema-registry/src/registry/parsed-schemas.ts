@@ -3,7 +3,13 @@ import type { SchemaReference } from '../log/records.ts'
 import { refused } from '../refused.ts'
 import { avroFormat } from '../schema/avro/format.ts'
 import { jsonFormat } from '../schema/json/format.ts'
-import { type ParsedSchema, type ReferencedTexts, type SchemaFormat, SchemaInvalid, type SchemaType } from '../schema/parsed-schema.ts'
+import {
+  type ParsedSchema,
+  type ReferencedTexts,
+  type SchemaFormat,
+  SchemaInvalid,
+  type SchemaType
+} from '../schema/parsed-schema.ts'
 import { protobufFormat } from '../schema/protobuf/format.ts'
 import type { RegistryState, SchemaVersion } from '../state.ts'
 import { relativeTo } from '../subject-name.ts'
@@ -63,11 +69,16 @@ export class ParsedSchemas {
 
   /** Applies the strict rules for new schemas. Throws RegistryRefused with what is wrong. */
   validate(text: SchemaText, subject: string, state: RegistryState): void {
-    const texts = [text.schema, ...this.referenced(text, subject, state).values()]
-    if (texts.reduce((sum, { length }) => sum + length, 0) > TOTAL_CHARS_MAX) {
+    if (this.isTooLarge(text, subject, state)) {
       throw refused.tooLarge(`a schema and its references may have ${TOTAL_CHARS_MAX} characters together`)
     }
     parseSource(this.source(text, subject, state), true)
+  }
+
+  /** Parses nothing. */
+  isTooLarge(text: SchemaText, subject: string, state: RegistryState): boolean {
+    const texts = [text.schema, ...this.referenced(text, subject, state).values()]
+    return texts.reduce((sum, { length }) => sum + length, 0) > TOTAL_CHARS_MAX
   }
 
   /** The texts that a schema refers to, also through others; inner ones first. */

@@ -51,7 +51,7 @@ export class Registration {
     const request = isImport ? given : this.#complete(given, { subject, latest, next })
     const verbatim = this.#ifWanted(this.#lookup.verbatim(request, subject, options), request)
     if (verbatim !== null) return { records: [], answer: registered(verbatim) }
-    const candidate = this.#lookup.candidate(request, subject, options.isNormalized)
+    const candidate = this.candidate(request, subject, options.isNormalized)
     const known = this.#ifWanted(this.#lookup.match(candidate, subject, false), request)
     if (known !== null) return { records: [], answer: registered(known) }
     this.#validateNew(request, subject)
@@ -73,6 +73,12 @@ export class Registration {
       { kind: 'schema', subject, version, value } as const
     ]
     return { records, answer: { ...candidate.request, id, version, guid: guidOf(candidate.request), isNew, isChecked } }
+  }
+
+  /** Applies the size limit before it parses. Throws RegistryRefused. */
+  candidate(request: SchemaRequest, subject: string, isNormalized: boolean): Candidate {
+    if (this.#lookup.isOversizedAndNew(request, subject)) this.#validateNew(request, subject)
+    return this.#lookup.candidate(request, subject, isNormalized)
   }
 
   /** Throws RegistryRefused if registering this schema would fail validation. */
