@@ -73,6 +73,8 @@ export class LiveSchemas {
   readonly #log: Log
   readonly #own: SchemaTopic
   readonly #worker: RegistryWorker | null
+  /** A second thread, so that producers and registrations do not wait for each other. */
+  readonly #validator: RegistryWorker | null
   #server: AdminServer | null = null
 
   constructor(options: LiveSchemasOptions) {
@@ -84,6 +86,7 @@ export class LiveSchemas {
     const ask: AskSchemas = (...question) => this.#ask(...question)
     this.#own = this.#topic()
     this.#worker = options.hasSchemaThread === true ? new RegistryWorker(this.#own, probe, clock) : null
+    this.#validator = this.#worker === null ? null : new RegistryWorker(this.#own, probe, clock)
     const api = new SchemaApi({
       worker: this.#worker,
       topic: new AnywhereLog({ clock, own: this.#own, place, ask }),
@@ -99,6 +102,7 @@ export class LiveSchemas {
       check: () => api.recordCheck(),
       checkNow: () => api.recordCheckNow(),
       isLatest: () => place() === 'here',
+      worker: this.#validator,
       probe
     })
     this.route = new SchemaRoute({ clock, place, ask, handle: request => handleAsLeader(this.#own, api, request) })
@@ -162,12 +166,14 @@ export class LiveSchemas {
   async stop(graceMs: number): Promise<void> {
     await this.#server?.stop(graceMs)
     this.#worker?.stop()
+    this.#validator?.stop()
   }
 
   /** Closes port and connections before it returns. */
   disconnect(): void {
     this.#server?.disconnect()
     this.#worker?.stop()
+    this.#validator?.stop()
   }
 
   #warnOfOpenAddress(host: string): void {

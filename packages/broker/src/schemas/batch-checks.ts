@@ -1,5 +1,5 @@
 // Refuses batches whose records do not name a schema of their subject, or do not fit it.
-import type { Clock } from '@streambus/base'
+import { assert, type Clock } from '@streambus/base'
 import { Errors } from '@streambus/protocol'
 import {
   type BatchRecord,
@@ -10,12 +10,14 @@ import {
   readCrc,
   readRecords
 } from '@streambus/protocol/records'
-import type { RecordCheck } from '@streambus/schema-registry'
+import type { RecordCheck, SchemaTask } from '@streambus/schema-registry'
 import type { SchemaRules } from '../config/topic.ts'
-import { inTurns } from '../partition/in-turns.ts'
+import { turnKeeper } from '../partition/in-turns.ts'
 
 /** Larger ones are checked with everything else in between. */
 const AT_ONCE_BYTES_MAX = 64 * 1024
+/** A batch that takes longer is checked again in turns. */
+const AT_ONCE_MS_MAX = 20
 const UNPACKED_BYTES_MAX = 16 * 1024 * 1024
 /** Of a turn. */
 const TURN_MS = 5
@@ -30,6 +32,8 @@ export interface BatchChecksOptions {
   readonly isLatest: () => boolean
   /** Rejects when the registry cannot be used. */
   readonly check: () => Promise<RecordCheck>
+  /** Validates large and costly records. Null: the event loop does. */
+  readonly worker: { run(task: SchemaTask): Promise<readonly string[]> } | null
   readonly probe: BatchChecksProbe
 }
 
@@ -48,7 +52,15 @@ export class BatchChecks {
     const check = batch.length > AT_ONCE_BYTES_MAX ? null : this.#options.checkNow()
     if (check === null) return false
     const errors: RecordError[] = []
-    for (const _step of problems(check, { topic, rules, batch }, errors)) continue
+    const { clock } = this.#options
+    const untilMs = clock.monotonicMs() + AT_ONCE_MS_MAX
+    for (const { index, name, field } of fieldsOf({ topic, rules, batch })) {
+      if (clock.monotonicMs() >= untilMs) return false
+      const problem = this.#problemOrTask(check, field)
+      if (problem === null) continue
+      if (typeof problem !== 'string') return false
+      if (errors.push({ index, message: `${name}: ${problem}` }) === ERRORS_MAX) break
+    }
     if (errors.length > 0 && !this.#options.isLatest()) return false
     this.#decide(topic, errors)
     return true
@@ -59,8 +71,28 @@ export class BatchChecks {
     const check = await this.#options.check().catch((error: Error) => {
       throw new BatchRefused(Errors.KAFKA_STORAGE_ERROR, `its schemas cannot be read: ${error.message}`)
     })
-    await inTurns(this.#options.clock, problems(check, { topic, rules, batch }, errors), TURN_MS)
+    const pause = turnKeeper(this.#options.clock, TURN_MS)
+    for (const { index, name, field } of fieldsOf({ topic, rules, batch })) {
+      const next = pause()
+      if (next !== null) await next
+      const found = this.#problemOrTask(check, field)
+      const problem = found === null || typeof found === 'string' ? found : await this.#run(found)
+      if (problem !== null && errors.push({ index, message: `${name}: ${problem}` }) === ERRORS_MAX) break
+    }
     this.#decide(topic, errors)
+  }
+
+  #problemOrTask(check: RecordCheck, field: CheckedField): string | SchemaTask | null {
+    return this.#options.worker === null ? check.problemOf(field) : check.problemOrTask(field)
+  }
+
+  async #run(task: SchemaTask): Promise<string | null> {
+    const { worker } = this.#options
+    assert(worker !== null, 'only a broker with a worker thread gets tasks')
+    const [problem = null] = await worker.run(task).catch((error: Error) => {
+      throw new BatchRefused(Errors.KAFKA_STORAGE_ERROR, `its records could not be validated: ${error.message}`)
+    })
+    return problem
   }
 
   #decide(topic: string, errors: readonly RecordError[]): void {
@@ -79,27 +111,25 @@ interface CheckedBatch {
   readonly batch: Buffer
 }
 
-function* problems(check: RecordCheck, checked: CheckedBatch, errors: RecordError[]): Generator<void, void> {
-  for (const [index, record] of recordsOf(checked.batch).entries()) {
-    for (const field of ['key', 'value'] as const) {
-      const problem = fieldProblem(check, checked, { record, field })
-      if (problem !== null) errors.push({ index, message: `${field}: ${problem}` })
-    }
-    if (errors.length >= ERRORS_MAX) return
-    yield
-  }
+type CheckedField = Parameters<RecordCheck['problemOf']>[0]
+
+interface BatchField {
+  readonly index: number
+  readonly name: 'key' | 'value'
+  readonly field: CheckedField
 }
 
-function fieldProblem(
-  check: RecordCheck,
-  { topic, rules }: CheckedBatch,
-  { record, field }: { readonly record: BatchRecord; readonly field: 'key' | 'value' }
-): string | null {
-  const bytes = record[field]
-  // A record without a value deletes its key in a compacted topic.
-  if (rules[field] === 'none' || bytes === null) return null
-  const header = record.headers.find(({ key }) => key === `__${field}_schema_id`)?.value ?? null
-  return check.problemOf({ subject: `${topic}-${field}`, bytes, header, checksPayload: rules[field] === 'payload' })
+function* fieldsOf({ topic, rules, batch }: CheckedBatch): Generator<BatchField, void> {
+  for (const [index, record] of recordsOf(batch).entries()) {
+    for (const name of ['key', 'value'] as const) {
+      const bytes = record[name]
+      // A record without a value deletes its key in a compacted topic.
+      if (rules[name] === 'none' || bytes === null) continue
+      const header = record.headers.find(({ key }) => key === `__${name}_schema_id`)?.value ?? null
+      const field = { subject: `${topic}-${name}`, bytes, header, checksPayload: rules[name] === 'payload' }
+      yield { index, name, field }
+    }
+  }
 }
 
 /** None of a batch that the log will refuse anyway, with a better reason. */

@@ -1,8 +1,13 @@
 // What the broker passes to a worker thread instead of running it on the event loop.
+import type { Clock } from '@streambus/base'
+import { nodeClock } from '@streambus/base/node'
+import { Errors } from '@streambus/protocol'
+import { RecordBatchBuilder } from '@streambus/protocol/records'
 import type { NewRecord, StoredRecord } from '@streambus/schema-registry/log'
 import { ManualClock } from '@streambus/testkit'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import type { AnywhereLog } from '../../src/schemas/anywhere-log.ts'
+import { BatchChecks } from '../../src/schemas/batch-checks.ts'
 import { SchemaApi, type SchemaProbe } from '../../src/schemas/schema-api.ts'
 import type { SchemaTopic } from '../../src/schemas/topic-log.ts'
 import { RegistryWorker } from '../../src/schemas/worker-host.ts'
@@ -59,4 +64,62 @@ test('the console compares versions in the thread, and a lost thread does not ma
   const interrupted = catalogue?.compare('t-value', backward)
   worker.stop()
   expect(await interrupted).toEqual([expect.stringContaining('could not be compared')])
+})
+
+const RULES = { key: 'none', value: 'payload' } as const
+
+function batchOf(...values: readonly unknown[]): Buffer {
+  const builder = new RecordBatchBuilder()
+  for (const json of values) {
+    builder.append({ key: null, value: Buffer.from(`\0\0\0\0\x01${JSON.stringify(json)}`), headers: [], timestamp: 0 })
+  }
+  return builder.build()
+}
+
+async function checksOf(schema: object, clock: Clock): Promise<{ checks: BatchChecks; worker: RegistryWorker }> {
+  const { api, worker } = await start('JSON', schema)
+  await api.recordCheck()
+  const checks = new BatchChecks({
+    clock,
+    check: () => api.recordCheck(),
+    checkNow: () => api.recordCheckNow(),
+    isLatest: () => true,
+    worker,
+    probe: { batchChecked() {} }
+  })
+  return { checks, worker }
+}
+
+test.each<[string, object, unknown, unknown]>([
+  [
+    'many steps',
+    { items: { allOf: Array(18).fill({ minimum: 1 }) } },
+    Array(6000).fill(1),
+    [...Array(6000).fill(1), 0]
+  ],
+  ['a costly pattern', { pattern: '^(x{900}|a*)$' }, 'a'.repeat(5000), `${'a'.repeat(5000)}b`],
+  ['many bytes', { type: 'string' }, 'a'.repeat(70_000), ['a'.repeat(70_000)]]
+])('a record with %s is validated in the thread', async (_name, schema, valid, invalid) => {
+  const { checks, worker } = await checksOf(schema, nodeClock)
+  const run = vi.spyOn(worker, 'run')
+  expect(checks.checkNow('t', RULES, batchOf(valid))).toBe(false)
+  await checks.checkLater('t', RULES, batchOf(valid))
+  await expect(checks.checkLater('t', RULES, batchOf(valid, invalid))).rejects.toThrow(
+    /^1 of .*record 1: value: .*must/
+  )
+  expect(run).toHaveBeenCalledTimes(3)
+  run.mockRejectedValue(new Error('the thread has ended'))
+  await expect(checks.checkLater('t', RULES, batchOf(valid))).rejects.toMatchObject({
+    error: Errors.KAFKA_STORAGE_ERROR
+  })
+})
+
+test('a small batch that takes long is validated in turns', async () => {
+  const clock = new ManualClock()
+  const { checks } = await checksOf({ type: 'number' }, clock)
+  const batch = batchOf(...Array(100).fill(1))
+  expect(checks.checkNow('t', RULES, batch)).toBe(true)
+  let nowMs = 0
+  vi.spyOn(clock, 'monotonicMs').mockImplementation(() => nowMs++)
+  expect(checks.checkNow('t', RULES, batch)).toBe(false)
 })

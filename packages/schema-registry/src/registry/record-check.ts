@@ -1,14 +1,17 @@
 // Is what a record carries written with a schema of its subject, and can programs with that schema read it?
-import { PayloadProblem } from '../schema/payload-reader.ts'
+import { TooCostly } from '../schema/payload-reader.ts'
 import type { RegistryState, SchemaVersion } from '../state.ts'
 import { contextOf } from '../subject-name.ts'
 import type { ParsedSchemas } from './parsed-schemas.ts'
+import { type PayloadTask, payloadProblemOf } from './tasks.ts'
 
 /** In front of the bytes, or in a header: what follows is an id, or a GUID. */
 const MAGIC_ID = 0
 const MAGIC_GUID = 1
 const ID_BYTES = 5
 const GUID_BYTES = 17
+/** The largest payload that a brief check reads. */
+const BRIEF_BYTES_MAX = 64 * 1024
 
 export interface CheckedField {
   readonly subject: string
@@ -16,6 +19,11 @@ export interface CheckedField {
   /** Of the header in which newer serializers put the id; null when there is none. */
   readonly header: Uint8Array | null
   readonly checksPayload: boolean
+}
+
+interface Located {
+  readonly version: SchemaVersion
+  readonly payload: Uint8Array
 }
 
 export class RecordCheck {
@@ -28,7 +36,45 @@ export class RecordCheck {
   }
 
   /** Null when nothing is wrong. */
-  problemOf({ subject, bytes, header, checksPayload }: CheckedField): string | null {
+  problemOf(field: CheckedField): string | null {
+    const found = this.#locate(field)
+    if (found === null || typeof found === 'string') return found
+    try {
+      this.#schemas.of(found.version, this.#state).checkPayload(found.payload)
+      return null
+    } catch (error) {
+      return payloadProblemOf(error as Error, found.version.id)
+    }
+  }
+
+  /** The same, but a large or costly payload is returned as a task for a worker thread. */
+  problemOrTask(field: CheckedField): string | PayloadTask | null {
+    const found = this.#locate(field)
+    if (found === null || typeof found === 'string') return found
+    const { version, payload } = found
+    try {
+      if (payload.length <= BRIEF_BYTES_MAX && this.#passesBriefly(found)) return null
+      const source = this.#schemas.source(version, version.subject, this.#state)
+      // A view would take the whole batch to the thread.
+      return { kind: 'validate', id: version.id, source, payload: new Uint8Array(payload) }
+    } catch (error) {
+      return payloadProblemOf(error as Error, version.id)
+    }
+  }
+
+  /** False without a verdict. Throws for an invalid payload. */
+  #passesBriefly({ version, payload }: Located): boolean {
+    try {
+      this.#schemas.of(version, this.#state).checkPayload(payload, true)
+      return true
+    } catch (error) {
+      if (error instanceof TooCostly) return false
+      throw error
+    }
+  }
+
+  /** The payload to check, or the verdict if the id decides it. */
+  #locate({ subject, bytes, header, checksPayload }: CheckedField): Located | string | null {
     const id = this.#idIn(header ?? bytes, subject)
     if (typeof id === 'string') return id
     const sharing = this.#state.byId(contextOf(subject), id)
@@ -38,7 +84,7 @@ export class RecordCheck {
     }
     if (!checksPayload) return null
     const payloadAt = header !== null ? 0 : bytes[0] === MAGIC_ID ? ID_BYTES : GUID_BYTES
-    return this.#payloadProblem(version, bytes.subarray(payloadAt))
+    return { version, payload: bytes.subarray(payloadAt) }
   }
 
   /** A sentence when there is none. */
@@ -49,16 +95,5 @@ export class RecordCheck {
     const hex = Buffer.from(buffer, byteOffset + 1, GUID_BYTES - 1).toString('hex')
     const guid = hex.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
     return this.#state.idOfGuid(contextOf(subject), guid) ?? `there is no schema ${guid}`
-  }
-
-  #payloadProblem(version: SchemaVersion, payload: Uint8Array): string | null {
-    try {
-      this.#schemas.of(version, this.#state).checkPayload(payload)
-      return null
-    } catch (error) {
-      if (error instanceof PayloadProblem) return error.message
-      // Of a schema that another registry took.
-      return `schema ${version.id} cannot be used: ${(error as Error).message}`
-    }
   }
 }

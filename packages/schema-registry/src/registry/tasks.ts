@@ -1,6 +1,7 @@
 // Costly work on schemas as plain data, so that a thread without the registry state can run it.
 import { createHash } from 'node:crypto'
 import type { CompatibilityPolicy, ParsedSchema } from '../schema/parsed-schema.ts'
+import { PayloadProblem } from '../schema/payload-reader.ts'
 import { parseSource, type SchemaSource } from './parsed-schemas.ts'
 
 /** Few, because each may have megabytes of text. */
@@ -17,7 +18,14 @@ export interface ComparisonTask extends ComparisonRules {
   readonly writer: SchemaSource
 }
 
-export type SchemaTask = ComparisonTask
+export interface PayloadTask {
+  readonly kind: 'validate'
+  readonly id: number
+  readonly source: SchemaSource
+  readonly payload: Uint8Array
+}
+
+export type SchemaTask = ComparisonTask | PayloadTask
 
 /** Resolves with the problems that the task finds. Rejects if it could not be run. */
 export type RunTask = (task: SchemaTask) => Promise<readonly string[]>
@@ -26,7 +34,14 @@ export class SchemaTasks {
   readonly #kept = new Map<string, ParsedSchema>()
 
   run(task: SchemaTask): readonly string[] {
-    return comparisonProblems(() => [this.#parsed(task.reader), this.#parsed(task.writer)], task)
+    if (task.kind === 'compare')
+      return comparisonProblems(() => [this.#parsed(task.reader), this.#parsed(task.writer)], task)
+    try {
+      this.#parsed(task.source).checkPayload(task.payload)
+      return []
+    } catch (error) {
+      return [payloadProblemOf(error as Error, task.id)]
+    }
   }
 
   #parsed(source: SchemaSource): ParsedSchema {
@@ -39,6 +54,11 @@ export class SchemaTasks {
     if (this.#kept.size > KEPT_MAX) this.#kept.delete(oldest)
     return schema
   }
+}
+
+export function payloadProblemOf(error: Error, id: number): string {
+  // An imported schema may not parse.
+  return error instanceof PayloadProblem ? error.message : `schema ${id} cannot be used: ${error.message}`
 }
 
 export function comparisonProblems(

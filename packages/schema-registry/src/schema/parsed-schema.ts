@@ -20,8 +20,11 @@ export interface ParsedSchema {
   formatted(format: string): string
   /** Why this schema cannot read what was written with `writer`, a schema of the same type; empty when it can. */
   findings(writer: ParsedSchema, policy: CompatibilityPolicy): readonly Finding[]
-  /** Throws PayloadProblem for bytes, without the id in front of them, that no program with this schema can read. */
-  checkPayload(bytes: Uint8Array): void
+  /**
+   * Throws PayloadProblem for bytes, without the id in front of them, that no program with this schema can read.
+   * With `isBrief` it may throw TooCostly instead of blocking the event loop.
+   */
+  checkPayload(bytes: Uint8Array, isBrief?: boolean): void
   /** The same bytes as JSON, for people; absent where they cannot be shown so. Throws PayloadProblem. */
   jsonOf?(bytes: Uint8Array): string
 }

@@ -15,6 +15,11 @@ export class PayloadProblem extends Error {
   }
 }
 
+/** A brief check stopped without a verdict. */
+export class TooCostly extends Error {
+  override readonly name = 'TooCostly'
+}
+
 const TEXT = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
 /** Reads from the front. Its problems name the field at `path`. */

@@ -1,6 +1,7 @@
 // The JSON Schema keywords that apply subschemas to a value or to its parts.
 import { isArray, isObject, type Json, type JsonObject, member, numberOf } from '../json-text.ts'
 import { requires } from './assertions.ts'
+import { branchesOf } from './branches.ts'
 import {
   below,
   type Check,
@@ -23,8 +24,9 @@ export const APPLICATORS: Readonly<Record<string, Keyword>> = {
     return (value, run, covered) => firstFailure(parts, part => part(value, run, covered))
   },
   anyOf(argument, site) {
-    const parts = checksOf(argument, site)
+    const branches = branchesOf(argument, site)
     return (value, run, covered) => {
+      const parts = branches(value, run)
       const passes = (part: Check): boolean => attempt(part, value, run, covered) !== 'invalid'
       // Every passing branch covers properties, so none may be skipped when those are collected.
       const isValid = covered === null ? parts.some(passes) : parts.filter(passes).length > 0
@@ -32,9 +34,9 @@ export const APPLICATORS: Readonly<Record<string, Keyword>> = {
     }
   },
   oneOf(argument, site) {
-    const parts = checksOf(argument, site)
+    const branches = branchesOf(argument, site)
     return (value, run, covered) => {
-      const verdicts = parts.map(part => attempt(part, value, run, covered))
+      const verdicts = branches(value, run).map(part => attempt(part, value, run, covered))
       const { length } = verdicts.filter(verdict => verdict === 'valid')
       return length === 1 || (length === 0 && verdicts.includes('uncertain'))
         ? null

@@ -82,7 +82,7 @@ function among(values: readonly Json[], reason: string): Check {
 }
 
 /** The same for equal values: `1.0` is 1, and the order of properties does not count. */
-function keyOf(value: Json, run: Evaluation | null): string {
+export function keyOf(value: Json, run: Evaluation | null): string {
   run?.spend(typeof value === 'string' ? 1 + value.length / CHARS_PER_STEP : 1)
   if (isArray(value)) return `[${value.map(item => keyOf(item, run)).join()}]`
   if (isObject(value)) {

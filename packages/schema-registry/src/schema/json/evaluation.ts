@@ -1,7 +1,7 @@
 // One validation of one JSON value: its work limit, its dynamic scope, and the types that keywords share.
 import type { RE2JS } from 're2js'
 import type { Json, JsonObject } from '../json-text.ts'
-import { PayloadProblem } from '../payload-reader.ts'
+import { PayloadProblem, TooCostly } from '../payload-reader.ts'
 import type { Patterns } from './pattern.ts'
 import type { Place, References } from './references.ts'
 
@@ -11,6 +11,9 @@ const STEPS_PER_BYTE = 20
 const DEPTH_MAX = 1_000
 /** Characters times RE2 instructions that count as one step. */
 const MATCH_COST = 256
+/** A brief evaluation runs on the event loop, so it stops early and charges a match for RE2's slowest case. */
+const BRIEF_STEPS_MAX = 50_000
+const BRIEF_MATCH_COST = 8
 
 export interface Failure {
   /** Innermost first. */
@@ -44,14 +47,17 @@ export class Evaluation {
   /** Assumed matches of patterns that cannot be run. A pass that adds one is uncertain; a failure never is. */
   guesses = 0
   readonly #stepsMax: number
+  readonly #isBrief: boolean
   #steps = 0
 
-  constructor(valueBytes: number) {
+  constructor(valueBytes: number, isBrief: boolean) {
+    this.#isBrief = isBrief
     this.#stepsMax = STEPS_BASE + STEPS_PER_BYTE * valueBytes
   }
 
   spend(steps: number): void {
     this.#steps += steps
+    if (this.#isBrief && this.#steps > BRIEF_STEPS_MAX) throw new TooCostly()
     if (this.#steps > this.#stepsMax) throw new PayloadProblem([], `validation needs more than ${this.#stepsMax} steps`)
   }
 
@@ -63,7 +69,7 @@ export class Evaluation {
 
   matches(pattern: RE2JS | null, text: string): boolean {
     if (pattern === null) this.guesses++
-    this.spend(1 + ((pattern?.programSize() ?? 0) * text.length) / MATCH_COST)
+    this.spend(1 + ((pattern?.programSize() ?? 0) * text.length) / (this.#isBrief ? BRIEF_MATCH_COST : MATCH_COST))
     return pattern === null || pattern.matcher(text).find()
   }
 }

@@ -79,8 +79,8 @@ export class ParsedJsonSchema implements ParsedSchema {
     return writer instanceof ParsedJsonSchema ? compareJsonSchemas(writer.root, this.root, policy) : []
   }
 
-  checkPayload(bytes: Uint8Array): void {
-    const failure = this.#validator.failureOf(payloadOf(bytes), bytes.length)
+  checkPayload(bytes: Uint8Array, isBrief = false): void {
+    const failure = this.#validator.failureOf(payloadOf(bytes), bytes.length, isBrief)
     if (failure !== null) throw new PayloadProblem(failure.path, failure.reason)
   }
 }

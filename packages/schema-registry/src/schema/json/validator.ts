@@ -27,10 +27,10 @@ export class Validator {
     this.#references = references
   }
 
-  /** Null for a valid value; else the path is outermost first. Throws PayloadProblem past the work limit. */
-  failureOf(value: Json, valueBytes: number): Failure | null {
+  /** Null for a valid value; else the path is outermost first. Throws PayloadProblem or TooCostly past a limit. */
+  failureOf(value: Json, valueBytes: number, isBrief = false): Failure | null {
     const check = this.#checkAt(this.#references.root)
-    const failure = check(value, new Evaluation(valueBytes), null)
+    const failure = check(value, new Evaluation(valueBytes, isBrief), null)
     return failure === null ? null : { ...failure, path: failure.path.toReversed() }
   }
 

@@ -92,3 +92,21 @@ test('a wide schema validates, and exponential work ends at the limit', () => {
   const definitions = Object.fromEntries(Array.from({ length: 41 }, (_, n) => [n, n === 40 ? {} : twice(n)]))
   expect(problemOf({ definitions, $ref: '#/definitions/0' }, '1')).toMatch(/^validation needs more than/)
 })
+
+test.each(['oneOf', 'anyOf'])('a wide %s of constants does not reach the step limit', keyword => {
+  const branches = Array.from({ length: 1000 }, (_, n) => (n % 2 === 0 ? { const: n, title: `${n}` } : { enum: [n] }))
+  const schema = { items: { [keyword]: branches } }
+  expect(problemOf(schema, JSON.stringify(Array(300).fill(999)))).toBeNull()
+  expect(problemOf(schema, '[2.0,1000]')).toMatch(/^1: must match/)
+})
+
+test.each<[object, string, string]>([
+  [{ oneOf: [{ const: 1 }, { enum: [1, 2] }] }, '2', '1'],
+  [{ oneOf: [{ const: 1 }, { const: 'a' }, { type: 'number' }] }, '"a"', '1'],
+  [{ anyOf: [{ const: 1, type: 'string' }, { enum: [2, [3]] }] }, '[3]', '1'],
+  [{ anyOf: [{ const: 1, $ref: '#/definitions/a' }], definitions: { a: { type: 'string' } } }, '"a"', '1'],
+  [{ $schema: 'http://json-schema.org/draft-04/schema#', anyOf: [{ const: 1, type: 'number' }] }, '2', '"a"']
+])('the union %j accepts %s and rejects %s', (schema, valid, invalid) => {
+  expect(problemOf(schema, valid)).toBeNull()
+  expect(problemOf(schema, invalid)).not.toBeNull()
+})
