@@ -7,7 +7,7 @@ import { refusal, type SchemaProbe } from './schema-api.ts'
 import type { SchemaTopic } from './topic-log.ts'
 import type { Failure, FromWorker, LogCall, ReadRecords, ToWorker } from './worker-protocol.ts'
 
-/** A thread that stays silent this long with requests pending is replaced, so no schema can block the registry. */
+/** A thread that makes no progress for this long with requests pending is replaced, so no schema can block it. */
 const SILENCE_MS_MAX = 30_000
 
 type Topic = Pick<SchemaTopic, 'incarnation' | 'endOffset' | 'page' | 'settle' | 'append'>
@@ -97,8 +97,14 @@ export class RegistryWorker {
     }
     const reply = (read: ReadRecords | null, failure: Failure | null): void =>
       worker.postMessage({ kind: 'result', id, read, failure, position: this.#position() } satisfies ToWorker)
-    this.#serve(message.call).then(
-      read => reply(read, null),
+    const { call } = message
+    this.#serve(call).then(
+      read => {
+        // A new thread reads the log from the start, so replacing a slow reader would never end.
+        const hasAdvanced = call.method === 'read' && read !== null && read.nextOffset > call.fromOffset
+        if (hasAdvanced && this.#worker === worker) this.#watch(this.#pending.size > 0)
+        reply(read, null)
+      },
       (error: Error) => reply(null, failureOf(error))
     )
   }

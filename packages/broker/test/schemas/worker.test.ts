@@ -1,6 +1,8 @@
 import { nodeClock } from '@streambus/base/node'
 import { SchemaLogError, type StoredRecord, WriterFenced } from '@streambus/schema-registry/log'
+import { ManualClock } from '@streambus/testkit'
 import { expect, onTestFinished, test } from 'vitest'
+import type { SchemaProbe } from '../../src/schemas/schema-api.ts'
 import { RegistryWorker } from '../../src/schemas/worker-host.ts'
 
 test('the registry thread writes through the broker, decides again when fenced, and reports to the probe', async () => {
@@ -56,4 +58,22 @@ test('the registry thread writes through the broker, decides again when fenced, 
   worker.stop()
   expect(await pending).toMatchObject({ error_code: 503 })
   expect(events).toEqual(['registered', 'registered'])
+})
+
+test.each([
+  ['keeps a thread whose reads advance', 1, 200],
+  ['replaces a thread whose reads do not advance', 0, 503]
+])('the watchdog %s', async (_name, step, status) => {
+  const clock = new ManualClock()
+  const position = { incarnation: 'a', endOffset: 5 }
+  const page = (from: number): typeof position & { nextOffset: number; records: [] } => {
+    clock.advance(20_000)
+    return { ...position, nextOffset: from + step, records: [] }
+  }
+  const probe = { bug() {} } as unknown as SchemaProbe
+  const worker = new RegistryWorker({ ...position, page, async settle() {}, async append() {} }, probe, clock)
+  onTestFinished(() => worker.stop())
+  const request = { method: 'GET', path: '/subjects', query: new URLSearchParams(), accept: undefined, body: '' }
+  expect((await worker.handle(request)).status).toBe(status)
+  expect(clock.timerCount).toBe(0)
 })
