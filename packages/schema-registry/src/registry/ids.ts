@@ -1,5 +1,5 @@
 // One id per schema: keeps the highest id through hard deletes, and detects stored records that contradict each other.
-import type { RegistryRecord } from '../log/records.ts'
+import type { RegistryRecord, StoredSchema } from '../log/records.ts'
 import type { RegistryState } from '../state.ts'
 import { contextOf } from '../subject-name.ts'
 import { modeInScope } from './settings.ts'
@@ -19,9 +19,10 @@ export function conflictOf(state: RegistryState, record: RegistryRecord, offset:
   const { subject, version, value } = record
   const place = { offset, id: value.id, subject, version }
   const [owner] = state.byId(contextOf(subject), value.id)
-  if (owner !== undefined && owner.schema !== value.schema) {
+  const reuse = owner === undefined ? null : reuseOf(owner, value)
+  if (owner !== undefined && reuse !== null) {
     const first = `version ${owner.version} of ${owner.subject}`
-    const message = `schema id ${value.id} belongs to ${first}; version ${version} of ${subject} reuses it and is ignored`
+    const message = `schema id ${value.id} belongs to ${first}; version ${version} of ${subject} reuses it ${reuse}`
     return { ...place, message }
   }
   const replaced = state.version(subject, version)
@@ -30,6 +31,18 @@ export function conflictOf(state: RegistryState, record: RegistryRecord, offset:
     ...place,
     message: `version ${version} of ${subject} had schema id ${replaced.id}; id ${value.id} replaces it`
   }
+}
+
+/** Null for the same schema. A version with the same text stays in the state, because clients may depend on it. */
+function reuseOf(owner: StoredSchema, other: StoredSchema): string | null {
+  if (owner.schema !== other.schema) return 'and is ignored'
+  if (owner.schemaType !== other.schemaType) return `as ${other.schemaType} instead of ${owner.schemaType}`
+  const keyOf = ({ references }: StoredSchema): string =>
+    references
+      .map(({ name, subject, version }) => JSON.stringify([name, subject, version]))
+      .sort()
+      .join()
+  return keyOf(owner) === keyOf(other) ? null : 'with other references'
 }
 
 /** The records to write with `records` so that compaction cannot erase the highest id of a context. */

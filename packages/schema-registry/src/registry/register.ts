@@ -148,12 +148,14 @@ export class Registration {
   #idFor(request: SchemaRequest, subject: string): { readonly id: number; readonly isNew: boolean } {
     const context = contextOf(subject)
     const known = this.#state.idOfGuid(context, guidOf(request))
-    if (request.id < 0 && known !== undefined) return { id: known, isNew: false }
+    // The GUID does not cover the type, and one text can be both Avro and JSON Schema.
+    const isKnown = known !== undefined && this.#state.byId(context, known)[0]?.schemaType === request.schemaType
+    if (request.id < 0 && isKnown) return { id: known, isNew: false }
     const nextId = this.#state.maxId(context) + 1
     if ((request.id < 0 ? nextId : request.id) > ID_MAX) throw refused.notPermitted(`a schema id is at most ${ID_MAX}`)
     if (request.id < 0) return { id: nextId, isNew: true }
     const [other] = this.#state.byId(context, request.id)
-    if (other !== undefined && other.guid !== guidOf(request)) {
+    if (other !== undefined && (other.guid !== guidOf(request) || other.schemaType !== request.schemaType)) {
       throw refused.notPermitted(
         `id ${request.id} belongs to another schema, version ${other.version} of '${other.subject}'`
       )

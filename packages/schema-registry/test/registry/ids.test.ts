@@ -41,3 +41,27 @@ test('stored records that share an id or a version are reported', async () => {
     'version 1 of a had schema id 1; id 2 replaces it'
   ])
 })
+
+test.each<[string, object]>([
+  ['type', { schemaType: 'JSON' }],
+  ['references', { references: [{ name: 'x', subject: 'x', version: 1 }] }]
+])('stored records with one id and text that differ in %s are reported and kept', async (_what, difference) => {
+  const client = new TestClient()
+  const value = { id: 1, schema: '{}', references: [], metadata: null, ruleSet: null, isDeleted: false }
+  const stored = (subject: string, more: object): ReturnType<typeof encodeRecord> =>
+    encodeRecord({ kind: 'schema', subject, version: 1, value: { ...value, schemaType: 'AVRO', ...more } })
+  await client.log.append([stored('a', {}), stored('b', {}), stored('c', difference)])
+  expect((await client.get('/subjects')).body).toEqual(['a', 'b', 'c'])
+  expect(client.conflicts).toEqual([expect.stringMatching(/^schema id 1 belongs to version 1 of a; version 1 of c/)])
+})
+
+test('one text has different ids as Avro and as JSON Schema', async () => {
+  const client = new TestClient()
+  const text = '{"type":"string","note":1}'
+  const json = { schemaType: 'JSON' }
+  const idOf = async (subject: string, more = {}): Promise<unknown> =>
+    (await client.register(subject, text, more)).body['id']
+  expect([await idOf('a'), await idOf('b', json), await idOf('a'), await idOf('c', json)]).toEqual([1, 2, 1, 2])
+  await client.send('PUT', '/mode/d', { mode: 'IMPORT' })
+  expect((await client.register('d', text, { ...json, id: 1, version: 1 })).status).toBe(422)
+})
