@@ -163,6 +163,27 @@ describe('Protobuf', () => {
     expect(() => proto(body, {}, '').encode('{}')).toThrow('M needs the field a_b')
   })
 
+  test.each([
+    ['google.protobuf.Int32Value', '0a0408051001', 'field 2 of google.protobuf.Int32Value'],
+    ['repeated google.protobuf.Int32Value', '0a0408051001', 'field 2 of google.protobuf.Int32Value'],
+    ['google.protobuf.Struct', '0a021001', 'field 2 of google.protobuf.Struct'],
+    ['google.protobuf.Struct', '0a0b0a090a0162120420013801', 'field 7 of google.protobuf.Value'],
+    ['google.protobuf.Struct', '0a070a050a01621200', 'Value without a kind'],
+    ['google.protobuf.Struct', '0a050a030a0162', 'Value without a kind'],
+    ['map<string, int32>', '0a070a016210051801', 'field 3 of an entry of the map a'],
+    ['map<string, google.protobuf.BoolValue>', '0a070a016212021001', 'field 2 of google.protobuf.BoolValue'],
+    ['google.protobuf.Any', '0a0b0a03742f4d120412021001', 'field 2 of google.protobuf.BoolValue'],
+    ['google.protobuf.Struct', '0a090a070a016212020800', null],
+    ['google.protobuf.Value', '0a00', null]
+  ])('%s from %s warns of %s', (type, hex, warning) => {
+    const warnings: string[] = []
+    const options = { hasLogicalTypes: true, warn: (text: string) => void warnings.push(text) }
+    proto(`message M { ${type} a = 1; google.protobuf.BoolValue b = 2; }`, options).decode(
+      Buffer.from(`00${hex}`, 'hex')
+    )
+    expect(warnings).toEqual(warning === null ? [] : [expect.stringContaining(warning)])
+  })
+
   test('editions', () => {
     const codec = proto(
       'message M { int32 a = 1; M m = 2 [features.message_encoding = DELIMITED]; }',

@@ -11,6 +11,7 @@ import { isReflectList, isReflectMap, isReflectMessage, type ReflectMessage, ref
 import { type Any, FieldDescriptorProto_Type as Type } from '@bufbuild/protobuf/wkt'
 import { floatText, shortestFloat } from '../schema/float-text.ts'
 import type { CodecOptions } from './codec.ts'
+import { unknownFieldsWarning, warnOfLosses } from './protobuf-losses.ts'
 import { namesOf } from './protobuf-registry.ts'
 
 export const ANY = 'google.protobuf.Any'
@@ -20,6 +21,8 @@ export const AS_STRING = /^google\.protobuf\.(Timestamp|Duration|FieldMask)$/
 export class MessagePrinter {
   readonly #registry: FileRegistry
   readonly #options: CodecOptions
+  /** Of the current record. */
+  readonly #warned = new Set<string>()
 
   constructor(registry: FileRegistry, options: CodecOptions) {
     this.#registry = registry
@@ -27,7 +30,20 @@ export class MessagePrinter {
   }
 
   print(type: DescMessage, bytes: Uint8Array): string {
-    return this.#message(reflect(type, fromBinary(type, bytes)))
+    this.#warned.clear()
+    return this.#message(this.#decode(type, bytes))
+  }
+
+  #decode(type: DescMessage, bytes: Uint8Array): ReflectMessage {
+    const message = reflect(type, fromBinary(type, bytes))
+    warnOfLosses(type, bytes, text => this.#warn(text))
+    return message
+  }
+
+  #warn(text: string): void {
+    if (this.#warned.has(text)) return
+    this.#warned.add(text)
+    this.#options.warn?.(text)
   }
 
   #message(message: ReflectMessage): string {
@@ -45,13 +61,13 @@ export class MessagePrinter {
   #members(message: ReflectMessage): string[] {
     const { typeName } = message.desc
     const unknown = new Set(message.getUnknown()?.map(({ no }) => no))
-    if (unknown.size > 0)
-      this.#options.warn?.(`the schema cannot show field ${[...unknown].join(', ')} of ${typeName}, which is left out`)
+    // These include the values that a closed enum does not list.
+    if (unknown.size > 0) this.#warn(unknownFieldsWarning(unknown, typeName))
     if (typeName === ANY && this.#options.hasLogicalTypes === true) {
       const { typeUrl, value } = message.message as Any
       const type = packedType(this.#registry, typeUrl)
       if (type !== undefined && type.typeName !== ANY) {
-        return [`"@type":${JSON.stringify(typeUrl)}`, ...this.#members(reflect(type, fromBinary(type, value)))]
+        return [`"@type":${JSON.stringify(typeUrl)}`, ...this.#members(this.#decode(type, value))]
       }
     }
     const keys = keysOf(message.desc)
