@@ -18,7 +18,11 @@ const CATEGORIES: ReadonlyMap<string, string> = new Map([
   ['Symbol', 'S'],
   ['Separator', 'Z']
 ])
-const TOKEN = /\\[pP]\{[\w=]+\}|\\u\{\w+\}|\\u[dD][89abAB]\w\w\\u\w{4}|\\u\w{4}|\\c[A-Za-z]|\\[^]|[[\]]/g
+/** In ECMA-262 `.` matches no line terminator; RE2 excludes `\n` only. */
+const DOT = String.raw`[^\n\r\x{2028}\x{2029}]`
+/** The `s` flag, Java's quoting and POSIX classes change what a dot means, so RE2 interprets it in such a pattern. */
+const OTHER_DOT = /\(\?[a-z]*s[a-z]*[-:)]|\\Q|\[:[a-z]+:\]/
+const TOKEN = /\\[pP]\{[\w=]+\}|\\u\{\w+\}|\\u[dD][89abAB]\w\w\\u\w{4}|\\u\w{4}|\\c[A-Za-z]|\\[^]|[[\].]/g
 const ATOM = /\\[pPu]\{[\w=]+\}|\\[^]|\[(?:\\[^]|[^\\\]])*\]?|\{(\d+)(?:,(\d*))?\}|[^]/g
 /** Compile time grows faster than the length. */
 const PATTERN_CHARS_MAX = 10_000
@@ -81,7 +85,9 @@ export function compilePattern(pattern: string): RE2JS | null {
 
 function inRe2Syntax(pattern: string): string {
   let isInClass = false
+  const dot = OTHER_DOT.test(pattern) ? '.' : DOT
   return pattern.replace(TOKEN, token => {
+    if (token === '.') return isInClass ? token : dot
     if (token.length === 1) isInClass = token === '['
     const [, letter = ''] = token
     if (letter === 's') return isInClass ? SPACE : `[${SPACE}]`
