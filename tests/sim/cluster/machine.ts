@@ -149,7 +149,11 @@ export class Machine {
     this.#say('is told to stop')
     this.isServing = false
     broker.stop().then(
-      () => void this.#options.timeline.after(0, () => this.#life === life && this.end('kill')),
+      () => {
+        // A response can reach its client between the closing of the logs and the exit.
+        this.exitedMs = this.#options.timeline.nowMs
+        this.#options.timeline.after(0, () => this.#life === life && this.end('kill'))
+      },
       (error: Error) => this.#options.onAlarm(`${nameOf(this.id)} does not stop: ${error.message}`)
     )
   }
