@@ -196,8 +196,8 @@ export class Membership {
   /** Before a clean stop: others lead its partitions, and the metadata, when this resolves. */
   async handOver(): Promise<void> {
     const { nodeId, store, quorum } = this.#options
-    const { isFenced = true } = store.image.brokers.get(nodeId) ?? {}
-    await this.cluster.changeBroker({ nodeId, isFenced, isStopping: true })
+    const { isFenced = true, epoch: brokerEpoch = -1 } = store.image.brokers.get(nodeId) ?? {}
+    await this.cluster.changeBroker({ nodeId, isFenced, isStopping: true, brokerEpoch })
     await quorum.handOver()
   }
 
@@ -443,7 +443,12 @@ export class Membership {
   async #sayReady(): Promise<void> {
     const { nodeId, store } = this.#options
     while (!this.#isStopped && store.image.brokers.get(nodeId)?.isFenced === true) {
-      const state = { nodeId, isFenced: false, isStopping: false }
+      const state = {
+        nodeId,
+        isFenced: false,
+        isStopping: false,
+        brokerEpoch: store.image.brokers.get(nodeId)?.epoch ?? -1
+      }
       await this.cluster.changeBroker(state).catch(() => this.#pause(RETRY_MS))
     }
   }

@@ -104,13 +104,17 @@ export class ClusterCommands {
     )
   }
 
-  /** Nothing when the broker is in this state already, or not known. */
-  changeBroker(change: BrokerState & { readonly nodeId: number }): Promise<void> {
+  /**
+   * Nothing when the broker is in this state already, or not known. `brokerEpoch`: the registration that the request is
+   * for, so that a delayed request of an earlier process is ignored. Default: the current one.
+   */
+  changeBroker(change: BrokerState & { readonly nodeId: number; readonly brokerEpoch?: number }): Promise<void> {
     const { image, rules } = this.#options
     return this.#run('change_broker', () => {
       const broker = image.brokers.get(change.nodeId)
       const isSame = broker?.isFenced === change.isFenced && broker.isStopping === change.isStopping
-      const records = broker === undefined || isSame ? [] : changeBroker(image, change, rules)
+      const isStale = (change.brokerEpoch ?? broker?.epoch) !== broker?.epoch
+      const records = broker === undefined || isSame || isStale ? [] : changeBroker(image, change, rules)
       return { records, answer: () => undefined }
     })
   }

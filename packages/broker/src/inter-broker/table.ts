@@ -234,7 +234,7 @@ export const RPCS = {
     IDEMPOTENT
   ),
   unregister: rpc('unregister', [number], refusal),
-  changeBroker: rpc('changeBroker', [struct(brokerState)], ignored, IDEMPOTENT),
+  changeBroker: rpc('changeBroker', [struct({ ...brokerState, brokerEpoch: optional(number) })], ignored, IDEMPOTENT),
   noteRoom: rpc('noteRoom', [struct({ nodeId: number, isFull: boolean })], ignored, IDEMPOTENT),
   alterInSync: rpc('alterInSync', [array(isrProposal)], strings),
   electLeaders: rpc('electLeaders', [array(struct(partitionName)), boolean], strings),

@@ -154,3 +154,13 @@ describe('a broker whose disk is full', () => {
     ])
   })
 })
+
+test('a delayed shutdown request of an earlier process does not apply to the broker that has restarted', async () => {
+  const { cluster, store } = await openController({ brokerIds: [1, 2] })
+  const stopping = { nodeId: 2, isFenced: false, isStopping: true, brokerEpoch: store.image.brokers.get(2)!.epoch }
+  await cluster.register({ nodeId: 2, host: 'h2', port: 9092, rack: null, isClean: true, clusterId: 'cluster' })
+  await cluster.changeBroker(stopping)
+  expect(store.image.brokers.get(2)).toMatchObject({ isFenced: true, isStopping: false })
+  await cluster.changeBroker({ ...stopping, brokerEpoch: store.image.brokers.get(2)!.epoch })
+  expect(store.image.brokers.get(2)).toMatchObject({ isFenced: false, isStopping: true })
+})
