@@ -34,7 +34,7 @@ export class LiveCertificate {
   readonly #tls: ListenerTls
   readonly #probe: TlsProbe
   #state: TlsState
-  /** Of the last attempt, so that it is logged once. */
+  /** The error of the last attempt, so that it is logged once. */
   #problem: string | null = null
   #timer: Timer | null = null
   #hasSeenMetadata = false

@@ -67,7 +67,7 @@ export interface MetadataQuorumOptions {
   readonly network?: MemberNetwork | null
   /** A new broker waits to become a member of a cluster that exists. Default: it begins one. */
   readonly isJoining?: boolean
-  /** Of the cluster, now. Default: 0. */
+  /** The current protocol version of the cluster. Default: 0. */
   readonly protocolVersion?: () => number
   /** Ids of log directories of members that are lost for good [cluster.voters.lost]. */
   readonly lostVoters?: ReadonlySet<string>

@@ -5,7 +5,7 @@ export { readTopicId, topicIdFile, writeTopicId } from '@streambus/storage-log'
 
 const DELETED_SUFFIX = '-delete'
 const STRAY_SUFFIX = '-stray'
-/** Of one file name on common file systems. The longest topic name and partition index use all of it. */
+/** The limit of a file name on common file systems. The longest topic name and partition index use all of it. */
 const NAME_BYTES_MAX = 255
 
 /** A name for the directory under which the next start deletes it. */

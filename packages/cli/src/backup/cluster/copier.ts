@@ -4,7 +4,7 @@ import { PartitionCopy } from './partition-copy.ts'
 import { type BackupSource, type Fetched, type LedPartition, nameOf, TryAgain } from './source.ts'
 
 const PARTITIONS_PER_FETCH = 500
-/** Of a partition whose compaction outruns its copy, in one attempt. */
+/** The limit for a partition whose compaction outruns its copy, in one attempt. */
 const PASSES_MAX = 3
 
 export interface CopierOptions {

@@ -8,7 +8,7 @@ import { type BackupSource, type ClusterMetadata, type LedPartition, nameOf, Try
 const INTERNAL_TOPICS: readonly string[] = [OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SCHEMAS_TOPIC]
 /** An attempt that has copied for so long was probably making progress, whatever ended it. */
 const PROGRESS_MS = 60_000
-/** Of such attempts: producers can keep a backup busy that never gets its cut. */
+/** The limit on such attempts: producers can keep a backup busy that never gets its cut. */
 const LONG_ATTEMPTS_MAX = 5
 
 export interface CutOptions extends CopierOptions {
