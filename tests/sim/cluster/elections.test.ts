@@ -133,3 +133,15 @@ test('a follower outside the ISR fills the hole of a compacted leader that was t
     await cluster.healed()
     for (const id of [2, 3]) expect(await valuesOf(cluster, orders, id)).toEqual([...VALUES, 'late'])
   }))
+
+test('a broker without its metadata log and the copy of meta.properties is not taken for Apache Kafka', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const orders = await filled(cluster, 'orders', [1, 2, 3])
+    await cluster.stop('graceful', 3)
+    for (const name of ['__cluster_metadata', 'meta.properties.copy']) {
+      cluster.damage(3, { kind: 'delete', path: `/data/${name}` })
+    }
+    cluster.start(3)
+    await cluster.healed()
+    expect(await valuesOf(cluster, orders, 3)).toEqual(VALUES)
+  }))

@@ -26,6 +26,11 @@ export function hasMetaProperties(disk: Disk, directory: string): boolean {
   return [FILE, META_PROPERTIES_COPY].some(name => disk.exists(`${directory}/${name}`))
 }
 
+/** Kafka writes no checksum, so one identifies the directory as ours. Throws DiskError. */
+export function hasChecksum(disk: Disk, directory: string): boolean {
+  return /^checksum=/m.test(readText(disk, `${directory}/${FILE}`) ?? '')
+}
+
 /** Whether the file system of a claimed directory is case-insensitive, as those of macOS and Windows are by default. */
 export function ignoresCase(disk: Disk, directory: string): boolean {
   return disk.exists(`${directory}/${FILE.toUpperCase()}`)

@@ -2,7 +2,7 @@
 import type { Disk } from '@streambus/base'
 import { type LogDirectory, METADATA_DIRECTORY } from '@streambus/storage-log'
 import type { FormerMetadataPlace } from './former-metadata.ts'
-import { hasMetaProperties, META_PROPERTIES_COPY, readMetaProperties } from './meta-properties.ts'
+import { hasChecksum, hasMetaProperties, META_PROPERTIES_COPY, readMetaProperties } from './meta-properties.ts'
 
 /** Of format 1, where it looked like a partition. An older release refuses to start without it. */
 const FORMER_DIRECTORY = `${METADATA_DIRECTORY}-0`
@@ -63,7 +63,7 @@ export function refuseKafkaData(disk: Disk, paths: readonly string[]): void {
   const holdsMetadataOfKafka = (path: string): boolean => disk.exists(`${path}/${FORMER_DIRECTORY}/quorum-state`)
   // Beside metadata of ours these files are what somebody has left there.
   const names = [METADATA_DIRECTORY, FORMER_DIRECTORY, META_PROPERTIES_COPY]
-  const isOurs = paths.some(path => names.some(name => disk.exists(`${path}/${name}`)))
+  const isOurs = paths.some(path => names.some(name => disk.exists(`${path}/${name}`)) || hasChecksum(disk, path))
   const holdsFilesOfKafka = (path: string): boolean =>
     !isOurs && hasMetaProperties(disk, path) && FILES_OF_KAFKA.some(name => disk.exists(`${path}/${name}`))
   const found = paths.find(path => holdsMetadataOfKafka(path) || holdsFilesOfKafka(path))
