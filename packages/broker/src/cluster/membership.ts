@@ -465,7 +465,8 @@ export class Membership {
     try {
       for (const broker of store.image.brokers.values()) {
         if (broker.nodeId === nodeId || broker.isFenced || !this.#isSilent(broker.nodeId, nowMs)) continue
-        await cluster.changeBroker({ nodeId: broker.nodeId, isFenced: true, isStopping: broker.isStopping })
+        const state = { nodeId: broker.nodeId, isFenced: true, isStopping: broker.isStopping }
+        await cluster.changeBroker({ ...state, isOnlyFailure: this.#areOthersLive(broker.nodeId, nowMs) })
       }
       this.#recovery.tick()
       await this.#noteMoves()
@@ -476,6 +477,14 @@ export class Membership {
       // Another broker leads by now, and sees to it.
       if (!(error instanceof ProposalRefused)) throw error
     }
+  }
+
+  #areOthersLive(failedId: number, nowMs: number): boolean {
+    const { store, network, nodeId: ownId } = this.#options
+    return [...store.image.brokers.values()].every(({ nodeId, isFenced }) => {
+      if (isFenced || nodeId === failedId || nodeId === ownId) return true
+      return typeof network.lastWordOf(this.memberOf(nodeId) ?? '') === 'number' && !this.#isSilent(nodeId, nowMs)
+    })
   }
 
   #isSilent(nodeId: number, nowMs: number): boolean {

@@ -42,6 +42,8 @@ export function registerBroker(
 
 export interface BrokerChange extends BrokerState {
   readonly nodeId: number
+  /** All other brokers are live, so the remaining ISR members commit at once, without a release of this one. */
+  readonly isOnlyFailure?: boolean
   /** Its machine has stopped without a warning. */
   readonly hasForgotten?: boolean
   /** See Registration. */
@@ -63,14 +65,15 @@ export function changeBroker(image: MetadataImage, change: BrokerChange, rules: 
   const state: MetadataRecord = { type: 'broker-state', nodeId, isFenced, isStopping, ...(isFull && { isFull }) }
   const records: MetadataRecord[] = [state]
   const comparesLogs = image.protocolVersion >= LOG_COMPARISON_VERSION
+  // A broker that shuts down may take the quorum with it, and then no leader could release it.
+  const isReleased = change.isOnlyFailure === true || (!isFenced && isStopping)
   for (const topic of image.topics()) {
     const { mayForget, ...rule } = rules(topic)
     for (const partition of topic.partitions) {
       if (!partition.replicas.includes(nodeId)) continue
       const held = directoryIds === undefined ? partition : withoutLostDisk(partition, nodeId, directoryIds)
       const elected = elect(held, { ...rule, isAvailable, hasRoom, comparesLogs })
-      // A broker that shuts down may take the quorum with it, and then no leader could release it.
-      let next = comparesLogs && !isFenced && isStopping ? withMinInSync(elected, rule.minInSync) : elected
+      let next = comparesLogs && isReleased ? withMinInSync(elected, rule.minInSync) : elected
       if (hasForgotten && comparesLogs) next = withUnverified(elected, nodeId)
       else if (hasForgotten && mayForget) next = withoutHeir(elected, nodeId)
       if (next !== partition) records.push(partitionRecord(topic, next))

@@ -2,6 +2,7 @@
 import { type ErrorName, Errors } from '@streambus/protocol'
 import { LOG_COMPARISON_VERSION } from '../inter-broker/table.ts'
 import {
+  type BrokerChange,
   changeBroker,
   type ElectionRule,
   type ElectionRules,
@@ -108,7 +109,9 @@ export class ClusterCommands {
    * Nothing when the broker is in this state already, or not known. `brokerEpoch`: the registration that the request is
    * for, so that a delayed request of an earlier process is ignored. Default: the current one.
    */
-  changeBroker(change: BrokerState & { readonly nodeId: number; readonly brokerEpoch?: number }): Promise<void> {
+  changeBroker(
+    change: BrokerState & Pick<BrokerChange, 'nodeId' | 'isOnlyFailure'> & { readonly brokerEpoch?: number }
+  ): Promise<void> {
     const { image, rules } = this.#options
     return this.#run('change_broker', () => {
       const broker = image.brokers.get(change.nodeId)

@@ -45,3 +45,17 @@ test('a record with a field of a later version is not written', async () => {
   )
   expect([errorCode, store.knownIndex]).toEqual([Errors.UNSUPPORTED_VERSION.code, before])
 })
+
+test.each([
+  [true, []],
+  [false, [3]]
+])('from version 1, fencing a broker with isOnlyFailure=%s leaves %j eligible', async (isOnlyFailure, eligible) => {
+  const { cluster, controller, store } = await openController({ brokerIds: [], minInSync: 2 })
+  for (const nodeId of [1, 2, 3]) {
+    await cluster.register(registration(nodeId, 1))
+    await cluster.changeBroker({ nodeId, isFenced: false, isStopping: false })
+  }
+  await controller.createTopics([wish('t', { assignments: [[3, 1, 2]] })], { validateOnly: false })
+  await cluster.changeBroker({ nodeId: 3, isFenced: true, isStopping: false, isOnlyFailure })
+  expect(store.image.topicByName('t')?.partitions[0]).toMatchObject({ leader: 1, isr: [1, 2], eligible })
+})
