@@ -98,9 +98,52 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
 
 /** Arrows between the folders of packages/broker/src. Files directly in src compose the broker and may import all. */
 const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
+  wiring: [
+    'admin',
+    'base/certificates',
+    'base/keystore',
+    'cluster',
+    'config',
+    'console',
+    'console/history',
+    'controller',
+    'coordinator',
+    'handlers',
+    'inter-broker',
+    'log-dirs',
+    'metadata',
+    'metrics',
+    'net',
+    'observability',
+    'partition',
+    'pipeline',
+    'protocol',
+    'protocol/records',
+    'raft/network',
+    'replication',
+    'scheduling',
+    'schema-registry/log',
+    'schemas',
+    'security',
+    'startup',
+    'storage-log'
+  ],
+  startup: [
+    'cluster',
+    'config',
+    'controller',
+    'inter-broker',
+    'metadata',
+    'observability',
+    'raft/network',
+    'storage-log',
+    'wiring'
+  ],
   net: ['pipeline', 'protocol', 'security'],
   pipeline: ['handlers', 'protocol', 'security'],
   handlers: [
+    'metadata',
+    'scheduling',
     'config',
     'controller',
     'coordinator',
@@ -114,6 +157,8 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ],
   // Its shards' logs are partitions; the internal topics are made by the controller.
   coordinator: [
+    'metadata',
+    'scheduling',
     'config',
     'controller',
     'inter-broker',
@@ -127,6 +172,7 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ],
   // The other brokers: whatever concerns them goes through it.
   cluster: [
+    'metadata',
     'controller',
     'coordinator',
     'inter-broker',
@@ -136,9 +182,12 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'raft/network',
     'wire-client'
   ],
-  compaction: ['partition', 'storage-log', 'storage-log/compaction'],
+  'log-dirs': ['config', 'metadata', 'partition', 'scheduling', 'storage-log', 'storage-log/compaction'],
+  metadata: ['inter-broker', 'protocol', 'security'],
+  scheduling: [],
   // Its records are in a partition.
   schemas: [
+    'scheduling',
     'config',
     'partition',
     'protocol',
@@ -147,13 +196,11 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'schema-registry/log',
     'storage-log'
   ],
-  // Which logs there are, and how they are set, is said by the metadata.
-  recovery: ['controller', 'partition', 'storage-log'],
-  partition: ['config', 'controller', 'protocol/records', 'storage-log'],
+  partition: ['log-dirs', 'metadata', 'scheduling', 'config', 'controller', 'protocol/records', 'storage-log'],
   // It serves and fetches by Kafka's own Fetch.
   replication: ['partition', 'protocol', 'storage-log'],
   // Access rules are metadata.
-  controller: ['inter-broker', 'protocol', 'protocol/records', 'raft/embedded', 'security', 'storage-log'],
+  controller: ['metadata', 'inter-broker', 'protocol', 'protocol/records', 'raft/embedded', 'security', 'storage-log'],
   'inter-broker': [],
   security: ['base/certificates', 'base/keystore'],
   // A topic's settings become a log's configuration; rules about certificates are checked with the others.
@@ -161,7 +208,9 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   // The log's interface and the read-only view of the broker; never what binds metrics.
   admin: ['coordinator', 'observability', 'metrics', 'security'],
   observability: [
-    'compaction',
+    'metadata',
+    'scheduling',
+    'log-dirs',
     'controller',
     'coordinator',
     'net',
@@ -213,9 +262,9 @@ const WORLD_ALLOWED = [
   'packages/broker/src/net/',
   'packages/broker/src/admin/',
   // A thread of its own for compaction.
-  'packages/broker/src/compaction/worker-',
+  'packages/broker/src/log-dirs/cleaner/worker-',
   // Threads that check logs.
-  'packages/broker/src/recovery/worker-',
+  'packages/broker/src/log-dirs/recovery/worker-',
   // The thread of the schema registry.
   'packages/broker/src/schemas/worker-',
   'packages/broker/src/broker.ts',
@@ -241,8 +290,8 @@ const REAL_WORLD_ALLOWED = [
   'packages/broker/src/broker.ts',
   'packages/broker/src/main.ts',
   // Another thread's composition.
-  'packages/broker/src/compaction/worker-main.ts',
-  'packages/broker/src/recovery/worker-main.ts',
+  'packages/broker/src/log-dirs/cleaner/worker-main.ts',
+  'packages/broker/src/log-dirs/recovery/worker-main.ts',
   'packages/broker/src/schemas/worker-main.ts'
 ]
 

@@ -14,8 +14,8 @@ export const DIST = path.join(ROOT, 'dist')
 export const STARTS = [
   'cli/bin/streambus.js',
   'testkit/src/index.ts',
-  'broker/src/compaction/worker-main.ts',
-  'broker/src/recovery/worker-main.ts',
+  'broker/src/log-dirs/cleaner/worker-main.ts',
+  'broker/src/log-dirs/recovery/worker-main.ts',
   'broker/src/schemas/worker-main.ts'
 ]
 

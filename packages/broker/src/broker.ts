@@ -4,11 +4,9 @@ import { nodeSystem } from '@streambus/base/node'
 import { type BrokerMetrics, createBrokerMetrics, observeHost, RuntimeMonitor } from '@streambus/metrics'
 import type { Sockets } from '@streambus/raft/network'
 import { type LogConfig, type LogDirectory, type LogProbe, OpenFiles } from '@streambus/storage-log'
-import { accessGaps } from './access-gaps.ts'
 import { DiskProbe } from './admin/disk-probe.ts'
 import type { Health } from './admin/health.ts'
 import type { AdminServer, BoundHttp } from './admin/server.ts'
-import type { CompactionRunner } from './compaction/runner.ts'
 import { diskLimits } from './config/disk-limits.ts'
 import { effectiveValues } from './config/dynamic.ts'
 import { parseAddress } from './config/listeners.ts'
@@ -16,27 +14,15 @@ import type { Config } from './config/load.ts'
 import type { ConfigValues } from './config/schema.ts'
 import { topicSettings } from './config/topic.ts'
 import type { Commands } from './controller/controller.ts'
-import type { TopicImage } from './controller/image.ts'
 import { GroupTimelines } from './coordinator/group/timeline.ts'
 import type { ConfigCatalogue } from './handlers/config-catalogue.ts'
 import { configChanges } from './handlers/config-changes.ts'
 import { createRegistry } from './handlers/index.ts'
-import { connectInstruments, type Instruments, warnOfNoMetrics } from './instruments.ts'
-import { liveAccess } from './live-access.ts'
-import { liveAdmin } from './live-admin.ts'
-import { LiveAudit } from './live-audit.ts'
-import type { LiveCluster } from './live-cluster.ts'
-import { liveConfigs } from './live-configs.ts'
-import { liveCoordinators } from './live-coordinators.ts'
-import { LiveDoors } from './live-doors.ts'
-import { liveHealth } from './live-health.ts'
-import { addressText, connectionsOf, type LiveListener, liveListeners, warnOfUnreachable } from './live-listeners.ts'
-import { logDirViews } from './live-log-dirs.ts'
-import { createMetadata, type LiveMetadata } from './live-metadata.ts'
-import { openPeers } from './live-peers.ts'
-import { LiveSchemas, type SchemaThreadOption } from './live-schemas.ts'
-import { openUpkeep } from './live-upkeep.ts'
-import { LiveView } from './live-view.ts'
+import type { CompactionRunner } from './log-dirs/cleaner/runner.ts'
+import { DiskWatch } from './log-dirs/disk-watch.ts'
+import { LogChecks } from './log-dirs/recovery/log-checks.ts'
+import type { LogChecker } from './log-dirs/recovery/worker-threads.ts'
+import type { TopicImage } from './metadata/image.ts'
 import { countDescriptors, openFilesMax, segmentFilesThatFit } from './net/descriptor-limit.ts'
 import type { AuditEvents } from './observability/audit-events.ts'
 import { bindDisks } from './observability/bind-disks.ts'
@@ -50,21 +36,35 @@ import { measuredDisk } from './observability/measured-disk.ts'
 import { RepeatedLines } from './observability/repeated-lines.ts'
 import { TopicLines } from './observability/topic-lines.ts'
 import { type RequestWatch, watchRequests } from './observability/watch-requests.ts'
-import { type ClaimedDirectories, claimLogDirs, markAsLeft } from './open-directories.ts'
-import { announcePorts } from './open-ports.ts'
-import { DiskWatch } from './partition/disk-watch.ts'
-import { inTurns } from './partition/in-turns.ts'
 import { ParkedFetches } from './partition/parked-fetches.ts'
 import { PartitionSet } from './partition/partition-set.ts'
 import { Pipeline } from './pipeline/pipeline.ts'
-import { LogChecks } from './recovery/log-checks.ts'
-import type { LogChecker } from './recovery/worker-threads.ts'
-import { registrationOf } from './registration.ts'
-import type { Running } from './running.ts'
+import { runSliced } from './scheduling/time-slices.ts'
 import { Quotas } from './security/quota/quotas.ts'
-import { goOnUnless, StartCancelled, stepsUnless } from './start-cancelled.ts'
-import { listenInstead } from './taken-port.ts'
-import { tlsChangeProblem } from './tls-change-check.ts'
+import { type ClaimedDirectories, claimLogDirs, markAsLeft } from './startup/open-directories.ts'
+import { announcePorts } from './startup/open-ports.ts'
+import { registrationOf } from './startup/registration.ts'
+import { StartCancelled, stepsUnless, throwIfAborted } from './startup/start-cancelled.ts'
+import { listenInstead } from './startup/taken-port.ts'
+import { liveAccess } from './wiring/access.ts'
+import { accessGaps } from './wiring/access-gaps.ts'
+import { liveAdmin } from './wiring/admin.ts'
+import { LiveAudit } from './wiring/audit.ts'
+import type { LiveCluster } from './wiring/cluster.ts'
+import { liveConfigs } from './wiring/configs.ts'
+import { liveCoordinators } from './wiring/coordinators.ts'
+import { liveHealth } from './wiring/health.ts'
+import { connectInstruments, type Instruments, warnOfNoMetrics } from './wiring/instruments.ts'
+import { addressText, connectionsOf, type LiveListener, liveListeners, warnOfUnreachable } from './wiring/listeners.ts'
+import { LiveView } from './wiring/local-view.ts'
+import { logDirViews } from './wiring/log-dirs.ts'
+import { openUpkeep } from './wiring/log-maintenance.ts'
+import { createMetadata, type LiveMetadata } from './wiring/metadata.ts'
+import { openPeers } from './wiring/peers.ts'
+import type { Running } from './wiring/running.ts'
+import { LiveSchemas, type SchemaThreadOption } from './wiring/schemas.ts'
+import { tlsChangeProblem } from './wiring/tls-change-check.ts'
+import { LiveDoors } from './wiring/transports.ts'
 
 /** Idle buffers kept for reuse by sockets and by fetches. */
 const IDLE_BUFFER_BYTES_MAX = 16 * 1024 * 1024
@@ -225,7 +225,7 @@ export class Broker {
       this.#audit.start()
       const admin = await this.#startAdmin()
       const running = await this.#startStorage(cancelled)
-      goOnUnless(cancelled)
+      throwIfAborted(cancelled)
       const kafka = await this.#startListeners(running)
       const schemaRegistry = await this.schemas.start()
       await running.peers?.ready(connectionsOf(this.#listeners))
@@ -321,7 +321,7 @@ export class Broker {
     const { controller, cluster, diskWatch, upkeep } = running
     this.#view.attach({ ...running, ...claimed })
     diskWatch.start()
-    await begin(() => goOnUnless(cancelled))
+    await begin(() => throwIfAborted(cancelled))
     const ownHost = parseAddress(running.peers?.network.address ?? '')?.host ?? ''
     const registration = {
       ...registrationOf(config, ownHost),
@@ -405,8 +405,8 @@ export class Broker {
     const { clock } = this.#options
     const topics = [...image.topics()]
     const names = topics.map(({ name }) => name)
-    await inTurns(clock, stepsUnless(cancelled, partitions.applySteps(image, names)))
-    await inTurns(clock, stepsUnless(cancelled, partitions.straySteps(image)))
+    await runSliced(clock, stepsUnless(cancelled, partitions.applySteps(image, names)))
+    await runSliced(clock, stepsUnless(cancelled, partitions.straySteps(image)))
     await partitions.lateSyncs.over()
     await controller.assignDirectories(this.#view.brokerId, partitions.takeAssignments())
     peers?.replication.start(partitions)

@@ -1,5 +1,5 @@
 // Access by the rules in the metadata, for tests: User:ANONYMOUS may do everything.
-import type { MetadataImage } from '../src/controller/image.ts'
+import type { MetadataImage } from '../src/metadata/image.ts'
 import type { Access } from '../src/security/access.ts'
 import { Authorizer } from '../src/security/acl/authorizer.ts'
 import { accessBy, type Judgement } from '../src/security/acl/session-access.ts'

@@ -7,15 +7,14 @@ import { ManualClock, MemoryDisk, type MemoryDiskOptions, SeededPrng } from '@st
 import { loadConfig } from '../src/config/load.ts'
 import type { ConfigValues } from '../src/config/schema.ts'
 import type { TopicSettings } from '../src/config/topic.ts'
-import type { MetadataImage } from '../src/controller/image.ts'
-import { QuorumDesk } from '../src/controller/quorum-desk.ts'
-import { INTERNAL_TOPICS } from '../src/controller/topic-names.ts'
+import { QuorumAdmin } from '../src/controller/quorum-admin.ts'
 import { openCoordinators } from '../src/coordinator/coordinators.ts'
 import { LazyPatterns } from '../src/coordinator/group/consumer/lazy-patterns.ts'
 import { SILENT_GROUP_PROBE } from '../src/coordinator/group/group-probe.ts'
 import { SILENT_TRANSACTION_PROBE } from '../src/coordinator/transaction/transaction-probe.ts'
 import { createRegistry } from '../src/handlers/index.ts'
-import { liveConfigs } from '../src/live-configs.ts'
+import type { MetadataImage } from '../src/metadata/image.ts'
+import { INTERNAL_TOPICS } from '../src/metadata/topic-names.ts'
 import { bindPartitions } from '../src/observability/bind-partitions.ts'
 import { bindRequests } from '../src/observability/bind-requests.ts'
 import { bindWaits } from '../src/observability/bind-waits.ts'
@@ -29,6 +28,7 @@ import { RequestClock } from '../src/pipeline/request-clock.ts'
 import type { Access } from '../src/security/access.ts'
 import { Quotas } from '../src/security/quota/quotas.ts'
 import { ANONYMOUS, type Session } from '../src/security/session.ts'
+import { liveConfigs } from '../src/wiring/configs.ts'
 import { BROKER_DEFAULTS, openBareBroker, TOPIC_DEFAULTS } from './bare-broker.ts'
 import { completed } from './completed.ts'
 
@@ -141,7 +141,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     transactions,
     parked,
     logDirs: () => [],
-    desk: new QuorumDesk({ quorum, clock, heardMs: () => null }),
+    desk: new QuorumAdmin({ quorum, clock, heardMs: () => null }),
     probe,
     schemas: { checkNow: () => true, checkLater: async () => {} },
     clock: turns,

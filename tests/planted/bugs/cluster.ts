@@ -27,7 +27,7 @@ export const CLUSTER_BUGS: readonly Bug[] = [
     'return nowMs - Math.max(heard ?? this.#leadingSinceMs, this.#awake.sinceMs) > silentMsMax()',
     'return nowMs - Math.max(heard ?? this.#leadingSinceMs, this.#awake.sinceMs) > 1_000 * silentMsMax()'
   ]),
-  bug('c6', 'whoever has caught up stays out of the in-sync set', 'broker/src/partition/in-sync-set.ts', [
+  bug('c6', 'whoever has caught up stays out of the in-sync set', 'broker/src/partition/isr-tracker.ts', [
     'if (leaving.length === 0 && joining.length === 0) return',
     'if (leaving.length === 0) return'
   ]),
@@ -52,11 +52,11 @@ export const CLUSTER_BUGS: readonly Bug[] = [
     "settings.flushPolicy === 'os' || log.durableEndOffset >= log.logEndOffset",
     "settings.flushPolicy !== 'os' || log.durableEndOffset >= log.logEndOffset"
   ]),
-  bug('c11', 'records are committed that one disk has', 'broker/src/partition/in-sync-set.ts', [
+  bug('c11', 'records are committed that one disk has', 'broker/src/partition/isr-tracker.ts', [
     'if (this.size < this.minInSync(minInsync) || this.#hasEligible) return -1',
     ''
   ]),
-  bug('c12', 'a broker joins the in-sync set before it has caught up', 'broker/src/partition/in-sync-set.ts', [
+  bug('c12', 'a broker joins the in-sync set before it has caught up', 'broker/src/partition/isr-tracker.ts', [
     'follower.isJoining && follower.endOffset >= highWatermark',
     'follower.isJoining'
   ]),
@@ -68,7 +68,7 @@ export const CLUSTER_BUGS: readonly Bug[] = [
     'replica.log.retractEpoch()',
     'replica.log.retractEpoch()\n    replica.cutTo(replica.highWatermark)'
   ]),
-  bug('c15', 'a leader counts on followers that have less', 'broker/src/partition/in-sync-set.ts', [
+  bug('c15', 'a leader counts on followers that have less', 'broker/src/partition/isr-tracker.ts', [
     'if (follower.endOffset < ackedOffset && this.#counts(follower)) ackedOffset = follower.endOffset',
     ''
   ]),

@@ -24,8 +24,8 @@ export const ELECTION_BUGS: readonly Bug[] = [
   {
     id: 'e3',
     name: 'a leader commits while a fenced replica is still eligible',
-    file: 'packages/broker/src/partition/in-sync-set.ts',
-    test: 'packages/broker/test/replication/in-sync-set.test.ts',
+    file: 'packages/broker/src/partition/isr-tracker.ts',
+    test: 'packages/broker/test/replication/isr-tracker.test.ts',
     edits: [[' || this.#hasEligible) return -1', ') return -1']]
   },
   {

@@ -2,7 +2,7 @@
 import type { Bug } from '../bug.ts'
 
 const CONVERGENCE = 'packages/broker/test/replication/convergence.test.ts'
-const IN_SYNC_SET = 'packages/broker/test/replication/in-sync-set.test.ts'
+const ISR_TRACKER = 'packages/broker/test/replication/isr-tracker.test.ts'
 const SESSIONS = 'packages/broker/test/replication/follower-session.test.ts'
 const SIMULATION = 'tests/sim/replication/planted.test.ts'
 
@@ -25,11 +25,11 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     'replica.log.retractEpoch()',
     'replica.log.retractEpoch()\n    replica.cutTo(replica.highWatermark)'
   ]),
-  bug('p3', 'a smaller in-sync set counts before the controller has answered', 'partition/in-sync-set.ts', [
+  bug('p3', 'a smaller in-sync set counts before the controller has answered', 'partition/isr-tracker.ts', [
     'if (isJoining || this.#roles.isr.includes(brokerId)) return true',
     'if (isJoining || (this.#proposed === null && this.#roles.isr.includes(brokerId))) return true'
   ]),
-  bug('p4', 'a larger in-sync set counts only after the controller has answered', 'partition/in-sync-set.ts', [
+  bug('p4', 'a larger in-sync set counts only after the controller has answered', 'partition/isr-tracker.ts', [
     'if (isJoining || this.#roles.isr.includes(brokerId)) return true',
     'if (this.#roles.isr.includes(brokerId) || this.#proposed !== null) return this.#roles.isr.includes(brokerId)'
   ]),
@@ -41,11 +41,11 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     'return epoch < asked.lastFetchedEpoch || endOffset < asked.fetchOffset ? { epoch, endOffset } : null',
     'return endOffset < 0 ? { epoch, endOffset } : null'
   ]),
-  bug('p9', 'a replica joins the in-sync set with fewer records than are committed', 'partition/in-sync-set.ts', [
+  bug('p9', 'a replica joins the in-sync set with fewer records than are committed', 'partition/isr-tracker.ts', [
     'follower.isJoining && follower.endOffset >= highWatermark',
     'follower.isJoining'
   ]),
-  bug('p10', 'records are committed by fewer replicas than the topic wants', 'partition/in-sync-set.ts', [
+  bug('p10', 'records are committed by fewer replicas than the topic wants', 'partition/isr-tracker.ts', [
     'if (this.size < this.minInSync(minInsync) || this.#hasEligible) return -1',
     ''
   ]),
@@ -61,20 +61,20 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     ''
   ]),
   rareBug(
-    IN_SYNC_SET,
+    ISR_TRACKER,
     'p12',
     'a change of the in-sync set without an answer counts as refused',
-    'partition/in-sync-set.ts',
+    'partition/isr-tracker.ts',
     [
       'if (this.#proposed === proposal) this.#nextMs = this.#host.clock.monotonicMs() + RETRY_MS',
       'if (this.#proposed === proposal) this.#proposed = null'
     ]
   ),
   rareBug(
-    IN_SYNC_SET,
+    ISR_TRACKER,
     'p13',
     'a follower that has less than what is committed stays in sync',
-    'partition/in-sync-set.ts',
+    'partition/isr-tracker.ts',
     ['|| (follower.endOffset >= 0 && follower.endOffset < highWatermark)', '']
   ),
   rareBug(

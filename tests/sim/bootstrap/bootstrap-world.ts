@@ -1,12 +1,12 @@
 // New brokers that look for their cluster on a simulated network. A broker that has found one only answers handshakes.
 import { TcpTransport } from '@streambus/raft/network'
-import { findCluster, type NewcomerOptions, readQuestion } from '../cluster/parts.ts'
+import { type ClusterBootstrapOptions, findCluster, readQuestion } from '../cluster/parts.ts'
 import { Wires } from '../cluster/wires.ts'
 import { Random } from '../random.ts'
 import { Life } from '../replication/life.ts'
 import { Timeline } from '../timeline.ts'
 
-export type Settings = Pick<NewcomerOptions, 'seeds' | 'seedSetting' | 'mappedAddress'>
+export type Settings = Pick<ClusterBootstrapOptions, 'seeds' | 'seedSetting' | 'mappedAddress'>
 
 export const addressOf = (node: number): string => `n${node}:9093`
 

@@ -1,10 +1,10 @@
 // What the simulation of a cluster uses of the inside of the broker and the CLI. Modules that brokers load on demand
 // are loaded here: an event must not wait for a file.
-import '../../../packages/broker/src/live-cluster.ts'
+import '../../../packages/broker/src/wiring/cluster.ts'
 import '@streambus/schema-registry'
 
-export { findCluster, type NewcomerOptions } from '../../../packages/broker/src/cluster/newcomer.ts'
+export { type ClusterBootstrapOptions, findCluster } from '../../../packages/broker/src/cluster/cluster-bootstrap.ts'
 export { readQuestion } from '../../../packages/broker/src/cluster/node-ids.ts'
-export type { Running } from '../../../packages/broker/src/running.ts'
+export type { Running } from '../../../packages/broker/src/wiring/running.ts'
 export { clusterLeave } from '../../../packages/cli/src/commands/cluster-leave.ts'
 export { Sink } from '../../../packages/cli/src/sink.ts'

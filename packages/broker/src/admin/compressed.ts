@@ -37,14 +37,14 @@ async function compress(pieces: readonly string[]): Promise<readonly Uint8Array[
   const { constants, createGzip } = process.getBuiltinModule('node:zlib')
   const chunks: Uint8Array[] = []
   const gzip = createGzip({ level: constants.Z_BEST_SPEED })
-  await pipeline(Readable.from(inTurns(pieces)), gzip, async function keep(source: AsyncIterable<Uint8Array>) {
+  await pipeline(Readable.from(runSliced(pieces)), gzip, async function keep(source: AsyncIterable<Uint8Array>) {
     for await (const chunk of source) chunks.push(chunk)
   })
   return chunks
 }
 
 /** One in each turn of the event loop: to encode 4 MB at once stops it for 10 ms. */
-async function* inTurns(pieces: readonly string[]): AsyncGenerator<Buffer> {
+async function* runSliced(pieces: readonly string[]): AsyncGenerator<Buffer> {
   for (const piece of pieces) {
     yield Buffer.from(piece)
     await nextTurn()

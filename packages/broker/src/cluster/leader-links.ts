@@ -4,7 +4,7 @@ import { type FetchRequest, type FetchResponse, fetchApi, type Input } from '@st
 import type { Socket } from '@streambus/raft/network'
 import type { Connection } from '@streambus/wire-client'
 import type { LeaderLink } from '../replication/fetcher.ts'
-import { AnswerReader } from './answer-reader.ts'
+import { FetchResponseReader } from './fetch-response-reader.ts'
 
 const CONNECT_TIMEOUT_MS = 1_000
 /** Above what is asked for, by one batch. */
@@ -53,13 +53,13 @@ export class TcpLeaderLink implements LeaderLink {
     const address = { host: 'leader', port: 0 }
     // Loaded by the first fetch: a broker that is alone needs no client.
     const client = await import('@streambus/wire-client')
-    const answers = new AnswerReader(this.#options.pool, ANSWER_BYTES_MAX)
+    const answers = new FetchResponseReader(this.#options.pool, ANSWER_BYTES_MAX)
     const dial = (): Promise<Socket> => this.#dial(answers)
     const connectTimeoutMs = CONNECT_TIMEOUT_MS
     return client.Connection.open({ address, clientId: 'replica', connectTimeoutMs, clock, dial, answers })
   }
 
-  async #dial(answers: AnswerReader): Promise<Socket> {
+  async #dial(answers: FetchResponseReader): Promise<Socket> {
     try {
       return (await this.#options.dial(answers)).once('close', () => answers.close())
     } catch (error) {

@@ -1,7 +1,7 @@
 // Collects the replicas' log reports for elections, with one RPC per broker.
 import { isAvailable, type LogReports, type PartitionName } from '../controller/cluster-commands.ts'
-import type { MetadataImage } from '../controller/image.ts'
 import type { LogReport } from '../controller/log-election.ts'
+import type { MetadataImage } from '../metadata/image.ts'
 
 export interface DescribedLogs {
   /** The registration of the process that has read the logs. */

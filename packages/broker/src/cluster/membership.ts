@@ -8,17 +8,17 @@ import type { ControllerEvent } from '../controller/controller-probe.ts'
 import type { MetadataQuorum, QuorumMember } from '../controller/metadata-quorum.ts'
 import type { MetadataStore } from '../controller/metadata-store.ts'
 import { ProposalRefused } from '../controller/metadata-stream.ts'
-import { type QuorumDescription, QuorumDesk } from '../controller/quorum-desk.ts'
-import type { MetadataRecord } from '../controller/records.ts'
+import { QuorumAdmin, type QuorumDescription } from '../controller/quorum-admin.ts'
 import type { Services } from '../coordinator/runtime/other-brokers.ts'
 import { metadataLevelOf } from '../inter-broker/table.ts'
+import type { MetadataRecord } from '../metadata/records.ts'
 import { Awake } from '../replication/awake.ts'
-import { type CareRules, ClusterCare } from './cluster-care.ts'
+import { ClusterReconciler, type ReconcileRules } from './cluster-reconciler.ts'
 import { CommandRoute } from './command-route.ts'
-import { CutOff } from './cut-off.ts'
 import { LeaderRecovery } from './leader-recovery.ts'
 import { type Admission, NodeIds, readQuestion } from './node-ids.ts'
 import { PeerCallFailed, type PeerId } from './peer-calls.ts'
+import { QuorumLossDetector } from './quorum-loss-detector.ts'
 import type { QuorumNetwork } from './quorum-network.ts'
 import { nextVoter } from './quorum-size.ts'
 import { type RoutedAnswer, type RpcCall, sendRpc } from './rpc.ts'
@@ -56,7 +56,7 @@ export interface MembershipOptions {
   readonly silentMsMax: () => number
   /** What this broker does for others, whoever leads the metadata. */
   readonly services: () => Services
-  readonly care: CareRules
+  readonly care: ReconcileRules
   /** This broker does not belong to the cluster any more. */
   readonly onLeft: () => void
   /** Others go on without it, as far as it can tell. */
@@ -99,14 +99,14 @@ export class Membership {
   /** Carried out wherever the metadata are led. */
   readonly controller: RoutedController
   readonly cluster: RoutedCluster
-  readonly changeVoter: QuorumDesk['changeVoter']
+  readonly changeVoter: QuorumAdmin['changeVoter']
   readonly #options: MembershipOptions
-  readonly #desk: QuorumDesk
-  readonly #askedDesk: Pick<QuorumDesk, 'describeQuorum'>
-  readonly #care: ClusterCare
+  readonly #desk: QuorumAdmin
+  readonly #askedDesk: Pick<QuorumAdmin, 'describeQuorum'>
+  readonly #care: ClusterReconciler
   readonly #recovery: LeaderRecovery
   readonly #awake: Awake
-  readonly #cutOff: CutOff
+  readonly #cutOff: QuorumLossDetector
   readonly #gate: Pick<Membership, (typeof GATE_COMMANDS)[number]>
   readonly #askedGate: Pick<Membership, 'catchUp'>
   readonly #commands: ReadonlyMap<string, (...args: never[]) => Promise<unknown>>
@@ -131,13 +131,13 @@ export class Membership {
         timeoutMs: () => timeoutMs
       })
     const route = routeFor(COMMAND_TIMEOUT_MS)
-    const desk = new QuorumDesk({ ...options, heardMs: member => this.#heardMs(member) })
+    const desk = new QuorumAdmin({ ...options, heardMs: member => this.#heardMs(member) })
     this.#desk = desk
     const question = routeFor(QUESTION_TIMEOUT_MS)
     this.#askedDesk = question.through(desk, ['describeQuorum'])
     this.#askedGate = question.through(this as Pick<Membership, 'catchUp'>, ['catchUp'])
     this.changeVoter = route.through(desk, ['changeVoter']).changeVoter
-    this.#care = new ClusterCare({
+    this.#care = new ClusterReconciler({
       ...options,
       ...options.care,
       image: store.image,
@@ -147,7 +147,7 @@ export class Membership {
     })
     this.#recovery = new LeaderRecovery(options)
     this.#awake = new Awake(clock)
-    this.#cutOff = new CutOff({
+    this.#cutOff = new QuorumLossDetector({
       ...options,
       awake: this.#awake,
       lastWordMs: () => this.#lastWordMs(),

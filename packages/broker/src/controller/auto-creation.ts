@@ -1,6 +1,6 @@
 // Creates topics that clients ask for, once each and at a limited rate.
 import { Errors } from '@streambus/protocol'
-import { nameProblem } from './topic-names.ts'
+import { nameProblem } from '../metadata/topic-names.ts'
 
 /** So many topics may come at once, and so many more each second: a client with a bug must not fill the broker. */
 const BURST_MAX = 1_000

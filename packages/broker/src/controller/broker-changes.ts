@@ -1,8 +1,8 @@
 // What follows for all partitions when a broker comes, goes, or is about to stop.
 import { LOG_COMPARISON_VERSION } from '../inter-broker/table.ts'
+import type { BrokerInfo, BrokerState, MetadataImage, PartitionImage, TopicImage } from '../metadata/image.ts'
+import type { MetadataRecord } from '../metadata/records.ts'
 import { changed, type Electorate, elect, withMinInSync } from './election.ts'
-import type { BrokerInfo, BrokerState, MetadataImage, PartitionImage, TopicImage } from './image.ts'
-import type { MetadataRecord } from './records.ts'
 
 export interface ElectionRule extends Omit<Electorate, 'isAvailable' | 'hasRoom' | 'comparesLogs'> {
   /** `flush.policy=os`: a replica may have lost what it had confirmed when its machine stopped. */

@@ -1,6 +1,9 @@
 // Decides what commands about brokers, leaders and replicas change in the metadata.
 import { type ErrorName, Errors } from '@streambus/protocol'
 import { LOG_COMPARISON_VERSION } from '../inter-broker/table.ts'
+import type { BrokerState, MetadataImage, PartitionImage, RegisteredBroker, TopicImage } from '../metadata/image.ts'
+import { raiseProblem } from '../metadata/protocol-version.ts'
+import type { MetadataRecord } from '../metadata/records.ts'
 import {
   type BrokerChange,
   changeBroker,
@@ -14,12 +17,9 @@ import { type CommandQueue, type Decide, type Refusal, refuse } from './command-
 import type { ControllerEvent } from './controller-probe.ts'
 import { type Electorate, elect, preferLeader } from './election.ts'
 import type { ElectionWatch } from './election-watch.ts'
-import type { BrokerState, MetadataImage, PartitionImage, RegisteredBroker, TopicImage } from './image.ts'
 import { alterInSync, type InSyncProposal } from './in-sync.ts'
 import { electByLogs, type LogReport } from './log-election.ts'
-import { raiseProblem } from './protocol-version.ts'
 import { cancelReassignment, finishReassignment, isMoving, reassign } from './reassignment.ts'
-import type { MetadataRecord } from './records.ts'
 
 export interface PartitionName {
   readonly topicId: string

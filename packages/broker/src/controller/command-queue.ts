@@ -2,13 +2,13 @@
 import type { Clock } from '@streambus/base'
 import { type ErrorName, Errors } from '@streambus/protocol'
 import { metadataLevelOf } from '../inter-broker/table.ts'
+import type { TopicImage } from '../metadata/image.ts'
+import type { MinInSyncSetting } from '../metadata/min-in-sync.ts'
+import { type MetadataRecord, versionNeededBy } from '../metadata/records.ts'
 import { type ControllerEvent, type ControllerProbe, SILENT_CONTROLLER_PROBE } from './controller-probe.ts'
-import type { TopicImage } from './image.ts'
 import type { MetadataStore } from './metadata-store.ts'
 import { type MetadataDecider, type MetadataStream, ProposalRefused } from './metadata-stream.ts'
-import type { MinInSyncSetting } from './min-in-sync.ts'
 import { findViolation, type Violation } from './partition-invariants.ts'
-import { type MetadataRecord, versionNeededBy } from './records.ts'
 
 /** A refused command: the protocol's error code and a sentence for a person. */
 export interface Refusal {

@@ -1,17 +1,17 @@
 // Decides what commands about topics, settings and producer ids change in the metadata.
 import type { Clock, Prng } from '@streambus/base'
 import { Errors } from '@streambus/protocol'
+import { type MetadataImage, MetadataState, type PartitionImage, type TopicImage } from '../metadata/image.ts'
+import { explicitConfigs, MIN_IN_SYNC } from '../metadata/min-in-sync.ts'
+import type { ConfigResource, MetadataRecord } from '../metadata/records.ts'
+import { collisionKey, NameCollisions, nameProblem } from '../metadata/topic-names.ts'
+import { randomUuid } from '../metadata/uuid.ts'
 import { AutoCreation } from './auto-creation.ts'
 import { type CommandQueue, type Decide, type Refusal, refuse } from './command-queue.ts'
 import type { ControllerEvent } from './controller-probe.ts'
-import { type MetadataImage, MetadataState, type PartitionImage, type TopicImage } from './image.ts'
 import type { ImageListener, MetadataStore } from './metadata-store.ts'
-import { explicitConfigs, MIN_IN_SYNC } from './min-in-sync.ts'
 import type { MinInSyncPolicy } from './min-in-sync-policy.ts'
 import { placeReplicas } from './placement.ts'
-import type { ConfigResource, MetadataRecord } from './records.ts'
-import { collisionKey, NameCollisions, nameProblem } from './topic-names.ts'
-import { randomUuid } from './uuid.ts'
 
 export type { Refusal } from './command-queue.ts'
 

@@ -2,10 +2,10 @@
 import type { Clock, Disk, Prng } from '@streambus/base'
 import { DiskStorage, type OpenedStorage } from '@streambus/raft/embedded'
 import { METADATA_DIRECTORY, METADATA_LOG } from '@streambus/storage-log'
-import { MetadataState, type PartitionImage } from './image.ts'
+import { MetadataState, type PartitionImage } from '../metadata/image.ts'
+import { type MetadataRecord, RecordCodec } from '../metadata/records.ts'
+import { randomUuid } from '../metadata/uuid.ts'
 import { type MetaProperties, readMetaProperties, writeMetaProperties } from './meta-properties.ts'
-import { type MetadataRecord, RecordCodec } from './records.ts'
-import { randomUuid } from './uuid.ts'
 
 export interface CopiedMetadataOptions {
   readonly disk: Disk

@@ -1,8 +1,8 @@
 // Tells which leaders the commands of the controller have elected, and how long their partitions had none.
 import type { Clock } from '@streambus/base'
+import type { MetadataImage, PartitionImage } from '../metadata/image.ts'
+import type { MetadataRecord } from '../metadata/records.ts'
 import type { ControllerProbe, ElectionType } from './controller-probe.ts'
-import type { MetadataImage, PartitionImage } from './image.ts'
-import type { MetadataRecord } from './records.ts'
 
 export interface ElectionWatchOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>

@@ -1,6 +1,6 @@
 // Decides who leads a partition and which replicas count, as brokers come and go (KIP-497, 841, 966).
-import type { PartitionImage } from './image.ts'
-import { effectiveMinInSync, type MinInSyncSetting } from './min-in-sync.ts'
+import type { PartitionImage } from '../metadata/image.ts'
+import { effectiveMinInSync, type MinInSyncSetting } from '../metadata/min-in-sync.ts'
 
 /** What an election looks at beside the partition itself. */
 export interface Electorate {

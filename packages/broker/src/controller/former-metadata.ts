@@ -1,9 +1,9 @@
 // Reads the metadata of format 1, which was a log from its first record on, to go on from it.
 import type { Clock, Disk, DiskError } from '@streambus/base'
 import { LOG_CONFIG_DEFAULTS, Log, type LogConfig, type LogProbe } from '@streambus/storage-log'
-import { MetadataState } from './image.ts'
+import { MetadataState } from '../metadata/image.ts'
+import { type MetadataRecord, RecordCodec } from '../metadata/records.ts'
 import { replayMetadata, withTheWayOut } from './metadata-replay.ts'
-import { type MetadataRecord, RecordCodec } from './records.ts'
 
 const CONFIG: LogConfig = {
   ...LOG_CONFIG_DEFAULTS,

@@ -1,7 +1,7 @@
 // What the controller answers to a leader that wants to change its in-sync set (AlterPartition, KIP-497 and KIP-903).
 import type { ErrorName } from '@streambus/protocol'
+import type { PartitionImage } from '../metadata/image.ts'
 import { changed, type Electorate, elect, eligibleAfter, firstAwaited, relieve } from './election.ts'
-import type { PartitionImage } from './image.ts'
 import { finishReassignment } from './reassignment.ts'
 
 export interface InSyncProposal {

@@ -1,6 +1,7 @@
 // Lets the first replicas of partitions lead again, once they are back (auto.leader.rebalance.enable).
+
+import type { MetadataImage } from '../metadata/image.ts'
 import type { ClusterCommands, PartitionName } from './cluster-commands.ts'
-import type { MetadataImage } from './image.ts'
 
 export interface LeaderBalanceOptions {
   readonly image: MetadataImage

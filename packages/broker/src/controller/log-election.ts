@@ -1,6 +1,7 @@
 // Elects a leader for a partition without a running ISR member, by comparing the logs of its replicas (after KIP-966).
+
+import type { PartitionImage } from '../metadata/image.ts'
 import { changed } from './election.ts'
-import type { PartitionImage } from './image.ts'
 
 /**
  * What a broker knows about its log of a partition.

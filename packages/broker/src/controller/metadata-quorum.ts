@@ -17,13 +17,13 @@ import {
   type StateMachine
 } from '@streambus/raft/embedded'
 import { LogCorrupt, type LogProbe } from '@streambus/storage-log'
+import { type MetadataRecord, NewerMetadata, RecordCodec } from '../metadata/records.ts'
 import { readFormerMetadata } from './former-metadata.ts'
 import { withoutLostVoters } from './lost-voters.ts'
 import type { MetadataHome } from './metadata-home.ts'
 import { withTheWayOut } from './metadata-replay.ts'
 import { type MetadataDecider, type MetadataFollower, type MetadataStream, ProposalRefused } from './metadata-stream.ts'
 import { QuorumWatch, type QuorumWatchProbe } from './quorum-watch.ts'
-import { type MetadataRecord, NewerMetadata, RecordCodec } from './records.ts'
 import { SentSnapshots } from './sent-snapshots.ts'
 
 /** The log behind the last snapshot is read at each start, and is in memory. */

@@ -1,8 +1,8 @@
 // What this broker knows of the cluster's metadata, and who has to act when it changes.
 import type { Clock } from '@streambus/base'
-import { type MetadataImage, MetadataState, type TopicImage } from './image.ts'
+import { type MetadataImage, MetadataState, type TopicImage } from '../metadata/image.ts'
+import type { MetadataRecord } from '../metadata/records.ts'
 import type { MetadataBatch, MetadataFollower } from './metadata-stream.ts'
-import type { MetadataRecord } from './records.ts'
 
 /**
  * Called with the names of the topics that have changed; the next call waits until what it returned has resolved. What

@@ -1,5 +1,5 @@
 // The agreed log of the cluster's metadata, as brokers see it: a stream to follow, and a way to add to it.
-import type { MetadataRecord } from './records.ts'
+import type { MetadataRecord } from '../metadata/records.ts'
 
 /** Records that were committed together. Indexes rise, not always by one. */
 export interface MetadataBatch {

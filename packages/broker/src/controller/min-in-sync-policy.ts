@@ -1,7 +1,6 @@
 // Resolves min.insync.replicas across topic, broker and cluster settings, and derives the records that a change needs.
-import { partitionRecord } from './broker-changes.ts'
-import { withMinInSync } from './election.ts'
-import type { MetadataImage, TopicImage } from './image.ts'
+
+import type { MetadataImage, TopicImage } from '../metadata/image.ts'
 import {
   defaultMinInSync,
   MIN_IN_SYNC,
@@ -9,8 +8,10 @@ import {
   minInSyncOfTopic,
   parseMinInSync,
   replicationFactorOf
-} from './min-in-sync.ts'
-import type { MetadataRecord } from './records.ts'
+} from '../metadata/min-in-sync.ts'
+import type { MetadataRecord } from '../metadata/records.ts'
+import { partitionRecord } from './broker-changes.ts'
+import { withMinInSync } from './election.ts'
 
 const ALL_BROKERS = ''
 

@@ -1,10 +1,11 @@
 // Checks every partition record against the durability invariants before the controller proposes it.
+
+import type { MetadataImage, PartitionImage, TopicImage } from '../metadata/image.ts'
+import { effectiveMinInSync, type MinInSyncSetting } from '../metadata/min-in-sync.ts'
+import type { MetadataRecord } from '../metadata/records.ts'
 import type { ControllerEvent } from './controller-probe.ts'
 import { completeReplicas } from './election.ts'
-import type { MetadataImage, PartitionImage, TopicImage } from './image.ts'
-import { effectiveMinInSync, type MinInSyncSetting } from './min-in-sync.ts'
 import { originalReplicas } from './reassignment.ts'
-import type { MetadataRecord } from './records.ts'
 
 export interface Violation {
   readonly topic: string

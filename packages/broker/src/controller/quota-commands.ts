@@ -1,8 +1,8 @@
 // Sets and removes quotas, each request as one command.
 import { Errors } from '@streambus/protocol'
+import type { MetadataRecord } from '../metadata/records.ts'
 import { QUOTA_KEYS, type QuotaEntity, type QuotaKey } from '../security/quota/quota-table.ts'
 import type { Commands, Refusal } from './controller.ts'
-import type { MetadataRecord } from './records.ts'
 
 /** The name of an entity as requests have it, and null for the default. */
 export interface EntityPart {

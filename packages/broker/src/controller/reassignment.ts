@@ -1,8 +1,8 @@
 // Reassigns a partition to other brokers: the new replicas catch up first, then the old ones are removed (KIP-455).
 import type { ErrorName } from '@streambus/protocol'
+import type { PartitionImage } from '../metadata/image.ts'
+import { effectiveMinInSync } from '../metadata/min-in-sync.ts'
 import { changed, completeReplicas, type Electorate, elect, eligibleAfter } from './election.ts'
-import type { PartitionImage } from './image.ts'
-import { effectiveMinInSync } from './min-in-sync.ts'
 
 /**
  * Starts a reassignment, or gives a running one another target. A replica that the earlier target added and that has

@@ -1,6 +1,7 @@
 // Gives topics of the broker's own more replicas as brokers join: those of a single broker have one.
+
+import type { MetadataImage, TopicImage } from '../metadata/image.ts'
 import type { ClusterCommands, Reassignment } from './cluster-commands.ts'
-import type { MetadataImage, TopicImage } from './image.ts'
 import { isMoving } from './reassignment.ts'
 import { type HeldPartition, planReplicas } from './replica-plan.ts'
 

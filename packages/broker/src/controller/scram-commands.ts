@@ -1,5 +1,6 @@
 // Sets and deletes passwords of users, each request as one command.
 import { Errors } from '@streambus/protocol'
+import type { MetadataRecord } from '../metadata/records.ts'
 import {
   ITERATIONS_MAX,
   ITERATIONS_MIN,
@@ -7,7 +8,6 @@ import {
   type ScramMechanism
 } from '../security/sasl/scram-credential.ts'
 import type { Commands, Refusal } from './controller.ts'
-import type { MetadataRecord } from './records.ts'
 
 export interface ScramChange {
   readonly user: string

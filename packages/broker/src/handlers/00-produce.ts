@@ -22,14 +22,14 @@ import {
 } from '@streambus/protocol/records'
 import { AppendRefused } from '@streambus/storage-log'
 import type { SchemaRules } from '../config/topic.ts'
-import { INTERNAL_TOPICS } from '../controller/topic-names.ts'
-import { CoordinatorRefused } from '../coordinator/runtime/coordinator-refused.ts'
+import { CoordinatorError } from '../coordinator/runtime/coordinator-error.ts'
+import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
 import type { NotLed } from '../partition/commit-queue.ts'
-import { resultInTurns } from '../partition/in-turns.ts'
 import type { Appended, Leadership } from '../partition/leadership.ts'
 import type { PartitionProbe } from '../partition/partition-probe.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
 import type { Replica } from '../partition/replica.ts'
+import { slicedResult } from '../scheduling/time-slices.ts'
 import { isMoved, type LeaderName, type TellLeaders, whenHeard } from './current-leaders.ts'
 import { type Answer, type Handler, type RequestContext, Unanswered } from './handler.ts'
 import { beginsTransaction, type StartedTransactions, TransactionStart } from './transaction-start.ts'
@@ -192,7 +192,7 @@ class ProduceCall {
     }
     // Not at once: this turn is over.
     this.#dependencies.clock.after(0, () => {
-      resultInTurns(this.#dependencies.clock, steps(), TURN_MS).then(done, error => this.#fail?.(error))
+      slicedResult(this.#dependencies.clock, steps(), TURN_MS).then(done, error => this.#fail?.(error))
     })
   }
 
@@ -383,7 +383,7 @@ class ProduceCall {
   }
 
   #refusedBy(error: unknown, index: number): PartitionAnswer {
-    if (error instanceof CoordinatorRefused) {
+    if (error instanceof CoordinatorError) {
       return this.#refused(index, Errors[this.#coordinatorError(error.errorName)].code, error.message)
     }
     if (error instanceof AppendRefused) return this.#refused(index, Errors[error.errorName].code, error.message)

@@ -12,13 +12,13 @@ import {
 } from '@streambus/protocol'
 import { countRecords, readMaxTimestamp } from '@streambus/protocol/records'
 import { isUnreadable, OffsetOutOfRange, type ReadOptions, type ReadResult } from '@streambus/storage-log'
-import { resultSoon } from '../partition/in-turns.ts'
+import type { ReplicaReader } from '../partition/follower-reader.ts'
 import { type FetchWatcher, Leadership } from '../partition/leadership.ts'
 import type { ParkedFetches } from '../partition/parked-fetches.ts'
-import type { PartitionReader } from '../partition/partition-copy.ts'
 import type { PartitionProbe } from '../partition/partition-probe.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
 import type { Isolation, Replica } from '../partition/replica.ts'
+import { resultSoon } from '../scheduling/time-slices.ts'
 import { confirmLeaders, type Unconfirmed } from './confirm-leaders.ts'
 import { isMoved, type LeaderName, type TellLeaders, whenHeard } from './current-leaders.ts'
 import type { Handler, RequestContext } from './handler.ts'
@@ -77,7 +77,7 @@ interface Want {
   readonly topicIndex: number
   readonly request: PartitionRequest
   /** Or why there is none here. */
-  readonly leader: PartitionReader | ErrorName
+  readonly leader: ReplicaReader | ErrorName
   /** A broker that is nearer to the consumer; −1: none is. */
   readonly nearest: number
 }

@@ -12,9 +12,9 @@ import {
   ZERO_UUID
 } from '@streambus/protocol'
 import type { Commands } from '../controller/controller.ts'
-import type { TopicImage } from '../controller/image.ts'
-import { INTERNAL_TOPICS, OFFSETS_TOPIC } from '../controller/topic-names.ts'
 import type { InternalTopic } from '../coordinator/runtime/internal-topic.ts'
+import type { TopicImage } from '../metadata/image.ts'
+import { INTERNAL_TOPICS, OFFSETS_TOPIC } from '../metadata/topic-names.ts'
 import { type Access, OPEN_ACCESS } from '../security/access.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { clusterOperations, operationsOn } from './authorized-operations.ts'

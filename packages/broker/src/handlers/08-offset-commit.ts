@@ -1,8 +1,8 @@
 // Handles OffsetCommit v2–10: stores the offsets up to which a group has read. v5: no retention of its own any more.
 // v6: leader epochs. v7: static members. v9: members of the consumer protocol. v10: topic ids instead of names.
 import { type OffsetCommitRequest, type OffsetCommitResponse, offsetCommitApi } from '@streambus/protocol'
-import type { MetadataImage } from '../controller/image.ts'
 import { errorNameOf, type GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
+import type { MetadataImage } from '../metadata/image.ts'
 import type { Handler } from './handler.ts'
 import { askedCommits } from './offset-commits.ts'
 

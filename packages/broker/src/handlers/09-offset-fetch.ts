@@ -9,9 +9,9 @@ import {
   type OffsetFetchResponse,
   offsetFetchApi
 } from '@streambus/protocol'
-import type { MetadataImage } from '../controller/image.ts'
 import type { OffsetCaller } from '../coordinator/group/group.ts'
 import { errorNameOf, type FetchedOffset, type GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
+import type { MetadataImage } from '../metadata/image.ts'
 import type { Access } from '../security/access.ts'
 import type { Handler } from './handler.ts'
 import { eachInTurns, encodedInTurns } from './one-by-one.ts'

@@ -7,8 +7,8 @@ import {
   findCoordinatorApi,
   type Input
 } from '@streambus/protocol'
-import type { MetadataImage } from '../controller/image.ts'
 import type { InternalTopic } from '../coordinator/runtime/internal-topic.ts'
+import type { MetadataImage } from '../metadata/image.ts'
 import type { Access } from '../security/access.ts'
 import { addressOf } from './broker-address.ts'
 import type { Handler } from './handler.ts'

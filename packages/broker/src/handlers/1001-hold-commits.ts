@@ -7,8 +7,8 @@ import {
   holdCommitsApi,
   type Input
 } from '@streambus/protocol'
-import { TRANSACTIONS_TOPIC } from '../controller/topic-names.ts'
 import type { Transactions } from '../coordinator/transaction/transactions.ts'
+import { TRANSACTIONS_TOPIC } from '../metadata/topic-names.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import type { Handler } from './handler.ts'

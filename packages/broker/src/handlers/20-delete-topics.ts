@@ -10,7 +10,7 @@ import {
   ZERO_UUID
 } from '@streambus/protocol'
 import type { Commands, Refusal } from '../controller/controller.ts'
-import type { TopicImage } from '../controller/image.ts'
+import type { TopicImage } from '../metadata/image.ts'
 import type { Access } from '../security/access.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { invalid } from './config-resource.ts'

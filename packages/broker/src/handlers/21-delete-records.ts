@@ -11,9 +11,9 @@ import {
 import { OffsetOutOfRange } from '@streambus/storage-log'
 import { untilAllCommitted } from '../partition/all-committed.ts'
 import type { NotLed } from '../partition/commit-queue.ts'
-import { inStep } from '../partition/in-turns.ts'
 import type { Leadership } from '../partition/leadership.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
+import { inStep } from '../scheduling/time-slices.ts'
 import { confirmLeaders, type Unconfirmed } from './confirm-leaders.ts'
 import type { Handler } from './handler.ts'
 

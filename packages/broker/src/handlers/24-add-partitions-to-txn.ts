@@ -7,9 +7,9 @@ import {
   type ErrorName,
   Errors
 } from '@streambus/protocol'
-import type { MetadataImage } from '../controller/image.ts'
-import { INTERNAL_TOPICS } from '../controller/topic-names.ts'
 import type { TransactionCoordinator } from '../coordinator/transaction/transaction-coordinator.ts'
+import type { MetadataImage } from '../metadata/image.ts'
+import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
 import type { Access } from '../security/access.ts'
 import type { Handler } from './handler.ts'
 import { transactionErrorOf } from './transaction-error.ts'

@@ -11,7 +11,7 @@ import {
   writeTxnMarkersApi
 } from '@streambus/protocol'
 import { AppendRefused } from '@streambus/storage-log'
-import { CoordinatorRefused } from '../coordinator/runtime/coordinator-refused.ts'
+import { CoordinatorError } from '../coordinator/runtime/coordinator-error.ts'
 import type { MarkerWriter } from '../coordinator/transaction/marker-writer.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
@@ -69,7 +69,7 @@ async function write(
     return 'NONE'
   } catch (error) {
     if (error instanceof DiskError) return 'KAFKA_STORAGE_ERROR'
-    if (error instanceof AppendRefused || error instanceof CoordinatorRefused) return error.errorName
+    if (error instanceof AppendRefused || error instanceof CoordinatorError) return error.errorName
     throw error
   }
 }

@@ -7,10 +7,10 @@ import {
   type TxnOffsetCommitResponse,
   txnOffsetCommitApi
 } from '@streambus/protocol'
-import type { MetadataImage } from '../controller/image.ts'
 import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
 import type { Commit } from '../coordinator/group/offsets/offset-verbs.ts'
 import type { TransactionStarts } from '../coordinator/transaction/transaction-starts.ts'
+import type { MetadataImage } from '../metadata/image.ts'
 import type { Access } from '../security/access.ts'
 import type { Handler } from './handler.ts'
 import { askedCommits } from './offset-commits.ts'

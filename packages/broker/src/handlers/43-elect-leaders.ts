@@ -7,7 +7,7 @@ import {
   electLeadersApi
 } from '@streambus/protocol'
 import type { ClusterCommands } from '../controller/cluster-commands.ts'
-import type { MetadataImage, TopicImage } from '../controller/image.ts'
+import type { MetadataImage, TopicImage } from '../metadata/image.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import type { Handler } from './handler.ts'
 import { answerOf, byTopic } from './partition-answers.ts'

@@ -6,8 +6,8 @@ import {
   Errors
 } from '@streambus/protocol'
 import type { ClusterCommands, Reassignment } from '../controller/cluster-commands.ts'
-import type { MetadataImage } from '../controller/image.ts'
 import { originalReplicas } from '../controller/reassignment.ts'
+import type { MetadataImage } from '../metadata/image.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import type { Handler } from './handler.ts'
 import { answerOf, byTopic, type PartitionAnswer } from './partition-answers.ts'

@@ -5,8 +5,8 @@ import {
   type ListPartitionReassignmentsResponse,
   listPartitionReassignmentsApi
 } from '@streambus/protocol'
-import type { MetadataImage, PartitionImage, TopicImage } from '../controller/image.ts'
 import { isMoving } from '../controller/reassignment.ts'
+import type { MetadataImage, PartitionImage, TopicImage } from '../metadata/image.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import type { Handler } from './handler.ts'
 

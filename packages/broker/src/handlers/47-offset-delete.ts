@@ -1,7 +1,7 @@
 // Handles OffsetDelete v0 (KIP-496): deletes a group's offsets for topics to which it is not subscribed.
 import { Errors, type OffsetDeleteRequest, type OffsetDeleteResponse, offsetDeleteApi } from '@streambus/protocol'
-import type { MetadataImage } from '../controller/image.ts'
 import { errorNameOf, type GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
+import type { MetadataImage } from '../metadata/image.ts'
 import type { Handler } from './handler.ts'
 
 export function offsetDeleteHandler({

@@ -10,8 +10,8 @@ import {
   Errors
 } from '@streambus/protocol'
 import type { Commands, Refusal } from '../controller/controller.ts'
-import type { MetadataImage } from '../controller/image.ts'
 import { alterQuotas, type EntityPart } from '../controller/quota-commands.ts'
+import type { MetadataImage } from '../metadata/image.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import type { QuotaEntity } from '../security/quota/quota-table.ts'
 import type { Handler } from './handler.ts'

@@ -6,7 +6,7 @@ import {
   Errors,
   type Input
 } from '@streambus/protocol'
-import type { MetadataImage } from '../controller/image.ts'
+import type { MetadataImage } from '../metadata/image.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { SCRAM_CODES } from '../security/sasl/scram-credential.ts'
 import type { Handler } from './handler.ts'

@@ -6,8 +6,8 @@ import {
   Errors,
   type Input
 } from '@streambus/protocol'
-import type { MetadataImage } from '../controller/image.ts'
-import type { MemberProgress, QuorumDescription, QuorumDesk } from '../controller/quorum-desk.ts'
+import type { MemberProgress, QuorumAdmin, QuorumDescription } from '../controller/quorum-admin.ts'
+import type { MetadataImage } from '../metadata/image.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { addressOf } from './broker-address.ts'
 import type { Handler } from './handler.ts'
@@ -23,7 +23,7 @@ type Partition = Input<DescribeQuorumResponse>['topics'][number]['partitions'][n
 export function describeQuorumHandler(dependencies: {
   readonly nodeId: number
   readonly image: MetadataImage
-  readonly desk: Pick<QuorumDesk, 'describeQuorum'>
+  readonly desk: Pick<QuorumAdmin, 'describeQuorum'>
 }): Handler<DescribeQuorumRequest, DescribeQuorumResponse> {
   const { nodeId, image, desk } = dependencies
   return {

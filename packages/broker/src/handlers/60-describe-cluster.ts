@@ -6,7 +6,7 @@ import {
   describeClusterApi,
   Errors
 } from '@streambus/protocol'
-import type { MetadataImage } from '../controller/image.ts'
+import type { MetadataImage } from '../metadata/image.ts'
 import { clusterOperations, OPERATIONS_NOT_ASKED } from './authorized-operations.ts'
 import { addressOf } from './broker-address.ts'
 import type { Handler } from './handler.ts'

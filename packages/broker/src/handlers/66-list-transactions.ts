@@ -10,7 +10,7 @@ import {
 import { loadPatternCompiler } from '../coordinator/group/consumer/subscription-regex.ts'
 import { isTransactionState, type Transaction } from '../coordinator/transaction/transaction.ts'
 import type { TransactionCoordinator } from '../coordinator/transaction/transaction-coordinator.ts'
-import { resultInTurns } from '../partition/in-turns.ts'
+import { slicedResult } from '../scheduling/time-slices.ts'
 import type { Handler } from './handler.ts'
 import { encodedInTurns } from './one-by-one.ts'
 import { transactionErrorOf } from './transaction-error.ts'
@@ -32,7 +32,7 @@ export function listTransactionsHandler({
         const passes = await filterOf(request, clock.wallMs())
         const isWanted = (each: Transaction): boolean =>
           passes(each) && access.wouldAllow('DESCRIBE', 'TRANSACTIONAL_ID', each.transactionalId)
-        const found = await resultInTurns(clock, chosen(await transactions.list(), isWanted), TURN_MS)
+        const found = await slicedResult(clock, chosen(await transactions.list(), isWanted), TURN_MS)
         const unknownStateFilters = request.stateFilters.filter(state => !isTransactionState(state))
         const transactionStates = found.map(({ transactionalId, producerId, state }) => {
           return { transactionalId, producerId, transactionState: state }
@@ -47,7 +47,7 @@ export function listTransactionsHandler({
   }
 }
 
-/** Empty filters let everything pass. Rejects with CoordinatorRefused for what is no pattern. */
+/** Empty filters let everything pass. Rejects with CoordinatorError for what is no pattern. */
 async function filterOf(
   { stateFilters, producerIdFilters, durationFilter, transactionalIdPattern }: ListTransactionsRequest,
   nowMs: number

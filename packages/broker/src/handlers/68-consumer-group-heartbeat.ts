@@ -8,7 +8,7 @@ import {
 } from '@streambus/protocol'
 import { fromList, toList } from '../coordinator/group/consumer/topic-partitions.ts'
 import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
-import { CoordinatorRefused } from '../coordinator/runtime/coordinator-refused.ts'
+import { CoordinatorError } from '../coordinator/runtime/coordinator-error.ts'
 import type { Handler } from './handler.ts'
 import { memberHost } from './member-host.ts'
 
@@ -45,7 +45,7 @@ export function consumerGroupHeartbeatHandler({
           assignment: assignment && { topicPartitions: toList(assignment) }
         }
       } catch (error) {
-        if (!(error instanceof CoordinatorRefused)) throw error
+        if (!(error instanceof CoordinatorError)) throw error
         return failure(Errors[error.errorName].code, error.message)
       }
     }

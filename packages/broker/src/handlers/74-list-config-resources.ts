@@ -7,7 +7,7 @@ import {
   type ListConfigResourcesResponse,
   listConfigResourcesApi
 } from '@streambus/protocol'
-import type { MetadataImage } from '../controller/image.ts'
+import type { MetadataImage } from '../metadata/image.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { ResourceTypes } from './config-resource.ts'
 import type { Handler } from './handler.ts'

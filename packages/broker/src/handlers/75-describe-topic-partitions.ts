@@ -7,8 +7,8 @@ import {
   type Input,
   ZERO_UUID
 } from '@streambus/protocol'
-import type { MetadataImage, PartitionImage, TopicImage } from '../controller/image.ts'
-import { INTERNAL_TOPICS } from '../controller/topic-names.ts'
+import type { MetadataImage, PartitionImage, TopicImage } from '../metadata/image.ts'
+import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
 import { operationsOn } from './authorized-operations.ts'
 import type { Handler, RequestContext } from './handler.ts'
 import { missingTopicError } from './missing-topic.ts'

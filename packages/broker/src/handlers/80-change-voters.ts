@@ -8,13 +8,13 @@ import {
   type RemoveRaftVoterResponse,
   removeRaftVoterApi
 } from '@streambus/protocol'
-import type { MetadataImage } from '../controller/image.ts'
-import type { QuorumDesk, VoterChange } from '../controller/quorum-desk.ts'
+import type { QuorumAdmin, VoterChange } from '../controller/quorum-admin.ts'
+import type { MetadataImage } from '../metadata/image.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import type { AnyHandler, Handler, RequestContext } from './handler.ts'
 
 export interface VoterDependencies {
-  readonly desk: Pick<QuorumDesk, 'changeVoter'>
+  readonly desk: Pick<QuorumAdmin, 'changeVoter'>
   readonly image: Pick<MetadataImage, 'clusterId'>
 }
 

@@ -1,5 +1,5 @@
 // Finds the address under which a client reaches a broker: that of the listener to which the client has connected.
-import type { BrokerInfo, Endpoint, MetadataImage } from '../controller/image.ts'
+import type { BrokerInfo, Endpoint, MetadataImage } from '../metadata/image.ts'
 import type { Session } from '../security/session.ts'
 
 export interface Teller {

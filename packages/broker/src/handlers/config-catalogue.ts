@@ -1,7 +1,7 @@
 // Interface through which request handlers read and check settings.
 import type { DescribedSetting } from '../config/describe.ts'
-import type { TopicImage } from '../controller/image.ts'
-import type { ConfigResource } from '../controller/records.ts'
+import type { TopicImage } from '../metadata/image.ts'
+import type { ConfigResource } from '../metadata/records.ts'
 
 /** Kafka's `ConfigType` code of strings. */
 export const STRING_TYPE = 2

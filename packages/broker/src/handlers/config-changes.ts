@@ -3,7 +3,7 @@ import { Errors } from '@streambus/protocol'
 import type { DescribedSetting } from '../config/describe.ts'
 import { storedText } from '../config/stored-text.ts'
 import type { ConfigAlteration, ConfigChanges, ConfigOperation, Refusal } from '../controller/controller.ts'
-import type { ConfigResource } from '../controller/records.ts'
+import type { ConfigResource } from '../metadata/records.ts'
 import { type ConfigCatalogue, LIST_TYPE, rowsOf } from './config-catalogue.ts'
 
 /** `current`: what the resource has of its own. */

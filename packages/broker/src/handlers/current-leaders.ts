@@ -1,7 +1,7 @@
 // Tells clients that have asked the wrong broker who leads instead, so that they need not ask for it (KIP-951).
 import type { Clock } from '@streambus/base'
 import { Errors } from '@streambus/protocol'
-import type { MetadataImage } from '../controller/image.ts'
+import type { MetadataImage } from '../metadata/image.ts'
 import type { Session } from '../security/session.ts'
 import { addressOf } from './broker-address.ts'
 

@@ -4,11 +4,11 @@ import type { ConfigValues } from '../config/schema.ts'
 import type { TopicSettings } from '../config/topic.ts'
 import type { ClusterCommands } from '../controller/cluster-commands.ts'
 import type { Commands } from '../controller/controller.ts'
-import type { MetadataImage } from '../controller/image.ts'
-import type { QuorumDesk } from '../controller/quorum-desk.ts'
+import type { QuorumAdmin } from '../controller/quorum-admin.ts'
 import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
 import type { InternalTopic } from '../coordinator/runtime/internal-topic.ts'
 import type { Transactions } from '../coordinator/transaction/transactions.ts'
+import type { MetadataImage } from '../metadata/image.ts'
 import type { ParkedFetches } from '../partition/parked-fetches.ts'
 import type { PartitionProbe } from '../partition/partition-probe.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
@@ -88,7 +88,7 @@ export interface HandlerDependencies extends Pick<FetchDependencies, 'followers'
   readonly transactions: Transactions
   readonly parked: ParkedFetches
   readonly logDirs: () => readonly LogDirView[]
-  readonly desk: Pick<QuorumDesk, 'describeQuorum' | 'changeVoter'>
+  readonly desk: Pick<QuorumAdmin, 'describeQuorum' | 'changeVoter'>
   readonly probe: PartitionProbe
   readonly schemas: SchemaChecks
   readonly clock: Clock

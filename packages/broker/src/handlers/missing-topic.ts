@@ -1,6 +1,6 @@
 // Chooses the error code for a topic that does not exist, depending on whether its name is valid.
 import { Errors } from '@streambus/protocol'
-import { nameProblem } from '../controller/topic-names.ts'
+import { nameProblem } from '../metadata/topic-names.ts'
 
 /** Java clients ask again for ever after the first one, and tell their program of the second. */
 export function missingTopicError(name: string): number {

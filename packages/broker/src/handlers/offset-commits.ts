@@ -6,8 +6,8 @@ import {
   type OffsetCommitRequest,
   type OffsetCommitResponse
 } from '@streambus/protocol'
-import type { MetadataImage, TopicImage } from '../controller/image.ts'
 import type { Commit } from '../coordinator/group/offsets/offset-verbs.ts'
+import type { MetadataImage, TopicImage } from '../metadata/image.ts'
 import type { RequestContext } from './handler.ts'
 
 type TopicRequest = OffsetCommitRequest['topics'][number]

@@ -1,7 +1,7 @@
 // Processes many items of one request in short slices, so that other connections are served in between.
 import type { Clock } from '@streambus/base'
 import { encodeResponseBody, type Input, type MessageCodec } from '@streambus/protocol'
-import { inTurns, resultInTurns, turnKeeper } from '../partition/in-turns.ts'
+import { runSliced, slicedResult, turnKeeper } from '../scheduling/time-slices.ts'
 import { Encoded } from './handler.ts'
 
 /** Of each turn of the event loop. */
@@ -39,7 +39,7 @@ export async function eachInTurns<T, R>(
       yield
     }
   }
-  await inTurns(clock, work(), TURN_MS)
+  await runSliced(clock, work(), TURN_MS)
   return Promise.all(answers)
 }
 
@@ -49,5 +49,5 @@ export async function encodedInTurns<Res>(
   { response, version }: { readonly response: MessageCodec<Res>; readonly version: number },
   body: Input<Res>
 ): Promise<Encoded<Input<Res>>> {
-  return new Encoded(body, await resultInTurns(clock, encodeResponseBody(response, version, body), TURN_MS))
+  return new Encoded(body, await slicedResult(clock, encodeResponseBody(response, version, body), TURN_MS))
 }

@@ -1,7 +1,7 @@
 // The brokers that clients are told of.
 import type { Clock } from '@streambus/base'
 import type { Commands } from '../controller/controller.ts'
-import type { MetadataImage, RegisteredBroker } from '../controller/image.ts'
+import type { MetadataImage, RegisteredBroker } from '../metadata/image.ts'
 import type { Session } from '../security/session.ts'
 
 /**

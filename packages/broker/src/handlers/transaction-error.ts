@@ -2,12 +2,12 @@
 import type { ErrorName } from '@streambus/protocol'
 import { AppendRefused } from '@streambus/storage-log'
 import { ProposalRefused } from '../controller/metadata-stream.ts'
-import { CoordinatorRefused } from '../coordinator/runtime/coordinator-refused.ts'
+import { CoordinatorError } from '../coordinator/runtime/coordinator-error.ts'
 
 /** `isFencedKnown`: older versions have INVALID_PRODUCER_EPOCH for it. Throws what is no refusal: a bug. */
 export function transactionErrorOf(error: unknown, { isFencedKnown }: { readonly isFencedKnown: boolean }): ErrorName {
   // No producer id could be had: the disk is full now and may have room again.
   if (error instanceof AppendRefused || error instanceof ProposalRefused) return 'COORDINATOR_NOT_AVAILABLE'
-  if (!(error instanceof CoordinatorRefused)) throw error
+  if (!(error instanceof CoordinatorError)) throw error
   return error.errorName === 'PRODUCER_FENCED' && !isFencedKnown ? 'INVALID_PRODUCER_EPOCH' : error.errorName
 }

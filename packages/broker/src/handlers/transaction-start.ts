@@ -53,7 +53,7 @@ export class TransactionStart {
 
   /**
    * The coordinator has to know that the transaction is to end in this partition, too. Resolves with the admission of
-   * the batch, which is the first one there. Rejects with CoordinatorRefused or AppendRefused.
+   * the batch, which is the first one there. Rejects with CoordinatorError or AppendRefused.
    */
   admit(replica: Replica, batch: Buffer): Promise<number> {
     const producerId = readProducerId(batch, 0)

@@ -5,12 +5,12 @@ import type { Execute, NetworkErrorReason, OrderlyEnd, RequestName } from '../pi
 import type { RequestClock } from '../pipeline/request-clock.ts'
 import type { Session } from '../security/session.ts'
 import { adopt } from './adopt.ts'
-import type { AnswerBudget } from './answer-budget.ts'
 import type { ConnectionProbe } from './connection-probe.ts'
 import type { Door } from './door.ts'
 import { FrameReader } from './frame-reader.ts'
 import type { MemoryBudget } from './memory-budget.ts'
 import { Outbox, type OutboxOwner } from './outbox.ts'
+import type { ResponseMemoryLimit } from './response-memory-limit.ts'
 import type { Turns } from './turns.ts'
 
 /** In the detail of an end that was the client's own. */
@@ -33,7 +33,7 @@ export interface ConnectionOptions {
   readonly pool: BufferPool
   /** Of requests. */
   readonly budget: MemoryBudget
-  readonly answerBudget: AnswerBudget
+  readonly answerBudget: ResponseMemoryLimit
   readonly turns: Turns
   readonly frameBytesMax: number
   readonly inFlightMax: number

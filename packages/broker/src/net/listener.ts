@@ -6,12 +6,12 @@ import type { Execute } from '../pipeline/exchange.ts'
 import type { RequestClock } from '../pipeline/request-clock.ts'
 import type { Authentication } from '../security/sasl/authentication.ts'
 import { ANONYMOUS, type ClientSoftware, type Session } from '../security/session.ts'
-import type { AnswerBudget } from './answer-budget.ts'
 import { Connection, type ConnectionEnd } from './connection.ts'
 import type { ConnectionLog } from './connection-log.ts'
 import type { ConnectionProbe, RejectReason } from './connection-probe.ts'
 import type { Door } from './door.ts'
 import type { MemoryBudget } from './memory-budget.ts'
+import type { ResponseMemoryLimit } from './response-memory-limit.ts'
 import type { Turns } from './turns.ts'
 
 const SWEEP_MS = 1_000
@@ -56,7 +56,7 @@ export interface ListenerOptions {
   readonly pool: BufferPool
   /** Of requests. */
   readonly budget: MemoryBudget
-  readonly answerBudget: AnswerBudget
+  readonly answerBudget: ResponseMemoryLimit
   /** One for all listeners of the process. */
   readonly turns: Turns
   readonly log: ConnectionLog

@@ -4,8 +4,8 @@ import { AssertionError } from '@streambus/base'
 import type { MessagePart } from '@streambus/protocol'
 import type { Exchange, NetworkErrorReason, RequestName, SentListener } from '../pipeline/exchange.ts'
 import type { RequestClock } from '../pipeline/request-clock.ts'
-import { ANSWER_BYTES_MIN, type AnswerBudget, type AnswerHolder } from './answer-budget.ts'
 import { PieceWriter } from './piece-writer.ts'
+import { ANSWER_BYTES_MIN, type AnswerHolder, type ResponseMemoryLimit } from './response-memory-limit.ts'
 import type { Turns } from './turns.ts'
 
 /** Above this a peer that does not read its answers is not asked for more requests. */
@@ -29,7 +29,7 @@ export interface OutboxOwner {
 export interface OutboxOptions {
   readonly socket: net.Socket
   readonly owner: OutboxOwner
-  readonly budget: AnswerBudget
+  readonly budget: ResponseMemoryLimit
   readonly turns: Turns
   readonly clock: RequestClock
   /** Hears of the bytes of answers that the socket has taken whole. */

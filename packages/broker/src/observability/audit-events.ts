@@ -1,7 +1,7 @@
 // Decides what goes into the audit log: refusals, changes that clients make, and on request who uses what.
 import type { Clock } from '@streambus/base'
 import { errorByCode } from '@streambus/protocol'
-import type { MetadataImage } from '../controller/image.ts'
+import type { MetadataImage } from '../metadata/image.ts'
 import type { ConnectionEnd } from '../net/connection.ts'
 import type { ConnectionLog } from '../net/connection-log.ts'
 import { isAboutClient } from '../net/tls-problems.ts'

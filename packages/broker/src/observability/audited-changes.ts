@@ -38,7 +38,7 @@ import {
   type WriteTxnMarkersResponse,
   ZERO_UUID
 } from '@streambus/protocol'
-import type { MetadataImage } from '../controller/image.ts'
+import type { MetadataImage } from '../metadata/image.ts'
 import type { AclRule } from '../security/acl/rule.ts'
 import {
   OPERATION_CODES,

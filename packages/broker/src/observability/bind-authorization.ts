@@ -1,6 +1,6 @@
 // Reports decisions about rights to the metrics and the log.
 import type { BrokerMetrics, Counter } from '@streambus/metrics'
-import type { MetadataImage } from '../controller/image.ts'
+import type { MetadataImage } from '../metadata/image.ts'
 import type { AccessProbe, Judgement } from '../security/acl/session-access.ts'
 import { clientText, type Log } from './log.ts'
 import type { RepeatedLines } from './repeated-lines.ts'

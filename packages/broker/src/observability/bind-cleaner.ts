@@ -2,7 +2,7 @@
 import type { Clock } from '@streambus/base'
 import type { BrokerMetrics } from '@streambus/metrics'
 import type { CompactionStats } from '@streambus/storage-log'
-import type { CleanerProbe } from '../compaction/cleaner-probe.ts'
+import type { CleanerProbe } from '../log-dirs/cleaner/cleaner-probe.ts'
 import type { Log } from './log.ts'
 
 /** Connects the log cleaner to the metrics and to the operator's log. */

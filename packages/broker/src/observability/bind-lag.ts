@@ -2,7 +2,7 @@
 import type { Clock } from '@streambus/base'
 import type { BrokerMetrics, SeriesBudget } from '@streambus/metrics'
 import type { GroupLagView } from '../coordinator/lag/lag-view.ts'
-import { inTurns } from '../partition/in-turns.ts'
+import { runSliced } from '../scheduling/time-slices.ts'
 import type { BrokerView } from './broker-view.ts'
 import { LagSeries } from './lag-series.ts'
 
@@ -23,7 +23,7 @@ export function bindLag(metrics: BrokerMetrics, { view, clock, groupsMax, budget
     const groups = await view.groups()
     if (groups === served) return
     const series = new LagSeries(metrics.cells, { groupsMax: groupsMax(), seriesMax: budget.roomFor('groups') })
-    await inTurns(clock, series.fill(groups), SLICE_MS)
+    await runSliced(clock, series.fill(groups), SLICE_MS)
     ready = series
     served = groups
     budget.serve('groups', series.seriesCount)

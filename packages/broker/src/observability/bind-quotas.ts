@@ -1,6 +1,6 @@
 // Reports clients that have to wait because of their quotas to the metrics.
 import type { BrokerMetrics } from '@streambus/metrics'
-import type { MetadataImage } from '../controller/image.ts'
+import type { MetadataImage } from '../metadata/image.ts'
 import type { QuotaProbe } from '../security/quota/quotas.ts'
 
 const NAMES = ['produce', 'fetch', 'request', 'controller'] as const

@@ -1,7 +1,7 @@
 // Updates the metrics of all topics and partitions before each scrape.
 import type { Clock } from '@streambus/base'
 import type { BrokerMetrics, SeriesBudget } from '@streambus/metrics'
-import { inTurns } from '../partition/in-turns.ts'
+import { runSliced } from '../scheduling/time-slices.ts'
 import type { BrokerView } from './broker-view.ts'
 import { PartitionSeries } from './partition-series.ts'
 import { foldTopic } from './topic-series.ts'
@@ -23,7 +23,7 @@ export function bindTopics(metrics: BrokerMetrics, { view, slots, budget, clock 
     // In one turn: until it is over nobody counts for a topic that is not counted any more.
     for (const topic of slots.revise()) foldTopic(metrics.cells, topic)
     const update = series.update(view.topicNames(), name => view.topic(name), budget.roomFor('partitions'))
-    await inTurns(clock, update, SLICE_MS)
+    await runSliced(clock, update, SLICE_MS)
     budget.serve('partitions', series.seriesCount)
   })
 }

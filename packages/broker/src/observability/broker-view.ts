@@ -90,7 +90,7 @@ export interface OfflinePartition {
   readonly index: number
 }
 
-export interface ClusterView {
+export interface ClusterSummary {
   readonly clusterId: string
   /** Who leads the metadata; −1: none is known. */
   readonly controllerId: number
@@ -198,7 +198,7 @@ export interface BrokerView {
   /** Looks at index files that were written since, in turns. */
   measureFiles(): Promise<void>
   offlinePartitions(): readonly OfflinePartition[]
-  cluster(): ClusterView
+  cluster(): ClusterSummary
   quorum(): QuorumView
   replicas(): ReplicaCounts
   /** Sorted by name. */

@@ -2,7 +2,7 @@
 import type { Clock } from '@streambus/base'
 import { catalogue, Listing, type MetricKey } from '@streambus/metrics'
 import type { GroupLagView } from '../coordinator/lag/lag-view.ts'
-import { inTurns } from '../partition/in-turns.ts'
+import { runSliced } from '../scheduling/time-slices.ts'
 import type { BrokerView, TopicView } from './broker-view.ts'
 import { GROUP_GAUGES, GROUP_PARTITION_GAUGES, GROUP_TOPIC_GAUGES, type LagGauge, topicLagsOf } from './lag-gauges.ts'
 import { PARTITION_GAUGES, sumsOf, TOPIC_GAUGES } from './partition-gauges.ts'
@@ -36,7 +36,7 @@ export async function detailedSeries(
 ): Promise<readonly Listing[] | null> {
   const series = new DetailedSeries(query, seriesMax)
   const groups = series.needsGroups ? await view.groups() : []
-  await inTurns(clock, series.list(view, groups), SLICE_MS)
+  await runSliced(clock, series.list(view, groups), SLICE_MS)
   return series.isTooMany ? null : series.listings
 }
 

@@ -1,5 +1,5 @@
 // Logs topics that are created, deleted or changed.
-import type { MetadataImage, TopicImage } from '../controller/image.ts'
+import type { MetadataImage, TopicImage } from '../metadata/image.ts'
 import type { Log } from './log.ts'
 
 /** What is remembered of a topic to tell what has changed of it. */

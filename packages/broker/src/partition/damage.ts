@@ -1,6 +1,6 @@
 // Decides what becomes of a replica whose log is damaged, so that nothing is lost that another one has.
-import type { PartitionImage } from '../controller/image.ts'
-import { effectiveMinInSync, type MinInSyncSetting } from '../controller/min-in-sync.ts'
+import type { PartitionImage } from '../metadata/image.ts'
+import { effectiveMinInSync, type MinInSyncSetting } from '../metadata/min-in-sync.ts'
 
 /**
  * What the leader of a partition may think that a replica here has. `silent`: nothing; it has not asked since another

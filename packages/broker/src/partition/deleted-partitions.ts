@@ -1,6 +1,6 @@
 /** Takes the files of deleted partitions off the disk, a few at a time, until nothing of them is left. */
 import { type Clock, type Disk, DiskError, type Timer } from '@streambus/base'
-import { SlicedWork } from './sliced-work.ts'
+import { SlicedWork } from '../scheduling/sliced-work.ts'
 
 /** How soon a directory is tried again that could not be removed. */
 const RETRY_MS = 10_000

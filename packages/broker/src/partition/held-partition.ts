@@ -1,10 +1,10 @@
 // An open replica with its current role on this broker: leader, follower or neither.
 import { assert } from '@streambus/base'
-import type { PartitionImage } from '../controller/image.ts'
+import type { PartitionImage } from '../metadata/image.ts'
 import type { NotLed } from './commit-queue.ts'
-import type { InSyncHost } from './in-sync-set.ts'
+import type { FollowerReader } from './follower-reader.ts'
+import type { InSyncHost } from './isr-tracker.ts'
 import { Leadership } from './leadership.ts'
-import type { PartitionCopy } from './partition-copy.ts'
 import type { Replica } from './replica.ts'
 
 /** The other brokers, as far as partitions need them. */
@@ -22,7 +22,7 @@ export interface Held {
   /** The epoch of the leader that it follows; −1: none. */
   followedEpoch: number
   /** Serves consumers that fetch from a follower; null until one does. */
-  copy: PartitionCopy | null
+  copy: FollowerReader | null
 }
 
 export interface RoleHost {

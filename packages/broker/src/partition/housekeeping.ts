@@ -1,10 +1,10 @@
 // Runs the periodic work of all partitions: request timeouts, flush.ms, retention, snapshots and checkpoints.
 import { type Clock, type Disk, DiskError, type Timer } from '@streambus/base'
 import { isShortage, type LogDirectory } from '@streambus/storage-log'
+import { SlicedWork } from '../scheduling/sliced-work.ts'
 import type { PartitionSet } from './partition-set.ts'
 import type { Replica } from './replica.ts'
 import type { RetentionClock } from './retention-clock.ts'
-import { SlicedWork } from './sliced-work.ts'
 import { writeTrustedTime } from './trusted-time-file.ts'
 
 /** How late an acks=all answer may notice that its time is up. */

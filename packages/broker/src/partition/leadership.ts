@@ -17,9 +17,9 @@ import {
   type ReadOptions,
   type ReadResult
 } from '@streambus/storage-log'
+import { turnKeeper } from '../scheduling/time-slices.ts'
 import { CommitQueue, type CommitWaiter, type NotLed } from './commit-queue.ts'
-import { type FollowerContact, type InSyncHost, InSyncSet, type LeaderEnd, type ReplicaRoles } from './in-sync-set.ts'
-import { turnKeeper } from './in-turns.ts'
+import { type FollowerContact, type InSyncHost, IsrTracker, type LeaderEnd, type ReplicaRoles } from './isr-tracker.ts'
 import type { Isolation, Replica } from './replica.ts'
 
 /** Records that are checked in the turn of the event loop that brought them: 10 ms or so. */
@@ -71,7 +71,7 @@ export class Leadership {
   /** Where the log ended when this began. */
   readonly #startOffset: number
   /** Null as long as there is no other replica. */
-  #inSync: InSyncSet | null = null
+  #inSync: IsrTracker | null = null
   #tailWatchers: readonly TailWatcher[] = []
   #endedBy: NotLed | null = null
   readonly #awaited: Set<Leadership>
@@ -112,7 +112,7 @@ export class Leadership {
   }
 
   /** What is known of the other replicas; null: there are none. */
-  get inSync(): InSyncSet | null {
+  get inSync(): IsrTracker | null {
     return this.#inSync
   }
 
@@ -135,7 +135,7 @@ export class Leadership {
     else if (roles.replicas.length > 1) {
       const { topicId, index, log } = this.replica
       const onChange = (): void => this.#inSyncChanged()
-      this.#inSync = new InSyncSet(roles, { host, topicId, index, startOffset: this.#startOffset, onChange })
+      this.#inSync = new IsrTracker(roles, { host, topicId, index, startOffset: this.#startOffset, onChange })
       // Written by an earlier leader, and nobody waits for it here.
       log.requestSync()
       this.replica.limitPurgedOffset(Math.max(this.#startOffset, this.replica.highWatermark))
@@ -164,7 +164,7 @@ export class Leadership {
   }
 
   /** How far behind each follower is. */
-  followerLags(): ReturnType<InSyncSet['lags']> | readonly [] {
+  followerLags(): ReturnType<IsrTracker['lags']> | readonly [] {
     return this.#inSync?.lags(this.#end) ?? []
   }
 
@@ -385,7 +385,7 @@ export class Leadership {
     for (const watcher of this.#tailWatchers) watcher.committed()
   }
 
-  #followersMoved(inSync: InSyncSet): void {
+  #followersMoved(inSync: IsrTracker): void {
     const { replica } = this
     replica.replicatedOffset = inSync.replicatedOffset(replica.highWatermark)
     if (!this.#deletions.isEmpty) this.#deletions.advance(inSync.lowWatermark, 0, this.#onLatency)

@@ -1,7 +1,7 @@
 // At startup, deletes or quarantines the partition directories that the metadata does not assign to this broker.
 import type { Disk } from '@streambus/base'
 import type { LogDirectory } from '@streambus/storage-log'
-import type { MetadataImage } from '../controller/image.ts'
+import type { MetadataImage } from '../metadata/image.ts'
 import { readTopicId, setAside } from './partition-files.ts'
 
 export interface LeftoverOptions {

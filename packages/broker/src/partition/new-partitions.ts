@@ -1,8 +1,8 @@
 // Creates the directories of new partitions, many at a time, before the partitions are opened.
 import { type Clock, type Disk, DiskError, type DiskWork, syncedDirectory } from '@streambus/base'
 import { beginLog, type LogDirectory } from '@streambus/storage-log'
-import type { MetadataImage } from '../controller/image.ts'
-import { inStep } from './in-turns.ts'
+import type { MetadataImage } from '../metadata/image.ts'
+import { inStep } from '../scheduling/time-slices.ts'
 import { hiddenPath, topicIdFile } from './partition-files.ts'
 
 export interface NewPartitionsOptions {

@@ -1,7 +1,7 @@
 // Finds the log directory of a partition from the metadata, and refuses to start it anew if its log is missing.
 import { type Disk, DiskError, parentOf } from '@streambus/base'
 import type { LogDirectory } from '@streambus/storage-log'
-import type { PartitionImage, TopicImage } from '../controller/image.ts'
+import type { PartitionImage, TopicImage } from '../metadata/image.ts'
 import { readTopicId, setAside } from './partition-files.ts'
 
 /** The log of a partition is not where the metadata says. It stays offline: beginning anew would lose it silently. */

@@ -13,21 +13,21 @@ import {
 } from '@streambus/storage-log'
 import type { TopicSettings } from '../config/topic.ts'
 import type { DirectoryAssignment, Placement } from '../controller/controller.ts'
-import type { MetadataImage, PartitionImage, TopicImage } from '../controller/image.ts'
 import type { LogReport } from '../controller/log-election.ts'
+import type { DirectoryState } from '../log-dirs/directory-state.ts'
+import type { MetadataImage, PartitionImage, TopicImage } from '../metadata/image.ts'
+import { runSliced } from '../scheduling/time-slices.ts'
 import { closeLogs } from './close-logs.ts'
 import type { NotLed } from './commit-queue.ts'
 import { type DamageStep, damageStep } from './damage.ts'
 import { DeletedPartitions } from './deleted-partitions.ts'
-import type { DirectoryState } from './directory-state.ts'
+import { FollowerReader } from './follower-reader.ts'
 import { applyRole, endCopy, type Held, type ReplicationHost } from './held-partition.ts'
-import { inTurns } from './in-turns.ts'
 import { LateSyncs } from './late-syncs.ts'
 import type { Leadership } from './leadership.ts'
 import { setAsideLeftovers } from './leftover-directories.ts'
 import { OFFLINE_REPORT, reportReplica, reportUnreadable } from './log-report.ts'
 import { NewPartitions } from './new-partitions.ts'
-import { PartitionCopy } from './partition-copy.ts'
 import { findDeleted, readTopicId, setAside, writeTopicId } from './partition-files.ts'
 import {
   isSameTopic,
@@ -158,12 +158,12 @@ export class PartitionSet {
   }
 
   /** What is here of a partition that another broker leads, for consumers that want the nearest replica. */
-  copy(topic: string, index: number, epoch = -1): PartitionCopy | NotLed {
+  copy(topic: string, index: number, epoch = -1): FollowerReader | NotLed {
     const held = this.#byName.get(topic)?.partitions[index]
     if (held == null || held.followedEpoch < 0) return 'NOT_LEADER_OR_FOLLOWER'
     if (epoch >= 0 && epoch < held.followedEpoch) return 'FENCED_LEADER_EPOCH'
     if (epoch > held.followedEpoch) return 'UNKNOWN_LEADER_EPOCH'
-    held.copy ??= new PartitionCopy(held.replica)
+    held.copy ??= new FollowerReader(held.replica)
     return held.copy
   }
 
@@ -277,7 +277,7 @@ export class PartitionSet {
   follow(image: MetadataImage, topics: ReadonlySet<string>, clock = this.#options.clock): Promise<void> | null {
     const isOpen = (topic: string, index: number): boolean => this.#byName.get(topic)?.partitions[index] !== undefined
     const created = this.#new.create(image, topics, isOpen)
-    const apply = (): Promise<void> | null => inTurns(clock, this.applySteps(image, topics))
+    const apply = (): Promise<void> | null => runSliced(clock, this.applySteps(image, topics))
     return created === null ? apply() : created.then(apply).then(() => {})
   }
 

@@ -21,9 +21,9 @@ import {
   type Unread
 } from '@streambus/storage-log'
 import type { TopicSettings } from '../config/topic.ts'
-import type { PartitionImage } from '../controller/image.ts'
+import type { DirectoryState } from '../log-dirs/directory-state.ts'
+import type { PartitionImage } from '../metadata/image.ts'
 import type { Standing } from './damage.ts'
-import type { DirectoryState } from './directory-state.ts'
 import { gapEnd } from './log-gaps.ts'
 import type { TopicProbe } from './partition-probe.ts'
 import { Watermark } from './watermark.ts'

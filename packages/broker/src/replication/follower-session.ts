@@ -2,7 +2,7 @@
 import type { ByteSource, Clock, Timer } from '@streambus/base'
 import { type ErrorName, Errors, type FetchRequest, type FetchResponse, type Input } from '@streambus/protocol'
 import { isUnreadable, type ReadResult } from '@streambus/storage-log'
-import type { FollowerContact } from '../partition/in-sync-set.ts'
+import type { FollowerContact } from '../partition/isr-tracker.ts'
 import type { Leadership, TailWatcher } from '../partition/leadership.ts'
 import { gapEnd } from '../partition/log-gaps.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'

@@ -1,18 +1,18 @@
 // Everything that a broker does for replicas on other brokers, and they for its own.
 import type { Clock, Timer } from '@streambus/base'
 import type { FetchRequest, FetchResponse, Input } from '@streambus/protocol'
-import type { IsrAnswer, IsrProposal } from '../partition/in-sync-set.ts'
+import type { IsrAnswer, IsrProposal } from '../partition/isr-tracker.ts'
 import type { LogReport } from '../partition/log-report.ts'
 import type { PartitionSet, ReplicationHost } from '../partition/partition-set.ts'
 import type { Replica } from '../partition/replica.ts'
 import type { PeerState, ReplicationProbe } from '../partition/replication-probe.ts'
 import { Awake } from './awake.ts'
-import { DamageCare } from './damage-care.ts'
 import { Fetcher, type LeaderLink } from './fetcher.ts'
 import type { AnswerRoom } from './follower-session.ts'
 import { FollowerSessions } from './follower-sessions.ts'
 import { Following, type FollowingEvents } from './following.ts'
 import { MoveThrottle } from './move-throttle.ts'
+import { ReplicaRepair } from './replica-repair.ts'
 import { type ClusterRoom, RoomNews } from './room-news.ts'
 import { Scrub } from './scrub.ts'
 
@@ -105,7 +105,7 @@ export class Replication implements ReplicationHost {
     const onStorageError = (replica: Replica, error: Error): void => this.#events.unreadable(replica, error)
     this.#partitions = partitions
     this.#sessions = new FollowerSessions({ clock, partitions, probe, onStorageError }, firstSessionId)
-    const damage = new DamageCare({
+    const damage = new ReplicaRepair({
       clock,
       nodeId,
       partitions,

@@ -12,7 +12,7 @@ import {
 } from '@streambus/protocol/records'
 import type { RecordCheck, SchemaTask } from '@streambus/schema-registry'
 import type { SchemaRules } from '../config/topic.ts'
-import { turnKeeper } from '../partition/in-turns.ts'
+import { turnKeeper } from '../scheduling/time-slices.ts'
 
 /** Larger ones are checked with everything else in between. */
 const AT_ONCE_BYTES_MAX = 64 * 1024

@@ -11,9 +11,9 @@ import {
 } from '@streambus/schema-registry/log'
 import { AppendRefused, isUnreadable } from '@streambus/storage-log'
 import type { CommitWaiter, NotLed } from '../partition/commit-queue.ts'
-import { inTurns } from '../partition/in-turns.ts'
 import type { Leadership } from '../partition/leadership.ts'
 import type { Replica } from '../partition/replica.ts'
+import { runSliced } from '../scheduling/time-slices.ts'
 
 const READ_BYTES = 256 * 1024
 
@@ -92,7 +92,7 @@ export class SchemaTopic implements SchemaLog {
     const { replica } = this.#leader()
     const untilOffset = replica.highWatermark
     try {
-      await inTurns(this.#options.clock, readSteps(replica, { fromOffset, untilOffset }, onRecord))
+      await runSliced(this.#options.clock, readSteps(replica, { fromOffset, untilOffset }, onRecord))
     } catch (error) {
       if (isUnreadable(error)) throw new SchemaLogError(error.message)
       throw error

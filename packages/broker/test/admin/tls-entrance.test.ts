@@ -8,7 +8,7 @@ import { nodeClock } from '@streambus/base/node'
 import { afterEach, expect, test, vi } from 'vitest'
 import type { AdminLimits } from '../../src/admin/server.ts'
 import { isOpenPath } from '../../src/admin/users.ts'
-import { TlsDoor } from '../../src/net/tls-door.ts'
+import { TlsAcceptor } from '../../src/net/tls-acceptor.ts'
 import { type RunningServer, startServer } from './running-server.ts'
 
 const fromMs = Date.now()
@@ -23,7 +23,7 @@ afterEach(async () => {
 
 async function secured(limits: Partial<AdminLimits> = {}): Promise<RunningServer> {
   const options = { cert: server.certificate, key: server.key, clientAuth: 'none', cipherSuites: [] } as const
-  const door = new TlsDoor(
+  const door = new TlsAcceptor(
     { ...options, protocols: ['TLSv1.2', 'TLSv1.3'], principalOf: ({ subject }) => subject },
     { ended() {}, connections() {} },
     nodeClock

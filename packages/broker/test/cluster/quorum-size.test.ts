@@ -55,7 +55,7 @@ test('whoever leaves one after the other, those that stay can always decide, and
   for (const leavers of ['bc', 'ab', 'ac', 'bcde', 'abcd', 'abce']) {
     const all = leavers.length > 2 ? 'abcde' : 'abc'
     let [voters, learners, leader, left] = [Array.from(all), [] as string[], 'a', '']
-    /** As ClusterCare and Membership do, until nothing changes. */
+    /** As ClusterReconciler and Membership do, until nothing changes. */
     const settle = () => {
       for (let changes = 0; changes < 20; changes++) {
         const members = {

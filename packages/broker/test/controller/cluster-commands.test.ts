@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { PartitionImage } from '../../src/controller/image.ts'
+import type { PartitionImage } from '../../src/metadata/image.ts'
 import { openController, wish } from './harness.ts'
 
 async function openCluster(minInSync = 1) {

@@ -3,7 +3,7 @@ import { ManualClock, MemoryDisk } from '@streambus/testkit'
 import { describe, expect, test } from 'vitest'
 import { type CreatedTopic, PARTITIONS_PER_REQUEST_MAX } from '../../src/controller/controller.ts'
 import { SILENT_CONTROLLER_PROBE } from '../../src/controller/controller-probe.ts'
-import type { MetadataImage } from '../../src/controller/image.ts'
+import type { MetadataImage } from '../../src/metadata/image.ts'
 import { completed, letRun } from '../completed.ts'
 import { change, dump, openController, wish } from './harness.ts'
 

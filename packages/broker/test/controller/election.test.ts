@@ -2,11 +2,11 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { ControllerEvent } from '../../src/controller/controller-probe.ts'
 import { elect, preferLeader, withMinInSync } from '../../src/controller/election.ts'
-import type { PartitionImage } from '../../src/controller/image.ts'
 import { alterInSync } from '../../src/controller/in-sync.ts'
-import { effectiveMinInSync, type MinInSyncSetting } from '../../src/controller/min-in-sync.ts'
 import { changeViolation } from '../../src/controller/partition-invariants.ts'
 import { cancelReassignment, isMoving, reassign } from '../../src/controller/reassignment.ts'
+import type { PartitionImage } from '../../src/metadata/image.ts'
+import { effectiveMinInSync, type MinInSyncSetting } from '../../src/metadata/min-in-sync.ts'
 
 const BROKERS = [1, 2, 3, 4, 5]
 

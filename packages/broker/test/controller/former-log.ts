@@ -3,7 +3,7 @@ import type { Clock, Disk } from '@streambus/base'
 import { RecordBatchBuilder, summaryOfBuilt } from '@streambus/protocol/records'
 import { LOG_CONFIG_DEFAULTS, Log, SILENT_LOG_PROBE } from '@streambus/storage-log'
 import { Packr } from 'msgpackr/pack'
-import type { MetadataRecord } from '../../src/controller/records.ts'
+import type { MetadataRecord } from '../../src/metadata/records.ts'
 
 const packr = new Packr({ useRecords: false, moreTypes: false })
 

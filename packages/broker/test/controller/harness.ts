@@ -7,12 +7,12 @@ import { CommandQueue } from '../../src/controller/command-queue.ts'
 import { type ConfigAlteration, Controller, type ControllerOptions } from '../../src/controller/controller.ts'
 import type { ControllerProbe } from '../../src/controller/controller-probe.ts'
 import type { ElectionWatch } from '../../src/controller/election-watch.ts'
-import type { MetadataImage, TopicImage } from '../../src/controller/image.ts'
 import type { MetadataHome } from '../../src/controller/metadata-home.ts'
 import { MetadataQuorum, type MetadataQuorumOptions } from '../../src/controller/metadata-quorum.ts'
 import { MetadataStore } from '../../src/controller/metadata-store.ts'
 import { MinInSyncPolicy } from '../../src/controller/min-in-sync-policy.ts'
 import type { Violation } from '../../src/controller/partition-invariants.ts'
+import type { MetadataImage, TopicImage } from '../../src/metadata/image.ts'
 
 /** Each start draws other ids, as a real one does. */
 let starts = 0

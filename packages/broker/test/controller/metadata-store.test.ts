@@ -1,8 +1,8 @@
 import { ManualClock } from '@streambus/testkit'
 import { describe, expect, test } from 'vitest'
-import type { MetadataImage } from '../../src/controller/image.ts'
 import { MetadataStore } from '../../src/controller/metadata-store.ts'
-import type { MetadataRecord } from '../../src/controller/records.ts'
+import type { MetadataImage } from '../../src/metadata/image.ts'
+import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { letRun } from '../completed.ts'
 import { dump } from './harness.ts'
 

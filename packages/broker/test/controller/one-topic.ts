@@ -1,7 +1,7 @@
 // A controller with five brokers and one single-partition topic, and the steps that tests take on it.
 import { expect } from 'vitest'
-import type { PartitionImage, TopicImage } from '../../src/controller/image.ts'
-import { effectiveMinInSync, MIN_IN_SYNC } from '../../src/controller/min-in-sync.ts'
+import type { PartitionImage, TopicImage } from '../../src/metadata/image.ts'
+import { effectiveMinInSync, MIN_IN_SYNC } from '../../src/metadata/min-in-sync.ts'
 import { change, type HarnessOptions, openController, wish } from './harness.ts'
 
 export async function openTopic(replicas: readonly number[], options: HarnessOptions = {}) {

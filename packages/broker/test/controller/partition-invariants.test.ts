@@ -1,10 +1,10 @@
 import { Errors } from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import type { ControllerEvent } from '../../src/controller/controller-probe.ts'
-import type { PartitionImage } from '../../src/controller/image.ts'
 import { ProposalRefused } from '../../src/controller/metadata-stream.ts'
 import { changeViolation } from '../../src/controller/partition-invariants.ts'
-import type { MetadataRecord } from '../../src/controller/records.ts'
+import type { PartitionImage } from '../../src/metadata/image.ts'
+import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { openTopic } from './one-topic.ts'
 
 const LED = { index: 0, leader: 1, leaderEpoch: 4, partitionEpoch: 7, replicas: [1, 2, 3], isr: [1, 2] }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { versionNeededBy } from '../../src/controller/records.ts'
+import { versionNeededBy } from '../../src/metadata/records.ts'
 
 test('only an ACL on a subject needs a raised metadata.version', () => {
   const rule = {

@@ -6,8 +6,8 @@ import { type Config, loadConfig } from '../../src/config/load.ts'
 import type { ConfigCatalogue } from '../../src/handlers/config-catalogue.ts'
 import { configChanges } from '../../src/handlers/config-changes.ts'
 import { Encoded, type Handler, type RequestContext } from '../../src/handlers/handler.ts'
-import { liveConfigs } from '../../src/live-configs.ts'
 import { type Access, OPEN_ACCESS } from '../../src/security/access.ts'
+import { liveConfigs } from '../../src/wiring/configs.ts'
 import { openController, wish } from '../controller/harness.ts'
 
 /** A controller with real settings and the topic `t` of two partitions, for handlers that need no data. */

@@ -3,7 +3,7 @@ import type { DescribeClusterRequest } from '@streambus/protocol'
 import { OffsetOutOfRange } from '@streambus/storage-log'
 import fc from 'fast-check'
 import { beforeEach, describe, expect, test } from 'vitest'
-import { QuorumDesk } from '../../src/controller/quorum-desk.ts'
+import { QuorumAdmin } from '../../src/controller/quorum-admin.ts'
 import { apiVersionsHandler } from '../../src/handlers/18-api-versions.ts'
 import { deleteRecordsHandler } from '../../src/handlers/21-delete-records.ts'
 import { createAclsHandler, deleteAclsHandler, describeAclsHandler } from '../../src/handlers/29-acls.ts'
@@ -59,7 +59,7 @@ describe('DescribeCluster', () => {
 
 describe('DescribeQuorum', () => {
   const ask = (version: number, topicName = '__cluster_metadata', partitionIndex = 0) => {
-    const desk = new QuorumDesk({ quorum: admin.log, clock: admin.clock, heardMs: () => null })
+    const desk = new QuorumAdmin({ quorum: admin.log, clock: admin.clock, heardMs: () => null })
     const handler = describeQuorumHandler({ nodeId: 1, image: admin.image, desk })
     return call(handler, version, { topics: [{ topicName, partitions: [{ partitionIndex }] }] })
   }

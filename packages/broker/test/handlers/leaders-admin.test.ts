@@ -1,9 +1,9 @@
 import { beforeEach, expect, test } from 'vitest'
 import type { ClusterCommands } from '../../src/controller/cluster-commands.ts'
-import type { MetadataImage } from '../../src/controller/image.ts'
 import { electLeadersHandler } from '../../src/handlers/43-elect-leaders.ts'
 import { alterPartitionReassignmentsHandler } from '../../src/handlers/45-alter-partition-reassignments.ts'
 import { listPartitionReassignmentsHandler } from '../../src/handlers/46-list-partition-reassignments.ts'
+import type { MetadataImage } from '../../src/metadata/image.ts'
 import { openController, wish } from '../controller/harness.ts'
 import { call } from './admin-harness.ts'
 

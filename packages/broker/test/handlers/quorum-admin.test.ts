@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { QuorumDesk } from '../../src/controller/quorum-desk.ts'
+import { QuorumAdmin } from '../../src/controller/quorum-admin.ts'
 import { describeQuorumHandler } from '../../src/handlers/55-describe-quorum.ts'
 import { unregisterBrokerHandler } from '../../src/handlers/64-unregister-broker.ts'
 import { addRaftVoterHandler, removeRaftVoterHandler } from '../../src/handlers/80-change-voters.ts'
@@ -16,7 +16,7 @@ async function openDesk() {
   const admin = await openAdmin()
   const changes: unknown[] = []
   const state = { lastIndex: 10, has: 10, learners: [] as Member[], heardMs: 0 as number | null }
-  const desk = new QuorumDesk({
+  const desk = new QuorumAdmin({
     clock: admin.clock,
     heardMs: () => state.heardMs,
     quorum: {

@@ -1,9 +1,9 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import type { RegisteredBroker } from '../../src/controller/image.ts'
 import type { ImageListener } from '../../src/controller/metadata-store.ts'
 import { tellLeaders } from '../../src/handlers/current-leaders.ts'
 import { ToldBrokers } from '../../src/handlers/told-brokers.ts'
+import type { RegisteredBroker } from '../../src/metadata/image.ts'
 
 function broker(nodeId: number, isFenced = false): RegisteredBroker {
   return { nodeId, host: `h${nodeId}`, port: 9092, rack: null, epoch: 1, isStopping: false, isFenced }

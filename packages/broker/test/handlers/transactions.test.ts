@@ -15,7 +15,7 @@ import {
   txnOffsetCommitApi
 } from '@streambus/protocol'
 import { describe, expect, test, vi } from 'vitest'
-import { CoordinatorRefused } from '../../src/coordinator/runtime/coordinator-refused.ts'
+import { CoordinatorError } from '../../src/coordinator/runtime/coordinator-error.ts'
 import { batchOf, type DataPlane, type DataPlaneOptions, openDataPlane, valuesIn } from '../data-plane.ts'
 
 interface Producer {
@@ -322,7 +322,7 @@ describe.each([
     if (typeof leader === 'string') throw new Error(leader)
     // The end comes late, as from another broker.
     const late = vi.spyOn(leader, 'appendMarker').mockImplementation(() => {
-      throw new CoordinatorRefused('NOT_COORDINATOR', 'it has not arrived')
+      throw new CoordinatorError('NOT_COORDINATOR', 'it has not arrived')
     })
     const next = await finish('tx', producer, true)
     expect(next.error).toBe('NONE')

@@ -1,6 +1,7 @@
 // One sample of each metadata record and RPC, with every field set. golden.json has their frames.
-import type { MetadataRecord } from '../../src/controller/records.ts'
+
 import type { RpcName, RpcRequest, RpcResponse } from '../../src/inter-broker/table.ts'
+import type { MetadataRecord } from '../../src/metadata/records.ts'
 
 const endpoint = { host: 'h', port: 9092 }
 const broker = { nodeId: 1, ...endpoint, rack: 'a', endpoints: { PLAINTEXT: endpoint }, isClean: true }

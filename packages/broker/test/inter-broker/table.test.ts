@@ -9,9 +9,9 @@ import { describe, expect, test } from 'vitest'
 import { CommandRoute } from '../../src/cluster/command-route.ts'
 import { PeerCalls } from '../../src/cluster/peer-calls.ts'
 import { type RpcCall, sendRpc, serveRpc } from '../../src/cluster/rpc.ts'
-import { NewerMetadata, RecordCodec } from '../../src/controller/records.ts'
 import { named, number, ShapeMismatch, struct } from '../../src/inter-broker/shape.ts'
 import { LATEST_VERSION, RPCS, type RpcName } from '../../src/inter-broker/table.ts'
+import { NewerMetadata, RecordCodec } from '../../src/metadata/records.ts'
 import { RECORD_SAMPLES, RPC_SAMPLES } from './samples.ts'
 
 const golden: { records: Record<string, string>; rpcs: Record<string, { request: string; response: string }> } =

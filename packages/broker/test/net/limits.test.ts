@@ -3,10 +3,10 @@ import { once } from 'node:events'
 import { ManualClock } from '@streambus/testkit'
 import { expect, test, vi } from 'vitest'
 import { adopt } from '../../src/net/adopt.ts'
-import { AnswerBudget } from '../../src/net/answer-budget.ts'
 import { connectionsThatFit } from '../../src/net/descriptor-limit.ts'
 import type { Door } from '../../src/net/door.ts'
 import { MemoryBudget } from '../../src/net/memory-budget.ts'
+import { ResponseMemoryLimit } from '../../src/net/response-memory-limit.ts'
 import { Turns } from '../../src/net/turns.ts'
 import type { Exchange, Execute } from '../../src/pipeline/exchange.ts'
 import { RequestClock } from '../../src/pipeline/request-clock.ts'
@@ -214,7 +214,7 @@ test.for([
   { usedBytes: 1_001, waitedMs: 999, evictions: 0 },
   { usedBytes: 1_001, waitedMs: 1_000, evictions: 1 }
 ])('the memory for responses: $usedBytes of 1000 bytes, unread for $waitedMs ms', each => {
-  const budget = new AnswerBudget(1_000)
+  const budget = new ResponseMemoryLimit(1_000)
   const [slow, other] = [{ evict: vi.fn() }, { evict: vi.fn() }]
   budget.take(each.usedBytes)
   budget.waits(slow, 0)

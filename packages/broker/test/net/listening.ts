@@ -5,10 +5,10 @@ import { BufferPool } from '@streambus/base'
 import { nodeClock } from '@streambus/base/node'
 import { Framer } from '@streambus/protocol'
 import { afterEach } from 'vitest'
-import { AnswerBudget } from '../../src/net/answer-budget.ts'
 import type { ConnectionProbe } from '../../src/net/connection-probe.ts'
 import { Listener, type ListenerLimits, type ListenerOptions } from '../../src/net/listener.ts'
 import { MemoryBudget } from '../../src/net/memory-budget.ts'
+import { ResponseMemoryLimit } from '../../src/net/response-memory-limit.ts'
 import { Turns } from '../../src/net/turns.ts'
 import type { Execute } from '../../src/pipeline/exchange.ts'
 import { RequestClock } from '../../src/pipeline/request-clock.ts'
@@ -59,7 +59,7 @@ export async function listen(
   clock = requestClock,
   overrides: Partial<ListenerOptions> = {}
 ) {
-  const answerBudget = new AnswerBudget(ANSWER_BYTES_MAX)
+  const answerBudget = new ResponseMemoryLimit(ANSWER_BYTES_MAX)
   const { counts, probe } = tally()
   const reasons: string[] = []
   const listener = new Listener({

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import type { ByteSource } from '@streambus/base'
 import { expect, test } from 'vitest'
-import { AnswerBudget, type AnswerHolder } from '../../src/net/answer-budget.ts'
+import { type AnswerHolder, ResponseMemoryLimit } from '../../src/net/response-memory-limit.ts'
 import type { Execute } from '../../src/pipeline/exchange.ts'
 import { RequestClock } from '../../src/pipeline/request-clock.ts'
 import { ANSWER_BYTES_MAX, connect, frame, listen, until } from './listening.ts'
@@ -141,7 +141,7 @@ test('above the limit the connection is closed that has waited longest', async (
 })
 
 test('whoever has just taken something is not closed, and small answers stay possible', () => {
-  const budget = new AnswerBudget(1_000_000)
+  const budget = new ResponseMemoryLimit(1_000_000)
   const evicted: string[] = []
   const holder = (name: string): AnswerHolder => ({
     evict() {

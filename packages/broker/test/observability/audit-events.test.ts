@@ -1,7 +1,7 @@
 import { apis, Errors } from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import { isShownSetting } from '../../src/config/describe.ts'
-import { MetadataState } from '../../src/controller/image.ts'
+import { MetadataState } from '../../src/metadata/image.ts'
 import { AuditEvents } from '../../src/observability/audit-events.ts'
 import { CHANGES } from '../../src/observability/audited-changes.ts'
 import type { RequestTrack } from '../../src/pipeline/request-probe.ts'

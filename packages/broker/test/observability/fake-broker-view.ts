@@ -9,7 +9,7 @@ import type {
   BrokerCounts,
   BrokerStatus,
   BrokerView,
-  ClusterView,
+  ClusterSummary,
   CoordinatorView,
   GroupView,
   ListenerView,
@@ -48,7 +48,7 @@ export class FakeBrokerView implements BrokerView {
   currentTopics: TopicView[] = []
   currentOffline: OfflinePartition[] = []
   currentCoordinator: CoordinatorView = { shards: 50, loading: 0, failed: 0 }
-  currentCluster: ClusterView = {
+  currentCluster: ClusterSummary = {
     clusterId: 'cluster-a',
     controllerId: 1,
     brokers: [{ id: 1, host: '127.0.0.1', port: 9092, rack: null, isFenced: false }],
@@ -64,7 +64,7 @@ export class FakeBrokerView implements BrokerView {
   logDirectories = (): readonly LogDirectoryView[] => this.currentDirectories
   measureFiles = async (): Promise<void> => {}
   offlinePartitions = (): readonly OfflinePartition[] => this.currentOffline
-  cluster = (): ClusterView => this.currentCluster
+  cluster = (): ClusterSummary => this.currentCluster
   currentQuorum: QuorumView = {
     state: 'leader',
     voters: 1,

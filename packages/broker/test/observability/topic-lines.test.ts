@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { MetadataState } from '../../src/controller/image.ts'
-import type { MetadataRecord } from '../../src/controller/records.ts'
+import { MetadataState } from '../../src/metadata/image.ts'
+import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { TopicLines } from '../../src/observability/topic-lines.ts'
 import { capturedLog } from './captured-log.ts'
 

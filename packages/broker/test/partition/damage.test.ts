@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { PartitionImage } from '../../src/controller/image.ts'
 import { alterInSync } from '../../src/controller/in-sync.ts'
+import type { PartitionImage } from '../../src/metadata/image.ts'
 import { damageStep, type Standing } from '../../src/partition/damage.ts'
 
 function partitionOf(roles: Partial<PartitionImage>): PartitionImage {

@@ -1,8 +1,8 @@
 import { MemoryDisk } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { DELETED_TOPICS_MAX } from '../../src/controller/deleted-topics.ts'
-import { MetadataState } from '../../src/controller/image.ts'
-import type { MetadataRecord } from '../../src/controller/records.ts'
+import { DELETED_TOPICS_MAX } from '../../src/metadata/deleted-topics.ts'
+import { MetadataState } from '../../src/metadata/image.ts'
+import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { openDataPlane } from '../data-plane.ts'
 
 function moved(before: MetadataState): MetadataRecord[] {

@@ -2,7 +2,7 @@ import { LogDirectory } from '@streambus/storage-log'
 import { MemoryDisk } from '@streambus/testkit'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import type { TopicImage } from '../../src/controller/image.ts'
+import type { TopicImage } from '../../src/metadata/image.ts'
 import { writeTopicId } from '../../src/partition/partition-files.ts'
 import { PartitionHomes, PartitionMissing } from '../../src/partition/partition-home.ts'
 

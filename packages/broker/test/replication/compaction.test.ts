@@ -1,7 +1,7 @@
 // Every replica compacts by itself. Whatever they miss of each other, they give consumers the same view.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import type { CompactionRunner } from '../../src/compaction/runner.ts'
+import type { CompactionRunner } from '../../src/log-dirs/cleaner/runner.ts'
 import { BROKERS, CompactedPartition, DIRECTORY } from './compacted-partition.ts'
 import { NO_NEWS, rolesOf } from './replicas.ts'
 

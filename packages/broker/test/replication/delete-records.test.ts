@@ -2,7 +2,7 @@
 import { type DeleteRecordsResponse, Errors, ZERO_UUID } from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import { deleteRecordsHandler } from '../../src/handlers/21-delete-records.ts'
-import type { InSyncHost, IsrProposal } from '../../src/partition/in-sync-set.ts'
+import type { InSyncHost, IsrProposal } from '../../src/partition/isr-tracker.ts'
 import {
   answerIn,
   ask,

@@ -3,8 +3,8 @@ import { countRecords } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
 import { type FetchDependencies, fetchHandler } from '../../src/handlers/01-fetch.ts'
 import type { RequestContext } from '../../src/handlers/handler.ts'
+import { FollowerReader } from '../../src/partition/follower-reader.ts'
 import { ParkedFetches } from '../../src/partition/parked-fetches.ts'
-import { PartitionCopy } from '../../src/partition/partition-copy.ts'
 import { SILENT_PARTITION_PROBE } from '../../src/partition/partition-probe.ts'
 import { nearestReplica } from '../../src/replication/nearest-replica.ts'
 import { batchOf, hostOf, Leadership, ManualClock, newReplica, rolesOf } from './replicas.ts'
@@ -84,7 +84,7 @@ test('a follower serves what is committed, to who asks for the nearest replica o
   const first = new Leadership(replica, 1)
   for (let i = 0; i < 3; i++) first.appendOwn(batchOf('a'))
   first.end('NOT_LEADER_OR_FOLLOWER')
-  const copy = new PartitionCopy(replica)
+  const copy = new FollowerReader(replica)
   const partitions = { leader: () => 'NOT_LEADER_OR_FOLLOWER' as const, copy: () => copy }
   const waiting = fetched(partitions, 'b', 500)
   replica.commitFollowed(2)

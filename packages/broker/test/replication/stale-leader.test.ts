@@ -14,7 +14,7 @@ import { fetchHandler } from '../../src/handlers/01-fetch.ts'
 import { listOffsetsHandler } from '../../src/handlers/02-list-offsets.ts'
 import { deleteRecordsHandler } from '../../src/handlers/21-delete-records.ts'
 import { offsetForLeaderEpochHandler } from '../../src/handlers/23-offset-for-leader-epoch.ts'
-import { PartitionCopy } from '../../src/partition/partition-copy.ts'
+import { FollowerReader } from '../../src/partition/follower-reader.ts'
 import { SILENT_PARTITION_PROBE } from '../../src/partition/partition-probe.ts'
 import { hostOf, Leadership, ManualClock, newReplica, rolesOf } from './replicas.ts'
 
@@ -108,7 +108,7 @@ describe.each(Object.entries(SAYS))('when the cluster says %s', (word, { isUpToD
 
 test('a follower sends a consumer to the leader unless its offset was deleted', async () => {
   const clock = new ManualClock()
-  const copy = new PartitionCopy(newReplica(clock).replica)
+  const copy = new FollowerReader(newReplica(clock).replica)
   const partitions = { leader: () => 'NOT_LEADER_OR_FOLLOWER', copy: () => copy }
   const handler = fetchHandler({ partitions, clock, probe: SILENT_PARTITION_PROBE, bytesMax: () => 1_000 } as never)
   const response = await handler.handle({ ...fetchOf([AHEAD]), rackId: 'a' }, context as never)

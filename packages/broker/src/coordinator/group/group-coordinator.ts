@@ -1,7 +1,7 @@
 // The group coordinator as request handlers use it, with one method for each kind of request.
 import type { ErrorName } from '@streambus/protocol'
 import type { GroupRecord } from '@streambus/protocol/group-records'
-import { CoordinatorRefused } from '../runtime/coordinator-refused.ts'
+import { CoordinatorError } from '../runtime/coordinator-error.ts'
 import type { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
 import type { JoinAnswer, SyncAnswer } from './classic/classic-member.ts'
 import type { JoinRequest, Leaver, SyncRequest } from './classic/classic-verbs.ts'
@@ -36,7 +36,7 @@ export interface GroupCoordinatorOptions {
 
 /**
  * The groups whose coordinator this broker is, as requests see them. Answers are given once all that they rest on is
- * committed. Rejects with CoordinatorRefused.
+ * committed. Rejects with CoordinatorError.
  */
 export class GroupCoordinator {
   readonly #runtime: CoordinatorRuntime<GroupShard, GroupRecord>
@@ -159,21 +159,21 @@ export class GroupCoordinator {
       })
       return { records: [], answer }
     })
-    if (isLoading) throw new CoordinatorRefused('COORDINATOR_LOAD_IN_PROGRESS', 'the coordinator is reading its log')
+    if (isLoading) throw new CoordinatorError('COORDINATOR_LOAD_IN_PROGRESS', 'the coordinator is reading its log')
     return answers.flat()
   }
 }
 
 /** What of a rejection a client hears. Throws what is no refusal: a bug. */
 export function errorNameOf(error: unknown): ErrorName {
-  if (error instanceof CoordinatorRefused) return error.errorName
+  if (error instanceof CoordinatorError) return error.errorName
   throw error
 }
 
 /** Rethrows; what does not fit in a batch has another name in each API. */
 function insteadOfTooLarge(error: unknown, errorName: ErrorName): never {
-  const isTooLarge = error instanceof CoordinatorRefused && error.errorName === 'RECORD_LIST_TOO_LARGE'
-  throw isTooLarge ? new CoordinatorRefused(errorName, error.message) : error
+  const isTooLarge = error instanceof CoordinatorError && error.errorName === 'RECORD_LIST_TOO_LARGE'
+  throw isTooLarge ? new CoordinatorError(errorName, error.message) : error
 }
 
 function everything(

@@ -2,7 +2,7 @@
 import { type Prng, unreachable } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
 import type { ClassicGroupRecord, GroupRecord, OffsetRecord } from '@streambus/protocol/group-records'
-import { CoordinatorRefused } from '../runtime/coordinator-refused.ts'
+import { CoordinatorError } from '../runtime/coordinator-error.ts'
 import {
   type CoordinatorShard,
   type Decision,
@@ -156,7 +156,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     return { ...step, records: [...records, ...step.records], isApplied: true }
   }
 
-  /** `reply` is called once, unless it throws CoordinatorRefused. */
+  /** `reply` is called once, unless it throws CoordinatorError. */
   sync(groupId: string, request: SyncRequest, reply: (answer: SyncAnswer) => void, nowMs: number): Decided<void> {
     const group = this.#member(groupId)
     if (group.type === 'classic') return this.#classic.sync(group, request, reply, nowMs)
@@ -176,7 +176,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     return this.#consumer.classicMembers.leave(group, leavers, nowMs)
   }
 
-  /** Joins, goes on or leaves, by the request's member epoch. Throws CoordinatorRefused. */
+  /** Joins, goes on or leaves, by the request's member epoch. Throws CoordinatorError. */
   consumerHeartbeat(groupId: string, request: ConsumerHeartbeat, nowMs: number): Decided<HeartbeatAnswer> {
     const { verbs } = this.#consumer
     checkHeartbeat(request, this.#options.settings().consumer.assignors)
@@ -189,7 +189,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     return { ...decision, records: [...records, ...decision.records] }
   }
 
-  /** An error for each commit, in their order. Throws CoordinatorRefused when the caller may not commit. */
+  /** An error for each commit, in their order. Throws CoordinatorError when the caller may not commit. */
   commitOffsets(
     groupId: string,
     caller: OffsetCaller,
@@ -199,7 +199,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     const judge = group?.checkCommit(caller) ?? null
     if (group === undefined && caller.epoch >= 0) {
       if (caller.apiVersion >= GROUP_NOT_FOUND_VERSION) throw notFound(groupId)
-      throw new CoordinatorRefused('ILLEGAL_GENERATION', `there is no group ${groupId}`)
+      throw new CoordinatorError('ILLEGAL_GENERATION', `there is no group ${groupId}`)
     }
     if (group === undefined) this.#findOrCreate(groupId, request.nowMs)
     if (group?.type === 'classic') this.#classic.committed(group, caller.memberId)
@@ -209,7 +209,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
 
   /**
    * The offsets of a group by topic and partition, as they are now; empty for an unknown one. Throws
-   * CoordinatorRefused when the caller may not see them.
+   * CoordinatorError when the caller may not see them.
    */
   offsetsOf(groupId: string, caller: OffsetCaller): ReadonlyMap<string, ReadonlyMap<number, CommittedOffset>> {
     this.#groups.get(groupId)?.checkFetch(caller)
@@ -312,7 +312,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     const { migration, lifetimes } = this.#consumer
     const records = migration.upgrade(present, nowMs)
     if (records === null) {
-      throw new CoordinatorRefused('GROUP_ID_NOT_FOUND', `Group ${groupId} is not a consumer group.`)
+      throw new CoordinatorError('GROUP_ID_NOT_FOUND', `Group ${groupId} is not a consumer group.`)
     }
     for (const record of records) {
       if (record.kind !== 'offset' && record.kind !== 'classic-group') group.replay(record, nowMs)
@@ -331,7 +331,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   #member(groupId: string): AnyGroup {
     const group = this.#groups.get(groupId)
     if (group !== undefined) return group
-    throw new CoordinatorRefused('UNKNOWN_MEMBER_ID', `there is no group ${groupId}`)
+    throw new CoordinatorError('UNKNOWN_MEMBER_ID', `there is no group ${groupId}`)
   }
 
   /** Unless somebody has come meanwhile. Of a group that is stored its tombstones have been replayed. */
@@ -343,6 +343,6 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   }
 }
 
-function notFound(groupId: string): CoordinatorRefused {
-  return new CoordinatorRefused('GROUP_ID_NOT_FOUND', `there is no group ${groupId}`)
+function notFound(groupId: string): CoordinatorError {
+  return new CoordinatorError('GROUP_ID_NOT_FOUND', `there is no group ${groupId}`)
 }

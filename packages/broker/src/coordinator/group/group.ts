@@ -19,7 +19,7 @@ export interface OffsetCaller {
 /** Whether an offset of this partition may be committed. */
 export type CommitJudge = (topicId: string, partition: number) => ErrorName
 
-/** What the offsets of a group need to know of it, whatever its type. Checks throw CoordinatorRefused. */
+/** What the offsets of a group need to know of it, whatever its type. Checks throw CoordinatorError. */
 export interface Group {
   readonly type: GroupType
   readonly groupId: string

@@ -5,7 +5,7 @@ import { decodeGroupRecord, encodeGroupRecord, type GroupRecord } from '@streamb
 import { groupValue } from '../../config/group.ts'
 import type { ConfigValues } from '../../config/schema.ts'
 import type { Commands } from '../../controller/controller.ts'
-import { OFFSETS_TOPIC } from '../../controller/topic-names.ts'
+import { OFFSETS_TOPIC } from '../../metadata/topic-names.ts'
 import type { PartitionSet } from '../../partition/partition-set.ts'
 import { GroupLag } from '../lag/group-lag.ts'
 import { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'

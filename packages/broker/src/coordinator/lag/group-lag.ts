@@ -1,7 +1,7 @@
 // Calculates the lag of all groups on request, in small steps that do not block the event loop.
 import type { Clock } from '@streambus/base'
-import { inTurns, resultInTurns } from '../../partition/in-turns.ts'
 import type { Replica } from '../../partition/replica.ts'
+import { runSliced, slicedResult } from '../../scheduling/time-slices.ts'
 import type { GroupShard } from '../group/group-shard.ts'
 import type { GroupPartition, OffsetListener } from '../group/offsets/offset-listener.ts'
 import type { CommittedOffset } from '../group/offsets/offset-store.ts'
@@ -52,7 +52,7 @@ export class GroupLag implements OffsetListener {
     this.#options = options
     const windowOf = (of: GroupPartition) => this.#windows.find(of)
     this.#pairs = new PairLags({ find, clock, retentionNowMs, windowOf, pairsMax: PAIRS_MAX })
-    const compute = () => resultInTurns(clock, this.#roundSteps(), SLICE_MS)
+    const compute = () => slicedResult(clock, this.#roundSteps(), SLICE_MS)
     this.#round = new SharedResult({ clock, youngMs: YOUNG_MS, compute })
   }
 
@@ -88,7 +88,7 @@ export class GroupLag implements OffsetListener {
     this.#round.dropOld()
     if (this.#isSampling) return
     this.#isSampling = true
-    void inTurns(this.#options.clock, this.#sampleSteps(), SLICE_MS)
+    void runSliced(this.#options.clock, this.#sampleSteps(), SLICE_MS)
   }
 
   /** Every group once; those that are gone when the answer is there are not in it. Up to a second old. */
@@ -100,7 +100,7 @@ export class GroupLag implements OffsetListener {
 
   /** Null: no such group here. */
   one(groupId: string): Promise<GroupLagView | null> {
-    return resultInTurns(this.#options.clock, this.#viewSteps(groupId, { leftMs: LOOK_UPS_MS }), SLICE_MS)
+    return slicedResult(this.#options.clock, this.#viewSteps(groupId, { leftMs: LOOK_UPS_MS }), SLICE_MS)
   }
 
   get offsetCount(): number {

@@ -3,9 +3,9 @@ import type { Clock } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
 import type { EndMarker } from '@streambus/protocol/records'
 import type { Log } from '@streambus/storage-log'
-import { inTurns } from '../../partition/in-turns.ts'
 import type { Leadership } from '../../partition/leadership.ts'
-import { CoordinatorRefused } from './coordinator-refused.ts'
+import { runSliced } from '../../scheduling/time-slices.ts'
+import { CoordinatorError } from './coordinator-error.ts'
 import type { CoordinatorShard, Decision } from './shard.ts'
 import { type HostOptions, ShardHost } from './shard-host.ts'
 
@@ -45,7 +45,7 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
     for (const index of this.#hosts.keys()) if (index >= count) this.#resign(index)
   }
 
-  /** Rejects with CoordinatorRefused, or with what the decision threw. */
+  /** Rejects with CoordinatorError, or with what the decision threw. */
   decide<T>(key: string, run: (shard: S, nowMs: number) => Decision<R, T>): Promise<T> {
     const index = this.partitionOf(key)
     const host = index < 0 ? undefined : this.#hostOf(index)
@@ -124,7 +124,7 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
     if (typeof leadership === 'string') return undefined
     const host = new ShardHost({ ...this.#options, leadership })
     this.#hosts.set(index, host)
-    inTurns(this.#clock, host.load())?.catch((error: unknown) => this.#options.probe.bug(error))
+    runSliced(this.#clock, host.load())?.catch((error: unknown) => this.#options.probe.bug(error))
     return host
   }
 
@@ -133,13 +133,13 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
     this.#hosts.delete(index)
   }
 
-  #noHost(): CoordinatorRefused {
+  #noHost(): CoordinatorError {
     // Not a failure: clients look for the coordinator again, as they do when it has moved.
-    if (this.#isClosed) return new CoordinatorRefused('NOT_COORDINATOR', 'the broker is stopping')
+    if (this.#isClosed) return new CoordinatorError('NOT_COORDINATOR', 'the broker is stopping')
     const { topic, partitionCount } = this.#options
     // Whoever looks for the coordinator creates it.
-    if (partitionCount() === 0) return new CoordinatorRefused('NOT_COORDINATOR', `${topic} does not exist yet`)
-    return new CoordinatorRefused('NOT_COORDINATOR', 'the coordinator is elsewhere, or its partition is offline')
+    if (partitionCount() === 0) return new CoordinatorError('NOT_COORDINATOR', `${topic} does not exist yet`)
+    return new CoordinatorError('NOT_COORDINATOR', 'the coordinator is elsewhere, or its partition is offline')
   }
 }
 

@@ -4,7 +4,7 @@ import type { RpcName } from '../../inter-broker/table.ts'
 export interface OtherBrokers {
   /** Null: this broker leads it, or none does. */
   leaderOf(topic: string, index: number): number | null
-  /** Has another broker carry out one of its `Services`. Rejects with CoordinatorRefused, also when it is not there. */
+  /** Has another broker carry out one of its `Services`. Rejects with CoordinatorError, also when it is not there. */
   ask(brokerId: number, name: RpcName, args: readonly unknown[]): Promise<unknown>
 }
 

@@ -4,7 +4,7 @@ import type { ErrorName } from '@streambus/protocol'
 import { type EndMarker, RecordBatchBuilder } from '@streambus/protocol/records'
 import { AppendRefused } from '@streambus/storage-log'
 import type { Leadership } from '../../partition/leadership.ts'
-import { CoordinatorRefused } from './coordinator-refused.ts'
+import { CoordinatorError } from './coordinator-error.ts'
 import { PendingAnswers } from './pending-answers.ts'
 import { replayLog } from './replay-log.ts'
 import type { CoordinatorShard, Decision, RecordFormat, ShardTimers, TransactionalWrite } from './shard.ts'
@@ -118,7 +118,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     for (const decide of this.#awaiting.splice(0)) decide()
   }
 
-  /** Rejects with CoordinatorRefused, or with what the decision threw. */
+  /** Rejects with CoordinatorError, or with what the decision threw. */
   async decide<T>(run: (shard: S, nowMs: number) => Decision<R, T>): Promise<T> {
     this.#checkActive()
     try {
@@ -127,7 +127,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
       const [answer] = await Promise.all([answered, decision.isLatest === true ? this.#confirm() : undefined])
       return answer
     } catch (error) {
-      if (error instanceof CoordinatorRefused && !ASKS_AGAIN.has(error.errorName)) await this.#confirm()
+      if (error instanceof CoordinatorError && !ASKS_AGAIN.has(error.errorName)) await this.#confirm()
       throw error
     }
   }
@@ -148,12 +148,12 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     }
     if (this.#state !== 'active') return
     this.decide(run).catch((error: unknown) => {
-      if (!(error instanceof CoordinatorRefused)) this.#options.probe.bug(error)
+      if (!(error instanceof CoordinatorError)) this.#options.probe.bug(error)
     })
   }
 
   /**
-   * Ends a transaction that has records here. Resolves when that is committed; rejects with CoordinatorRefused, or
+   * Ends a transaction that has records here. Resolves when that is committed; rejects with CoordinatorError, or
    * AppendRefused for a marker that another one has overtaken.
    */
   endTransaction(marker: EndMarker): Promise<void> {
@@ -189,9 +189,9 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
       case 'active':
         return
       case 'loading':
-        throw new CoordinatorRefused('COORDINATOR_LOAD_IN_PROGRESS', 'the coordinator is reading its log')
+        throw new CoordinatorError('COORDINATOR_LOAD_IN_PROGRESS', 'the coordinator is reading its log')
       case 'failed':
-        throw new CoordinatorRefused('COORDINATOR_NOT_AVAILABLE', "the coordinator's log cannot be read")
+        throw new CoordinatorError('COORDINATOR_NOT_AVAILABLE', "the coordinator's log cannot be read")
       case 'closed':
         throw notCoordinator()
     }
@@ -224,7 +224,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
       timedOut: () => {
         const errorName = this.#state === 'closed' ? 'NOT_COORDINATOR' : 'COORDINATOR_NOT_AVAILABLE'
         failed?.(errorName)
-        reject(new CoordinatorRefused(errorName, 'the records were not committed in time'))
+        reject(new CoordinatorError(errorName, 'the records were not committed in time'))
       }
     })
   }
@@ -233,7 +233,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
   #append(records: readonly R[], transaction: TransactionalWrite | undefined): number {
     const { clock, format } = this.#options
     const { refusal } = this.leadership.replica.directory
-    if (refusal !== null) throw new CoordinatorRefused('COORDINATOR_NOT_AVAILABLE', refusal)
+    if (refusal !== null) throw new CoordinatorError('COORDINATOR_NOT_AVAILABLE', refusal)
     const timestamp = clock.wallMs()
     this.#builder.reset()
     for (const record of records) this.#builder.append({ ...format.encode(record), headers: [], timestamp })
@@ -249,15 +249,15 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     this.#timers.set(key, delayMs, () => {
       if (this.#state !== 'active') return
       this.decide((_shard, nowMs) => decide(nowMs)).catch((error: unknown) => {
-        if (!(error instanceof CoordinatorRefused)) return this.#options.probe.bug(error)
+        if (!(error instanceof CoordinatorError)) return this.#options.probe.bug(error)
         if (this.#state === 'active') this.#setTimer(key, TIMER_RETRY_MS, decide)
       })
     })
   }
 }
 
-function notCoordinator(): CoordinatorRefused {
-  return new CoordinatorRefused('NOT_COORDINATOR', 'the coordinator is elsewhere')
+function notCoordinator(): CoordinatorError {
+  return new CoordinatorError('NOT_COORDINATOR', 'the coordinator is elsewhere')
 }
 
 /** Refusals after which a client looks for the coordinator by itself. */
@@ -267,15 +267,15 @@ const ASKS_AGAIN: ReadonlySet<string> = new Set(['NOT_COORDINATOR', 'COORDINATOR
 const PRODUCER_ERRORS: ReadonlySet<string> = new Set(['INVALID_PRODUCER_EPOCH', 'INVALID_TXN_STATE'])
 
 /** What of an append's failures a client hears. */
-function refusedBy(error: unknown): CoordinatorRefused {
-  if (error instanceof CoordinatorRefused) return error
+function refusedBy(error: unknown): CoordinatorError {
+  if (error instanceof CoordinatorError) return error
   if (error instanceof AppendRefused && PRODUCER_ERRORS.has(error.errorName)) {
-    return new CoordinatorRefused(error.errorName, error.message)
+    return new CoordinatorError(error.errorName, error.message)
   }
   if (error instanceof AppendRefused && error.errorName !== 'KAFKA_STORAGE_ERROR') {
-    return new CoordinatorRefused('RECORD_LIST_TOO_LARGE', error.message)
+    return new CoordinatorError('RECORD_LIST_TOO_LARGE', error.message)
   }
-  if (error instanceof AppendRefused) return new CoordinatorRefused('COORDINATOR_NOT_AVAILABLE', error.message)
-  if (error instanceof DiskError) return new CoordinatorRefused('COORDINATOR_NOT_AVAILABLE', error.message)
+  if (error instanceof AppendRefused) return new CoordinatorError('COORDINATOR_NOT_AVAILABLE', error.message)
+  if (error instanceof DiskError) return new CoordinatorError('COORDINATOR_NOT_AVAILABLE', error.message)
   throw error
 }

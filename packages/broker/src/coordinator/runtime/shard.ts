@@ -28,7 +28,7 @@ export interface TransactionalWrite {
 
 /**
  * One internal partition's share of a coordinator: decides what records to write, and holds what they add up to.
- * Synchronous, without I/O and without a clock. Verbs throw CoordinatorRefused.
+ * Synchronous, without I/O and without a clock. Verbs throw CoordinatorError.
  */
 export interface CoordinatorShard<R> {
   /**

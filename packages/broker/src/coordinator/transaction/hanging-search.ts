@@ -1,6 +1,6 @@
 // Finds transactions that hang in partitions led here when other brokers coordinate some of the transactional ids.
 import type { Clock } from '@streambus/base'
-import { CoordinatorRefused } from '../runtime/coordinator-refused.ts'
+import { CoordinatorError } from '../runtime/coordinator-error.ts'
 import type { HangingTransaction } from './hanging.ts'
 
 /** A transaction hangs for ever, and brokers have other things to do. */
@@ -20,7 +20,7 @@ export interface HangingSearchOptions {
   readonly suspects: () => readonly HangingTransaction[]
   /** How many partitions __transaction_state has. */
   readonly shardCount: () => number
-  /** Of all brokers that coordinate. Rejects with CoordinatorRefused when one of them cannot say. */
+  /** Of all brokers that coordinate. Rejects with CoordinatorError when one of them cannot say. */
   readonly ask: (producerIds: readonly number[]) => Promise<readonly KnownPlaces[]>
   readonly bug: (error: unknown) => void
 }
@@ -61,7 +61,7 @@ export class HangingSearch {
       const unknown = shards.size < shardCount() ? [] : found.filter(each => !known.has(whereOf(each)))
       this.#unknown = new Set(unknown.map(nameOf))
     } catch (error) {
-      if (!(error instanceof CoordinatorRefused)) throw error
+      if (!(error instanceof CoordinatorError)) throw error
       this.#unknown = new Set()
     }
   }

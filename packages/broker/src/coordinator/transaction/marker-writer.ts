@@ -3,10 +3,10 @@ import type { Clock, Timer } from '@streambus/base'
 import { DiskError } from '@streambus/base'
 import type { EndMarker } from '@streambus/protocol/records'
 import { AppendRefused } from '@streambus/storage-log'
-import { OFFSETS_TOPIC } from '../../controller/topic-names.ts'
+import { OFFSETS_TOPIC } from '../../metadata/topic-names.ts'
 import type { WaitFailure } from '../../partition/commit-queue.ts'
 import type { PartitionSet } from '../../partition/partition-set.ts'
-import { CoordinatorRefused } from '../runtime/coordinator-refused.ts'
+import { CoordinatorError } from '../runtime/coordinator-error.ts'
 import type { OtherBrokers } from '../runtime/other-brokers.ts'
 import type { Transaction } from './transaction.ts'
 import type { TransactionProbe } from './transaction-probe.ts'
@@ -94,7 +94,7 @@ export class MarkerWriter {
     try {
       return (await others.ask(leader, 'writeMarker', [place, marker])) as MarkerResult
     } catch (error) {
-      if (!(error instanceof CoordinatorRefused)) throw error
+      if (!(error instanceof CoordinatorError)) throw error
       return 'failed'
     }
   }
@@ -111,7 +111,7 @@ export class MarkerWriter {
       await this.end(place, marker)
       return 'done'
     } catch (error) {
-      if (error instanceof CoordinatorRefused || error instanceof DiskError) return 'failed'
+      if (error instanceof CoordinatorError || error instanceof DiskError) return 'failed'
       if (!(error instanceof AppendRefused)) throw error
       if (error.errorName === 'TRANSACTION_COORDINATOR_FENCED') return this.#epochIn(place, marker)
       return error.errorName === 'KAFKA_STORAGE_ERROR' ? 'failed' : 'done'
@@ -125,18 +125,18 @@ export class MarkerWriter {
 
   /**
    * Ends the producer's transaction in one partition, once. Resolves when that is committed, or when there is no such
-   * partition. Rejects with AppendRefused, CoordinatorRefused, DiskError.
+   * partition. Rejects with AppendRefused, CoordinatorError, DiskError.
    */
   async end({ topic, index }: Place, marker: EndMarker): Promise<void> {
     const leader = this.#options.partitions.leader(topic, index)
     // Its records went with the topic.
     if (leader === 'UNKNOWN_TOPIC_OR_PARTITION') return
-    if (typeof leader === 'string') throw new CoordinatorRefused(leader, `${topic}-${index} has no leader here`)
+    if (typeof leader === 'string') throw new CoordinatorError(leader, `${topic}-${index} has no leader here`)
     if (topic === OFFSETS_TOPIC) return this.#options.offsets.endTransaction(index, marker)
     const appended = leader.appendMarker(marker)
     await new Promise<void>((resolve, reject) => {
       const failed = (error: WaitFailure): void =>
-        reject(new CoordinatorRefused(error, `the marker in ${topic}-${index} is not committed`))
+        reject(new CoordinatorError(error, `the marker in ${topic}-${index} is not committed`))
       leader.whenCommitted(appended, COMMIT_TIMEOUT_MS, { committed: resolve, failed })
     })
   }

@@ -1,7 +1,7 @@
 // The transaction coordinator as request handlers use it, with one method for each kind of request.
 import type { Clock } from '@streambus/base'
-import { OFFSETS_TOPIC } from '../../controller/topic-names.ts'
-import { CoordinatorRefused } from '../runtime/coordinator-refused.ts'
+import { OFFSETS_TOPIC } from '../../metadata/topic-names.ts'
+import { CoordinatorError } from '../runtime/coordinator-error.ts'
 import type { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
 import type { InternalTopic } from '../runtime/internal-topic.ts'
 import type { Decision } from '../runtime/shard.ts'
@@ -26,7 +26,7 @@ export interface TransactionCoordinatorOptions {
 
 /**
  * The transactional ids whose coordinator this broker is, as requests see them. Answers are given once all that they
- * rest on is committed. Rejects with CoordinatorRefused.
+ * rest on is committed. Rejects with CoordinatorError.
  */
 export class TransactionCoordinator {
   readonly #runtime: CoordinatorRuntime<TransactionShard, TransactionChange>
@@ -110,7 +110,7 @@ export class TransactionCoordinator {
     const { answers, isLoading } = await this.#runtime.decideAll(shard => {
       return { records: [], answer: [...shard.transactions()] }
     })
-    if (isLoading) throw new CoordinatorRefused('COORDINATOR_LOAD_IN_PROGRESS', 'the coordinator is reading its log')
+    if (isLoading) throw new CoordinatorError('COORDINATOR_LOAD_IN_PROGRESS', 'the coordinator is reading its log')
     return answers.flat()
   }
 
@@ -124,7 +124,7 @@ export class TransactionCoordinator {
   #offsetsOf(groupId: string): Partitions {
     const index = this.#options.groups.runtime.partitionOf(groupId)
     if (index >= 0) return new Map([[OFFSETS_TOPIC, new Set([index])]])
-    throw new CoordinatorRefused('COORDINATOR_NOT_AVAILABLE', `${OFFSETS_TOPIC} does not exist yet`)
+    throw new CoordinatorError('COORDINATOR_NOT_AVAILABLE', `${OFFSETS_TOPIC} does not exist yet`)
   }
 
   /** Waits while the transaction before is about to end: that takes less than a client's next attempt. */
@@ -139,7 +139,7 @@ export class TransactionCoordinator {
       if (answer !== ('ending' satisfies Pause)) return answer as Exclude<T, 'ending'>
       const leftMs = untilMs - clock.monotonicMs()
       if (leftMs <= 0 || !(await this.#hasEnded(transactionalId, leftMs))) {
-        throw new CoordinatorRefused('CONCURRENT_TRANSACTIONS', `the last transaction of ${transactionalId} is ending`)
+        throw new CoordinatorError('CONCURRENT_TRANSACTIONS', `the last transaction of ${transactionalId} is ending`)
       }
     }
   }

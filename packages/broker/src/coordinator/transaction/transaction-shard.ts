@@ -1,6 +1,6 @@
 // Manages the transactional ids that are stored in one partition of __transaction_state.
 import type { ErrorName } from '@streambus/protocol'
-import { CoordinatorRefused } from '../runtime/coordinator-refused.ts'
+import { CoordinatorError } from '../runtime/coordinator-error.ts'
 import { type CoordinatorShard, type Decision, nothing, type ShardTimers } from '../runtime/shard.ts'
 import {
   hasAll,
@@ -69,7 +69,7 @@ export type Pause = 'ending' | 'needs-id'
 
 type Decided<T> = Decision<TransactionChange, T>
 
-/** The transactional ids of one partition of `__transaction_state`. Verbs throw CoordinatorRefused. */
+/** The transactional ids of one partition of `__transaction_state`. Verbs throw CoordinatorError. */
 export class TransactionShard implements CoordinatorShard<TransactionChange> {
   readonly #options: TransactionShardOptions
   readonly #transactions = new Map<string, Transaction>()
@@ -348,8 +348,8 @@ function checkProducer(present: Transaction, { producerId, producerEpoch }: Prod
   throw refused('PRODUCER_FENCED', message)
 }
 
-function refused(errorName: ErrorName, message: string): CoordinatorRefused {
-  return new CoordinatorRefused(errorName, message)
+function refused(errorName: ErrorName, message: string): CoordinatorError {
+  return new CoordinatorError(errorName, message)
 }
 
 function said<T>(answer: T): Decided<T> {

@@ -1,12 +1,12 @@
 // Asks the coordinator of a transaction, wherever it is, for the brokers whose partitions take part in it.
 import { AppendRefused } from '@streambus/storage-log'
-import { CoordinatorRefused } from '../runtime/coordinator-refused.ts'
+import { CoordinatorError } from '../runtime/coordinator-error.ts'
 import type { OtherBrokers, Services } from '../runtime/other-brokers.ts'
 import type { TransactionCoordinator } from './transaction-coordinator.ts'
 
 const NAMES = ['verify', 'addPartitions', 'verifyOffsets', 'addOffsets'] as const
 
-/** Each has the transactional id as its first argument, and rejects with CoordinatorRefused. */
+/** Each has the transactional id as its first argument, and rejects with CoordinatorError. */
 export type TransactionStarts = Pick<TransactionCoordinator, (typeof NAMES)[number]>
 
 type Verb = (transactionalId: string, ...args: unknown[]) => Promise<void>
@@ -41,5 +41,5 @@ export function startServices(own: TransactionCoordinator): Services {
 
 function refuseAsCoordinator(error: unknown): never {
   if (!(error instanceof AppendRefused)) throw error
-  throw new CoordinatorRefused('COORDINATOR_NOT_AVAILABLE', error.message)
+  throw new CoordinatorError('COORDINATOR_NOT_AVAILABLE', error.message)
 }

@@ -4,11 +4,11 @@ import type { ErrorName } from '@streambus/protocol'
 import { decodeTransactionRecord, encodeTransactionRecord } from '@streambus/protocol/transaction-records'
 import type { ConfigValues } from '../../config/schema.ts'
 import type { Commands } from '../../controller/controller.ts'
-import { TRANSACTIONS_TOPIC } from '../../controller/topic-names.ts'
 import type { RpcName } from '../../inter-broker/table.ts'
+import { TRANSACTIONS_TOPIC } from '../../metadata/topic-names.ts'
 import type { PartitionSet } from '../../partition/partition-set.ts'
 import type { Groups } from '../group/groups.ts'
-import { CoordinatorRefused } from '../runtime/coordinator-refused.ts'
+import { CoordinatorError } from '../runtime/coordinator-error.ts'
 import { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
 import { InternalTopic } from '../runtime/internal-topic.ts'
 import type { OtherBrokers, Services } from '../runtime/other-brokers.ts'
@@ -197,7 +197,7 @@ export class Transactions {
       await this.runtime.decide(transaction.transactionalId, (shard, nowMs) => shard.complete(transaction, nowMs))
       return true
     } catch (error) {
-      if (!(error instanceof CoordinatorRefused)) throw error
+      if (!(error instanceof CoordinatorError)) throw error
       // Its next coordinator begins with writing the markers again.
       return error.errorName === 'NOT_COORDINATOR'
     }

@@ -1,6 +1,6 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { CoordinatorRefused } from '../../../src/coordinator/runtime/coordinator-refused.ts'
+import { CoordinatorError } from '../../../src/coordinator/runtime/coordinator-error.ts'
 import { type CoordinatorShard, nothing } from '../../../src/coordinator/runtime/shard.ts'
 import { ShardHost } from '../../../src/coordinator/runtime/shard-host.ts'
 import { openDataPlane } from '../../data-plane.ts'
@@ -71,7 +71,7 @@ test('a telling that is refused is no bug, any other error is', async () => {
   const { host, bugs, load } = await openHost()
   load()
   host.tell(() => {
-    throw new CoordinatorRefused('COORDINATOR_NOT_AVAILABLE', 'full')
+    throw new CoordinatorError('COORDINATOR_NOT_AVAILABLE', 'full')
   })
   const error = new Error('a mistake')
   host.tell(() => {

@@ -1,6 +1,6 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { CoordinatorRefused } from '../../../src/coordinator/runtime/coordinator-refused.ts'
+import { CoordinatorError } from '../../../src/coordinator/runtime/coordinator-error.ts'
 import { HangingSearch, type KnownPlaces, placeOf } from '../../../src/coordinator/transaction/hanging-search.ts'
 
 const OPEN = { topic: 't', partition: 1, producerId: 7, producerEpoch: 0, coordinatorEpoch: 0, lastTimestampMs: 0 }
@@ -42,7 +42,7 @@ test('what no coordinator of the cluster knows hangs, and nothing does while one
   answer = () => [{ shards: [0, 1], places: [] }]
   expect(await look()).toEqual([])
   answer = () => {
-    throw new CoordinatorRefused('COORDINATOR_NOT_AVAILABLE', 'gone')
+    throw new CoordinatorError('COORDINATOR_NOT_AVAILABLE', 'gone')
   }
   expect(await look()).toEqual([])
 })

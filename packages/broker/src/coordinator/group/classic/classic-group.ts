@@ -1,7 +1,7 @@
 // The state of a group that uses the classic protocol: its members, generation and assignment.
 import { assert } from '@streambus/base'
 import type { ClassicGroupValue, GroupRecord } from '@streambus/protocol/group-records'
-import { CoordinatorRefused } from '../../runtime/coordinator-refused.ts'
+import { CoordinatorError } from '../../runtime/coordinator-error.ts'
 import type { Group, OffsetCaller } from '../group.ts'
 import { ClassicMember, type MemberProtocol } from './classic-member.ts'
 import { subscribedTopics } from './subscription.ts'
@@ -191,7 +191,7 @@ export class ClassicGroup implements Group {
       if (owner === undefined) throw unknownMember(this.groupId, memberId)
       if (owner !== memberId) {
         const message = `the instance id ${instanceId} belongs to a newer member than ${memberId}`
-        throw new CoordinatorRefused('FENCED_INSTANCE_ID', message)
+        throw new CoordinatorError('FENCED_INSTANCE_ID', message)
       }
     }
     const member = this.members.get(memberId)
@@ -202,7 +202,7 @@ export class ClassicGroup implements Group {
   checkGeneration(generation: number): void {
     if (generation === this.generation) return
     const message = `generation ${generation} of group ${this.groupId} is over, the group is in generation ${this.generation}`
-    throw new CoordinatorRefused('ILLEGAL_GENERATION', message)
+    throw new CoordinatorError('ILLEGAL_GENERATION', message)
   }
 
   isSubscribedTo(topic: string): boolean {
@@ -218,10 +218,10 @@ export class ClassicGroup implements Group {
       this.checkGeneration(epoch)
     } else if (!isTransactional) {
       const message = `group ${this.groupId} has members, so only they may commit`
-      throw new CoordinatorRefused('UNKNOWN_MEMBER_ID', message)
+      throw new CoordinatorError('UNKNOWN_MEMBER_ID', message)
     }
     if (this.#state === 'CompletingRebalance' && !isTransactional) {
-      throw new CoordinatorRefused('REBALANCE_IN_PROGRESS', `group ${this.groupId} is rebalancing`)
+      throw new CoordinatorError('REBALANCE_IN_PROGRESS', `group ${this.groupId} is rebalancing`)
     }
     return null
   }
@@ -233,12 +233,12 @@ export class ClassicGroup implements Group {
   checkOffsetDeletion(): void {
     if (this.isEmpty || this.protocolType === CONSUMER) return
     const message = `group ${this.groupId} has members, and their subscription is unknown`
-    throw new CoordinatorRefused('NON_EMPTY_GROUP', message)
+    throw new CoordinatorError('NON_EMPTY_GROUP', message)
   }
 
   checkDeletion(): void {
     if (this.isEmpty) return
-    throw new CoordinatorRefused('NON_EMPTY_GROUP', `group ${this.groupId} has members; stop them first`)
+    throw new CoordinatorError('NON_EMPTY_GROUP', `group ${this.groupId} has members; stop them first`)
   }
 
   /**
@@ -334,8 +334,8 @@ export class ClassicGroup implements Group {
   }
 }
 
-function unknownMember(groupId: string, memberId: string): CoordinatorRefused {
-  return new CoordinatorRefused('UNKNOWN_MEMBER_ID', `group ${groupId} has no member '${memberId}'`)
+function unknownMember(groupId: string, memberId: string): CoordinatorError {
+  return new CoordinatorError('UNKNOWN_MEMBER_ID', `group ${groupId} has no member '${memberId}'`)
 }
 
 function firstKey(map: ReadonlyMap<string, unknown>): string | null {

@@ -1,7 +1,7 @@
 // One member of a classic group, with its join and sync requests that still wait for a response.
 import type { Prng } from '@streambus/base'
 import type { Input, JoinGroupResponse, SyncGroupResponse } from '@streambus/protocol'
-import { randomUuid } from '../../../controller/uuid.ts'
+import { randomUuid } from '../../../metadata/uuid.ts'
 
 export interface MemberProtocol {
   readonly name: string

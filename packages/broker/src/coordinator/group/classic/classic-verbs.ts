@@ -2,7 +2,7 @@
 import { assert, type Prng } from '@streambus/base'
 import { type ErrorName, Errors } from '@streambus/protocol'
 import type { GroupRecord } from '@streambus/protocol/group-records'
-import { CoordinatorRefused } from '../../runtime/coordinator-refused.ts'
+import { CoordinatorError } from '../../runtime/coordinator-error.ts'
 import { type Decision, nothing } from '../../runtime/shard.ts'
 import type { MemberEvent } from '../group-probe.ts'
 import type { ClassicGroup } from './classic-group.ts'
@@ -71,17 +71,17 @@ export class ClassicVerbs {
       : this.#joinAgain(group, request, reply, nowMs)
   }
 
-  /** `reply` is called once, now or when the leader's assignment is stored. Throws CoordinatorRefused. */
+  /** `reply` is called once, now or when the leader's assignment is stored. Throws CoordinatorError. */
   sync(group: ClassicGroup, request: SyncRequest, reply: SyncReply, nowMs: number): Step {
     const member = group.memberFor(request.memberId, request.instanceId)
     group.checkGeneration(request.generation)
     if (differs(request.protocolType, group.protocolType) || differs(request.protocol, group.protocol)) {
       const message = `the group has protocol ${group.protocolType}/${group.protocol}`
-      throw new CoordinatorRefused('INCONSISTENT_GROUP_PROTOCOL', message)
+      throw new CoordinatorError('INCONSISTENT_GROUP_PROTOCOL', message)
     }
     switch (group.state) {
       case 'PreparingRebalance':
-        throw new CoordinatorRefused('REBALANCE_IN_PROGRESS', `group ${group.groupId} is rebalancing`)
+        throw new CoordinatorError('REBALANCE_IN_PROGRESS', `group ${group.groupId} is rebalancing`)
       case 'CompletingRebalance':
         member.answerSync({ errorCode: Errors.REBALANCE_IN_PROGRESS.code, assignment: member.assignment })
         member.syncReply = reply
@@ -94,17 +94,17 @@ export class ClassicVerbs {
         return nothing()
       }
       case 'Empty':
-        throw new CoordinatorRefused('UNKNOWN_MEMBER_ID', `group ${group.groupId} has no members`)
+        throw new CoordinatorError('UNKNOWN_MEMBER_ID', `group ${group.groupId} has no members`)
     }
   }
 
-  /** Throws CoordinatorRefused; REBALANCE_IN_PROGRESS has counted as a heartbeat all the same. */
+  /** Throws CoordinatorError; REBALANCE_IN_PROGRESS has counted as a heartbeat all the same. */
   heartbeat(group: ClassicGroup, { memberId, instanceId }: Leaver, generation: number): void {
     const member = group.memberFor(memberId, instanceId)
     group.checkGeneration(generation)
     this.#rebalance.touch(group, member)
     if (group.state === 'PreparingRebalance') {
-      throw new CoordinatorRefused('REBALANCE_IN_PROGRESS', `group ${group.groupId} is rebalancing`)
+      throw new CoordinatorError('REBALANCE_IN_PROGRESS', `group ${group.groupId} is rebalancing`)
     }
   }
 
@@ -165,7 +165,7 @@ export class ClassicVerbs {
       group.memberFor(memberId, instanceId)
       return { memberId, errorName: 'NONE' }
     } catch (error) {
-      if (error instanceof CoordinatorRefused) return { memberId, errorName: error.errorName }
+      if (error instanceof CoordinatorError) return { memberId, errorName: error.errorName }
       throw error
     }
   }
@@ -207,7 +207,7 @@ export class ClassicVerbs {
     try {
       member = group.memberFor(memberId, instanceId)
     } catch (error) {
-      if (!(error instanceof CoordinatorRefused)) throw error
+      if (!(error instanceof CoordinatorError)) throw error
       reply(joinFailure(error.errorName, memberId))
       return nothing()
     }

@@ -2,7 +2,7 @@
 import { DecodeError, type ErrorName, Errors } from '@streambus/protocol'
 import { type ConsumerSubscription, decodeSubscription, encodeAssignment } from '@streambus/protocol/consumer-protocol'
 import type { GroupRecord } from '@streambus/protocol/group-records'
-import { CoordinatorRefused } from '../../runtime/coordinator-refused.ts'
+import { CoordinatorError } from '../../runtime/coordinator-error.ts'
 import { type Decision, nothing } from '../../runtime/shard.ts'
 import { type JoinAnswer, newMemberId, type SyncAnswer } from '../classic/classic-member.ts'
 import { type JoinRequest, KNOWN_MEMBER_ID_VERSION, type Leaver, type SyncRequest } from '../classic/classic-verbs.ts'
@@ -33,7 +33,7 @@ export class ClassicMembers {
     this.#options = options
   }
 
-  /** `reply` is called once, unless this throws CoordinatorRefused. */
+  /** `reply` is called once, unless this throws CoordinatorError. */
   join(group: ConsumerGroup, request: JoinRequest, reply: (answer: JoinAnswer) => void, nowMs: number): Step {
     const { prng, lifetimes, probe, topics, migration } = this.#options
     const { instanceId, apiVersion, rebalanceTimeoutMs } = request
@@ -79,7 +79,7 @@ export class ClassicMembers {
     }
   }
 
-  /** `reply` is called once, unless this throws CoordinatorRefused. */
+  /** `reply` is called once, unless this throws CoordinatorError. */
   sync(group: ConsumerGroup, request: SyncRequest, reply: (answer: SyncAnswer) => void): Step {
     const { lifetimes, topics } = this.#options
     const { protocolType, protocol: protocolName } = request
@@ -100,7 +100,7 @@ export class ClassicMembers {
     return { records: [], answer: undefined, committed }
   }
 
-  /** Throws CoordinatorRefused; REBALANCE_IN_PROGRESS has counted as a heartbeat all the same. */
+  /** Throws CoordinatorError; REBALANCE_IN_PROGRESS has counted as a heartbeat all the same. */
   heartbeat(group: ConsumerGroup, leaver: Leaver, generation: number): void {
     const { lifetimes } = this.#options
     const { member } = classicMember(group, leaver, generation)
@@ -120,7 +120,7 @@ export class ClassicMembers {
         gone.add(classicMember(group, leaver, null).member)
         return 'NONE'
       } catch (error) {
-        if (error instanceof CoordinatorRefused) return error.errorName
+        if (error instanceof CoordinatorError) return error.errorName
         throw error
       }
     })
@@ -162,11 +162,11 @@ function classicMember(group: ConsumerGroup, { memberId, instanceId }: Leaver, g
   const member = instanceId === null ? group.memberFor(id) : group.staticMemberFor(instanceId, id)
   const { classic, memberEpoch } = member
   if (classic === null) {
-    throw new CoordinatorRefused('UNKNOWN_MEMBER_ID', `Member ${id} does not use the classic protocol.`)
+    throw new CoordinatorError('UNKNOWN_MEMBER_ID', `Member ${id} does not use the classic protocol.`)
   }
   if (generation !== null && generation !== memberEpoch) {
     const message = `The request generation id ${generation} is not equal to the epoch ${memberEpoch} of member ${id}.`
-    throw new CoordinatorRefused('ILLEGAL_GENERATION', message)
+    throw new CoordinatorError('ILLEGAL_GENERATION', message)
   }
   return { member, classic }
 }
@@ -196,13 +196,10 @@ function readSubscription(metadata: Buffer, memberId: string): ConsumerSubscript
   }
 }
 
-function inconsistent(what: string): CoordinatorRefused {
-  return new CoordinatorRefused('INCONSISTENT_GROUP_PROTOCOL', `the protocol ${what} does not fit the group`)
+function inconsistent(what: string): CoordinatorError {
+  return new CoordinatorError('INCONSISTENT_GROUP_PROTOCOL', `the protocol ${what} does not fit the group`)
 }
 
-function rebalancing({ groupId }: ConsumerGroup): CoordinatorRefused {
-  return new CoordinatorRefused(
-    'REBALANCE_IN_PROGRESS',
-    `group ${groupId} is rebalancing; the member should join again`
-  )
+function rebalancing({ groupId }: ConsumerGroup): CoordinatorError {
+  return new CoordinatorError('REBALANCE_IN_PROGRESS', `group ${groupId} is rebalancing; the member should join again`)
 }

@@ -5,7 +5,7 @@ import type {
   GroupRecord,
   OffsetRecord
 } from '@streambus/protocol/group-records'
-import { CoordinatorRefused } from '../../runtime/coordinator-refused.ts'
+import { CoordinatorError } from '../../runtime/coordinator-error.ts'
 import type { CommitJudge, Group, OffsetCaller } from '../group.ts'
 import { type ConsumerMember, newConsumerMember, withAssignment, withMetadata } from './consumer-member.ts'
 import { PartitionOwners } from './partition-owners.ts'
@@ -155,20 +155,20 @@ export class ConsumerGroup implements Group {
     return this.#subscribers.has(topic) || this.subscribedTopics().has(topic)
   }
 
-  /** Throws CoordinatorRefused. */
+  /** Throws CoordinatorError. */
   memberFor(memberId: string): ConsumerMember {
     const member = this.#members.get(memberId)
     if (member !== undefined) return member
-    throw new CoordinatorRefused('UNKNOWN_MEMBER_ID', `Member ${memberId} is not a member of group ${this.groupId}.`)
+    throw new CoordinatorError('UNKNOWN_MEMBER_ID', `Member ${memberId} is not a member of group ${this.groupId}.`)
   }
 
-  /** Throws CoordinatorRefused; FENCED_INSTANCE_ID when another member has the instance id. */
+  /** Throws CoordinatorError; FENCED_INSTANCE_ID when another member has the instance id. */
   staticMemberFor(instanceId: string, memberId: string): ConsumerMember {
     const member = this.staticMember(instanceId)
-    if (member === undefined) throw new CoordinatorRefused('UNKNOWN_MEMBER_ID', `Instance id ${instanceId} is unknown.`)
+    if (member === undefined) throw new CoordinatorError('UNKNOWN_MEMBER_ID', `Instance id ${instanceId} is unknown.`)
     if (member.memberId === memberId) return member
     const message = `Static member ${memberId} with instance id ${instanceId} was fenced by member ${member.memberId}.`
-    throw new CoordinatorRefused('FENCED_INSTANCE_ID', message)
+    throw new CoordinatorError('FENCED_INSTANCE_ID', message)
   }
 
   /**
@@ -180,7 +180,7 @@ export class ConsumerGroup implements Group {
     const member = this.memberFor(memberId)
     if (!isTransactional && member.classic === null && apiVersion < MEMBER_EPOCH_VERSION) {
       const message = `a member of the consumer protocol commits with version ${MEMBER_EPOCH_VERSION} or later`
-      throw new CoordinatorRefused('UNSUPPORTED_VERSION', message)
+      throw new CoordinatorError('UNSUPPORTED_VERSION', message)
     }
     const { sinceEpochs, memberEpoch, classic } = member
     if (epoch < 0 || epoch >= memberEpoch) {
@@ -206,7 +206,7 @@ export class ConsumerGroup implements Group {
 
   checkDeletion(): void {
     if (this.isEmpty) return
-    throw new CoordinatorRefused('NON_EMPTY_GROUP', `group ${this.groupId} has members; stop them first`)
+    throw new CoordinatorError('NON_EMPTY_GROUP', `group ${this.groupId} has members; stop them first`)
   }
 
   /** As of classic groups. */
@@ -272,7 +272,7 @@ export class ConsumerGroup implements Group {
   #checkEpoch({ memberId, memberEpoch, classic }: ConsumerMember, epoch: number): void {
     if (epoch === memberEpoch) return
     const errorName = classic === null ? 'STALE_MEMBER_EPOCH' : 'ILLEGAL_GENERATION'
-    throw new CoordinatorRefused(errorName, `member ${memberId} is in epoch ${memberEpoch}, not in ${epoch}`)
+    throw new CoordinatorError(errorName, `member ${memberId} is in epoch ${memberEpoch}, not in ${epoch}`)
   }
 
   #replayMember({ memberId, value }: ConsumerMemberRecord): void {

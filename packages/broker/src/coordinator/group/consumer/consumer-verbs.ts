@@ -1,8 +1,8 @@
 // Handles heartbeats from members of consumer protocol groups, including those that join or leave.
 import type { Prng } from '@streambus/base'
 import type { GroupRecord } from '@streambus/protocol/group-records'
-import { randomUuid } from '../../../controller/uuid.ts'
-import { CoordinatorRefused } from '../../runtime/coordinator-refused.ts'
+import { randomUuid } from '../../../metadata/uuid.ts'
+import { CoordinatorError } from '../../runtime/coordinator-error.ts'
 import type { Decision, ShardTimers } from '../../runtime/shard.ts'
 import type { GroupProbe } from '../group-probe.ts'
 import type { GroupSettings } from '../group-settings.ts'
@@ -34,7 +34,7 @@ export class ConsumerVerbs {
     this.#options = options
   }
 
-  /** `group` may be one that is not written yet. Throws CoordinatorRefused. */
+  /** `group` may be one that is not written yet. Throws CoordinatorError. */
   heartbeat(group: ConsumerGroup, request: ConsumerHeartbeat, nowMs: number): Beat {
     const { lifetimes, prng, timing, probe } = this.#options
     const memberId = request.memberId === '' ? randomUuid(prng) : request.memberId
@@ -71,7 +71,7 @@ export class ConsumerVerbs {
     return { records, answer, committed }
   }
 
-  /** Throws CoordinatorRefused. */
+  /** Throws CoordinatorError. */
   leave(group: ConsumerGroup, request: ConsumerHeartbeat, nowMs: number): Beat {
     const { lifetimes } = this.#options
     const { memberId, memberEpoch, instanceId } = request
@@ -124,7 +124,7 @@ export function checkRoom(
   const { membersMax } = settings().consumer
   if (group.members.size < membersMax || group.members.has(memberId)) return
   const message = `The consumer group has reached its maximum capacity of ${membersMax} members.`
-  throw new CoordinatorRefused('GROUP_MAX_SIZE_REACHED', message)
+  throw new CoordinatorError('GROUP_MAX_SIZE_REACHED', message)
 }
 
 /**
@@ -138,7 +138,7 @@ export function takeOver(
   if (present.memberEpoch !== STATIC_LEAVE_EPOCH && !isClassic && present.classic === null) {
     const who = `Static member ${memberId} with instance id ${instanceId}`
     const message = `${who} cannot join the group because the instance id is owned by ${present.memberId} member.`
-    throw new CoordinatorRefused('UNRELEASED_INSTANCE_ID', message)
+    throw new CoordinatorError('UNRELEASED_INSTANCE_ID', message)
   }
   const before = { ...present, memberId, memberEpoch: 0, previousEpoch: 0, sinceEpochs: new Map() }
   return { before, replaced: present }
@@ -153,7 +153,7 @@ function checkEpoch(member: ConsumerMember, epoch: number, owned: ConsumerHeartb
   const message =
     `The consumer group member has a ${than} member epoch (${epoch}) than the one known by the group coordinator ` +
     `(${memberEpoch}). The member must abandon all its partitions and rejoin.`
-  throw new CoordinatorRefused('FENCED_MEMBER_EPOCH', message)
+  throw new CoordinatorError('FENCED_MEMBER_EPOCH', message)
 }
 
 /** What a member has said that says nothing of it when it joins. */

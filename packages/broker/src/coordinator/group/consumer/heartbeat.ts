@@ -1,5 +1,5 @@
 // Types for consumer protocol heartbeats, and the checks that every heartbeat must pass.
-import { CoordinatorRefused } from '../../runtime/coordinator-refused.ts'
+import { CoordinatorError } from '../../runtime/coordinator-error.ts'
 import type { IsVisible } from './pattern-matching.ts'
 import type { TopicPartitions } from './topic-partitions.ts'
 
@@ -50,7 +50,7 @@ export function isFull({
   return rebalanceTimeoutMs !== -1 && (subscribedTopics !== null || subscribedRegex !== null) && owned !== null
 }
 
-/** Throws CoordinatorRefused for what no member may send, whatever the group is like. Kafka's words. */
+/** Throws CoordinatorError for what no member may send, whatever the group is like. Kafka's words. */
 export function checkHeartbeat(request: ConsumerHeartbeat, assignors: readonly string[]): void {
   const { memberId, memberEpoch, instanceId, serverAssignor, apiVersion } = request
   if (instanceId?.trim() === '') throw invalid("InstanceId can't be empty.")
@@ -63,7 +63,7 @@ export function checkHeartbeat(request: ConsumerHeartbeat, assignors: readonly s
   if (memberEpoch === JOIN_EPOCH) checkJoin(request)
   if (serverAssignor === null || assignors.includes(serverAssignor)) return
   const message = `ServerAssignor ${serverAssignor} is not supported. Supported assignors: ${assignors.join(', ')}.`
-  throw new CoordinatorRefused('UNSUPPORTED_ASSIGNOR', message)
+  throw new CoordinatorError('UNSUPPORTED_ASSIGNOR', message)
 }
 
 function checkJoin({ rebalanceTimeoutMs, owned, subscribedTopics, subscribedRegex }: ConsumerHeartbeat): void {
@@ -73,6 +73,6 @@ function checkJoin({ rebalanceTimeoutMs, owned, subscribedTopics, subscribedRege
   throw invalid('Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when (re-)joining.')
 }
 
-function invalid(message: string): CoordinatorRefused {
-  return new CoordinatorRefused('INVALID_REQUEST', message)
+function invalid(message: string): CoordinatorError {
+  return new CoordinatorError('INVALID_REQUEST', message)
 }

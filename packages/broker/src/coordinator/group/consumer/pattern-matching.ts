@@ -1,5 +1,5 @@
 // Matches regular expressions against all topic names, in small steps that do not block the event loop.
-import { CoordinatorRefused } from '../../runtime/coordinator-refused.ts'
+import { CoordinatorError } from '../../runtime/coordinator-error.ts'
 import type { PatternCompiler, TopicPattern } from './subscription-regex.ts'
 
 /** Names matched in one turn of the event loop: each takes microseconds, the worst half a millisecond. */
@@ -63,7 +63,7 @@ export class PatternMatching {
       this.#pattern = this.#compile(text)
     } catch (error) {
       // It was accepted once, by another version of the syntax: it matches nothing.
-      if (!(error instanceof CoordinatorRefused)) throw error
+      if (!(error instanceof CoordinatorError)) throw error
     }
     return COMPILATION
   }

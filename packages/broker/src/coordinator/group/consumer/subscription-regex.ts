@@ -1,6 +1,6 @@
 // Compiles the regular expressions of subscriptions, and refuses invalid ones with Kafka's error.
 import { compilePattern, type NamePattern, PatternError, type PatternLimits } from '../../../config/name-pattern.ts'
-import { CoordinatorRefused } from '../../runtime/coordinator-refused.ts'
+import { CoordinatorError } from '../../runtime/coordinator-error.ts'
 
 /** A pattern of topic names, in the syntax of RE2 as with Kafka. */
 export type TopicPattern = NamePattern
@@ -12,7 +12,7 @@ const SHOWN_MAX = 100
 
 /**
  * The compiler; what it compiles with is loaded with the first call (7 ms), because few groups need it. It throws
- * CoordinatorRefused INVALID_REGULAR_EXPRESSION, saying what is wrong.
+ * CoordinatorError INVALID_REGULAR_EXPRESSION, saying what is wrong.
  */
 export async function loadPatternCompiler(): Promise<PatternCompiler> {
   const re2 = await import('re2js')
@@ -26,8 +26,8 @@ export async function loadPatternCompiler(): Promise<PatternCompiler> {
 }
 
 /** Kafka's words. */
-function refused(text: string, why: string): CoordinatorRefused {
+function refused(text: string, why: string): CoordinatorError {
   const shown = text.length > SHOWN_MAX ? `${text.slice(0, SHOWN_MAX)}…` : text
   const message = `SubscribedTopicRegex \`${shown}\` is not a valid regular expression: ${why}.`
-  return new CoordinatorRefused('INVALID_REGULAR_EXPRESSION', message)
+  return new CoordinatorError('INVALID_REGULAR_EXPRESSION', message)
 }

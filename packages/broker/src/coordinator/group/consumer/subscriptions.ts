@@ -1,6 +1,6 @@
 // Finds the topics that members subscribe to, and detects when those topics have changed.
 import { crc32c } from '@streambus/base'
-import type { MetadataImage } from '../../../controller/image.ts'
+import type { MetadataImage } from '../../../metadata/image.ts'
 import { hashCode } from '../../runtime/coordinator-runtime.ts'
 import type { MemberSubscription } from '../assignor/assignor.ts'
 import type { ResolvedRegex } from './consumer-group.ts'

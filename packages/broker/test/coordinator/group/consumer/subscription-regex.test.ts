@@ -4,7 +4,7 @@ import {
   loadPatternCompiler,
   type TopicPattern
 } from '../../../../src/coordinator/group/consumer/subscription-regex.ts'
-import { CoordinatorRefused } from '../../../../src/coordinator/runtime/coordinator-refused.ts'
+import { CoordinatorError } from '../../../../src/coordinator/runtime/coordinator-error.ts'
 
 function matchingTopics(pattern: TopicPattern, topics: Iterable<string>): string[] {
   return [...topics].filter(topic => pattern.matches(topic)).sort()
@@ -16,7 +16,7 @@ function complaint(text: string, limits?: { lengthMax: number; programMax: numbe
   try {
     compile(text, limits)
   } catch (error) {
-    if (error instanceof CoordinatorRefused) {
+    if (error instanceof CoordinatorError) {
       expect(error.errorName).toBe('INVALID_REGULAR_EXPRESSION')
       return error.message
     }
@@ -98,7 +98,7 @@ describe('refused', () => {
         try {
           expect(typeof compile(text).matches(name)).toBe('boolean')
         } catch (error) {
-          expect(error).toBeInstanceOf(CoordinatorRefused)
+          expect(error).toBeInstanceOf(CoordinatorError)
         }
       }),
       { numRuns: 1000 }

@@ -1,0 +1,218 @@
+// Finds the cluster of a broker without data: it joins the cluster of a seed, or creates one as bootstrap.ts decides.
+import type { Clock, Prng, Timer } from '@streambus/base'
+import { type Sockets, TcpTransport, type Welcome, whoIsAt } from '@streambus/raft/network'
+import { BOOTSTRAP_QUESTION, encodeBallot, type Survey, surveyAll, tally } from './bootstrap.ts'
+import { type Admission, questionOf, readAdmission } from './node-ids.ts'
+
+const RETRY_MS = 250
+/** A broker that has just ended still has its id, and a port that is opened just now does not answer as it will. */
+const PATIENCE_MS = 5_000
+/** Brokers that are started together find each other sooner. */
+const QUIET_MS = 2_000
+/** Once a seed has responded as a member, an unreachable seed delays the join no longer than this. */
+const OTHER_SEEDS_MS = 250
+
+export interface ClusterBootstrapOptions {
+  readonly clock: Clock
+  readonly prng: Prng
+  readonly sockets: Sockets
+  /** These three are as in ClusterConfig. */
+  readonly seeds: readonly string[]
+  readonly seedSetting?: string
+  readonly mappedAddress?: string
+  /** Where this one will be reached; null: nowhere yet. */
+  readonly listen: string | null
+  /** Null: the cluster gives it one. */
+  readonly nodeId: number | null
+  /** Called when it takes longer, with what is missing, and whenever that changes. */
+  readonly onWaiting: (what: string) => void
+  /** Called before each attempt; ends everything by throwing. */
+  readonly goOn: () => void
+}
+
+export interface Belonging {
+  /** Null: this broker begins one. */
+  readonly clusterId: string | null
+  readonly nodeId: number | null
+}
+
+/** Ends the start if it lasts. */
+interface Problem {
+  readonly problem: string
+}
+
+/** A reason to keep waiting. */
+interface Obstacle {
+  readonly obstacle: string
+}
+
+interface Member {
+  readonly address: string
+  readonly cluster: string
+}
+
+/** Rejects with a sentence for the operator when this broker cannot belong to the others as it is set. */
+export async function findCluster(options: ClusterBootstrapOptions): Promise<Belonging> {
+  const { clock, prng, sockets, listen } = options
+  const id = Buffer.from(prng.bytes(8)).toString('hex')
+  const newcomer = new ClusterBootstrap(options, id)
+  // Other new brokers need this one's ballot.
+  const transport = new TcpTransport({
+    cluster: '',
+    id,
+    incarnation: id,
+    clock,
+    sockets,
+    isNew: () => true,
+    greeting: question => (question === BOOTSTRAP_QUESTION ? newcomer.ballot : ''),
+    receive() {},
+    connected() {},
+    gone() {}
+  })
+  try {
+    if (listen !== null) await transport.listen(listen)
+    return await newcomer.find()
+  } finally {
+    transport.close()
+  }
+}
+
+class ClusterBootstrap {
+  readonly #options: ClusterBootstrapOptions
+  /** Of this process, for the time being. */
+  readonly #id: string
+  readonly #beganMs: number
+  /** Since when the others say that this broker cannot belong to them. */
+  #refusedSinceMs: number | null = null
+  /** The last reason for waiting that was logged. */
+  #logged: string | null = null
+  #vote: string | null = null
+
+  constructor(options: ClusterBootstrapOptions, id: string) {
+    this.#options = options
+    this.#id = id
+    this.#beganMs = options.clock.monotonicMs()
+  }
+
+  get ballot(): string {
+    return encodeBallot({ seeds: this.#options.seeds, vote: this.#vote })
+  }
+
+  async find(): Promise<Belonging> {
+    const { clock, goOn } = this.#options
+    for (;;) {
+      goOn()
+      const next = await this.#attempt()
+      if ('clusterId' in next) return next
+      if ('problem' in next) this.#refuseLater(next.problem)
+      else {
+        this.#refusedSinceMs = null
+        this.#wait(next.obstacle)
+      }
+      await new Promise<void>(resolve => void clock.after(RETRY_MS, resolve))
+    }
+  }
+
+  async #attempt(): Promise<Belonging | Problem | Obstacle> {
+    const { seeds, seedSetting = 'cluster.join', nodeId } = this.#options
+    const unmapped = await this.#mappingProblem()
+    if (unmapped !== null) return unmapped
+    const direct = await this.#askSeeds()
+    const [member, ...others] = membersIn(direct)
+    if (member !== undefined) {
+      const foreign = others.find(({ cluster }) => cluster !== member.cluster)
+      if (foreign === undefined) return this.#admission(member)
+      const which = `${member.address} belongs to ${member.cluster}, and ${foreign.address} to ${foreign.cluster}`
+      throw new Error(`${seedSetting} names brokers of two clusters: ${which}; name those of one`)
+    }
+    const responses = [...direct.values()]
+    if (responses.every(isStranger)) {
+      const port = 'the port between brokers is needed (cluster.listener, 9093 as shipped), not that for clients'
+      return { problem: `no broker of a cluster answers at ${responses[0]?.message}: ${port}` }
+    }
+    const survey = await surveyAll(direct, address => this.#request(address))
+    const { vote, obstacle } = tally(survey, { id: this.#id, seeds })
+    this.#vote = vote
+    if (obstacle !== null) return { obstacle }
+    // In Kafka's settings a single entry is how the first node names itself.
+    if (seeds.length === 1 && survey.size === 1 && seedSetting === 'cluster.join') {
+      const remedy = 'leave it out to begin a cluster, or name the others'
+      throw new Error(`cluster.join names ${seeds[0]}, which is this broker itself: ${remedy}`)
+    }
+    return { clusterId: null, nodeId }
+  }
+
+  #request(address: string): Promise<Welcome> {
+    return whoIsAt(address, this.#options.sockets, BOOTSTRAP_QUESTION)
+  }
+
+  /** Waits for all seeds, unless one is a member of a cluster. */
+  async #askSeeds(): Promise<Survey> {
+    const { seeds, clock } = this.#options
+    const responses = new Map<string, Welcome | Error>()
+    const enough = Promise.withResolvers<void>()
+    const timers: Timer[] = []
+    const requests = seeds.map(async seed => {
+      const response = await this.#request(seed).catch((error: Error) => error)
+      responses.set(seed, response)
+      if (isMember(response) && timers.length === 0) timers.push(clock.after(OTHER_SEEDS_MS, enough.resolve))
+    })
+    await Promise.race([Promise.all(requests), enough.promise])
+    for (const timer of timers) timer.cancel()
+    return new Map([...responses].toSorted(([a], [b]) => seeds.indexOf(a) - seeds.indexOf(b)))
+  }
+
+  /** The other brokers could never reach this one if its own entry leads elsewhere. */
+  async #mappingProblem(): Promise<Problem | null> {
+    const { mappedAddress, seedSetting, listen } = this.#options
+    if (mappedAddress === undefined) return null
+    const response = await this.#request(mappedAddress).catch(() => null)
+    if (response?.id === this.#id) return null
+    const mismatch = `${seedSetting} has ${mappedAddress} for this broker, which listens on ${listen ?? 'a random port'}`
+    const remedy = 'use the same port in both, or confirm a port mapping with cluster.advertised.listener'
+    return { problem: `${mismatch}: ${remedy}` }
+  }
+
+  /** The active controller decides; any member knows where it is. */
+  async #admission({ address, cluster: clusterId }: Member): Promise<Belonging | Problem | Obstacle> {
+    const { sockets, nodeId } = this.#options
+    const ask = async (at: string): Promise<Admission> => {
+      const response = await whoIsAt(at, sockets, questionOf(nodeId)).catch(() => null)
+      return (response?.cluster === clusterId ? readAdmission(response.greeting) : null) ?? { leader: null }
+    }
+    const first = await ask(address)
+    const admission = 'leader' in first && first.leader !== null ? await ask(first.leader) : first
+    if ('leader' in admission) return { obstacle: 'no broker leads the metadata of the cluster now' }
+    return 'problem' in admission ? admission : { clusterId, nodeId: admission.nodeId }
+  }
+
+  #refuseLater(problem: string): void {
+    const nowMs = this.#options.clock.monotonicMs()
+    this.#refusedSinceMs ??= nowMs
+    if (nowMs - this.#refusedSinceMs > PATIENCE_MS) throw new Error(problem)
+  }
+
+  #wait(what: string): void {
+    const { clock, onWaiting } = this.#options
+    if (what === this.#logged || clock.monotonicMs() - this.#beganMs < QUIET_MS) return
+    this.#logged = what
+    onWaiting(what)
+  }
+}
+
+function isMember(response: Welcome | Error): response is Welcome {
+  return !(response instanceof Error) && response.cluster !== ''
+}
+
+function membersIn(survey: Survey): readonly Member[] {
+  return [...survey].flatMap(([address, response]) =>
+    isMember(response) ? { address, cluster: response.cluster } : []
+  )
+}
+
+/** A program listens there that does not speak the inter-broker protocol. */
+function isStranger(response: Welcome | Error): response is Error {
+  if (!(response instanceof Error)) return false
+  const { code, message } = (response.cause ?? response) as NodeJS.ErrnoException
+  return code === 'ECONNRESET' || (code === undefined && message !== 'no answer')
+}

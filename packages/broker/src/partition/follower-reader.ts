@@ -1,0 +1,46 @@
+// A partition that another broker leads, for consumers that read from the nearest replica (KIP-392).
+import type { ReadOptions, ReadResult } from '@streambus/storage-log'
+import type { NotLed } from './commit-queue.ts'
+import type { FetchWatcher, Leadership } from './leadership.ts'
+import type { Isolation, Replica } from './replica.ts'
+
+/** What consumers need of a partition, whoever leads it. */
+export type ReplicaReader = Pick<Leadership, 'replica' | 'endedBy' | 'read' | 'watch' | 'unwatch'>
+
+/** Holds for one leader epoch, as a leadership does. Shows what the leader has said is committed, a moment later. */
+export class FollowerReader implements ReplicaReader {
+  readonly replica: Replica
+  readonly #watchers = new Set<FetchWatcher>()
+  #endedBy: NotLed | null = null
+
+  constructor(replica: Replica) {
+    this.replica = replica
+    replica.onCommitted = () => this.#wakeWatchers()
+  }
+
+  get endedBy(): NotLed | null {
+    return this.#endedBy
+  }
+
+  read(options: Omit<ReadOptions, 'untilOffset'>, isolation: Isolation): ReadResult {
+    return this.replica.read({ ...options, untilOffset: this.replica.endFor(isolation) })
+  }
+
+  watch(watcher: FetchWatcher): void {
+    this.#watchers.add(watcher)
+  }
+
+  unwatch(watcher: FetchWatcher): void {
+    this.#watchers.delete(watcher)
+  }
+
+  end(error: NotLed): void {
+    this.#endedBy = error
+    this.replica.onCommitted = null
+    this.#wakeWatchers()
+  }
+
+  #wakeWatchers(): void {
+    for (const watcher of this.#watchers) watcher.wake()
+  }
+}

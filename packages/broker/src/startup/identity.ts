@@ -1,0 +1,125 @@
+// Finds out who a broker is before it starts: by its log directories, or by the cluster that it joins.
+import { hostname, networkInterfaces } from 'node:os'
+import type { Clock, Disk, Prng } from '@streambus/base'
+import type { Sockets } from '@streambus/raft/network'
+import { METADATA_DIRECTORY } from '@streambus/storage-log'
+import type { Config } from '../config/load.ts'
+import { type MetaProperties, readMetaProperties } from '../controller/meta-properties.ts'
+import type { Log } from '../observability/log.ts'
+import { peerSockets } from '../wiring/peer-sockets.ts'
+import { throwIfAborted } from './start-cancelled.ts'
+
+/** A broker that knows its cluster asks the others whether it is theirs, and does not wait for those that are away. */
+const ASK_MS_MAX = 500
+
+export interface IdentityOptions {
+  readonly disk: Disk
+  readonly clock: Clock
+  readonly prng: Prng
+  /** Made when there is something to say. */
+  readonly log: () => Log
+  readonly cancelled?: AbortSignal | null
+  /** Between brokers. Default: as the settings say. */
+  readonly sockets?: Sockets
+}
+
+/**
+ * The same configuration with the `node.id` and the `cluster.id` that the broker has from now on. Nothing is written.
+ * Waits for a cluster to join. Rejects with a sentence for the operator, or with StartCancelled.
+ */
+export async function identified(config: Config, options: IdentityOptions): Promise<Config> {
+  const { disk, clock, prng, log, cancelled = null } = options
+  const { values, sources, cluster } = config
+  const own = identityIn(disk, values['log.dirs'])
+  const nodeId = sources.has('node.id') ? values['node.id'] : (own?.nodeId ?? null)
+  if (cluster.seeds.length === 0) return withIdentity(config, { nodeId, isJoining: false })
+  const { seedSetting = 'cluster.join' } = cluster
+  const { sockets = await peerSockets(config, options) } = options
+  if (own !== null && hasBegun(disk, values['log.dirs'])) {
+    await refuseOthers(own, { seeds: cluster.seeds, seedSetting }, { clock, sockets })
+    return withIdentity(config, { nodeId, isJoining: !hasFormerMetadata(disk, values['log.dirs']) })
+  }
+  const { findCluster } = await import('../cluster/cluster-bootstrap.ts')
+  const { listener } = cluster
+  const found = await findCluster({
+    clock,
+    prng,
+    sockets,
+    ...cluster,
+    listen: listener === null || listener.port === 0 ? null : listenText(listener),
+    nodeId,
+    onWaiting: what => log().info(`waiting for the cluster: ${what}`, { event: 'cluster_awaited' }),
+    goOn: () => throwIfAborted(cancelled)
+  })
+  if (found.clusterId !== null && !['', found.clusterId].includes(values['cluster.id'])) {
+    const mismatch = `cluster.id is ${values['cluster.id']}, but ${seedSetting} names cluster ${found.clusterId}`
+    throw new Error(`${mismatch}: correct one of them, or leave out cluster.id`)
+  }
+  return withIdentity(config, { ...found, isJoining: found.clusterId !== null })
+}
+
+interface Found {
+  readonly nodeId: number | null
+  readonly clusterId?: string | null
+  readonly isJoining: boolean
+}
+
+function withIdentity(config: Config, { nodeId, clusterId = null, isJoining }: Found): Config {
+  const { values, cluster } = config
+  const own = { 'node.id': nodeId ?? values['node.id'], 'cluster.id': clusterId ?? values['cluster.id'] }
+  return Object.freeze({ ...config, values: Object.freeze({ ...values, ...own }), cluster: { ...cluster, isJoining } })
+}
+
+/** Null for new directories, and for those that the start will refuse. */
+function identityIn(disk: Disk, directories: readonly string[]): MetaProperties | null {
+  for (const directory of directories) {
+    try {
+      const found = readMetaProperties(disk, directory)
+      if (found !== null) return found
+    } catch {
+      return null
+    }
+  }
+  return null
+}
+
+/** It has a metadata log, of its own or of the cluster that takes it in, or the copy that restores that log. */
+function hasBegun(disk: Disk, directories: readonly string[]): boolean {
+  const hasLog = directories.some(directory =>
+    ['log', 'log.copy'].some(name => disk.exists(`${directory}/${METADATA_DIRECTORY}/${name}`))
+  )
+  return hasLog || hasFormerMetadata(disk, directories)
+}
+
+function hasFormerMetadata(disk: Disk, directories: readonly string[]): boolean {
+  return directories.some(directory => disk.exists(`${directory}/${METADATA_DIRECTORY}-0`))
+}
+
+async function refuseOthers(
+  { clusterId }: MetaProperties,
+  { seeds, seedSetting }: { readonly seeds: readonly string[]; readonly seedSetting: string },
+  { clock, sockets }: { readonly clock: Clock; readonly sockets: Sockets }
+): Promise<void> {
+  const { whoIsAt } = await import('@streambus/raft/network')
+  const asked = seeds.map(async seed => ({ seed, ...(await whoIsAt(seed, sockets)) }))
+  const late = new Promise<[]>(resolve => void clock.after(ASK_MS_MAX, () => resolve([])))
+  const answers = await Promise.race([Promise.allSettled(asked), late])
+  for (const answer of answers) {
+    if (answer.status === 'rejected' || ['', clusterId].includes(answer.value.cluster)) continue
+    const { seed, cluster } = answer.value
+    const wayOut = `to join it, start on an empty log.dirs; to go on with this data, leave out ${seedSetting}`
+    throw new Error(`log.dirs has data of cluster ${clusterId}, and ${seed} belongs to cluster ${cluster}: ${wayOut}`)
+  }
+}
+
+/** `host:port`; without a host on every interface. */
+export function listenText({ host, port }: { readonly host: string; readonly port: number }): string {
+  const isEvery = ['', '0.0.0.0', '::'].includes(host)
+  return `${isEvery ? '' : host.includes(':') ? `[${host}]` : host}:${port}`
+}
+
+/** The first address of this machine that others may reach, or its name. */
+export function machineAddress(): string {
+  const addresses = Object.values(networkInterfaces()).flatMap(each => each ?? [])
+  return addresses.find(({ internal, family }) => !internal && family === 'IPv4')?.address ?? hostname()
+}

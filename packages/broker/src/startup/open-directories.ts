@@ -1,0 +1,142 @@
+// Opens and locks the broker's log directories; it starts without a broken one if the others suffice.
+import { resolve } from 'node:path'
+import { type Clock, type Disk, DiskError, type Prng, replaceWhole } from '@streambus/base'
+import { LogDirectory } from '@streambus/storage-log'
+import type { ClusterConfig } from '../config/cluster-settings.ts'
+import type { ConfigValues } from '../config/schema.ts'
+import { claimDirectories, noteJournal, readMetaProperties, requireData } from '../controller/meta-properties.ts'
+import { holdsMetadata, type MetadataHome, metadataHome, refuseKafkaData } from '../controller/metadata-home.ts'
+import { repairLostVote } from '../controller/metadata-repair.ts'
+import { randomUuid } from '../metadata/uuid.ts'
+import type { Log } from '../observability/log.ts'
+
+/** The log directories of a broker: locked, and known to be its own. */
+export interface ClaimedDirectories {
+  readonly home: MetadataHome
+  readonly clusterId: string
+  /** By path. */
+  readonly directoryIds: ReadonlyMap<string, string>
+  /** What the directory with the metadata was called before; the metadata may still assign partitions to these ids. */
+  readonly formerIds: readonly string[]
+  /** Paths of those that had no data before. */
+  readonly begun: ReadonlySet<string>
+  readonly failedDirectories: readonly FailedDirectory[]
+}
+
+/**
+ * Opens `log.dirs` into `opened`, which the caller releases whatever happens, and claims them for this broker. Throws a
+ * sentence for the operator.
+ */
+export async function claimLogDirs(options: ClaimOptions): Promise<ClaimedDirectories> {
+  const { prng, log, cluster } = options
+  const claimed = claim(options)
+  const { home, begun } = claimed
+  if (cluster.listener === null)
+    return { ...claimed, formerIds: readMetaProperties(options.disk, home.logDirectory)?.formerIds ?? [] }
+  const { directoryId, formerIds = [] } = await repairLostVote({
+    ...options,
+    home,
+    isJoining: cluster.isJoining,
+    isNewDirectory: begun.has(home.logDirectory),
+    newId: () => randomUuid(prng),
+    onDamage: what => log.error(what, { event: 'metadata_damaged' })
+  })
+  return { ...claimed, directoryIds: new Map(claimed.directoryIds).set(home.logDirectory, directoryId), formerIds }
+}
+
+interface ClaimOptions {
+  readonly disk: Disk
+  readonly clock: Clock
+  readonly prng: Prng
+  readonly log: Log
+  readonly values: ConfigValues
+  readonly cluster: Pick<ClusterConfig, 'isJoining' | 'seeds' | 'listener'>
+  readonly opened: LogDirectory[]
+  readonly onFatal: (error: DiskError) => void
+}
+
+function claim(options: ClaimOptions): Omit<ClaimedDirectories, 'formerIds'> {
+  const { disk, prng, log, values, cluster, opened } = options
+  refuseKafkaData(disk, values['log.dirs'])
+  refuseLeft(disk, values['log.dirs'])
+  if (values['log.dirs.require.data']) requireData(disk, values['log.dirs'])
+  const failedDirectories = openDirectories(disk, values['log.dirs'], opened)
+  const home = metadataHome(disk, opened, cluster.isJoining)
+  const directories = opened.map(({ path }) => path)
+  const { clusterId, directoryIds, begun, restored } = claimDirectories({
+    disk,
+    directories,
+    nodeId: values['node.id'],
+    clusterId: values['cluster.id'],
+    joins: cluster.isJoining ? cluster.seeds.join(',') : undefined,
+    newId: () => randomUuid(prng)
+  })
+  for (const directory of opened) {
+    directory.onJournal(isThere => void noteJournal(disk, directory.path, isThere))
+    const isMissing = !directory.hadJournal && noteJournal(disk, directory.path, false)
+    if (!isMissing || directory.cleanStart) continue
+    const message =
+      'the journal of a log directory is missing. If it was copied without the files whose names begin with a dot, the ' +
+      'last acknowledged records may be missing, too: copy it again, with them'
+    log.warn(message, { event: 'journal_missing', log_dir: resolve(directory.path) })
+  }
+  for (const { path, error } of failedDirectories) log.error(error, { event: 'log_dir_offline', log_dir: path })
+  for (const path of restored) {
+    const message = 'meta.properties was corrupt or missing, and is restored from meta.properties.copy'
+    log.error(message, { event: 'metadata_damaged', log_dir: resolve(path) })
+  }
+  for (const path of begun) {
+    const message =
+      'a log directory was empty and is used as a new one. If it should have data, its disk may not be mounted'
+    log.warn(message, { event: 'log_dir_new', log_dir: resolve(path), cluster_id: clusterId })
+  }
+  return { home, clusterId, directoryIds, begun: new Set(begun), failedDirectories }
+}
+
+/** In the log directories of a broker that was taken out of its cluster. */
+const LEFT_FILE = 'left-the-cluster'
+
+/** Whoever starts it again, perhaps a service manager, would bring it back into the cluster. */
+export function markAsLeft(disk: Disk, directories: readonly LogDirectory[]): void {
+  for (const { path } of directories) replaceWhole(disk, `${path}/${LEFT_FILE}`, Buffer.alloc(0))
+}
+
+function refuseLeft(disk: Disk, paths: readonly string[]): void {
+  const left = paths.map(path => `${path}/${LEFT_FILE}`).find(file => disk.exists(file))
+  if (left === undefined) return
+  const wayOut = 'start on an empty log.dirs, or delete this file, and it joins again'
+  throw new Error(`this broker was taken out of its cluster (${left} says so): ${wayOut}`)
+}
+
+/** A log directory that this run of the broker does without. */
+export interface FailedDirectory {
+  readonly path: string
+  /** What is wrong with it, as a sentence for the operator. */
+  readonly error: string
+}
+
+/**
+ * Locks and opens log directories into `opened`. One that cannot be used, on a disk that is read-only or broken, does
+ * not stop the others: its partitions are offline until the next start. Throws DiskError: when somebody else holds
+ * one, and when none of the others has the metadata, which may be in the one that failed.
+ */
+function openDirectories(disk: Disk, paths: readonly string[], opened: LogDirectory[]): readonly FailedDirectory[] {
+  const failed: FailedDirectory[] = []
+  let firstError: DiskError | null = null
+  for (const path of paths) {
+    try {
+      const directory = LogDirectory.open(disk, path)
+      opened.push(directory)
+      directory.ballast.drop()
+    } catch (error) {
+      if (!(error instanceof DiskError) || error.code === 'ELOCKED') throw error
+      if (opened.at(-1)?.path === path) opened.pop()?.release()
+      const wayOut = 'repair or mount it and restart, or remove it from log.dirs'
+      const message = `log directory ${path} cannot be used (${error.message}): ${wayOut}`
+      failed.push({ path, error: message })
+      firstError ??= new DiskError({ code: error.code, operation: error.operation, path, cause: error, message })
+    }
+  }
+  if (firstError !== null && !opened.some(directory => holdsMetadata(disk, directory))) throw firstError
+  return failed
+}

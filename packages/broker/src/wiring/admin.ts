@@ -1,0 +1,64 @@
+// Creates the admin server of a running broker, with its routes and tokens.
+import type { Clock, Disk, Prng } from '@streambus/base'
+import type { BrokerMetrics } from '@streambus/metrics'
+import type { Health } from '../admin/health.ts'
+import type { AdminResponse } from '../admin/route.ts'
+import { adminRoutes } from '../admin/routes/index.ts'
+import { AdminServer } from '../admin/server.ts'
+import type { Tokens } from '../admin/tokens.ts'
+import { isOpenPath } from '../admin/users.ts'
+import { type Address, isLoopback } from '../config/listeners.ts'
+import type { Config, HttpAddress } from '../config/load.ts'
+import type { ConfigValues } from '../config/schema.ts'
+import type { AuditEvents } from '../observability/audit-events.ts'
+import type { BrokerView, OpenPort } from '../observability/broker-view.ts'
+import type { Log, LogControl } from '../observability/log.ts'
+import type { RepeatedLines } from '../observability/repeated-lines.ts'
+import { LiveConsole, type RunningParts } from './console.ts'
+import { httpSecurity } from './http-access.ts'
+import { httpsOf } from './https.ts'
+import type { LiveSchemas } from './schemas.ts'
+
+export interface LiveAdminOptions {
+  readonly config: Config
+  /** In force now. */
+  readonly settings: () => ConfigValues
+  readonly disk: Disk
+  readonly clock: Clock
+  readonly prng: Prng
+  readonly log: Log
+  readonly logControl: LogControl
+  readonly repeated: RepeatedLines
+  readonly audit: AuditEvents | null
+  readonly view: BrokerView
+  readonly ports: () => readonly OpenPort[]
+  readonly health: Health
+  readonly metrics: BrokerMetrics
+  readonly schemas: Pick<LiveSchemas, 'mounted' | 'recordReader' | 'catalogue'>
+  /** Null while the broker starts or stops. */
+  readonly running: () => RunningParts | null
+  /** Where Kafka clients should connect instead, for the log: `host:port`. */
+  readonly kafkaAddress: () => string
+}
+
+/** The admin port of a broker. Rejects with a sentence for the operator: about the file of tokens, or a certificate. */
+export async function liveAdmin(address: HttpAddress, options: LiveAdminOptions): Promise<AdminServer> {
+  const log = options.log.named('admin')
+  const { tokens, users, accessOf } = httpSecurity('ADMIN', options)
+  if (!isLoopback(address.host) && users === null) warnOfOpenAddress(address, tokens, log)
+  const heapSnapshotBytesMax = (): number => options.settings()['admin.heap.snapshot.max.bytes']
+  const webConsole = new LiveConsole(options)
+  const page = (acceptEncoding: string | undefined): Promise<AdminResponse> => webConsole.page(acceptEncoding)
+  const routes = adminRoutes({ ...options, log, heapSnapshotBytesMax, page })
+  const mounted = [options.schemas.mounted, webConsole.mounted]
+  const isMetricsOpen = options.config.values['admin.metrics.open']
+  const isOpen = (path: string): boolean => isOpenPath(path, isMetricsOpen)
+  const tls = address.isTls ? await httpsOf('ADMIN', { ...options, isOpen }) : null
+  return new AdminServer({ ...address, ...options, log, tokens, users, accessOf, isOpen, routes, mounted, tls })
+}
+
+function warnOfOpenAddress({ host }: Address, tokens: Tokens, log: Log): void {
+  const levels = tokens.isConfigured ? '' : ', and change log levels: set admin.tokens'
+  const message = `admin.listener is bound to ${host || 'all addresses'}: whoever reaches it can see topics, groups and metrics${levels}`
+  log.warn(message, { event: 'open_listener', host })
+}

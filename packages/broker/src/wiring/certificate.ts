@@ -1,0 +1,163 @@
+// Keeps the TLS configuration of one port current: applies changed files and settings while the broker runs.
+import type { Clock, Disk, Timer } from '@streambus/base'
+import type { BrokerMetrics } from '@streambus/metrics'
+import type { DynamicLayers } from '../config/dynamic.ts'
+import { type ListenerValues, protocolOf, resolveListener } from '../config/listener-settings.ts'
+import type { Config } from '../config/load.ts'
+import type { MetadataImage } from '../metadata/image.ts'
+import type { TlsAcceptor } from '../net/tls-acceptor.ts'
+import { bindTls, type TlsProbe } from '../observability/bind-tls.ts'
+import type { Log } from '../observability/log.ts'
+import { TlsProblem } from '../security/tls/material.ts'
+import type { ListenerTls, TlsState } from './listener-tls.ts'
+
+/** How often the files are read again. */
+const REREAD_MS = 10_000
+const TLS_SETTING = /(^|\.)ssl\./
+/** The settings of the broker's own key. The others decide who gets access. */
+const KEYSTORE_SETTING = /(^|\.)ssl\.(keystore|key)\./
+
+export interface LiveCertificateOptions {
+  readonly config: Config
+  /** Null while the broker starts. */
+  readonly image: () => MetadataImage | null
+  readonly metrics: BrokerMetrics
+  readonly disk: Disk
+  readonly clock: Clock
+  readonly log: Log
+}
+
+export class LiveCertificate {
+  readonly door: TlsAcceptor
+  readonly #listener: string
+  readonly #options: LiveCertificateOptions
+  readonly #tls: ListenerTls
+  readonly #probe: TlsProbe
+  #state: TlsState
+  /** The error of the last attempt, so that it is logged once. */
+  #problem: string | null = null
+  #timer: Timer | null = null
+  #hasSeenMetadata = false
+  #isProvisional: boolean
+
+  private constructor(listener: string, options: LiveCertificateOptions, tls: ListenerTls) {
+    this.#listener = listener
+    this.#options = options
+    this.#tls = tls
+    this.#probe = bindTls(options.metrics, listener)
+    this.#state = this.#initialState()
+    this.#isProvisional = options.image() === null
+    this.door = tls.createDoor(this.#state, this.#probe)
+    this.#probe.certificates(this.#state.expiries)
+    this.#plan()
+  }
+
+  /** Rejects with a sentence for the operator. */
+  static async open(listener: string, options: LiveCertificateOptions): Promise<LiveCertificate> {
+    return new LiveCertificate(listener, options, await listenerTls(listener, options))
+  }
+
+  /** The port opened before the metadata was loaded, and has not applied any dynamic settings yet. */
+  get isProvisional(): boolean {
+    return this.#isProvisional
+  }
+
+  /** Applies what has changed in files and settings. An unusable change leaves the listener as it is. */
+  reread(): void {
+    const { config, image, log } = this.#options
+    // The HTTP ports outlive the metadata: they keep their dynamic settings while the broker stops.
+    if (image() === null && this.#hasSeenMetadata) return
+    this.#hasSeenMetadata ||= image() !== null
+    try {
+      const layers = dynamicLayers(config, image())
+      const isFirst = this.#isProvisional && hasTlsSettings(layers)
+      const state = isFirst ? this.#initialState() : this.#tls.read(this.#settings(layers))
+      const isChanged = state.fingerprint !== this.#state.fingerprint
+      if (isChanged) this.#tls.update(this.door, state)
+      if (image() !== null) this.#isProvisional = false
+      if (!isChanged) return
+      this.#state = state
+      this.#problem = null
+      this.#probe.certificates(state.expiries)
+      this.#probe.reloaded('success')
+      log.named('net').info('new certificates are in use', { event: 'tls_reloaded', listener: this.#listener })
+    } catch (error) {
+      this.#report(error)
+    }
+  }
+
+  stop(): void {
+    this.#timer?.cancel()
+  }
+
+  /**
+   * A dynamic setting can only be corrected on a running broker, so an unusable dynamic keystore yields to the static
+   * one. Dynamic truststores and ssl.client.auth never do, because that could admit more clients.
+   */
+  #initialState(): TlsState {
+    const { broker, clusterDefault } = dynamicLayers(this.#options.config, this.#options.image())
+    const usable = (layers: DynamicLayers): TlsState => {
+      const state = this.#tls.read(this.#settings(layers))
+      this.#tls.createDoor(state)
+      return state
+    }
+    try {
+      return usable({ broker, clusterDefault })
+    } catch (error) {
+      if (![...broker.keys(), ...clusterDefault.keys()].some(name => KEYSTORE_SETTING.test(name))) throw error
+      const state = usable({ broker: withoutKeystore(broker), clusterDefault: withoutKeystore(clusterDefault) })
+      this.#report(error)
+      return state
+    }
+  }
+
+  #settings(layers: DynamicLayers): ListenerValues {
+    return resolveListener(this.#options.config, layers, this.#listener)
+  }
+
+  #report(error: unknown): void {
+    if (!(error instanceof TlsProblem)) throw error
+    if (error.message === this.#problem) return
+    this.#problem = error.message
+    this.#probe.reloaded('failure')
+    const fields = { event: 'tls_reload_failed', listener: this.#listener, reason: error.message }
+    this.#options.log.named('net').error('new certificates cannot be used: clients get the ones from before', fields)
+  }
+
+  #plan(): void {
+    this.#timer = this.#options.clock.after(REREAD_MS, () => {
+      this.reread()
+      this.#plan()
+    })
+  }
+}
+
+/** Loads the TLS code, which other brokers do not need. */
+export async function listenerTls(
+  listener: string,
+  { config, disk, clock }: Pick<LiveCertificateOptions, 'config' | 'disk' | 'clock'>
+): Promise<ListenerTls> {
+  const { ListenerTls: Tls } = await import('./listener-tls.ts')
+  return new Tls(listener, { disk, clock }, !hasLogin(config, listener))
+}
+
+/** Without a login the client certificate is the only identity. */
+function hasLogin(config: Config, listener: string): boolean {
+  const protocol = protocolOf(config, listener)
+  if (protocol !== null) return protocol !== 'SSL'
+  const { values } = config
+  return listener === 'ADMIN' ? values['admin.users'].length > 0 : values['schema.registry.login.required']
+}
+
+export function dynamicLayers({ values }: Config, image: MetadataImage | null): DynamicLayers {
+  const of = (name: string): ReadonlyMap<string, string> => image?.configsOf('broker', name) ?? new Map()
+  return { broker: of(String(values['node.id'])), clusterDefault: of('') }
+}
+
+export function hasTlsSettings({ broker, clusterDefault }: DynamicLayers): boolean {
+  return [...broker.keys(), ...clusterDefault.keys()].some(name => TLS_SETTING.test(name))
+}
+
+function withoutKeystore(layer: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
+  return new Map([...layer].filter(([name]) => !KEYSTORE_SETTING.test(name)))
+}

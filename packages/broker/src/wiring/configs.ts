@@ -1,0 +1,56 @@
+// Provides the current settings of the running broker to the requests that show or change them.
+import {
+  type DescribedSetting,
+  describeBroker,
+  describeGroup,
+  describeTopic,
+  describeTopicDefaults,
+  ownSettingsProblem
+} from '../config/describe.ts'
+import { ConfigSource, type DynamicLayers, effectiveValues } from '../config/dynamic.ts'
+import { groupConfigsProblem } from '../config/group.ts'
+import type { Config } from '../config/load.ts'
+import type { ConfigCatalogue } from '../handlers/config-catalogue.ts'
+import type { MetadataImage, TopicImage } from '../metadata/image.ts'
+import { defaultMinInSync, MIN_IN_SYNC, minInSyncOfTopic, replicationFactorOf } from '../metadata/min-in-sync.ts'
+
+/** Settings as the admin requests show and judge them: those of the start under those that the image has now. */
+export function liveConfigs(options: { readonly config: Config; readonly image: MetadataImage }): ConfigCatalogue {
+  const { config, image } = options
+  const layers = (): DynamicLayers => ({
+    broker: image.configsOf('broker', String(config.values['node.id'])),
+    clusterDefault: image.configsOf('broker', '')
+  })
+  let described = layers()
+  let defaults = describeTopicDefaults(config, described)
+  // A change of dynamic settings replaces the maps of the image; until then all topics share one description.
+  const topicDefaults = (): readonly DescribedSetting[] => {
+    const now = layers()
+    if (now.broker === described.broker && now.clusterDefault === described.clusterDefault) return defaults
+    described = now
+    defaults = describeTopicDefaults(config, now)
+    return defaults
+  }
+  /** The default of min.insync.replicas depends on the topic's replication factor. */
+  const defaultsOf = (topic: TopicImage): readonly DescribedSetting[] =>
+    topicDefaults().map(row => (row.name === MIN_IN_SYNC ? inheritedMinInSync(row, topic) : row))
+  return {
+    describeTopic: (own, topic) => describeTopic(topic === undefined ? topicDefaults() : defaultsOf(topic), own),
+    describeBroker: () => describeBroker(config, layers()),
+    describeGroup: own => describeGroup(config, layers(), own),
+    problem: (resource, own) =>
+      resource === 'group'
+        ? groupConfigsProblem(own, effectiveValues(config, layers()))
+        : ownSettingsProblem(resource, own)
+  }
+}
+
+/** `row`: the broker's setting. */
+function inheritedMinInSync(row: DescribedSetting, topic: TopicImage): DescribedSetting {
+  const ofBroker = row.source === ConfigSource.default ? null : Number(row.value)
+  const setting = topic.automatic?.has(MIN_IN_SYNC) === true ? minInSyncOfTopic(topic, ofBroker) : ofBroker
+  const most = topic.partitions.reduce((count, partition) => Math.max(count, replicationFactorOf(partition)), 0)
+  const value = String(setting ?? defaultMinInSync(most))
+  const source = ConfigSource.default
+  return value === row.value ? row : { ...row, value, source, synonyms: [{ name: row.name, value, source }] }
+}

@@ -1,0 +1,79 @@
+// Restricts the data sources of the console to what the ACLs allow one caller, with the operations of the Kafka APIs.
+import type { ConsoleSources, LogSource } from '@streambus/console'
+import { visibleTo } from '../admin/visible-view.ts'
+import type { BrokerView } from '../observability/broker-view.ts'
+import type { HttpAccess } from '../security/acl/http-access.ts'
+import { CLUSTER_NAME, type Operation, type ResourceType } from '../security/acl/terms.ts'
+import { lower } from '../security/acl/words.ts'
+
+/** A sentence for the user, or null when the operation is allowed. */
+type Refusal = (operation: Operation, type: ResourceType, name: string) => string | null
+type Catalogue = NonNullable<Awaited<ReturnType<ConsoleSources['catalogue']>>>
+
+export function restrictedSources(sources: ConsoleSources, view: BrokerView, access: HttpAccess): ConsoleSources {
+  const refusal: Refusal = (operation, type, name) => {
+    if (access.isAllowed(operation, type, name)) return null
+    return `The ACLs do not allow you to ${lower(operation)} ${type === 'CLUSTER' ? 'the cluster' : `${lower(type)} ${name}`}.`
+  }
+  return {
+    ...sources,
+    facts: visibleTo(view, access),
+    logs: restrictedLogs(sources.logs, access, refusal),
+    topicRefusal: (operation, topic) => refusal(operation, 'TOPIC', topic),
+    clusterRefusal: () => refusal('DESCRIBE', 'CLUSTER', CLUSTER_NAME),
+    topicSettings: (own, topic) =>
+      access.wouldAllow('DESCRIBE_CONFIGS', 'TOPIC', topic) ? sources.topicSettings(own, topic) : [],
+    async catalogue() {
+      const catalogue = await sources.catalogue()
+      return catalogue && restrictedCatalogue(catalogue, access)
+    },
+    async commitOffsets(groupId, offsets) {
+      const refusals = offsets.map(({ topic }) => refusal('READ', 'GROUP', groupId) ?? refusal('READ', 'TOPIC', topic))
+      const allowed = offsets.filter((_, at) => refusals[at] === null)
+      const results = (allowed.length === 0 ? [] : await sources.commitOffsets(groupId, allowed)).values()
+      return refusals.map(each => each ?? results.next().value ?? null)
+    },
+    async abortTransaction(target) {
+      const refused =
+        target.kind === 'known'
+          ? refusal('WRITE', 'TRANSACTIONAL_ID', target.id)
+          : (refusal('ALTER', 'CLUSTER', CLUSTER_NAME) ?? refusal('WRITE', 'TOPIC', target.topic))
+      return refused ?? sources.abortTransaction(target)
+    }
+  }
+}
+
+/** Checks every read and write, so that a new DENY also ends a live view or a redrive. */
+function restrictedLogs(logs: LogSource, access: HttpAccess, refusal: Refusal): LogSource {
+  const check = (operation: Operation, topic: string): void => {
+    if (!access.wouldAllow(operation, 'TOPIC', topic)) throw new Error(refusal(operation, 'TOPIC', topic) ?? '')
+  }
+  return {
+    partitionCount: topic => logs.partitionCount(topic),
+    partition(topic, index) {
+      const log = refusal('READ', 'TOPIC', topic) ?? logs.partition(topic, index)
+      if (typeof log === 'string') return log
+      const read: typeof log.read = (fromOffset, bytesMax) => {
+        check('READ', topic)
+        return log.read(fromOffset, bytesMax)
+      }
+      // The offsets of `log` are getters, which a copy would freeze.
+      return Object.assign(Object.create(log) as typeof log, { read })
+    },
+    async append(topic, index, record) {
+      check('WRITE', topic)
+      return logs.append(topic, index, record)
+    }
+  }
+}
+
+function restrictedCatalogue(catalogue: Catalogue, access: HttpAccess): Catalogue {
+  const mayRead = (subject: string): boolean => access.wouldAllow('READ', 'SUBJECT', subject.replace(/^:\.[^:]*:/, ''))
+  return {
+    subjects: [...catalogue.subjects].filter(mayRead),
+    versions: subject => (mayRead(subject) ? catalogue.versions(subject) : []),
+    levelOf: subject => catalogue.levelOf(subject),
+    referrers: version => catalogue.referrers(version).filter(({ subject }) => mayRead(subject)),
+    compare: (subject, versions) => catalogue.compare(subject, versions)
+  }
+}

@@ -1,0 +1,239 @@
+// Connects the web console to the running broker, and keeps the history that its graphs show.
+import type { Clock, Timer } from '@streambus/base'
+import type { ConsoleAnswer, ConsoleApi, ConsoleSources, Totals } from '@streambus/console'
+import { GROUPS_SAMPLE_MS, History, quantileBetween, SAMPLE_MS, type Sample } from '@streambus/console/history'
+import type { BrokerMetrics, Histogram } from '@streambus/metrics'
+import type { CheckReport, Health } from '../admin/health.ts'
+import type { MountedApi, MountedRequest } from '../admin/mounted.ts'
+import type { Config } from '../config/load.ts'
+import type { Commands } from '../controller/controller.ts'
+import type { Groups } from '../coordinator/group/groups.ts'
+import type { Transactions } from '../coordinator/transaction/transactions.ts'
+import type { ConfigCatalogue } from '../handlers/config-catalogue.ts'
+import type { AuditEvents } from '../observability/audit-events.ts'
+import type { BrokerView } from '../observability/broker-view.ts'
+import { clientText, type Log } from '../observability/log.ts'
+import type { PartitionSet } from '../partition/partition-set.ts'
+import type { HttpAccess } from '../security/acl/http-access.ts'
+import { liveConfigs } from './configs.ts'
+import { consoleAccess } from './console-access.ts'
+import { ConsoleLogs } from './console-logs.ts'
+import { commitOffsets } from './console-offsets.ts'
+import { restrictedSources } from './console-rights.ts'
+import { abortTransaction } from './console-transactions.ts'
+import type { LiveSchemas } from './schemas.ts'
+
+const BODY_BYTES_MAX = 2 * 1024 * 1024
+/** Health checks write to the disk: pages that ask more often get what was found last. */
+const CHECKS_MS = 10_000
+
+/** What the pages show and change, beside the view. */
+export interface RunningParts {
+  readonly controller: Commands
+  readonly partitions: PartitionSet
+  readonly coordinators: { readonly groups: Groups; readonly transactions: Transactions }
+}
+
+export interface LiveConsoleOptions {
+  readonly config: Config
+  readonly clock: Clock
+  readonly log: Log
+  readonly audit: AuditEvents | null
+  readonly view: BrokerView
+  readonly health: Health
+  readonly metrics: BrokerMetrics
+  readonly schemas: Pick<LiveSchemas, 'recordReader' | 'catalogue'>
+  /** Null while the broker starts or stops. */
+  readonly running: () => RunningParts | null
+}
+
+/** Its pages are loaded by the first browser; until then only the history costs anything. */
+export class LiveConsole {
+  /** For the admin port, beside its own routes. */
+  readonly mounted: MountedApi
+  readonly #options: LiveConsoleOptions
+  readonly #history = new History()
+  readonly #produce: LatencyWindow
+  readonly #fetch: LatencyWindow
+  #api: Promise<ConsoleApi> | null = null
+  /** One for each caller, because it remembers the topic rates that it has shown. */
+  readonly #restricted = new WeakMap<HttpAccess, ConsoleApi>()
+  #timer: Timer
+  #catalogue: ConfigCatalogue | null = null
+  #last: Totals | null = null
+  #lastMs = 0
+  #groupsMs = Number.NEGATIVE_INFINITY
+  #checks: { readonly atMs: number; readonly found: Promise<readonly CheckReport[]> } | null = null
+
+  constructor(options: LiveConsoleOptions) {
+    this.#options = options
+    const { cells } = options.metrics
+    this.#produce = new LatencyWindow(cells.produceLatency)
+    this.#fetch = new LatencyWindow(cells.consumeLatency)
+    this.mounted = {
+      bodyBytesMax: BODY_BYTES_MAX,
+      owns: path => path.startsWith('/console/'),
+      handle: async request => (await this.#apiFor(request)).handle(request),
+      refuse: (status, message) => {
+        const text = JSON.stringify({ message })
+        return { status, contentType: 'application/json; charset=utf-8', text, route: '/console/' }
+      },
+      close: () => this.#timer.cancel()
+    }
+    this.#timer = this.#sampleLater()
+  }
+
+  async page(acceptEncoding: string | undefined): Promise<ConsoleAnswer> {
+    return (await this.#load()).page(acceptEncoding)
+  }
+
+  #sampleLater(): Timer {
+    return this.#options.clock.after(SAMPLE_MS, () => {
+      this.#sample()
+      this.#timer = this.#sampleLater()
+    })
+  }
+
+  #load(): Promise<ConsoleApi> {
+    this.#api ??= this.#create(this.#sources())
+    return this.#api
+  }
+
+  async #apiFor({ access, path }: MountedRequest): Promise<ConsoleApi> {
+    if (access === undefined || !path.startsWith('/console/api/')) return this.#load()
+    const api =
+      this.#restricted.get(access) ??
+      (await this.#create(restrictedSources(this.#sources(), this.#options.view, access)))
+    this.#restricted.set(access, api)
+    return api
+  }
+
+  async #create(sources: ConsoleSources): Promise<ConsoleApi> {
+    const { ConsoleApi: Api } = await import('@streambus/console')
+    return new Api(sources)
+  }
+
+  #sources(): ConsoleSources {
+    const { view, metrics, clock } = this.#options
+    const log = this.#options.log.named('admin.console')
+    return {
+      facts: view,
+      history: this.#history,
+      totals: () => this.#totals(),
+      checks: () => this.#check(),
+      hasMetrics: () => metrics.isEnabled,
+      wallMs: () => clock.wallMs(),
+      monotonicMs: () => clock.monotonicMs(),
+      pause: ms => new Promise(resolve => void clock.after(ms, resolve)),
+      logs: new ConsoleLogs(this.#options),
+      schemas: () => this.#options.schemas.recordReader(),
+      catalogue: () => this.#options.schemas.catalogue(),
+      commitOffsets: (groupId, offsets) => commitOffsets(this.#options.running(), groupId, offsets),
+      abortTransaction: target => abortTransaction(this.#options, target),
+      changed: (what, caller, details) => {
+        const texts = Object.entries(details).map(([name, value]) => [
+          name,
+          typeof value === 'string' ? clientText(value) : value
+        ])
+        const fields = { ...caller, ...(Object.fromEntries(texts) as typeof details) }
+        log.info(`${what} in the console`, { event: 'console_change', ...fields })
+        this.#options.audit?.consoleChanged(what, fields)
+      },
+      recordsRead: (caller, topic) => this.#options.audit?.consoleRead(caller, topic),
+      access: () => {
+        const image = this.#options.running()?.controller.image
+        return image === undefined ? null : consoleAccess(this.#options.config.values, image)
+      },
+      topicSettings: (own, name) =>
+        this.#configs()?.describeTopic(own, this.#options.running()?.controller.image.topicByName(name)) ?? []
+    }
+  }
+
+  #configs(): ConfigCatalogue | null {
+    const { config, running } = this.#options
+    const image = running()?.controller.image
+    this.#catalogue ??= image === undefined ? null : liveConfigs({ config, image })
+    return this.#catalogue
+  }
+
+  #check(): Promise<readonly CheckReport[]> {
+    const atMs = this.#options.clock.monotonicMs()
+    if (this.#checks === null || atMs - this.#checks.atMs >= CHECKS_MS) {
+      this.#checks = { atMs, found: this.#options.health.run().then(({ checks }) => checks) }
+    }
+    return this.#checks.found
+  }
+
+  #totals(): Totals {
+    const { cells } = this.#options.metrics
+    return {
+      recordsIn: cells.messagesProduced.value,
+      recordsOut: cells.messagesConsumed.value,
+      bytesIn: cells.bytesProduced.value,
+      bytesOut: cells.bytesConsumed.value,
+      connections: this.#options.view.listeners().reduce((sum, { connections }) => sum + connections, 0)
+    }
+  }
+
+  #sample(): void {
+    const { clock, view } = this.#options
+    if (view.status() !== 'running') return
+    const nowMs = clock.monotonicMs()
+    const totals = this.#totals()
+    const before = this.#last ?? totals
+    const seconds = (nowMs - this.#lastMs) / 1000
+    const rate = (name: keyof Totals): number => (totals[name] - before[name]) / seconds
+    this.#last = totals
+    this.#lastMs = nowMs
+    const sample: Sample = {
+      recordsIn: rate('recordsIn'),
+      recordsOut: rate('recordsOut'),
+      bytesIn: rate('bytesIn'),
+      bytesOut: rate('bytesOut'),
+      produceP99: this.#produce.p99(),
+      fetchP99: this.#fetch.p99(),
+      ...this.#disks()
+    }
+    this.#history.add(clock.wallMs(), sample)
+    if (nowMs - this.#groupsMs >= GROUPS_SAMPLE_MS) {
+      this.#groupsMs = nowMs
+      void this.#sampleGroups()
+    }
+  }
+
+  /** Of all directories what they hold, and what is free in the fullest. */
+  #disks(): Pick<Sample, 'diskUsed' | 'diskFree'> {
+    const directories = this.#options.view.logDirectories()
+    const free = directories.flatMap(({ space }) => (space === null ? [] : [space.availableBytes]))
+    return {
+      diskUsed: directories.reduce((sum, { usedBytes }) => sum + usedBytes, 0),
+      diskFree: free.length === 0 ? Number.NaN : Math.min(...free)
+    }
+  }
+
+  async #sampleGroups(): Promise<void> {
+    const { clock, view } = this.#options
+    const groups = await view.groups()
+    const samples = groups.map(({ group: { groupId }, lagSeconds }) => ({ groupId, lagSeconds }))
+    this.#history.addGroups(clock.wallMs(), samples)
+  }
+}
+
+/** The 99th percentile of what a histogram has counted since the last look. */
+class LatencyWindow {
+  readonly #histogram: Histogram
+  #before: readonly number[] = []
+
+  constructor(histogram: Histogram) {
+    this.#histogram = histogram
+  }
+
+  /** Seconds; NaN when there was nothing. */
+  p99(): number {
+    const { bounds, counts } = this.#histogram
+    const now = [...counts]
+    const before = this.#before
+    this.#before = now
+    return quantileBetween(0.99, bounds, before, now)
+  }
+}

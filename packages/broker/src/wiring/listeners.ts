@@ -1,0 +1,144 @@
+// Creates the listeners from the settings, and warns of addresses that clients cannot reach.
+import type { BufferPool, Clock } from '@streambus/base'
+import { type Address, isLoopback } from '../config/listeners.ts'
+import type { Config } from '../config/load.ts'
+import { connectionsThatFit, openFilesMax } from '../net/descriptor-limit.ts'
+import type { Door } from '../net/door.ts'
+import { givenDoor } from '../net/given-door.ts'
+import { Listener } from '../net/listener.ts'
+import { MemoryBudget } from '../net/memory-budget.ts'
+import { unreachableBecause } from '../net/reachability.ts'
+import { ResponseMemoryLimit } from '../net/response-memory-limit.ts'
+import { Turns } from '../net/turns.ts'
+import type { AuditEvents } from '../observability/audit-events.ts'
+import { bindConnectionLines } from '../observability/bind-connection-lines.ts'
+import type { Log } from '../observability/log.ts'
+import type { RepeatedLines } from '../observability/repeated-lines.ts'
+import type { Execute } from '../pipeline/exchange.ts'
+import type { Connections } from './cluster.ts'
+import type { Instruments } from './instruments.ts'
+import type { Authenticate } from './sasl.ts'
+
+export interface LiveListenersOptions {
+  readonly config: Config
+  readonly clock: Clock
+  readonly log: Log
+  readonly repeated: RepeatedLines
+  readonly audit: AuditEvents | null
+  readonly instruments: Pick<Instruments, 'connections' | 'requestClock'>
+  /** Of frames that arrive. */
+  readonly pool: BufferPool
+  readonly execute: Execute
+  /** Null for listeners without TLS. */
+  readonly doorOf: (listener: string) => Door | null
+  /** Null for listeners without SASL. */
+  readonly authenticateOf: (listener: string) => Authenticate | null
+  /** Where other brokers reach this one: their connections are given to the last listener. Null: it is alone. */
+  readonly clusterAddress: Address | null
+}
+
+/** The listener for other brokers: the last one, if there is one. */
+const CLUSTER = 'CLUSTER'
+
+export interface LiveListener {
+  readonly name: string
+  readonly listener: Listener
+  readonly connectionsMax: number
+  readonly isEncrypted: boolean
+  /** Clients are told one address, whatever they have reached the broker by. */
+  readonly hasAdvertisedHost: boolean
+}
+
+/** For LiveCluster. */
+export function connectionsOf(listeners: readonly LiveListener[]): Connections {
+  return {
+    take: (socket, brokerId) => listeners.at(-1)?.listener.take(socket, brokerId),
+    dismiss() {
+      for (const { name, listener } of listeners) if (name !== CLUSTER) listener.dismiss()
+    }
+  }
+}
+
+/** The listeners of a broker, as its settings say; not started yet. */
+export function liveListeners(options: LiveListenersOptions): readonly LiveListener[] {
+  const { config, clock, log, repeated, audit, instruments, pool, execute, doorOf, authenticateOf, clusterAddress } =
+    options
+  const { values } = config
+  const budget = new MemoryBudget(values['queued.max.request.bytes'])
+  const answerBudget = new ResponseMemoryLimit(values['output.bytes.max'])
+  const turns = new Turns()
+  let connectionCount = 0
+  const connectionsMax = connectionsThatFit(values['max.connections'], openFilesMax())
+  const own = config.listeners.map(listener => ({ ...listener, door: doorOf(listener.name) }))
+  const given = clusterAddress === null ? [] : [{ ...clusterAddress, name: CLUSTER, port: null, door: givenDoor }]
+  return [...own, ...given].map(({ name, host, port, door }, index) => {
+    const authenticate = port === null ? null : authenticateOf(name)
+    if (authenticate === null && port !== null) warnOfOpenListener(name, host, log)
+    const lines = bindConnectionLines(name, log.named('net'), repeated)
+    const listener = new Listener({
+      name,
+      host,
+      port,
+      advertised: port === null ? clusterAddress : (config.advertised[index] ?? null),
+      nextConnectionId: () => ++connectionCount,
+      limits: {
+        connectionsMax,
+        connectionsPerIpMax: values['max.connections.per.ip'],
+        frameBytesMax: values['socket.request.max.bytes'],
+        inFlightMax: values['queued.max.requests'],
+        idleMs: values['connections.max.idle.ms'],
+        frameStallMs: values['request.stall.ms'],
+        entryMs: values['authentication.timeout.ms']
+      },
+      execute,
+      probe: instruments.connections(name),
+      clock,
+      requestClock: instruments.requestClock,
+      pool,
+      budget,
+      answerBudget,
+      turns,
+      door,
+      authenticate,
+      log: audit?.doors(lines) ?? lines
+    })
+    const isEncrypted = door !== null && door !== givenDoor
+    const hasAdvertisedHost = port !== null && config.advertised[index]?.host !== ''
+    return { name, listener, connectionsMax, isEncrypted, hasAdvertisedHost }
+  })
+}
+
+function warnOfOpenListener(name: string, host: string, log: Log): void {
+  if (isLoopback(host)) return
+  const message = `listener ${name} is bound to ${host || 'all addresses'} WITHOUT AUTHENTICATION: whoever reaches it can read, write and delete everything`
+  log.warn(message, { event: 'open_listener', host })
+}
+
+export interface ReachOptions {
+  readonly clock: Clock
+  readonly log: Log
+  /** Nothing is said once this is over. */
+  readonly isRunning: () => boolean
+  /** There `localhost` is not the machine that publishes the port. */
+  readonly isContainer: boolean
+}
+
+/** Clients would connect once and then never again. */
+export async function warnOfUnreachable(
+  listeners: readonly Pick<LiveListener, 'name' | 'listener' | 'hasAdvertisedHost'>[],
+  { clock, log, isRunning, isContainer }: ReachOptions
+): Promise<void> {
+  for (const { name, listener, hasAdvertisedHost } of listeners) {
+    if (!hasAdvertisedHost || (isContainer && isLoopback(listener.advertised.host))) continue
+    const why = await unreachableBecause(listener.advertised, clock)
+    if (why === null || !isRunning()) continue
+    const address = addressText(listener.advertised)
+    const message = `advertised address ${address} of listener ${name} cannot be reached from this machine (${why}): clients will connect and then fail; set advertised.listeners to an address they can reach`
+    log.warn(message, { event: 'advertised_unreachable', listener: name, address, reason: why })
+  }
+}
+
+export function addressText(address: { readonly host: string; readonly port: number } | undefined): string {
+  if (address === undefined) return 'no listener'
+  return address.host.includes(':') ? `[${address.host}]:${address.port}` : `${address.host}:${address.port}`
+}

@@ -1,0 +1,119 @@
+// Starts and stops what the logs of a running broker need from time to time: retention, checkpoints and compaction.
+import type { Clock, Disk, DiskError, Prng } from '@streambus/base'
+import type { BrokerMetrics } from '@streambus/metrics'
+import type { LogDirectory } from '@streambus/storage-log'
+import type { ConfigValues } from '../config/schema.ts'
+import { LogCleaner } from '../log-dirs/cleaner/cleaner.ts'
+import type { CompactionRunner } from '../log-dirs/cleaner/runner.ts'
+import { WorkerRunner } from '../log-dirs/cleaner/worker-runner.ts'
+import type { DiskWatch } from '../log-dirs/disk-watch.ts'
+import { bindCleaner } from '../observability/bind-cleaner.ts'
+import { bindRetentionClock } from '../observability/bind-retention-clock.ts'
+import type { Log } from '../observability/log.ts'
+import type { RepeatedLines } from '../observability/repeated-lines.ts'
+import { Housekeeping } from '../partition/housekeeping.ts'
+import type { PartitionSet } from '../partition/partition-set.ts'
+import { RetentionClock } from '../partition/retention-clock.ts'
+import { readTrustedTime } from '../partition/trusted-time-file.ts'
+
+export interface UpkeepOptions {
+  readonly clock: Clock
+  readonly disk: Disk
+  readonly prng: Prng
+  readonly log: Log
+  readonly metrics: BrokerMetrics
+  readonly repeated: RepeatedLines
+  /** Settings in force now. */
+  readonly settings: () => ConfigValues
+  readonly directories: readonly LogDirectory[]
+  readonly partitions: PartitionSet
+  readonly diskWatch: DiskWatch
+  /** Null: this broker is alone. */
+  readonly peers: { readonly clock: { agedMs(wallMs: number): number } } | null
+  /** Where compaction runs. Default: a thread, which sees the real disk and no other. */
+  readonly compaction?: CompactionRunner
+  readonly onFatal: (error: DiskError) => void
+}
+
+export interface Upkeep {
+  /** By what records age. */
+  readonly retentionClock: RetentionClock
+  readonly housekeeping: Housekeeping
+  readonly cleaner: LogCleaner
+  /** Once, when the partitions are open. */
+  start(): void
+  /** Resolves when nothing is under way any more. */
+  stop(): Promise<void>
+}
+
+export function openUpkeep(options: UpkeepOptions): Upkeep {
+  const { settings } = options
+  const retentionClock = openRetentionClock(options)
+  const housekeeping = openHousekeeping(options, retentionClock)
+  const cleaner = openCleaner(options, retentionClock)
+  return {
+    retentionClock,
+    housekeeping,
+    cleaner,
+    start() {
+      // A jump is one from here on.
+      retentionClock.nowMs()
+      housekeeping.start()
+      housekeeping.checkpointRecovered()
+      if (settings()['log.cleaner.enable']) cleaner.start()
+    },
+    async stop() {
+      housekeeping.stop()
+      await cleaner.stop()
+    }
+  }
+}
+
+function openRetentionClock(options: UpkeepOptions): RetentionClock {
+  const { clock, disk, log, metrics, settings, directories, peers } = options
+  const paths = directories.map(({ path }) => path)
+  return new RetentionClock({
+    clock,
+    agreedMs: peers === null ? undefined : wallMs => peers.clock.agedMs(wallMs),
+    limits: () => ({
+      jumpMs: settings()['log.retention.clock.jump.ms'],
+      patienceMs: settings()['log.retention.clock.patience.ms']
+    }),
+    lastTrustedMs: readTrustedTime(disk, paths),
+    probe: bindRetentionClock(metrics, log.named('retention'))
+  })
+}
+
+function openHousekeeping(options: UpkeepOptions, retentionClock: RetentionClock): Housekeeping {
+  const { log, repeated, settings, diskWatch } = options
+  return new Housekeeping({
+    ...options,
+    retentionClock,
+    retentionCheckMs: () => settings()['log.retention.check.interval.ms'],
+    checkpointMs: () => settings()['log.flush.offset.checkpoint.interval.ms'],
+    isStalled: directory => diskWatch.stateOf(directory).isStalled,
+    onShortage: error => {
+      const message = 'the disk is too full for background work, which will be tried again'
+      const fields = { event: 'disk_full', err: error }
+      repeated.remind(`shortage ${error.path}`, { log, level: 'warn', message, fields })
+    }
+  })
+}
+
+function openCleaner(options: UpkeepOptions, retentionClock: RetentionClock): LogCleaner {
+  const { clock, log, metrics, settings, diskWatch } = options
+  return new LogCleaner({
+    ...options,
+    isStalled: directory => diskWatch.stateOf(directory).isStalled,
+    isFull: directory => diskWatch.stateOf(directory).isFull,
+    runner: options.compaction ?? new WorkerRunner(),
+    ageNowMs: () => retentionClock.nowMs(),
+    settings: () => ({
+      backoffMs: settings()['log.cleaner.backoff.ms'],
+      dedupeBufferBytes: settings()['log.cleaner.dedupe.buffer.size'],
+      ioBufferBytes: settings()['log.cleaner.io.buffer.size'],
+      bytesPerSecond: settings()['log.cleaner.io.max.bytes.per.second']
+    }),
+    probe: bindCleaner(metrics, log.named('cleaner'), clock)
+  })
+}

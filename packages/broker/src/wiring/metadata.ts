@@ -1,0 +1,162 @@
+// Puts together what a broker has of its cluster's metadata: the log, the image that follows it, and the controller.
+import { SCHEMAS_TOPIC } from '@streambus/schema-registry/log'
+import type { LogProbe } from '@streambus/storage-log'
+import type { ConfigValues } from '../config/schema.ts'
+import { electionRule, type TopicSettings, topicSettings, validateTopicConfigs } from '../config/topic.ts'
+import { ClusterCommands } from '../controller/cluster-commands.ts'
+import { CommandQueue } from '../controller/command-queue.ts'
+import { type Commands, Controller, type ControllerOptions } from '../controller/controller.ts'
+import type { ControllerProbe } from '../controller/controller-probe.ts'
+import { ElectionWatch } from '../controller/election-watch.ts'
+import { ignoresCase } from '../controller/meta-properties.ts'
+import { MetadataQuorum, type MetadataQuorumOptions } from '../controller/metadata-quorum.ts'
+import { MetadataStore } from '../controller/metadata-store.ts'
+import type { MetadataDecider } from '../controller/metadata-stream.ts'
+import { MinInSyncPolicy } from '../controller/min-in-sync-policy.ts'
+import { QuorumAdmin } from '../controller/quorum-admin.ts'
+import { RecentlyUnfencedBrokers } from '../controller/recently-unfenced.ts'
+import type { TopicImage } from '../metadata/image.ts'
+import { MIN_IN_SYNC } from '../metadata/min-in-sync.ts'
+import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../metadata/topic-names.ts'
+import type { Log } from '../observability/log.ts'
+import type { RepeatedLines } from '../observability/repeated-lines.ts'
+import { uncleanElectionLines, violationLines } from '../observability/replication-lines.ts'
+import type { LiveCluster, RoutedCluster, RoutedQuorum } from './cluster.ts'
+
+const REPLICATION_FACTOR = 'default.replication.factor'
+
+type QuorumOptions = Omit<MetadataQuorumOptions, 'probe' | 'directoryId' | 'network' | 'isJoining' | 'lostVoters'>
+
+export interface LiveMetadataOptions
+  extends Pick<ControllerOptions, 'placement' | 'roomProblem' | 'configChanges'>,
+    QuorumOptions {
+  /** By path. */
+  readonly directoryIds: ReadonlyMap<string, string>
+  readonly logProbe: LogProbe
+  readonly controllerProbe: ControllerProbe
+  readonly log: Log
+  readonly repeated: RepeatedLines
+  /** In force now. */
+  readonly settings: () => ConfigValues
+  /** What somebody has chosen at the start. */
+  readonly given: Pick<ReadonlySet<string>, 'has'>
+  /** Null: this broker is alone. */
+  readonly peers: LiveCluster | null
+}
+
+export interface LiveMetadata {
+  readonly quorum: MetadataQuorum
+  readonly metadata: MetadataStore
+  /** Carried out wherever the metadata are led. */
+  readonly controller: Commands
+  readonly cluster: RoutedCluster
+  readonly desk: RoutedQuorum
+  /** The settings that this broker applies to a topic's partitions. */
+  readonly settingsOf: (topic: TopicImage) => TopicSettings
+}
+
+/** Nothing is known before `start` has resolved. It calls `goOn` while it waits for others, which may throw. */
+export function createMetadata(
+  options: LiveMetadataOptions
+): LiveMetadata & { start(goOn: () => void): Promise<void> } {
+  const { clock, home, logProbe: probe, settings, peers } = options
+  const directoryId = options.directoryIds.get(home.logDirectory) ?? ''
+  const quorum = new MetadataQuorum({
+    ...options,
+    probe,
+    directoryId,
+    network: peers?.network ?? null,
+    isJoining: peers?.isJoining ?? false,
+    protocolVersion: (): number => metadata.image.protocolVersion,
+    lostVoters: new Set(settings()['cluster.voters.lost'])
+  })
+  const metadata = new MetadataStore(clock)
+  const { queue, minInSync, settingsOf } = createQueue(options, quorum, metadata)
+  const isChosen = (setting: string): boolean =>
+    options.given.has(setting) ||
+    ['', String(options.nodeId)].some(name => metadata.image.configsOf('broker', name).has(setting))
+  const controller = new Controller({
+    ...options,
+    ignoresCase: [...options.directoryIds.keys()].some(path => ignoresCase(options.disk, path)),
+    queue,
+    store: metadata,
+    defaults: () => ({
+      partitionCount: settings()['num.partitions'],
+      replicationFactor: isChosen(REPLICATION_FACTOR) ? settings()[REPLICATION_FACTOR] : -1
+    }),
+    minInSync,
+    configProblem: own => validateTopicConfigs(own)[0]?.message ?? null
+  })
+  const { awaitedMs } = new RecentlyUnfencedBrokers(metadata, clock)
+  const cluster = new ClusterCommands({
+    queue,
+    image: metadata.image,
+    rules: topic => ({
+      ...electionRule(topic.configs, settings()),
+      minInSync: minInSync.forController(topic),
+      awaitedMs
+    }),
+    ...(peers !== null && {
+      replicas: peers,
+      elections: new ElectionWatch({
+        clock,
+        image: metadata.image,
+        probe: options.controllerProbe,
+        heardMs: nodeId => peers.heardMs(nodeId),
+        onUnclean: uncleanElectionLines(options.log, options.repeated)
+      })
+    })
+  })
+  const decider: MetadataDecider = {
+    onLeading() {
+      queue.onLeading()
+      peers?.lookAfter()
+    },
+    onDeposed: () => queue.onDeposed()
+  }
+  const begin = (): Promise<void> => quorum.start({ follower: metadata, decider })
+  if (peers === null) {
+    const desk = new QuorumAdmin({ quorum, clock, heardMs: () => null })
+    return { quorum, metadata, controller, cluster, desk, settingsOf, start: begin }
+  }
+  const care = { ownTopics: () => internalTopics(controller, settings()), awaitedMs }
+  const routed = peers.connect({ quorum, queue, store: metadata, controller, cluster, care })
+  return { quorum, metadata, settingsOf, ...routed, start: goOn => peers.start(begin, goOn) }
+}
+
+/** To be called before any dynamic setting is applied. */
+function createQueue(
+  options: LiveMetadataOptions,
+  stream: MetadataQuorum,
+  store: MetadataStore
+): Pick<LiveMetadata, 'settingsOf'> & { readonly queue: CommandQueue; readonly minInSync: MinInSyncPolicy } {
+  const { image } = store
+  const minInSync = new MinInSyncPolicy({
+    image,
+    nodeId: options.nodeId,
+    staticSetting: options.given.has(MIN_IN_SYNC) ? options.settings()[MIN_IN_SYNC] : null,
+    hasOlderBrokers: () => image.protocolVersion === 0
+  })
+  const queue = new CommandQueue({
+    stream,
+    store,
+    clock: options.clock,
+    probe: options.controllerProbe,
+    minInSync: topic => minInSync.forController(topic),
+    onViolation: violationLines(options.log, options.repeated)
+  })
+  const settingsOf = (topic: TopicImage): TopicSettings => ({
+    ...topicSettings(topic.configs, options.settings()),
+    minInsyncReplicas: minInSync.forLeader(topic)
+  })
+  return { queue, minInSync, settingsOf }
+}
+
+/** The replication factor that each internal topic would get if it were created now. */
+function internalTopics(controller: Controller, settings: ConfigValues): ReadonlyMap<string, number> {
+  return new Map([
+    [OFFSETS_TOPIC, controller.replicasFor(settings['offsets.topic.replication.factor'])],
+    [TRANSACTIONS_TOPIC, controller.replicasFor(settings['transaction.state.log.replication.factor'])],
+    [SCHEMAS_TOPIC, controller.replicasFor(-1)]
+  ])
+}

@@ -1,0 +1,176 @@
+import { once } from 'node:events'
+import net from 'node:net'
+import tls from 'node:tls'
+import { makeCertificate } from '@streambus/base/certificates'
+import { nodeClock } from '@streambus/base/node'
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { TlsAcceptor, type TlsAcceptorOptions } from '../../src/net/tls-acceptor.ts'
+import type { Execute } from '../../src/pipeline/exchange.ts'
+import { connect, frame, listen, until } from './listening.ts'
+
+const fromMs = Date.now()
+const authority = makeCertificate({ commonName: 'authority', authority: null, fromMs, days: 10 })
+const server = makeCertificate({ commonName: 'broker', authority, hosts: ['localhost'], fromMs, days: 10 })
+const alice = makeCertificate({ commonName: 'alice', authority, fromMs, days: 10 })
+const others = makeCertificate({ commonName: 'others', authority: null, fromMs, days: 10 })
+const stranger = makeCertificate({ commonName: 'alice', authority: others, fromMs, days: 10 })
+
+const OPTIONS: TlsAcceptorOptions = {
+  cert: server.certificate,
+  key: server.key,
+  ca: [authority.certificate],
+  clientAuth: 'none',
+  protocols: ['TLSv1.2', 'TLSv1.3'],
+  cipherSuites: [],
+  principalOf: ({ subject }) => subject.replaceAll('\n', ' ')
+}
+const SILENT = { ended() {}, connections() {} }
+const echo: Execute = (bytes, _session, exchange) => exchange.respond([frame(Buffer.from(bytes))])
+
+async function secured(execute: Execute, options: Partial<TlsAcceptorOptions> = {}) {
+  const door = new TlsAcceptor({ ...OPTIONS, ...options }, SILENT, nodeClock)
+  const listening = await listen(execute, {}, undefined, { host: '127.0.0.1', advertised: null, door })
+  const dial = (more: tls.ConnectionOptions = {}) =>
+    tls.connect({
+      port: listening.port,
+      host: '127.0.0.1',
+      servername: 'localhost',
+      ca: authority.certificate,
+      ...more
+    })
+  return { ...listening, door, dial }
+}
+
+test('answers requests, small and large, that come in one piece or many', async () => {
+  const { port, counts, dial } = await secured(echo)
+  const { socket, received } = await connect(port, dial())
+  const large = Buffer.alloc(3_000_000, 'x')
+  socket.write(Buffer.concat([frame('one'), frame('two'), frame(large)]))
+  for (const byte of frame('bytewise')) socket.write(Buffer.from([byte]))
+  const answers = await received(4)
+  expect(answers.map(answer => answer.length)).toEqual([3, 3, 3_000_000, 8])
+  expect(answers[2]?.equals(large)).toBe(true)
+  expect(counts.get('bytesIn')).toBe(3 + 3 + 3_000_000 + 8 + 16)
+})
+
+test('what is decrypted while a request holds back the next ones waits for its turn', async () => {
+  // TLS hands over what it has read of the socket, also after reading was stopped.
+  const holdBack: Execute = (bytes, _session, exchange) => {
+    const copy = Buffer.from(bytes)
+    if (copy[0] === 0) return exchange.respond([frame(copy)])
+    exchange.holdsBack = true
+    setImmediate(() => exchange.respond([frame(copy)]))
+  }
+  const { port, dial } = await secured(holdBack)
+  const sizes = fc.array(fc.tuple(fc.boolean(), fc.integer({ min: 0, max: 60_000 })), { minLength: 1, maxLength: 30 })
+  await fc.assert(
+    fc.asyncProperty(sizes, async requests => {
+      const { socket, received } = await connect(port, dial())
+      const bodies = requests.map(([isHeld, size], i) =>
+        Buffer.concat([Buffer.from([Number(isHeld), i]), Buffer.alloc(size, i)])
+      )
+      socket.write(Buffer.concat(bodies.map(frame)))
+      const answers = await received(bodies.length)
+      socket.destroy()
+      expect(answers.map((answer, i) => answer.equals(bodies[i] as Buffer))).toEqual(bodies.map(() => true))
+    }),
+    { numRuns: 30 }
+  )
+})
+
+test('a client is known by its certificate', async () => {
+  const principals: string[] = []
+  const named: Execute = (bytes, { principal }, exchange) => {
+    principals.push(principal)
+    echo(bytes, undefined as never, exchange)
+  }
+  const { port, dial } = await secured(named, { clientAuth: 'requested' })
+  for (const more of [{ cert: alice.certificate, key: alice.key }, {}]) {
+    const { socket, received } = await connect(port, dial(more))
+    socket.write(frame('x'))
+    await received(1)
+  }
+  expect(principals).toEqual(['O=StreamBus CN=alice', 'User:ANONYMOUS'])
+})
+
+test.each([
+  [
+    'a certificate that nobody trusts',
+    { cert: stranger.certificate, key: stranger.key },
+    /certificate is refused: unable to/
+  ],
+  ['no certificate', {}, /ssl\.client\.auth=required asks for one/]
+])('a client with %s is refused, and the broker says why', async (_, more, reason) => {
+  const { reasons, counts, dial } = await secured(echo, { clientAuth: 'required' })
+  const socket = dial(more).on('error', () => {})
+  socket.resume()
+  await until(() => reasons.length > 0)
+  expect(reasons[0]).toMatch(reason)
+  expect(counts.get('requests')).toBeUndefined()
+})
+
+test('says what is wrong with clients that trust another authority or speak no TLS', async () => {
+  const { port, reasons, dial } = await secured(echo)
+  const distrustful = dial({ ca: others.certificate })
+  const [error] = await once(distrustful, 'error')
+  expect((error as NodeJS.ErrnoException).code).toMatch(/VERIFY|ISSUER|SELF_SIGNED/)
+  await until(() => reasons.some(reason => /left without a request: most likely it lacks the CA/.test(reason)))
+  const plain = net.connect({ port, host: '127.0.0.1' }).on('error', () => {})
+  plain.write(frame('\0\x12\0\x03'))
+  await until(() => reasons.some(reason => reason.includes('does not speak TLS')))
+})
+
+test.each([
+  ['has run out', { days: -0.5 }, {}, /it ran out on /],
+  [
+    'is for another name',
+    { hosts: ['elsewhere.example'] },
+    {},
+    /it is for elsewhere\.example, and the client connects to localhost/
+  ],
+  [
+    'is for another address',
+    {},
+    { servername: '' },
+    /lacks the CA.*or connects to 127\.0\.0\.1, while the certificate is for localhost/
+  ]
+])('says what is wrong when its certificate %s', async (_, wish, more, reason) => {
+  const shown = makeCertificate({ commonName: 'broker', authority, hosts: ['localhost'], fromMs, days: 10, ...wish })
+  const { reasons, dial } = await secured(echo, { cert: shown.certificate, key: shown.key })
+  for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const) {
+    await once(dial({ ...more, maxVersion }), 'error')
+    await until(() => reasons.length > 0)
+    expect(reasons.splice(0)).toEqual([expect.stringMatching(reason)])
+  }
+})
+
+test('a client that comes back goes on with its session, without another key exchange', async () => {
+  const { dial } = await secured(echo)
+  for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const) {
+    const first = dial({ maxVersion })
+    const [session] = (await once(first, 'session')) as [Buffer]
+    first.destroy()
+    const second = dial({ maxVersion, session })
+    await once(second, 'secureConnect')
+    expect([maxVersion, second.isSessionReused()]).toEqual([maxVersion, true])
+    second.destroy()
+  }
+})
+
+test('a new certificate is shown to new connections; one that cannot be used changes nothing', async () => {
+  const { door, dial } = await secured(echo)
+  const serial = async (): Promise<string | undefined> => {
+    const socket = dial()
+    await once(socket, 'secureConnect')
+    const { serialNumber } = socket.getPeerCertificate()
+    socket.destroy()
+    return serialNumber
+  }
+  const before = await serial()
+  expect(() => door.replace({ ...OPTIONS, key: alice.key })).toThrow(/key values mismatch/i)
+  expect(await serial()).toBe(before)
+  const next = makeCertificate({ commonName: 'next', authority, hosts: ['localhost'], fromMs, days: 10 })
+  door.replace({ ...OPTIONS, cert: next.certificate, key: next.key })
+  expect(await serial()).not.toBe(before)
+})
