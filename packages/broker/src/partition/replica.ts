@@ -69,7 +69,7 @@ export class Replica {
   isAlone = true
   /** The partition is moving here. */
   isMoving = false
-  /** Another replica is in sync: what is damaged here need not be handed out, as that one has it. */
+  /** Another replica is in the ISR, so a corrupt log can resync from it. */
   isBackedUp = false
   /** This process has had the replica in the ISR, so the log has every record that it has confirmed. */
   wasInIsr = false
@@ -94,8 +94,6 @@ export class Replica {
   #abandonedFrom = Number.POSITIVE_INFINITY
   #settings: TopicSettings
   #sawTransactions = false
-  /** Another replica outside the ISR has all committed records, as right after a failover. */
-  #hasEligiblePeer = false
   /** Null: nobody has asked. */
   #counts: RecordCounts | null = null
 
@@ -174,7 +172,6 @@ export class Replica {
     this.isAlone = roles.replicas.length === 1
     this.isMoving = roles.adding?.includes(nodeId) === true
     this.isBackedUp = roles.leader >= 0 && roles.isr.some(id => id !== nodeId)
-    this.#hasEligiblePeer = roles.eligible?.some(id => id !== nodeId) === true
     this.uncleanEpoch = roles.uncleanEpoch ?? -1
     this.wasInIsr ||= roles.isr.includes(nodeId)
     if (this.isAlone) return
@@ -186,11 +183,14 @@ export class Replica {
     this.damaged(error, Math.max(lost.untilOffset, this.log.logStartOffset + 1))
   }
 
-  /** From now on, records that were on the disk before the start are checked when they are first read. */
+  /**
+   * From now on, records that were on the disk before the start are checked when they are first read. A corrupt batch
+   * is withheld while any other replica is assigned: one that is down or outside the ISR may still have it.
+   */
   watchDamage(): void {
     this.log.watchDamage((error, endOffset) => {
       this.damaged(error, endOffset)
-      return this.isBackedUp || this.#hasEligiblePeer
+      return !this.isAlone
     })
   }
 

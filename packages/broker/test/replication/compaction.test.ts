@@ -235,12 +235,12 @@ describe('a replica that loses its log start file', () => {
   })
 })
 
-test('a leader withholds a corrupt batch while an eligible replica has it', async () => {
+test('a leader withholds a corrupt batch while another replica is assigned', async () => {
   const partition = new CompactedPartition()
   await partition.write('key', 'value')
   partition.restart(1, ({ disk }) => disk.open(`${DIRECTORY}/${'0'.repeat(20)}.log`).write([Buffer.from('!')], 72))
   const { leadership } = partition
-  leadership.replica.updateRoles({ ...rolesOf([1]), index: 0, eligible: [2] }, 1)
+  leadership.replica.updateRoles({ ...rolesOf([1]), index: 0 }, 1)
   const read = { fromOffset: 0, bytesMax: 1_000, minOneBatch: true }
   expect(() => leadership.read(read, 'uncommitted')).toThrow('is corrupt')
 })

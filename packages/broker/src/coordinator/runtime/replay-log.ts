@@ -1,9 +1,12 @@
 // Reads all records of a coordinator's log in order, in small steps.
 import {
+  computeCrc,
   forEachRecord,
   HEADER_BYTES,
   isControl,
   isTransactional,
+  readBaseOffset,
+  readCrc,
   readProducerId,
   walkBatches
 } from '@streambus/protocol/records'
@@ -18,7 +21,7 @@ export interface ReplayOptions<R> {
   /** `producerId`: −1 for a record that belongs to no transaction. */
   readonly onRecord: (record: R, writtenMs: number, producerId: number) => void
   readonly onTransactionEnd: (producerId: number, isCommit: boolean, writtenMs: number) => void
-  /** A record that this version does not know, or that is damaged: it is skipped. */
+  /** A record that this version does not know, or a corrupt batch of a partition that has no other replica. */
   readonly onSkipped: (offset: number, error: Error | null) => void
 }
 
@@ -44,6 +47,13 @@ function replayBatches<R>(buffer: Buffer, options: ReplayOptions<R>): void {
   walkBatches(buffer, (at, sizeBytes) => {
     if (sizeBytes <= HEADER_BYTES) return
     const batch = buffer.subarray(at, at + sizeBytes)
+    // A flipped bit can decode as a valid offset or transaction state.
+    if (readCrc(batch, 0) !== computeCrc(batch, 0, sizeBytes)) {
+      const error = new Error('the batch fails its CRC check')
+      if (options.replica.isAlone) return onSkipped(readBaseOffset(batch, 0), error)
+      options.replica.damaged(error, options.replica.log.logEndOffset)
+      throw error
+    }
     const producerId = isTransactional(batch, 0) ? readProducerId(batch, 0) : -1
     if (isControl(batch, 0)) return replayMarker(batch, producerId, options)
     forEachRecord(batch, {}, ({ key, value, offset, timestamp }) => {
