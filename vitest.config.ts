@@ -1,11 +1,7 @@
 // Configures vitest for `npm run test:unit`, which runs all tests except those in tests/compat.
-import { fileURLToPath } from 'node:url'
 import { defineConfig } from 'vitest/config'
 
 export default defineConfig({
-  resolve: {
-    alias: [{ find: /^fast-check$/, replacement: fileURLToPath(import.meta.resolve('./tests/fast-check.config.ts')) }]
-  },
   test: {
     include: [
       'packages/*/test/**/*.test.ts',
@@ -15,9 +11,15 @@ export default defineConfig({
       'bench/test/**/*.test.ts'
     ],
     exclude: ['**/node_modules/**', 'tests/compat/**'],
+    setupFiles: ['./tests/vitest-setup.ts'],
     pool: 'threads',
     maxWorkers: 2,
-    // Far above what any of them takes, also on a machine with fifteen times as much to do: they catch what hangs.
+    // Loading the broker's modules takes longer than most test files, so each worker loads them once.
+    isolate: false,
+    unstubEnvs: true,
+    // Node runs the sources itself, as in production. The price is that vi.mock is unavailable.
+    experimental: { viteModuleRunner: false, nodeLoader: false },
+    // These only catch hangs: no test comes near them, even on a heavily loaded machine.
     testTimeout: 300_000,
     hookTimeout: 120_000,
     expect: { poll: { timeout: 120_000 } }
