@@ -1,5 +1,6 @@
 // Defines and checks which packages and folders may import each other, and which may use files or sockets.
 import path from 'node:path'
+import { BROKER_LAYERS, cyclesIn, upwardImports } from './folder-order.ts'
 import type { SourceFile } from './source.ts'
 
 /**
@@ -100,7 +101,6 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
 const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   wiring: [
     'admin',
-    'base/certificates',
     'base/keystore',
     'cluster',
     'config',
@@ -132,14 +132,28 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'cluster',
     'config',
     'controller',
+    'coordinator',
     'inter-broker',
     'metadata',
+    'net',
     'observability',
+    'partition',
     'raft/network',
-    'storage-log',
-    'wiring'
+    'scheduling',
+    'security',
+    'storage-log'
   ],
-  net: ['pipeline', 'protocol', 'security'],
+  net: [
+    'base/certificates',
+    'base/keystore',
+    'config',
+    'controller',
+    'handlers',
+    'metadata',
+    'pipeline',
+    'protocol',
+    'security'
+  ],
   pipeline: ['handlers', 'protocol', 'security'],
   handlers: [
     'metadata',
@@ -172,17 +186,21 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ],
   // The other brokers: whatever concerns them goes through it.
   cluster: [
-    'metadata',
+    'base/certificates',
+    'config',
     'controller',
-    'coordinator',
     'inter-broker',
-    'replication',
+    'metadata',
+    'partition',
     'protocol',
     'raft/embedded',
     'raft/network',
+    'replication',
+    'scheduling',
+    'security',
     'wire-client'
   ],
-  'log-dirs': ['config', 'metadata', 'partition', 'scheduling', 'storage-log', 'storage-log/compaction'],
+  'log-dirs': ['config', 'metadata', 'scheduling', 'storage-log', 'storage-log/compaction'],
   metadata: ['inter-broker', 'protocol', 'security'],
   scheduling: [],
   // Its records are in a partition.
@@ -196,30 +214,32 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'schema-registry/log',
     'storage-log'
   ],
-  partition: ['log-dirs', 'metadata', 'scheduling', 'config', 'controller', 'protocol/records', 'storage-log'],
+  partition: ['config', 'inter-broker', 'log-dirs', 'metadata', 'protocol/records', 'scheduling', 'storage-log'],
   // It serves and fetches by Kafka's own Fetch.
-  replication: ['partition', 'protocol', 'storage-log'],
+  replication: ['inter-broker', 'partition', 'protocol', 'storage-log'],
   // Access rules are metadata.
   controller: ['metadata', 'inter-broker', 'protocol', 'protocol/records', 'raft/embedded', 'security', 'storage-log'],
-  'inter-broker': [],
+  'inter-broker': ['protocol'],
   security: ['base/certificates', 'base/keystore'],
   // A topic's settings become a log's configuration; rules about certificates are checked with the others.
   config: ['protocol/records', 'security', 'storage-log'],
   // The log's interface and the read-only view of the broker; never what binds metrics.
-  admin: ['coordinator', 'observability', 'metrics', 'security'],
+  admin: ['config', 'coordinator', 'metadata', 'metrics', 'net', 'observability', 'security'],
   observability: [
-    'metadata',
-    'scheduling',
-    'log-dirs',
+    'config',
     'controller',
     'coordinator',
+    'handlers',
+    'log-dirs',
+    'metadata',
+    'metrics',
     'net',
     'partition',
     'pipeline',
-    'replication',
-    'metrics',
     'protocol',
     'protocol/records',
+    'replication',
+    'scheduling',
     'schemas',
     'security',
     'storage-log'
@@ -289,6 +309,7 @@ const WORLD_ALLOWED = [
 const REAL_WORLD_ALLOWED = [
   'packages/broker/src/broker.ts',
   'packages/broker/src/main.ts',
+  'packages/broker/src/wiring/monitoring.ts',
   // Another thread's composition.
   'packages/broker/src/log-dirs/cleaner/worker-main.ts',
   'packages/broker/src/log-dirs/recovery/worker-main.ts',
@@ -310,6 +331,7 @@ const LIBRARIES: Readonly<Record<string, readonly string[]>> = {
   msgpackr: [
     'packages/broker/src/cluster/',
     'packages/broker/src/controller/',
+    'packages/broker/src/metadata/',
     'packages/raft/src/storage/',
     'packages/raft/src/transport/',
     'packages/console/src/records/'
@@ -356,15 +378,14 @@ export function importCircles(sources: readonly SourceFile[]): string[] {
       return [file, local.map(({ specifier }) => path.posix.join(path.posix.dirname(file), specifier))]
     })
   )
-  const found: string[] = []
-  const done = new Set<string>()
-  const visit = (file: string, way: readonly string[]): void => {
-    if (way.includes(file)) found.push([...way.slice(way.indexOf(file)), file].join(' → '))
-    else if (!done.has(file)) for (const target of targets.get(file) ?? []) visit(target, [...way, file])
-    done.add(file)
-  }
-  for (const file of targets.keys()) visit(file, [])
-  return found
+  return cyclesIn(targets)
+}
+
+/** Cycles and upward imports that the folder tables would allow. */
+export function folderOrderViolations(tables: typeof FOLDERS_MAY_IMPORT = FOLDERS_MAY_IMPORT): string[] {
+  const cycles = Object.values(tables).flatMap(table => cyclesIn(new Map(Object.entries(table))))
+  const upward = upwardImports(tables['broker'] ?? {}, BROKER_LAYERS)
+  return [...cycles.map(cycle => `cycle: ${cycle}`), ...upward.map(arrow => `upward: ${arrow}`)]
 }
 
 /** Arrows that the tables allow and nobody uses: a table that allows too much protects nothing. */

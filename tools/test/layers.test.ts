@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url'
 import { describe, expect, test } from 'vitest'
-import { importCircles, layerViolations, unusedArrows } from '../layers.ts'
+import { folderOrderViolations, importCircles, layerViolations, unusedArrows } from '../layers.ts'
 import { parseSource, readSources } from '../source.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
@@ -17,6 +17,15 @@ test('the repository keeps to its layers', () => {
 
 test('no files import each other in a circle', () => {
   expect(importCircles(sources)).toEqual([])
+})
+
+test('folders import each other without cycles, and only downwards', () => {
+  expect(folderOrderViolations()).toEqual([])
+})
+
+test('a folder cycle and an upward import are reported', () => {
+  expect(folderOrderViolations({ raft: { core: ['node'], node: ['core'] } })).toEqual(['cycle: core → node → core'])
+  expect(folderOrderViolations({ broker: { partition: ['controller'] } })).toEqual(['upward: partition → controller'])
 })
 
 test('no arrow is allowed that nobody uses', () => {

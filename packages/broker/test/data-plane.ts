@@ -12,6 +12,7 @@ import { openCoordinators } from '../src/coordinator/coordinators.ts'
 import { LazyPatterns } from '../src/coordinator/group/consumer/lazy-patterns.ts'
 import { SILENT_GROUP_PROBE } from '../src/coordinator/group/group-probe.ts'
 import { SILENT_TRANSACTION_PROBE } from '../src/coordinator/transaction/transaction-probe.ts'
+import { currentConfigs } from '../src/handlers/current-configs.ts'
 import { createRegistry } from '../src/handlers/index.ts'
 import type { MetadataImage } from '../src/metadata/image.ts'
 import { INTERNAL_TOPICS } from '../src/metadata/topic-names.ts'
@@ -28,7 +29,6 @@ import { RequestClock } from '../src/pipeline/request-clock.ts'
 import type { Access } from '../src/security/access.ts'
 import { Quotas } from '../src/security/quota/quotas.ts'
 import { ANONYMOUS, type Session } from '../src/security/session.ts'
-import { liveConfigs } from '../src/wiring/configs.ts'
 import { BROKER_DEFAULTS, openBareBroker, TOPIC_DEFAULTS } from './bare-broker.ts'
 import { completed } from './completed.ts'
 
@@ -134,7 +134,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     nodeId: 1,
     controller,
     cluster,
-    configs: liveConfigs({ config, image: controller.image }),
+    configs: currentConfigs({ config, image: controller.image }),
     partitions,
     groups: groups.coordinator,
     offsetsTopic: groups.topic,

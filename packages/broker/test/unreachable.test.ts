@@ -2,7 +2,7 @@ import net from 'node:net'
 import { nodeClock } from '@streambus/base/node'
 import { expect, test } from 'vitest'
 import type { Log } from '../src/observability/log.ts'
-import { warnOfUnreachable } from '../src/wiring/listeners.ts'
+import { warnOfUnreachable } from '../src/startup/unreachable-listeners.ts'
 
 test('warns of an advertised address that nothing answers, but in a container not of localhost', async () => {
   const server = net.createServer()

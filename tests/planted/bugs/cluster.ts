@@ -7,12 +7,12 @@ function bug(id: string, name: string, file: string, edit: Bug['edits'][number])
 
 /** Brokers that lose, repeat or mistake what others have told them. */
 export const CLUSTER_BUGS: readonly Bug[] = [
-  bug('c1', 'a start gives up when an answer is lost', 'broker/src/cluster/membership.ts', [
-    'if (!(error instanceof ProposalRefused)) throw error\n        goOn()',
+  bug('c1', 'a start gives up when an answer is lost', 'broker/src/cluster/controller-client.ts', [
+    'if (!(error instanceof ProposalRefused)) throw error\n        this.#options.beforeRetry()',
     'throw error'
   ]),
-  bug('c2', 'nobody writes down where new copies are', 'broker/src/broker.ts', [
-    'void controller.assignDirectories(this.#view.brokerId, partitions.takeAssignments())',
+  bug('c2', 'nobody writes down where new copies are', 'broker/src/startup/metadata-publisher.ts', [
+    'void controller.assignDirectories(nodeId, partitions.takeAssignments())',
     ''
   ]),
   bug('c3', 'a replaced disk counts as the one before', 'broker/src/controller/broker-changes.ts', [
@@ -23,9 +23,9 @@ export const CLUSTER_BUGS: readonly Bug[] = [
     'partition.leaderEpoch + (leader === partition.leader ? 0 : 1)',
     'partition.leaderEpoch'
   ]),
-  bug('c5', 'a silent broker is waited for', 'broker/src/cluster/membership.ts', [
-    'return nowMs - Math.max(heard ?? this.#leadingSinceMs, this.#awake.sinceMs) > silentMsMax()',
-    'return nowMs - Math.max(heard ?? this.#leadingSinceMs, this.#awake.sinceMs) > 1_000 * silentMsMax()'
+  bug('c5', 'a silent broker is waited for', 'broker/src/cluster/broker-liveness.ts', [
+    'return nowMs - Math.max(contact ?? this.#controllerSinceMs, this.awake.sinceMs) > silentMsMax()',
+    'return nowMs - Math.max(contact ?? this.#controllerSinceMs, this.awake.sinceMs) > 1_000 * silentMsMax()'
   ]),
   bug('c6', 'whoever has caught up stays out of the in-sync set', 'broker/src/partition/isr-tracker.ts', [
     'if (leaving.length === 0 && joining.length === 0) return',
@@ -77,7 +77,7 @@ export const CLUSTER_BUGS: readonly Bug[] = [
     'if (appended.lastOffset >= 0) return waiter.committed()'
   ]),
   bug('c17', 'new brokers never get a vote', 'broker/src/cluster/membership.ts', [
-    "if (next !== null) await quorum.changeMembers({ kind: 'promote', id: idOf(next) })",
+    "if (next !== null) await quorum.changeMembers({ kind: 'promote', id: peerIdOf(next) })",
     ''
   ]),
   bug('c18', 'whoever asked hears the answer before he has what it rests on', 'broker/src/cluster/command-route.ts', [

@@ -1,4 +1,5 @@
 // What the broker that leads the metadata does without being told to, so that the cluster is as it was meant to be.
+
 import type { Clock } from '@streambus/base'
 import type { ClusterCommands } from '../controller/cluster-commands.ts'
 import type { Controller } from '../controller/controller.ts'
@@ -7,6 +8,7 @@ import type { MetadataQuorum, QuorumMember } from '../controller/metadata-quorum
 import type { QuorumAdmin } from '../controller/quorum-admin.ts'
 import { ReplicaGrowth } from '../controller/replica-growth.ts'
 import type { MetadataImage } from '../metadata/image.ts'
+import { peerIdOf } from './peer-id.ts'
 import { spareVoter } from './quorum-size.ts'
 
 export interface ReconcileRules {
@@ -79,20 +81,16 @@ export class ClusterReconciler {
     const nowMs = clock.monotonicMs()
     const away = [...voters, ...learners]
       .filter(member => !image.brokers.has(member.nodeId) && member.nodeId !== leader?.nodeId && !isThere(member))
-      .map(member => [idOf(member), this.#awaySinceMs.get(idOf(member)) ?? nowMs] as const)
+      .map(member => [peerIdOf(member), this.#awaySinceMs.get(peerIdOf(member)) ?? nowMs] as const)
     this.#awaySinceMs = new Map(away)
     const [out] = away.find(([, sinceMs]) => nowMs - sinceMs > AWAY_MS_MAX) ?? []
     if (out !== undefined) return quorum.changeMembers({ kind: 'remove', id: out })
     const belongs = ({ nodeId }: QuorumMember): boolean => image.brokers.has(nodeId)
-    const isLeader = (member: QuorumMember): boolean => leader !== null && idOf(member) === idOf(leader)
+    const isLeader = (member: QuorumMember): boolean => leader !== null && peerIdOf(member) === peerIdOf(leader)
     const rackOf = ({ nodeId }: QuorumMember): string | null => image.brokers.get(nodeId)?.rack ?? null
     const spare = spareVoter({ voters, learners, belongs, isThere, rackOf }, isLeader)
-    if (spare !== null) return quorum.changeMembers({ kind: 'demote', id: idOf(spare) })
+    if (spare !== null) return quorum.changeMembers({ kind: 'demote', id: peerIdOf(spare) })
     const hasLeft = leader !== null && !belongs(leader)
     if (hasLeft && voters.some(member => belongs(member) && isThere(member))) await quorum.handOver()
   }
-}
-
-function idOf({ nodeId, directoryId }: QuorumMember): string {
-  return `${nodeId}-${directoryId}`
 }

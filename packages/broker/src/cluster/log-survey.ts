@@ -1,6 +1,6 @@
 // Collects the replicas' log reports for elections, with one RPC per broker.
 import { isAvailable, type LogReports, type PartitionName } from '../controller/cluster-commands.ts'
-import type { LogReport } from '../controller/log-election.ts'
+import type { LogReport } from '../inter-broker/log-report.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 
 export interface DescribedLogs {

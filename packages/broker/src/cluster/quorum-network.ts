@@ -2,8 +2,8 @@
 import type { Clock, Prng } from '@streambus/base'
 import type { Member, NodeMessage } from '@streambus/raft/embedded'
 import { type Socket, type Sockets, TcpTransport, type Welcome } from '@streambus/raft/network'
-import type { QuorumTrafficProbe } from '../controller/controller-probe.ts'
 import { isLost } from '../controller/lost-voters.ts'
+import type { QuorumTrafficProbe } from '../partition/replication-probe.ts'
 import { PeerCalls, type PeerCallsOptions, type PeerId } from './peer-calls.ts'
 import { QuorumTraffic } from './quorum-traffic.ts'
 

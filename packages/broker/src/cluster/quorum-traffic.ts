@@ -1,7 +1,7 @@
 // Counts what the members of the quorum say to each other, and times the answers to the leader's heartbeats.
 import type { Clock } from '@streambus/base'
 import type { NodeMessage } from '@streambus/raft/embedded'
-import type { QuorumTrafficProbe } from '../controller/controller-probe.ts'
+import type { QuorumTrafficProbe } from '../partition/replication-probe.ts'
 import type { PeerId } from './peer-calls.ts'
 
 export class QuorumTraffic {

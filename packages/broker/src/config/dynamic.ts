@@ -14,6 +14,17 @@ export interface DynamicLayers {
   readonly clusterDefault: ReadonlyMap<string, string>
 }
 
+/** The part of the metadata image that holds the dynamic broker settings. */
+export interface DynamicConfigs {
+  configsOf(resource: 'broker', name: string): ReadonlyMap<string, string>
+}
+
+/** `image` is null until the metadata is loaded. */
+export function dynamicLayers({ values }: Pick<Config, 'values'>, image: DynamicConfigs | null): DynamicLayers {
+  const of = (name: string): ReadonlyMap<string, string> => image?.configsOf('broker', name) ?? new Map()
+  return { broker: of(String(values['node.id'])), clusterDefault: of('') }
+}
+
 /** Where a value comes from, with Kafka's codes (DescribeConfigs). */
 export const ConfigSource = {
   topic: 1,

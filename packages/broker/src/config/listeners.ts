@@ -172,3 +172,9 @@ function checkPorts(listeners: readonly ListenerAddress[], problems: string[]): 
     seen.add(address)
   }
 }
+
+/** `host:port`, with an IPv6 host in brackets. */
+export function addressText(address: { readonly host: string; readonly port: number } | undefined): string {
+  if (address === undefined) return 'no listener'
+  return address.host.includes(':') ? `[${address.host}]:${address.port}` : `${address.host}:${address.port}`
+}

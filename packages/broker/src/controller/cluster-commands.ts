@@ -1,5 +1,6 @@
 // Decides what commands about brokers, leaders and replicas change in the metadata.
 import { type ErrorName, Errors } from '@streambus/protocol'
+import type { LogReport } from '../inter-broker/log-report.ts'
 import { LOG_COMPARISON_VERSION } from '../inter-broker/table.ts'
 import type { BrokerState, MetadataImage, PartitionImage, RegisteredBroker, TopicImage } from '../metadata/image.ts'
 import { raiseProblem } from '../metadata/protocol-version.ts'
@@ -18,7 +19,7 @@ import type { ControllerEvent } from './controller-probe.ts'
 import { type Electorate, elect, preferLeader } from './election.ts'
 import type { ElectionWatch } from './election-watch.ts'
 import { alterInSync, type InSyncProposal } from './in-sync.ts'
-import { electByLogs, type LogReport } from './log-election.ts'
+import { electByLogs } from './log-election.ts'
 import { cancelReassignment, finishReassignment, isMoving, reassign } from './reassignment.ts'
 
 export interface PartitionName {

@@ -1,4 +1,5 @@
-// Interfaces through which the controller reports its commands, and the quorum what its members say.
+// The interface through which the controller reports its commands.
+
 /** Commands of the controller, as they are counted. */
 export type ControllerEvent =
   | 'register'
@@ -37,15 +38,6 @@ export interface ControllerProbe {
   failed(isDeposed: boolean): void
   /** A partition has another leader. `leaderlessMs`: how long it had none; null: it had one, or that is not known. */
   elected(type: ElectionType, leaderlessMs: number | null): void
-}
-
-/** What the members of the quorum say to each other. */
-export interface QuorumTrafficProbe {
-  /** A heartbeat of this broker, which leads, had an answer. */
-  peerAnswered(peer: number, roundTripMs: number): void
-  /** It had none when the next one was sent. */
-  peerSilent(peer: number): void
-  message(type: string, direction: 'in' | 'out'): void
 }
 
 export const SILENT_CONTROLLER_PROBE: ControllerProbe = {

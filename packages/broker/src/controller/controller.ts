@@ -1,6 +1,7 @@
 // Decides what commands about topics, settings and producer ids change in the metadata.
 import type { Clock, Prng } from '@streambus/base'
 import { Errors } from '@streambus/protocol'
+import type { DirectoryAssignment, Placement } from '../metadata/directory-assignment.ts'
 import { type MetadataImage, MetadataState, type PartitionImage, type TopicImage } from '../metadata/image.ts'
 import { explicitConfigs, MIN_IN_SYNC } from '../metadata/min-in-sync.ts'
 import type { ConfigResource, MetadataRecord } from '../metadata/records.ts'
@@ -48,16 +49,6 @@ interface Taken {
   /** Those of them that the image has by now. */
   readonly createdPartitions: number
   readonly place: Placement
-}
-
-/** The log directory's id for the next new partition of a broker; '' leaves the choice to that broker. */
-export type Placement = (nodeId: number) => string
-
-/** Where one replica of a broker turned out to be. */
-export interface DirectoryAssignment {
-  readonly topicId: string
-  readonly index: number
-  readonly directoryId: string
 }
 
 export type CreatedTopic = Refusal | { readonly errorCode: 0; readonly topic: TopicImage }

@@ -1,28 +1,8 @@
 // Elects a leader for a partition without a running ISR member, by comparing the logs of its replicas (after KIP-966).
 
+import type { LogReport } from '../inter-broker/log-report.ts'
 import type { PartitionImage } from '../metadata/image.ts'
 import { changed } from './election.ts'
-
-/**
- * What a broker knows about its log of a partition.
- *
- * - `verified`: it has every record that it has ever confirmed.
- * - `intact`: no loss was detected, but a lost tail could have gone unnoticed.
- * - `damaged`: records are missing or corrupt; the others can be served.
- * - `unreadable`: it is missing, or too corrupt to be served.
- * - `offline`: its log directory is unavailable, so its content is unknown.
- */
-export type LogCondition = 'verified' | 'intact' | 'damaged' | 'unreadable' | 'offline'
-
-export interface LogReport {
-  readonly condition: LogCondition
-  /** The leader epoch of the last batch; −1: there is none. */
-  readonly lastEpoch: number
-  readonly endOffset: number
-  readonly highWatermark: number
-  /** The latest leader epochs with their start offsets, ascending. */
-  readonly epochs: readonly (readonly [epoch: number, startOffset: number])[]
-}
 
 export interface LogElection {
   /** By broker id, from the available replicas that have responded. */

@@ -42,7 +42,7 @@ interface Call {
 
 export interface MetadataDependencies {
   /** See HandlerDependencies. */
-  readonly settled?: () => Promise<void>
+  readonly settled?: () => Promise<void> | null
   readonly controller: Commands
   readonly clock: Clock
   readonly nodeId: number

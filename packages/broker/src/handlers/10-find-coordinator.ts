@@ -24,7 +24,7 @@ type Coordinator = Omit<NonNullable<Input<FindCoordinatorResponse>['coordinators
 
 export interface FindCoordinatorDependencies {
   /** See HandlerDependencies. */
-  readonly settled?: () => Promise<void>
+  readonly settled?: () => Promise<void> | null
   readonly nodeId: number
   readonly image: Pick<MetadataImage, 'brokers'>
   readonly offsetsTopic: Topic

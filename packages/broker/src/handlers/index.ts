@@ -75,7 +75,7 @@ import type { StorageErrorListener } from './storage-error.ts'
 
 export interface HandlerDependencies extends Pick<FetchDependencies, 'followers' | 'nearest' | 'tellLeaders'> {
   /** Resolves when it is known who leads what: clients are told then. Default: there is only this broker. */
-  readonly settled?: () => Promise<void>
+  readonly settled?: () => Promise<void> | null
   /** See ExportMetadataDependencies. */
   readonly isUpToDate?: () => Promise<boolean>
   readonly nodeId: number

@@ -1,7 +1,6 @@
 // Reports replication between brokers, and what the members of the quorum say, to the metrics.
 import type { BrokerMetrics } from '@streambus/metrics'
-import type { QuorumTrafficProbe } from '../controller/controller-probe.ts'
-import type { ReplicationProbe, ReplicationState } from '../partition/replication-probe.ts'
+import type { QuorumTrafficProbe, ReplicationProbe, ReplicationState } from '../partition/replication-probe.ts'
 
 const GROUP = 'metadata'
 

@@ -1,20 +1,10 @@
-// Shows handshakes, connections and certificates of TLS as metrics.
+// Shows handshakes, connections and certificates of TLS as metrics, and logs certificate reloads.
 import type { BrokerMetrics } from '@streambus/metrics'
-import type { HandshakeProbe } from '../net/door.ts'
-
-/** When the first certificate of each kind runs out, in ms of Unix time; null: there is none. */
-export interface Expiries {
-  readonly server: number | null
-  readonly truststore: number | null
-}
-
-export interface TlsProbe extends HandshakeProbe {
-  certificates(expiries: Expiries): void
-  reloaded(result: 'success' | 'failure'): void
-}
+import type { TlsProbe } from '../net/tls-probe.ts'
+import type { Log } from './log.ts'
 
 /** One probe per listener. */
-export function bindTls({ cells }: BrokerMetrics, listener: string): TlsProbe {
+export function bindTls({ cells }: BrokerMetrics, log: Log, listener: string): TlsProbe {
   const results = {
     success: cells.tlsHandshakes.child(listener, 'success'),
     failure: cells.tlsHandshakes.child(listener, 'failure')
@@ -33,6 +23,14 @@ export function bindTls({ cells }: BrokerMetrics, listener: string): TlsProbe {
         if (atMs !== null) cells.tlsCertificateExpiry.child(listener, role).set(atMs / 1000)
       }
     },
-    reloaded: result => reloads[result].add(1)
+    reloaded() {
+      reloads.success.add(1)
+      log.info('new certificates are in use', { event: 'tls_reloaded', listener })
+    },
+    reloadFailed(reason) {
+      reloads.failure.add(1)
+      const fields = { event: 'tls_reload_failed', listener, reason }
+      log.error('new certificates cannot be used: clients get the ones from before', fields)
+    }
   }
 }

@@ -1,9 +1,7 @@
 // Describes this broker's log of a leaderless partition, for the controller's election.
 import type { LastBatch, Log } from '@streambus/storage-log'
-import type { LogCondition, LogReport } from '../controller/log-election.ts'
+import type { LogCondition, LogReport } from '../inter-broker/log-report.ts'
 import type { Replica } from './replica.ts'
-
-export type { LogReport }
 
 /** Logs are compared near their ends; further back the high watermark decides. */
 const EPOCHS_MAX = 8

@@ -1,5 +1,13 @@
 // Interface through which replication and the traffic of the metadata quorum report to the metrics.
-import type { QuorumTrafficProbe } from '../controller/controller-probe.ts'
+
+/** Reports the messages between quorum members. */
+export interface QuorumTrafficProbe {
+  /** A follower responded to this leader's heartbeat. */
+  peerAnswered(peer: number, roundTripMs: number): void
+  /** A follower had not responded when the next heartbeat was sent. */
+  peerSilent(peer: number): void
+  message(type: string, direction: 'in' | 'out'): void
+}
 
 /** What replication reports: of partitions led here, and of those that follow another broker. */
 export interface ReplicationProbe {

@@ -1,8 +1,8 @@
 // Everything that a broker does for replicas on other brokers, and they for its own.
 import type { Clock, Timer } from '@streambus/base'
 import type { FetchRequest, FetchResponse, Input } from '@streambus/protocol'
+import type { LogReport } from '../inter-broker/log-report.ts'
 import type { IsrAnswer, IsrProposal } from '../partition/isr-tracker.ts'
-import type { LogReport } from '../partition/log-report.ts'
 import type { PartitionSet, ReplicationHost } from '../partition/partition-set.ts'
 import type { Replica } from '../partition/replica.ts'
 import type { PeerState, ReplicationProbe } from '../partition/replication-probe.ts'
@@ -140,6 +140,11 @@ export class Replication implements ReplicationHost {
   /** Answers a follower, which `request` names and which was found to be that broker. Null: this broker is stopping. */
   answer(request: FetchRequest, room: AnswerRoom): Input<FetchResponse> | Promise<Input<FetchResponse>> | null {
     return this.#sessions?.fetch(request, room) ?? null
+  }
+
+  /** Like `answer`, but null unless the request's replica id is `peerId`, the broker that opened the connection. */
+  serveFetch(request: FetchRequest, room: AnswerRoom, peerId?: number | null): ReturnType<Replication['answer']> {
+    return peerId === request.replicaState.replicaId ? this.answer(request, room) : null
   }
 
   /** See PartitionSet.describeLog. */

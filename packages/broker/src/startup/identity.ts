@@ -3,10 +3,10 @@ import { hostname, networkInterfaces } from 'node:os'
 import type { Clock, Disk, Prng } from '@streambus/base'
 import type { Sockets } from '@streambus/raft/network'
 import { METADATA_DIRECTORY } from '@streambus/storage-log'
+import { peerSockets } from '../cluster/peer-sockets.ts'
 import type { Config } from '../config/load.ts'
 import { type MetaProperties, readMetaProperties } from '../controller/meta-properties.ts'
 import type { Log } from '../observability/log.ts'
-import { peerSockets } from '../wiring/peer-sockets.ts'
 import { throwIfAborted } from './start-cancelled.ts'
 
 /** A broker that knows its cluster asks the others whether it is theirs, and does not wait for those that are away. */

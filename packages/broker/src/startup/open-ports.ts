@@ -1,5 +1,6 @@
 // Lists the ports that a broker has open, each with its encryption and authentication.
 
+import { dynamicLayers } from '../config/dynamic.ts'
 import { resolveListener } from '../config/listener-settings.ts'
 import type { Address } from '../config/listeners.ts'
 import { parseAddress } from '../config/listeners.ts'
@@ -7,7 +8,6 @@ import type { Config } from '../config/load.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { OpenPort } from '../observability/broker-view.ts'
 import type { Log } from '../observability/log.ts'
-import { dynamicLayers } from '../wiring/certificate.ts'
 import { listenText } from './identity.ts'
 
 export interface BoundPorts {
@@ -19,7 +19,7 @@ export interface BoundPorts {
 export interface PortSources {
   readonly controller: { readonly image: MetadataImage }
   /** The address is empty while the cluster port is not open. */
-  readonly peers: { readonly network: { readonly address: string } } | null
+  readonly peers: { readonly address: string }
 }
 
 /** Logs the ports, and returns a function that lists them with the dynamic settings of the moment. */
@@ -51,7 +51,7 @@ function openPorts(config: Config, bound: BoundPorts, { controller, peers }: Por
     const login = protocol.startsWith('SASL_') ? `SASL (${mechanisms.join(', ')})` : null
     return describe(name, bound.kafka[at] as Address, protocol.endsWith('SSL'), login)
   })
-  const clusterPort = parseAddress(peers?.network.address ?? '')?.port
+  const clusterPort = parseAddress(peers.address)?.port
   const { listener, advertised } = config.cluster
   if (listener !== null && clusterPort !== undefined) {
     const hasCa = values['cluster.ssl.ca.location'] !== ''

@@ -1,12 +1,13 @@
 // What a broker tells the cluster of itself when it starts.
 import { hostname } from 'node:os'
+import { parseAddress } from '../config/listeners.ts'
 import type { Config } from '../config/load.ts'
 import { LATEST_VERSION } from '../inter-broker/table.ts'
 import type { BrokerInfo, Endpoint } from '../metadata/image.ts'
 
-/** `ownHost`: where other brokers reach this one, for listeners on every interface; '' when it is alone. */
-export function registrationOf({ values, listeners, advertised }: Config, ownHost: string): BrokerInfo {
-  const reached = ownHost || hostname()
+/** Listeners on all interfaces register the host of `clusterAddress`, or the host name if that address is empty. */
+export function registrationOf({ values, listeners, advertised }: Config, clusterAddress: string): BrokerInfo {
+  const reached = parseAddress(clusterAddress)?.host || hostname()
   const told = advertised.map(({ host, port }) => ({ host: host || reached, port }))
   return {
     nodeId: values['node.id'],

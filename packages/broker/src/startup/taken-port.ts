@@ -1,9 +1,6 @@
 // Gets back a port for clients that another broker on this machine has opened for a cluster which it does not have.
 import type { Clock } from '@streambus/base'
-
-/** Asked at a port between brokers, and the answer of one that nobody has joined and that was not told to use it. */
-export const PORT_WANTED = 'port'
-export const PORT_GIVEN = 'it is free'
+import { PORT_GIVEN, PORT_WANTED } from '../inter-broker/port-release.ts'
 
 const ANSWER_MS_MAX = 500
 

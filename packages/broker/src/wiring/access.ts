@@ -10,9 +10,9 @@ import { Authorizer } from '../security/acl/authorizer.ts'
 import type { RuleSet } from '../security/acl/rule-set.ts'
 import { type AccessProbe, accessBy } from '../security/acl/session-access.ts'
 import type { Session } from '../security/session.ts'
-import { accessGaps } from './access-gaps.ts'
+import { accessGaps } from '../startup/access-gaps.ts'
 
-export interface LiveAccessOptions extends AuthorizationReports {
+export interface AccessOptions extends AuthorizationReports {
   readonly config: Config
   readonly image: MetadataImage
   readonly metrics: BrokerMetrics
@@ -31,7 +31,7 @@ export function authorizerOf(values: ConfigValues, rules: RuleSet): Authorizer |
 }
 
 /** What clients may do; null: everybody may do everything. */
-export function liveAccess(options: LiveAccessOptions): ((session: Session) => Access) | null {
+export function createAccess(options: AccessOptions): ((session: Session) => Access) | null {
   const { config, image, log } = options
   for (const gap of accessGaps(config, image)) log.warn(gap, { event: 'access_open' })
   const authorizer = authorizerOf(config.values, image.acls)
@@ -39,7 +39,7 @@ export function liveAccess(options: LiveAccessOptions): ((session: Session) => A
 }
 
 /** Reports decisions to the metrics, the log and the audit log. */
-export function accessProbe({ metrics, audit, ...reports }: Omit<LiveAccessOptions, 'config'>): AccessProbe {
+export function accessProbe({ metrics, audit, ...reports }: Omit<AccessOptions, 'config'>): AccessProbe {
   const probe = bindAuthorization(metrics, reports)
   if (audit === null) return probe
   return {

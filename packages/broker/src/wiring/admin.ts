@@ -2,6 +2,7 @@
 import type { Clock, Disk, Prng } from '@streambus/base'
 import type { BrokerMetrics } from '@streambus/metrics'
 import type { Health } from '../admin/health.ts'
+import { httpsOf } from '../admin/https.ts'
 import type { AdminResponse } from '../admin/route.ts'
 import { adminRoutes } from '../admin/routes/index.ts'
 import { AdminServer } from '../admin/server.ts'
@@ -16,10 +17,9 @@ import type { Log, LogControl } from '../observability/log.ts'
 import type { RepeatedLines } from '../observability/repeated-lines.ts'
 import { LiveConsole, type RunningParts } from './console.ts'
 import { httpSecurity } from './http-access.ts'
-import { httpsOf } from './https.ts'
-import type { LiveSchemas } from './schemas.ts'
+import type { SchemaService } from './schemas.ts'
 
-export interface LiveAdminOptions {
+export interface AdminOptions {
   readonly config: Config
   /** In force now. */
   readonly settings: () => ConfigValues
@@ -34,7 +34,7 @@ export interface LiveAdminOptions {
   readonly ports: () => readonly OpenPort[]
   readonly health: Health
   readonly metrics: BrokerMetrics
-  readonly schemas: Pick<LiveSchemas, 'mounted' | 'recordReader' | 'catalogue'>
+  readonly schemas: Pick<SchemaService, 'mounted' | 'recordReader' | 'catalogue'>
   /** Null while the broker starts or stops. */
   readonly running: () => RunningParts | null
   /** Where Kafka clients should connect instead, for the log: `host:port`. */
@@ -42,7 +42,7 @@ export interface LiveAdminOptions {
 }
 
 /** The admin port of a broker. Rejects with a sentence for the operator: about the file of tokens, or a certificate. */
-export async function liveAdmin(address: HttpAddress, options: LiveAdminOptions): Promise<AdminServer> {
+export async function createAdminServer(address: HttpAddress, options: AdminOptions): Promise<AdminServer> {
   const log = options.log.named('admin')
   const { tokens, users, accessOf } = httpSecurity('ADMIN', options)
   if (!isLoopback(address.host) && users === null) warnOfOpenAddress(address, tokens, log)

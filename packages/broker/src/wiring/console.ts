@@ -10,18 +10,18 @@ import type { Commands } from '../controller/controller.ts'
 import type { Groups } from '../coordinator/group/groups.ts'
 import type { Transactions } from '../coordinator/transaction/transactions.ts'
 import type { ConfigCatalogue } from '../handlers/config-catalogue.ts'
+import { currentConfigs } from '../handlers/current-configs.ts'
 import type { AuditEvents } from '../observability/audit-events.ts'
 import type { BrokerView } from '../observability/broker-view.ts'
 import { clientText, type Log } from '../observability/log.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
 import type { HttpAccess } from '../security/acl/http-access.ts'
-import { liveConfigs } from './configs.ts'
 import { consoleAccess } from './console-access.ts'
 import { ConsoleLogs } from './console-logs.ts'
 import { commitOffsets } from './console-offsets.ts'
 import { restrictedSources } from './console-rights.ts'
 import { abortTransaction } from './console-transactions.ts'
-import type { LiveSchemas } from './schemas.ts'
+import type { SchemaService } from './schemas.ts'
 
 const BODY_BYTES_MAX = 2 * 1024 * 1024
 /** Health checks write to the disk: pages that ask more often get what was found last. */
@@ -42,7 +42,7 @@ export interface LiveConsoleOptions {
   readonly view: BrokerView
   readonly health: Health
   readonly metrics: BrokerMetrics
-  readonly schemas: Pick<LiveSchemas, 'recordReader' | 'catalogue'>
+  readonly schemas: Pick<SchemaService, 'recordReader' | 'catalogue'>
   /** Null while the broker starts or stops. */
   readonly running: () => RunningParts | null
 }
@@ -152,7 +152,7 @@ export class LiveConsole {
   #configs(): ConfigCatalogue | null {
     const { config, running } = this.#options
     const image = running()?.controller.image
-    this.#catalogue ??= image === undefined ? null : liveConfigs({ config, image })
+    this.#catalogue ??= image === undefined ? null : currentConfigs({ config, image })
     return this.#catalogue
   }
 

@@ -8,7 +8,7 @@ import { brokerChecks } from '../admin/health-checks.ts'
 import { bindHealth } from '../observability/bind-health.ts'
 import type { BrokerView } from '../observability/broker-view.ts'
 
-export interface LiveHealthOptions {
+export interface HealthSources {
   readonly view: BrokerView
   readonly metrics: BrokerMetrics
   readonly clock: Clock
@@ -22,7 +22,7 @@ export interface LiveHealthOptions {
 }
 
 /** The health checks of a running broker, bound to its metrics: they run before each scrape, too. */
-export function liveHealth(options: LiveHealthOptions): Health {
+export function createHealth(options: HealthSources): Health {
   const { view, metrics, clock, disk, timeLimitMs, uncleanablePartitions, accessGaps } = options
   const { onReport, runBeforeScrapes } = bindHealth(metrics, view)
   const checks = brokerChecks({

@@ -1,13 +1,12 @@
-// Creates the listeners from the settings, and warns of addresses that clients cannot reach.
+// Creates the listeners from the settings.
 import type { BufferPool, Clock } from '@streambus/base'
-import { type Address, isLoopback } from '../config/listeners.ts'
+import type { Connections } from '../cluster/peers.ts'
+import { isLoopback, parseAddress } from '../config/listeners.ts'
 import type { Config } from '../config/load.ts'
 import { connectionsThatFit, openFilesMax } from '../net/descriptor-limit.ts'
-import type { Door } from '../net/door.ts'
 import { givenDoor } from '../net/given-door.ts'
 import { Listener } from '../net/listener.ts'
 import { MemoryBudget } from '../net/memory-budget.ts'
-import { unreachableBecause } from '../net/reachability.ts'
 import { ResponseMemoryLimit } from '../net/response-memory-limit.ts'
 import { Turns } from '../net/turns.ts'
 import type { AuditEvents } from '../observability/audit-events.ts'
@@ -15,11 +14,10 @@ import { bindConnectionLines } from '../observability/bind-connection-lines.ts'
 import type { Log } from '../observability/log.ts'
 import type { RepeatedLines } from '../observability/repeated-lines.ts'
 import type { Execute } from '../pipeline/exchange.ts'
-import type { Connections } from './cluster.ts'
 import type { Instruments } from './instruments.ts'
-import type { Authenticate } from './sasl.ts'
+import type { ListenerSecurity } from './listener-security.ts'
 
-export interface LiveListenersOptions {
+export interface ListenersOptions {
   readonly config: Config
   readonly clock: Clock
   readonly log: Log
@@ -29,18 +27,15 @@ export interface LiveListenersOptions {
   /** Of frames that arrive. */
   readonly pool: BufferPool
   readonly execute: Execute
-  /** Null for listeners without TLS. */
-  readonly doorOf: (listener: string) => Door | null
-  /** Null for listeners without SASL. */
-  readonly authenticateOf: (listener: string) => Authenticate | null
-  /** Where other brokers reach this one: their connections are given to the last listener. Null: it is alone. */
-  readonly clusterAddress: Address | null
+  readonly security: Pick<ListenerSecurity, 'acceptorOf' | 'authenticateOf'>
+  /** The inter-broker address, or empty. The last listener serves the followers that connect there. */
+  readonly clusterAddress: string
 }
 
 /** The listener for other brokers: the last one, if there is one. */
 const CLUSTER = 'CLUSTER'
 
-export interface LiveListener {
+export interface BrokerListener {
   readonly name: string
   readonly listener: Listener
   readonly connectionsMax: number
@@ -49,8 +44,7 @@ export interface LiveListener {
   readonly hasAdvertisedHost: boolean
 }
 
-/** For LiveCluster. */
-export function connectionsOf(listeners: readonly LiveListener[]): Connections {
+export function connectionsOf(listeners: readonly BrokerListener[]): Connections {
   return {
     take: (socket, brokerId) => listeners.at(-1)?.listener.take(socket, brokerId),
     dismiss() {
@@ -60,19 +54,19 @@ export function connectionsOf(listeners: readonly LiveListener[]): Connections {
 }
 
 /** The listeners of a broker, as its settings say; not started yet. */
-export function liveListeners(options: LiveListenersOptions): readonly LiveListener[] {
-  const { config, clock, log, repeated, audit, instruments, pool, execute, doorOf, authenticateOf, clusterAddress } =
-    options
+export function createListeners(options: ListenersOptions): readonly BrokerListener[] {
+  const { config, clock, log, repeated, audit, instruments, pool, execute, security } = options
+  const clusterAddress = parseAddress(options.clusterAddress)
   const { values } = config
   const budget = new MemoryBudget(values['queued.max.request.bytes'])
   const answerBudget = new ResponseMemoryLimit(values['output.bytes.max'])
   const turns = new Turns()
   let connectionCount = 0
   const connectionsMax = connectionsThatFit(values['max.connections'], openFilesMax())
-  const own = config.listeners.map(listener => ({ ...listener, door: doorOf(listener.name) }))
+  const own = config.listeners.map(listener => ({ ...listener, door: security.acceptorOf(listener.name) }))
   const given = clusterAddress === null ? [] : [{ ...clusterAddress, name: CLUSTER, port: null, door: givenDoor }]
   return [...own, ...given].map(({ name, host, port, door }, index) => {
-    const authenticate = port === null ? null : authenticateOf(name)
+    const authenticate = port === null ? null : security.authenticateOf(name)
     if (authenticate === null && port !== null) warnOfOpenListener(name, host, log)
     const lines = bindConnectionLines(name, log.named('net'), repeated)
     const listener = new Listener({
@@ -112,33 +106,4 @@ function warnOfOpenListener(name: string, host: string, log: Log): void {
   if (isLoopback(host)) return
   const message = `listener ${name} is bound to ${host || 'all addresses'} WITHOUT AUTHENTICATION: whoever reaches it can read, write and delete everything`
   log.warn(message, { event: 'open_listener', host })
-}
-
-export interface ReachOptions {
-  readonly clock: Clock
-  readonly log: Log
-  /** Nothing is said once this is over. */
-  readonly isRunning: () => boolean
-  /** There `localhost` is not the machine that publishes the port. */
-  readonly isContainer: boolean
-}
-
-/** Clients would connect once and then never again. */
-export async function warnOfUnreachable(
-  listeners: readonly Pick<LiveListener, 'name' | 'listener' | 'hasAdvertisedHost'>[],
-  { clock, log, isRunning, isContainer }: ReachOptions
-): Promise<void> {
-  for (const { name, listener, hasAdvertisedHost } of listeners) {
-    if (!hasAdvertisedHost || (isContainer && isLoopback(listener.advertised.host))) continue
-    const why = await unreachableBecause(listener.advertised, clock)
-    if (why === null || !isRunning()) continue
-    const address = addressText(listener.advertised)
-    const message = `advertised address ${address} of listener ${name} cannot be reached from this machine (${why}): clients will connect and then fail; set advertised.listeners to an address they can reach`
-    log.warn(message, { event: 'advertised_unreachable', listener: name, address, reason: why })
-  }
-}
-
-export function addressText(address: { readonly host: string; readonly port: number } | undefined): string {
-  if (address === undefined) return 'no listener'
-  return address.host.includes(':') ? `[${address.host}]:${address.port}` : `${address.host}:${address.port}`
 }

@@ -1,6 +1,7 @@
 // Gives metrics, health checks and the admin API read-only access to the running broker.
 import { type Clock, type Disk, DiskError, type DiskSpace } from '@streambus/base'
 import type { IndexFiles, Log, LogDirectory } from '@streambus/storage-log'
+import type { Peers } from '../cluster/peers.ts'
 import type { Commands } from '../controller/controller.ts'
 import type { MetadataQuorum, QuorumStatus } from '../controller/metadata-quorum.ts'
 import type { MetadataStore } from '../controller/metadata-store.ts'
@@ -34,15 +35,13 @@ import type { Leadership } from '../partition/leadership.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
 import { runSliced } from '../scheduling/time-slices.ts'
 import type { FailedDirectory } from '../startup/open-directories.ts'
-import type { LiveCluster } from './cluster.ts'
 
 /** What exists only once the start has come that far. */
 export interface LiveParts {
   readonly controller: Commands
   readonly metadata: MetadataStore
   readonly quorum: MetadataQuorum
-  /** Null: this broker is alone. */
-  readonly peers: Pick<LiveCluster, 'isHeard'> | null
+  readonly peers: Pick<Peers, 'isHeard'>
   readonly partitions: PartitionSet
   readonly directories: readonly LogDirectory[]
   readonly failedDirectories: readonly FailedDirectory[]
@@ -256,8 +255,7 @@ export class LiveView implements BrokerView {
     return {
       state: stateOf(quorum.status, this.brokerId),
       voters: voters.length,
-      votersReachable: voters.filter(({ nodeId }) => nodeId === this.brokerId || peers?.isHeard(nodeId) === true)
-        .length,
+      votersReachable: voters.filter(({ nodeId }) => nodeId === this.brokerId || peers.isHeard(nodeId)).length,
       lastIndex,
       appliedIndex,
       entries,

@@ -1,31 +1,50 @@
-// Describes the log directories of the running broker for DescribeLogDirs requests.
-import { resolve } from 'node:path'
-import { Errors } from '@streambus/protocol'
-import type { LogDirectory } from '@streambus/storage-log'
-import type { LogDirView } from '../handlers/35-describe-log-dirs.ts'
-import type { LogDirectoryView } from '../observability/broker-view.ts'
+// Creates the disk monitors and the startup log checks of the log directories.
+import type { LogConfig, LogDirectory, LogProbe } from '@streambus/storage-log'
+import { diskLimits } from '../config/disk-limits.ts'
+import { topicSettings } from '../config/topic.ts'
+import type { MetadataQuorum } from '../controller/metadata-quorum.ts'
+import { DiskWatch } from '../log-dirs/disk-watch.ts'
+import { LogChecks } from '../log-dirs/recovery/log-checks.ts'
+import type { TopicImage } from '../metadata/image.ts'
+import { bindDisks } from '../observability/bind-disks.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
+import type { ClaimedDirectories } from '../startup/open-directories.ts'
+import type { BrokerContext } from './context.ts'
+import type { Monitoring } from './monitoring.ts'
 
-/**
- * The log directories as DescribeLogDirs shows them, with absolute paths as Kafka's. `views` are those of the same
- * directories, in order, and then of those that could not be opened.
- */
-export function logDirViews(
-  directories: readonly LogDirectory[],
-  views: readonly LogDirectoryView[],
-  partitions: PartitionSet
-): readonly LogDirView[] {
-  return views.map(({ path, error, space }, index) => {
-    const directory = directories[index]
-    const opened = directory === undefined ? [] : [...partitions.in(directory)]
-    return {
-      path: resolve(path),
-      errorCode: error === null ? Errors.NONE.code : Errors.KAFKA_STORAGE_ERROR.code,
-      totalBytes: space?.totalBytes ?? -1,
-      usableBytes: space?.availableBytes ?? -1,
-      partitions: opened.map(({ topic, index: partition, log }) => {
-        return { topic, partition, sizeBytes: log.sizeBytes, offsetLag: 0, isFuture: false }
-      })
-    }
+interface LogDirsOptions extends BrokerContext, Monitoring {
+  readonly directories: readonly LogDirectory[]
+}
+
+export interface DiskWatchSources extends LogDirsOptions {
+  readonly claimed: ClaimedDirectories
+  readonly quorum: MetadataQuorum
+  readonly partitions: () => PartitionSet
+}
+
+export function createDiskWatch(options: DiskWatchSources): DiskWatch {
+  const { disk, clock, log, metrics, repeated, directories, claimed, quorum, diskProbe, partitions } = options
+  const paths = directories.map(({ path }) => path)
+  return new DiskWatch({
+    disk,
+    clock,
+    directories,
+    syncRunningMs: (directory, nowMs) =>
+      Math.max(
+        claimed.home.logDirectory === directory.path ? (quorum.files?.syncRunningMs(nowMs) ?? 0) : 0,
+        diskProbe.runningMs(directory.path, nowMs),
+        partitions().syncRunningMs(directory, nowMs)
+      ),
+    limits: () => diskLimits(options.settings()),
+    probe: bindDisks(metrics, { log: log.named('disk'), repeated }, paths),
+    onStuck: options.onFatal
   })
+}
+
+export function createLogChecks(options: LogDirsOptions & { readonly logProbe: LogProbe }): LogChecks {
+  const { disk, clock, directories, logChecker: checker = null, logProbe: probe, settings, view } = options
+  const configOf = (topic: TopicImage): LogConfig => topicSettings(topic.configs, settings()).log
+  const checks = new LogChecks({ disk, clock, directories, checker, probe, configOf })
+  view.recovering(() => checks.progress())
+  return checks
 }

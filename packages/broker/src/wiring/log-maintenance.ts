@@ -2,6 +2,7 @@
 import type { Clock, Disk, DiskError, Prng } from '@streambus/base'
 import type { BrokerMetrics } from '@streambus/metrics'
 import type { LogDirectory } from '@streambus/storage-log'
+import type { Peers } from '../cluster/peers.ts'
 import type { ConfigValues } from '../config/schema.ts'
 import { LogCleaner } from '../log-dirs/cleaner/cleaner.ts'
 import type { CompactionRunner } from '../log-dirs/cleaner/runner.ts'
@@ -16,7 +17,7 @@ import type { PartitionSet } from '../partition/partition-set.ts'
 import { RetentionClock } from '../partition/retention-clock.ts'
 import { readTrustedTime } from '../partition/trusted-time-file.ts'
 
-export interface UpkeepOptions {
+export interface LogMaintenanceOptions {
   readonly clock: Clock
   readonly disk: Disk
   readonly prng: Prng
@@ -28,14 +29,13 @@ export interface UpkeepOptions {
   readonly directories: readonly LogDirectory[]
   readonly partitions: PartitionSet
   readonly diskWatch: DiskWatch
-  /** Null: this broker is alone. */
-  readonly peers: { readonly clock: { agedMs(wallMs: number): number } } | null
+  readonly peers: Pick<Peers, 'agedMs'>
   /** Where compaction runs. Default: a thread, which sees the real disk and no other. */
   readonly compaction?: CompactionRunner
   readonly onFatal: (error: DiskError) => void
 }
 
-export interface Upkeep {
+export interface LogMaintenance {
   /** By what records age. */
   readonly retentionClock: RetentionClock
   readonly housekeeping: Housekeeping
@@ -46,7 +46,7 @@ export interface Upkeep {
   stop(): Promise<void>
 }
 
-export function openUpkeep(options: UpkeepOptions): Upkeep {
+export function createLogMaintenance(options: LogMaintenanceOptions): LogMaintenance {
   const { settings } = options
   const retentionClock = openRetentionClock(options)
   const housekeeping = openHousekeeping(options, retentionClock)
@@ -69,12 +69,12 @@ export function openUpkeep(options: UpkeepOptions): Upkeep {
   }
 }
 
-function openRetentionClock(options: UpkeepOptions): RetentionClock {
+function openRetentionClock(options: LogMaintenanceOptions): RetentionClock {
   const { clock, disk, log, metrics, settings, directories, peers } = options
   const paths = directories.map(({ path }) => path)
   return new RetentionClock({
     clock,
-    agreedMs: peers === null ? undefined : wallMs => peers.clock.agedMs(wallMs),
+    agreedMs: peers.agedMs,
     limits: () => ({
       jumpMs: settings()['log.retention.clock.jump.ms'],
       patienceMs: settings()['log.retention.clock.patience.ms']
@@ -84,7 +84,7 @@ function openRetentionClock(options: UpkeepOptions): RetentionClock {
   })
 }
 
-function openHousekeeping(options: UpkeepOptions, retentionClock: RetentionClock): Housekeeping {
+function openHousekeeping(options: LogMaintenanceOptions, retentionClock: RetentionClock): Housekeeping {
   const { log, repeated, settings, diskWatch } = options
   return new Housekeeping({
     ...options,
@@ -100,7 +100,7 @@ function openHousekeeping(options: UpkeepOptions, retentionClock: RetentionClock
   })
 }
 
-function openCleaner(options: UpkeepOptions, retentionClock: RetentionClock): LogCleaner {
+function openCleaner(options: LogMaintenanceOptions, retentionClock: RetentionClock): LogCleaner {
   const { clock, log, metrics, settings, diskWatch } = options
   return new LogCleaner({
     ...options,

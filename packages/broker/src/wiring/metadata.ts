@@ -1,11 +1,12 @@
 // Puts together what a broker has of its cluster's metadata: the log, the image that follows it, and the controller.
 import { SCHEMAS_TOPIC } from '@streambus/schema-registry/log'
 import type { LogProbe } from '@streambus/storage-log'
+import type { Peers, RoutedCommands } from '../cluster/peers.ts'
 import type { ConfigValues } from '../config/schema.ts'
 import { electionRule, type TopicSettings, topicSettings, validateTopicConfigs } from '../config/topic.ts'
 import { ClusterCommands } from '../controller/cluster-commands.ts'
 import { CommandQueue } from '../controller/command-queue.ts'
-import { type Commands, Controller, type ControllerOptions } from '../controller/controller.ts'
+import { Controller, type ControllerOptions } from '../controller/controller.ts'
 import type { ControllerProbe } from '../controller/controller-probe.ts'
 import { ElectionWatch } from '../controller/election-watch.ts'
 import { ignoresCase } from '../controller/meta-properties.ts'
@@ -13,7 +14,6 @@ import { MetadataQuorum, type MetadataQuorumOptions } from '../controller/metada
 import { MetadataStore } from '../controller/metadata-store.ts'
 import type { MetadataDecider } from '../controller/metadata-stream.ts'
 import { MinInSyncPolicy } from '../controller/min-in-sync-policy.ts'
-import { QuorumAdmin } from '../controller/quorum-admin.ts'
 import { RecentlyUnfencedBrokers } from '../controller/recently-unfenced.ts'
 import type { TopicImage } from '../metadata/image.ts'
 import { MIN_IN_SYNC } from '../metadata/min-in-sync.ts'
@@ -21,13 +21,12 @@ import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../metadata/topic-names.ts'
 import type { Log } from '../observability/log.ts'
 import type { RepeatedLines } from '../observability/repeated-lines.ts'
 import { uncleanElectionLines, violationLines } from '../observability/replication-lines.ts'
-import type { LiveCluster, RoutedCluster, RoutedQuorum } from './cluster.ts'
 
 const REPLICATION_FACTOR = 'default.replication.factor'
 
 type QuorumOptions = Omit<MetadataQuorumOptions, 'probe' | 'directoryId' | 'network' | 'isJoining' | 'lostVoters'>
 
-export interface LiveMetadataOptions
+export interface MetadataOptions
   extends Pick<ControllerOptions, 'placement' | 'roomProblem' | 'configChanges'>,
     QuorumOptions {
   /** By path. */
@@ -40,33 +39,27 @@ export interface LiveMetadataOptions
   readonly settings: () => ConfigValues
   /** What somebody has chosen at the start. */
   readonly given: Pick<ReadonlySet<string>, 'has'>
-  /** Null: this broker is alone. */
-  readonly peers: LiveCluster | null
+  readonly peers: Peers
 }
 
-export interface LiveMetadata {
+export interface MetadataParts extends RoutedCommands {
   readonly quorum: MetadataQuorum
   readonly metadata: MetadataStore
-  /** Carried out wherever the metadata are led. */
-  readonly controller: Commands
-  readonly cluster: RoutedCluster
-  readonly desk: RoutedQuorum
   /** The settings that this broker applies to a topic's partitions. */
   readonly settingsOf: (topic: TopicImage) => TopicSettings
+  /** The image is empty until this resolves. See Peers.start. */
+  readonly startMetadata: (checkCancelled: () => void) => Promise<void>
 }
 
-/** Nothing is known before `start` has resolved. It calls `goOn` while it waits for others, which may throw. */
-export function createMetadata(
-  options: LiveMetadataOptions
-): LiveMetadata & { start(goOn: () => void): Promise<void> } {
+export function createMetadata(options: MetadataOptions): MetadataParts {
   const { clock, home, logProbe: probe, settings, peers } = options
   const directoryId = options.directoryIds.get(home.logDirectory) ?? ''
   const quorum = new MetadataQuorum({
     ...options,
     probe,
     directoryId,
-    network: peers?.network ?? null,
-    isJoining: peers?.isJoining ?? false,
+    network: peers.network,
+    isJoining: peers.isJoining,
     protocolVersion: (): number => metadata.image.protocolVersion,
     lostVoters: new Set(settings()['cluster.voters.lost'])
   })
@@ -96,8 +89,8 @@ export function createMetadata(
       minInSync: minInSync.forController(topic),
       awaitedMs
     }),
-    ...(peers !== null && {
-      replicas: peers,
+    ...(peers.survey !== null && {
+      replicas: peers.survey,
       elections: new ElectionWatch({
         clock,
         image: metadata.image,
@@ -110,26 +103,26 @@ export function createMetadata(
   const decider: MetadataDecider = {
     onLeading() {
       queue.onLeading()
-      peers?.lookAfter()
+      peers.onControllerActive()
     },
     onDeposed: () => queue.onDeposed()
   }
-  const begin = (): Promise<void> => quorum.start({ follower: metadata, decider })
-  if (peers === null) {
-    const desk = new QuorumAdmin({ quorum, clock, heardMs: () => null })
-    return { quorum, metadata, controller, cluster, desk, settingsOf, start: begin }
+  const rules = { ownTopics: () => internalTopics(controller, settings()), awaitedMs }
+  return {
+    ...peers.connect({ quorum, queue, store: metadata, controller, cluster, rules }),
+    quorum,
+    metadata,
+    settingsOf,
+    startMetadata: checkCancelled => peers.start(() => quorum.start({ follower: metadata, decider }), checkCancelled)
   }
-  const care = { ownTopics: () => internalTopics(controller, settings()), awaitedMs }
-  const routed = peers.connect({ quorum, queue, store: metadata, controller, cluster, care })
-  return { quorum, metadata, settingsOf, ...routed, start: goOn => peers.start(begin, goOn) }
 }
 
 /** To be called before any dynamic setting is applied. */
 function createQueue(
-  options: LiveMetadataOptions,
+  options: MetadataOptions,
   stream: MetadataQuorum,
   store: MetadataStore
-): Pick<LiveMetadata, 'settingsOf'> & { readonly queue: CommandQueue; readonly minInSync: MinInSyncPolicy } {
+): Pick<MetadataParts, 'settingsOf'> & { readonly queue: CommandQueue; readonly minInSync: MinInSyncPolicy } {
   const { image } = store
   const minInSync = new MinInSyncPolicy({
     image,

@@ -13,7 +13,7 @@ import { readTlsFile, readTrustAnchors } from '../security/tls/material.ts'
 
 const JWKS_URL = 'sasl.oauthbearer.jwks.endpoint.url'
 
-export interface LiveOauthOptions {
+export interface OauthOptions {
   readonly disk: Disk
   readonly clock: Clock
   readonly log: Log
@@ -21,10 +21,10 @@ export interface LiveOauthOptions {
 }
 
 /** Rejects with a sentence for the operator. */
-export async function liveOauth(
+export async function createTokenVerifier(
   listener: string,
   settings: ListenerValues,
-  { disk, clock, log, repeated }: LiveOauthOptions
+  { disk, clock, log, repeated }: OauthOptions
 ): Promise<VerifyToken> {
   const issuer = settings['sasl.oauthbearer.expected.issuer']
   const audience = settings['sasl.oauthbearer.expected.audience']

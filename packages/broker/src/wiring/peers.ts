@@ -1,17 +1,20 @@
-// Opens what a broker needs as one of several, if its settings say that there may be others.
+// Creates this broker's connection to its cluster.
 import type { BufferPool, Clock, Disk, Prng } from '@streambus/base'
 import type { BrokerMetrics } from '@streambus/metrics'
 import type { Sockets } from '@streambus/raft/network'
+import type { NetworkPeers } from '../cluster/network-peers.ts'
+import { peerSockets } from '../cluster/peer-sockets.ts'
+import type { Peers } from '../cluster/peers.ts'
+import { singleBroker } from '../cluster/single-broker.ts'
 import type { Config } from '../config/load.ts'
 import type { ConfigValues } from '../config/schema.ts'
 import type { MetadataHome } from '../controller/metadata-home.ts'
+import { readInto } from '../net/adopt.ts'
 import { bindReplication } from '../observability/bind-replication.ts'
 import type { Log } from '../observability/log.ts'
 import type { RepeatedLines } from '../observability/repeated-lines.ts'
 import { peerLines, replicationLines } from '../observability/replication-lines.ts'
 import { listenText, machineAddress } from '../startup/identity.ts'
-import type { LiveCluster } from './cluster.ts'
-import { peerSockets } from './peer-sockets.ts'
 
 /** An idle follower fetches twice a second. With a shorter session timeout, the controller fences one that hangs. */
 const FOLLOWER_SILENCE_MS_MIN = 1_000
@@ -40,16 +43,17 @@ export interface PeersOptions {
   readonly sockets?: Sockets
 }
 
-/** Null: this broker stays alone, and loads nothing for others. */
-export async function openPeers(options: PeersOptions): Promise<LiveCluster | null> {
+/** Without an inter-broker listener, the network code is not loaded. */
+export async function createPeers(options: PeersOptions): Promise<Peers> {
   const { config, home, directoryIds, settings, log, metrics, repeated } = options
   const { listener, advertised, seeds, isJoining } = config.cluster
-  if (listener === null) return null
+  if (listener === null) return singleBroker(options.clock)
   const listen = listenText(listener)
-  const { LiveCluster } = await import('./cluster.ts')
-  const live: LiveCluster = new LiveCluster({
+  const { NetworkPeers } = await import('../cluster/network-peers.ts')
+  const peers: NetworkPeers = new NetworkPeers({
     ...options,
     sockets: options.sockets ?? (await peerSockets(config, { ...options, onRefused: peerLines(log, repeated) })),
+    readInto,
     listen,
     isPreset: listener.isPreset,
     // Port 0: the one that it has opened.
@@ -98,8 +102,8 @@ export async function openPeers(options: PeersOptions): Promise<LiveCluster | nu
       isBalanced: () => settings()['auto.leader.rebalance.enable'],
       balanceMs: () => settings()['leader.imbalance.check.interval.seconds'] * 1_000
     },
-    probe: bindReplication(metrics, () => live.replicationState()),
+    probe: bindReplication(metrics, () => peers.replicationState()),
     events: replicationLines(log.named('replication'), repeated)
   })
-  return live
+  return peers
 }

@@ -1,25 +1,25 @@
-// What a broker consists of while it runs.
+// The subsystems that exist while the broker has its log directories open.
 import type { LogDirectory } from '@streambus/storage-log'
+import type { Peers } from '../cluster/peers.ts'
 import type { Coordinators } from '../coordinator/coordinators.ts'
 import type { GroupTimelines } from '../coordinator/group/timeline.ts'
 import type { ConfigCatalogue } from '../handlers/config-catalogue.ts'
 import type { DiskWatch } from '../log-dirs/disk-watch.ts'
+import type { LogChecks } from '../log-dirs/recovery/log-checks.ts'
 import type { ParkedFetches } from '../partition/parked-fetches.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
-import type { LiveCluster } from './cluster.ts'
-import type { Upkeep } from './log-maintenance.ts'
-import type { LiveMetadata } from './metadata.ts'
+import type { LogMaintenance } from './log-maintenance.ts'
+import type { MetadataParts } from './metadata.ts'
 
-/** Everything that the start made and the stop has to take down, in this order. */
-export interface Running extends LiveMetadata {
+export interface Running extends MetadataParts {
   readonly directories: readonly LogDirectory[]
   readonly configs: ConfigCatalogue
+  readonly logChecks: LogChecks
   readonly partitions: PartitionSet
   readonly diskWatch: DiskWatch
-  readonly upkeep: Upkeep
+  readonly maintenance: LogMaintenance
   readonly parked: ParkedFetches
   readonly coordinators: Coordinators
   readonly timelines: GroupTimelines
-  /** Null: this broker is alone. */
-  readonly peers: LiveCluster | null
+  readonly peers: Peers
 }

@@ -1,6 +1,7 @@
 // Creates the SASL authentication of a listener from its settings, the users and the identity provider.
 import type { Clock, Disk } from '@streambus/base'
 import type { BrokerMetrics } from '@streambus/metrics'
+import { dynamicLayers } from '../config/dynamic.ts'
 import { resolveListener } from '../config/listener-settings.ts'
 import type { Config } from '../config/load.ts'
 import type { MetadataImage } from '../metadata/image.ts'
@@ -13,9 +14,8 @@ import { oauthBearer, type VerifyToken } from '../security/sasl/oauth-bearer.ts'
 import { plain } from '../security/sasl/plain.ts'
 import { scram } from '../security/sasl/scram.ts'
 import type { Session } from '../security/session.ts'
-import { dynamicLayers } from './certificate.ts'
 
-export interface LiveSaslOptions extends AuthenticationReports {
+export interface SaslOptions extends AuthenticationReports {
   readonly config: Config
   readonly disk: Disk
   readonly clock: Clock
@@ -27,7 +27,7 @@ export interface LiveSaslOptions extends AuthenticationReports {
 export type Authenticate = (session: Session) => Authentication
 
 /** Rejects with a sentence for the operator. */
-export async function liveSasl(listener: string, options: LiveSaslOptions): Promise<Authenticate> {
+export async function createSasl(listener: string, options: SaslOptions): Promise<Authenticate> {
   const { config, clock, metrics, image } = options
   const layers = dynamicLayers(config, image)
   const common = resolveListener(config, layers, listener)
@@ -36,7 +36,7 @@ export async function liveSasl(listener: string, options: LiveSaslOptions): Prom
   if (mechanisms.length === 0) throw new Error(`listener ${listener}: sasl.enabled.mechanisms is empty`)
   const listed = listedUsers(listener, mechanisms.includes('PLAIN') ? settingsOf('PLAIN')['sasl.jaas.config'] : '')
   const verify = mechanisms.includes('OAUTHBEARER')
-    ? await (await import('./oauth.ts')).liveOauth(listener, settingsOf('OAUTHBEARER'), options)
+    ? await (await import('./oauth.ts')).createTokenVerifier(listener, settingsOf('OAUTHBEARER'), options)
     : null
   const conversations: Readonly<Record<MechanismName, () => Conversation>> = {
     PLAIN: () => plain((user, password) => checkPassword(user, password, { listed, scram: image.scramUsers })),

@@ -3,14 +3,16 @@ import type { Clock, Disk, Prng } from '@streambus/base'
 import type { BrokerMetrics } from '@streambus/metrics'
 import { errorByCode } from '@streambus/protocol'
 import { SCHEMAS_TOPIC } from '@streambus/schema-registry/log'
+import { httpsOf } from '../admin/https.ts'
 import type { MountedApi } from '../admin/mounted.ts'
 import { AdminServer, type BoundHttp } from '../admin/server.ts'
+import type { Peers } from '../cluster/peers.ts'
 import { isLoopback } from '../config/listeners.ts'
 import type { Config } from '../config/load.ts'
 import type { ConfigValues } from '../config/schema.ts'
 import type { Commands } from '../controller/controller.ts'
 import { CoordinatorError } from '../coordinator/runtime/coordinator-error.ts'
-import type { OtherBrokers, Services } from '../coordinator/runtime/other-brokers.ts'
+import type { Services } from '../inter-broker/other-brokers.ts'
 import type { RpcName } from '../inter-broker/table.ts'
 import type { AuditEvents } from '../observability/audit-events.ts'
 import { bindSchemas, observeSchemas } from '../observability/bind-schemas.ts'
@@ -25,18 +27,13 @@ import { SchemaRoute } from '../schemas/schema-route.ts'
 import { SchemaTopic } from '../schemas/topic-log.ts'
 import { RegistryWorker } from '../schemas/worker-host.ts'
 import { httpSecurity } from './http-access.ts'
-import { httpsOf } from './https.ts'
 
 const BODY_BYTES_MAX = 2 * 1024 * 1024
 /** A POST there finds the id of a schema, or tests its compatibility. */
 const LOOKUP_PATH = /^(\/contexts\/[^/]+)?\/(subjects\/[^/]+\/?|compatibility\/.+)$/
 
-export interface SchemaThreadOption {
-  /** Whether the schema registry parses and compares schemas in a thread. Default: on the event loop. */
+export interface SchemaServiceOptions {
   readonly hasSchemaThread?: boolean
-}
-
-export interface LiveSchemasOptions extends SchemaThreadOption {
   readonly config: Config
   /** In force now. */
   readonly settings: () => ConfigValues
@@ -54,12 +51,11 @@ export interface LiveSchemasOptions extends SchemaThreadOption {
   readonly running: () => {
     readonly controller: Commands
     readonly partitions: PartitionSet
-    /** Null: this broker is alone. */
-    readonly peers: (OtherBrokers & { readonly dependencies: { isUpToDate(): Promise<boolean> } }) | null
+    readonly peers: Peers
   } | null
 }
 
-export class LiveSchemas {
+export class SchemaService {
   /** For the admin port, beside its own routes. */
   readonly mounted: MountedApi
   /** Answers requests without HTTP. */
@@ -69,7 +65,7 @@ export class LiveSchemas {
   /** For people who look at records. */
   readonly recordReader: SchemaApi['recordReader']
   readonly catalogue: SchemaApi['catalogue']
-  readonly #options: LiveSchemasOptions
+  readonly #options: SchemaServiceOptions
   readonly #log: Log
   readonly #own: SchemaTopic
   readonly #worker: RegistryWorker | null
@@ -77,7 +73,7 @@ export class LiveSchemas {
   readonly #validator: RegistryWorker | null
   #server: AdminServer | null = null
 
-  constructor(options: LiveSchemasOptions) {
+  constructor(options: SchemaServiceOptions) {
     this.#options = options
     this.#log = options.log.named('schemas')
     const { clock, metrics, version, running, repeated } = options
@@ -184,13 +180,14 @@ export class LiveSchemas {
   #place(): SchemaPlace {
     const { controller, partitions, peers } = this.#options.running() ?? {}
     const partition = controller?.image.topicByName(SCHEMAS_TOPIC)?.partitions[0]
-    if (!peers || partition === undefined || typeof partitions?.leader(SCHEMAS_TOPIC, 0) !== 'string') return 'here'
+    if (!peers?.replication || partition === undefined || typeof partitions?.leader(SCHEMAS_TOPIC, 0) !== 'string')
+      return 'here'
     return peers.leaderOf(SCHEMAS_TOPIC, 0) ?? 'nobody'
   }
 
   async #ask(...question: Parameters<AskSchemas>): Promise<unknown> {
     try {
-      return await this.#options.running()?.peers?.ask(...question)
+      return await this.#options.running()?.peers.ask(...question)
     } catch (error) {
       if (!(error instanceof CoordinatorError)) throw error
       return null
@@ -203,7 +200,7 @@ export class LiveSchemas {
       clock,
       leader: () => running()?.partitions.leader(SCHEMAS_TOPIC, 0) ?? 'NOT_LEADER_OR_FOLLOWER',
       partitionCount: () => running()?.controller.image.topicByName(SCHEMAS_TOPIC)?.partitions.length ?? 0,
-      catchUp: async () => (await running()?.peers?.dependencies.isUpToDate()) ?? true,
+      catchUp: async () => (await running()?.peers.isUpToDate()) ?? true,
       ensure: () => this.#ensureTopic(),
       commitTimeoutMs: () => settings()['offsets.commit.timeout.ms']
     })

@@ -11,7 +11,7 @@ import { ADMIN_TOKEN } from '../../src/config/settings/admin.ts'
 import { bindState } from '../../src/observability/bind-state.ts'
 import { createPinoLog } from '../../src/observability/pino-log.ts'
 import { RepeatedLines } from '../../src/observability/repeated-lines.ts'
-import { liveHealth } from '../../src/wiring/health.ts'
+import { createHealth } from '../../src/wiring/health.ts'
 import { capturedLog, type Line } from '../observability/captured-log.ts'
 import { FakeBrokerView } from '../observability/fake-broker-view.ts'
 import { ManualClock } from '../observability/manual-clock.ts'
@@ -47,7 +47,7 @@ export async function startServer(
   bindState(metrics, view, clock)
   const disk = new MemoryDisk()
   disk.makeDirectory('/data')
-  const health = liveHealth({
+  const health = createHealth({
     view,
     metrics,
     clock,

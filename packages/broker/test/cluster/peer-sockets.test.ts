@@ -3,7 +3,7 @@ import { type KeyAndCertificate, makeCertificate } from '@streambus/base/certifi
 import { plainSockets, type Sockets, tlsSockets } from '@streambus/raft/network'
 import { ManualClock, MemoryDisk } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { peerSockets } from '../../src/wiring/peer-sockets.ts'
+import { peerSockets } from '../../src/cluster/peer-sockets.ts'
 
 const clock = new ManualClock(Date.now())
 const wish = { fromMs: clock.wallMs(), days: 3_650 }

@@ -2,7 +2,8 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { elect } from '../../src/controller/election.ts'
 import { alterInSync } from '../../src/controller/in-sync.ts'
-import { electByLogs, type LogCondition, type LogElection, type LogReport } from '../../src/controller/log-election.ts'
+import { electByLogs, type LogElection } from '../../src/controller/log-election.ts'
+import type { LogCondition, LogReport } from '../../src/inter-broker/log-report.ts'
 import type { PartitionImage } from '../../src/metadata/image.ts'
 
 /** A log is the leader epoch of each record. Two records are the same if offset and epoch are. */

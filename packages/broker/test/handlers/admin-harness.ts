@@ -5,9 +5,9 @@ import { ownSettingsProblem } from '../../src/config/describe.ts'
 import { type Config, loadConfig } from '../../src/config/load.ts'
 import type { ConfigCatalogue } from '../../src/handlers/config-catalogue.ts'
 import { configChanges } from '../../src/handlers/config-changes.ts'
+import { currentConfigs } from '../../src/handlers/current-configs.ts'
 import { Encoded, type Handler, type RequestContext } from '../../src/handlers/handler.ts'
 import { type Access, OPEN_ACCESS } from '../../src/security/access.ts'
-import { liveConfigs } from '../../src/wiring/configs.ts'
 import { openController, wish } from '../controller/harness.ts'
 
 /** A controller with real settings and the topic `t` of two partitions, for handlers that need no data. */
@@ -17,7 +17,7 @@ export async function openAdmin(flags: Record<string, string> = {}) {
     configProblem: own => ownSettingsProblem('topic', own),
     configChanges: (alteration, current) => configChanges(configs, alteration, current)
   })
-  const configs: ConfigCatalogue = liveConfigs({ config, image: controller.image })
+  const configs: ConfigCatalogue = currentConfigs({ config, image: controller.image })
   await controller.createTopics([wish('t', { configs: new Map([['retention.ms', '5']]) })], { validateOnly: false })
   return {
     controller,

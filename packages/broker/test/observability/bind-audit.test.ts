@@ -2,9 +2,9 @@ import { DiskError, readWhole } from '@streambus/base'
 import { createBrokerMetrics } from '@streambus/metrics'
 import { MemoryDisk } from '@streambus/testkit'
 import { expect, test } from 'vitest'
+import { AuditTrail } from '../../src/observability/audit-trail.ts'
 import { bindAudit } from '../../src/observability/bind-audit.ts'
 import { RepeatedLines } from '../../src/observability/repeated-lines.ts'
-import { LiveAudit } from '../../src/wiring/audit.ts'
 import { BROKER_DEFAULTS } from '../bare-broker.ts'
 import { capturedLog } from './captured-log.ts'
 import { ManualClock } from './manual-clock.ts'
@@ -35,7 +35,7 @@ test('events are in the file and in the metrics, and what was held back until th
   const { log, ...options } = setup()
   const disk = new MemoryDisk()
   const values = { ...BROKER_DEFAULTS, 'audit.log.path': '/audit.log' }
-  const audit = new LiveAudit({ ...options, log, disk, values })
+  const audit = new AuditTrail({ ...options, log, disk, values })
   audit.start()
   const failure = {
     listener: 'L',

@@ -1,13 +1,2 @@
-// The error that a coordinator throws when it refuses a request, with Kafka's error code.
-import type { ErrorName } from '@streambus/protocol'
-
-/** A request that a coordinator does not carry out: nothing has changed. */
-export class CoordinatorError extends Error {
-  readonly errorName: ErrorName
-
-  constructor(errorName: ErrorName, message: string) {
-    super(message)
-    this.name = 'CoordinatorError'
-    this.errorName = errorName
-  }
-}
+// The error that a coordinator throws when it rejects a request. Nothing has changed in that case.
+export { CoordinatorError } from '../../inter-broker/coordinator-error.ts'

@@ -3,11 +3,11 @@ import type { Clock, Timer } from '@streambus/base'
 import { DiskError } from '@streambus/base'
 import type { EndMarker } from '@streambus/protocol/records'
 import { AppendRefused } from '@streambus/storage-log'
+import { NO_OTHER_BROKERS, type OtherBrokers } from '../../inter-broker/other-brokers.ts'
 import { OFFSETS_TOPIC } from '../../metadata/topic-names.ts'
 import type { WaitFailure } from '../../partition/commit-queue.ts'
 import type { PartitionSet } from '../../partition/partition-set.ts'
 import { CoordinatorError } from '../runtime/coordinator-error.ts'
-import type { OtherBrokers } from '../runtime/other-brokers.ts'
 import type { Transaction } from './transaction.ts'
 import type { TransactionProbe } from './transaction-probe.ts'
 
@@ -23,7 +23,7 @@ export interface MarkerWriterOptions {
   /** Whether the epoch is still that of the id's coordinator. */
   readonly isCurrent: (transactionalId: string, coordinatorEpoch: number) => boolean
   /** Null: this broker is alone. */
-  readonly others?: OtherBrokers | null
+  readonly others?: OtherBrokers
 }
 
 /** `failed` may go better the next time. A number: the partition knows a newer coordinator, of this epoch. */
@@ -88,9 +88,9 @@ export class MarkerWriter {
   }
 
   async #attemptWhereItIsLed(place: Place, marker: EndMarker): Promise<MarkerResult> {
-    const { others = null } = this.#options
-    const leader = others?.leaderOf(place.topic, place.index) ?? null
-    if (others === null || leader === null) return this.attempt(place, marker)
+    const { others = NO_OTHER_BROKERS } = this.#options
+    const leader = others.leaderOf(place.topic, place.index)
+    if (leader === null) return this.attempt(place, marker)
     try {
       return (await others.ask(leader, 'writeMarker', [place, marker])) as MarkerResult
     } catch (error) {

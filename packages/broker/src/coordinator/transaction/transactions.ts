@@ -4,6 +4,7 @@ import type { ErrorName } from '@streambus/protocol'
 import { decodeTransactionRecord, encodeTransactionRecord } from '@streambus/protocol/transaction-records'
 import type { ConfigValues } from '../../config/schema.ts'
 import type { Commands } from '../../controller/controller.ts'
+import { NO_OTHER_BROKERS, type OtherBrokers, type Services } from '../../inter-broker/other-brokers.ts'
 import type { RpcName } from '../../inter-broker/table.ts'
 import { TRANSACTIONS_TOPIC } from '../../metadata/topic-names.ts'
 import type { PartitionSet } from '../../partition/partition-set.ts'
@@ -11,7 +12,6 @@ import type { Groups } from '../group/groups.ts'
 import { CoordinatorError } from '../runtime/coordinator-error.ts'
 import { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
 import { InternalTopic } from '../runtime/internal-topic.ts'
-import type { OtherBrokers, Services } from '../runtime/other-brokers.ts'
 import type { HostProbe } from '../runtime/shard-host.ts'
 import { CommitHold } from './commit-hold.ts'
 import { type HangingTransaction, hangingIn } from './hanging.ts'
@@ -33,8 +33,7 @@ export interface TransactionsOptions {
   readonly settings: () => ConfigValues
   readonly probe: TransactionProbe
   readonly hostProbe: HostProbe
-  /** Null: this broker is alone. */
-  readonly others?: OtherBrokers | null
+  readonly others?: OtherBrokers
 }
 
 /** The transaction coordinator of this broker over the partitions that it leads. */
@@ -49,11 +48,10 @@ export class Transactions {
   readonly hold: CommitHold
   readonly #clock: Clock
   readonly #partitions: PartitionSet
-  /** Null: this broker is alone. */
-  readonly #search: HangingSearch | null
+  readonly #search: HangingSearch
 
   constructor(options: TransactionsOptions) {
-    const { controller, partitions, groups, clock, settings, probe, hostProbe, others = null } = options
+    const { controller, partitions, groups, clock, settings, probe, hostProbe, others = NO_OTHER_BROKERS } = options
     this.#clock = clock
     this.#partitions = partitions
     this.hold = new CommitHold(clock)
@@ -100,11 +98,10 @@ export class Transactions {
       probe,
       groups
     })
-    this.#search = others === null ? null : this.#searchWith(others, hostProbe.bug)
-    this.starts =
-      others === null
-        ? this.coordinator
-        : startsAnywhere(this.coordinator, others, id => others.leaderOf(this.topic.name, this.runtime.partitionOf(id)))
+    this.#search = this.#searchWith(others, hostProbe.bug)
+    this.starts = startsAnywhere(this.coordinator, others, id =>
+      others.leaderOf(this.topic.name, this.runtime.partitionOf(id))
+    )
   }
 
   #searchWith(others: OtherBrokers, bug: (error: unknown) => void): HangingSearch {
@@ -171,7 +168,7 @@ export class Transactions {
   hanging(): readonly HangingTransaction[] {
     const { shards, loading, failed } = this.runtime.counts()
     if (loading > 0 || failed > 0) return []
-    return shards < this.topic.partitionCount ? (this.#search?.find() ?? []) : this.#unknownHere()
+    return shards < this.topic.partitionCount ? this.#search.find() : this.#unknownHere()
   }
 
   #unknownHere(): readonly HangingTransaction[] {

@@ -6,11 +6,10 @@ import {
   type CompactionRound,
   isShortage,
   isUnreadable,
+  type Log,
   type LogDirectory
 } from '@streambus/storage-log'
-import type { PartitionSet } from '../../partition/partition-set.ts'
-import type { Replica } from '../../partition/replica.ts'
-import type { CleanerProbe } from './cleaner-probe.ts'
+import type { CleanedPartition, CleanerProbe } from './cleaner-probe.ts'
 import type { CompactionRunner } from './runner.ts'
 
 /** What a record needs at least, its share of a batch header left out: bounds the keys that a section can hold. */
@@ -28,10 +27,22 @@ export interface CleanerSettings {
   readonly bytesPerSecond: number
 }
 
+/** What the cleaner needs of a Replica, where the members are documented. */
+export interface CleanableReplica extends CleanedPartition {
+  readonly log: Log
+  readonly settings: { readonly isCompacted: boolean }
+  readonly isGone: boolean
+  readonly highWatermark: number
+  readonly lastStableOffset: number
+  readonly truncationCount: number
+  readonly purgeLimit: number
+  admitPurge(purgedOffset: CleanedGroup['purgedOffset']): boolean
+}
+
 export interface LogCleanerOptions {
   readonly clock: Clock
   readonly prng: Prng
-  readonly partitions: PartitionSet
+  readonly partitions: { in(directory: LogDirectory): Iterable<CleanableReplica> }
   readonly directories: readonly LogDirectory[]
   /** Swapping in would wait for the disk on the event loop. */
   readonly isStalled: (directory: LogDirectory) => boolean
@@ -46,7 +57,7 @@ export interface LogCleanerOptions {
 }
 
 interface Candidate {
-  readonly partition: Replica
+  readonly partition: CleanableReplica
   readonly home: LogDirectory
   readonly round: CompactionRound
 }
@@ -58,9 +69,9 @@ interface Candidate {
 export class LogCleaner {
   readonly #options: LogCleanerOptions
   /** Not tried again: what stopped them would stop them again. */
-  readonly #uncleanable = new Set<Replica>()
+  readonly #uncleanable = new Set<CleanableReplica>()
   /** Their last round could not advance, because a marker that it needs is not durable yet. Skipped until a backoff. */
-  readonly #blocked = new Set<Replica>()
+  readonly #blocked = new Set<CleanableReplica>()
   #timer: Timer | null = null
   #running: Promise<void> | null = null
   #isStopped = false
@@ -127,7 +138,7 @@ export class LogCleaner {
   }
 
   /** Null when there is nothing to do. */
-  #roundOf(partition: Replica, home: LogDirectory): CompactionRound | null {
+  #roundOf(partition: CleanableReplica, home: LogDirectory): CompactionRound | null {
     const { log } = partition
     if (!partition.settings.isCompacted || log.isFailed || this.#uncleanable.has(partition)) return null
     const checkpointed = home.firstDirtyOffsetOf(partition.topic, partition.index)
@@ -199,7 +210,7 @@ export class LogCleaner {
   }
 
   /** What a round writes is new files: no room for them costs the round. A disk that fails to sync ends the process. */
-  #failed(partition: Replica, error: Error): void {
+  #failed(partition: CleanableReplica, error: Error): void {
     if (partition.isGone || this.#isStopped) return
     if (!(error instanceof DiskError)) this.#giveUp(partition, error)
     else if (error.operation === 'read' || error.code === 'ENOENT') this.#giveUp(partition, error)
@@ -207,7 +218,7 @@ export class LogCleaner {
     else this.#options.onFatal(error)
   }
 
-  #giveUp(partition: Replica, error: Error): void {
+  #giveUp(partition: CleanableReplica, error: Error): void {
     this.#uncleanable.add(partition)
     this.#options.probe.failed(partition, error, true)
     this.#options.probe.uncleanable(this.#uncleanable.size)

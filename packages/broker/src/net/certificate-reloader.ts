@@ -1,36 +1,33 @@
 // Keeps the TLS configuration of one port current: applies changed files and settings while the broker runs.
 import type { Clock, Disk, Timer } from '@streambus/base'
-import type { BrokerMetrics } from '@streambus/metrics'
-import type { DynamicLayers } from '../config/dynamic.ts'
+import { type DynamicLayers, dynamicLayers } from '../config/dynamic.ts'
 import { type ListenerValues, protocolOf, resolveListener } from '../config/listener-settings.ts'
 import type { Config } from '../config/load.ts'
 import type { MetadataImage } from '../metadata/image.ts'
-import type { TlsAcceptor } from '../net/tls-acceptor.ts'
-import { bindTls, type TlsProbe } from '../observability/bind-tls.ts'
-import type { Log } from '../observability/log.ts'
 import { TlsProblem } from '../security/tls/material.ts'
 import type { ListenerTls, TlsState } from './listener-tls.ts'
+import type { TlsAcceptor } from './tls-acceptor.ts'
+import type { TlsProbe } from './tls-probe.ts'
 
 /** How often the files are read again. */
-const REREAD_MS = 10_000
+const RELOAD_INTERVAL_MS = 10_000
 const TLS_SETTING = /(^|\.)ssl\./
 /** The settings of the broker's own key. The others decide who gets access. */
 const KEYSTORE_SETTING = /(^|\.)ssl\.(keystore|key)\./
 
-export interface LiveCertificateOptions {
+export interface CertificateReloaderOptions {
   readonly config: Config
   /** Null while the broker starts. */
   readonly image: () => MetadataImage | null
-  readonly metrics: BrokerMetrics
   readonly disk: Disk
   readonly clock: Clock
-  readonly log: Log
+  readonly probe: TlsProbe
 }
 
-export class LiveCertificate {
+export class CertificateReloader {
   readonly door: TlsAcceptor
   readonly #listener: string
-  readonly #options: LiveCertificateOptions
+  readonly #options: CertificateReloaderOptions
   readonly #tls: ListenerTls
   readonly #probe: TlsProbe
   #state: TlsState
@@ -40,21 +37,21 @@ export class LiveCertificate {
   #hasSeenMetadata = false
   #isProvisional: boolean
 
-  private constructor(listener: string, options: LiveCertificateOptions, tls: ListenerTls) {
+  private constructor(listener: string, options: CertificateReloaderOptions, tls: ListenerTls) {
     this.#listener = listener
     this.#options = options
     this.#tls = tls
-    this.#probe = bindTls(options.metrics, listener)
+    this.#probe = options.probe
     this.#state = this.#initialState()
     this.#isProvisional = options.image() === null
     this.door = tls.createDoor(this.#state, this.#probe)
     this.#probe.certificates(this.#state.expiries)
-    this.#plan()
+    this.#scheduleReload()
   }
 
   /** Rejects with a sentence for the operator. */
-  static async open(listener: string, options: LiveCertificateOptions): Promise<LiveCertificate> {
-    return new LiveCertificate(listener, options, await listenerTls(listener, options))
+  static async open(listener: string, options: CertificateReloaderOptions): Promise<CertificateReloader> {
+    return new CertificateReloader(listener, options, await listenerTls(listener, options))
   }
 
   /** The port opened before the metadata was loaded, and has not applied any dynamic settings yet. */
@@ -63,8 +60,8 @@ export class LiveCertificate {
   }
 
   /** Applies what has changed in files and settings. An unusable change leaves the listener as it is. */
-  reread(): void {
-    const { config, image, log } = this.#options
+  reload(): void {
+    const { config, image } = this.#options
     // The HTTP ports outlive the metadata: they keep their dynamic settings while the broker stops.
     if (image() === null && this.#hasSeenMetadata) return
     this.#hasSeenMetadata ||= image() !== null
@@ -79,8 +76,7 @@ export class LiveCertificate {
       this.#state = state
       this.#problem = null
       this.#probe.certificates(state.expiries)
-      this.#probe.reloaded('success')
-      log.named('net').info('new certificates are in use', { event: 'tls_reloaded', listener: this.#listener })
+      this.#probe.reloaded()
     } catch (error) {
       this.#report(error)
     }
@@ -119,15 +115,13 @@ export class LiveCertificate {
     if (!(error instanceof TlsProblem)) throw error
     if (error.message === this.#problem) return
     this.#problem = error.message
-    this.#probe.reloaded('failure')
-    const fields = { event: 'tls_reload_failed', listener: this.#listener, reason: error.message }
-    this.#options.log.named('net').error('new certificates cannot be used: clients get the ones from before', fields)
+    this.#probe.reloadFailed(error.message)
   }
 
-  #plan(): void {
-    this.#timer = this.#options.clock.after(REREAD_MS, () => {
-      this.reread()
-      this.#plan()
+  #scheduleReload(): void {
+    this.#timer = this.#options.clock.after(RELOAD_INTERVAL_MS, () => {
+      this.reload()
+      this.#scheduleReload()
     })
   }
 }
@@ -135,7 +129,7 @@ export class LiveCertificate {
 /** Loads the TLS code, which other brokers do not need. */
 export async function listenerTls(
   listener: string,
-  { config, disk, clock }: Pick<LiveCertificateOptions, 'config' | 'disk' | 'clock'>
+  { config, disk, clock }: Pick<CertificateReloaderOptions, 'config' | 'disk' | 'clock'>
 ): Promise<ListenerTls> {
   const { ListenerTls: Tls } = await import('./listener-tls.ts')
   return new Tls(listener, { disk, clock }, !hasLogin(config, listener))
@@ -147,11 +141,6 @@ function hasLogin(config: Config, listener: string): boolean {
   if (protocol !== null) return protocol !== 'SSL'
   const { values } = config
   return listener === 'ADMIN' ? values['admin.users'].length > 0 : values['schema.registry.login.required']
-}
-
-export function dynamicLayers({ values }: Config, image: MetadataImage | null): DynamicLayers {
-  const of = (name: string): ReadonlyMap<string, string> => image?.configsOf('broker', name) ?? new Map()
-  return { broker: of(String(values['node.id'])), clusterDefault: of('') }
 }
 
 export function hasTlsSettings({ broker, clusterDefault }: DynamicLayers): boolean {

@@ -7,20 +7,17 @@ import {
   describeTopicDefaults,
   ownSettingsProblem
 } from '../config/describe.ts'
-import { ConfigSource, type DynamicLayers, effectiveValues } from '../config/dynamic.ts'
+import { ConfigSource, type DynamicLayers, dynamicLayers, effectiveValues } from '../config/dynamic.ts'
 import { groupConfigsProblem } from '../config/group.ts'
 import type { Config } from '../config/load.ts'
-import type { ConfigCatalogue } from '../handlers/config-catalogue.ts'
 import type { MetadataImage, TopicImage } from '../metadata/image.ts'
 import { defaultMinInSync, MIN_IN_SYNC, minInSyncOfTopic, replicationFactorOf } from '../metadata/min-in-sync.ts'
+import type { ConfigCatalogue } from './config-catalogue.ts'
 
 /** Settings as the admin requests show and judge them: those of the start under those that the image has now. */
-export function liveConfigs(options: { readonly config: Config; readonly image: MetadataImage }): ConfigCatalogue {
+export function currentConfigs(options: { readonly config: Config; readonly image: MetadataImage }): ConfigCatalogue {
   const { config, image } = options
-  const layers = (): DynamicLayers => ({
-    broker: image.configsOf('broker', String(config.values['node.id'])),
-    clusterDefault: image.configsOf('broker', '')
-  })
+  const layers = (): DynamicLayers => dynamicLayers(config, image)
   let described = layers()
   let defaults = describeTopicDefaults(config, described)
   // A change of dynamic settings replaces the maps of the image; until then all topics share one description.

@@ -1,17 +1,24 @@
-// Opens the door of a port that speaks HTTP through TLS.
-import type { AdminTls } from '../admin/server.ts'
-import type { Commands } from '../controller/controller.ts'
-import type { MetadataImage } from '../metadata/image.ts'
-import { dynamicLayers, hasTlsSettings, LiveCertificate, type LiveCertificateOptions } from './certificate.ts'
+// Terminates TLS on the admin port and the schema registry's port.
 
-export interface HttpsOptions extends Omit<LiveCertificateOptions, 'image'>, Pick<AdminTls, 'isOpen'> {
-  readonly running: () => { readonly controller: Commands } | null
+import type { BrokerMetrics } from '@streambus/metrics'
+import { dynamicLayers } from '../config/dynamic.ts'
+import type { MetadataImage } from '../metadata/image.ts'
+import { CertificateReloader, type CertificateReloaderOptions, hasTlsSettings } from '../net/certificate-reloader.ts'
+import { bindTls } from '../observability/bind-tls.ts'
+import type { Log } from '../observability/log.ts'
+import type { AdminTls } from './server.ts'
+
+export interface HttpsOptions extends Omit<CertificateReloaderOptions, 'image' | 'probe'>, Pick<AdminTls, 'isOpen'> {
+  readonly metrics: BrokerMetrics
+  readonly log: Log
+  readonly running: () => { readonly controller: { readonly image: MetadataImage } } | null
 }
 
 /** `listener`: for settings and metrics. */
 export async function httpsOf(listener: string, options: HttpsOptions): Promise<AdminTls> {
   const image = (): MetadataImage | null => options.running()?.controller.image ?? null
-  const certificate = await LiveCertificate.open(listener, { ...options, image })
+  const probe = bindTls(options.metrics, options.log.named('net'), listener)
+  const certificate = await CertificateReloader.open(listener, { ...options, image, probe })
   let applied: string | null = null
   let isOverridden = false
   /** Whether dynamic settings override the static ones. The last result holds while the broker stops. */
@@ -24,7 +31,7 @@ export async function httpsOf(listener: string, options: HttpsOptions): Promise<
   const openStream: AdminTls['door']['openStream'] = (accepted, visitor) => {
     const layers = Object.values(dynamicLayers(options.config, image()))
     const current = image() === null ? null : JSON.stringify(layers.map(layer => [...layer]))
-    if (current !== applied) certificate.reread()
+    if (current !== applied) certificate.reload()
     applied = current
     if (hasDynamicTls() && certificate.isProvisional) {
       visitor.refused('the dynamic TLS settings are unusable, and the static ones could admit other clients')

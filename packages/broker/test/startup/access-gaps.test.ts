@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { loadConfig } from '../../src/config/load.ts'
 import { RuleSet } from '../../src/security/acl/rule-set.ts'
 import { ScramTable } from '../../src/security/sasl/scram-table.ts'
-import { accessGaps } from '../../src/wiring/access-gaps.ts'
+import { accessGaps } from '../../src/startup/access-gaps.ts'
 
 const acls = new RuleSet()
 const scramUsers = new ScramTable()

@@ -3,15 +3,15 @@ import type { Clock, Disk } from '@streambus/base'
 import type { BrokerMetrics } from '@streambus/metrics'
 import { isShownSetting } from '../config/describe.ts'
 import type { ConfigValues } from '../config/schema.ts'
-import { AuditEvents } from '../observability/audit-events.ts'
-import { bindAudit } from '../observability/bind-audit.ts'
-import type { Log } from '../observability/log.ts'
-import { bothProbes } from '../observability/notable-requests.ts'
-import type { RepeatedLines } from '../observability/repeated-lines.ts'
 import type { RequestProbe } from '../pipeline/request-probe.ts'
 import { AuditLog } from '../security/audit/audit-log.ts'
+import { AuditEvents } from './audit-events.ts'
+import { bindAudit } from './bind-audit.ts'
+import type { Log } from './log.ts'
+import { bothProbes } from './notable-requests.ts'
+import type { RepeatedLines } from './repeated-lines.ts'
 
-export interface LiveAuditOptions {
+export interface AuditTrailOptions {
   readonly values: ConfigValues
   readonly disk: Disk
   readonly clock: Clock
@@ -21,12 +21,12 @@ export interface LiveAuditOptions {
 }
 
 /** Exists before its file is open: whoever reports to it is made before the broker starts. */
-export class LiveAudit {
+export class AuditTrail {
   readonly events: AuditEvents | null
-  readonly #options: LiveAuditOptions
+  readonly #options: AuditTrailOptions
   #file: AuditLog | null = null
 
-  constructor(options: LiveAuditOptions) {
+  constructor(options: AuditTrailOptions) {
     this.#options = options
     const { values, clock, metrics } = options
     const withAllowed = values['audit.log.allowed']

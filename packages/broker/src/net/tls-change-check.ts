@@ -1,5 +1,6 @@
 // Tries a dynamic change of TLS settings before it is committed, on the broker that has the files.
 import type { Clock, Disk } from '@streambus/base'
+import { dynamicLayers } from '../config/dynamic.ts'
 import { resolveListener, tlsListenersOf } from '../config/listener-settings.ts'
 import type { Config } from '../config/load.ts'
 import type { ConfigAlteration } from '../controller/controller.ts'
@@ -7,7 +8,7 @@ import type { ConfigCatalogue } from '../handlers/config-catalogue.ts'
 import { configChanges } from '../handlers/config-changes.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { TlsProblem } from '../security/tls/material.ts'
-import { dynamicLayers, listenerTls } from './certificate.ts'
+import { listenerTls } from './certificate-reloader.ts'
 
 export interface TlsChangeOptions {
   readonly config: Config

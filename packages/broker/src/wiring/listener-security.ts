@@ -1,27 +1,31 @@
-// Opens the doors of listeners with TLS or SASL.
-import type { Disk } from '@streambus/base'
+// Creates the TLS acceptors and SASL authenticators of the Kafka listeners.
+import type { BrokerMetrics } from '@streambus/metrics'
+import { dynamicLayers } from '../config/dynamic.ts'
 import type { ListenerAddress, Protocol } from '../config/listeners.ts'
 import { clientAuthWarnings } from '../config/security-notes.ts'
 import type { Commands } from '../controller/controller.ts'
+import { CertificateReloader, type CertificateReloaderOptions } from '../net/certificate-reloader.ts'
 import type { Door } from '../net/door.ts'
 import type { AuditEvents } from '../observability/audit-events.ts'
+import { bindTls } from '../observability/bind-tls.ts'
+import type { Log } from '../observability/log.ts'
 import type { RepeatedLines } from '../observability/repeated-lines.ts'
-import { dynamicLayers, LiveCertificate, type LiveCertificateOptions } from './certificate.ts'
 import type { Authenticate } from './sasl.ts'
 
-export interface LiveDoorsOptions extends Omit<LiveCertificateOptions, 'image'> {
+export interface ListenerSecurityOptions extends Omit<CertificateReloaderOptions, 'image' | 'probe'> {
   readonly controller: Commands
-  readonly disk: Disk
+  readonly metrics: BrokerMetrics
+  readonly log: Log
   readonly repeated: RepeatedLines
   readonly audit: AuditEvents | null
 }
 
-export class LiveDoors {
-  readonly #options: LiveDoorsOptions & Pick<LiveCertificateOptions, 'image'>
-  readonly #certificates = new Map<string, LiveCertificate>()
+export class ListenerSecurity {
+  readonly #options: ListenerSecurityOptions & Pick<CertificateReloaderOptions, 'image'>
+  readonly #certificates = new Map<string, CertificateReloader>()
   readonly #authenticates = new Map<string, Authenticate>()
 
-  constructor(options: LiveDoorsOptions) {
+  constructor(options: ListenerSecurityOptions) {
     this.#options = { ...options, image: () => options.controller.image }
   }
 
@@ -31,13 +35,15 @@ export class LiveDoors {
     for (const warning of clientAuthWarnings(config, dynamicLayers(config, controller.image))) {
       log.named('security').warn(warning, { event: 'client_auth_ignored' })
     }
-    if (config.values['scram.users.file'] !== '') await (await import('./seed-users.ts')).seedUsers(this.#options)
+    if (config.values['scram.users.file'] !== '')
+      await (await import('../startup/seed-users.ts')).seedUsers(this.#options)
     for (const { name } of this.#listeners(protocol => protocol.startsWith('SASL_'))) {
-      const { liveSasl } = await import('./sasl.ts')
-      this.#authenticates.set(name, await liveSasl(name, { ...this.#options, image: controller.image }))
+      const { createSasl } = await import('./sasl.ts')
+      this.#authenticates.set(name, await createSasl(name, { ...this.#options, image: controller.image }))
     }
     for (const { name } of this.#listeners(protocol => protocol.endsWith('SSL'))) {
-      this.#certificates.set(name, await LiveCertificate.open(name, this.#options))
+      const probe = bindTls(this.#options.metrics, log.named('net'), name)
+      this.#certificates.set(name, await CertificateReloader.open(name, { ...this.#options, probe }))
     }
   }
 
@@ -52,13 +58,13 @@ export class LiveDoors {
   }
 
   /** Null: the listener speaks without TLS. */
-  of(listener: string): Door | null {
+  acceptorOf(listener: string): Door | null {
     return this.#certificates.get(listener)?.door ?? null
   }
 
   /** Takes what has changed in settings, and in files that have changed since they were looked at. */
-  reread(): void {
-    for (const certificate of this.#certificates.values()) certificate.reread()
+  reload(): void {
+    for (const certificate of this.#certificates.values()) certificate.reload()
   }
 
   stop(): void {

@@ -4,13 +4,13 @@ import type { Clock, Disk } from '@streambus/base'
 import { withoutExpiry } from '@streambus/base/certificates'
 import { type Keystore, readKeystore } from '@streambus/base/keystore'
 import type { ListenerValues } from '../config/listener-settings.ts'
-import type { HandshakeProbe } from '../net/door.ts'
-import { TlsAcceptor, type TlsAcceptorOptions } from '../net/tls-acceptor.ts'
-import type { Expiries } from '../observability/bind-tls.ts'
 import { ANONYMOUS } from '../security/session.ts'
 import { subjectOf } from '../security/tls/distinguished-name.ts'
 import { certificatesIn, readMaterial, TlsProblem } from '../security/tls/material.ts'
 import { principalMapper } from '../security/tls/principal-mapping.ts'
+import type { HandshakeProbe } from './door.ts'
+import { TlsAcceptor, type TlsAcceptorOptions } from './tls-acceptor.ts'
+import type { Expiries } from './tls-probe.ts'
 
 /** A keystore and a truststore, before and after a change. */
 const CACHED_STORES_MAX = 4

@@ -1,0 +1,145 @@
+// Takes this broker through its states in the cluster: joining, unfenced, in controlled shutdown, decommissioned.
+
+import { sleep } from '../scheduling/sleep.ts'
+import type { MemberContext } from './broker-liveness.ts'
+import { PeerCallFailed, type PeerId } from './peer-calls.ts'
+import { peerIdOf } from './peer-id.ts'
+import type { RoutedCluster } from './peers.ts'
+import { sendRpc } from './rpc.ts'
+
+/** The response may be lost. Joining twice is harmless. */
+const JOIN_TIMEOUT_MS = 5_000
+/** A new controller needs time to expire the old registration of this node id. */
+const DUPLICATE_REGISTRATION_RETRY_MS = 2_500
+const RETRY_BACKOFF_MS = 250
+/** How often a broker without a quorum leader checks that it is still a member. */
+const REJOIN_INTERVAL_MS = 2_000
+const DECOMMISSION_POLL_MS = 100
+/** A decommissioned broker without a leader for this long may have been removed without learning of it. */
+const LEADERLESS_MS_MAX = 30_000
+
+export interface BrokerLifecycleOptions extends MemberContext {
+  readonly routed: Pick<RoutedCluster, 'changeBroker'>
+  /** This broker was decommissioned, and the quorum no longer needs its vote. */
+  readonly onLeft: () => void
+}
+
+export class BrokerLifecycle {
+  readonly #options: BrokerLifecycleOptions
+  /** The member that accepted this broker's join request. */
+  #seed: PeerId | null = null
+  #isStopped = false
+  #hasLeft = false
+
+  constructor(options: BrokerLifecycleOptions) {
+    this.#options = options
+  }
+
+  /** Resolves when the quorum has added this broker, through one of `seeds`. */
+  async join(seeds: readonly string[]): Promise<void> {
+    const { clock, network } = this.#options
+    let rejectedMs = 0
+    for (let at = 0; ; at++) {
+      const seed = seeds[at % seeds.length] as string
+      try {
+        const { id, isNew } = await network.meet(seed)
+        if (!isNew) {
+          network.follow([{ id, address: seed }])
+          await sleep(clock, RETRY_BACKOFF_MS)
+          await this.#sendJoin(id, JOIN_TIMEOUT_MS)
+          this.#seed = id
+          return
+        }
+      } catch (error) {
+        const isDuplicate = error instanceof PeerCallFailed && error.reason === 'DUPLICATE_BROKER_REGISTRATION'
+        rejectedMs = isDuplicate ? rejectedMs + RETRY_BACKOFF_MS : 0
+        if (rejectedMs > DUPLICATE_REGISTRATION_RETRY_MS) throw error
+      }
+      // The seed is down, has no controller, or is itself joining.
+      await sleep(clock, RETRY_BACKOFF_MS)
+    }
+  }
+
+  /**
+   * Runs until shutdown, and sends join requests whenever no leader is known: this broker may have been removed while
+   * it was down. All members may also have new addresses, which are then found through `seeds`.
+   */
+  async rejoinWhenLeaderless(seeds: readonly string[]): Promise<void> {
+    const { clock, quorum, network, memberId } = this.#options
+    for (;;) {
+      await sleep(clock, REJOIN_INTERVAL_MS)
+      if (this.#isStopped || this.#hasLeft) return
+      if (quorum.status.leader !== null) continue
+      for (const address of seeds) {
+        network.meet(address).then(
+          ({ id }) => id !== memberId && network.found({ id, address }),
+          () => {}
+        )
+      }
+      for (const id of new Set([this.#seed, ...quorum.members.map(member => member.id)])) {
+        // A failed request is repeated in the next round.
+        if (id !== null && id !== memberId) await this.#sendJoin(id, REJOIN_INTERVAL_MS).catch(() => {})
+      }
+    }
+  }
+
+  /** Unfences this broker, and from then on watches its registration. */
+  async ready(): Promise<void> {
+    const { store, nodeId } = this.#options
+    await this.#unfence()
+    const checkRegistration = (): null => {
+      const broker = store.image.brokers.get(nodeId)
+      // The controller may have fenced this broker although it was only slow.
+      if (broker?.isFenced === true) void this.#unfence()
+      const hadLeft = this.#hasLeft
+      this.#hasLeft = broker === undefined
+      if (this.#hasLeft && !hadLeft) void this.#leave()
+      return null
+    }
+    store.onImage(checkRegistration)
+    // The broker may have been unregistered during its startup.
+    checkRegistration()
+  }
+
+  /** Resolves when other brokers lead this broker's partitions and the quorum. */
+  async controlledShutdown(): Promise<void> {
+    const { nodeId, store, quorum, routed } = this.#options
+    const { isFenced = true, epoch: brokerEpoch = -1 } = store.image.brokers.get(nodeId) ?? {}
+    await routed.changeBroker({ nodeId, isFenced, isStopping: true, brokerEpoch })
+    await quorum.handOver()
+  }
+
+  stop(): void {
+    this.#isStopped = true
+  }
+
+  #sendJoin(to: PeerId, timeoutMs: number): Promise<unknown> {
+    const { network, memberId } = this.#options
+    return sendRpc(network.calls, to, { name: 'join', args: [memberId, network.address] }, timeoutMs)
+  }
+
+  async #unfence(): Promise<void> {
+    const { clock, nodeId, store, routed } = this.#options
+    while (!this.#isStopped && store.image.brokers.get(nodeId)?.isFenced === true) {
+      const brokerEpoch = store.image.brokers.get(nodeId)?.epoch ?? -1
+      const state = { nodeId, isFenced: false, isStopping: false, brokerEpoch }
+      await routed.changeBroker(state).catch(() => sleep(clock, RETRY_BACKOFF_MS))
+    }
+  }
+
+  /** Waits until this broker's demotion is committed. Exiting as a voter could cost the quorum its majority. */
+  async #leave(): Promise<void> {
+    const { quorum, memberId, clock, onLeft } = this.#options
+    const isDemoted = (): boolean => {
+      const { voters, commitIndex, lastIndex } = quorum.status
+      return commitIndex === lastIndex && !voters.some(voter => peerIdOf(voter) === memberId)
+    }
+    let hadLeaderMs = clock.monotonicMs()
+    while (!isDemoted() && clock.monotonicMs() - hadLeaderMs < LEADERLESS_MS_MAX) {
+      await sleep(clock, DECOMMISSION_POLL_MS)
+      if (this.#isStopped || !this.#hasLeft) return
+      if (quorum.status.leader !== null) hadLeaderMs = clock.monotonicMs()
+    }
+    onLeft()
+  }
+}

@@ -1,0 +1,99 @@
+// Derives from the quorum's connections which brokers are alive, and when each was last in contact.
+
+import type { Clock } from '@streambus/base'
+import type { QuorumMember } from '../controller/metadata-quorum.ts'
+import { Awake } from '../replication/awake.ts'
+import type { PeerId } from './peer-calls.ts'
+import { peerIdOf } from './peer-id.ts'
+import type { LocalMetadata } from './peers.ts'
+import type { QuorumNetwork } from './quorum-network.ts'
+
+/** An election takes less than this, and a connection may close while both brokers are alive. */
+const FAILOVER_WAIT_MS = 500
+
+/** What the membership components of one broker share. */
+export interface MemberContext extends LocalMetadata {
+  readonly clock: Clock
+  readonly nodeId: number
+  readonly memberId: PeerId
+  readonly network: QuorumNetwork
+  /** [broker.session.timeout.ms] A process that has exited is detected without waiting for it. */
+  readonly silentMsMax: () => number
+}
+
+export class BrokerLiveness {
+  readonly awake: Awake
+  readonly #context: MemberContext
+  #controllerSinceMs = 0
+
+  constructor(context: MemberContext) {
+    this.#context = context
+    this.awake = new Awake(context.clock)
+  }
+
+  /** Called while this broker is not the controller: a new controller gives each broker a full session timeout. */
+  resetSessions(nowMs: number): void {
+    this.#controllerSinceMs = nowMs
+  }
+
+  /** A broker's id in the quorum; null if it is not a member. */
+  memberOf(brokerId: number): PeerId | null {
+    const { quorum, network } = this.#context
+    const { voters, learners } = quorum.status
+    const ids = [...learners, ...voters].filter(({ nodeId }) => nodeId === brokerId).map(peerIdOf)
+    // With a new disk a broker is a new member, and the old member may not have been removed yet.
+    return ids.find(id => typeof network.lastWordOf(id) === 'number') ?? ids[0] ?? null
+  }
+
+  /** The quorum leader; null if there is none, or if it is this broker. */
+  remoteLeader(): PeerId | null {
+    const { leader } = this.#context.quorum.status
+    return leader === null || leader.nodeId === this.#context.nodeId ? null : peerIdOf(leader)
+  }
+
+  /** Null if the member was never in contact, or its process has exited. */
+  lastContactMs(member: QuorumMember): number | null {
+    const contact = this.#context.network.lastWordOf(peerIdOf(member))
+    return typeof contact === 'number' ? contact : null
+  }
+
+  /** Null if no controller is known. */
+  lastControllerContactMs(): number | null {
+    const { queue, clock, quorum } = this.#context
+    const { leader } = quorum.status
+    if (queue.isActive) return clock.monotonicMs()
+    return leader === null ? null : this.lastContactMs(leader)
+  }
+
+  isSessionExpired(nodeId: number, nowMs: number): boolean {
+    const { network, quorum, silentMsMax } = this.#context
+    const { voters, learners } = quorum.status
+    const member = [...voters, ...learners].find(each => each.nodeId === nodeId)
+    if (member === undefined) return true
+    const contact = network.lastWordOf(peerIdOf(member))
+    if (contact === 'gone') return true
+    return nowMs - Math.max(contact ?? this.#controllerSinceMs, this.awake.sinceMs) > silentMsMax()
+  }
+
+  /** Whether all unfenced brokers except `failedId` are alive. */
+  isOnlyFailure(failedId: number, nowMs: number): boolean {
+    const { store, network, nodeId: ownId } = this.#context
+    return [...store.image.brokers.values()].every(({ nodeId, isFenced }) => {
+      if (isFenced || nodeId === failedId || nodeId === ownId) return true
+      return (
+        typeof network.lastWordOf(this.memberOf(nodeId) ?? '') === 'number' && !this.isSessionExpired(nodeId, nowMs)
+      )
+    })
+  }
+
+  /** An unfenced broker has just lost its connection, so its partitions may be about to fail over. */
+  get isFailoverPending(): boolean {
+    const { store, nodeId, network, clock } = this.#context
+    const sinceMs = clock.monotonicMs() - FAILOVER_WAIT_MS
+    for (const broker of store.image.brokers.values()) {
+      if (broker.isFenced || broker.nodeId === nodeId) continue
+      if ((network.lostSinceMs(this.memberOf(broker.nodeId) ?? '') ?? -1) > sinceMs) return true
+    }
+    return false
+  }
+}

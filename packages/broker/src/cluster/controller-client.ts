@@ -1,0 +1,157 @@
+// Sends commands to the active controller, which may be this broker, and turns failures into Kafka errors.
+import { type Decide, type Refusal, refuse } from '../controller/command-queue.ts'
+import type { Commands } from '../controller/controller.ts'
+import type { ControllerEvent } from '../controller/controller-probe.ts'
+import { ProposalRefused } from '../controller/metadata-stream.ts'
+import type { QuorumAdmin } from '../controller/quorum-admin.ts'
+import { sleep } from '../scheduling/sleep.ts'
+import type { BrokerLiveness, MemberContext } from './broker-liveness.ts'
+import { CommandRoute } from './command-route.ts'
+import { CLUSTER_COMMANDS, CONTROLLER_COMMANDS, MEMBER_COMMANDS, type MemberCommands } from './controller-apis.ts'
+import type { RoutedCluster, RoutedCommands } from './peers.ts'
+import { sendRpc } from './rpc.ts'
+
+const COMMAND_TIMEOUT_MS = 30_000
+/** Read-only requests do not wait for an election. */
+const READ_TIMEOUT_MS = 1_500
+const RETRY_BACKOFF_MS = 250
+
+export interface ControllerClientOptions extends MemberContext {
+  readonly liveness: BrokerLiveness
+  readonly quorumAdmin: QuorumAdmin
+  readonly apis: MemberCommands
+  /** Called before each retry of a command that has no time limit. Ends the retries by throwing. */
+  readonly beforeRetry: () => void
+}
+
+export class ControllerClient {
+  /** These reject with ProposalRefused if no controller responds in time. */
+  readonly cluster: RoutedCluster
+  readonly member: MemberCommands
+  /** For request handlers: failures are returned as errors in the response, as by a local controller. */
+  readonly routed: RoutedCommands
+  readonly #options: ControllerClientOptions
+  readonly #reads: Pick<MemberCommands, 'catchUp'>
+
+  constructor(options: ControllerClientOptions) {
+    const { clock, network, store, queue, liveness, quorumAdmin, apis } = options
+    this.#options = options
+    const routeFor = (timeoutMs: number): CommandRoute =>
+      new CommandRoute({
+        clock,
+        isHere: () => queue.isActive,
+        leader: () => liveness.remoteLeader(),
+        call: (to, name, args, leftMs) => sendRpc(network.calls, to, { name, args }, leftMs),
+        reached: index => store.reached(index),
+        timeoutMs: () => timeoutMs
+      })
+    const commands = routeFor(COMMAND_TIMEOUT_MS)
+    const reads = routeFor(READ_TIMEOUT_MS)
+    this.#reads = reads.through(apis, ['catchUp'])
+    this.cluster = commands.through(options.cluster, CLUSTER_COMMANDS)
+    this.member = commands.through(apis, MEMBER_COMMANDS)
+    const { describeQuorum } = reads.through(quorumAdmin, ['describeQuorum'])
+    const { changeVoter } = commands.through(quorumAdmin, ['changeVoter'])
+    this.routed = {
+      controller: this.#controllerCommands(commands),
+      cluster: {
+        ...this.cluster,
+        register: registration => this.#retry(() => this.cluster.register(registration)),
+        unregister: nodeId => this.cluster.unregister(nodeId).catch(onRejected(refusal => refusal)),
+        raiseVersion: raise => this.cluster.raiseVersion(raise).catch(onRejected(refusal => refusal))
+      },
+      desk: {
+        // Without a controller, this broker describes what it knows itself.
+        describeQuorum: () => describeQuorum().catch(onRejected(() => quorumAdmin.describeQuorum())),
+        changeVoter: change => changeVoter(change).catch(onRejected(refusal => refusal))
+      }
+    }
+  }
+
+  /** See Peers.isUpToDate. */
+  async isUpToDate(): Promise<boolean> {
+    const confirmed = this.#reads.catchUp().then(
+      () => true,
+      onRejected(() => false)
+    )
+    // A local controller waits for its quorum without a time limit.
+    const timeout = Promise.withResolvers<boolean>()
+    const timer = this.#options.clock.after(READ_TIMEOUT_MS, () => timeout.resolve(false))
+    return Promise.race([confirmed, timeout.promise]).finally(() => timer.cancel())
+  }
+
+  /** Retries `isUpToDate` until it succeeds. */
+  async catchUp(): Promise<void> {
+    while (!(await this.isUpToDate())) {
+      this.#options.beforeRetry()
+      await sleep(this.#options.clock, RETRY_BACKOFF_MS)
+    }
+  }
+
+  #controllerCommands(route: CommandRoute): Commands {
+    const { controller } = this.#options
+    const remote = route.through(controller, CONTROLLER_COMMANDS)
+    const commands: Commands = {
+      ...remote,
+      // Never rejects: assignments that are not reported before shutdown are reported after the next start.
+      assignDirectories: (...args) => {
+        const assign = async (): Promise<boolean> => {
+          // Brokers of earlier releases respond with undefined.
+          if ((await remote.assignDirectories(...args)) !== false) return true
+          throw new ProposalRefused('NOT_CONTROLLER', 'another broker is the active controller now')
+        }
+        return this.#retry(assign).catch(onRejected(() => false))
+      },
+      image: controller.image,
+      get appliedIndex(): number {
+        return controller.appliedIndex
+      },
+      createTopics: (topics, options) =>
+        remote.createTopics(topics, options).catch(onRejected(refusal => topics.map(() => refusal))),
+      ensureTopics: names =>
+        remote.ensureTopics(names).catch(onRejected(({ errorCode }) => new Map(names.map(name => [name, errorCode])))),
+      deleteTopic: id => remote.deleteTopic(id).catch(onRejected(refusal => refusal)),
+      createPartitions: request => remote.createPartitions(request).catch(onRejected(refusal => refusal)),
+      alterAllConfigs: alterations =>
+        remote.alterAllConfigs(alterations).catch(onRejected(refusal => alterations.map(() => refusal))),
+      alterConfigs: async alteration => (await commands.alterAllConfigs([alteration]))[0] as Refusal,
+      onImage: (listener, known) => controller.onImage(listener, known),
+      carryOut: (event, decide, onRefused) => this.#execute(event, decide).catch(onRejected(onRefused)),
+      settled: () => controller.settled()
+    }
+    return commands
+  }
+
+  /** CommandQueue.run for any broker: decides on the local image, and again if that image was stale. */
+  async #execute<T>(event: ControllerEvent, decide: Decide<T>): Promise<T> {
+    const { queue, store } = this.#options
+    for (;;) {
+      if (queue.isActive) return queue.run(event, decide)
+      const index = await this.member.catchUp()
+      await store.reached(index)
+      const { records, answer } = decide()
+      if (records.length === 0 || (await this.member.commitIfUnchanged(event, index, records))) return answer()
+    }
+  }
+
+  /** Retries an idempotent command while there is no controller or its response is lost. */
+  async #retry<T>(command: () => Promise<T>): Promise<T> {
+    for (;;) {
+      try {
+        return await command()
+      } catch (error) {
+        if (!(error instanceof ProposalRefused)) throw error
+        this.#options.beforeRetry()
+        await sleep(this.#options.clock, RETRY_BACKOFF_MS)
+      }
+    }
+  }
+}
+
+/** A rejection handler that maps ProposalRefused to a result and rethrows other errors. */
+export function onRejected<T>(result: (refusal: Refusal) => T): (error: unknown) => T {
+  return error => {
+    if (!(error instanceof ProposalRefused)) throw error
+    return result(refuse(error.errorName, error.message))
+  }
+}

@@ -1,0 +1,435 @@
+// Connects a broker to its peers over the inter-broker listener: quorum traffic, RPCs, membership and replication.
+
+import type { BufferPool, Clock, Prng, ReadInto } from '@streambus/base'
+import type { Socket, Sockets } from '@streambus/raft/network'
+import type { LogReports, PartitionName, ReplicaSurvey } from '../controller/cluster-commands.ts'
+import type { QuorumMember } from '../controller/metadata-quorum.ts'
+import { ProposalRefused } from '../controller/metadata-stream.ts'
+import { QuorumAdmin } from '../controller/quorum-admin.ts'
+import { isMoving } from '../controller/reassignment.ts'
+import { CoordinatorError } from '../inter-broker/coordinator-error.ts'
+import type { Services } from '../inter-broker/other-brokers.ts'
+import { PORT_GIVEN, PORT_WANTED } from '../inter-broker/port-release.ts'
+import type { RpcName } from '../inter-broker/table.ts'
+import type { RegisteredBroker } from '../metadata/image.ts'
+import type { IsrAnswer, IsrProposal } from '../partition/isr-tracker.ts'
+import type { MemberState, ReplicationProbe, ReplicationState } from '../partition/replication-probe.ts'
+import { Replication, type ReplicationEvents, type ReplicationLimits } from '../replication/replication.ts'
+import { sleep } from '../scheduling/sleep.ts'
+import { AlterPartitionBatcher } from './alter-partition-batcher.ts'
+import { BrokerLifecycle } from './broker-lifecycle.ts'
+import { BrokerLiveness } from './broker-liveness.ts'
+import { ClusterClock } from './cluster-clock.ts'
+import type { ReconcileRules } from './cluster-reconciler.ts'
+import { ControllerApis } from './controller-apis.ts'
+import { ControllerClient, onRejected } from './controller-client.ts'
+import { TcpLeaderLink } from './leader-links.ts'
+import { type DescribedLogs, surveyLogs } from './log-survey.ts'
+import { Membership } from './membership.ts'
+import { PeerCallFailed, type PeerId } from './peer-calls.ts'
+import { peerIdOf } from './peer-id.ts'
+import type { Connections, LocalMetadata, Peers, RoutedCommands } from './peers.ts'
+import { QuorumNetwork } from './quorum-network.ts'
+import { type RoutedAnswer, type RpcCall, sendRpc, serveRpc } from './rpc.ts'
+
+export interface NetworkPeersOptions {
+  readonly clock: Clock
+  readonly prng: Prng
+  readonly pool: BufferPool
+  readonly nodeId: number
+  readonly clusterId: string
+  readonly directoryId: string
+  /** The `host:port` of the inter-broker listener. */
+  readonly listen: string
+  /** The port is a default. If it is in use, a single broker runs without it. */
+  readonly isPreset: boolean
+  readonly onPortTaken: (error: Error | null, isNeeded: boolean) => void
+  /** Startup is waiting for a controller, which needs some of the voters in `others`. */
+  readonly onWaiting: (others: readonly QuorumMember[]) => void
+  /** The address that other brokers connect to, if it differs from `listen`. */
+  readonly advertised?: string | undefined
+  /** Inter-broker addresses of cluster members. */
+  readonly seeds: readonly string[]
+  readonly isJoining: boolean
+  /** See QuorumNetworkOptions. */
+  readonly lostVoters: ReadonlySet<string>
+  readonly silentMsMax: () => number
+  readonly limits: () => ReplicationLimits
+  readonly probe: ReplicationProbe
+  readonly events: ReplicationEvents
+  readonly balance: Pick<ReconcileRules, 'isBalanced' | 'balanceMs'>
+  /** This broker was decommissioned. */
+  readonly onLeft: () => void
+  /** This broker has lost contact with the controller, and disconnects its clients. */
+  readonly onCutOff: () => void
+  /** See ClusterClockOptions. */
+  readonly onApart: (aheadMs: number) => void
+  readonly sockets: Sockets
+  /** Makes a connected socket read into the caller's buffers. */
+  readonly readInto: (socket: Socket, into: ReadInto) => Socket
+}
+
+interface Components {
+  readonly liveness: BrokerLiveness
+  readonly apis: ControllerApis
+  readonly client: ControllerClient
+  readonly lifecycle: BrokerLifecycle
+  readonly membership: Membership
+}
+
+/** Bounds how long a transaction waits for a broker that may be down. */
+const RPC_TIMEOUT_MS = 5_000
+/** If the other brokers are down or do not respond, none of them can take over. */
+const CONTROLLED_SHUTDOWN_TIMEOUT_MS = 3_000
+const FAILOVER_POLL_MS = 2
+/** The connections of a dead machine time out sooner than this, and an exited process has none. */
+const DUPLICATE_TIMEOUT_MS = 5_000
+const DUPLICATE_POLL_MS = 100
+
+export class NetworkPeers implements Peers, ReplicaSurvey {
+  readonly network: QuorumNetwork
+  readonly replication: Replication
+  readonly survey: ReplicaSurvey = this
+  readonly clock: ClusterClock
+  readonly agedMs = (wallMs: number): number => this.clock.agedMs(wallMs)
+  readonly #options: NetworkPeersOptions
+  readonly #memberId: PeerId
+  readonly #inSync: AlterPartitionBatcher
+  /** Both are null until `connect`. */
+  #parts: LocalMetadata | null = null
+  #components: Components | null = null
+  #services: Services = new Map<RpcName, (...args: never[]) => Promise<unknown>>([
+    ['wallClock', async () => this.#options.clock.wallMs()],
+    ['describeLogs', this.#describeLogs.bind(this)]
+  ])
+  #beforeRetry = (): void => {}
+  #isStopped = false
+  /** Follower connections are rejected until `ready`. */
+  #connections: Connections = { take: socket => void socket.destroy(), dismiss() {} }
+
+  constructor(options: NetworkPeersOptions) {
+    const { clock, prng, nodeId, directoryId } = options
+    this.#options = options
+    this.#memberId = peerIdOf({ nodeId, directoryId })
+    this.#inSync = new AlterPartitionBatcher(clock, changes => this.#connected.client.cluster.alterInSync(changes))
+    this.network = new QuorumNetwork({
+      ...options,
+      id: this.#memberId,
+      greeting: question =>
+        question === PORT_WANTED ? this.#releasePort() : (this.#components?.apis.handshake(question) ?? ''),
+      answer: (name, args, _from, peerVersion) => serveRpc(name, args, call => this.#handle(call, peerVersion)),
+      visited: (brokerId, socket) => this.#connections.take(socket, brokerId),
+      gone: () => void this.#components?.membership.reconcile()
+    })
+    this.clock = new ClusterClock({
+      ...options,
+      others: () => [...(this.#parts?.store.image.brokers.keys() ?? [])].filter(id => id !== nodeId),
+      ask: id => this.#fetchWallClock(id)
+    })
+    const broker = (brokerId: number) => this.#parts?.store.image.brokers.get(brokerId)
+    this.replication = new Replication({
+      ...options,
+      firstSessionId: (prng.u32() >>> 1) + 1,
+      cluster: {
+        brokerEpoch: () => broker(nodeId)?.epoch ?? -1,
+        link: brokerId => new TcpLeaderLink({ ...options, dial: into => this.#connectToLeader(brokerId, into) }),
+        isEligible: (brokerId, brokerEpoch) => {
+          const { epoch, isFenced = true, isStopping = true } = broker(brokerId) ?? {}
+          return epoch === brokerEpoch && !isFenced && !isStopping
+        },
+        alterIsr: proposal => this.#alterIsr(proposal),
+        isUpToDate: async () => (await this.#components?.client.isUpToDate()) ?? false,
+        room: {
+          isFull: brokerId => broker(brokerId)?.isFull === true,
+          tell: isFull => this.#reportDiskFull(isFull)
+        }
+      }
+    })
+  }
+
+  get isJoining(): boolean {
+    return this.#options.isJoining
+  }
+
+  get address(): string {
+    return this.network.address
+  }
+
+  get logClock(): Clock {
+    return this.clock.ofLogs
+  }
+
+  get #connected(): Components {
+    return this.#components as Components
+  }
+
+  connect(local: LocalMetadata): RoutedCommands {
+    this.#parts = local
+    const context = { ...this.#options, ...local, memberId: this.#memberId, network: this.network }
+    const liveness = new BrokerLiveness(context)
+    const quorumAdmin = new QuorumAdmin({ ...context, heardMs: member => liveness.lastContactMs(member) })
+    const apis = new ControllerApis(context, liveness, quorumAdmin)
+    const client = new ControllerClient({
+      ...context,
+      liveness,
+      quorumAdmin,
+      apis,
+      beforeRetry: () => this.#beforeRetry()
+    })
+    const lifecycle = new BrokerLifecycle({ ...context, routed: client.cluster })
+    const onCutOff = (): void => {
+      this.#options.onCutOff()
+      this.#connections.dismiss()
+    }
+    const membership = new Membership({ ...context, liveness, quorumAdmin, onCutOff })
+    this.#components = { liveness, apis, client, lifecycle, membership }
+    return client.routed
+  }
+
+  async start(startLog: () => Promise<void>, checkCancelled: () => void): Promise<void> {
+    const { quorum } = this.#parts as LocalMetadata
+    const { isPreset, onPortTaken, onWaiting, seeds } = this.#options
+    const { membership, lifecycle, client } = this.#connected
+    const taken = await this.network.listen().catch((error: Error) => error)
+    if (taken instanceof Error && !isPreset) throw taken
+    await startLog()
+    if (taken instanceof Error) {
+      // Other members learn the new port when this broker connects to them.
+      const isNeeded = quorum.members.length !== 1
+      if (isNeeded) await this.network.listen(true)
+      onPortTaken(taken, isNeeded)
+    }
+    membership.start()
+    // Without seeds, a member that has lost its log waits for the leader to connect.
+    if (quorum.status.voters.length === 0 && seeds.length > 0) {
+      await lifecycle.join(seeds)
+      // The log may have arrived meanwhile, and `join` keeps a connection to one seed only.
+      if (quorum.members.length > 0) this.network.follow(quorum.members)
+    }
+    void lifecycle.rejoinWhenLeaderless(seeds)
+    let hasLogged = false
+    this.#beforeRetry = () => {
+      checkCancelled()
+      this.#throwIfDuplicate()
+      if (!hasLogged) onWaiting(quorum.status.voters.filter(each => each.directoryId !== this.#options.directoryId))
+      hasLogged = true
+    }
+    await client.catchUp()
+    await this.clock.start()
+    if (quorum.hasGivenUp) await this.#fenceOthers()
+  }
+
+  /** Registering briefly removes this broker from each ISR, which would leave only lost brokers there. */
+  async #fenceOthers(): Promise<void> {
+    const { store, cluster } = this.#parts as LocalMetadata
+    for (const { nodeId, isFenced } of store.image.brokers.values()) {
+      if (nodeId === this.#options.nodeId || isFenced) continue
+      await cluster.changeBroker({ nodeId, isFenced: true, isStopping: false })
+    }
+  }
+
+  /** Releases an unused default port, which another broker on this machine needs for clients. */
+  #releasePort(): string {
+    if (!this.#options.isPreset || this.#parts?.quorum.members.length !== 1) return ''
+    this.network.stopListening()
+    this.#options.onPortTaken(null, false)
+    return PORT_GIVEN
+  }
+
+  onControllerActive(): void {
+    // The new controller may already know of a failed broker.
+    void this.#components?.membership.reconcile()
+  }
+
+  /** A client that has just lost its connection requests metadata before the election, and would then back off. */
+  async leadersSettled(): Promise<void> {
+    if ((this.#parts?.store.image.brokers.size ?? 0) < 2) return
+    // Wait at least once: this broker may detect the closed connection later than the client did.
+    do await sleep(this.#options.clock, FAILOVER_POLL_MS)
+    while (this.#connected.liveness.isFailoverPending)
+  }
+
+  /** For the metrics. */
+  replicationState(): ReplicationState {
+    const { nodeId } = this.#options
+    let reassigning = 0
+    for (const { partitions } of this.#parts?.store.image.topics() ?? [])
+      reassigning += partitions.filter(each => each.leader === nodeId && isMoving(each)).length
+    return { peers: this.replication.lags(), members: this.#memberStates(), reassigning }
+  }
+
+  #memberStates(): MemberState[] {
+    const { clock, nodeId } = this.#options
+    const { quorum } = this.#parts ?? {}
+    if (quorum?.status.role !== 'leader') return []
+    const { voters, learners, lastIndex } = quorum.status
+    const others = [...voters, ...learners].filter(member => member.nodeId !== nodeId)
+    return others.map(member => {
+      const heardMs = this.heardMs(member.nodeId)
+      const lagEntries = lastIndex - Math.max(0, quorum.lastIndexOf(member))
+      return {
+        peer: member.nodeId,
+        lagEntries,
+        sinceContactMs: heardMs === null ? null : clock.monotonicMs() - heardMs
+      }
+    })
+  }
+
+  heardMs(brokerId: number): number | null {
+    const id = this.#memberOf(brokerId)
+    const heard = this.network.lastWordOf(id)
+    return heard === 'gone' ? this.network.lostSinceMs(id) : heard
+  }
+
+  isHeard(brokerId: number): boolean {
+    const heard = this.network.lastWordOf(this.#memberOf(brokerId))
+    const { clock, silentMsMax } = this.#options
+    return typeof heard === 'number' && clock.monotonicMs() - heard <= silentMsMax()
+  }
+
+  isUpToDate(): Promise<boolean> {
+    return this.#connected.client.isUpToDate()
+  }
+
+  serve(services: Services): void {
+    this.#services = new Map([...this.#services, ...services])
+  }
+
+  async #handle(call: RpcCall, peerVersion: number): Promise<RoutedAnswer> {
+    const service = this.#services.get(call.name)
+    if (service !== undefined) return { answer: await service(...(call.args as never[])), index: -1 }
+    return this.#connected.apis.handle(call, peerVersion, this.#connected.client.member)
+  }
+
+  /** Empty if the broker is not a quorum member. */
+  #memberOf(brokerId: number): PeerId {
+    return this.#components?.liveness.memberOf(brokerId) ?? ''
+  }
+
+  async ready(connections: Connections): Promise<void> {
+    // A single voter has started without its peers, so it has not checked for a duplicate yet.
+    while (this.network.takenForCopyMs() !== null) {
+      this.#throwIfDuplicate()
+      await sleep(this.#options.clock, DUPLICATE_POLL_MS)
+    }
+    this.#connections = connections
+    this.#beforeRetry = () => {
+      if (this.#isStopped) throw new ProposalRefused('NOT_CONTROLLER', 'this broker is stopping')
+    }
+    await this.#connected.lifecycle.ready()
+  }
+
+  #throwIfDuplicate(): void {
+    if ((this.network.takenForCopyMs() ?? 0) < DUPLICATE_TIMEOUT_MS) return
+    const what = `broker ${this.#options.nodeId} is there already, and log.dirs has a copy of its data`
+    const wayOut =
+      'stop the other one; or look at a copy that `streambus restore` has made, which is a broker of its own'
+    throw new Error(`${what}: ${wayOut}`)
+  }
+
+  leaderOf(topic: string, index: number): number | null {
+    const { leader = -1 } = this.#parts?.store.image.topicByName(topic)?.partitions[index] ?? {}
+    return leader < 0 || leader === this.#options.nodeId ? null : leader
+  }
+
+  async ask(brokerId: number, name: RpcName, args: readonly unknown[]): Promise<unknown> {
+    try {
+      const id = this.#memberOf(brokerId)
+      const { answer } = await sendRpc(this.network.calls, id, { name, args }, RPC_TIMEOUT_MS)
+      return answer
+    } catch (error) {
+      if (!(error instanceof PeerCallFailed)) throw error
+      const isLost = error.reason === 'unreachable' || error.reason === 'unknown'
+      throw new CoordinatorError(isLost ? 'COORDINATOR_NOT_AVAILABLE' : error.reason, error.message)
+    }
+  }
+
+  surveyLogs(partitions: readonly PartitionName[]): Promise<LogReports> {
+    const { store } = this.#parts as LocalMetadata
+    return surveyLogs(store.image, partitions, async (nodeId, own) => {
+      if (nodeId === this.#options.nodeId) return this.#describeLogs(store.knownIndex, own)
+      try {
+        return (await this.ask(nodeId, 'describeLogs', [store.knownIndex, own])) as DescribedLogs
+      } catch (error) {
+        if (!(error instanceof CoordinatorError)) throw error
+        return null
+      }
+    })
+  }
+
+  isRemoved(nodeId: number): boolean {
+    return (
+      this.#components?.liveness.memberOf(nodeId) === null || this.#parts?.store.image.brokers.has(nodeId) === false
+    )
+  }
+
+  /** `metadataIndex`: an index at which the partitions were leaderless. */
+  async #describeLogs(metadataIndex: number, partitions: readonly PartitionName[]): Promise<DescribedLogs> {
+    const { store } = this.#parts as LocalMetadata
+    await store.reached(metadataIndex)
+    return {
+      brokerEpoch: store.image.brokers.get(this.#options.nodeId)?.epoch ?? -1,
+      reports: partitions.map(({ topicId, index }) => this.replication.describeLog(topicId, index))
+    }
+  }
+
+  async #fetchWallClock(brokerId: number): Promise<number | null> {
+    try {
+      return (await this.ask(brokerId, 'wallClock', [])) as number
+    } catch (error) {
+      if (!(error instanceof CoordinatorError)) throw error
+      return null
+    }
+  }
+
+  async controlledShutdown(): Promise<void> {
+    const brokers = this.#parts?.store.image.brokers.values() ?? []
+    const isSuccessor = ({ nodeId, isFenced, isStopping }: RegisteredBroker): boolean =>
+      nodeId !== this.#options.nodeId && !isFenced && !isStopping
+    // The last live broker has no successor to wait for.
+    if (![...brokers].some(isSuccessor)) return
+    const transferred = this.#connected.lifecycle.controlledShutdown().catch(onRejected(() => {}))
+    const late = Promise.withResolvers<void>()
+    const timer = this.#options.clock.after(CONTROLLED_SHUTDOWN_TIMEOUT_MS, late.resolve)
+    await Promise.race([transferred, late.promise])
+    timer.cancel()
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    this.clock.stop()
+    this.#components?.lifecycle.stop()
+    this.#components?.membership.stop()
+    this.replication.stop()
+    this.network.close()
+  }
+
+  async #connectToLeader(brokerId: number, into: ReadInto): Promise<Socket> {
+    return this.#options.readInto(await this.network.visit(this.#memberOf(brokerId)), into)
+  }
+
+  /** A single broker does not report a full disk, because no other broker could take over. */
+  async #reportDiskFull(isFull: boolean): Promise<void> {
+    if ((this.#parts?.store.image.brokers.size ?? 0) < 2) return
+    await this.#connected.client.cluster.noteRoom({ nodeId: this.#options.nodeId, isFull }).catch(onRejected(() => {}))
+  }
+
+  async #alterIsr(proposal: IsrProposal): Promise<IsrAnswer> {
+    const { nodeId } = this.#options
+    const error = await this.#inSync.ask({ ...proposal, nodeId })
+    if (error === 'NOT_CONTROLLER') throw new Error('there is no active controller')
+    if (RETRIABLE_ISR_ERRORS.has(error)) return { kind: 'refused' }
+    // The response arrives only after this broker has applied the change.
+    const partition = this.#parts?.store.image.topicById(proposal.topicId)?.partitions[proposal.index]
+    if (error !== 'NONE' || partition?.leaderEpoch !== proposal.leaderEpoch) return { kind: 'superseded' }
+    return {
+      kind: 'accepted',
+      partitionEpoch: partition.partitionEpoch,
+      isr: partition.isr,
+      eligible: partition.eligible ?? []
+    }
+  }
+}
+
+/** AlterPartition errors that depend on transient state, so that the leader may propose the change again. */
+const RETRIABLE_ISR_ERRORS: ReadonlySet<string> = new Set(['INELIGIBLE_REPLICA', 'KAFKA_STORAGE_ERROR'])

@@ -1,0 +1,85 @@
+// The interface between a broker and its cluster. A single broker is a cluster of one and implements it too.
+import type { Clock } from '@streambus/base'
+import type { Socket } from '@streambus/raft/network'
+import type { ClusterCommands, ReplicaSurvey } from '../controller/cluster-commands.ts'
+import type { CommandQueue } from '../controller/command-queue.ts'
+import type { Commands, Controller } from '../controller/controller.ts'
+import type { MetadataQuorum } from '../controller/metadata-quorum.ts'
+import type { MetadataStore } from '../controller/metadata-store.ts'
+import type { QuorumAdmin } from '../controller/quorum-admin.ts'
+import type { OtherBrokers, Services } from '../inter-broker/other-brokers.ts'
+import type { Replication } from '../replication/replication.ts'
+import type { ReconcileRules } from './cluster-reconciler.ts'
+import type { QuorumNetwork } from './quorum-network.ts'
+
+/** This broker's copy of the metadata, and its controller, which is active only while it leads the quorum. */
+export interface LocalMetadata {
+  readonly quorum: MetadataQuorum
+  readonly queue: CommandQueue
+  readonly store: MetadataStore
+  readonly controller: Controller
+  readonly cluster: ClusterCommands
+  readonly rules: Omit<ReconcileRules, 'isBalanced' | 'balanceMs'>
+}
+
+export type RoutedCluster = Pick<
+  ClusterCommands,
+  'register' | 'unregister' | 'changeBroker' | 'noteRoom' | 'alterInSync' | 'electLeaders' | 'reassign' | 'raiseVersion'
+>
+
+/** Commands that run on the active controller, whichever broker that is. */
+export interface RoutedCommands {
+  readonly controller: Commands
+  readonly cluster: RoutedCluster
+  readonly desk: Pick<QuorumAdmin, 'describeQuorum' | 'changeVoter'>
+}
+
+export interface Connections {
+  /** Serves the Fetch requests of a follower on broker `brokerId`. */
+  take(socket: Socket, brokerId: number): void
+  /** Closes all client connections. Clients may reconnect. */
+  dismiss(): void
+}
+
+export interface Peers extends OtherBrokers {
+  /** The advertised `host:port` of the inter-broker listener; empty while there is none. */
+  readonly address: string
+  /** This broker must be admitted by an existing cluster. */
+  readonly isJoining: boolean
+  /** The wall clock that a majority of brokers agrees with. */
+  readonly clock: Clock
+  /** The clock for partition logs; see ClusterClock. */
+  readonly logClock: Clock
+  /** The time by which records age, given the local time. Undefined: there is no other clock to compare with. */
+  readonly agedMs: ((wallMs: number) => number) | undefined
+  /** For the replica layer and the metadata log only. Null without an inter-broker listener. */
+  readonly replication: Replication | null
+  readonly network: QuorumNetwork | null
+  readonly survey: ReplicaSurvey | null
+
+  /** Called once, before `start`. */
+  connect(local: LocalMetadata): RoutedCommands
+  /** Registers RPC handlers for the other brokers. Calls add up. */
+  serve(services: Services): void
+  /**
+   * Calls `startLog` to open the metadata log, and resolves when this broker has caught up with the quorum, however
+   * long an election takes. `checkCancelled` is called during waits until `ready`, and aborts the startup by throwing.
+   */
+  start(startLog: () => Promise<void>, checkCancelled: () => void): Promise<void>
+  /** Unfences this broker. Called when clients can connect. */
+  ready(connections: Connections): Promise<void>
+  /** Moves partition and quorum leadership to other brokers. Resolves within seconds, even if that fails. */
+  controlledShutdown(): Promise<void>
+  stop(): void
+
+  /** Called when this broker becomes the active controller. */
+  onControllerActive(): void
+  /** Resolves when this broker has applied all metadata committed before the call; false: no controller confirms it. */
+  isUpToDate(): Promise<boolean>
+  /** Resolves when no failover is imminent, so that clients are not sent to a dead leader. Null: no need to wait. */
+  leadersSettled(): Promise<void> | null
+  /** The monotonic time of the last contact with another broker; null: none. */
+  heardMs(brokerId: number): number | null
+  /** Whether the last contact with another broker is within the session timeout. */
+  isHeard(brokerId: number): boolean
+}

@@ -1,0 +1,34 @@
+// A cluster of one broker without an inter-broker listener. Imports none of the network code.
+import type { Clock } from '@streambus/base'
+import { QuorumAdmin } from '../controller/quorum-admin.ts'
+import { NO_OTHER_BROKERS } from '../inter-broker/other-brokers.ts'
+import type { Peers } from './peers.ts'
+
+export function singleBroker(clock: Clock): Peers {
+  return {
+    ...NO_OTHER_BROKERS,
+    address: '',
+    isJoining: false,
+    clock,
+    logClock: clock,
+    agedMs: undefined,
+    replication: null,
+    network: null,
+    survey: null,
+    connect: ({ quorum, controller, cluster }) => ({
+      controller,
+      cluster,
+      desk: new QuorumAdmin({ quorum, clock, heardMs: () => null })
+    }),
+    serve() {},
+    start: startLog => startLog(),
+    async ready() {},
+    async controlledShutdown() {},
+    stop() {},
+    onControllerActive() {},
+    isUpToDate: async () => true,
+    leadersSettled: () => null,
+    heardMs: () => null,
+    isHeard: () => false
+  }
+}

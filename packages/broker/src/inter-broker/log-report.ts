@@ -1,0 +1,22 @@
+// What a replica reports about its log for an election by log comparison.
+
+/**
+ * What a broker knows about its log of a partition.
+ *
+ * - `verified`: it has every record that it has ever confirmed.
+ * - `intact`: no loss was detected, but a lost tail could have gone unnoticed.
+ * - `damaged`: records are missing or corrupt; the others can be served.
+ * - `unreadable`: it is missing, or too corrupt to be served.
+ * - `offline`: its log directory is unavailable, so its content is unknown.
+ */
+export type LogCondition = 'verified' | 'intact' | 'damaged' | 'unreadable' | 'offline'
+
+export interface LogReport {
+  readonly condition: LogCondition
+  /** The leader epoch of the last batch; −1: there is none. */
+  readonly lastEpoch: number
+  readonly endOffset: number
+  readonly highWatermark: number
+  /** The latest leader epochs with their start offsets, ascending. */
+  readonly epochs: readonly (readonly [epoch: number, startOffset: number])[]
+}

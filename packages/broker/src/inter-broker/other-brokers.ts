@@ -1,0 +1,19 @@
+// The interface through which a subsystem calls its counterparts on other brokers.
+import { CoordinatorError } from './coordinator-error.ts'
+import type { RpcName } from './table.ts'
+
+export interface OtherBrokers {
+  /** The other broker that leads a partition. Null: this broker leads it, or it has no leader. */
+  leaderOf(topic: string, index: number): number | null
+  /** Calls one of another broker's `Services`. Rejects with CoordinatorError, also if the broker is unreachable. */
+  ask(brokerId: number, name: RpcName, args: readonly unknown[]): Promise<unknown>
+}
+
+/** RPC handlers by name. Arguments and responses are plain data. */
+export type Services = ReadonlyMap<RpcName, (...args: never[]) => Promise<unknown>>
+
+export const NO_OTHER_BROKERS: OtherBrokers = {
+  leaderOf: () => null,
+  ask: brokerId =>
+    Promise.reject(new CoordinatorError('COORDINATOR_NOT_AVAILABLE', `this cluster has no broker ${brokerId}`))
+}

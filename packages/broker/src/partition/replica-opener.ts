@@ -1,0 +1,160 @@
+// Opens replicas in their log directories, and chooses the directory for new ones.
+import type { Clock, DiskError } from '@streambus/base'
+import {
+  type CheckedLog,
+  Log,
+  type LogDirectory,
+  type LogProbe,
+  type OpenFiles,
+  type ReadBufferPool
+} from '@streambus/storage-log'
+import type { TopicSettings } from '../config/topic.ts'
+import type { DirectoryState } from '../log-dirs/directory-state.ts'
+import type { DirectoryAssignment, Placement } from '../metadata/directory-assignment.ts'
+import type { PartitionImage, TopicImage } from '../metadata/image.ts'
+import { LateSyncs } from './late-syncs.ts'
+import { writeTopicId } from './partition-files.ts'
+import {
+  type Deletions,
+  type PartitionHome,
+  PartitionHomes,
+  type PartitionHomesOptions,
+  refuseIfLost
+} from './partition-home.ts'
+import { Replica } from './replica.ts'
+import type { TopicEntry } from './topic-entry.ts'
+
+export interface ReplicaOpenerOptions extends PartitionHomesOptions {
+  readonly clock: Clock
+  readonly nodeId: number
+  /** The disk monitors' state of a directory; always the same object. */
+  readonly stateOf: (directory: LogDirectory) => DirectoryState
+  /** Read buffers. A fetch returns its buffer once it is written to the socket. */
+  readonly buffers: ReadBufferPool
+  /** The segment files of all partitions. */
+  readonly openFiles: OpenFiles
+  readonly logProbe: LogProbe
+  /** A disk error after which the process must exit without another acknowledgement. */
+  readonly onFatal: (error: DiskError) => void
+  /** A random number from 0 to 1, drawn per log, that spreads time-based segment rolls. */
+  readonly jitterShare: () => number
+  /** The caller awaits `lateSyncs`. Default: a log is fsynced before it is open. */
+  readonly syncsLater?: boolean
+  /** Retention may have new segments to delete. Default: the next retention check finds them. */
+  readonly onDeletable?: (replica: Replica) => void
+  /** The result of the startup check of the log in a directory, or null. Rethrows the check's error. */
+  readonly checkedLog?: (directory: string) => CheckedLog | null
+}
+
+export class ReplicaOpener {
+  /** The fsyncs of logs that were recovered after a crash. */
+  readonly lateSyncs: LateSyncs
+  readonly #options: ReplicaOpenerOptions
+  readonly #homes: PartitionHomes
+  readonly #byDirectory: ReadonlyMap<LogDirectory, Set<Replica>>
+  readonly #assignments: DirectoryAssignment[] = []
+
+  constructor(options: ReplicaOpenerOptions, deletions: Deletions) {
+    const { directories, openFiles } = options
+    this.#options = options
+    this.lateSyncs = new LateSyncs(options.clock)
+    this.#homes = new PartitionHomes(options, deletions)
+    this.#byDirectory = new Map(directories.map(directory => [directory, new Set()]))
+    for (const { journal } of directories) journal.limitTo(openFiles.max / 2 / directories.length)
+  }
+
+  /** Throws LogCorrupt, PartitionMissing or DiskError. */
+  open(
+    { image: topic, probe }: TopicEntry,
+    image: PartitionImage,
+    settings: TopicSettings,
+    onDamaged: () => void
+  ): Replica {
+    const { disk, clock, buffers, logProbe, onFatal } = this.#options
+    const { index } = image
+    const { directory: home, isThere, hasTopicId } = this.#homeOf(topic, image)
+    const directory = home.partitionPath(topic.name, index)
+    if (!isThere) refuseIfLost(directory, image, this.#options.nodeId)
+    if (!isThere) home.forgetCheckpoints([{ topic: topic.name, partition: index }])
+    const checked = this.#options.checkedLog?.(directory)
+    const log = Log.open({
+      disk,
+      directory,
+      config: settings.log,
+      clock,
+      probe: logProbe,
+      buffers,
+      jitterShare: this.#options.jitterShare(),
+      ...home.checkpointOf(topic.name, index),
+      ...(checked == null ? { cleanStart: home.cleanStart } : { ...checked, cleanStart: true }),
+      syncsLater: this.#options.syncsLater === true,
+      openFiles: this.#options.openFiles,
+      journal: home.journal,
+      lowerRecoveryPoint: offset => home.lowerCheckpoints(topic.name, index, offset),
+      makeRoom: () => this.#options.stateOf(home).giveRoom(),
+      onFatal
+    })
+    this.lateSyncs.add(log)
+    if (!hasTopicId) writeTopicId(disk, directory, topic.id)
+    const replica: Replica = new Replica({
+      topic: topic.name,
+      topicId: topic.id,
+      index,
+      log,
+      settings,
+      clock,
+      probe,
+      directory: this.#options.stateOf(home),
+      ...(image.replicas.length > 1 && { committedOffset: home.highWatermarkOf(topic.name, index) }),
+      onDeletable: () => this.#options.onDeletable?.(replica),
+      onDamaged
+    })
+    this.#byDirectory.get(home)?.add(replica)
+    return replica
+  }
+
+  /** Called when a replica is closed. */
+  forget(replica: Replica): void {
+    for (const replicas of this.#byDirectory.values()) replicas.delete(replica)
+  }
+
+  in(directory: LogDirectory): Iterable<Replica> {
+    return this.#byDirectory.get(directory) ?? []
+  }
+
+  /** The replicas, since the last call, that are not in the directory that the metadata assigns to them. */
+  takeAssignments(): readonly DirectoryAssignment[] {
+    return this.#assignments.splice(0)
+  }
+
+  /** Places each new partition in the writable directory with the fewest replicas. */
+  placement(): Placement {
+    const { directories, idOf, nodeId, stateOf } = this.#options
+    const counts = new Map(directories.map(directory => [directory, this.#byDirectory.get(directory)?.size ?? 0]))
+    return node => {
+      if (node !== nodeId) return ''
+      const open = directories.filter(directory => stateOf(directory).refusal === null)
+      const candidates = open.length > 0 ? open : directories
+      const count = (directory: LogDirectory): number => counts.get(directory) ?? 0
+      const chosen = candidates.reduce((least, next) => (count(next) < count(least) ? next : least))
+      counts.set(chosen, count(chosen) + 1)
+      return idOf(chosen)
+    }
+  }
+
+  /** The directory that holds the partition, or the one to create it in. Throws PartitionMissing or DiskError. */
+  #homeOf(topic: TopicImage, { index, replicas, directories }: PartitionImage): PartitionHome {
+    const { nodeId, idOf } = this.#options
+    const known = directories?.[replicas.indexOf(nodeId)]
+    const found = this.#homes.find(topic, index, known)
+    const home = found ?? { directory: this.#directoryForNew(), isThere: false, hasTopicId: false }
+    const directoryId = idOf(home.directory)
+    if (directoryId !== known) this.#assignments.push({ topicId: topic.id, index, directoryId })
+    return home
+  }
+
+  #directoryForNew(): LogDirectory {
+    const id = this.placement()(this.#options.nodeId)
+    return this.#options.directories.find(directory => this.#options.idOf(directory) === id) as LogDirectory
+  }
+}

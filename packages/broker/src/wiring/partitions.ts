@@ -1,0 +1,47 @@
+// Creates the set of this broker's replicas.
+import type { Peers } from '../cluster/peers.ts'
+import type { DiskWatch } from '../log-dirs/disk-watch.ts'
+import type { LogChecks } from '../log-dirs/recovery/log-checks.ts'
+import { bindOffline } from '../observability/bind-log.ts'
+import { PartitionSet, type PartitionSetOptions } from '../partition/partition-set.ts'
+import type { ClaimedDirectories } from '../startup/open-directories.ts'
+import type { BrokerContext } from './context.ts'
+import type { Monitoring } from './monitoring.ts'
+
+export interface PartitionsOptions
+  extends BrokerContext,
+    Monitoring,
+    Required<Pick<PartitionSetOptions, 'directories' | 'logProbe' | 'settingsOf' | 'onDeletable'>> {
+  readonly claimed: ClaimedDirectories
+  readonly peers: Peers
+  readonly diskWatch: DiskWatch
+  readonly logChecks: LogChecks
+}
+
+export function createPartitions(options: PartitionsOptions): PartitionSet {
+  const { config, disk, prng, log, onFatal, openFiles, directories, logProbe, settingsOf, onDeletable } = options
+  const { claimed, peers, diskWatch, logChecks } = options
+  return new PartitionSet({
+    disk,
+    syncsLater: true,
+    clock: peers.logClock,
+    nodeId: config.values['node.id'],
+    directories,
+    idOf: ({ path }) => claimed.directoryIds.get(path) ?? '',
+    lostIds: new Set([...config.values['log.dirs.lost'], ...claimed.formerIds]),
+    stateOf: directory => diskWatch.stateOf(directory),
+    buffers: options.fetchPool,
+    openFiles,
+    probe: options.instruments.partitions,
+    logProbe,
+    settingsOf,
+    onFatal,
+    jitterShare: () => prng.u32() / 2 ** 32,
+    onOffline: bindOffline(options.metrics, log),
+    ...(peers.replication !== null && { replication: peers.replication }),
+    onDeletable,
+    checkedLog: directory => logChecks.take(directory),
+    onStray: directory =>
+      log.warn('a directory that belongs to no topic was set aside', { event: 'stray_directory', directory })
+  })
+}

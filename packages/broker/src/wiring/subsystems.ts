@@ -1,0 +1,77 @@
+// Creates the subsystems that need the log directories, and connects them. Nothing is started or read yet.
+import type { LogDirectory, LogProbe } from '@streambus/storage-log'
+import { GroupTimelines } from '../coordinator/group/timeline.ts'
+import type { ConfigCatalogue } from '../handlers/config-catalogue.ts'
+import { configChanges } from '../handlers/config-changes.ts'
+import { currentConfigs } from '../handlers/current-configs.ts'
+import type { DiskWatch } from '../log-dirs/disk-watch.ts'
+import { freeSpaceProblem } from '../log-dirs/free-space.ts'
+import { bindLog } from '../observability/bind-log.ts'
+import { bindMetadataLog, bindQuorum } from '../observability/bind-metadata.ts'
+import { ParkedFetches } from '../partition/parked-fetches.ts'
+import type { PartitionSet } from '../partition/partition-set.ts'
+import type { ClaimedDirectories } from '../startup/open-directories.ts'
+import type { BrokerContext } from './context.ts'
+import { createCoordinators } from './coordinators.ts'
+import { createDiskWatch, createLogChecks } from './log-dirs.ts'
+import { createLogMaintenance, type LogMaintenance } from './log-maintenance.ts'
+import { createMetadata, type MetadataParts } from './metadata.ts'
+import type { Monitoring } from './monitoring.ts'
+import { createPartitions } from './partitions.ts'
+import { createPeers } from './peers.ts'
+import type { Running } from './running.ts'
+import type { SchemaService } from './schemas.ts'
+
+export interface SubsystemOptions extends BrokerContext, Monitoring {
+  readonly claimed: ClaimedDirectories
+  readonly directories: readonly LogDirectory[]
+  readonly schemas: SchemaService
+  readonly onLeft: () => void
+}
+
+export async function createSubsystems(options: SubsystemOptions): Promise<Running> {
+  const { config, disk, log, metrics, instruments, claimed, directories } = options
+  const logProbe = createLogProbe(options)
+  const peers = await createPeers({ ...options, ...claimed })
+  const metadata: MetadataParts = createMetadata({
+    ...options,
+    ...claimed,
+    peers,
+    nodeId: config.values['node.id'],
+    onDamage: what => log.error(what, { event: 'metadata_damaged' }),
+    quorumProbe: bindQuorum(metrics, log.named('metadata')),
+    logProbe: instruments.logs(bindMetadataLog(metrics, logProbe)),
+    controllerProbe: instruments.controller,
+    given: config.sources,
+    makeRoom: () => diskWatch.makeRoomIn(claimed.home.directory),
+    placement: () => partitions.placement(),
+    roomProblem: () => diskWatch.fullFor(quorum.directory) ?? freeSpaceProblem(disk, directories),
+    configChanges: (alteration, current) => configChanges(configs, alteration, current)
+  })
+  const { quorum, controller, settingsOf } = metadata
+  const configs: ConfigCatalogue = currentConfigs({ config, image: controller.image })
+  const diskWatch: DiskWatch = createDiskWatch({ ...options, quorum, partitions: () => partitions })
+  const logChecks = createLogChecks({ ...options, logProbe })
+  const partitions: PartitionSet = createPartitions({
+    ...options,
+    peers,
+    logProbe,
+    diskWatch,
+    logChecks,
+    settingsOf,
+    onDeletable: replica => maintenance.housekeeping.retainSoon(replica)
+  })
+  const maintenance: LogMaintenance = createLogMaintenance({ ...options, partitions, diskWatch, peers })
+  const { retentionClock } = maintenance
+  const timelines = new GroupTimelines()
+  const coordinators = createCoordinators({ ...options, controller, partitions, retentionClock, timelines, peers })
+  peers.serve(new Map([...coordinators.transactions.services(), ...options.schemas.services()]))
+  const storage = { directories, logChecks, partitions, diskWatch, maintenance }
+  return { ...metadata, ...storage, configs, parked: new ParkedFetches(), coordinators, timelines, peers }
+}
+
+function createLogProbe({ instruments, metrics, log, repeated, directories }: SubsystemOptions): LogProbe {
+  const probe = instruments.logs(bindLog(metrics, log.named('log'), repeated))
+  for (const { ignored } of directories) for (const file of ignored) probe.fileIgnored(file)
+  return probe
+}

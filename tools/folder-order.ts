@@ -1,0 +1,48 @@
+// Checks that the imports between a package's folders form no cycle, and that the broker's point down its layers.
+
+/** The broker's folders from top to bottom. A folder may import only those after it. */
+export const BROKER_LAYERS: readonly string[] = [
+  'wiring',
+  'startup',
+  'admin',
+  'observability',
+  'schemas',
+  'net',
+  'pipeline',
+  'handlers',
+  'view',
+  'coordinator',
+  'data-access',
+  'cluster',
+  'controller',
+  'replication',
+  'partition',
+  'log-dirs',
+  'metadata',
+  'config',
+  'security',
+  'inter-broker',
+  'scheduling'
+]
+
+/** The folders that each folder may import. */
+type ImportTable = Readonly<Record<string, readonly string[]>>
+
+export function upwardImports(table: ImportTable, layers: readonly string[]): string[] {
+  return Object.entries(table).flatMap(([from, targets]) =>
+    targets.filter(to => layers.includes(to) && layers.indexOf(to) < layers.indexOf(from)).map(to => `${from} → ${to}`)
+  )
+}
+
+/** One path around each cycle. */
+export function cyclesIn(edges: ReadonlyMap<string, readonly string[]>): string[] {
+  const found: string[] = []
+  const done = new Set<string>()
+  const visit = (node: string, path: readonly string[]): void => {
+    if (path.includes(node)) found.push([...path.slice(path.indexOf(node)), node].join(' → '))
+    else if (!done.has(node)) for (const target of edges.get(node) ?? []) visit(target, [...path, node])
+    done.add(node)
+  }
+  for (const node of edges.keys()) visit(node, [])
+  return found
+}
