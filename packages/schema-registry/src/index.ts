@@ -1,4 +1,4 @@
-// What the package offers to a server that has a log for it.
+// The package's API for a server that provides a `SchemaLog`.
 export { RegistryApi } from './http/api.ts'
 export type { RegistryRequest, RegistryResponse } from './http/exchange.ts'
 export type { RegistryProbe } from './http/routes.ts'

@@ -1,4 +1,4 @@
-// What the records of `_schemas` add up to, with the indexes that requests need. Only `apply` changes it.
+// The state that the records of `_schemas` produce, with the indexes that requests need. Only `apply` changes it.
 import { guidOf } from './log/guid.ts'
 import type { Mode, RegistryRecord, StoredSchema } from './log/records.ts'
 import type { JsonObject } from './schema/json-text.ts'
@@ -12,7 +12,7 @@ export interface SchemaVersion extends StoredSchema {
   readonly timestampMs: number
 }
 
-/** Of one context: ids are not shared between them. */
+/** The ids of one context. Contexts do not share ids. */
 interface Ids {
   max: number
   /** From the last `max-id` record. */
@@ -24,13 +24,13 @@ interface Ids {
 
 export interface SchemaCounts {
   readonly subjects: number
-  /** Ids, by what their schema is written in. */
+  /** The number of ids for each schema type. */
   readonly schemas: ReadonlyMap<string, number>
 }
 
 export class RegistryState {
   readonly #subjects = new Map<string, Map<number, SchemaVersion>>()
-  /** Of the subjects that were asked for since they changed. */
+  /** A cache of sorted versions; a change to a subject invalidates its entry. */
   readonly #ordered = new Map<string, readonly SchemaVersion[]>()
   readonly #ids = new Map<string, Ids>()
   readonly #referrers = new Map<string, Set<SchemaVersion>>()
@@ -69,7 +69,7 @@ export class RegistryState {
     return this.versions(subject).findLast(({ isDeleted }) => !isDeleted)
   }
 
-  /** For a context without a subject: has it any? */
+  /** If `text` names only a context, true if that context has any subject. */
   hasSubject(text: string, withDeleted: boolean): boolean {
     const isThere = (subject: string): boolean =>
       this.versions(subject).some(({ isDeleted }) => withDeleted || !isDeleted)
@@ -97,7 +97,7 @@ export class RegistryState {
     return this.#ids.get(context)?.recordedMax ?? 0
   }
 
-  /** Versions whose schema refers to one. */
+  /** The versions that reference this version. */
   referrers(subject: string, version: number): readonly SchemaVersion[] {
     return [...(this.#referrers.get(referenceKey(subject, version)) ?? [])]
   }
@@ -166,7 +166,7 @@ export class RegistryState {
     const { subject, version, id, guid } = schema
     const ids = this.#idsOf(contextOf(subject))
     const [other] = ids.versions.get(id)?.values() ?? []
-    // An id means one schema for ever. Two registries at the same time may have given it to two: the first counts.
+    // An id never changes its schema. If two concurrent registries assigned it twice, the first record wins.
     if (other !== undefined && other.schema !== schema.schema) return
     this.#remove(subject, version)
     this.#ordered.delete(subject)

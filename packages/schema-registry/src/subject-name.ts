@@ -1,7 +1,7 @@
 // Subjects live in contexts, each with schema ids of its own. `orders-value` is in the default context `.`, and
 // `:.staging:orders-value` in `.staging`; `:.staging:` alone means the whole context.
 export const DEFAULT_CONTEXT = '.'
-/** Its config and mode count for all contexts that have none of their own. */
+/** The context whose config and mode apply to all contexts that have none of their own. */
 export const GLOBAL_CONTEXT = '.__GLOBAL'
 export const ALL_CONTEXTS = ':*:'
 
@@ -38,13 +38,13 @@ export function contextOf(subject: string): string {
   return parseSubject(subject).context
 }
 
-/** The subject that a reference means: in the context of the schema that refers, unless it names one. */
+/** Resolves a referenced subject in the context of the referring schema, unless it names a context. */
 export function relativeTo(parent: string, subject: string): string {
   const name = parseSubject(subject)
   return name.context === DEFAULT_CONTEXT ? subjectText({ ...name, context: contextOf(parent) }) : subjectText(name)
 }
 
-/** `staging`, `.staging` and `:.staging:` are the same; null when it is no name of a context. */
+/** `staging`, `.staging` and `:.staging:` are the same context. Null for an invalid name. */
 export function contextNamed(text: string): string | null {
   const bare = text.replace(/^:/, '').replace(/:$/, '')
   if (bare.includes(':')) return null

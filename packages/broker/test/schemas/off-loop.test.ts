@@ -59,7 +59,7 @@ test('the console compares versions in the thread, and a lost thread does not ma
   ]
   expect(await catalogue?.compare('t-value', backward)).toEqual([])
   expect(await catalogue?.compare('t-value', forward)).toEqual([
-    '/: the old schema has int where the new schema has long'
+    '/: long (new schema) cannot be read as int (old schema)'
   ])
   const interrupted = catalogue?.compare('t-value', backward)
   worker.stop()

@@ -1,4 +1,4 @@
-// Encodes one JSON value as Avro. Logical types may be written as people write them; missing fields get their defaults.
+// Encodes one JSON value as Avro. Logical types may be in their text form; missing fields get their defaults.
 import { isDefaultOf } from '../schema/avro/defaults.ts'
 import { type DecimalType, logicalOf, looksLikeNumber } from '../schema/avro/logical.ts'
 import {

@@ -1,4 +1,4 @@
-// Records as JSON and back, for people: what is behind the schema id.
+// Converts record payloads, the bytes after the schema id, to and from JSON.
 import { jsonFormat } from '../schema/json/format.ts'
 import { writeJson } from '../schema/json-text.ts'
 import { avroCodec } from './avro.ts'

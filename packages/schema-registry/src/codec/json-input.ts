@@ -19,6 +19,6 @@ export function parseRecordJson(text: string): Json {
 }
 
 export function wellFormed(text: string): string {
-  if (!text.isWellFormed()) throw new Error(`invalid string: ${JSON.stringify(text)} has half of a surrogate pair`)
+  if (!text.isWellFormed()) throw new Error(`invalid string: ${JSON.stringify(text)} has an unpaired surrogate`)
   return text
 }

@@ -1,4 +1,4 @@
-// JSON numbers → the numeric types of Avro and Protobuf. What does not fit is an error, and rounding is a warning.
+// JSON numbers → the numeric types of Avro and Protobuf. Overflow is an error, and rounding is a warning.
 import { compareDecimals, decimalOf, scaledInteger } from '../schema/decimal.ts'
 import { shortestFloat } from '../schema/float-text.ts'
 import { digitsOf, type Json, writeJson } from '../schema/json-text.ts'

@@ -1,4 +1,4 @@
-// JSON → a Protobuf message. Takes ProtoJSON, and well-known types also with their fields, as `consume` prints them.
+// JSON → a Protobuf message. Accepts ProtoJSON, and well-known types also as fields, which `consume` prints.
 import {
   create,
   type DescField,
@@ -36,7 +36,7 @@ export class MessageReader {
     this.#warn = warn
   }
 
-  /** Throws for what does not fit. */
+  /** Throws if the value does not match the type. */
   encode(type: DescMessage, value: Json): Uint8Array {
     return toBinary(type, this.#message(type, value).message)
   }
@@ -141,7 +141,7 @@ export class MessageReader {
     return bits === 64 ? whole : Number(whole)
   }
 
-  /** By every name that a field may have; its own name wins. */
+  /** The fields by every name that they may have; the declared name has precedence. */
   #fieldsOf(type: DescMessage): ReadonlyMap<string, DescField> {
     let fields = this.#fields.get(type)
     if (fields === undefined) {
@@ -174,7 +174,7 @@ function isSpelledOut(typeName: string, value: Json | undefined): boolean {
   return typeName === 'ListValue' ? key === 'values' : /^(null|number|string|bool|struct|list)(Value|_value)$/.test(key)
 }
 
-/** The fields of a type that people write as a string or a number; null for other types. */
+/** The fields of a type that has a string or number form; null for other types. */
 function logicalFields(typeName: string, value: Json): JsonObject | null {
   const text = typeof value === 'string' ? value : (digitsOf(value) ?? '')
   if (typeName === 'google.protobuf.Timestamp') {

@@ -21,7 +21,7 @@ export const AS_STRING = /^google\.protobuf\.(Timestamp|Duration|FieldMask)$/
 export class MessagePrinter {
   readonly #registry: FileRegistry
   readonly #options: CodecOptions
-  /** Of the current record. */
+  /** State of the record that is being printed. */
   readonly #warned = new Set<string>()
 
   constructor(registry: FileRegistry, options: CodecOptions) {

@@ -1,4 +1,4 @@
-// Protobuf messages as JSON and back, with the indexes that say which message of the file it is.
+// Converts Protobuf messages to and from JSON, with the message indexes that select a message of the file.
 import type { DescMessage } from '@bufbuild/protobuf'
 import { BinaryWriter } from '@bufbuild/protobuf/wire'
 import { PayloadReader } from '../schema/payload-reader.ts'

@@ -1,10 +1,10 @@
-// The registry's REST API: a request in, an answer out.
-import { RegistryRefused } from '../refused.ts'
+// The registry's REST API: routes a request and builds its response.
+import { RegistryError } from '../errors.ts'
 import { writeJson } from '../schema/json-text.ts'
 import { contextNamed, contextPrefix } from '../subject-name.ts'
 import { authorize } from './authorization.ts'
 import { Call, contentTypeFor, type RegistryRequest, type RegistryResponse } from './exchange.ts'
-import type { Answer, RegistryRoute, RouteContext } from './routes.ts'
+import type { RegistryRoute, ResponseBody, RouteContext } from './routes.ts'
 import { schemaRoutes } from './schemas.ts'
 import { serverRoutes } from './server.ts'
 import { settingsRoutes } from './settings.ts'
@@ -15,7 +15,7 @@ export class RegistryApi {
   readonly #registry: RouteContext['registry']
   readonly #onBug: (error: Error) => void
 
-  /** `onBug` hears what no request may cause. */
+  /** `onBug` is called for unexpected errors. */
   constructor(context: RouteContext, onBug: (error: Error) => void) {
     this.#routes = [schemaRoutes, subjectRoutes, settingsRoutes, serverRoutes]
       .flatMap(routes => routes(context))
@@ -33,18 +33,18 @@ export class RegistryApi {
       route = found.route.path
       const call = new Call(found.params, { ...request, query })
       if (request.rights !== undefined) authorize(found.route, call, await this.#registry.state())
-      const answer = await found.route.answer(call)
-      return { status: answer === null ? 204 : 200, contentType, text: textOf(answer), route }
+      const body = await found.route.handle(call)
+      return { status: body === null ? 204 : 200, contentType, text: textOf(body), route }
     } catch (error) {
-      const { status, code, message } = this.#refusalOf(error as Error)
+      const { status, code, message } = this.#errorOf(error as Error)
       return { status, contentType, text: writeJson({ error_code: code, message }), route }
     }
   }
 
-  #refusalOf(error: Error): RegistryRefused {
-    if (error instanceof RegistryRefused) return error
+  #errorOf(error: Error): RegistryError {
+    if (error instanceof RegistryError) return error
     this.#onBug(error)
-    return new RegistryRefused(500, 'the registry failed to answer; the log of the broker has the reason')
+    return new RegistryError(500, 'internal error in the schema registry; see the broker log')
   }
 
   #find(
@@ -56,23 +56,23 @@ export class RegistryApi {
     const found = fitting.find(({ route }) => route.method === wanted)
     if (found === undefined) {
       throw fitting.length === 0
-        ? new RegistryRefused(404, 'HTTP 404 Not Found')
-        : new RegistryRefused(405, 'HTTP 405 Method Not Allowed')
+        ? new RegistryError(404, 'the schema registry has no such route')
+        : new RegistryError(405, `this route does not support ${method}`)
     }
     return { route: found.route, params: path.filter((_segment, index) => found.segments[index]?.startsWith(':')) }
   }
 }
 
-function textOf(answer: Answer): string {
-  if (answer === null) return ''
-  return typeof answer === 'object' && 'plain' in answer ? (answer.plain as string) : writeJson(answer)
+function textOf(body: ResponseBody): string {
+  if (body === null) return ''
+  return typeof body === 'object' && 'plain' in body ? (body.plain as string) : writeJson(body)
 }
 
 function fits(pattern: readonly string[], path: readonly string[]): boolean {
   return pattern.length === path.length && pattern.every((part, index) => part.startsWith(':') || part === path[index])
 }
 
-/** Decoded one by one: a subject may have a slash in it. */
+/** Segments are decoded separately, because a subject may contain a slash. */
 function segmentsOf(path: string): string[] {
   return path
     .split('/')
@@ -84,11 +84,11 @@ function decode(segment: string): string {
   try {
     return decodeURIComponent(segment)
   } catch {
-    throw new RegistryRefused(400, 'the path is not well-formed')
+    throw new RegistryError(400, 'the path has invalid percent-encoding')
   }
 }
 
-/** `/contexts/.staging/subjects/orders` is `/subjects/:.staging:orders`, and so on for whatever names a subject. */
+/** Rewrites `/contexts/.staging/subjects/orders` to `/subjects/:.staging:orders`, and other routes likewise. */
 function withoutContext({ path, query }: RegistryRequest): {
   readonly path: readonly string[]
   readonly query: URLSearchParams
@@ -97,7 +97,7 @@ function withoutContext({ path, query }: RegistryRequest): {
   if (segments[0] !== 'contexts' || segments.length <= 2) return { path: segments, query }
   const context = contextNamed(segments[1] ?? '')
   if (context === null)
-    throw new RegistryRefused(400, `'${segments[1] ?? ''}' has a colon, so it cannot name a context`)
+    throw new RegistryError(400, `'${segments[1] ?? ''}' is not a valid context name: it contains a colon`)
   const prefix = contextPrefix(context)
   const rest = segments.slice(2)
   const changed = new URLSearchParams(query)

@@ -1,7 +1,7 @@
-// Decides which right each route needs, and looks it up in the rights that come with a request.
+// Maps each route to an ACL operation, and checks it against the permissions that come with the request.
 
+import { RegistryError } from '../errors.ts'
 import { referencesOf } from '../log/records.ts'
-import { RegistryRefused } from '../refused.ts'
 import type { RegistryState } from '../state.ts'
 import { normalizeSubject, parseSubject } from '../subject-name.ts'
 import type { Call } from './exchange.ts'
@@ -9,12 +9,12 @@ import { authorizeReferences } from './reference-rights.ts'
 import type { RegistryRoute } from './routes.ts'
 import { subjectOf } from './subjects.ts'
 
-/** Throws RegistryRefused. Routes that list subjects or find schemas by id filter their results instead. */
+/** Throws RegistryError. Routes that list subjects or find schemas by id filter their results instead. */
 export function authorize({ method, path }: RegistryRoute, call: Call, state: RegistryState): void {
   const demand = (operation: string, subject: string | null): void => {
     if (subject === null ? call.mayOnCluster(operation) : call.may(operation, subject)) return
     const resource = subject === null ? 'the cluster' : `subject ${subject}`
-    throw new RegistryRefused(40301, `the ACLs do not allow ${operation} on ${resource}`)
+    throw new RegistryError(40301, `the ACLs do not allow ${operation} on ${resource}`)
   }
   const subject = normalizeSubject(call.param(0))
   if (/^\/(config|mode)/.test(path)) {

@@ -1,7 +1,8 @@
-// Registered schemas as clients see them.
+// The JSON bodies of schema requests and responses.
+
+import { errors, RegistryError } from '../errors.ts'
 import { metadataOf, ruleSetOf } from '../log/contract.ts'
 import { referencesOf } from '../log/records.ts'
-import { RegistryRefused, refused } from '../refused.ts'
 import type { SchemaRequest } from '../registry/lookup.ts'
 import { SCHEMA_TYPES } from '../registry/parsed-schemas.ts'
 import type { Registered } from '../registry/register.ts'
@@ -10,16 +11,16 @@ import type { SchemaVersion } from '../state.ts'
 import { contextOf, DEFAULT_CONTEXT, relativeTo } from '../subject-name.ts'
 import { integerIn, textIn } from './exchange.ts'
 
-/** Asked of this registry, they would be left out in silence. */
+/** Request fields that are rejected, so that they are not silently ignored. */
 const NOT_SUPPORTED = ['schemaTagsToAdd', 'schemaTagsToRemove', 'propagateSchemaTags']
 
-/** Throws RegistryRefused. */
+/** Throws RegistryError. */
 export function schemaRequest(body: JsonObject): SchemaRequest {
   const unsupported = NOT_SUPPORTED.find(key => body[key] !== undefined && body[key] !== null)
-  if (unsupported !== undefined) throw new RegistryRefused(422, `${unsupported} is not supported`)
+  if (unsupported !== undefined) throw new RegistryError(422, `${unsupported} is not supported`)
   const named = textIn(body, 'schemaType') ?? 'AVRO'
   const schemaType = SCHEMA_TYPES.find(type => type === named)
-  if (schemaType === undefined) throw refused.invalidSchema(`schemaType is AVRO, JSON or PROTOBUF, not ${named}`)
+  if (schemaType === undefined) throw errors.invalidSchema(`schemaType must be AVRO, JSON or PROTOBUF, not ${named}`)
   return {
     schemaType,
     schema: textIn(body, 'schema') ?? '',
@@ -49,7 +50,7 @@ export function versionEntity(version: SchemaVersion): JsonObject {
   return { subject, version: version.version, id, ...contentOf(version), ts: timestampMs, deleted: isDeleted }
 }
 
-/** What an id stands for; a subject only for who asked with one. */
+/** The response to a lookup by id. It names a subject only if the request did. */
 export function schemaEntity(version: SchemaVersion, withSubject: boolean): JsonObject {
   const { subject, timestampMs, isDeleted } = version
   return {
@@ -64,7 +65,7 @@ export function registeredEntity(registered: Registered): JsonObject {
   return { id: registered.id, version: registered.version, ...contentOf(registered) }
 }
 
-/** `referenceFormat=qualified` asks for references with their context. */
+/** `referenceFormat=qualified` returns references with their context. */
 export function withQualifiedReferences(version: SchemaVersion, format: string | null): SchemaVersion {
   if (format !== 'qualified' || contextOf(version.subject) === DEFAULT_CONTEXT) return version
   const references = version.references.map(reference => ({

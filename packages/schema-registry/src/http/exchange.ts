@@ -1,6 +1,6 @@
-// Requests and answers without a server: whoever has a socket hands them over.
+// Registry requests and responses, independent of the HTTP server.
 
-import { RegistryRefused, refused } from '../refused.ts'
+import { errors, RegistryError } from '../errors.ts'
 import { isObject, type Json, type JsonObject, member, numberOf, parseJson } from '../schema/json-text.ts'
 import { parseSubject } from '../subject-name.ts'
 
@@ -16,7 +16,7 @@ export interface RegistryRights {
 
 export interface RegistryRequest {
   readonly method: string
-  /** As it came, with its escapes; without the query. */
+  /** Still percent-encoded, without the query. */
   readonly path: string
   readonly query: URLSearchParams
   readonly accept: string | undefined
@@ -30,11 +30,11 @@ export interface RegistryResponse {
   readonly status: number
   readonly contentType: string
   readonly text: string
-  /** The pattern that the path has, for metrics. */
+  /** The route pattern, for metrics. */
   readonly route: string
 }
 
-/** What a route sees of a request. */
+/** A request as a route handler sees it. */
 export class Call {
   readonly query: URLSearchParams
   readonly #params: readonly string[]
@@ -60,7 +60,7 @@ export class Call {
     return this.#rights?.cluster.includes(operation) ?? true
   }
 
-  /** What stands in the place of the path's first `:name`, second and so on. */
+  /** The path parameter at this index. */
   param(index: number): string {
     return this.#params[index] ?? ''
   }
@@ -75,34 +75,34 @@ export class Call {
     return value !== null && /^-?\d+$/.test(value) ? Number(value) : null
   }
 
-  /** `latest` is −1. Throws RegistryRefused. */
+  /** `latest` is −1. Throws RegistryError. */
   version(index: number): number {
     const text = this.param(index).trim()
     if (text.toLowerCase() === 'latest' || text === '-1') return -1
     const version = /^\d+$/.test(text) ? Number(text) : 0
-    if (version < 1 || version > 2 ** 31 - 1) throw refused.invalidVersion(text)
+    if (version < 1 || version > 2 ** 31 - 1) throw errors.invalidVersion(text)
     return version
   }
 
   id(index: number): number {
     const text = this.param(index)
-    if (!/^\d{1,10}$/.test(text)) throw new RegistryRefused(404, 'HTTP 404 Not Found')
+    if (!/^\d{1,10}$/.test(text)) throw new RegistryError(404, `'${text}' is not a schema id`)
     return Number(text)
   }
 
-  /** Throws RegistryRefused. */
+  /** Throws RegistryError. */
   body(): JsonObject {
     let json: Json
     try {
       json = parseJson(this.#body)
     } catch (error) {
-      throw new RegistryRefused(400, `the body is not valid JSON: ${(error as Error).message}`)
+      throw new RegistryError(400, `the body is not valid JSON: ${(error as Error).message}`)
     }
-    if (!isObject(json)) throw new RegistryRefused(400, 'the body must be a JSON object')
+    if (!isObject(json)) throw new RegistryError(400, 'the body must be a JSON object')
     return json
   }
 
-  /** A part of a long answer: `offset` and `limit`, which a negative number leaves out. */
+  /** Applies the `offset` and `limit` parameters. Negative values are ignored. */
   page<T>(items: readonly T[], limitMax = Number.POSITIVE_INFINITY): readonly T[] {
     const offset = Math.max(this.integer('offset') ?? 0, 0)
     const limit = this.integer('limit') ?? -1
@@ -126,7 +126,7 @@ const CONTENT_TYPES = [
   'application/json'
 ]
 
-/** The first that the client names; the registry's own when it names none. */
+/** The first supported type that `Accept` lists; the registry's own type by default. */
 export function contentTypeFor(accept: string | undefined): string {
   return CONTENT_TYPES.find(type => accept?.includes(type) === true) ?? (CONTENT_TYPES[0] as string)
 }

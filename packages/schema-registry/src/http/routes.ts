@@ -1,9 +1,9 @@
-// What a route of the registry is, and what all of them work with.
+// The types of a registry route and its dependencies.
 import type { Registry } from '../registry/registry.ts'
 import type { Json } from '../schema/json-text.ts'
 import type { Call } from './exchange.ts'
 
-/** What requests did, for metrics. */
+/** Request events, for metrics. */
 export interface RegistryProbe {
   schemaRegistered(): void
   compatibilityChecked(level: string, isCompatible: boolean): void
@@ -17,12 +17,12 @@ export interface RouteContext {
   readonly version: string
 }
 
-/** A text is sent as it is; null means that there is no body. */
-export type Answer = Json | { readonly plain: string }
+/** `plain` is sent verbatim; null means no body. */
+export type ResponseBody = Json | { readonly plain: string }
 
 export interface RegistryRoute {
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE'
   /** `:name` stands for one segment. */
   readonly path: string
-  readonly answer: (call: Call) => Promise<Answer>
+  readonly handle: (call: Call) => Promise<ResponseBody>
 }

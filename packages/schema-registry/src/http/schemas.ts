@@ -1,5 +1,5 @@
-// `/schemas`: by id, whatever subject they are in.
-import { RegistryRefused, refused } from '../refused.ts'
+// The `/schemas` routes: lookups by id or GUID, across subjects.
+import { errors, RegistryError } from '../errors.ts'
 import { SCHEMA_TYPES } from '../registry/parsed-schemas.ts'
 import type { Json } from '../schema/json-text.ts'
 import type { RegistryState, SchemaVersion } from '../state.ts'
@@ -17,7 +17,7 @@ export function schemaRoutes({ registry, probe }: RouteContext): readonly Regist
     const state = await registry.state()
     const versions = readable(sharing(state, call.id(0), call.query.get('subject')), call)
     probe.schemaLookedUp(versions.length > 0)
-    if (versions.length === 0) throw refused.schemaNotFound(call.id(0))
+    if (versions.length === 0) throw errors.schemaNotFound(call.id(0))
     return { state, versions }
   }
   const textOf = (version: SchemaVersion, call: Call, state: RegistryState): string => {
@@ -28,12 +28,12 @@ export function schemaRoutes({ registry, probe }: RouteContext): readonly Regist
   const alive = (versions: readonly SchemaVersion[], call: Call): readonly SchemaVersion[] =>
     versions.filter(({ isDeleted }) => !isDeleted || call.flag('deleted'))
   return [
-    { method: 'GET', path: '/schemas', answer: async call => listSchemas(await registry.state(), call) },
-    { method: 'GET', path: '/schemas/types', answer: async () => SCHEMA_TYPES },
+    { method: 'GET', path: '/schemas', handle: async call => listSchemas(await registry.state(), call) },
+    { method: 'GET', path: '/schemas/types', handle: async () => SCHEMA_TYPES },
     {
       method: 'GET',
       path: '/schemas/ids/:id',
-      answer: async call => {
+      handle: async call => {
         const { state, versions } = await byId(call)
         const version = versions[0] as SchemaVersion
         const shown = withQualifiedReferences(
@@ -47,7 +47,7 @@ export function schemaRoutes({ registry, probe }: RouteContext): readonly Regist
     {
       method: 'GET',
       path: '/schemas/ids/:id/schema',
-      answer: async call => {
+      handle: async call => {
         const { state, versions } = await byId(call)
         return { plain: textOf(versions[0] as SchemaVersion, call, state) }
       }
@@ -55,36 +55,36 @@ export function schemaRoutes({ registry, probe }: RouteContext): readonly Regist
     {
       method: 'GET',
       path: '/schemas/ids/:id/subjects',
-      answer: async call => call.page(alive((await byId(call)).versions, call).map(({ subject }) => subject))
+      handle: async call => call.page(alive((await byId(call)).versions, call).map(({ subject }) => subject))
     },
     {
       method: 'GET',
       path: '/schemas/ids/:id/versions',
-      answer: async call =>
+      handle: async call =>
         call.page(alive((await byId(call)).versions, call).map(({ subject, version }) => ({ subject, version })))
     },
     {
       method: 'GET',
       path: '/schemas/guids/:guid',
-      answer: async call => {
+      handle: async call => {
         const state = await registry.state()
         const [found] = byGuid(state, call.param(0))
         const version = found === undefined ? undefined : readable(state.byId(found.context, found.id), call)[0]
-        if (version === undefined) throw refused.schemaNotFound(call.param(0))
+        if (version === undefined) throw errors.schemaNotFound(call.param(0))
         return schemaEntity({ ...version, schema: textOf(version, call, state) }, false)
       }
     },
     {
       method: 'GET',
       path: '/schemas/guids/:guid/ids',
-      answer: async call => byGuid(await registry.state(), call.param(0))
+      handle: async call => byGuid(await registry.state(), call.param(0))
     }
   ]
 }
 
 /**
- * Versions with an id: of the subject, if it is named, else of its context; a bare subject may be in any context.
- * In order of their subjects, because compaction changes which record comes first.
+ * The versions with an id, in the named subject or its context. An unqualified subject may be in any context.
+ * Sorted by subject, because compaction changes which record comes first.
  */
 function sharing(state: RegistryState, id: number, wanted: string | null): readonly SchemaVersion[] {
   const { context, subject } = parseSubject(wanted ?? '')
@@ -105,11 +105,11 @@ function sharing(state: RegistryState, id: number, wanted: string | null): reado
   return all
 }
 
-/** A schema that is registered under several subjects may be read through any of them. Throws RegistryRefused. */
+/** A schema that is registered under several subjects may be read through any of them. Throws RegistryError. */
 function readable(versions: readonly SchemaVersion[], call: Call): readonly SchemaVersion[] {
   const allowed = versions.filter(({ subject }) => call.may('READ', subject))
   if (allowed.length === 0 && versions.length > 0) {
-    throw new RegistryRefused(40301, 'the ACLs do not allow READ on any subject of this schema')
+    throw new RegistryError(40301, 'the ACLs do not allow READ on any subject of this schema')
   }
   return allowed
 }
@@ -132,7 +132,7 @@ function listSchemas(state: RegistryState, call: Call): Json {
   return call.page(versions, SCHEMAS_MAX).map(versionEntity)
 }
 
-/** In order. A prefix without a context is one of the default context; `:*:` stands for all. */
+/** Sorted. An unqualified prefix is in the default context; `:*:` matches all contexts. */
 export function subjectsWithPrefix(state: RegistryState, prefix: string): string[] {
   const wanted = prefix === '' ? { context: DEFAULT_CONTEXT, subject: '' } : parseSubject(prefix)
   const isMeant = (text: string): boolean => {

@@ -1,17 +1,17 @@
 // `/`, `/contexts` and `/v1/metadata`: the registry itself.
-import { refused } from '../refused.ts'
+import { errors } from '../errors.ts'
 import { deleteContext } from '../registry/delete.ts'
 import { contextNamed } from '../subject-name.ts'
 import type { RegistryRoute, RouteContext } from './routes.ts'
 
 export function serverRoutes({ registry, clusterId, version }: RouteContext): readonly RegistryRoute[] {
   return [
-    { method: 'GET', path: '/', answer: async () => ({}) },
-    { method: 'POST', path: '/', answer: async () => ({}) },
+    { method: 'GET', path: '/', handle: async () => ({}) },
+    { method: 'POST', path: '/', handle: async () => ({}) },
     {
       method: 'GET',
       path: '/contexts',
-      answer: async call => {
+      handle: async call => {
         const { contexts } = await registry.state()
         const prefix = call.query.get('contextPrefix') ?? ''
         return call.page(contexts.filter(context => context.startsWith(prefix)))
@@ -20,20 +20,20 @@ export function serverRoutes({ registry, clusterId, version }: RouteContext): re
     {
       method: 'DELETE',
       path: '/contexts/:context',
-      answer: async call => {
+      handle: async call => {
         const context = contextNamed(call.param(0))
-        if (context === null) throw refused.invalidSubject(call.param(0))
+        if (context === null) throw errors.invalidSubject(call.param(0))
         return registry.write(state => deleteContext(state, context))
       }
     },
     {
       method: 'GET',
       path: '/v1/metadata/id',
-      answer: async () => {
+      handle: async () => {
         const clusters = { 'kafka-cluster': clusterId(), 'schema-registry-cluster': 'schema-registry' }
         return { id: '', scope: { path: [], clusters } }
       }
     },
-    { method: 'GET', path: '/v1/metadata/version', answer: async () => ({ version, commitId: '' }) }
+    { method: 'GET', path: '/v1/metadata/version', handle: async () => ({ version, commitId: '' }) }
   ]
 }

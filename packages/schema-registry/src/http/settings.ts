@@ -1,5 +1,5 @@
-// `/config` and `/mode`, of the whole registry, of a context and of a subject.
-import { refused } from '../refused.ts'
+// The `/config` and `/mode` routes, for the registry, a context or a subject.
+import { errors } from '../errors.ts'
 import {
   configInScope,
   deleteConfig,
@@ -17,7 +17,7 @@ import type { Call } from './exchange.ts'
 import type { RegistryRoute, RouteContext } from './routes.ts'
 
 export function settingsRoutes({ registry }: RouteContext): readonly RegistryRoute[] {
-  const both = (path: string, routes: Pick<RegistryRoute, 'method' | 'answer'>[]): RegistryRoute[] =>
+  const both = (path: string, routes: Pick<RegistryRoute, 'method' | 'handle'>[]): RegistryRoute[] =>
     routes.flatMap(route => [
       { ...route, path },
       { ...route, path: `${path}/:subject` }
@@ -26,14 +26,14 @@ export function settingsRoutes({ registry }: RouteContext): readonly RegistryRou
     const state = await registry.state()
     const subject = scopeOf(call)
     const config = call.flag('defaultToGlobal') ? configInScope(state, subject) : ownConfig(state, subject)
-    if (config === undefined) throw refused.noConfig(subject ?? '')
+    if (config === undefined) throw errors.noConfig(subject ?? '')
     return config
   }
   const getMode = async (call: Call): Promise<Json> => {
     const state = await registry.state()
     const subject = scopeOf(call)
     const mode = call.flag('defaultToGlobal') ? modeInScope(state, subject) : ownMode(state, subject)
-    if (mode === undefined) throw refused.noMode(subject ?? '')
+    if (mode === undefined) throw errors.noMode(subject ?? '')
     return { mode }
   }
   const putMode = async (call: Call): Promise<Json> => {
@@ -48,28 +48,28 @@ export function settingsRoutes({ registry }: RouteContext): readonly RegistryRou
   }
   return [
     ...both('/config', [
-      { method: 'GET', answer: getConfig },
+      { method: 'GET', handle: getConfig },
       {
         method: 'PUT',
-        answer: call => registry.write(state => updateConfig(state, checkedScopeOf(call), call.body()))
+        handle: call => registry.write(state => updateConfig(state, checkedScopeOf(call), call.body()))
       },
-      { method: 'DELETE', answer: call => registry.write(state => deleteConfig(state, scopeOf(call))) }
+      { method: 'DELETE', handle: call => registry.write(state => deleteConfig(state, scopeOf(call))) }
     ]),
     ...both('/mode', [
-      { method: 'GET', answer: getMode },
-      { method: 'PUT', answer: putMode },
-      { method: 'DELETE', answer: removeMode }
+      { method: 'GET', handle: getMode },
+      { method: 'PUT', handle: putMode },
+      { method: 'DELETE', handle: removeMode }
     ])
   ]
 }
 
-/** Null for all of the default context. */
+/** Null for the whole default context. */
 function scopeOf(call: Call): string | null {
   const subject = normalizeSubject(call.param(0))
   return subject === '' ? null : subject
 }
 
 function checkedScopeOf(call: Call): string | null {
-  if (!isValidSubject(call.param(0), true)) throw refused.invalidSubject(call.param(0))
+  if (!isValidSubject(call.param(0), true)) throw errors.invalidSubject(call.param(0))
   return scopeOf(call)
 }

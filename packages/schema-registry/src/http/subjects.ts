@@ -1,5 +1,5 @@
 // `/subjects` and `/compatibility`: the versions of a subject.
-import { RegistryRefused, refused } from '../refused.ts'
+import { errors, RegistryError } from '../errors.ts'
 import { deleteSubject, deleteVersion } from '../registry/delete.ts'
 import { Lookup } from '../registry/lookup.ts'
 import { Registration } from '../registry/register.ts'
@@ -17,29 +17,29 @@ import { subjectsWithPrefix } from './schemas.ts'
 export function subjectRoutes(context: RouteContext): readonly RegistryRoute[] {
   const routes = new SubjectRoutes(context)
   return [
-    { method: 'GET', path: '/subjects', answer: call => routes.list(call) },
-    { method: 'POST', path: '/subjects/:subject', answer: call => routes.find(call) },
-    { method: 'DELETE', path: '/subjects/:subject', answer: call => routes.delete(call) },
-    { method: 'GET', path: '/subjects/:subject/metadata', answer: call => routes.findByMetadata(call) },
-    { method: 'GET', path: '/subjects/:subject/versions', answer: call => routes.listVersions(call) },
-    { method: 'POST', path: '/subjects/:subject/versions', answer: call => routes.register(call) },
-    { method: 'GET', path: '/subjects/:subject/versions/:version', answer: call => routes.version(call) },
+    { method: 'GET', path: '/subjects', handle: call => routes.list(call) },
+    { method: 'POST', path: '/subjects/:subject', handle: call => routes.find(call) },
+    { method: 'DELETE', path: '/subjects/:subject', handle: call => routes.delete(call) },
+    { method: 'GET', path: '/subjects/:subject/metadata', handle: call => routes.findByMetadata(call) },
+    { method: 'GET', path: '/subjects/:subject/versions', handle: call => routes.listVersions(call) },
+    { method: 'POST', path: '/subjects/:subject/versions', handle: call => routes.register(call) },
+    { method: 'GET', path: '/subjects/:subject/versions/:version', handle: call => routes.version(call) },
     {
       method: 'GET',
       path: '/subjects/:subject/versions/:version/schema',
-      answer: async call => ({ plain: String((await routes.version(call))['schema'] as string) })
+      handle: async call => ({ plain: String((await routes.version(call))['schema'] as string) })
     },
     {
       method: 'GET',
       path: '/subjects/:subject/versions/:version/referencedby',
-      answer: call => routes.referrers(call)
+      handle: call => routes.referrers(call)
     },
-    { method: 'DELETE', path: '/subjects/:subject/versions/:version', answer: call => routes.deleteVersion(call) },
-    { method: 'POST', path: '/compatibility/subjects/:subject/versions', answer: call => routes.check(call, null) },
+    { method: 'DELETE', path: '/subjects/:subject/versions/:version', handle: call => routes.deleteVersion(call) },
+    { method: 'POST', path: '/compatibility/subjects/:subject/versions', handle: call => routes.check(call, null) },
     {
       method: 'POST',
       path: '/compatibility/subjects/:subject/versions/:version',
-      answer: call => routes.check(call, call.version(1))
+      handle: call => routes.check(call, call.version(1))
     }
   ]
 }
@@ -61,7 +61,7 @@ class SubjectRoutes {
     )
   }
 
-  /** Is this schema registered, and as what? */
+  /** Finds the version that has this schema. */
   async find(call: Call): Promise<Json> {
     const { state, subject } = await this.#subject(call)
     const request = schemaRequest(call.body())
@@ -69,7 +69,7 @@ class SubjectRoutes {
     const lookup = new Lookup(this.#context.registry.schemas, state)
     const found = lookup.inAnyContext(subject, name => lookup.find(request, name, options))
     if (found !== null) return versionEntity(this.#formatted(found, call, state))
-    throw state.hasSubject(subject, options.withDeleted) ? refused.schemaNotFound() : refused.subjectNotFound(subject)
+    throw state.hasSubject(subject, options.withDeleted) ? errors.schemaNotFound() : errors.subjectNotFound(subject)
   }
 
   async findByMetadata(call: Call): Promise<Json> {
@@ -82,14 +82,14 @@ class SubjectRoutes {
     }
     const found = state.versions(subject).findLast(version => version.metadata !== null && fits(version))
     if (found !== undefined) return versionEntity(this.#formatted(found, call, state))
-    throw state.hasSubject(subject, call.flag('deleted')) ? refused.schemaNotFound() : refused.subjectNotFound(subject)
+    throw state.hasSubject(subject, call.flag('deleted')) ? errors.schemaNotFound() : errors.subjectNotFound(subject)
   }
 
   async listVersions(call: Call): Promise<Json> {
     const { state, subject } = await this.#subject(call)
     const isMarked = call.flag('deletedAsNegative')
     const withDeleted = call.flag('deleted') || call.flag('deletedOnly')
-    if (!state.hasSubject(subject, withDeleted)) throw refused.subjectNotFound(subject)
+    if (!state.hasSubject(subject, withDeleted)) throw errors.subjectNotFound(subject)
     const versions = state.versions(subject).filter(({ isDeleted }) => isMarked || this.#isShown(call, isDeleted))
     return call.page(versions.map(({ version, isDeleted }) => (isMarked && isDeleted ? -version : version)))
   }
@@ -97,7 +97,7 @@ class SubjectRoutes {
   async register(call: Call): Promise<Json> {
     const { registry, probe } = this.#context
     const request = schemaRequest(call.body())
-    if (!isValidSubject(call.param(0), false)) throw refused.invalidSubject(call.param(0))
+    if (!isValidSubject(call.param(0), false)) throw errors.invalidSubject(call.param(0))
     const options = { isNormalized: call.flag('normalize'), isForced: call.flag('force') }
     let level = ''
     try {
@@ -108,7 +108,7 @@ class SubjectRoutes {
       })
       if (registered.isNew) probe.schemaRegistered()
       if (registered.isChecked) probe.compatibilityChecked(level, true)
-      // Python's client keeps the answer, and can read a Protobuf schema only as it sent it.
+      // Python's client caches the response, and can parse a Protobuf schema only in the form that it sent.
       const isAsSent = request.schemaType === 'PROTOBUF' && isSerialized(request.schema)
       const format = call.query.get('format') || (isAsSent ? 'serialized' : '')
       if (format === '') return registeredEntity(registered)
@@ -118,7 +118,7 @@ class SubjectRoutes {
       const schema = registry.schemas.parse(registered, subject, state)
       return registeredEntity({ ...registered, schema: schema.formatted(format) })
     } catch (error) {
-      if (error instanceof RegistryRefused && error.status === 409) probe.compatibilityChecked(level, false)
+      if (error instanceof RegistryError && error.status === 409) probe.compatibilityChecked(level, false)
       throw error
     }
   }
@@ -137,7 +137,7 @@ class SubjectRoutes {
         withQualifiedReferences(this.#formatted(found, call, state), call.query.get('referenceFormat'))
       )
     }
-    throw state.hasSubject(subject, withDeleted) ? refused.versionNotFound(version) : refused.subjectNotFound(subject)
+    throw state.hasSubject(subject, withDeleted) ? errors.versionNotFound(version) : errors.subjectNotFound(subject)
   }
 
   async referrers(call: Call): Promise<Json> {
@@ -145,7 +145,7 @@ class SubjectRoutes {
     const version = call.version(1)
     const found = version === -1 ? state.latest(subject) : state.version(subject, version)
     if (found === undefined) {
-      throw state.hasSubject(subject, true) ? refused.versionNotFound(version) : refused.subjectNotFound(subject)
+      throw state.hasSubject(subject, true) ? errors.versionNotFound(version) : errors.subjectNotFound(subject)
     }
     const referrers = state
       .referrers(subject, found.version)
@@ -162,7 +162,7 @@ class SubjectRoutes {
     return this.#context.registry.write(state => deleteVersion(state, subjectOf(call, state), wanted))
   }
 
-  /** Against one version, or, with null, against those that the subject's level asks for. */
+  /** Checks against one version or, with null, against the versions that the subject's level selects. */
   async check(call: Call, version: number | null): Promise<Json> {
     const { state, subject } = await this.#subject(call)
     const { registry, probe } = this.#context
@@ -170,7 +170,7 @@ class SubjectRoutes {
     const latest = version === -1 ? state.latest(subject) : undefined
     const one = version === null ? undefined : (latest ?? state.version(subject, version))
     if (version !== null && version !== -1 && (one === undefined || one.isDeleted))
-      throw refused.versionNotFound(version)
+      throw errors.versionNotFound(version)
     const compared = version === null ? state.versions(subject) : one === undefined ? [] : [one]
     const problems = this.#problems(call, () => {
       const registration = new Registration(registry.schemas, state)
@@ -182,12 +182,12 @@ class SubjectRoutes {
     return { is_compatible: problems.length === 0, ...(call.flag('verbose') ? { messages: problems } : {}) }
   }
 
-  /** A schema that is not valid is told as a problem to who asks for all of them. */
+  /** With `verbose`, an invalid schema is reported in `messages` instead of as an error. */
   #problems(call: Call, find: () => string[]): string[] {
     try {
       return find()
     } catch (error) {
-      if (error instanceof RegistryRefused && call.flag('verbose')) return [error.message]
+      if (error instanceof RegistryError && call.flag('verbose')) return [error.message]
       throw error
     }
   }

@@ -1,9 +1,9 @@
-// What a schema carries beside its text (data contracts): metadata and rules, which clients carry out.
+// Data contracts: the metadata and rules that are stored with a schema. Clients execute the rules.
 
-import { refused } from '../refused.ts'
+import { errors } from '../errors.ts'
 import { isArray, isObject, type Json, type JsonObject, member, sortKeys, writeJson } from '../schema/json-text.ts'
 
-/** `tags`, `properties` and `sensitive`, each in order. */
+/** `tags`, `properties` and `sensitive`, each sorted. */
 export type Metadata = JsonObject
 /** `migrationRules`, `domainRules` and `encodingRules`. */
 export type RuleSet = JsonObject
@@ -11,7 +11,7 @@ export type RuleSet = JsonObject
 const RULE_LISTS = ['migrationRules', 'domainRules', 'encodingRules'] as const
 const MIGRATION_MODES = ['UPGRADE', 'DOWNGRADE', 'UPDOWN']
 const DOMAIN_MODES = ['WRITE', 'READ', 'WRITEREAD']
-/** Of a rule, in the order in which Confluent's registry writes and hashes it. */
+/** The fields of a rule, in the order in which Confluent's registry writes and hashes them. */
 const RULE_FIELDS = [
   'name',
   'doc',
@@ -27,7 +27,7 @@ const RULE_FIELDS = [
 ]
 const VERSION_PROPERTY = 'confluent:version'
 
-/** Null for nothing. */
+/** Null unless `json` is an object. */
 export function metadataOf(json: Json | undefined): Metadata | null {
   if (!isObject(json)) return null
   const { tags, properties, sensitive } = json
@@ -39,7 +39,7 @@ export function metadataOf(json: Json | undefined): Metadata | null {
   })
 }
 
-/** Null for nothing. Throws RegistryRefused for rules that no client could carry out. */
+/** Null unless `json` is an object. Throws RegistryError for a malformed rule. */
 export function ruleSetOf(json: Json | undefined): RuleSet | null {
   if (!isObject(json)) return null
   const names = new Set<string>()
@@ -52,17 +52,19 @@ export function ruleSetOf(json: Json | undefined): RuleSet | null {
 }
 
 function ruleOf(json: Json, list: (typeof RULE_LISTS)[number], names: Set<string>): JsonObject {
-  if (!isObject(json)) throw refused.invalidRules(`a rule of ${list} is no object`)
+  if (!isObject(json)) throw errors.invalidRules(`a rule of ${list} is not an object`)
   const { name, type, mode } = json
   if (typeof name !== 'string' || !/^[A-Za-z][\w-]*$/.test(name)) {
-    throw refused.invalidRules(`a rule of ${list} has no name that begins with a letter`)
+    throw errors.invalidRules(
+      `a rule of ${list} needs a name that starts with a letter and has only letters, digits, _ and -`
+    )
   }
-  if (names.has(name)) throw refused.invalidRules(`two rules are named '${name}'`)
+  if (names.has(name)) throw errors.invalidRules(`two rules are named '${name}'`)
   names.add(name)
-  if (typeof type !== 'string') throw refused.invalidRules(`rule '${name}' has no type`)
+  if (typeof type !== 'string') throw errors.invalidRules(`rule '${name}' has no type`)
   const modes = list === 'migrationRules' ? MIGRATION_MODES : DOMAIN_MODES
   if (mode !== undefined && (typeof mode !== 'string' || !modes.includes(mode))) {
-    throw refused.invalidRules(`Rule ${name}: the mode of ${list} can only be ${modes.join(', ')}`)
+    throw errors.invalidRules(`rule '${name}' in ${list}: the mode must be one of ${modes.join(', ')}`)
   }
   const known = RULE_FIELDS.filter(field => member(json, field) !== undefined && json[field] !== null)
   const fields = known.map(field => {
@@ -76,7 +78,7 @@ function ordered(names: Json | undefined): Json {
   return isArray(names) ? [...new Set(names.filter(name => typeof name === 'string'))].toSorted() : []
 }
 
-/** Without what is empty, as it is stored. */
+/** Omits empty members, as the stored form does. */
 function compact(object: JsonObject): JsonObject {
   return Object.fromEntries(Object.entries(object).filter(([, value]) => !isEmpty(value)))
 }
@@ -90,7 +92,7 @@ function isEmpty(value: Json): boolean {
   )
 }
 
-/** The later one wins where both say something. */
+/** `later` has precedence. */
 export function mergeMetadata(earlier: Metadata | null, later: Metadata | null): Metadata | null {
   if (earlier === null || later === null) return later ?? earlier
   const both = (key: string): Json => ({ ...objectOf(earlier, key), ...objectOf(later, key) })
@@ -98,7 +100,7 @@ export function mergeMetadata(earlier: Metadata | null, later: Metadata | null):
   return metadataOf({ tags: both('tags'), properties: both('properties'), sensitive })
 }
 
-/** A rule takes the place of an earlier one with its name. */
+/** A rule replaces an earlier rule with the same name. */
 export function mergeRuleSets(earlier: RuleSet | null, later: RuleSet | null): RuleSet | null {
   if (earlier === null || later === null) return later ?? earlier
   const lists = RULE_LISTS.map(list => {
@@ -111,7 +113,7 @@ export function mergeRuleSets(earlier: RuleSet | null, later: RuleSet | null): R
   return compact({ ...Object.fromEntries(lists), enableAt })
 }
 
-/** The version in the metadata says which version a schema was when it was registered; it is no difference. */
+/** The version property is set at registration, so it is ignored when schemas are compared. */
 export function withoutVersion(metadata: Metadata | null): Metadata | null {
   if (metadata === null || versionIn(metadata) === undefined) return metadata
   const properties = { ...objectOf(metadata, 'properties') } as Record<string, Json>

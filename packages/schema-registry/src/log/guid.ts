@@ -1,4 +1,4 @@
-// What tells schemas apart whatever their id: an MD5 of the text and all that is registered with it, as a UUID.
+// The GUID of a schema: the MD5 hash of its text, references, metadata and rules, formatted as a UUID.
 import { createHash } from 'node:crypto'
 import { hashedTexts } from './contract.ts'
 import type { StoredSchema } from './records.ts'

@@ -1,5 +1,5 @@
-// The records of `_schemas`, byte for byte as Confluent's registry writes them, so that either can go on with what the
-// other has written. Keys must be the same text every time: compaction keeps the last record of each.
+// The records of `_schemas`, byte for byte in the format of Confluent's registry, so that each registry can read the
+// other's topic. A key must always serialize to the same text, because compaction keeps the last record of each key.
 import {
   isArray,
   isObject,
@@ -33,7 +33,7 @@ export interface StoredSchema {
 export const MODES = ['READWRITE', 'READONLY', 'READONLY_OVERRIDE', 'IMPORT', 'FORWARD'] as const
 export type Mode = (typeof MODES)[number]
 
-/** Null as a value deletes; null as a subject means all of the default context. */
+/** A null value is a tombstone; a null subject means the whole default context. */
 export type RegistryRecord =
   | {
       readonly kind: 'schema'
@@ -45,7 +45,7 @@ export type RegistryRecord =
   | { readonly kind: 'mode'; readonly subject: string | null; readonly value: Mode | null }
   /** Soft-deletes all versions of a subject up to one. */
   | { readonly kind: 'delete-subject'; readonly subject: string; readonly version: number }
-  /** Forgets what is soft-deleted. */
+  /** Removes the soft-deleted versions. */
   | { readonly kind: 'clear-subject'; readonly subject: string | null }
   | { readonly kind: 'context'; readonly context: string; readonly isThere: boolean }
   /** The highest id that a context has assigned. It outlives the hard delete of that schema. */
@@ -107,7 +107,7 @@ function schemaValue(value: StoredSchema & { readonly isDeleted: boolean }): Jso
   }
 }
 
-/** Null for a record that says nothing to this registry. Throws for one that is damaged. */
+/** Null for a record type that this registry does not use. Throws for a corrupt record. */
 export function decodeRecord({ key: keyBytes, value: valueBytes }: StoredRecord): RegistryRecord | null {
   const key = objectOf(keyBytes)
   if (key === null) return null
@@ -181,6 +181,6 @@ function textOf(object: JsonObject, key: string): string | null {
 
 function integerOf(object: JsonObject, key: string): number {
   const value = numberOf(member(object, key))
-  if (value === null || !Number.isInteger(value)) throw new Error(`"${key}" is no number`)
+  if (value === null || !Number.isInteger(value)) throw new Error(`"${key}" is not an integer`)
   return value
 }

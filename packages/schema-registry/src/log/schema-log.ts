@@ -1,4 +1,4 @@
-// The topic that holds the registry: all that this package asks of the broker around it.
+// The registry's interface to its topic, which is all that this package needs from the broker.
 
 export const SCHEMAS_TOPIC = '_schemas'
 
@@ -20,13 +20,13 @@ export interface LogPosition {
   readonly endOffset: number
 }
 
-/** All of it throws SchemaLogError while the topic is there and cannot be used. */
+/** Every member throws SchemaLogError while the topic exists but is unavailable. */
 export interface SchemaLog {
   /** Changes when the topic is recreated or gets a new leader. The registry then reads it from the start. */
   readonly incarnation: string
-  /** Where the committed records end; 0 while there is no topic. Asked before every request: it costs nothing. */
+  /** The end of the committed records; 0 if the topic does not exist. Read for every request, so it must be cheap. */
   readonly endOffset: number
-  /** Hands over every committed record from an offset on, in order; resolves with the offset behind the last one. */
+  /** Passes each committed record from an offset to `onRecord`, in order; resolves with the next offset. */
   read(fromOffset: number, onRecord: (record: StoredRecord) => void): Promise<number>
   /** Resolves when every record that the leader has now is committed, such as that of a write that timed out. */
   settle?(): Promise<void>
@@ -37,7 +37,7 @@ export interface SchemaLog {
   append(records: readonly NewRecord[], expected?: LogPosition): Promise<void>
 }
 
-/** The topic cannot be used: `isTooLarge` when there is no point in trying again. */
+/** The topic is unavailable. With `isTooLarge` the error is not retriable. */
 export class SchemaLogError extends Error {
   override readonly name = 'SchemaLogError'
   readonly isTooLarge: boolean
@@ -51,6 +51,6 @@ export class SchemaLogError extends Error {
 /** The writer decided without knowing the whole log. It may read the log and decide again. */
 export class WriterFenced extends SchemaLogError {
   constructor() {
-    super('another write or a leader change came first')
+    super('the writer was fenced by a concurrent write or a leader change')
   }
 }

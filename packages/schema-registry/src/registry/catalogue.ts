@@ -1,4 +1,4 @@
-// What people look at in the registry: subjects, their versions, and what sets two of them apart.
+// The console's view of the registry: subjects, versions and their compatibility.
 import type { RegistryState, SchemaVersion } from '../state.ts'
 import type { ParsedSchemas } from './parsed-schemas.ts'
 import { rulesFor } from './settings.ts'
@@ -38,7 +38,7 @@ export class Catalogue {
     return this.#state.referrers(subject, version).filter(({ isDeleted }) => !isDeleted)
   }
 
-  /** Why programs with one version cannot read what was written with the other, each reason with its place. */
+  /** Why the reader version cannot read data written with the writer version, each reason with its path. */
   problems(subject: string, { reader, writer }: VersionPair): string[] {
     const [now, before] = [this.#state.version(subject, reader), this.#state.version(subject, writer)]
     if (now === undefined || before === undefined) return []

@@ -1,7 +1,7 @@
-// How requests that change something are carried out.
+// The outcome of a write request.
 import type { RegistryRecord } from '../log/records.ts'
 
-/** What a request comes to: what is to be written, in one batch, and what the client hears when it is committed. */
+/** The records to append in one batch, and the result to return once they are committed. */
 export interface Decision<T> {
   readonly records: readonly RegistryRecord[]
   readonly answer: T

@@ -1,26 +1,27 @@
-// Deletion in two steps: soft, after which ids still resolve, and for ever. Nothing goes that others refer to.
+// Soft deletes, after which ids still resolve, and hard deletes. A referenced version cannot be deleted.
+
+import { errors } from '../errors.ts'
 import type { RegistryRecord } from '../log/records.ts'
-import { refused } from '../refused.ts'
 import type { RegistryState } from '../state.ts'
 import { contextPrefix } from '../subject-name.ts'
 import type { Decision } from './decision.ts'
-import { refuseReadOnly } from './settings.ts'
+import { rejectIfReadOnly } from './settings.ts'
 
-/** Answers with the versions that are gone. */
+/** The result lists the deleted versions. */
 export function deleteSubject(
   state: RegistryState,
   subject: string,
   isPermanent: boolean
 ): Decision<readonly number[]> {
-  if (!state.hasSubject(subject, true)) throw refused.subjectNotFound(subject)
-  if (!isPermanent && !state.hasSubject(subject, false)) throw refused.subjectSoftDeleted(subject)
-  refuseReadOnly(state, subject)
+  if (!state.hasSubject(subject, true)) throw errors.subjectNotFound(subject)
+  if (!isPermanent && !state.hasSubject(subject, false)) throw errors.subjectSoftDeleted(subject)
+  rejectIfReadOnly(state, subject)
   const versions = state.versions(subject).filter(({ isDeleted }) => isPermanent || !isDeleted)
   for (const { version, isDeleted } of versions) {
-    // Versions of one subject may refer to each other: they go together.
+    // References within the subject do not block the delete, because all its versions are deleted together.
     if (isReferredTo(state, { subject, version }, { isPermanent, except: subject }))
-      throw refused.referenceExists(subject, version)
-    if (isPermanent && !isDeleted) throw refused.subjectNotSoftDeleted(subject)
+      throw errors.referenceExists(subject, version)
+    if (isPermanent && !isDeleted) throw errors.subjectNotSoftDeleted(subject)
   }
   const numbers = versions.map(({ version }) => version)
   if (!isPermanent)
@@ -38,25 +39,25 @@ export function deleteVersion(
 ): Decision<number> {
   const found = wanted === -1 ? state.latest(subject) : state.version(subject, wanted)
   if (found === undefined)
-    throw state.hasSubject(subject, true) ? refused.versionNotFound(wanted) : refused.subjectNotFound(subject)
+    throw state.hasSubject(subject, true) ? errors.versionNotFound(wanted) : errors.subjectNotFound(subject)
   const { version, isDeleted } = found
-  if (!isPermanent && isDeleted) throw refused.versionSoftDeleted(subject, version)
-  refuseReadOnly(state, subject)
-  if (isReferredTo(state, found, { isPermanent, except: null })) throw refused.referenceExists(subject, version)
+  if (!isPermanent && isDeleted) throw errors.versionSoftDeleted(subject, version)
+  rejectIfReadOnly(state, subject)
+  if (isReferredTo(state, found, { isPermanent, except: null })) throw errors.referenceExists(subject, version)
   if (!isPermanent)
     return { records: [{ kind: 'schema', subject, version, value: { ...found, isDeleted: true } }], answer: version }
-  if (!isDeleted) throw refused.versionNotSoftDeleted(subject, version)
+  if (!isDeleted) throw errors.versionNotSoftDeleted(subject, version)
   const isLast = state.versions(subject).length === 1
   const gone: RegistryRecord = { kind: 'schema', subject, version, value: null }
   return { records: [gone, ...(isLast ? settingsOf(state, subject) : [])], answer: version }
 }
 
 export function deleteContext(state: RegistryState, context: string): Decision<null> {
-  if (state.hasSubject(contextPrefix(context), true)) throw refused.contextNotEmpty(contextPrefix(context))
+  if (state.hasSubject(contextPrefix(context), true)) throw errors.contextNotEmpty(contextPrefix(context))
   return { records: [{ kind: 'context', context, isThere: false }], answer: null }
 }
 
-/** Soft-deleted schemas can come back: for ever counts them, too. */
+/** Soft-deleted schemas can be restored, so their references block a hard delete. */
 function isReferredTo(
   state: RegistryState,
   { subject, version }: { readonly subject: string; readonly version: number },
@@ -65,7 +66,7 @@ function isReferredTo(
   return state.referrers(subject, version).some(other => (isPermanent || !other.isDeleted) && other.subject !== except)
 }
 
-/** A subject that is gone leaves no settings behind. */
+/** Tombstones for the mode and config of a hard-deleted subject. */
 function settingsOf(state: RegistryState, subject: string): RegistryRecord[] {
   return [
     ...(state.mode(subject) === undefined ? [] : [{ kind: 'mode', subject, value: null } as const]),

@@ -1,4 +1,6 @@
-// Finds schemas that are registered already, also when they are written differently.
+// Finds a registered schema, also if the request spells it differently.
+
+import { RegistryError } from '../errors.ts'
 import {
   type Metadata,
   mergeMetadata,
@@ -9,7 +11,6 @@ import {
 } from '../log/contract.ts'
 import { guidOf } from '../log/guid.ts'
 import type { SchemaReference } from '../log/records.ts'
-import { RegistryRefused } from '../refused.ts'
 import { type Json, type JsonObject, writeJson } from '../schema/json-text.ts'
 import type { ParsedSchema } from '../schema/parsed-schema.ts'
 import type { RegistryState, SchemaVersion } from '../state.ts'
@@ -27,7 +28,7 @@ export interface SchemaRequest extends SchemaText {
   readonly ruleSet: RuleSet | null
 }
 
-/** With the text that is stored. */
+/** A parsed request, with the text that would be stored. */
 export interface Candidate {
   readonly parsed: ParsedSchema
   readonly request: SchemaRequest
@@ -48,7 +49,7 @@ export class Lookup {
     this.#state = state
   }
 
-  /** Throws RegistryRefused. */
+  /** Throws RegistryError. */
   candidate(request: SchemaRequest, subject: string, isNormalized: boolean): Candidate {
     const parsed = this.#schemas.parse(request, subject, this.#state)
     const isOrdered = isNormalized || configInScope(this.#state, subject)['normalize'] === true
@@ -91,7 +92,7 @@ export class Lookup {
     const candidate = this.candidate(request, subject, options.isNormalized)
     const found = this.match(candidate, subject, options.withDeleted)
     if (found !== null) return found
-    // Registration would have taken over what the schema does not say itself.
+    // A registration would have inherited the metadata and rules that the request omits.
     const latest = this.#state.latest(subject)
     if (latest === undefined) return null
     const inherited = inheritContract(candidate.request, latest, configInScope(this.#state, subject))
@@ -112,14 +113,14 @@ export class Lookup {
         return identityOf(this.#schemas.of(version, this.#state)) === wanted
       } catch (error) {
         // A stored schema that cannot be parsed here is not this one.
-        if (error instanceof RegistryRefused) return false
+        if (error instanceof RegistryError) return false
         throw error
       }
     }
     return alike.findLast(isSame) ?? null
   }
 
-  /** A subject without a context may be one of any context. */
+  /** Searches the other contexts too if the subject is not qualified. */
   inAnyContext<T>(subject: string, find: (subject: string) => T | null): T | null {
     const found = find(subject)
     if (found !== null || contextOf(subject) !== DEFAULT_CONTEXT) return found
@@ -130,7 +131,7 @@ export class Lookup {
     return null
   }
 
-  /** Apart from the text. References may be written out in the request. */
+  /** Compares everything but the text. A request may inline its references. */
   #isAlike(request: SchemaRequest, version: SchemaVersion): boolean {
     if (version.schemaType !== request.schemaType) return false
     if (!sameContract(withoutVersion(version.metadata), withoutVersion(request.metadata))) return false
@@ -141,7 +142,7 @@ export class Lookup {
     )
   }
 
-  /** With numbers in place of "the latest". */
+  /** Serializes references with `latest` resolved to a version number. */
   #exact(references: readonly SchemaReference[], parent: string): string {
     const exact = references.map(({ name, subject, version }): Json => {
       const latest = version === -1 ? (this.#state.latest(relativeTo(parent, subject))?.version ?? version) : version
@@ -160,7 +161,7 @@ function orderedReferences(references: readonly SchemaReference[]): SchemaRefere
   )
 }
 
-/** What a schema does not bring itself is that of the version before, and what the settings add. */
+/** Inherits omitted metadata and rules from the previous version, and applies the config's defaults and overrides. */
 export function inheritContract(
   request: SchemaRequest,
   before: SchemaVersion | undefined,

@@ -1,6 +1,7 @@
-// Parses schemas with all that they refer to; keeps what was parsed last.
+// Parses schemas with their references, and keeps the results in an LRU cache.
+
+import { errors } from '../errors.ts'
 import type { SchemaReference } from '../log/records.ts'
-import { refused } from '../refused.ts'
 import { avroFormat } from '../schema/avro/format.ts'
 import { jsonFormat } from '../schema/json/format.ts'
 import {
@@ -14,13 +15,13 @@ import { protobufFormat } from '../schema/protobuf/format.ts'
 import type { RegistryState, SchemaVersion } from '../state.ts'
 import { relativeTo } from '../subject-name.ts'
 
-/** Parsed schemas in memory: some 20 KB each. */
+/** The most cached schemas; each takes about 20 KB. */
 const KEPT_MAX = 1000
-/** Of their texts together. */
+/** The total text length of the cached schemas. */
 const KEPT_CHARS_MAX = 16 * 1024 * 1024
-/** Of a schema with all that it refers to. */
+/** The size limit of a schema with all its references. */
 const TOTAL_CHARS_MAX = 4 * 1024 * 1024
-/** Of schemas that refer to others. */
+/** The longest chain of references. */
 const DEPTH_MAX = 50
 
 export const SCHEMA_TYPES: readonly SchemaType[] = ['JSON', 'PROTOBUF', 'AVRO']
@@ -46,11 +47,11 @@ export class ParsedSchemas {
   readonly #kept = new Map<SchemaVersion, ParsedSchema>()
   #keptChars = 0
 
-  /** A registered one. Throws RegistryRefused for what another registry took and this one cannot read. */
+  /** Parses a registered schema. Throws RegistryError if an imported schema cannot be parsed. */
   of(version: SchemaVersion, state: RegistryState): ParsedSchema {
     const known = this.#kept.get(version)
     const schema = known ?? this.parse(version, version.subject, state)
-    // Behind the others: the first one is the next to go.
+    // A Map keeps insertion order, so its first entry is the least recently used.
     this.#kept.delete(version)
     this.#kept.set(version, schema)
     if (known === undefined) this.#keptChars += version.schema.length
@@ -62,15 +63,15 @@ export class ParsedSchemas {
     return schema
   }
 
-  /** One from a request, under the lenient rules of stored schemas. Throws RegistryRefused. */
+  /** Parses a schema from a request by the lenient rules for stored schemas. Throws RegistryError. */
   parse(text: SchemaText, subject: string, state: RegistryState): ParsedSchema {
     return parseSource(this.source(text, subject, state), false)
   }
 
-  /** Applies the strict rules for new schemas. Throws RegistryRefused with what is wrong. */
+  /** Applies the strict rules for new schemas. Throws RegistryError with what is wrong. */
   validate(text: SchemaText, subject: string, state: RegistryState): void {
     if (this.isTooLarge(text, subject, state)) {
-      throw refused.tooLarge(`a schema and its references may have ${TOTAL_CHARS_MAX} characters together`)
+      throw errors.tooLarge(`the schema and its references exceed ${TOTAL_CHARS_MAX} characters`)
     }
     parseSource(this.source(text, subject, state), true)
   }
@@ -81,7 +82,7 @@ export class ParsedSchemas {
     return texts.reduce((sum, { length }) => sum + length, 0) > TOTAL_CHARS_MAX
   }
 
-  /** The texts that a schema refers to, also through others; inner ones first. */
+  /** The texts of all direct and indirect references, dependencies first. */
   referenced(
     { references }: Pick<SchemaText, 'references'>,
     subject: string,
@@ -89,13 +90,13 @@ export class ParsedSchemas {
   ): Map<string, string> {
     const texts = new Map<string, string>()
     const follow = (list: readonly SchemaReference[], parent: string, depth: number): void => {
-      if (depth > DEPTH_MAX) throw refused.invalidSchema(`more than ${DEPTH_MAX} schemas refer to each other in a row`)
+      if (depth > DEPTH_MAX) throw errors.invalidSchema(`the chain of references is longer than ${DEPTH_MAX}`)
       for (const { name, subject: target, version } of list) {
         if (texts.has(name)) continue
         const full = relativeTo(parent, target)
         const found = version === -1 ? state.latest(full) : state.version(full, version)
         if (found === undefined) {
-          throw refused.invalidSchema(`reference ${name}: '${target}' has no version ${version}`)
+          throw errors.invalidSchema(`reference ${name}: '${target}' has no version ${version}`)
         }
         follow(found.references, full, depth + 1)
         texts.set(name, found.schema)
@@ -105,26 +106,26 @@ export class ParsedSchemas {
     return texts
   }
 
-  /** Throws RegistryRefused if a reference is missing. */
+  /** Throws RegistryError if a reference is missing. */
   source(text: SchemaText, subject: string, state: RegistryState): SchemaSource {
     return { schemaType: text.schemaType, schema: text.schema, references: this.referenced(text, subject, state) }
   }
 }
 
-/** Throws RegistryRefused. */
+/** Throws RegistryError. */
 export function parseSource({ schemaType, schema, references }: SchemaSource, isNew: boolean): ParsedSchema {
   const format = FORMATS.get(schemaType)
-  if (format === undefined) throw refused.invalidSchema(`schemaType ${schemaType} is not supported`)
-  return refusingInvalid(format.type, () => format.parse(schema, references, isNew))
+  if (format === undefined) throw errors.invalidSchema(`schemaType ${schemaType} is not supported`)
+  return rejectingInvalid(format.type, () => format.parse(schema, references, isNew))
 }
 
 /** Turns SchemaInvalid into the response 42201. */
-export function refusingInvalid<T>(type: SchemaType, work: () => T): T {
+export function rejectingInvalid<T>(type: SchemaType, work: () => T): T {
   try {
     return work()
   } catch (error) {
     // A long chain of named types overflows the stack.
     if (!(error instanceof SchemaInvalid || error instanceof RangeError)) throw error
-    throw refused.invalidSchema(`invalid ${type} schema: ${error.message}`)
+    throw errors.invalidSchema(`invalid ${type} schema: ${error.message}`)
   }
 }

@@ -1,11 +1,11 @@
-// Is what a record carries written with a schema of its subject, and can programs with that schema read it?
+// Validates a record's key or value: its schema id belongs to the subject, and its payload matches the schema.
 import { TooCostly } from '../schema/payload-reader.ts'
 import type { RegistryState, SchemaVersion } from '../state.ts'
 import { contextOf } from '../subject-name.ts'
 import type { ParsedSchemas } from './parsed-schemas.ts'
 import { type PayloadTask, payloadProblemOf } from './tasks.ts'
 
-/** In front of the bytes, or in a header: what follows is an id, or a GUID. */
+/** The magic byte, in the data or in a header, selects a schema id or a GUID. */
 const MAGIC_ID = 0
 const MAGIC_GUID = 1
 const ID_BYTES = 5
@@ -16,7 +16,7 @@ const BRIEF_BYTES_MAX = 64 * 1024
 export interface CheckedField {
   readonly subject: string
   readonly bytes: Uint8Array
-  /** Of the header in which newer serializers put the id; null when there is none. */
+  /** The value of the header in which newer serializers put the id; null if it is absent. */
   readonly header: Uint8Array | null
   readonly checksPayload: boolean
 }
@@ -35,7 +35,7 @@ export class RecordCheck {
     this.#state = state
   }
 
-  /** Null when nothing is wrong. */
+  /** Null if the field is valid. */
   problemOf(field: CheckedField): string | null {
     const found = this.#locate(field)
     if (found === null || typeof found === 'string') return found
@@ -55,7 +55,7 @@ export class RecordCheck {
     try {
       if (payload.length <= BRIEF_BYTES_MAX && this.#passesBriefly(found)) return null
       const source = this.#schemas.source(version, version.subject, this.#state)
-      // A view would take the whole batch to the thread.
+      // Copied, because posting a view would send the whole batch to the thread.
       return { kind: 'validate', id: version.id, source, payload: new Uint8Array(payload) }
     } catch (error) {
       return payloadProblemOf(error as Error, version.id)
@@ -80,20 +80,23 @@ export class RecordCheck {
     const sharing = this.#state.byId(contextOf(subject), id)
     const version = sharing.find(each => each.subject === subject && !each.isDeleted)
     if (version === undefined) {
-      return sharing.length === 0 ? `there is no schema ${id}` : `schema ${id} is none of subject ${subject}`
+      return sharing.length === 0
+        ? `schema ${id} not found`
+        : `schema ${id} is not a live version of subject ${subject}`
     }
     if (!checksPayload) return null
     const payloadAt = header !== null ? 0 : bytes[0] === MAGIC_ID ? ID_BYTES : GUID_BYTES
     return { version, payload: bytes.subarray(payloadAt) }
   }
 
-  /** A sentence when there is none. */
+  /** The schema id, or an error message. */
   #idIn(bytes: Uint8Array, subject: string): number | string {
     const { buffer, byteOffset } = bytes
     if (bytes[0] === MAGIC_ID && bytes.length >= ID_BYTES) return new DataView(buffer, byteOffset).getInt32(1)
-    if (bytes[0] !== MAGIC_GUID || bytes.length < GUID_BYTES) return 'it does not begin with the id of a schema'
+    if (bytes[0] !== MAGIC_GUID || bytes.length < GUID_BYTES)
+      return 'the data does not start with a magic byte and a schema id'
     const hex = Buffer.from(buffer, byteOffset + 1, GUID_BYTES - 1).toString('hex')
     const guid = hex.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
-    return this.#state.idOfGuid(contextOf(subject), guid) ?? `there is no schema ${guid}`
+    return this.#state.idOfGuid(contextOf(subject), guid) ?? `schema ${guid} not found`
   }
 }

@@ -1,4 +1,4 @@
-// Shows people what a record says that was written with a schema.
+// Decodes records for the console.
 import type { CodecOptions, RecordCodec, WrittenSchema } from '../codec/codec.ts'
 import type { RegistryState, SchemaVersion } from '../state.ts'
 import { contextOf } from '../subject-name.ts'
@@ -20,7 +20,7 @@ export class RecordReader {
     this.#protobuf = protobuf
   }
 
-  /** As JSON; null where the schema is unknown, does not fit the bytes, or is one of JSON, which people can read. */
+  /** Null if the schema is unknown, does not match the payload, or is a JSON Schema, whose payload is already JSON. */
   jsonOf(id: number, payload: Uint8Array): string | null {
     const [version] = this.#state.byId(contextOf(''), id)
     if (version === undefined) return null

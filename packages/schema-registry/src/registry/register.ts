@@ -1,8 +1,9 @@
-// A schema becomes the next version of a subject, unless it is one already or breaks the rules.
+// Registers a schema as the next version of a subject, unless it is already registered or is rejected.
+
+import { errors } from '../errors.ts'
 import { versionIn, withVersion } from '../log/contract.ts'
 import { guidOf } from '../log/guid.ts'
 import type { RegistryRecord } from '../log/records.ts'
-import { refused } from '../refused.ts'
 import { compatibilityProblems } from '../schema/compatibility.ts'
 import { type JsonObject, member } from '../schema/json-text.ts'
 import type { ParsedSchema } from '../schema/parsed-schema.ts'
@@ -10,23 +11,23 @@ import type { RegistryState, SchemaVersion } from '../state.ts'
 import { contextOf } from '../subject-name.ts'
 import type { Decision } from './decision.ts'
 import { type Candidate, inheritContract, Lookup, type SchemaRequest } from './lookup.ts'
-import { type ParsedSchemas, refusingInvalid } from './parsed-schemas.ts'
-import { configInScope, modeInScope, refuseReadOnly, rulesFor } from './settings.ts'
+import { type ParsedSchemas, rejectingInvalid } from './parsed-schemas.ts'
+import { configInScope, modeInScope, rejectIfReadOnly, rulesFor } from './settings.ts'
 
 /** Records carry the id as a signed 32-bit integer. */
 const ID_MAX = 2 ** 31 - 1
 
 export interface RegisterOptions {
   readonly isNormalized: boolean
-  /** Compatibility is not asked for. */
+  /** Skips the compatibility check. */
   readonly isForced: boolean
 }
 
 export interface Registered extends SchemaRequest {
   readonly guid: string
-  /** A new id was given. */
+  /** A new id was assigned. */
   readonly isNew: boolean
-  /** It was compared with earlier versions. */
+  /** The compatibility check ran. */
   readonly isChecked: boolean
 }
 
@@ -41,7 +42,7 @@ export class Registration {
     this.#lookup = new Lookup(schemas, state)
   }
 
-  /** Throws RegistryRefused. */
+  /** Throws RegistryError. */
   register(subject: string, given: SchemaRequest, options: RegisterOptions): Decision<Registered> {
     const mode = modeInScope(this.#state, subject)
     const isImport = mode === 'IMPORT'
@@ -55,15 +56,15 @@ export class Registration {
     const known = this.#ifWanted(this.#lookup.match(candidate, subject, false), request)
     if (known !== null) return { records: [], answer: registered(known) }
     this.#validateNew(request, subject)
-    this.#refuseByMode(subject, given)
+    this.#checkMode(subject, given)
     const isChecked = !isImport && !options.isForced
     if (isChecked) {
       const problems = this.problems(candidate.parsed, subject, versions, candidate.request)
-      if (problems.length > 0) throw refused.incompatible(subject, problems)
+      if (problems.length > 0) throw errors.incompatible(subject, problems)
     }
     const version = given.version <= 0 ? next : given.version
     if (version !== next && !isImport)
-      throw refused.invalidSchema(`the next version of '${subject}' is ${next}, not ${version}`)
+      throw errors.invalidSchema(`the next version of '${subject}' is ${next}, not ${version}`)
     const { id, isNew } = this.#idFor(candidate.request, subject)
     const { schemaType, references, metadata, ruleSet, schema } = candidate.request
     const value = { id, schemaType, references, metadata, ruleSet, schema, isDeleted: false }
@@ -75,13 +76,13 @@ export class Registration {
     return { records, answer: { ...candidate.request, id, version, guid: guidOf(candidate.request), isNew, isChecked } }
   }
 
-  /** Applies the size limit before it parses. Throws RegistryRefused. */
+  /** Applies the size limit before it parses. Throws RegistryError. */
   candidate(request: SchemaRequest, subject: string, isNormalized: boolean): Candidate {
     if (this.#lookup.isOversizedAndNew(request, subject)) this.#validateNew(request, subject)
     return this.#lookup.candidate(request, subject, isNormalized)
   }
 
-  /** Throws RegistryRefused if registering this schema would fail validation. */
+  /** Throws RegistryError if registering this schema would fail validation. */
   validate(candidate: Candidate, subject: string): void {
     if (this.#lookup.match(candidate, subject, false) === null) this.#validateNew(candidate.request, subject)
   }
@@ -92,7 +93,7 @@ export class Registration {
     if (!isOff && modeInScope(this.#state, subject) !== 'IMPORT') this.#schemas.validate(request, subject, this.#state)
   }
 
-  /** Why a schema may not follow the versions of a subject; soft-deleted ones do not count. */
+  /** The incompatibilities with the versions of a subject. Soft-deleted versions are ignored. */
   problems(
     schema: ParsedSchema,
     subject: string,
@@ -107,11 +108,11 @@ export class Registration {
       .toReversed()
       .map(version => ({ version: version.version, schema: () => this.#schemas.of(version, this.#state) }))
     const rules = rulesFor(this.#state, subject)
-    const problems = refusingInvalid(schema.type, () => compatibilityProblems(schema, earlier, rules))
+    const problems = rejectingInvalid(schema.type, () => compatibilityProblems(schema, earlier, rules))
     return problems.length === 0 ? [] : [...problems, `{compatibility: '${rules.level}'}`]
   }
 
-  /** What the schema does not say is taken from the version before. */
+  /** Fills in what the request omits from the latest version. */
   #complete(
     given: SchemaRequest,
     {
@@ -122,7 +123,7 @@ export class Registration {
   ): SchemaRequest {
     const config = configInScope(this.#state, subject)
     const isEmpty = given.schema.trim() === ''
-    if (isEmpty && latest === undefined) throw refused.invalidSchema('the request has no schema')
+    if (isEmpty && latest === undefined) throw errors.invalidSchema('the request has no schema')
     const text = isEmpty && latest !== undefined ? latest : given
     const { schemaType, schema, references } = text
     const request = inheritContract({ ...given, schemaType, schema, references }, latest, config)
@@ -130,18 +131,19 @@ export class Registration {
     return isVersioned ? { ...request, metadata: withVersion(request.metadata, next) } : request
   }
 
-  /** Null unless `found` has the id and version that the request asks for. */
+  /** Null unless `found` has the id and version that the request specifies. */
   #ifWanted(found: SchemaVersion | null, { id, version }: SchemaRequest): SchemaVersion | null {
     if (found === null || (id >= 0 && id !== found.id)) return null
     const wanted = version === -1 ? this.#state.latest(found.subject)?.version : version
     return wanted === 0 || wanted === found.version ? found : null
   }
 
-  #refuseByMode(subject: string, { id }: SchemaRequest): void {
-    refuseReadOnly(this.#state, subject)
+  #checkMode(subject: string, { id }: SchemaRequest): void {
+    rejectIfReadOnly(this.#state, subject)
     const mode = modeInScope(this.#state, subject)
-    if (id >= 0 && mode !== 'IMPORT') throw refused.notPermitted(`an explicit id needs the mode IMPORT on '${subject}'`)
-    if (id < 0 && mode === 'IMPORT') throw refused.notPermitted(`'${subject}' has the mode IMPORT, which needs an id`)
+    if (id >= 0 && mode !== 'IMPORT') throw errors.notPermitted(`an explicit id requires IMPORT mode on '${subject}'`)
+    if (id < 0 && mode === 'IMPORT')
+      throw errors.notPermitted(`'${subject}' is in IMPORT mode, which requires an explicit id`)
   }
 
   /** The same schema has the same id in all subjects of a context. */
@@ -152,11 +154,12 @@ export class Registration {
     const isKnown = known !== undefined && this.#state.byId(context, known)[0]?.schemaType === request.schemaType
     if (request.id < 0 && isKnown) return { id: known, isNew: false }
     const nextId = this.#state.maxId(context) + 1
-    if ((request.id < 0 ? nextId : request.id) > ID_MAX) throw refused.notPermitted(`a schema id is at most ${ID_MAX}`)
+    if ((request.id < 0 ? nextId : request.id) > ID_MAX)
+      throw errors.notPermitted(`a schema id must be at most ${ID_MAX}`)
     if (request.id < 0) return { id: nextId, isNew: true }
     const [other] = this.#state.byId(context, request.id)
     if (other !== undefined && (other.guid !== guidOf(request) || other.schemaType !== request.schemaType)) {
-      throw refused.notPermitted(
+      throw errors.notPermitted(
         `id ${request.id} belongs to another schema, version ${other.version} of '${other.subject}'`
       )
     }
@@ -168,7 +171,7 @@ export class Registration {
     return this.#state.hasContext(context) ? [] : [{ kind: 'context', context, isThere: true }]
   }
 
-  /** A soft-deleted version with the same schema is gone when it is registered again, unless others refer to it. */
+  /** Registering a schema again removes its soft-deleted versions, unless other schemas reference them. */
   #replaced(versions: readonly SchemaVersion[], id: number, version: number): RegistryRecord[] {
     return versions
       .filter(old => old.isDeleted && old.id === id && old.version < version)

@@ -1,8 +1,9 @@
-// The registry over its topic. Every request first takes in what was written since, by this registry or another one;
-// what a request writes is taken in from the topic, too, so that there is one way for a record to count.
+// The registry as a state machine over its topic. Every request first catches up with the log, and a write takes
+// effect only when it is read back, so that all records are applied the same way.
+
+import { errors } from '../errors.ts'
 import { decodeRecord, encodeRecord } from '../log/records.ts'
 import { type SchemaLog, SchemaLogError, type StoredRecord, WriterFenced } from '../log/schema-log.ts'
-import { refused } from '../refused.ts'
 import { RegistryState } from '../state.ts'
 import { Catalogue } from './catalogue.ts'
 import type { Decision } from './decision.ts'
@@ -12,13 +13,13 @@ import { RecordCheck } from './record-check.ts'
 import { RecordReader } from './record-reader.ts'
 import type { RunTask } from './tasks.ts'
 
-/** Told of a record that cannot be read: it is left out. */
-export type OnDamaged = (offset: number, error: Error) => void
+/** Called for a corrupt record, which is skipped. */
+export type OnCorrupt = (offset: number, error: Error) => void
 
-/** Of one write, when other records keep arriving between its decision and its append. */
+/** The most attempts of a write that is fenced by concurrent appends. */
 const ATTEMPTS_MAX = 10
 
-/** What has been read of one incarnation of the log. */
+/** The state read from one incarnation of the log. */
 class View {
   readonly incarnation: string
   readonly state = new RegistryState()
@@ -33,24 +34,24 @@ class View {
 export class Registry {
   readonly schemas = new ParsedSchemas()
   readonly #log: SchemaLog
-  readonly #onDamaged: OnDamaged
+  readonly #onCorrupt: OnCorrupt
   readonly #onConflict: (conflict: IdConflict) => void
   #view = new View('')
   #writing: Promise<unknown> = Promise.resolve()
 
-  constructor(log: SchemaLog, onDamaged: OnDamaged, onConflict: (conflict: IdConflict) => void = () => {}) {
+  constructor(log: SchemaLog, onCorrupt: OnCorrupt, onConflict: (conflict: IdConflict) => void = () => {}) {
     this.#log = log
-    this.#onDamaged = onDamaged
+    this.#onCorrupt = onCorrupt
     this.#onConflict = onConflict
   }
 
-  /** Up to date with all that is committed. */
+  /** The state with all committed records applied. */
   async state(): Promise<RegistryState> {
     try {
       return (await this.#catchUp()).state
     } catch (error) {
       if (!(error instanceof SchemaLogError)) throw error
-      throw refused.store(`the topic _schemas cannot be read: ${error.message}`)
+      throw errors.store(`the topic _schemas cannot be read: ${error.message}`)
     }
   }
 
@@ -67,33 +68,33 @@ export class Registry {
     }
   }
 
-  /** For records that are written with schemas. */
+  /** The validator for produced records. */
   async recordCheck(): Promise<RecordCheck> {
     return new RecordCheck(this.schemas, await this.state())
   }
 
-  /** The same at once; null while there is more to take in. */
+  /** The synchronous form of `recordCheck`; null while the state is behind the log. */
   recordCheckNow(): RecordCheck | null {
     const { incarnation, nextOffset, state } = this.#view
     const isUpToDate = incarnation === this.#log.incarnation && nextOffset >= this.#log.endOffset
     return isUpToDate ? new RecordCheck(this.schemas, state) : null
   }
 
-  /** For people who look at records. */
+  /** The console's record decoder. */
   async recordReader(): Promise<RecordReader> {
-    // Of no use to clients of the registry, and large.
+    // Loaded on demand: the codec is large, and registry clients do not need it.
     const { protobufCodec } = await import('../codec/protobuf.ts')
     return new RecordReader(this.schemas, await this.state(), protobufCodec)
   }
 
-  /** For people who look at schemas. */
+  /** The console's view of subjects and versions. */
   async catalogue(run: RunTask | null = null): Promise<Catalogue> {
     return new Catalogue(this.schemas, await this.state(), run)
   }
 
   /**
    * Decides on the whole log and appends only if the log still ends there, so `decide` may run more than once.
-   * Throws RegistryRefused.
+   * Throws RegistryError.
    */
   write<T>(decide: (state: RegistryState) => Decision<T>): Promise<T> {
     const result = this.#writing.then(() => this.#write(decide))
@@ -114,8 +115,8 @@ export class Registry {
       } catch (error) {
         if (error instanceof WriterFenced && attempt < ATTEMPTS_MAX) continue
         if (!(error instanceof SchemaLogError)) throw error
-        if (error.isTooLarge) throw refused.tooLarge(`the schema is too large for the topic _schemas: ${error.message}`)
-        throw refused.store(`the topic _schemas cannot be written: ${error.message}`)
+        if (error.isTooLarge) throw errors.tooLarge(`the schema is too large for the topic _schemas: ${error.message}`)
+        throw errors.store(`the topic _schemas cannot be written: ${error.message}`)
       }
     }
   }
@@ -134,7 +135,7 @@ export class Registry {
       if (conflict !== null) this.#onConflict(conflict)
       view.state.apply(record, stored.timestampMs)
     } catch (error) {
-      this.#onDamaged(stored.offset, error as Error)
+      this.#onCorrupt(stored.offset, error as Error)
     }
   }
 }

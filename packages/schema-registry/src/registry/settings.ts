@@ -1,7 +1,8 @@
 // Compatibility, modes and the other settings of subjects, contexts and the whole registry.
+
+import { errors, RegistryError } from '../errors.ts'
 import { metadataOf, ruleSetOf } from '../log/contract.ts'
 import { MODES, type Mode, type RegistryRecord } from '../log/records.ts'
-import { RegistryRefused, refused } from '../refused.ts'
 import { COMPATIBILITY_LEVELS, type CompatibilityLevel, type CompatibilityRules } from '../schema/compatibility.ts'
 import type { Json, JsonObject } from '../schema/json-text.ts'
 import { member } from '../schema/json-text.ts'
@@ -10,7 +11,7 @@ import { contextOf, contextPrefix, GLOBAL_CONTEXT, parseSubject } from '../subje
 import type { Decision } from './decision.ts'
 
 const DEFAULT_LEVEL: CompatibilityLevel = 'BACKWARD'
-/** In the order in which they are written; what is not listed here is not kept. */
+/** The settings that are stored, in their stored order. Other keys are dropped. */
 const CONFIG_KEYS = [
   'alias',
   'normalize',
@@ -26,11 +27,11 @@ const CONFIG_KEYS = [
 
 const NOT_SUPPORTED = ['validateFields', 'validateRules']
 
-/** What counts for a subject: of each setting the nearest one. */
+/** The effective config of a subject: each setting comes from the nearest scope that has it. */
 export function configInScope(state: RegistryState, subject: string | null): JsonObject {
   const configs = scopesOf(subject).map(scope => state.config(scope) ?? {})
   const found = CONFIG_KEYS.flatMap(key => {
-    // An alias is for the subject that has it.
+    // An alias is not inherited.
     const value = (key === 'alias' ? configs.slice(0, 1) : configs).map(config => member(config, key)).find(isSet)
     return value === undefined ? [] : [[key, value] as const]
   })
@@ -41,7 +42,7 @@ function isSet(value: Json | undefined): boolean {
   return value !== undefined && value !== null
 }
 
-/** Only what is set for this subject itself; undefined when nothing is. The whole registry always has a level. */
+/** The subject's own config; undefined if it has none. The global config always has a level. */
 export function ownConfig(state: RegistryState, subject: string | null): JsonObject | undefined {
   const config = state.config(subject)
   const isGlobal = subject === null || subject === contextPrefix(GLOBAL_CONTEXT)
@@ -57,11 +58,11 @@ export function rulesFor(state: RegistryState, subject: string): CompatibilityRu
   }
 }
 
-/** A field that is null is unset; one that is missing stays. */
+/** A null field unsets the setting; an absent field leaves it unchanged. */
 export function updateConfig(state: RegistryState, subject: string | null, update: JsonObject): Decision<JsonObject> {
-  refuseReadOnly(state, subject)
+  rejectIfReadOnly(state, subject)
   const unsupported = NOT_SUPPORTED.find(key => update[key] === true)
-  if (unsupported !== undefined) throw new RegistryRefused(422, `${unsupported} is not supported`)
+  if (unsupported !== undefined) throw new RegistryError(422, `${unsupported} is not supported`)
   const changed = { ...state.config(subject) } as Record<string, Json>
   for (const key of CONFIG_KEYS) {
     const value = member(update, key === 'compatibilityLevel' ? 'compatibility' : key)
@@ -80,12 +81,12 @@ function checkedSetting(key: (typeof CONFIG_KEYS)[number], value: Json): Json {
   switch (key) {
     case 'compatibilityLevel': {
       const level = COMPATIBILITY_LEVELS.find(name => typeof value === 'string' && name === value.toUpperCase())
-      if (level === undefined) throw refused.invalidLevel()
+      if (level === undefined) throw errors.invalidLevel()
       return level
     }
     case 'compatibilityPolicy': {
       const policy = typeof value === 'string' ? value.toUpperCase() : ''
-      if (policy !== 'STRICT' && policy !== 'LENIENT') throw refused.invalidLevel()
+      if (policy !== 'STRICT' && policy !== 'LENIENT') throw errors.invalidLevel()
       return policy
     }
     case 'defaultMetadata':
@@ -97,7 +98,7 @@ function checkedSetting(key: (typeof CONFIG_KEYS)[number], value: Json): Json {
     case 'normalize':
       return value === true
     case 'validateNewSchemas':
-      if (typeof value !== 'boolean') throw new RegistryRefused(422, `${key} is true or false`)
+      if (typeof value !== 'boolean') throw new RegistryError(422, `${key} must be true or false`)
       return value
     case 'alias':
     case 'compatibilityGroup':
@@ -107,8 +108,8 @@ function checkedSetting(key: (typeof CONFIG_KEYS)[number], value: Json): Json {
 
 export function deleteConfig(state: RegistryState, subject: string | null): Decision<JsonObject> {
   const old = ownConfig(state, subject)
-  if (old === undefined) throw refused.subjectNotFound(subject ?? '')
-  refuseReadOnly(state, subject)
+  if (old === undefined) throw errors.subjectNotFound(subject ?? '')
+  rejectIfReadOnly(state, subject)
   return { records: [{ kind: 'config', subject, value: null }], answer: old }
 }
 
@@ -128,12 +129,12 @@ export function ownMode(state: RegistryState, subject: string | null): Mode | un
 export function modeNamed(value: Json | undefined): Mode | null {
   if (value === undefined || value === null) return null
   const mode = MODES.find(name => typeof value === 'string' && name === value.toUpperCase())
-  // FORWARD sends registrations on to another registry, which this one does not.
-  if (mode === undefined || mode === 'FORWARD') throw refused.invalidMode()
+  // FORWARD passes registrations to another registry, which is not supported.
+  if (mode === undefined || mode === 'FORWARD') throw errors.invalidMode()
   return mode
 }
 
-/** Before an import nothing may be there that its ids and versions could contradict. */
+/** IMPORT requires an empty scope, because imported ids and versions could conflict with existing ones. */
 export function updateMode(
   state: RegistryState,
   subject: string | null,
@@ -142,14 +143,14 @@ export function updateMode(
   const records: RegistryRecord[] = []
   if (mode === 'IMPORT' && modeInScope(state, subject) !== 'IMPORT' && !isForced) {
     if (state.hasSubject(subject ?? '', false))
-      throw refused.notPermitted('live subjects could collide with an import; delete them, or add ?force=true')
+      throw errors.notPermitted('live subjects could collide with an import; delete them, or add ?force=true')
     const isWhole = parseSubject(subject ?? '').subject === ''
     const names = isWhole
       ? [...state.subjectNames].filter(name => contextOf(name) === contextOf(subject ?? ''))
       : [subject ?? '']
     for (const name of names) {
       for (const { version } of state.versions(name)) {
-        if (state.referrers(name, version).length > 0) throw refused.referenceExists(name, version)
+        if (state.referrers(name, version).length > 0) throw errors.referenceExists(name, version)
         records.push({ kind: 'schema', subject: name, version, value: null })
       }
     }
@@ -161,16 +162,16 @@ export function updateMode(
 
 export function deleteMode(state: RegistryState, subject: string | null, isRecursive: boolean): Decision<Mode | null> {
   const old = ownMode(state, subject)
-  if (old === undefined && !isRecursive) throw refused.subjectNotFound(subject ?? '')
+  if (old === undefined && !isRecursive) throw errors.subjectNotFound(subject ?? '')
   const isWhole = parseSubject(subject ?? '').subject === ''
   const inner = state.withMode.filter(name => name !== subject && contextOf(name) === contextOf(subject ?? ''))
   const scopes = [subject, ...(isRecursive && isWhole ? inner : [])]
   return { records: scopes.map(scope => ({ kind: 'mode', subject: scope, value: null })), answer: old ?? null }
 }
 
-export function refuseReadOnly(state: RegistryState, subject: string | null): void {
+export function rejectIfReadOnly(state: RegistryState, subject: string | null): void {
   if (!modeInScope(state, subject).startsWith('READONLY')) return
-  throw refused.notPermitted(
-    `${subject === null ? 'the registry' : `'${subject}'`} is read-only; PUT /mode changes that`
+  throw errors.notPermitted(
+    `${subject === null ? 'the registry' : `'${subject}'`} is read-only; change the mode with PUT /mode`
   )
 }

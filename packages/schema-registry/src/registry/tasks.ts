@@ -4,7 +4,7 @@ import type { CompatibilityPolicy, ParsedSchema } from '../schema/parsed-schema.
 import { PayloadProblem } from '../schema/payload-reader.ts'
 import { parseSource, type SchemaSource } from './parsed-schemas.ts'
 
-/** Few, because each may have megabytes of text. */
+/** The cache is small, because each schema may have megabytes of text. */
 const KEPT_MAX = 8
 
 export interface ComparisonRules {
@@ -68,7 +68,7 @@ export function comparisonProblems(
   const [ofReader, ofWriter] = isReaderNewer ? (['new', 'old'] as const) : (['old', 'new'] as const)
   try {
     const [reader, writer] = parse()
-    if (reader.type !== writer.type) return [`one is ${reader.type}, the other ${writer.type}`]
+    if (reader.type !== writer.type) return [`the schema types differ: ${reader.type} and ${writer.type}`]
     return reader.findings(writer, policy).map(({ path, describe }) => `${path}: ${describe(ofReader, ofWriter)}`)
   } catch (error) {
     // An imported schema may not parse.

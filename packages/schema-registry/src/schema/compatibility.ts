@@ -1,4 +1,4 @@
-// The compatibility levels, and a new schema against the earlier ones of its subject.
+// Checks a new schema against the earlier versions of its subject, at a compatibility level.
 import { findingText } from './finding.ts'
 import type { CompatibilityPolicy, ParsedSchema } from './parsed-schema.ts'
 
@@ -14,7 +14,7 @@ export const COMPATIBILITY_LEVELS = [
 
 export type CompatibilityLevel = (typeof COMPATIBILITY_LEVELS)[number]
 
-/** How much of an old schema a message shows. */
+/** The longest excerpt of an old schema in a message. */
 const OLD_SCHEMA_CHARS_MAX = 10_240
 
 export interface EarlierVersion {
@@ -27,7 +27,7 @@ export interface CompatibilityRules {
   readonly policy: CompatibilityPolicy
 }
 
-/** Why a schema may not follow the earlier ones, which come newest first; empty when it may. */
+/** The problems with the first incompatible version of `earlier`, which is newest first; empty if there is none. */
 export function compatibilityProblems(
   schema: ParsedSchema,
   earlier: readonly EarlierVersion[],
@@ -56,7 +56,7 @@ function between(schema: ParsedSchema, old: ParsedSchema, { level, policy }: Com
 }
 
 function otherType(schema: ParsedSchema, old: ParsedSchema): string {
-  return `the new schema is ${schema.type}, the old one ${old.type}`
+  return `the schema type changed from ${old.type} to ${schema.type}`
 }
 
 function shortened(text: string): string {

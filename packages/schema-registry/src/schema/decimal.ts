@@ -1,6 +1,6 @@
-// Exact arithmetic on numbers as they are written in JSON. In binary floating point, 19.99 is no multiple of 0.01.
+// Exact arithmetic on JSON numbers. In binary floating point, 19.99 is not a multiple of 0.01.
 
-/** Of a number that is treated exactly. BigInt conversion is quadratic beyond that. */
+/** The size limit for exact arithmetic. BigInt conversion is quadratic beyond it. */
 const DIGITS_MAX = 2_000
 
 /** `units` × 10^`exponent`. `units` has no trailing zeros, so equal numbers have equal fields. */

@@ -1,14 +1,14 @@
-// One reason why a schema cannot read what another one wrote.
+// One incompatibility between a reader schema and a writer schema.
 export interface Finding {
-  /** The broken rule, by the name that Confluent's registry gives it. */
+  /** The error code of the broken rule. The codes are those of Confluent's registry, because programs match on them. */
   readonly rule: string
-  /** Where in the schema, as a pointer. */
+  /** A JSON pointer into the schema. */
   readonly path: string
-  /** A sentence; `reader` and `writer` are what the two schemas are called: 'new' and 'old', or the other way round. */
+  /** A description. `reader` and `writer` are the labels of the two schemas: 'new' and 'old', in either order. */
   readonly describe: (reader: string, writer: string) => string
 }
 
-/** Of one pair of schemas. Types that are used many times would multiply their findings. */
+/** The most findings for one pair of schemas. */
 export const FINDINGS_MAX = 100
 
 export function findingText({ rule, path, describe }: Finding, reader: string, writer: string): string {

@@ -11,7 +11,7 @@ export interface RawNumber {
   readonly rawJSON: string
 }
 
-/** Deeper texts are refused: whatever walks a schema may recurse. */
+/** Deeper nesting is rejected, so that code that walks a schema can recurse. */
 const DEPTH_MAX = 200
 
 type Reviver = (key: string, value: unknown, context: { readonly source?: string }) => unknown
@@ -82,7 +82,7 @@ export function isArray(value: Json | undefined): value is readonly Json[] {
   return Array.isArray(value)
 }
 
-/** Null for anything that is no number. */
+/** Null if the value is not a number. */
 export function numberOf(value: Json | undefined): number | null {
   if (typeof value === 'number') return value
   return exactJson.isRawJSON(value) ? Number(value.rawJSON) : null
@@ -94,12 +94,12 @@ export function digitsOf(value: Json | undefined): string | null {
   return exactJson.isRawJSON(value) ? value.rawJSON : null
 }
 
-/** Undefined for what an object does not have itself, whatever its prototype has. */
+/** An own property of the object; inherited properties are undefined. */
 export function member(object: JsonObject, key: string): Json | undefined {
   return Object.hasOwn(object, key) ? object[key] : undefined
 }
 
-/** The same value with the keys of all objects in order. */
+/** The same value with the keys of all objects sorted. */
 export function sortKeys(value: Json): Json {
   if (isArray(value)) return value.map(sortKeys)
   if (!isObject(value)) return value
@@ -110,7 +110,7 @@ export function sortKeys(value: Json): Json {
   )
 }
 
-/** A text that is the same for equal values: `1.0` is 1, and the order of keys says nothing. */
+/** A text that is equal for equal values: `1.0` is 1, and key order is ignored. */
 export function comparable(value: Json): string {
   return JSON.stringify(sortKeys(value), (_key, item: Json) => (isRaw(item) ? Number(item.rawJSON) : item))
 }

@@ -1,47 +1,47 @@
-// What the registry asks of a schema, whatever it is written in.
+// The interface that every schema format implements.
 import type { Finding } from './finding.ts'
 
 export type SchemaType = 'AVRO' | 'JSON' | 'PROTOBUF'
 
-/** How strictly JSON Schemas are compared: LENIENT lets properties come and go in open and closed objects. */
+/** How strictly JSON Schemas are compared. LENIENT allows adding and removing properties in any content model. */
 export type CompatibilityPolicy = 'STRICT' | 'LENIENT'
 
 export interface ParsedSchema {
   readonly type: SchemaType
-  /** The text that is stored, and by which a schema is known again. */
+  /** The text that is stored and used for lookups. */
   readonly canonical: string
-  /** A canonical text that leaves out what has no meaning, such as the order of properties. */
+  /** The canonical text without insignificant differences, such as the order of properties. */
   normalized(): string
   /** Equal for two spellings of one schema whose normalized texts may differ. Never stored. */
   identity?(): string
   /** The canonical text without the differences between the registries and releases that may have stored it. */
   portable?(): string
-  /** The text in a form that some clients ask for; the canonical one for a format that is not known. */
+  /** The text in the `format` that a request names; the canonical text for an unknown format. */
   formatted(format: string): string
-  /** Why this schema cannot read what was written with `writer`, a schema of the same type; empty when it can. */
+  /** Why this schema cannot read data written with `writer`, a schema of the same type; empty if it can. */
   findings(writer: ParsedSchema, policy: CompatibilityPolicy): readonly Finding[]
   /**
-   * Throws PayloadProblem for bytes, without the id in front of them, that no program with this schema can read.
+   * Throws PayloadProblem if the payload, without the schema id, is not valid for this schema.
    * With `isBrief` it may throw TooCostly instead of blocking the event loop.
    */
   checkPayload(bytes: Uint8Array, isBrief?: boolean): void
-  /** The same bytes as JSON, for people; absent where they cannot be shown so. Throws PayloadProblem. */
+  /** The payload as JSON for display; absent if the format has no such decoder. Throws PayloadProblem. */
   jsonOf?(bytes: Uint8Array): string
 }
 
-/** The texts of all schemas that one refers to, also through others, by the name that is used; inner ones first. */
+/** The texts of all direct and indirect references by name, dependencies first. */
 export type ReferencedTexts = ReadonlyMap<string, string>
 
 export interface SchemaFormat {
   readonly type: SchemaType
   /**
-   * Throws SchemaInvalid. `isNew` asks more of a schema that is to be registered than of one that was stored by an
-   * earlier version or another registry.
+   * Throws SchemaInvalid. `isNew` applies the strict checks for a new registration, which are skipped for a schema
+   * that an earlier release or another registry stored.
    */
   parse(text: string, references: ReferencedTexts, isNew: boolean): ParsedSchema
 }
 
-/** A sentence for the author of a schema. */
+/** An error in a schema. The message is shown to its author. */
 export class SchemaInvalid extends Error {
   override readonly name = 'SchemaInvalid'
 }

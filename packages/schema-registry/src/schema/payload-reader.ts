@@ -1,6 +1,6 @@
-// What is wrong with the bytes of a record, and in which field.
+// Reads a record payload, and reports a problem with the path of its field.
 
-/** Data that is nested deeper is none that a program would write. */
+/** The nesting limit of a payload, which bounds recursion. */
 export const DEPTH_MAX = 500
 
 /** Values without bytes, such as records of nulls, can multiply exponentially. */
@@ -22,7 +22,7 @@ export class TooCostly extends Error {
 
 const TEXT = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
-/** Reads from the front. Its problems name the field at `path`. */
+/** A sequential reader. Its errors name the field at `path`. */
 export class PayloadReader {
   readonly path: (string | number)[] = []
   readonly #bytes: Uint8Array
@@ -46,12 +46,12 @@ export class PayloadReader {
 
   byte(): number {
     const value = this.position < this.#end ? this.#bytes[this.position++] : undefined
-    return value ?? this.fail('the bytes end too early')
+    return value ?? this.fail('unexpected end of data')
   }
 
   skip(count: number): void {
-    if (count < 0) this.fail(`a length of ${count}`)
-    if (count > this.remaining) this.fail(`the bytes end too early: ${this.remaining} are left of ${count}`)
+    if (count < 0) this.fail(`negative length ${count}`)
+    if (count > this.remaining) this.fail(`unexpected end of data: ${count} bytes expected, ${this.remaining} left`)
     this.position += count
   }
 
@@ -61,11 +61,11 @@ export class PayloadReader {
     try {
       return TEXT.decode(this.#bytes.subarray(from, this.position))
     } catch {
-      return this.fail('not a text in UTF-8')
+      return this.fail('invalid UTF-8')
     }
   }
 
-  /** Seven bits of each byte, the lowest first. */
+  /** A varint: seven bits for each byte, least significant first. */
   varint(): bigint {
     let value = 0n
     for (let shift = 0n; shift < 70n; shift += 7n) {
@@ -73,19 +73,20 @@ export class PayloadReader {
       value |= BigInt(byte & 0x7f) << shift
       if (byte < 0x80) return value
     }
-    return this.fail('a number of more than ten bytes')
+    return this.fail('a varint is longer than 10 bytes')
   }
 
-  /** As Avro and Protobuf write signed numbers. */
+  /** A zigzag-encoded varint. */
   zigZag(): bigint {
     const value = this.varint()
     return (value >> 1n) ^ -(value & 1n)
   }
 
-  /** What `step` finds wrong is in that field. */
+  /** Runs `step` with the field appended to the error path. */
   within(name: string | number, step: () => void): void {
-    if (this.path.length >= DEPTH_MAX) this.fail(`nested deeper than ${DEPTH_MAX}`)
-    if (++this.#values > VALUES_BASE + VALUES_PER_BYTE * this.#end) this.fail('too many values for its size')
+    if (this.path.length >= DEPTH_MAX) this.fail(`nested more than ${DEPTH_MAX} levels deep`)
+    if (++this.#values > VALUES_BASE + VALUES_PER_BYTE * this.#end)
+      this.fail('too many values for the size of the payload')
     this.path.push(name)
     step()
     this.path.pop()

@@ -1,4 +1,4 @@
-// An Avro schema as TypeScript types: what avsc reads, and with it the registry clients for JavaScript.
+// An Avro schema as TypeScript types of the values that avsc, and so the JavaScript registry clients, decode.
 import {
   type AvroEnum,
   type AvroRecord,
@@ -9,7 +9,7 @@ import {
 } from '../schema/avro/types.ts'
 import { comment, type Declarations, operand, propertyName, union } from './declarations.ts'
 
-/** What avsc tells the branches of a union apart by, where it is not their kind. */
+/** The key by which avsc distinguishes the branches of a union, where it is not their kind. */
 const LOOKS: Partial<Record<AvroType['kind'], string>> = {
   int: 'number',
   long: 'number',
@@ -47,7 +47,7 @@ export function avroTypeScript(type: AvroType, declared: Declarations): string {
   }
 }
 
-/** Where values of two branches look alike in JavaScript, avsc gives each as an object with the name of its branch. */
+/** If two branches have the same JavaScript type, avsc wraps each value in an object with the branch name. */
 function unionOf({ branches }: AvroUnion, declared: Declarations): string {
   const isNamed = new Set(branches.map(({ kind }) => LOOKS[kind] ?? kind)).size < branches.length
   return union(

@@ -7,7 +7,7 @@ export class Declarations {
   readonly #names = new Map<object, string>()
   readonly #open = new Set<object>()
 
-  /** The name of what `owner` describes; `write` makes its declaration the first time. It may contain itself. */
+  /** The type name for `owner`. The first call declares the type with `write`; the type may be recursive. */
   of(owner: object, wanted: string, write: (name: string) => string): string {
     const known = this.#names.get(owner)
     if (known !== undefined) return known
@@ -22,7 +22,7 @@ export class Declarations {
     return this.#texts.has(name)
   }
 
-  /** For types without a name: one that contains itself ends as unknown. */
+  /** For anonymous types: a recursive reference becomes `unknown`. */
   within(owner: object, write: () => string): string {
     if (this.#open.has(owner)) return 'unknown'
     this.#open.add(owner)
@@ -52,7 +52,7 @@ export function propertyName(name: string): string {
   return WORD.test(name) ? name : JSON.stringify(name)
 }
 
-/** What stands in front of a declaration or a property. */
+/** The doc comment of a declaration or a property. */
 export function comment(text: string | null, indent = ''): string {
   if (text === null || text.trim() === '') return ''
   return `${indent}/** ${text
@@ -65,7 +65,7 @@ export function union(types: readonly string[]): string {
   return [...new Set(types)].join(' | ')
 }
 
-/** In brackets where an operator would bind stronger. */
+/** Adds parentheses where operator precedence requires them. */
 export function operand(type: string): string {
   return /[|&]/.test(type.replaceAll(/"(\\.|[^"\\])*"|\{[^]*\}|<[^]*>/g, '')) ? `(${type})` : type
 }

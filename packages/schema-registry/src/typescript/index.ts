@@ -1,4 +1,4 @@
-// TypeScript types of what a schema describes, for programs that read and write it.
+// Generates TypeScript types from a schema.
 import { ParsedAvro } from '../schema/avro/format.ts'
 import { jsonFormat, type ParsedJsonSchema } from '../schema/json/format.ts'
 import type { SchemaType } from '../schema/parsed-schema.ts'
@@ -9,13 +9,13 @@ import { jsonTypeScript } from './json.ts'
 export interface DescribedSchema {
   readonly schemaType: SchemaType
   readonly schema: string
-  /** Texts of all schemas that it refers to, by name; inner ones first. */
+  /** The texts of all referenced schemas by name, dependencies first. */
   readonly references: ReadonlyMap<string, string>
 }
 
 /**
- * Declarations, of which one is called `name` or as the schema calls itself. Null for Protobuf, whose own compiler
- * writes types. Throws SchemaInvalid.
+ * Declarations; the root type has `name` or the schema's own name. Null for Protobuf, whose own compiler
+ * generates types. Throws SchemaInvalid.
  */
 export function typeScriptOf({ schemaType, schema, references }: DescribedSchema, name: string): string | null {
   if (schemaType === 'PROTOBUF') return null
@@ -23,11 +23,11 @@ export function typeScriptOf({ schemaType, schema, references }: DescribedSchema
   const add = (type: string): void => void declared.of({}, name, own => `export type ${own} = ${type}\n`)
   if (schemaType === 'AVRO') {
     const type = avroTypeScript(new ParsedAvro(schema, references, false).root, declared)
-    // A schema that is no record has no declaration of its own.
+    // A schema that is not a record has no declaration of its own.
     if (!declared.has(type)) add(type)
   } else {
     const { root } = jsonFormat().parse(schema, references, false) as ParsedJsonSchema
-    // The name is for the whole, not for the first of its parts.
+    // The name is reserved for the root type.
     const type = jsonTypeScript(root, root.kind === 'combined' ? `${name} part` : name, declared)
     if (root.kind === 'combined' || !declared.has(type)) add(type)
   }

@@ -1,4 +1,4 @@
-// A JSON Schema as TypeScript types. What types cannot say, such as lengths and patterns, is left out.
+// A JSON Schema as TypeScript types. Constraints that types cannot express, such as patterns, are omitted.
 
 import type { Combined, JsonArrayNode, JsonNode, JsonObjectNode, Rest } from '../schema/json/node.ts'
 import { isObject, type Json, type JsonObject, member, writeJson } from '../schema/json-text.ts'
@@ -32,7 +32,7 @@ export function jsonTypeScript(node: JsonNode, wanted: string, declared: Declara
 function combinedType({ how, parts: lazy }: Combined, inner: (part: JsonNode) => string): string {
   const parts = lazy.map(part => part())
   if (how !== 'allOf') return union(parts.map(inner))
-  // Values say more than the type that they have.
+  // Literal values are more precise than their type.
   const values = parts.find(({ kind }) => kind === 'values')
   const types = new Set((values === undefined ? parts : [values]).map(inner))
   types.delete('unknown')
@@ -75,7 +75,7 @@ function arrayType(node: JsonArrayNode, wanted: string, declared: Declarations):
   return `[${[...first, ...(rest === null ? [] : [`...${operand(rest)}[]`])].join(', ')}]`
 }
 
-/** Null when there may be nothing else. */
+/** Null if additional properties are forbidden. */
 function restType(rest: Rest, wanted: string, declared: Declarations): string | null {
   if (rest === 'closed') return null
   return rest === 'open' ? 'unknown' : jsonTypeScript(rest(), wanted, declared)

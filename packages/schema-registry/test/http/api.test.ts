@@ -26,7 +26,7 @@ describe('registration', () => {
     const refused = await client.register('orders-value', WITHOUT_DEFAULT)
     expect(refused).toMatchObject({ status: 409, body: { error_code: 409 } })
     expect(refused.body['message']).toContain('READER_FIELD_MISSING_DEFAULT_VALUE')
-    expect(refused.body['message']).toContain("the field 'note' of Order in the new schema has no default value")
+    expect(refused.body['message']).toContain("field 'note' of Order (new schema) needs a default")
     expect((await client.get('/subjects/orders-value/versions')).body).toEqual([1])
     expect(client.seen).toEqual(['registered', 'BACKWARD true', 'BACKWARD false'])
   })
@@ -73,7 +73,7 @@ describe('registration', () => {
       schemaType: 'PROTOBUF'
     })
     expect(changed.body['message']).toContain('FIELD_SCALAR_KIND_CHANGED')
-    expect((await client.register('p', ORDER)).body['message']).toContain('the new schema is AVRO')
+    expect((await client.register('p', ORDER)).body['message']).toContain('changed from PROTOBUF to AVRO')
     expect((await client.get('/schemas/types')).body).toEqual(['JSON', 'PROTOBUF', 'AVRO'])
   })
 
@@ -100,7 +100,7 @@ describe('registration', () => {
       fields: [{ name: 'a', type: 'int', default: 'x' }]
     })
     expect(fault).toMatchObject({ status: 422, body: { error_code: 42201 } })
-    expect(fault.body['message']).toContain('Invalid default for field R.a')
+    expect(fault.body['message']).toContain('the default of field R.a')
     expect(await client.register('x', '"string"', { schemaType: 'XML' })).toMatchObject({ body: { error_code: 42201 } })
     expect(await client.register('x', '')).toMatchObject({
       body: { error_code: 42201, message: 'the request has no schema' }

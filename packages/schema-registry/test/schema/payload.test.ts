@@ -1,4 +1,4 @@
-import { type Schema, Type } from 'avsc'
+import avsc, { type Schema, type Type } from 'avsc'
 import fc from 'fast-check'
 import protobuf from 'protobufjs'
 import { describe, expect, test } from 'vitest'
@@ -27,7 +27,7 @@ describe('Avro', () => {
     let refused = 0
     fc.assert(
       fc.property(avroPair, damage, ({ reader }, { cut, at, to, isChanged }) => {
-        const type = Type.forSchema(JSON.parse(reader) as Schema, { wrapUnions: true })
+        const type = avsc.Type.forSchema(JSON.parse(reader) as Schema, { wrapUnions: true })
         const whole = sampleOf(type)
         if (whole === null) return
         expect(problemOf(avroFormat, reader, whole)).toBeNull()
@@ -58,7 +58,7 @@ describe('Avro', () => {
       ]
     }
     const order = { id: 42, paid: true, total: 9.99, share: 0.1, state: 'DONE', lines: [{ 'a"b': -1 }, {}] }
-    const bytes = Type.forSchema(schema).toBuffer({ ...order, note: 'grüße', hash: Buffer.from([1, 255]) })
+    const bytes = avsc.Type.forSchema(schema).toBuffer({ ...order, note: 'grüße', hash: Buffer.from([1, 255]) })
     const parsed = avroFormat.parse(JSON.stringify(schema), new Map(), true)
     expect(JSON.parse(parsed.jsonOf?.(bytes) ?? '')).toEqual({ ...order, note: 'grüße', hash: '01ff' })
     const long = avroFormat.parse('"long"', new Map(), true)
@@ -134,15 +134,15 @@ describe('Protobuf', () => {
     // Outer.Inner, by two indexes.
     [[4, 0, 0, 8, 1], null],
     [[4, 0, 0], 'id is required and missing'],
-    [[0, 8, 1], 'name: wire type 0 for string'],
-    [[0, 10, 3, 65], 'name: the bytes end too early: 1 are left of 3'],
-    [[0, 10, 1, 255], 'name: not a text in UTF-8'],
-    [[0, 26, 2, 8], 'inner: the bytes end too early: 1 are left of 2'],
+    [[0, 8, 1], 'name: invalid wire type 0 for string'],
+    [[0, 10, 3, 65], 'name: unexpected end of data: 3 bytes expected, 1 left'],
+    [[0, 10, 1, 255], 'name: invalid UTF-8'],
+    [[0, 26, 2, 8], 'inner: unexpected end of data: 2 bytes expected, 1 left'],
     [[0, 26, 0], 'inner: id is required and missing'],
     // Field 99 is not known.
     [[0, 0x98, 6, 1], null],
-    [[0, 51, 13, 1, 0, 0, 0], 'part: the bytes end within a group'],
-    [[0, 52], 'group 6 ends, which has not begun']
+    [[0, 51, 13, 1, 0, 0, 0], 'part: unexpected end of data in a group'],
+    [[0, 52], 'end tag of group 6 without a start tag']
   ])('%j: %s', (bytes, problem) => {
     expect(problemOf(protobufFormat, text, Buffer.from(bytes))).toBe(problem)
   })
@@ -162,11 +162,11 @@ describe('JSON Schema', () => {
     ['{"id": 1, "to": {"city": "Ulm"}}', null],
     ['{"id": "1"}', 'id: must be integer'],
     ['{"id": 1, "to": {"city": 2}}', 'to.city: must be string'],
-    ['{}', "must have required property 'id'"],
-    ['{"id": 1, "x": 2}', 'must NOT have additional properties (x)'],
+    ['{}', "lacks the required property 'id'"],
+    ['{"id": 1, "x": 2}', "has the additional property 'x', which is not allowed"],
     ['{"id": 1', expect.stringMatching(/^not JSON: /)],
     // In linear time: a backtracking search would not come back.
-    [`{"id": 1, "code": "${'a'.repeat(50)}b"}`, 'code: must match pattern "^(a+)+$"']
+    [`{"id": 1, "code": "${'a'.repeat(50)}b"}`, 'code: must match the pattern "^(a+)+$"']
   ])('%s', (json, problem) => {
     expect(problemOf(jsonFormat(), order, Buffer.from(json), references)).toEqual(problem)
   })

@@ -63,16 +63,16 @@ test.each([
     expect(await produce(name, mixed, codec)).toEqual([
       'INVALID_RECORD',
       {
-        1: `value: schema 1 is none of subject ${name}-value`,
-        2: 'value: there is no schema 99',
-        3: 'value: it does not begin with the id of a schema'
+        1: `value: schema 1 is not a live version of subject ${name}-value`,
+        2: 'value: schema 99 not found',
+        3: 'value: the data does not start with a magic byte and a schema id'
       }
     ])
   }
   await ask(`${broker.schemaRegistryUrl}/subjects/${name}-value`, 'DELETE')
   expect(await produce(name, [{ value: withId(id) }])).toEqual([
     'INVALID_RECORD',
-    { 0: `value: schema ${id} is none of subject ${name}-value` }
+    { 0: `value: schema ${id} is not a live version of subject ${name}-value` }
   ])
 })
 
@@ -91,9 +91,9 @@ test('payloads fit their schema, and the refusal names record, field and reason'
   ).toEqual([
     'INVALID_RECORD',
     {
-      1: 'value: b: the bytes end too early',
-      2: 'value: 1 bytes too many',
-      3: 'key: it does not begin with the id of a schema'
+      1: 'value: b: unexpected end of data',
+      2: 'value: 1 trailing byte after the value',
+      3: 'key: the data does not start with a magic byte and a schema id'
     }
   ])
   // Larger than what is checked at once.
@@ -101,7 +101,7 @@ test('payloads fit their schema, and the refusal names record, field and reason'
   expect(await produce('payload', many)).toEqual(ACCEPTED)
   expect(await produce('payload', [...many, { key, value: withId(avro) }])).toEqual([
     'INVALID_RECORD',
-    { 20_000: 'value: a: the bytes end too early' }
+    { 20_000: 'value: a: unexpected end of data' }
   ])
   const { schemaIdFailures } = broker.broker.metrics.cells
   expect(schemaIdFailures.child('payload').value).toBe(2)

@@ -1,8 +1,8 @@
-// Which JSON values may be the default of an Avro type.
+// Validates the default value of an Avro field.
 import { digitsOf, isArray, isObject, type Json, member } from '../json-text.ts'
 import type { AvroType } from './types.ts'
 
-/** For a union any branch will do, as in Avro 1.12; earlier versions asked for the first one. */
+/** The default of a union may match any branch, as in Avro 1.12; earlier versions required the first. */
 export function isDefaultOf(type: AvroType, value: Json): boolean {
   switch (type.kind) {
     case 'null':

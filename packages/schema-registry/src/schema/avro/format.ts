@@ -1,4 +1,4 @@
-// Avro for the registry.
+// The registry's Avro format.
 import { type Json, parseJson } from '../json-text.ts'
 import { type ParsedSchema, type ReferencedTexts, type SchemaFormat, SchemaInvalid } from '../parsed-schema.ts'
 import { PayloadReader } from '../payload-reader.ts'

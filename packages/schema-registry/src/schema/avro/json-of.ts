@@ -1,4 +1,4 @@
-// Avro's bytes as JSON. Long numbers keep all their digits.
+// Decodes Avro binary data to JSON. A `long` keeps all its digits.
 import { decimalText, fromTwosComplement } from '../decimal.ts'
 import { floatText, shortestFloat } from '../float-text.ts'
 import { PayloadReader } from '../payload-reader.ts'
@@ -8,8 +8,8 @@ import { checkAvro } from './payload.ts'
 import { type AvroType, branchName } from './types.ts'
 
 /**
- * `avro` is the JSON encoding of the specification. `logical` is that with decimals, dates, times and UUIDs as people
- * write them. `plain` is for the console: unions do not name their branch, and bytes are hexadecimal.
+ * `avro` is the JSON encoding of the specification. `logical` is that with decimals, dates, times and UUIDs in text
+ * form. `plain` is for the console: unions do not name their branch, and bytes are hexadecimal.
  */
 export type AvroStyle = 'avro' | 'logical' | 'plain'
 
@@ -95,7 +95,9 @@ class Decoder {
       (this.#style !== 'avro' || looksLikeNumber(text))
     ) {
       if (this.#style === 'avro') {
-        this.#warn?.('a decimal whose bytes look like a number is printed as its value; --logical-types prints all so')
+        this.#warn?.(
+          'a decimal whose bytes look like a number is printed as its value; --logical-types prints every decimal that way'
+        )
       }
       return `"${decimalText(fromTwosComplement(bytes), kind.scale)}"`
     }

@@ -1,4 +1,4 @@
-// Avro's logical types. One that does not fit its underlying type is ignored, as the specification asks.
+// Avro's logical types. One that does not match its underlying type is ignored, as the specification requires.
 import { numberOf } from '../json-text.ts'
 import type { TimeKind, TimeUnit } from '../time-text.ts'
 import type { AvroType } from './types.ts'

@@ -1,4 +1,4 @@
-// JSON → Avro schema, with the rules of the specification and sentences that name the place.
+// Parses an Avro schema by the rules of the specification.
 import { isArray, isObject, type Json, type JsonObject, member, numberOf, writeJson } from '../json-text.ts'
 import { SchemaInvalid } from '../parsed-schema.ts'
 import { isDefaultOf } from './defaults.ts'
@@ -23,7 +23,7 @@ const NAME = /^[\p{L}_][\p{L}\p{Nd}_]*$/u
 const ORDERS = ['ascending', 'descending', 'ignore']
 
 export interface ParseOptions {
-  /** Types that may be used by name; what the schema defines is added. */
+  /** The named types in scope. The parser adds the types that the schema defines. */
   readonly names: Map<string, AvroNamed>
   /** Names must be identifiers, and defaults must fit their types. Old versions of Avro checked neither. */
   readonly isStrict: boolean
@@ -41,9 +41,9 @@ interface Context extends ParseOptions {
 function parseType(json: Json, context: Context): AvroType {
   if (typeof json === 'string') return byName(json, context)
   if (isArray(json)) return parseUnion(json, context)
-  if (!isObject(json)) throw new SchemaInvalid(`a type is a name, an object or an array, not ${excerpt(json)}`)
+  if (!isObject(json)) throw new SchemaInvalid(`a type must be a name, an object or an array, not ${excerpt(json)}`)
   const type = member(json, 'type')
-  if (type === undefined) throw new SchemaInvalid(`No type: ${excerpt(json)}`)
+  if (type === undefined) throw new SchemaInvalid(`"type" is missing in ${excerpt(json)}`)
   if (typeof type !== 'string') throw new SchemaInvalid(`"type" must be a name here: ${excerpt(json)}`)
   if (isPrimitive(type)) return { kind: type, properties: propertiesOf(json, RESERVED) }
   switch (type) {
@@ -75,7 +75,7 @@ function byName(name: string, { names, namespace }: Context): AvroType {
   if (isPrimitive(name)) return { kind: name, properties: [] }
   const qualified = name.includes('.') || namespace === '' ? name.replace(/^\./, '') : `${namespace}.${name}`
   const found = names.get(qualified) ?? names.get(name)
-  if (found === undefined) throw new SchemaInvalid(`Undefined name: "${qualified}"`)
+  if (found === undefined) throw new SchemaInvalid(`type '${qualified}' is not defined before it is used`)
   return found
 }
 
@@ -83,9 +83,9 @@ function parseUnion(json: readonly Json[], context: Context): AvroUnion {
   const branches = json.map(branch => parseType(branch, context))
   const seen = new Set<string>()
   for (const branch of branches) {
-    if (branch.kind === 'union') throw new SchemaInvalid(`Nested union: ${excerpt(json)}`)
+    if (branch.kind === 'union') throw new SchemaInvalid(`a union cannot directly contain a union: ${excerpt(json)}`)
     const name = branchName(branch)
-    if (seen.has(name)) throw new SchemaInvalid(`Duplicate in union: ${name}`)
+    if (seen.has(name)) throw new SchemaInvalid(`a union has two branches of type ${name}`)
     seen.add(name)
   }
   return { kind: 'union', branches }
@@ -101,15 +101,15 @@ function parseRecord(json: JsonObject, context: Context): AvroNamed {
     fields,
     properties
   }
-  // Before its fields, which may contain it.
+  // Defined before its fields are parsed, because they may refer to it.
   const earlier = context.names.get(fullName(record))
   context.names.set(fullName(record), record)
   const listed = member(json, 'fields')
-  if (!isArray(listed)) throw new SchemaInvalid(`Record ${fullName(record)} has no fields`)
+  if (!isArray(listed)) throw new SchemaInvalid(`record ${fullName(record)} needs a "fields" array`)
   const seen = new Set<string>()
   for (const item of listed) {
     const field = parseField(item, { ...context, namespace: record.namespace }, fullName(record))
-    if (seen.has(field.name)) throw new SchemaInvalid(`Duplicate field ${field.name} in record ${fullName(record)}`)
+    if (seen.has(field.name)) throw new SchemaInvalid(`record ${fullName(record)} declares field '${field.name}' twice`)
     seen.add(field.name)
     fields.push(field)
   }
@@ -117,16 +117,19 @@ function parseRecord(json: JsonObject, context: Context): AvroNamed {
 }
 
 function parseField(json: Json, context: Context, record: string): AvroField {
-  if (!isObject(json)) throw new SchemaInvalid(`a field of ${record} is no object: ${excerpt(json)}`)
+  if (!isObject(json)) throw new SchemaInvalid(`a field of ${record} is not an object: ${excerpt(json)}`)
   const name = checkedName(member(json, 'name'), `a field of ${record}`, context)
   const given = member(json, 'type')
-  if (given === undefined) throw new SchemaInvalid(`No field type: ${record}.${name}`)
+  if (given === undefined) throw new SchemaInvalid(`field ${record}.${name} needs a "type"`)
   const type = parseType(given, context)
   const order = (textOf(json, 'order') ?? 'ascending').toLowerCase()
-  if (!ORDERS.includes(order)) throw new SchemaInvalid(`"order" of ${record}.${name} is none of ${ORDERS.join(', ')}`)
+  if (!ORDERS.includes(order))
+    throw new SchemaInvalid(`"order" of ${record}.${name} must be one of ${ORDERS.join(', ')}`)
   const fallback = member(json, 'default')
   if (fallback !== undefined && context.isStrict && !isDefaultOf(type, fallback)) {
-    throw new SchemaInvalid(`Invalid default for field ${record}.${name}: ${excerpt(fallback)} is no ${typeText(type)}`)
+    throw new SchemaInvalid(
+      `the default of field ${record}.${name}, ${excerpt(fallback)}, does not match ${typeText(type)}`
+    )
   }
   return {
     name,
@@ -140,20 +143,20 @@ function parseField(json: Json, context: Context, record: string): AvroField {
 }
 
 function typeText(type: AvroType): string {
-  return type.kind === 'union' ? `value of any of ${type.branches.map(branchName).join(', ')}` : branchName(type)
+  return type.kind === 'union' ? `any of ${type.branches.map(branchName).join(', ')}` : `type ${branchName(type)}`
 }
 
 function parseEnum(json: JsonObject, context: Context): AvroNamed {
   const named = header(json, context)
   const listed = member(json, 'symbols')
-  if (!isArray(listed)) throw new SchemaInvalid(`Enum ${fullName(named)} has no symbols`)
+  if (!isArray(listed)) throw new SchemaInvalid(`enum ${fullName(named)} needs a "symbols" array`)
   const symbols = listed.map(symbol => checkedName(symbol, `a symbol of ${fullName(named)}`, context))
   const seen = new Set<string>()
   const duplicate = symbols.find(symbol => seen.size === seen.add(symbol).size)
-  if (duplicate !== undefined) throw new SchemaInvalid(`Duplicate enum symbol: ${duplicate} in ${fullName(named)}`)
+  if (duplicate !== undefined) throw new SchemaInvalid(`enum ${fullName(named)} lists '${duplicate}' twice`)
   const fallback = textOf(json, 'default')
   if (context.isStrict && fallback !== null && !symbols.includes(fallback)) {
-    throw new SchemaInvalid(`The default of enum ${fullName(named)}, ${fallback}, is none of its symbols`)
+    throw new SchemaInvalid(`the default of enum ${fullName(named)}, ${fallback}, is not one of its symbols`)
   }
   const properties = propertiesOf(json, RESERVED_IN_ENUM)
   return define({ kind: 'enum', ...named, symbols, fallback, properties }, context)
@@ -163,17 +166,17 @@ function parseFixed(json: JsonObject, context: Context): AvroNamed {
   const named = header(json, context)
   const size = numberOf(member(json, 'size'))
   if (size === null || !Number.isInteger(size) || size < 0) {
-    throw new SchemaInvalid(`Invalid or no size: fixed ${fullName(named)}`)
+    throw new SchemaInvalid(`fixed ${fullName(named)} needs a non-negative integer "size"`)
   }
   return define({ kind: 'fixed', ...named, size, properties: propertiesOf(json, RESERVED) }, context)
 }
 
-/** A type may be defined again if nothing about it differs; then it is the earlier one. */
+/** An identical redefinition is allowed, and resolves to the earlier type. */
 function define<T extends AvroNamed>(type: T, { names }: Context, earlier = names.get(fullName(type))): AvroNamed {
   const name = fullName(type)
-  if (isPrimitive(name)) throw new SchemaInvalid(`Schemas may not be named after primitives: ${name}`)
+  if (isPrimitive(name)) throw new SchemaInvalid(`'${name}' is a primitive type and cannot be used as a name`)
   if (earlier !== undefined && definition(earlier) !== definition(type)) {
-    throw new SchemaInvalid(`Can't redefine: ${name}`)
+    throw new SchemaInvalid(`type ${name} has two different definitions`)
   }
   names.set(name, earlier ?? type)
   return earlier ?? type
@@ -185,7 +188,7 @@ function definition(type: AvroNamed): string {
 
 function header(json: JsonObject, context: Context): Pick<AvroNamed, 'name' | 'namespace' | 'doc' | 'aliases'> {
   const given = member(json, 'name')
-  if (typeof given !== 'string') throw new SchemaInvalid(`No name in schema: ${excerpt(json)}`)
+  if (typeof given !== 'string') throw new SchemaInvalid(`"name" is missing in ${excerpt(json)}`)
   const dot = given.lastIndexOf('.')
   const namespace = dot === -1 ? (textOf(json, 'namespace') ?? context.namespace) : given.slice(0, dot)
   const name = checkedName(given.slice(dot + 1), 'a type', context)
@@ -198,7 +201,8 @@ function header(json: JsonObject, context: Context): Pick<AvroNamed, 'name' | 'n
 
 function checkedName(name: Json | undefined, owner: string, { isStrict }: Context): string {
   if (typeof name !== 'string') throw new SchemaInvalid(`${owner} has no name`)
-  if (isStrict && !NAME.test(name)) throw new SchemaInvalid(`Illegal name of ${owner}: ${writeJson(name)}`)
+  if (isStrict && !NAME.test(name))
+    throw new SchemaInvalid(`${owner} has the name ${writeJson(name)}, which is not an identifier`)
   return name
 }
 
@@ -206,7 +210,7 @@ function aliasesOf(json: JsonObject): string[] {
   const aliases = member(json, 'aliases')
   if (aliases === undefined) return []
   if (!isArray(aliases) || !aliases.every(alias => typeof alias === 'string')) {
-    throw new SchemaInvalid(`aliases are an array of names: ${excerpt(aliases)}`)
+    throw new SchemaInvalid(`"aliases" must be an array of names: ${excerpt(aliases)}`)
   }
   return [...new Set(aliases)]
 }

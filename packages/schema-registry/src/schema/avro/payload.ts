@@ -1,4 +1,4 @@
-// Can a program with this Avro schema read these bytes?
+// Validates a payload against an Avro schema.
 
 import type { PayloadReader } from '../payload-reader.ts'
 import { type AvroType, branchName } from './types.ts'
@@ -8,7 +8,8 @@ const INT_MAX = 2n ** 31n
 /** Throws PayloadProblem. */
 export function checkAvro(root: AvroType, reader: PayloadReader): void {
   readValue(root, reader)
-  if (reader.remaining > 0) reader.fail(`${reader.remaining} bytes too many`)
+  if (reader.remaining > 0)
+    reader.fail(`${reader.remaining} trailing ${reader.remaining === 1 ? 'byte' : 'bytes'} after the value`)
 }
 
 function readValue(type: AvroType, reader: PayloadReader): void {
@@ -16,11 +17,11 @@ function readValue(type: AvroType, reader: PayloadReader): void {
     case 'null':
       return
     case 'boolean':
-      if (reader.byte() > 1) reader.fail('neither true nor false')
+      if (reader.byte() > 1) reader.fail('a boolean must be 0 or 1')
       return
     case 'int': {
       const value = reader.zigZag()
-      if (value >= INT_MAX || value < -INT_MAX) reader.fail(`${value} is no int`)
+      if (value >= INT_MAX || value < -INT_MAX) reader.fail(`${value} is out of range for int`)
       return
     }
     case 'long':
@@ -37,13 +38,15 @@ function readValue(type: AvroType, reader: PayloadReader): void {
       return reader.skip(type.size)
     case 'enum': {
       const index = Number(reader.zigZag())
-      if (type.symbols[index] === undefined) reader.fail(`${index} is none of the ${type.symbols.length} symbols`)
+      if (type.symbols[index] === undefined)
+        reader.fail(`enum index ${index} is out of range for ${type.symbols.length} symbols`)
       return
     }
     case 'union': {
       const index = Number(reader.zigZag())
       const branch = type.branches[index]
-      if (branch === undefined) return reader.fail(`${index} is none of ${type.branches.map(branchName).join(', ')}`)
+      if (branch === undefined)
+        return reader.fail(`union index ${index} is out of range for ${type.branches.map(branchName).join(', ')}`)
       return reader.within(branchName(branch), () => readValue(branch, reader))
     }
     case 'record':
@@ -69,7 +72,7 @@ function readBlocks(reader: PayloadReader, readItem: () => void): void {
     const from = reader.position
     for (let left = Math.abs(count); left > 0; left--) {
       reader.within(index++, readItem)
-      // Items without bytes, such as nulls, can be as many as anybody says.
+      // Items of zero bytes, such as nulls, can have any count.
       if (reader.position === from) break
     }
   }

@@ -1,15 +1,15 @@
-// An Avro schema as text: the form in which Avro's Java library prints it, by which registries know it again.
+// Prints an Avro schema in the form of Avro's Java library, which registries use to recognize a schema.
 import { type Json, sortKeys, writeJavaJson, writeJson } from '../json-text.ts'
 import { type AvroField, type AvroNamed, type AvroType, fullName, PRIMITIVES, type Properties } from './types.ts'
 
-/** What belongs to a logical type stands first in a normalized text. */
+/** The properties of a logical type come first in a normalized text. */
 const LOGICAL = ['logicalType', 'precision', 'scale']
 const TYPE_NAMES: readonly string[] = [...PRIMITIVES, 'record', 'enum', 'fixed', 'array', 'map', 'union']
 
 export interface PrintOptions {
-  /** Full names of types that are defined elsewhere: their names will do. */
+  /** The full names of types that references define; these are printed by name. */
   readonly known: Iterable<string>
-  /** Properties and aliases in order. */
+  /** Sorts properties and aliases. */
   readonly isNormalized: boolean
 }
 
@@ -110,7 +110,7 @@ function byRank([left]: Properties[number], [right]: Properties[number]): number
   return rank(left) - rank(right) || (left < right ? -1 : 1)
 }
 
-/** Without its namespace where that is the one around it, unless the name alone means a built-in type. */
+/** Omits the enclosing namespace, unless the bare name is that of a built-in type. */
 function shortest(type: Pick<AvroNamed, 'name' | 'namespace'>, namespace: string): string {
   return type.namespace === namespace && !TYPE_NAMES.includes(type.name) ? type.name : fullName(type)
 }

@@ -4,7 +4,7 @@ import type { Json } from '../json-text.ts'
 export const PRIMITIVES = ['null', 'boolean', 'int', 'long', 'float', 'double', 'bytes', 'string'] as const
 export type PrimitiveName = (typeof PRIMITIVES)[number]
 
-/** What a schema says beside its type, such as `logicalType`, in the order in which it says it. */
+/** Additional attributes, such as `logicalType`, in source order. */
 export type Properties = readonly (readonly [name: string, value: Json])[]
 
 export interface AvroPrimitive {
@@ -78,7 +78,7 @@ export function isNamed(type: AvroType): type is AvroNamed {
   return type.kind === 'record' || type.kind === 'enum' || type.kind === 'fixed'
 }
 
-/** What tells the branches of a union apart. */
+/** The name that is unique among the branches of a union. */
 export function branchName(type: AvroType): string {
   return isNamed(type) ? fullName(type) : type.kind
 }

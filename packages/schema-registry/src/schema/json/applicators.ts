@@ -83,7 +83,7 @@ export const APPLICATORS: Readonly<Record<string, Keyword>> = {
     return (value, run) => {
       if (place.draft < 6 || !isObject(value)) return null
       const invalid = Object.keys(value).find(name => check(name, run, null) !== null)
-      return invalid === undefined ? null : fail(`property name must be valid (${invalid})`)
+      return invalid === undefined ? null : fail(`has a property name that propertyNames rejects (${invalid})`)
     }
   },
   dependencies,
@@ -105,9 +105,9 @@ export const APPLICATORS: Readonly<Record<string, Keyword>> = {
       const verdicts = value.map(item => attempt(check, item, run, null))
       const found = verdicts.flatMap((verdict, index) => (verdict === 'invalid' ? [] : [index]))
       if (draft >= 2020) for (const index of found) covered?.add(index)
-      if (found.length < min) return fail(`must contain at least ${min} valid item(s)`)
+      if (found.length < min) return fail(`has fewer than ${min} items that match contains`)
       const { length } = verdicts.filter(verdict => verdict === 'valid')
-      return length > max ? fail(`must contain at most ${max} valid item(s)`) : null
+      return length > max ? fail(`has more than ${max} items that match contains`) : null
     }
   },
   // These two come last: they apply to what all other keywords have left.
@@ -150,7 +150,7 @@ function eachProperty(select: (name: string, run: Evaluation, covered: Covered) 
     return firstFailure(names, (name): Failure | null => {
       const check = select(name, run, covered)
       if (check === null) return null
-      if (typeof check === 'string') return fail(`must NOT have ${check} properties (${name})`)
+      if (typeof check === 'string') return fail(`has the ${check} property '${name}', which is not allowed`)
       covered?.add(name)
       return below(name, check(value[name] as Json, run, null))
     })

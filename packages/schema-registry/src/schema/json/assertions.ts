@@ -24,8 +24,8 @@ export const ASSERTIONS: Readonly<Record<string, Keyword>> = {
     const reason = `must be ${names.filter(name => typeof name === 'string').join()}`
     return value => (tests.some(test => test(value)) ? null : fail(reason))
   },
-  enum: argument => (isArray(argument) ? among(argument, 'must be equal to one of the allowed values') : null),
-  const: (argument, { place }) => (place.draft > 4 ? among([argument], 'must be equal to constant') : null),
+  enum: argument => (isArray(argument) ? among(argument, 'must be one of the values in enum') : null),
+  const: (argument, { place }) => (place.draft > 4 ? among([argument], 'must equal the value of const') : null),
   minimum: (limit, { schema }) => bound(limit, schema['exclusiveMinimum'] === true ? '>' : '>='),
   maximum: (limit, { schema }) => bound(limit, schema['exclusiveMaximum'] === true ? '<' : '<='),
   exclusiveMinimum: limit => bound(limit, '>'),
@@ -36,7 +36,7 @@ export const ASSERTIONS: Readonly<Record<string, Keyword>> = {
       const number = exact(value)
       return step === null || number === null || isMultipleOf(number, step)
         ? null
-        : fail(`must be multiple of ${writeJson(argument)}`)
+        : fail(`must be a multiple of ${writeJson(argument)}`)
     }
   },
   minLength: limit => size(limit, 'fewer', 'characters'),
@@ -49,13 +49,11 @@ export const ASSERTIONS: Readonly<Record<string, Keyword>> = {
     if (typeof argument !== 'string') return null
     const pattern = patterns.of(argument)
     return (value, run) =>
-      typeof value !== 'string' || run.matches(pattern, value) ? null : fail(`must match pattern "${argument}"`)
+      typeof value !== 'string' || run.matches(pattern, value) ? null : fail(`must match the pattern "${argument}"`)
   },
   uniqueItems: argument => (value, run) => {
     if (argument !== true || !isArray(value)) return null
-    return new Set(value.map(item => keyOf(item, run))).size === value.length
-      ? null
-      : fail('must NOT have duplicate items')
+    return new Set(value.map(item => keyOf(item, run))).size === value.length ? null : fail('must have unique items')
   },
   required: argument => (isArray(argument) ? requires(argument) : null)
 }
@@ -65,7 +63,7 @@ export function requires(names: readonly Json[]): Check {
     if (!isObject(value)) return null
     for (const name of names) {
       run.spend(1)
-      if (typeof name === 'string' && !Object.hasOwn(value, name)) return fail(`must have required property '${name}'`)
+      if (typeof name === 'string' && !Object.hasOwn(value, name)) return fail(`lacks the required property '${name}'`)
     }
     return null
   }
@@ -81,7 +79,7 @@ function among(values: readonly Json[], reason: string): Check {
   return (value, run) => (keys.has(keyOf(value, run)) ? null : fail(reason))
 }
 
-/** The same for equal values: `1.0` is 1, and the order of properties does not count. */
+/** A key that is equal for equal values: `1.0` is 1, and property order is ignored. */
 export function keyOf(value: Json, run: Evaluation | null): string {
   run?.spend(typeof value === 'string' ? 1 + value.length / CHARS_PER_STEP : 1)
   if (isArray(value)) return `[${value.map(item => keyOf(item, run)).join()}]`
@@ -106,7 +104,7 @@ function bound(limit: Json, operator: '<' | '<=' | '>' | '>='): Check | null {
   }
 }
 
-/** Of two numbers that round to the same double. */
+/** The exact order of two numbers that round to the same double. */
 function exactOrder(value: Json, limit: Json): number {
   const [left, right] = [exact(value), exact(limit)]
   return left === null || right === null ? 0 : compareDecimals(left, right)
@@ -127,7 +125,7 @@ function size(argument: Json, forbidden: 'fewer' | 'more', unit: keyof typeof SI
     if (count === null) return null
     run.spend(unit === 'properties' ? count : count / CHARS_PER_STEP)
     return (forbidden === 'more' ? count > limit : count < limit)
-      ? fail(`must NOT have ${forbidden} than ${limit} ${unit}`)
+      ? fail(`has ${forbidden} than ${limit} ${unit}`)
       : null
   }
 }

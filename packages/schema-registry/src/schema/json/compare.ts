@@ -8,7 +8,7 @@ import { compareArrays, compareObjects } from './containers.ts'
 import { compareKeywords } from './keyword-rules.ts'
 import type { JsonNode } from './node.ts'
 
-/** What a LENIENT policy lets pass: properties that come and go. */
+/** The rules that the LENIENT policy waives, so that properties can be added and removed. */
 const LENIENT_ALLOWS: ReadonlySet<string> = new Set([
   'ADDITIONAL_PROPERTIES_NARROWED',
   'ADDITIONAL_PROPERTIES_REMOVED',
@@ -31,7 +31,7 @@ export function compareJsonSchemas(old: JsonNode, fresh: JsonNode, policy: Compa
 type Of<Kind> = JsonNode & { readonly kind: Kind }
 type Rule<Kind> = (comparison: Comparison, writer: Of<Kind>, reader: Of<Kind>) => void
 
-/** For two nodes of one shape, beside the rules of their keywords. */
+/** Rules for two nodes of the same shape, in addition to the keyword rules. */
 const SAME_SHAPE: { readonly [Kind in JsonNode['kind']]?: Rule<Kind> } = {
   object: compareObjects,
   array: compareArrays,

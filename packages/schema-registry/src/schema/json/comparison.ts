@@ -3,19 +3,19 @@ import { FINDINGS_MAX, type Finding } from '../finding.ts'
 import { SchemaInvalid } from '../parsed-schema.ts'
 import type { JsonNode, Lazy } from './node.ts'
 
-/** Of pairs of nodes. Half a second of work. */
+/** The most pairs of nodes in one comparison: about half a second of CPU time. */
 const STEPS_MAX = 200_000
 
 export type Compare = (comparison: Comparison, old: JsonNode, fresh: JsonNode) => void
 
-/** What was found out about pairs of nodes. */
+/** The findings of each pair of nodes. */
 type Verdicts = Map<JsonNode, Map<JsonNode, readonly Finding[]>>
 
 export class Comparison {
   readonly #compare: Compare
   readonly #allowed: ReadonlySet<string>
-  /** Pairs that are known not to fit, from the rounds before. */
-  #doomed: Verdicts = new Map()
+  /** Pairs that earlier rounds found to be incompatible. */
+  #incompatible: Verdicts = new Map()
   #verdicts: Verdicts = new Map()
   readonly #open: Verdicts = new Map()
   #isAssuming = false
@@ -30,27 +30,27 @@ export class Comparison {
   }
 
   /**
-   * A pair that is met again while it is compared is taken to fit. That may be wrong, with all that rested on it:
-   * so it begins again, knowing what did not fit, until nothing new comes out.
+   * A recursive pair is assumed to be compatible. The assumption and the verdicts that depend on it may be wrong,
+   * so the comparison is repeated with the known incompatible pairs until it reaches a fixed point.
    */
   run(old: JsonNode, fresh: JsonNode): readonly Finding[] {
     for (;;) {
       this.#isAssuming = false
       this.#verdicts = new Map()
       const findings = this.#pair(old, fresh)
-      const doomed = incompatible(this.#verdicts)
-      if (!this.#isAssuming || countOf(doomed) === countOf(this.#doomed)) return findings
-      this.#doomed = doomed
+      const incompatible = incompatiblePairs(this.#verdicts)
+      if (!this.#isAssuming || countOf(incompatible) === countOf(this.#incompatible)) return findings
+      this.#incompatible = incompatible
     }
   }
 
-  /** Adds what speaks against a pair to what was found. */
+  /** Adds the findings of a pair at the current path. */
   nodes(old: JsonNode, fresh: JsonNode): void {
     const prefix = this.#path.join('')
     for (const finding of this.#pair(old, fresh)) this.#push({ ...finding, path: `${prefix}${finding.path}` })
   }
 
-  /** The same for what may be missing: a schema where there was none asks for more. */
+  /** Compares optional subschemas. Adding one is a new constraint. */
   optional(rule: string, old: Lazy | null, fresh: Lazy | null): void {
     if (fresh === null) return
     if (old === null) this.add(rule, (r, w) => `the ${r} schema has a subschema here, the ${w} schema has none`)
@@ -61,7 +61,7 @@ export class Comparison {
     return this.#pair(old, fresh).length === 0
   }
 
-  /** `below` leads from the current place to that of the finding. */
+  /** `below` is the path of the finding, relative to the current path. */
   add(rule: string, describe: Finding['describe'], below: readonly string[] = []): void {
     if (!this.#allowed.has(rule)) this.#push({ rule, path: this.#path.join('') + pointerOf(below), describe })
   }
@@ -76,21 +76,21 @@ export class Comparison {
   spend(steps: number): void {
     this.#steps += steps
     if (this.#steps > STEPS_MAX)
-      throw new SchemaInvalid(`too much to compare: more than ${STEPS_MAX} pairs of subschemas`)
+      throw new SchemaInvalid(`the comparison exceeds the limit of ${STEPS_MAX} pairs of subschemas`)
   }
 
   #push(finding: Finding): void {
     if (this.#findings.length < FINDINGS_MAX) this.#findings.push(finding)
   }
 
-  /** Paths in the answer begin at the pair. */
+  /** The paths in the result are relative to the pair. */
   #pair(old: JsonNode, fresh: JsonNode): readonly Finding[] {
     const known = this.#verdicts.get(old)?.get(fresh)
     if (known !== undefined) return known
     if (this.#open.get(old)?.has(fresh) === true) {
-      const doomed = this.#doomed.get(old)?.get(fresh)
-      if (doomed === undefined) this.#isAssuming = true
-      return doomed ?? []
+      const incompatible = this.#incompatible.get(old)?.get(fresh)
+      if (incompatible === undefined) this.#isAssuming = true
+      return incompatible ?? []
     }
     this.spend(1)
     put(this.#open, { old, fresh }, [])
@@ -117,7 +117,7 @@ function put(verdicts: Verdicts, { old, fresh }: { old: JsonNode; fresh: JsonNod
   ofOld.set(fresh, found)
 }
 
-function incompatible(verdicts: Verdicts): Verdicts {
+function incompatiblePairs(verdicts: Verdicts): Verdicts {
   const found: Verdicts = new Map()
   for (const [old, ofOld] of verdicts) {
     for (const [fresh, findings] of ofOld) if (findings.length > 0) put(found, { old, fresh }, findings)

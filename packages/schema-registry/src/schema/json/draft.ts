@@ -1,4 +1,4 @@
-// The versions of JSON Schema, and what differs between them for whoever reads a schema.
+// The JSON Schema drafts and the differences between them.
 import { isObject, type Json, member } from '../json-text.ts'
 
 export type Draft = 4 | 6 | 7 | 2019 | 2020
@@ -12,7 +12,7 @@ const DRAFTS: Readonly<Record<string, Draft>> = {
   'json-schema.org/draft/2020-12/schema': 2020
 }
 
-/** What a schema without `$schema`, or with one of its own, is read as. */
+/** The draft for a schema without `$schema` or with a custom meta-schema. */
 const DEFAULT_DRAFT: Draft = 7
 
 export function draftOf(schema: Json, fallback: Draft = DEFAULT_DRAFT): Draft {

@@ -5,7 +5,7 @@ import { PayloadProblem, TooCostly } from '../payload-reader.ts'
 import type { Patterns } from './pattern.ts'
 import type { Place, References } from './references.ts'
 
-/** A few nested `anyOf` can ask for exponential work, so the steps are limited in proportion to the value. */
+/** A few nested `anyOf` can require exponential work, so the steps are limited in proportion to the value. */
 const STEPS_BASE = 100_000
 const STEPS_PER_BYTE = 20
 const DEPTH_MAX = 1_000
@@ -21,13 +21,13 @@ export interface Failure {
   readonly reason: string
 }
 
-/** The property names or item indexes that keywords have covered; null when no `unevaluated*` keyword asks. */
+/** The property names or item indexes that keywords have covered; null if no `unevaluated*` keyword needs them. */
 export type Covered = Set<string | number> | null
 
 /** Null when the value passes. */
 export type Check = (value: Json, run: Evaluation, covered: Covered) => Failure | null
 
-/** The schema object that a keyword stands in. */
+/** The schema object that contains a keyword. */
 export interface Site {
   readonly schema: JsonObject
   readonly place: Place
@@ -38,7 +38,7 @@ export interface Site {
   readonly at: (place: Place) => Check
 }
 
-/** Builds the check of a keyword from its value; null when the keyword asks for nothing. */
+/** Builds the check of a keyword from its value; null if the keyword constrains nothing. */
 export type Keyword = (argument: Json, site: Site) => Check | null
 
 export class Evaluation {

@@ -1,4 +1,4 @@
-// JSON Schema for the registry.
+// The registry's JSON Schema format.
 import type { Finding } from '../finding.ts'
 import { isObject, type Json, parseJson, parseJsonValue, sortKeys, writeJson } from '../json-text.ts'
 import {
@@ -35,7 +35,7 @@ export function jsonFormat(): SchemaFormat {
       const json = read(text)
       if (isNew) checkAgainstDraft(json, text.length)
       if (!isObject(json) && typeof json !== 'boolean')
-        throw new SchemaInvalid('a JSON Schema is an object or a boolean')
+        throw new SchemaInvalid('a JSON Schema must be an object, true or false')
       return new ParsedJsonSchema(json, references, isNew)
     }
   }

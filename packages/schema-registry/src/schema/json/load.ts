@@ -1,4 +1,4 @@
-// JSON Schema, of any draft → nodes.
+// Converts a JSON Schema of any draft to the nodes that are compared.
 import { comparable, isArray, isObject, type Json, type JsonObject, member, writeJson } from '../json-text.ts'
 import { SchemaInvalid } from '../parsed-schema.ts'
 import type { JsonArrayNode, JsonNode, JsonObjectNode, Lazy, Rest } from './node.ts'
@@ -32,7 +32,7 @@ const ARRAY_KEYWORDS = [
   'minContains',
   'maxContains'
 ]
-/** Which keywords speak about which type; a schema that has one of them without the type speaks about it, too. */
+/** The keywords of each type. A schema that uses one of them constrains that type even without `type`. */
 const ABOUT = { array: ARRAY_KEYWORDS, object: OBJECT_KEYWORDS, number: NUMBER_KEYWORDS, string: STRING_KEYWORDS }
 const COMBINED = ['allOf', 'anyOf', 'oneOf'] as const
 const REFERENCE_STEPS_MAX = 100
@@ -50,7 +50,7 @@ export class Loader {
     const { schema } = place
     if (schema === true) return { kind: 'anything' }
     if (schema === false) return { kind: 'nothing' }
-    if (!isObject(schema)) throw new SchemaInvalid('a JSON Schema is an object or a boolean')
+    if (!isObject(schema)) throw new SchemaInvalid('a JSON Schema must be an object, true or false')
     const known = this.#nodes.get(schema)
     if (known !== undefined) return known
     const node = this.#build(schema, place, steps)
@@ -60,8 +60,8 @@ export class Loader {
 
   #build(schema: JsonObject, place: Place, steps: number): JsonNode {
     const reference = referenceOf(schema)
-    if (steps > REFERENCE_STEPS_MAX) throw new SchemaInvalid(`$ref "${reference ?? ''}" leads back to itself`)
-    // What stands beside a reference counts since 2019-09 only.
+    if (steps > REFERENCE_STEPS_MAX) throw new SchemaInvalid(`$ref "${reference ?? ''}" is circular`)
+    // The siblings of `$ref` apply only since draft 2019-09.
     const parts = reference !== null && place.draft <= 7 ? [] : this.#parts(schema, place)
     if (reference !== null) parts.unshift(() => this.load(this.#references.find(reference, place), steps + 1))
     const [only] = parts
@@ -147,7 +147,7 @@ export class Loader {
     const prefix = place.draft >= 2020 ? member(schema, 'prefixItems') : items
     const first = isArray(prefix) ? prefix.map(item => this.#child(item, place)) : []
     const additional = member(schema, place.draft >= 2020 ? 'items' : 'additionalItems')
-    // `items: false` leaves no room for any item, and `items: true` says nothing.
+    // `items: false` forbids all items, and `items: true` constrains nothing.
     const isSaying = items !== undefined && items !== true && !(place.draft >= 2020 && items === false)
     const isAboutAll = isSaying && !isArray(items) && first.length === 0
     return {
@@ -178,7 +178,7 @@ function matcherOf(source: string): (name: string) => boolean {
 }
 
 function speaks(schema: JsonObject, keyword: string, { draft }: Place): boolean {
-  // A format alone is a remark in newer drafts, and says nothing about the type.
+  // In newer drafts `format` is an annotation and does not imply a type.
   return member(schema, keyword) !== undefined && !(keyword === 'format' && draft >= 2019)
 }
 

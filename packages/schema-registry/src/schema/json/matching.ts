@@ -1,4 +1,4 @@
-// The most pairs of which none shares a row or a column; `fits[row][column]` says which may be paired.
+// The size of a maximum bipartite matching; `fits[row][column]` is true where an edge exists.
 export function matchingSize(fits: readonly (readonly boolean[])[]): number {
   const rowOf = new Map<number, number>()
   const assign = (row: number, tried: Set<number>): boolean => {

@@ -1,5 +1,5 @@
-// A JSON Schema as nodes that can be compared. What a schema says about strings, numbers, objects and arrays are nodes
-// of their own; one that says several such things is all of them at once.
+// A JSON Schema as nodes that can be compared. The constraints on strings, numbers, objects and arrays are separate
+// nodes; a schema with several kinds of constraints is the conjunction of them.
 import type { Json, JsonObject } from '../json-text.ts'
 
 export type JsonNode =
@@ -12,19 +12,19 @@ export type JsonNode =
   | JsonObjectNode
   | JsonArrayNode
 
-/** Built when it is looked at: schemas may contain themselves. */
+/** Built on first use, because schemas may be recursive. */
 export type Lazy = () => JsonNode
 
 export interface Combined {
   readonly kind: 'combined'
   readonly how: 'allOf' | 'anyOf' | 'oneOf'
-  /** Each once. */
+  /** Without duplicates. */
   readonly parts: readonly Lazy[]
-  /** Written with one part: what is written twice is not, as `oneOf` with the same schema twice takes nothing. */
+  /** The source has exactly one part. A repeated part is not single: `oneOf` with a duplicate accepts nothing. */
   readonly isSingle: boolean
 }
 
-/** What may be beside the named ones: everything, nothing, or what a schema allows. */
+/** The undeclared members that are allowed: all, none, or those that match a schema. */
 export type Rest = 'open' | 'closed' | Lazy
 
 export interface JsonObjectNode {
@@ -36,7 +36,7 @@ export interface JsonObjectNode {
   readonly required: ReadonlySet<string>
   readonly patterns: readonly { readonly matches: (name: string) => boolean; readonly schema: Lazy }[]
   readonly additional: Rest
-  /** Null when the schema does not say. */
+  /** Null if the keyword is absent. */
   readonly unevaluated: Rest | null
   readonly dependentNames: ReadonlyMap<string, ReadonlySet<string>>
   readonly dependentSchemas: ReadonlyMap<string, Lazy>
@@ -45,9 +45,9 @@ export interface JsonObjectNode {
 export interface JsonArrayNode {
   readonly kind: 'array'
   readonly keywords: JsonObject
-  /** For every item; null when the schema does not say, or speaks of single ones. */
+  /** The schema of every item; null if it is absent or the array is a tuple. */
   readonly all: Lazy | null
-  /** For the first items, one by one. */
+  /** The schemas of the tuple positions. */
   readonly first: readonly Lazy[]
   readonly additional: Rest
   readonly unevaluated: Rest | null

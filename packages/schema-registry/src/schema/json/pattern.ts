@@ -26,7 +26,7 @@ const TOKEN = /\\[pP]\{[\w=]+\}|\\u\{\w+\}|\\u[dD][89abAB]\w\w\\u\w{4}|\\u\w{4}|
 const ATOM = /\\[pPu]\{[\w=]+\}|\\[^]|\[(?:\\[^]|[^\\\]])*\]?|\{(\d+)(?:,(\d*))?\}|[^]/g
 /** Compile time grows faster than the length. */
 const PATTERN_CHARS_MAX = 10_000
-/** Of one pattern and of all distinct patterns of a schema, by `sizeOf`. Validation compiles them on the event loop. */
+/** `sizeOf` limits for one pattern and for a schema's distinct patterns, which compile on the event loop. */
 const PATTERN_SIZE_MAX = 20_000
 const TOTAL_SIZE_MAX = 200_000
 

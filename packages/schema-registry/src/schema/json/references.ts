@@ -1,4 +1,4 @@
-// Finds what a `$ref` refers to: in the same schema, a registered reference or a meta-schema. Nothing is fetched.
+// Resolves `$ref` in the same schema, a registered reference or a meta-schema. Nothing is fetched.
 import { isArray, isObject, type Json, type JsonObject, member } from '../json-text.ts'
 import { SchemaInvalid } from '../parsed-schema.ts'
 import { type Draft, draftOf, idKeyword } from './draft.ts'
@@ -11,7 +11,7 @@ const DATA = new Set(['enum', 'const', 'default', 'examples'])
 /** Keywords whose values map names to schemas; those names are not keywords. */
 const MAPS = new Set(['properties', 'patternProperties', 'definitions', '$defs', 'dependencies', 'dependentSchemas'])
 const REFERENCES = ['$ref', '$dynamicRef', '$recursiveRef']
-/** Of `$ref` and `allOf` in a row, which apply to the same value. */
+/** The longest chain of `$ref` and `allOf` that apply to the same value. */
 const CHAIN_MAX = 100
 
 export interface Place {
@@ -23,7 +23,7 @@ export interface Place {
 
 export class References {
   readonly root: Place
-  /** Every schema that has an id, by it, and every registered one by the name it is referred to with. */
+  /** Schemas by their id, and registered schemas by their reference name. */
   readonly #resources = new Map<string, Place>()
   readonly #anchors = new Map<string, Place>()
   readonly #places = new Map<JsonObject, Place>()
@@ -42,7 +42,7 @@ export class References {
     }
   }
 
-  /** Of all documents. */
+  /** The subschemas of all documents. */
   get subschemas(): Iterable<JsonObject> {
     return this.#places.keys()
   }
@@ -60,7 +60,7 @@ export class References {
     const resource = this.#resources.get(uri) ?? this.#resources.get(target) ?? this.#meta(uri)
     if (resource === undefined) {
       throw new SchemaInvalid(
-        `$ref "${reference}" is neither in this schema nor among its references; nothing is fetched`
+        `$ref "${reference}" is neither in this schema nor among its references; remote schemas are not fetched`
       )
     }
     if (fragment === '') return resource
@@ -74,7 +74,7 @@ export class References {
     return name === '' ? this.#resources.get(base) : this.#anchors.get(`${base}#${name}`)
   }
 
-  /** Throws SchemaInvalid for a reference that leads nowhere, or into a loop that no value could get out of. */
+  /** Throws SchemaInvalid for an unresolved reference, or for a cycle that never descends into the value. */
   check(): void {
     const finite = new Set<JsonObject>()
     const follow = (place: Place, length: number): void => {
@@ -82,7 +82,7 @@ export class References {
       if (!isObject(schema) || finite.has(schema)) return
       const reference = referenceOf(schema)
       if (length > CHAIN_MAX && reference !== null) {
-        throw new SchemaInvalid(`$ref "${reference}" leads back to itself, or through more than ${CHAIN_MAX} schemas`)
+        throw new SchemaInvalid(`$ref "${reference}" is circular, or passes through more than ${CHAIN_MAX} schemas`)
       }
       const target = reference === null ? null : this.find(reference, place)
       if (target !== null && reference === schema['$ref']) follow(target, length + 1)
@@ -122,7 +122,7 @@ export class References {
     if (isArray(schema)) for (const item of schema) this.#index(item, outer)
     if (!isObject(schema) || this.#places.has(schema)) return
     const id = member(schema, idKeyword(outer.draft))
-    // Up to draft 7, `$ref` hides its siblings. A document keeps its id all the same.
+    // Up to draft 7, `$ref` hides its siblings. A document still keeps its id.
     const isHidden = outer.draft <= 7 && typeof schema['$ref'] === 'string' && schema !== outer.schema
     const own = typeof id === 'string' && !isHidden ? id : ''
     const isResource = withoutFragment(own) !== ''

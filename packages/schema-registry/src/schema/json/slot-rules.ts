@@ -14,9 +14,9 @@ export interface Slot {
 interface SlotRule {
   readonly writer: readonly Slot['kind'][]
   readonly reader: Slot['kind']
-  /** The reader's; any if omitted. */
+  /** Whether the reader requires the member; omitted if the row applies regardless. */
   readonly need?: Slot['need']
-  /** `narrower`: the reader's node rejects values of the writer's. `restricts`, `allows`: of the one declared node. */
+  /** `narrower`: the reader's node rejects values of the writer's. `restricts` and `allows` test the declared node. */
   readonly when: keyof typeof CONDITIONS
   readonly rule: string
   readonly text: (what: string, reader: string, writer: string) => string
@@ -47,20 +47,22 @@ const UNCOVERED: Case = {
   writer: ['declared'],
   reader: 'inherited',
   when: 'narrower',
-  text: (what, r) => `${what} is not declared in the ${r} schema, whose rule for undeclared ones rejects its values`
+  text: (what, r) =>
+    `${what} is not declared in the ${r} schema, whose schema for undeclared members rejects its values`
 }
 const FORBIDDEN: Case = {
   writer: ['declared'],
   reader: 'absent',
   when: 'allows',
-  text: (what, r) => `${what} is not declared in the ${r} schema, which allows no undeclared ones`
+  text: (what, r) => `${what} is not declared in the ${r} schema, which allows no undeclared members`
 }
 const DEMANDED: Case = {
   writer: ['inherited', 'absent'],
   reader: 'declared',
   need: 'required',
   when: 'always',
-  text: (what, r, w) => `${what} is required in the ${r} schema, without a default, and missing in the ${w} schema`
+  text: (what, r, w) =>
+    `${what} is required in the ${r} schema, without a default, but the ${w} schema does not declare it`
 }
 
 export const PROPERTY_RULES: readonly SlotRule[] = [

@@ -1,4 +1,4 @@
-// What a .proto file must keep to beyond its grammar.
+// The semantic checks of a .proto file.
 import { SchemaInvalid } from '../parsed-schema.ts'
 import { allFields, innerMessages, type ProtoEnum, type ProtoField, type ProtoMessage, SCALARS } from './model.ts'
 import { joined, type ProtoTypes } from './types.ts'
@@ -41,7 +41,7 @@ function checkReserved(message: ProtoMessage, fields: readonly ProtoField[], own
   for (const { name, number } of fields.toSorted((left, right) => left.number - right.number)) {
     while ((ranges.at(-1)?.[1] ?? number) < number) ranges.pop()
     if (names.has(name) || (ranges.at(-1)?.[0] ?? number + 1) <= number) {
-      throw new SchemaInvalid(`field '${name}' = ${number} of ${owner} uses what is reserved`)
+      throw new SchemaInvalid(`field '${name}' = ${number} of ${owner} uses a reserved name or number`)
     }
   }
 }

@@ -1,222 +1,120 @@
-// Can a reader's Protobuf schema read what was written with another one? Fields are identified by number, may be added
-// and removed, and must keep their encoding.
-import { FINDINGS_MAX, type Finding } from '../finding.ts'
-import { isMapEntry } from './map-entries.ts'
-import { allFields, innerMessages, type ProtoField, type ProtoMessage, type ProtoOneOf } from './model.ts'
-import { joined, type ProtoType, type ProtoTypes } from './types.ts'
+// Compatibility of two Protobuf schemas: pairs their messages and fields, and applies the tables of rules.ts.
+import type { Finding } from '../finding.ts'
+import { type Pair, type Requirement, unmetRequirements, violation } from '../requirements.ts'
+import { ONEOF_RULES, type Rule, UNPAIRED_FIELD_RULES, VALUE_RULES } from './rules.ts'
+import { type Field, Scope, type Value } from './scope.ts'
+import type { ProtoTypes } from './types.ts'
 
-/** Scalars of one row are the same on the wire. */
-const WIRE_KINDS: readonly (readonly string[])[] = [
-  ['int32', 'int64', 'uint32', 'uint64', 'bool'],
-  ['sint32', 'sint64'],
-  ['string', 'bytes'],
-  ['fixed32', 'sfixed32'],
-  ['fixed64', 'sfixed64'],
-  ['float'],
-  ['double']
+type Fields = Pair<ReadonlyMap<number, Field>>
+type Requirements = readonly Requirement<Scope>[]
+
+const ASPECTS: readonly ((scopes: Pair<Scope>, fields: Fields) => Requirements)[] = [
+  samePackage,
+  pairedFields,
+  unpairedFields,
+  oneOfs,
+  nestedMessages
 ]
-const TEXT = WIRE_KINDS.findIndex(kinds => kinds.includes('string'))
-const ENUM = WIRE_KINDS.findIndex(kinds => kinds.includes('int32'))
 
 export function compareProto(reader: ProtoTypes, writer: ProtoTypes): readonly Finding[] {
-  return new Comparison(reader, writer).files()
+  const files = { reader: Scope.ofFile(reader), writer: Scope.ofFile(writer) }
+  return unmetRequirements(files, scopes => {
+    const fields = { reader: scopes.reader.fields(), writer: scopes.writer.fields() }
+    return ASPECTS.flatMap(aspect => aspect(scopes, fields))
+  }).map(finding => ({ ...finding, path: `#${finding.path || '/'}` }))
 }
 
-interface Scope {
-  /** Full names of the two messages. */
-  readonly reader: string
-  readonly writer: string
-  readonly path: string
+/** Deserializers find generated classes by the full name of the message. */
+function samePackage({ reader, writer }: Pair<Scope>): Requirements {
+  if (reader.message !== null || reader.package === writer.package) return []
+  const describe = (r: string, w: string): string =>
+    `the package is '${reader.package}' in the ${r} schema and '${writer.package}' in the ${w} schema`
+  return [violation('PACKAGE_CHANGED', '', describe)]
 }
 
-/** What a field's type is on the wire. */
-interface Encoding {
-  readonly written: string
-  readonly label: string
-  readonly form: 'scalar' | 'map' | 'message'
-  /** The row of WIRE_KINDS for a scalar; the name without the package for a message. */
-  readonly identity: number | string
-  readonly type: ProtoType | undefined
-}
-
-/** The first row whose property differs is the broken rule. */
-const ENCODING_RULES: readonly {
-  readonly rule: string
-  readonly differs: (reader: Encoding, writer: Encoding) => boolean
-}[] = [
-  { rule: 'FIELD_KIND_CHANGED', differs: (reader, writer) => reader.form !== writer.form },
-  {
-    rule: 'FIELD_SCALAR_KIND_CHANGED',
-    differs: (reader, writer) => reader.form === 'scalar' && reader.identity !== writer.identity
-  },
-  {
-    rule: 'FIELD_NAMED_TYPE_CHANGED',
-    differs: (reader, writer) =>
-      reader.type && writer.type
-        ? reader.identity !== writer.identity
-        : reader.form === 'message' && reader.written !== writer.written
-  },
-  {
-    rule: 'FIELD_NUMERIC_LABEL_CHANGED',
-    differs: (reader, writer) =>
-      reader.form === 'scalar' && reader.identity !== TEXT && new Set([reader.label, writer.label, '']).size === 3
-  }
-]
-
-type Use = Pick<ProtoField, 'label' | 'type' | 'map'>
-
-class Comparison {
-  readonly #reader: ProtoTypes
-  readonly #writer: ProtoTypes
-  readonly #findings: Finding[] = []
-  /** Under way, or done: a message may contain itself. */
-  readonly #seen = new Set<ProtoMessage>()
-
-  constructor(reader: ProtoTypes, writer: ProtoTypes) {
-    this.#reader = reader
-    this.#writer = writer
-  }
-
-  files(): readonly Finding[] {
-    const { file: now } = this.#reader
-    const { file: before } = this.#writer
-    if (now.package !== before.package) {
-      this.#add(
-        'PACKAGE_CHANGED',
-        '',
-        (r, w) => `the package is '${now.package}' in the ${r} schema and '${before.package}' in the ${w} schema`
-      )
-    }
-    this.#messages(now.messages, before.messages, { reader: now.package, writer: before.package, path: '' })
-    return this.#findings.slice(0, FINDINGS_MAX)
-  }
-
-  #messages(now: readonly ProtoMessage[], before: readonly ProtoMessage[], scope: Scope): void {
-    const byName = new Map(now.map(message => [message.name, message]))
-    for (const message of before.filter(each => !isMapEntry(each))) {
-      const path = `${scope.path}/${message.name}`
-      const same = byName.get(message.name)
-      const inner = { reader: joined(scope.reader, message.name), writer: joined(scope.writer, message.name), path }
-      if (same !== undefined) this.#message(same, message, inner)
-      else
-        this.#add(
-          'MESSAGE_REMOVED',
-          path,
-          (r, w) => `message ${inner.writer} of the ${w} schema is missing in the ${r} schema`
-        )
-    }
-  }
-
-  #message(now: ProtoMessage, before: ProtoMessage, scope: Scope): void {
-    if (this.#seen.has(before)) return
-    this.#seen.add(before)
-    this.#fields(now, before, scope)
-    this.#messages(innerMessages(now), innerMessages(before), scope)
-  }
-
-  #fields(now: ProtoMessage, before: ProtoMessage, scope: Scope): void {
-    const ofReader = new Map(allFields(now).map(item => [item.field.number, item]))
-    const ofWriter = new Map(allFields(before).map(item => [item.field.number, item]))
-    for (const oneOf of now.oneOfs) this.#exclusive(oneOf, ofWriter, scope)
-    // A oneof may go as a whole, but not in part.
-    const surviving = new Set(now.oneOfs.map(({ name }) => name))
-    for (const [number, { oneOf }] of ofWriter) if (oneOf !== null && ofReader.has(number)) surviving.add(oneOf)
-    for (const [number, { field, oneOf }] of ofWriter) {
-      if (ofReader.has(number)) continue
-      const describe = (r: string, w: string): string =>
-        `field '${field.name}' = ${number} of ${scope.writer} in the ${w} schema is missing in the ${r} schema`
-      if (field.label === 'required') this.#add('REQUIRED_FIELD_REMOVED', `${scope.path}/${number}`, describe)
-      if (oneOf !== null && surviving.has(oneOf))
-        this.#add('ONEOF_FIELD_REMOVED', `${scope.path}/${oneOf}/${number}`, describe)
-    }
-    for (const [number, { field, oneOf }] of ofReader) {
-      const path = `${scope.path}${oneOf === null ? '' : `/${oneOf}`}/${number}`
-      const old = ofWriter.get(number)
-      if (old !== undefined) this.#types(field, old.field, { ...scope, path })
-      else if (field.label === 'required') {
-        this.#add(
-          'REQUIRED_FIELD_ADDED',
-          path,
-          (r, w) =>
-            `the required field '${field.name}' = ${number} of ${scope.reader} in the ${r} schema is missing in the ${w} schema`
-        )
-      }
-    }
-  }
-
-  /** Fields that could be set together must not exclude each other now. */
-  #exclusive(
-    oneOf: ProtoOneOf,
-    ofWriter: ReadonlyMap<number, { oneOf: string | null }>,
-    { path, reader }: Scope
-  ): void {
-    const origins = new Set<string | number>()
-    let moved = 0
-    for (const { number } of oneOf.fields) {
-      const old = ofWriter.get(number)
-      if (old === undefined) continue
-      if (old.oneOf === null) moved++
-      origins.add(old.oneOf ?? number)
-    }
-    if (origins.size <= 1) return
-    const rule = moved > 1 ? 'MULTIPLE_FIELDS_MOVED_TO_ONEOF' : 'FIELD_MOVED_TO_EXISTING_ONEOF'
+/** A record may hold any message of the writer, so the reader needs all of them. */
+function nestedMessages({ reader, writer }: Pair<Scope>): Requirements {
+  const declared = new Map(reader.nested().map(({ name, scope }) => [name, scope]))
+  return writer.nested().flatMap(({ name, isMapEntry, scope }): Requirements => {
+    if (isMapEntry) return []
+    const counterpart = declared.get(name)
+    if (counterpart !== undefined) return [{ anyOf: [{ reader: counterpart, writer: scope }], step: '' }]
     const describe = (r: string, w: string): string =>
-      `fields of the oneof '${oneOf.name}' of ${reader} in the ${r} schema could be set together in the ${w} schema`
-    this.#add(rule, `${path}/${oneOf.name}`, describe)
-  }
-
-  #types(now: Use, before: Use, scope: Scope): void {
-    if (now.map !== null && before.map !== null) {
-      for (const part of ['key', 'value'] as const) {
-        this.#types(
-          { label: '', map: null, type: now.map[part] },
-          { label: '', map: null, type: before.map[part] },
-          scope
-        )
-      }
-      return
-    }
-    const reader = encodingOf(now, this.#reader.find(now.type, scope.reader))
-    const writer = encodingOf(before, this.#writer.find(before.type, scope.writer))
-    const shown = ({ label, written }: Encoding): string => `${label} ${written}`.trim()
-    const broken = ENCODING_RULES.find(({ differs }) => differs(reader, writer))
-    if (broken !== undefined) {
-      this.#add(
-        broken.rule,
-        scope.path,
-        (r, w) => `the type is ${shown(reader)} in the ${r} schema and ${shown(writer)} in the ${w} schema`
-      )
-    } else if (this.#breaksImported(reader, writer)) {
-      this.#add(
-        'FIELD_NAMED_TYPE_CHANGED',
-        scope.path,
-        (r, w) => `${now.type} of the ${r} schema cannot read that of the ${w} schema`
-      )
-    }
-  }
-
-  /** Compares two messages from different files. Those of the schemas themselves are compared by name anyway. */
-  #breaksImported({ type: now, identity }: Encoding, { type: before }: Encoding): boolean {
-    if (now?.kind !== 'message' || before?.kind !== 'message' || now.origin === before.origin) return false
-    const known = this.#findings.length
-    const path = `/${String(identity).replaceAll('.', '/')}`
-    this.#message(now.message, before.message, { reader: now.fullName, writer: before.fullName, path })
-    return this.#findings.length > known
-  }
-
-  #add(rule: string, path: string, describe: Finding['describe']): void {
-    this.#findings.push({ rule, path: `#${path || '/'}`, describe })
-  }
+      `the ${w} schema can write message ${scope.fullName}, which the ${r} schema does not declare`
+    return [violation('MESSAGE_REMOVED', scope.path, describe)]
+  })
 }
 
-function encodingOf({ type: written, label, map }: Use, type: ProtoType | undefined): Encoding {
-  const common = { written, label, type }
-  if (map !== null) return { ...common, form: 'map', identity: written }
-  const row = type?.kind === 'enum' ? ENUM : WIRE_KINDS.findIndex(kinds => kinds.includes(written))
-  if (row >= 0) return { ...common, form: 'scalar', identity: row }
-  return { ...common, form: 'message', identity: type === undefined ? written : localName(type) }
+function pairedFields(scopes: Pair<Scope>, fields: Fields): Requirements {
+  return [...fields.reader.values()].flatMap(field => {
+    const [read, written] = [field.value, fields.writer.get(field.number)?.value]
+    if (written === undefined) return []
+    const entries = read.entry.slice(0, written.entry.length)
+    const values = [
+      { reader: read, writer: written },
+      ...entries.map((reader, index) => ({ reader, writer: written.entry[index] as Value }))
+    ]
+    const path = pathOf(scopes.reader, field)
+    const subject = (r: string, w: string): string =>
+      `${nameOf(scopes.reader, field)} is ${typeOf(read)} in the ${r} schema and ${typeOf(written)} in the ${w} schema:`
+    return values.flatMap(pair => {
+      const broken = violations(VALUE_RULES, pair, path, subject)
+      return broken.length > 0 ? broken : importedMessages(scopes, pair, path)
+    })
+  })
 }
 
-function localName({ fullName, package: own }: ProtoType): string {
-  return own === '' ? fullName : fullName.slice(own.length + 1)
+/** `nestedMessages` reaches only the schema's own messages, and two imports with the same text need no comparison. */
+function importedMessages(scopes: Pair<Scope>, values: Pair<Value>, path: string): Requirements {
+  const [reader, writer] = [values.reader.definition, values.writer.definition]
+  if (reader?.kind !== 'message' || writer?.kind !== 'message' || reader.origin === writer.origin) return []
+  const describe = (r: string, w: string): string =>
+    `the imported message ${reader.fullName} (${r} schema) cannot read ${writer.fullName} (${w} schema)`
+  const anyOf = [{ reader: scopes.reader.of(reader), writer: scopes.writer.of(writer) }]
+  return [{ ...violation('FIELD_NAMED_TYPE_CHANGED', path, describe), anyOf, step: '' }]
+}
+
+function unpairedFields(scopes: Pair<Scope>, fields: Fields): Requirements {
+  const kept = new Set([
+    ...(scopes.reader.message?.oneOfs ?? []).map(({ name }) => name),
+    ...[...fields.reader.keys()].map(number => fields.writer.get(number)?.oneOf)
+  ])
+  return (['reader', 'writer'] as const).flatMap(side =>
+    [...fields[side].values()]
+      .filter(({ number }) => !(fields.reader.has(number) && fields.writer.has(number)))
+      .flatMap(field => {
+        const unpaired = { side, field, isOneOfKept: field.oneOf !== null && kept.has(field.oneOf) }
+        const scope = scopes[side]
+        return violations(UNPAIRED_FIELD_RULES, unpaired, pathOf(scope, field), () => nameOf(scope, field))
+      })
+  )
+}
+
+function oneOfs({ reader }: Pair<Scope>, fields: Fields): Requirements {
+  return (reader.message?.oneOfs ?? []).flatMap(({ name, fields: members }) => {
+    const written = members.flatMap(({ number }) => fields.writer.get(number) ?? [])
+    const sources = {
+      plainFields: written.filter(({ oneOf }) => oneOf === null).length,
+      oneOfs: new Set(written.flatMap(({ oneOf }) => oneOf ?? [])).size
+    }
+    return violations(ONEOF_RULES, sources, `${reader.path}/${name}`, () => `oneof '${name}' of ${reader.fullName}`)
+  })
+}
+
+function violations<T>(rules: readonly Rule<T>[], of: T, path: string, subject: Finding['describe']): Requirements {
+  return rules
+    .filter(({ isBroken }) => isBroken(of))
+    .map(({ rule, text }) => violation(rule, path, (r, w) => `${subject(r, w)} ${text(r, w)}`))
+}
+
+function pathOf({ path }: Scope, { oneOf, number }: Field): string {
+  return oneOf === null ? `${path}/${number}` : `${path}/${oneOf}/${number}`
+}
+
+function nameOf({ fullName }: Scope, { name, number }: Field): string {
+  return `field '${name}' = ${number} of ${fullName}`
+}
+
+function typeOf({ label, type }: Value): string {
+  return `${label} ${type}`.trim()
 }

@@ -5,7 +5,7 @@ import { isOpaqueFile, wellKnownFile } from './well-known.ts'
 
 export interface ProtoReference {
   readonly file: ProtoFile
-  /** Tells files apart: the registered text, or the path of a built-in file. */
+  /** Identifies the file: its registered text, or the path of a built-in file. */
   readonly text: string
 }
 
@@ -14,7 +14,7 @@ export type ProtoReferences = ReadonlyMap<string, ProtoReference>
 
 export class SchemaFiles {
   readonly imported = new Map<string, ProtoReference>()
-  /** Imported, and defined nowhere that is looked at. */
+  /** Imports whose definitions are not available. */
   readonly opaque = new Set<string>()
 
   constructor(file: ProtoFile, references: ProtoReferences) {
@@ -29,7 +29,7 @@ export class SchemaFiles {
         this.imported.set(path, known)
         this.#follow(known.file, references)
       } else if (isOpaqueFile(path) || kind === 'weak') this.opaque.add(path)
-      else throw new SchemaInvalid(`import "${path}": register that file, and name it in "references"`)
+      else throw new SchemaInvalid(`import "${path}": register that file and list it in "references"`)
     }
   }
 }

@@ -1,4 +1,4 @@
-// Protobuf for the registry.
+// The registry's Protobuf format.
 
 import { toBinary } from '@bufbuild/protobuf'
 import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt'
@@ -47,7 +47,7 @@ export class ParsedProto implements ParsedSchema {
     return printProto(normalizeProto(this.types, this.#isDescriptor ? 'trailing' : 'all'))
   }
 
-  /** The trip through a descriptor removes every choice of spelling. */
+  /** A round trip through a descriptor removes all differences in spelling. */
   identity(): string {
     const options = new OptionCodec(this.types)
     const descriptor = toDescriptor(normalizeProto(this.types, 'all'), this.types, options)

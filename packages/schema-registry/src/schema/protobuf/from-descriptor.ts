@@ -23,7 +23,7 @@ import { unescaped } from './tokens.ts'
 export type OptionsMessage = { readonly $typeName: string }
 export type ReadOptions = (options: OptionsMessage | undefined) => ProtoOption[]
 
-/** Null when the text is no descriptor. */
+/** Null if the text is not a descriptor. */
 export function decodeDescriptor(base64: string): wkt.FileDescriptorProto | null {
   try {
     const file = fromBinary(wkt.FileDescriptorProtoSchema, Buffer.from(base64, 'base64'))

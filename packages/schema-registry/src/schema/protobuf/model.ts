@@ -35,7 +35,7 @@ export interface ProtoOneOf {
   readonly options: readonly ProtoOption[]
 }
 
-/** Both ends belong to it. */
+/** Inclusive at both ends. */
 export type NumberRange = readonly [first: number, last: number]
 
 export interface ProtoReserved {
@@ -94,7 +94,7 @@ export interface ProtoImport {
 }
 
 export interface ProtoFile {
-  /** `proto2`, `proto3`; an edition such as `2023`; null when the file does not say, which means proto2. */
+  /** `proto2`, `proto3` or an edition such as `2023`; null if the file declares none, which means proto2. */
   readonly syntax: string | null
   /** Empty when there is none. */
   readonly package: string
@@ -133,7 +133,7 @@ const WIRE_TYPES: ReadonlyMap<string, number> = new Map([
   ...['float', 'fixed32', 'sfixed32'].map(type => [type, 5] as const)
 ])
 
-/** Of a scalar or an enum. */
+/** The wire type of a scalar or an enum. */
 export function wireTypeOf(type: string): number {
   return WIRE_TYPES.get(type) ?? 0
 }

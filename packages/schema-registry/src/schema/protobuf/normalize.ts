@@ -1,9 +1,9 @@
-// The same .proto file with everything in order whose order has no meaning, and with full names of types.
+// Normalizes a .proto file: sorts everything whose order is insignificant, and qualifies type names.
 import { foldEntries } from './map-entries.ts'
 import type { ProtoEnum, ProtoField, ProtoFile, ProtoMessage, ProtoOption } from './model.ts'
 import { joined, type ProtoTypes } from './types.ts'
 
-/** Messages and enums keep their order: what a serializer writes counts on it. `entries`: see `foldEntries`. */
+/** Messages and enums keep their order, because message indexes depend on it. `entries`: see `foldEntries`. */
 export function normalizeProto(types: ProtoTypes, entries: 'all' | 'trailing'): ProtoFile {
   const { file } = types
   const imports = new Map(file.imports.map(item => [item.path, item]))

@@ -1,5 +1,5 @@
-// Text → .proto file: proto2, proto3 and editions. Of the libraries that read .proto files without a native part, none
-// keeps public imports and the difference between `SPEED` and `"SPEED"`, so that none can write a file again.
+// Parses a .proto file: proto2, proto3 and editions. No pure JavaScript parser keeps public imports and the
+// difference between `SPEED` and `"SPEED"`, which are needed to print the file again.
 import { SchemaInvalid } from '../parsed-schema.ts'
 import { linkEntries } from './map-entries.ts'
 import {
@@ -68,7 +68,7 @@ class Parser {
       else if (tokens.skip('enum')) file.enums.push(this.#enum())
       else if (tokens.skip('extend')) file.extends.push(this.#extend())
       else if (tokens.skip('service')) file.services.push(this.#service())
-      else tokens.refuse('expected a message, an enum or another definition')
+      else tokens.fail('expected a message, an enum or another definition')
     }
     return file
   }
@@ -151,7 +151,7 @@ class Parser {
     const number = this.#tokens.integer('a field number')
     if (number >= 1 && number <= FIELD_NUMBER_MAX) return number
     throw new SchemaInvalid(
-      `line ${this.#tokens.next.line}: a field number is from 1 to ${FIELD_NUMBER_MAX}, not ${number}`
+      `line ${this.#tokens.next.line}: a field number must be from 1 to ${FIELD_NUMBER_MAX}, not ${number}`
     )
   }
 
@@ -284,7 +284,7 @@ class Parser {
       return { kind: 'list', items }
     }
     const sign = tokens.skip('-') ? '-' : tokens.skip('+') ? '' : ''
-    if (tokens.next.kind !== 'name' && tokens.next.kind !== 'number') tokens.refuse('expected a value')
+    if (tokens.next.kind !== 'name' && tokens.next.kind !== 'number') tokens.fail('expected a value')
     return { kind: 'word', word: `${sign}${tokens.take().text}` }
   }
 
@@ -318,7 +318,7 @@ class Parser {
   }
 
   #nested<T>(run: () => T): T {
-    if (++this.#depth > DEPTH_MAX) this.#tokens.refuse(`nested more than ${DEPTH_MAX} levels deep`)
+    if (++this.#depth > DEPTH_MAX) this.#tokens.fail(`nested more than ${DEPTH_MAX} levels deep`)
     const result = run()
     this.#depth--
     return result

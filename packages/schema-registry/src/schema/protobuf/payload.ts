@@ -1,4 +1,4 @@
-// Can a program with this Protobuf schema read these bytes? Fields that it does not know are skipped, as everywhere.
+// Validates a payload against a Protobuf schema. Unknown fields are skipped, as in every Protobuf parser.
 
 import type { PayloadReader } from '../payload-reader.ts'
 import { allFields, type ProtoField, type ProtoMessage, SCALARS, wireTypeOf } from './model.ts'
@@ -11,7 +11,7 @@ const GROUP = 3
 const GROUP_END = 4
 const FIXED_32 = 5
 
-/** By number. Wide messages are read many times. */
+/** A cache of fields by number, because wide messages are read many times. */
 const FIELDS = new WeakMap<ProtoMessage, { all: ReadonlyMap<number, ProtoField>; required: readonly ProtoField[] }>()
 
 interface Scope {
@@ -35,11 +35,11 @@ export function checkMessage(scope: Scope, reader: PayloadReader): void {
   readMessage(scope, reader, { end: 0, group: 0 })
 }
 
-/** Serializers write which message of the file it is in front of its bytes. Throws PayloadProblem. */
+/** Reads the message indexes that serializers write before the payload. Throws PayloadProblem. */
 export function readIndexes(types: ProtoTypes, reader: PayloadReader): IndexedMessage {
   const count = Number(reader.zigZag())
-  if (count < 0 || count > reader.remaining) reader.fail(`${count} message indexes`)
-  // No index at all is short for the first message.
+  if (count < 0 || count > reader.remaining) reader.fail(`invalid number of message indexes: ${count}`)
+  // An empty index list means the first message.
   const indexes = count === 0 ? [0] : Array.from({ length: count }, () => Number(reader.zigZag()))
   let among = types.file.messages
   let fullName = types.file.package
@@ -69,7 +69,7 @@ function fieldsOf(message: ProtoMessage): NonNullable<ReturnType<typeof FIELDS.g
   return known
 }
 
-/** `end`: how many bytes remain behind the message; `group`: the number that ends it instead, or 0. */
+/** `end`: the number of bytes after the message; `group`: the field number that ends a group, or 0. */
 function readMessage(
   scope: Scope,
   reader: PayloadReader,
@@ -83,7 +83,7 @@ function readMessage(
     const wireType = Number(tag & 7n)
     if (number === 0) reader.fail('field number 0')
     if (wireType === GROUP_END) {
-      if (number !== group) reader.fail(`group ${number} ends, which has not begun`)
+      if (number !== group) reader.fail(`end tag of group ${number} without a start tag`)
       return
     }
     seen.add(number)
@@ -93,7 +93,7 @@ function readMessage(
       else readField(field, { scope, wireType }, reader)
     })
   }
-  if (group !== 0) reader.fail('the bytes end within a group')
+  if (group !== 0) reader.fail('unexpected end of data in a group')
   if (reader.remaining < end) reader.fail('a field is longer than its message')
   for (const { name, number } of required) {
     if (!seen.has(number)) reader.fail(`${name} is required and missing`)
@@ -107,7 +107,7 @@ function readField(
 ): void {
   if (field.group !== null) {
     const group = { ...scope, message: field.group, fullName: joined(scope.fullName, field.group.name) }
-    if (wireType !== GROUP) reader.fail(`wire type ${wireType} for a group`)
+    if (wireType !== GROUP) reader.fail(`invalid wire type ${wireType} for a group`)
     return readMessage(group, reader, { end: 0, group: field.number })
   }
   const found = field.map === null ? scope.types.find(field.type, scope.fullName) : undefined
@@ -124,10 +124,11 @@ function readField(
   const isMessage = field.map !== null || found?.kind === 'message'
   const expected = isMessage ? BYTES : wireTypeOf(field.type)
   const isPacked = wireType === BYTES && expected !== BYTES && field.label === 'repeated'
-  if (wireType !== expected && !isPacked) reader.fail(`wire type ${wireType} for ${field.type}`)
+  if (wireType !== expected && !isPacked) reader.fail(`invalid wire type ${wireType} for ${field.type}`)
   if (wireType !== BYTES) return skipValue(reader, wireType, field.number)
   const length = Number(reader.varint())
-  if (length > reader.remaining) reader.fail(`the bytes end too early: ${reader.remaining} are left of ${length}`)
+  if (length > reader.remaining)
+    reader.fail(`unexpected end of data: ${length} bytes expected, ${reader.remaining} left`)
   const end = reader.remaining - length
   if (isPacked) while (reader.remaining > end) skipValue(reader, expected, field.number)
   else if (found?.kind === 'message') {
@@ -150,7 +151,7 @@ function skipValue(reader: PayloadReader, wireType: number, number: number): voi
     case GROUP:
       return skipGroup(reader, number)
     default:
-      reader.fail(`wire type ${wireType}`)
+      reader.fail(`invalid wire type ${wireType}`)
   }
 }
 
@@ -159,7 +160,7 @@ function skipGroup(reader: PayloadReader, group: number): void {
     const tag = reader.varint()
     const number = Number(tag >> 3n)
     if ((tag & 7n) === BigInt(GROUP_END))
-      return number === group ? undefined : reader.fail(`group ${number} ends, which has not begun`)
+      return number === group ? undefined : reader.fail(`end tag of group ${number} without a start tag`)
     reader.within(number, () => skipValue(reader, Number(tag & 7n), number))
   }
 }

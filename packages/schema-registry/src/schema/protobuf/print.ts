@@ -49,7 +49,7 @@ function messageText(message: ProtoMessage): string {
   return block(`message ${message.name}`, sections)
 }
 
-/** Sections that have something in them are set apart by empty lines. */
+/** Non-empty sections are separated by blank lines. */
 function block(head: string, sections: readonly (readonly string[])[]): string {
   const written = sections.filter(section => section.length > 0).map(section => `\n${indented(section.join(''))}`)
   return `${head} {${written.join('')}}\n`

@@ -1,9 +1,9 @@
-// The words of a .proto file, one by one, without comments.
+// The tokenizer for .proto files. It skips comments.
 import { SchemaInvalid } from '../parsed-schema.ts'
 
 export interface Token {
   readonly kind: 'name' | 'number' | 'text' | 'symbol' | 'end'
-  /** Of a text: what it stands for, without quotation marks and escapes. */
+  /** For a string literal, its value without quotation marks and escapes. */
   readonly text: string
   readonly line: number
 }
@@ -45,7 +45,7 @@ export class Tokens {
     return token
   }
 
-  /** Takes a symbol or a word if it is the next one. */
+  /** Consumes the next token if it is this symbol or word. */
   skip(text: string): boolean {
     const isNext = this.#next.text === text && (this.#next.kind === 'symbol' || this.#next.kind === 'name')
     if (isNext) this.take()
@@ -53,17 +53,17 @@ export class Tokens {
   }
 
   expect(text: string): void {
-    if (!this.skip(text)) this.refuse(`expected '${text}'`)
+    if (!this.skip(text)) this.fail(`expected '${text}'`)
   }
 
   name(what: string): string {
-    if (this.#next.kind !== 'name') this.refuse(`expected ${what}`)
+    if (this.#next.kind !== 'name') this.fail(`expected ${what}`)
     return this.take().text
   }
 
-  /** Texts that follow each other are one. */
+  /** Adjacent string literals are concatenated. */
   string(what: string): string {
-    if (this.#next.kind !== 'text') this.refuse(`expected ${what} in quotation marks`)
+    if (this.#next.kind !== 'text') this.fail(`expected ${what} in quotation marks`)
     let text = ''
     while (this.#next.kind === 'text') text += this.take().text
     return text
@@ -72,12 +72,12 @@ export class Tokens {
   integer(what: string): number {
     const sign = this.skip('-') ? -1 : 1
     const value = this.#next.kind === 'number' ? integerOf(this.#next.text) : Number.NaN
-    if (!Number.isSafeInteger(value)) this.refuse(`expected ${what}`)
+    if (!Number.isSafeInteger(value)) this.fail(`expected ${what}`)
     this.take()
     return sign * value
   }
 
-  refuse(message: string): never {
+  fail(message: string): never {
     const found = this.#next.kind === 'end' ? 'the end' : `'${this.#next.text}'`
     throw new SchemaInvalid(`line ${this.#next.line}: ${message}, found ${found}`)
   }
@@ -87,7 +87,7 @@ export class Tokens {
       TOKEN.lastIndex = this.#at
       const match = TOKEN.exec(this.#text)
       const line = this.#line
-      if (match === null) throw new SchemaInvalid(`line ${line}: this is no .proto file`)
+      if (match === null) throw new SchemaInvalid(`line ${line}: invalid token in the .proto file`)
       const [all, name, number, text, symbol] = match
       this.#at += all.length
       for (const char of all) if (char === '\n') this.#line++

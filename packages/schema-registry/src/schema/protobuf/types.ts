@@ -1,4 +1,4 @@
-// The messages and enums that a schema can use, by their full names, and which of them a name means.
+// Name resolution for the messages and enums that a schema can use.
 import { type ProtoReferences, SchemaFiles } from './files.ts'
 import {
   innerMessages,
@@ -37,7 +37,7 @@ export class ProtoTypes {
     this.#addFile(file, '')
   }
 
-  /** `scope` is the full name of the message in which the name stands. Undefined for scalars and unknown names. */
+  /** `scope` is the full name of the message that uses the name. Undefined for scalars and unknown names. */
   find(name: string, scope: string): ProtoType | undefined {
     if (SCALARS.includes(name)) return undefined
     if (name.startsWith('.')) return this.#types.get(name.slice(1))

@@ -60,7 +60,7 @@ export function wellKnownFile(path: string): ProtoFile | undefined {
   return parsed.get(path)
 }
 
-/** Of a file that is neither built in nor a reference: it may be imported all the same, and its types stay unknown. */
+/** True for a file that may be imported without being built in or referenced. Its types stay unresolved. */
 export function isOpaqueFile(path: string): boolean {
   return /^(google\/(protobuf|type|api|rpc)|confluent)\//.test(path)
 }

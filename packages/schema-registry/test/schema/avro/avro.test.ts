@@ -1,4 +1,4 @@
-import { type Schema, Type } from 'avsc'
+import avsc, { type Schema, type Type } from 'avsc'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { avroFormat } from '../../../src/schema/avro/format.ts'
@@ -21,7 +21,7 @@ function record(...fields: unknown[]): object {
 
 describe('compatibility', () => {
   test('what is let through, another library can decode', () => {
-    const decoder = (schema: string): Type => Type.forSchema(JSON.parse(schema) as Schema, { wrapUnions: true })
+    const decoder = (schema: string): Type => avsc.Type.forSchema(JSON.parse(schema) as Schema, { wrapUnions: true })
     let compatible = 0
     fc.assert(
       fc.property(avroPair, ({ reader, writer }) => {
@@ -50,6 +50,30 @@ describe('compatibility', () => {
       ['TYPE_MISMATCH /fields/0/type']
     ],
     ['a union that lacks a type', ['null', 'int'], ['null', 'string'], ['MISSING_UNION_BRANCH /1']],
+    [
+      'a name and an alias that match two fields',
+      record({ name: 'b', aliases: ['a'], type: 'int' }),
+      record({ name: 'a', type: 'int' }, { name: 'b', type: 'int' }),
+      ['NAME_MISMATCH /fields/0']
+    ],
+    [
+      'a fixed type with another name and size',
+      { type: 'fixed', name: 'A', size: 1 },
+      { type: 'fixed', name: 'B', size: 2 },
+      ['NAME_MISMATCH /name', 'FIXED_SIZE_MISMATCH /size']
+    ],
+    [
+      'an enum that lacks a symbol',
+      { type: 'enum', name: 'E', symbols: ['A'] },
+      { type: 'enum', name: 'E', symbols: ['A', 'B'] },
+      ['MISSING_ENUM_SYMBOLS /symbols']
+    ],
+    [
+      'an enum with a default',
+      { type: 'enum', name: 'E', symbols: ['A'], default: 'A' },
+      { type: 'enum', name: 'E', symbols: ['A', 'B'] },
+      []
+    ],
     ['an alias', record({ name: 'b', aliases: ['a'], type: 'int' }), record({ name: 'a', type: 'int' }), []],
     [
       'all that is wrong, not only the first',
@@ -61,7 +85,24 @@ describe('compatibility', () => {
     expect(rules(reader, writer)).toEqual(expected)
   })
 
-  test('a recursive record ends', () => {
+  test('a type that depends on an incompatible recursive type is incompatible wherever it is used', () => {
+    const list = (name: string, type: string, link: unknown): object => ({
+      type: 'record',
+      name,
+      fields: [
+        { name: 'link', type: link },
+        { name: 'value', type }
+      ]
+    })
+    const link = { type: 'record', name: 'a.Link', fields: [{ name: 'next', type: ['null', 'a.List'] }] }
+    const writer = record({ name: 'first', type: list('a.List', 'long', link) }, { name: 'second', type: 'a.Link' })
+    // `first` resolves through b.List, but `second` leads to a.List, which cannot read a long.
+    const branches = [list('a.List', 'int', link), { type: 'record', name: 'b.List', fields: [] }]
+    const reader = record({ name: 'first', type: branches }, { name: 'second', type: 'a.Link' })
+    expect(rules(reader, writer)).toEqual(['MISSING_UNION_BRANCH /fields/1/type/fields/0/type/1'])
+  })
+
+  test('a recursive record is compared once', () => {
     const tree = (type: string): object =>
       record({ name: 'v', type }, { name: 'next', type: ['null', 'R'], default: null })
     expect(rules(tree('long'), tree('int'))).toEqual([])
@@ -96,12 +137,12 @@ describe('the text that is stored', () => {
 })
 
 test.each([
-  ['{"type":"record","name":"R","fields":[{"name":"a","type":"Nope"}]}', 'Undefined name: "Nope"'],
-  ['["int","int"]', 'Duplicate in union: int'],
-  ['{"type":"enum","name":"E","symbols":["a-b"]}', 'Illegal name'],
-  ['{"type":"record","name":"R","fields":[{"name":"a","type":"long","default":1.5}]}', 'Invalid default for field R.a'],
+  ['{"type":"record","name":"R","fields":[{"name":"a","type":"Nope"}]}', "type 'Nope' is not defined"],
+  ['["int","int"]', 'two branches of type int'],
+  ['{"type":"enum","name":"E","symbols":["a-b"]}', 'not an identifier'],
+  ['{"type":"record","name":"R","fields":[{"name":"a","type":"long","default":1.5}]}', 'the default of field R.a'],
   ['{"type":', 'not valid JSON'],
   [`${'['.repeat(300)}${']'.repeat(300)}`, 'levels deep']
-])('%s is refused: %s', (schema, message) => {
+])('%s is rejected: %s', (schema, message) => {
   expect(() => parse(schema)).toThrow(message)
 })

@@ -79,7 +79,7 @@ describe('references', () => {
   })
 
   test('nothing is fetched, and what leads nowhere is refused', () => {
-    expect(() => parse({ $ref: 'https://example.com/other.json' })).toThrow('nothing is fetched')
+    expect(() => parse({ $ref: 'https://example.com/other.json' })).toThrow('are not fetched')
     expect(() => parse({ $ref: '#/definitions/none' })).toThrow('there is no #/definitions/none')
   })
 })

@@ -73,7 +73,7 @@ test.each<[object | string, string, string]>([
 })
 
 test('a schema that no value could get through is rejected when it is registered', () => {
-  expect(() => problemOf({ allOf: [{ $ref: '#' }] }, '1')).toThrow('leads back to itself')
+  expect(() => problemOf({ allOf: [{ $ref: '#' }] }, '1')).toThrow('is circular')
 })
 
 test('patterns that would take long to compile are rejected, and are not compiled in a stored schema', () => {

@@ -49,6 +49,19 @@ describe('compatibility', () => {
   ])('%s', (_name, old, fresh, expected) => {
     expect(rules(`${start} ${old}`, `${start} ${fresh}`)).toEqual(expected)
   })
+
+  test('an imported message is compared if its file has changed, also a recursive one', () => {
+    const using = (type: string): ReturnType<typeof parse> =>
+      parse(`${start} import "a.proto"; message M { map<string, A> a = 1; }`, {
+        'a.proto': `${start} message A { ${type} v = 1; A next = 2; }`
+      })
+    const found = (type: string): string[] =>
+      using(type)
+        .findings(using('int32'), 'STRICT')
+        .map(({ rule, path }) => `${rule} ${path}`)
+    expect(found('int64')).toEqual([])
+    expect(found('string')).toEqual(['FIELD_SCALAR_KIND_CHANGED #/A/1', 'FIELD_NAMED_TYPE_CHANGED #/M/1'])
+  })
 })
 
 const FILE = `syntax = "proto3";
@@ -126,12 +139,12 @@ extend A {
 test.each([
   ['message A { int32 a = 1; int32 b = 1; }', "fields 'a' and 'b' of A have the same number, 1"],
   ['message A { Nope a = 1; }', "field 'a' of A has the type 'Nope'"],
-  ['message A { int32 a = 0; }', 'a field number is from 1'],
-  ['message A { reserved 1; int32 a = 1; }', 'uses what is reserved'],
+  ['message A { int32 a = 0; }', 'a field number must be from 1'],
+  ['message A { reserved 1; int32 a = 1; }', 'uses a reserved name or number'],
   ['import "x.proto"; message A { }', 'import "x.proto": register that file'],
   ['enum E { A = 1; }', 'must be 0 in proto3'],
   ['message A {\n int32 a = ; }', "line 2: expected a field number, found ';'"],
   [`message A { ${'message A { '.repeat(100)}`, 'levels deep']
-])('%s is refused: %s', (text, problem) => {
+])('%s is rejected: %s', (text, problem) => {
   expect(() => parse(`syntax = "proto3"; ${text}`)).toThrow(problem)
 })

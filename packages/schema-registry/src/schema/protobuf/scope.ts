@@ -1,0 +1,87 @@
+// A Protobuf file or message as the compatibility rules see it: fields by number, with their types resolved.
+import { isMapEntry } from './map-entries.ts'
+import { allFields, innerMessages, type Label, type ProtoMessage } from './model.ts'
+import { joined, type ProtoType, type ProtoTypes } from './types.ts'
+
+export interface Field {
+  readonly name: string
+  readonly number: number
+  readonly oneOf: string | null
+  readonly value: Value
+}
+
+/** What a field, a map key or a map value holds. */
+export interface Value {
+  readonly label: Label
+  /** The type as the schema spells it. */
+  readonly type: string
+  /** Undefined for scalars, maps and types from an import that is not registered. */
+  readonly definition: ProtoType | undefined
+  /** The key and the value of a map; otherwise empty. */
+  readonly entry: readonly Value[]
+}
+
+export class Scope {
+  readonly #types: ProtoTypes
+  readonly package: string
+  readonly fullName: string
+  /** Null for the file. */
+  readonly message: ProtoMessage | null
+  /** One scope for each message of a schema, because the comparison recognizes a cycle by identity. */
+  readonly #scopes: Map<ProtoMessage, Scope>
+
+  constructor(
+    types: ProtoTypes,
+    place: Pick<Scope, 'package' | 'fullName' | 'message'>,
+    scopes = new Map<ProtoMessage, Scope>()
+  ) {
+    this.#types = types
+    this.package = place.package
+    this.fullName = place.fullName
+    this.message = place.message
+    this.#scopes = scopes
+  }
+
+  static ofFile(types: ProtoTypes): Scope {
+    return new Scope(types, { package: types.file.package, fullName: types.file.package, message: null })
+  }
+
+  /** `/Order/Line` for `shop.Order.Line`; empty for the file. */
+  get path(): string {
+    return this.message === null ? '' : `/${localName(this).replaceAll('.', '/')}`
+  }
+
+  fields(): ReadonlyMap<number, Field> {
+    const fields = (this.message === null ? [] : allFields(this.message)).map(({ field, oneOf }): Field => {
+      const { name, number, label, type, map } = field
+      const entry = map === null ? [] : [this.#value('', map.key, []), this.#value('', map.value, [])]
+      return { name, number, oneOf, value: this.#value(label, type, entry) }
+    })
+    return new Map(fields.map(field => [field.number, field]))
+  }
+
+  /** The messages that are declared directly in this scope. */
+  nested(): { readonly name: string; readonly isMapEntry: boolean; readonly scope: Scope }[] {
+    return (this.message === null ? this.#types.file.messages : innerMessages(this.message)).map(message => ({
+      name: message.name,
+      isMapEntry: isMapEntry(message),
+      scope: this.of({ package: this.package, fullName: joined(this.fullName, message.name), message })
+    }))
+  }
+
+  /** The scope of another message of the same schema or its imports. */
+  of(place: Pick<Scope, 'package' | 'fullName'> & { readonly message: ProtoMessage }): Scope {
+    const scope = this.#scopes.get(place.message) ?? new Scope(this.#types, place, this.#scopes)
+    this.#scopes.set(place.message, scope)
+    return scope
+  }
+
+  #value(label: Label, type: string, entry: readonly Value[]): Value {
+    return { label, type, entry, definition: this.#types.find(type, this.fullName) }
+  }
+}
+
+/** The full name without the package. */
+export function localName({ fullName, package: prefix }: Pick<Scope, 'package' | 'fullName'>): string {
+  return prefix === '' ? fullName : fullName.slice(prefix.length + 1)
+}
