@@ -139,6 +139,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'tests/observability/alerts/acts': 'What is done to a broker so that alerts fire, and how it is made good',
   'tests/observability/load': 'What the broker counts is what happened',
   'tests/observability/panels': 'Every panel has data',
+  'tests/observability/panels/query': 'Runs dashboard queries against Prometheus',
   'tests/observability/panels/scenes': 'What happens, so that panels move',
   'tests/package': 'StreamBus installed elsewhere, as its users do it',
   'tests/planted': 'Bugs on purpose, each noticed by a test',
@@ -160,8 +161,5 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   tools: 'Checks of this repository, and what its commands run',
   'tools/docs': 'Pages that are written from the code',
   'tools/drill': 'Makes alerts fire on purpose',
-  'tools/preview': 'Dashboards, drawn without Grafana',
-  'tools/preview/draw': 'Panels as SVG and HTML',
-  'tools/preview/logql': 'The part of LogQL that the dashboards use',
-  'tools/promql': "Prometheus' expressions, parsed and checked"
+  'tools/promql': 'Static checks of PromQL against the metrics catalogue'
 }

@@ -22,7 +22,6 @@ export function dashboardOf({ uid, description, variables, sections }: Board): D
     title: BOARDS[uid],
     description,
     tags: ['streambus'],
-    style: 'dark',
     timezone: 'utc',
     editable: false,
     graphTooltip: 1,

@@ -7,7 +7,7 @@ import { stepsOf } from './thresholds.ts'
 export const LOKI: DataSourceRef = { type: 'loki', uid: '${loki_datasource}' }
 
 /** Labels of streams are few; everything else is in the line, where `| json` finds it. */
-export const STREAMS = '{service="streambus",cluster=~"$cluster",broker_id=~"$broker_id"}'
+export const STREAMS = '{service="streambus",cluster=~"$cluster_id",broker_id=~"$broker_id"}'
 
 interface LogOptions {
   readonly says: string

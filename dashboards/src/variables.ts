@@ -145,12 +145,12 @@ export function textVariable(name: string, label: string, description: string): 
 }
 
 /** A label of the streams in Loki. */
-export function lokiLabel(name: string, description: string): Variable {
+export function lokiLabel(name: string, label: string, description: string): Variable {
   const stream = '{service="streambus"}'
   return {
     ...queryVariable({ name, description, query: '' }, LOKI),
     definition: '',
-    query: { label: name, refId: `variable-${name}`, stream, type: 1 },
+    query: { label, refId: `variable-${name}`, stream, type: 1 },
     // Streams without the label count, too.
     allValue: '.*'
   }

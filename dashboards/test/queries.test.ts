@@ -74,7 +74,7 @@ describe('each rule can fail', () => {
     [`sum by (topic) (streambus_broker_connections${where})`, '', 'sum groups by topic, which is no label'],
     ['streambus_broker_connections', '', 'streambus_broker_connections is not narrowed by instance=~$instance'],
     [`sum(streambus_broker_connections${where})`, '{{topic}}', 'A has no label topic'],
-    ['sum(', '', 'the end where a value is expected']
+    ['sum(', '', 'syntax error at position 4']
   ])('%s', (expr, legend, problem) => {
     expect(problemsOf(expr, legend).join('\n')).toContain(problem)
   })

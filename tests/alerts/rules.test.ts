@@ -88,7 +88,7 @@ describe('the check fails', () => {
     ['for', { for: null }, 'no for (0m where one event counts)'],
     ['the text', { annotations: {} }, 'no description'],
     ['the condition', { expr: 'streambus_connections_active' }, 'compares nothing: it fires for every series'],
-    ['the syntax', { expr: 'rate(up' }, "at 7: the end where ',' is expected"]
+    ['the syntax', { expr: 'rate(up' }, 'syntax error at position 7']
   ])('without %s', (_, change, problem) => {
     expect(alert(change).join('\n')).toContain(problem)
   })

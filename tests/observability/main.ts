@@ -1,6 +1,5 @@
 // Checks metrics, dashboards and alerts with a real Prometheus and Alertmanager (`npm run test:observability`).
-// `-- tally | panels [FOLDER] | alerts [WORD …]` runs a part. FOLDER gets a page for each dashboard; only alerts whose
-// act has a WORD in its name are tried.
+// `-- tally | panels | alerts [WORD …]` runs one part. With WORDs, only the alert scenarios named by them run.
 import fs from 'node:fs'
 import path from 'node:path'
 import { tempDir } from '@streambus/testkit'
@@ -25,7 +24,7 @@ const parts: readonly Part[] = [
     name: 'panels',
     what: 'panels and recording rules have data',
     whyNot: whyNotPanels,
-    run: options => checkPanels({ ...options, ...(words[0] === undefined ? {} : { pages: words[0] }) })
+    run: checkPanels
   },
   {
     name: 'alerts',

@@ -8,7 +8,7 @@ import { isSetOperator, typeOf } from './value-type.ts'
 /** Functions that only mean something for what grows and starts again at zero. */
 const OF_COUNTERS: readonly string[] = ['rate', 'irate', 'increase', 'resets']
 /** Those that only mean something for what goes up and down. */
-const OF_GAUGES: readonly string[] = ['delta', 'idelta', 'deriv', 'predict_linear', 'holt_winters']
+const OF_GAUGES: readonly string[] = ['delta', 'idelta', 'deriv', 'predict_linear']
 /** A counter's number may be looked at where only its being there is asked for. */
 const OF_PRESENCE: readonly string[] = ['absent', 'absent_over_time', 'present_over_time', 'changes', 'count_over_time']
 /** Four scrapes of the shipped 15 s: less, and one failed scrape leaves a rate without a second point. */

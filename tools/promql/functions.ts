@@ -1,4 +1,4 @@
-/** Prometheus' functions as of 2.42, the oldest version that the shipped rules must work with. */
+/** The functions that both Prometheus 2.42, the oldest supported version, and Prometheus 3 have. */
 
 export type ValueType = 'scalar' | 'string' | 'vector' | 'range'
 
@@ -37,7 +37,6 @@ export const functions: ReadonlyMap<string, Signature> = new Map([
   }),
   ...all('predict_linear', { args: ['range', 'scalar'], returns: 'vector' }),
   ...all('quantile_over_time', { args: ['scalar', 'range'], returns: 'vector' }),
-  ...all('holt_winters', { args: ['range', 'scalar', 'scalar'], returns: 'vector' }),
   ...all('histogram_quantile', { args: ['scalar', 'vector'], returns: 'vector' }),
   ...all('histogram_fraction', { args: ['scalar', 'scalar', 'vector'], returns: 'vector' }),
   ...all('clamp', { args: ['vector', 'scalar', 'scalar'], returns: 'vector' }),

@@ -8,7 +8,7 @@ export {
   seriesOf,
   TARGET_LABELS
 } from './known-series.ts'
-export { parseDuration, parsePromql } from './parse.ts'
+export { mapDurations, parseDuration, parsePromql } from './parse.ts'
 export { resultLabels } from './result-labels.ts'
 export {
   type AlertRule,

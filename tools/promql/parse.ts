@@ -1,8 +1,8 @@
-// Parses a PromQL expression into its syntax tree, Grafana's variables included.
+// Converts the syntax tree of Prometheus' own PromQL grammar (lezer-promql) into the typed tree that the checks use.
+import { parser } from '@prometheus-io/lezer-promql'
 import {
   type Aggregation,
   type Binary,
-  type Call,
   type Duration,
   type Expr,
   type Matcher,
@@ -11,19 +11,10 @@ import {
   PromqlError,
   type Selector
 } from './ast.ts'
-import { aggregations, functions } from './functions.ts'
-import { type Token, type TokenKind, tokenize } from './tokens.ts'
+import { aggregations } from './functions.ts'
 
-/** Weakest first. All are left-associative but `^`. */
-const PRECEDENCE: readonly (readonly string[])[] = [
-  ['or'],
-  ['and', 'unless'],
-  ['==', '!=', '<=', '<', '>=', '>'],
-  ['+', '-'],
-  ['*', '/', '%', 'atan2'],
-  ['^']
-]
-const COMPARISONS: readonly string[] = PRECEDENCE[2] ?? []
+type Node = ReturnType<typeof parser.parse>['topNode']
+
 const UNIT_MS: Readonly<Record<string, number>> = {
   ms: 1,
   s: 1_000,
@@ -33,17 +24,32 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   w: 604_800_000,
   y: 31_536_000_000
 }
+const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' }
+const DURATION = /^(\d+(ms|[smhdwy]))+$/
+const STRING_OR_VARIABLE = /"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|`[^`]*`|(\$\w+|\$\{[\w:]+\})/g
 
 /**
- * Reads one expression. Of our own because dashboards and rules are checked by more than syntax, and a tree with types
- * is the larger part of that. Grafana's variables may stand for durations, numbers, and anything inside strings.
- * Throws PromqlError. Whether arguments have the right types is for `typeOf`.
+ * Parses one expression, or throws PromqlError. Grafana variables may stand for durations and numbers. Syntax that
+ * Prometheus 2.42 lacks is rejected, because the shipped rules support that version. `typeOf` checks argument types.
  */
 export function parsePromql(text: string): Expr {
-  return new Parser(tokenize(text)).whole()
+  return exprOf(operand(syntaxTree(withoutTimeShifts(text))), text)
 }
 
-/** '1h30m' in milliseconds. */
+/** Replaces each duration literal in an expression. */
+export function mapDurations(text: string, replace: (duration: string) => string): string {
+  let result = ''
+  let copied = 0
+  for (const cursor = syntaxTree(text).cursor(); cursor.next(); ) {
+    const literal = text.slice(cursor.from, cursor.to)
+    if (cursor.name !== 'NumberDurationLiteralInDurationContext' || !DURATION.test(literal)) continue
+    result += text.slice(copied, cursor.from) + replace(literal)
+    copied = cursor.to
+  }
+  return result + text.slice(copied)
+}
+
+/** Converts a duration such as '1h30m' to milliseconds. */
 export function parseDuration(text: string): number {
   let total = 0
   for (const [, count, unit] of text.matchAll(/(\d+)(ms|[smhdwy])/g))
@@ -51,260 +57,166 @@ export function parseDuration(text: string): number {
   return total
 }
 
-function isShiftable(expr: Expr): boolean {
-  return expr.kind === 'selector' || expr.kind === 'subquery'
+/**
+ * Blanks out `offset` and `@`, which no check needs. The grammar binds them more loosely than Prometheus does: it reads
+ * `a or b offset 1h` as `(a or b) offset 1h`.
+ */
+function withoutTimeShifts(text: string): string {
+  let result = text
+  for (const cursor = syntaxTree(text).cursor(); cursor.next(); ) {
+    if (cursor.name !== 'OffsetExpr' && cursor.name !== 'StepInvariantExpr') continue
+    let shifted = operand(cursor.node)
+    while (/^(Binary|Unary|Offset|StepInvariant)Expr$/.test(shifted.name)) {
+      shifted = shifted.getChildren('Expr').at(-1) as Node
+    }
+    if (!/Selector$|^Subquery/.test(shifted.name)) throw new PromqlError('offset and @ need a selector or a subquery')
+    result = result.slice(0, shifted.to).padEnd(cursor.to) + result.slice(cursor.to)
+  }
+  return result
 }
 
-class Parser {
-  readonly #tokens: readonly Token[]
-  #next = 0
-
-  constructor(tokens: readonly Token[]) {
-    this.#tokens = tokens
+function syntaxTree(text: string): Node {
+  // A number of the same length stands in for each variable, so that node positions still match the text.
+  const masked = text.replaceAll(STRING_OR_VARIABLE, (whole, variable?: string) =>
+    variable === undefined ? whole : '1'.repeat(whole.length)
+  )
+  const tree = parser.parse(masked)
+  for (const cursor = tree.cursor(); cursor.next(); ) {
+    if (cursor.type.isError) throw new PromqlError(`syntax error at position ${cursor.from}`)
   }
+  return tree.topNode
+}
 
-  whole(): Expr {
-    const expr = this.#binary(0)
-    if (this.#peek().kind !== 'end') throw this.#unexpected('an operator or the end')
-    return expr
+function textOf({ from, to }: Node, text: string): string {
+  return text.slice(from, to)
+}
+
+function unsupported(node: Node, text: string): PromqlError {
+  return new PromqlError(`Prometheus 2.42 does not accept ${textOf(node, text)}`)
+}
+
+function child(node: Node, name: string): Node {
+  const found = node.getChild(name)
+  if (found === null) throw new PromqlError(`syntax error at position ${node.from}`)
+  return found
+}
+
+function operand(node: Node): Node {
+  return child(node, 'Expr')
+}
+
+function exprOf(node: Node, text: string): Expr {
+  switch (node.name) {
+    case 'ParenExpr':
+      return exprOf(operand(node), text)
+    case 'UnaryExpr':
+      return { kind: 'unary', of: exprOf(operand(node), text) }
+    case 'NumberDurationLiteral':
+      if (DURATION.test(textOf(node, text))) throw unsupported(node, text)
+      return { kind: 'number', value: Number(textOf(node, text).replace(/inf$/i, 'Infinity')) }
+    case 'StringLiteral':
+      return { kind: 'string', value: stringOf(node, text) }
+    case 'VectorSelector':
+      return selectorOf(node, text)
+    case 'MatrixSelector':
+    case 'SubqueryExpr':
+      return rangeOf(node, text)
+    case 'FunctionCall':
+      return { kind: 'call', name: textOf(child(node, 'FunctionIdentifier'), text), args: argsOf(node, text) }
+    case 'AggregateExpr':
+      return aggregationOf(node, text)
+    case 'BinaryExpr':
+      return binaryOf(node, text)
+    default:
+      throw unsupported(node, text)
   }
+}
 
-  #peek(): Token {
-    return this.#tokens[this.#next] as Token
+function stringOf(node: Node, text: string): string {
+  const quoted = textOf(node, text)
+  if (quoted.startsWith('`')) return quoted.slice(1, -1)
+  return quoted.slice(1, -1).replaceAll(/\\(.)/g, (_, char: string) => ESCAPES[char] ?? char)
+}
+
+function selectorOf(node: Node, text: string): Selector {
+  const name = node.getChild('Identifier')
+  const list = node.getChild('LabelMatchers')
+  if (list?.getChild('QuotedLabelMatcher') ?? list?.getChild('QuotedLabelName')) throw unsupported(node, text)
+  const matchers = (list?.getChildren('UnquotedLabelMatcher') ?? []).map(
+    (matcher): Matcher => ({
+      label: textOf(child(matcher, 'LabelName'), text),
+      op: textOf(child(matcher, 'MatchOp'), text) as MatchOp,
+      value: stringOf(child(matcher, 'StringLiteral'), text)
+    })
+  )
+  if (name === null && !matchers.some(({ op, value }) => (op === '=' || op === '=~') === (value !== ''))) {
+    throw new PromqlError('a selector needs a metric name or a non-empty label matcher')
   }
+  return { kind: 'selector', name: name === null ? null : textOf(name, text), matchers, range: null }
+}
 
-  #take(): Token {
-    const token = this.#peek()
-    if (token.kind !== 'end') this.#next++
-    return token
+/** A range or a subquery. The grammar allows them after any expression; Prometheus does not. */
+function rangeOf(node: Node, text: string): Expr {
+  if (operand(node).name === 'BinaryExpr') throw unsupported(node, text)
+  const of = exprOf(operand(node), text)
+  if (node.name === 'SubqueryExpr') return { kind: 'subquery', of, range: durationOf(node, text) }
+  if (of.kind !== 'selector' || of.range !== null) throw new PromqlError('a range must follow an instant selector')
+  return { ...of, range: durationOf(node, text) }
+}
+
+function durationOf(parent: Node, text: string): Duration {
+  const literal = textOf(child(parent, 'DurationExpr'), text)
+  if (literal.startsWith('$')) return { variable: literal }
+  if (!DURATION.test(literal)) throw unsupported(parent, text)
+  return parseDuration(literal)
+}
+
+function argsOf(node: Node, text: string): Expr[] {
+  return child(node, 'FunctionCallBody')
+    .getChildren('Expr')
+    .map(arg => exprOf(arg, text))
+}
+
+function labelsOf(list: Node | undefined, text: string): string[] {
+  if (list?.getChild('QuotedLabelName')) throw unsupported(list, text)
+  return list?.getChildren('LabelName').map(label => textOf(label, text)) ?? []
+}
+
+function aggregationOf(node: Node, text: string): Aggregation {
+  const op = textOf(child(node, 'AggregateOp'), text).toLowerCase()
+  if (!aggregations.has(op)) throw unsupported(node, text)
+  const args = argsOf(node, text)
+  const count = aggregations.get(op) === null ? 1 : 2
+  const of = args.at(-1)
+  if (of === undefined || args.length !== count) throw new PromqlError(`${op} takes ${count} arguments`)
+  const modifier = node.getChild('AggregateModifier')
+  const grouping: Aggregation['grouping'] = modifier && {
+    kind: modifier.getChild('By') === null ? 'without' : 'by',
+    labels: labelsOf(child(modifier, 'GroupingLabels'), text)
   }
+  return { kind: 'aggregation', op, grouping, param: args.at(-2) ?? null, of }
+}
 
-  #unexpected(wanted: string): PromqlError {
-    const { text, at, kind } = this.#peek()
-    return new PromqlError(`at ${at}: ${kind === 'end' ? 'the end' : `'${text}'`} where ${wanted} is expected`)
-  }
+function binaryOf(node: Node, text: string): Binary {
+  const [left, right] = node.getChildren('Expr') as [Node, Node]
+  let operator = left.nextSibling as Node
+  while (operator.name === 'LineComment') operator = operator.nextSibling as Node
+  if (operator.name.startsWith('Trim') || node.getChild('FillModifier') !== null) throw unsupported(node, text)
+  const op = textOf(operator, text).toLowerCase()
+  const bool = node.getChild('BoolModifier') !== null
+  if (bool && !/[<>=]/.test(op)) throw new PromqlError('bool must follow a comparison operator')
+  const clause = node.getChild('MatchingModifierClause')
+  const matching = clause && matchingOf(clause, text)
+  return { kind: 'binary', op, left: exprOf(left, text), right: exprOf(right, text), bool, matching }
+}
 
-  #isOp(text: string): boolean {
-    const token = this.#peek()
-    return token.kind === 'op' && token.text === text
-  }
-
-  #isWord(...words: readonly string[]): boolean {
-    const token = this.#peek()
-    return token.kind === 'identifier' && words.includes(token.text.toLowerCase())
-  }
-
-  #skipOp(text: string): boolean {
-    const found = this.#isOp(text)
-    if (found) this.#next++
-    return found
-  }
-
-  #expectOp(text: string): void {
-    if (!this.#skipOp(text)) throw this.#unexpected(`'${text}'`)
-  }
-
-  #expect(kind: TokenKind, wanted: string): string {
-    if (this.#peek().kind !== kind) throw this.#unexpected(wanted)
-    return this.#take().text
-  }
-
-  #binary(level: number): Expr {
-    const ops = PRECEDENCE[level]
-    if (ops === undefined) return this.#unary()
-    let left = this.#binary(level + 1)
-    for (let op = this.#operatorOf(ops); op !== null; op = this.#operatorOf(ops)) {
-      const bool = this.#skipBool(op)
-      const matching = this.#matching()
-      // `^` binds to the right: its right side may hold another one, and a sign.
-      const right = op === '^' ? this.#binary(level) : this.#binary(level + 1)
-      left = { kind: 'binary', op, left, right, bool, matching } satisfies Binary
-    }
-    return left
-  }
-
-  #operatorOf(ops: readonly string[]): string | null {
-    const { kind, text } = this.#peek()
-    const op = kind === 'identifier' ? text.toLowerCase() : text
-    if ((kind !== 'op' && kind !== 'identifier') || !ops.includes(op)) return null
-    this.#next++
-    return op
-  }
-
-  #skipBool(op: string): boolean {
-    if (!this.#isWord('bool')) return false
-    if (!COMPARISONS.includes(op)) throw this.#unexpected('a comparison in front of bool')
-    this.#next++
-    return true
-  }
-
-  #matching(): Matching | null {
-    if (!this.#isWord('on', 'ignoring')) return null
-    const kind = this.#take().text.toLowerCase() as Matching['kind']
-    const labels = this.#labelList()
-    if (!this.#isWord('group_left', 'group_right')) return { kind, labels, many: null, include: [] }
-    const many = this.#take().text.toLowerCase() === 'group_left' ? 'left' : 'right'
-    return { kind, labels, many, include: this.#isOp('(') ? this.#labelList() : [] }
-  }
-
-  #labelList(): string[] {
-    this.#expectOp('(')
-    const labels: string[] = []
-    while (!this.#skipOp(')')) {
-      labels.push(this.#expect('identifier', 'the name of a label'))
-      if (!this.#isOp(')')) this.#expectOp(',')
-    }
-    return labels
-  }
-
-  #unary(): Expr {
-    if (!this.#isOp('-') && !this.#isOp('+')) return this.#postfix()
-    this.#next++
-    // Weaker than `^`, stronger than `*`.
-    return { kind: 'unary', of: this.#binary(PRECEDENCE.length - 1) }
-  }
-
-  #postfix(): Expr {
-    let expr = this.#primary()
-    while (true) {
-      if (this.#isOp('[')) expr = this.#ranged(expr)
-      else if (this.#isWord('offset')) this.#offset(expr)
-      else if (this.#isOp('@')) this.#at(expr)
-      else return expr
-    }
-  }
-
-  #ranged(expr: Expr): Expr {
-    this.#expectOp('[')
-    const range = this.#duration()
-    const isSubquery = this.#skipOp(':')
-    if (isSubquery && !this.#isOp(']')) this.#duration()
-    this.#expectOp(']')
-    if (isSubquery) return { kind: 'subquery', of: expr, range }
-    if (expr.kind !== 'selector' || expr.range !== null) throw new PromqlError('a range is only for a metric')
-    return { ...expr, range }
-  }
-
-  #duration(): Duration {
-    const token = this.#take()
-    if (token.kind === 'duration') return parseDuration(token.text)
-    if (token.kind === 'variable') return { variable: token.text }
-    this.#next--
-    throw this.#unexpected('a duration such as 5m')
-  }
-
-  #offset(of: Expr): void {
-    if (!isShiftable(of)) throw new PromqlError('offset is only for a metric or a subquery')
-    this.#next++
-    this.#skipOp('-')
-    this.#duration()
-  }
-
-  #at(of: Expr): void {
-    if (!isShiftable(of)) throw new PromqlError('@ is only for a metric or a subquery')
-    this.#next++
-    if (this.#isWord('start', 'end')) {
-      this.#next++
-      this.#expectOp('(')
-      this.#expectOp(')')
-      return
-    }
-    this.#skipOp('-')
-    this.#expect('number', 'a time')
-  }
-
-  #primary(): Expr {
-    const { kind, text } = this.#peek()
-    if (kind === 'string') return { kind: 'string', value: this.#take().text }
-    if (kind === 'number') return { kind: 'number', value: Number(this.#take().text) }
-    if (kind === 'variable') {
-      this.#next++
-      return { kind: 'number', value: Number.NaN }
-    }
-    if (this.#isOp('{')) return this.#unnamed()
-    if (this.#skipOp('(')) {
-      const inside = this.#binary(0)
-      this.#expectOp(')')
-      return inside
-    }
-    if (kind !== 'identifier') throw this.#unexpected('a value')
-    this.#next++
-    return this.#named(text)
-  }
-
-  #unnamed(): Selector {
-    const matchers = this.#matchers()
-    if (!matchers.some(({ op, value }) => (op === '=' || op === '=~') === (value !== ''))) {
-      throw new PromqlError('a selector needs the name of a metric, or a label with a value')
-    }
-    return { kind: 'selector', name: null, matchers, range: null }
-  }
-
-  #named(name: string): Expr {
-    const lower = name.toLowerCase()
-    if ((lower === 'inf' || lower === 'nan') && !this.#isOp('{')) {
-      return { kind: 'number', value: lower === 'inf' ? Number.POSITIVE_INFINITY : Number.NaN }
-    }
-    if (aggregations.has(lower) && (this.#isOp('(') || this.#isWord('by', 'without'))) return this.#aggregation(lower)
-    if (this.#isOp('(')) return this.#call(name)
-    const matchers = this.#isOp('{') ? this.#matchers() : []
-    return { kind: 'selector', name, matchers, range: null } satisfies Selector
-  }
-
-  #aggregation(op: string): Aggregation {
-    const before = this.#grouping()
-    const args = this.#args()
-    const grouping = before ?? this.#grouping()
-    const wanted = (aggregations.get(op) ?? null) === null ? 1 : 2
-    if (args.length !== wanted) throw new PromqlError(`${op} has ${args.length} arguments; it takes ${wanted}`)
-    return {
-      kind: 'aggregation',
-      op,
-      grouping,
-      param: wanted === 2 ? (args[0] as Expr) : null,
-      of: args.at(-1) as Expr
-    }
-  }
-
-  #grouping(): Aggregation['grouping'] {
-    if (!this.#isWord('by', 'without')) return null
-    const kind = this.#take().text.toLowerCase() as 'by' | 'without'
-    return { kind, labels: this.#labelList() }
-  }
-
-  #call(name: string): Call {
-    if (!functions.has(name)) throw new PromqlError(`there is no function ${name}`)
-    return { kind: 'call', name, args: this.#args() }
-  }
-
-  #args(): Expr[] {
-    this.#expectOp('(')
-    const args: Expr[] = []
-    while (!this.#skipOp(')')) {
-      args.push(this.#binary(0))
-      if (this.#isOp(')')) continue
-      this.#expectOp(',')
-      if (this.#isOp(')')) throw this.#unexpected('an argument')
-    }
-    return args
-  }
-
-  #matchers(): Matcher[] {
-    this.#expectOp('{')
-    const matchers: Matcher[] = []
-    while (!this.#skipOp('}')) {
-      const label = this.#expect('identifier', 'the name of a label')
-      const op = this.#matchOp()
-      matchers.push({ label, op, value: this.#expect('string', 'a quoted value') })
-      if (!this.#isOp('}')) this.#expectOp(',')
-    }
-    return matchers
-  }
-
-  #matchOp(): MatchOp {
-    const { text } = this.#peek()
-    if (text !== '=' && text !== '!=' && text !== '=~' && text !== '!~') throw this.#unexpected('=, !=, =~ or !~')
-    this.#next++
-    return text
+function matchingOf(clause: Node, text: string): Matching {
+  const [labels, include] = clause.getChildren('GroupingLabels')
+  const right = clause.getChild('GroupRight') === null ? null : 'right'
+  return {
+    kind: clause.getChild('On') === null ? 'ignoring' : 'on',
+    labels: labelsOf(labels, text),
+    many: clause.getChild('GroupLeft') === null ? right : 'left',
+    include: labelsOf(include, text)
   }
 }

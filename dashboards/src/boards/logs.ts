@@ -100,8 +100,9 @@ export const logs: Board = {
   uid: 'streambus-logs',
   description: 'The log of the brokers, from Loki: volume, errors, and the lines of one request, trace or user.',
   variables: [
-    lokiLabel('cluster', 'Cluster ids.'),
-    lokiLabel('broker_id', 'Brokers by id.'),
+    // Not named `cluster`: links from other dashboards pass the Prometheus label of that name.
+    lokiLabel('cluster_id', 'cluster', 'Cluster ids.'),
+    lokiLabel('broker_id', 'broker_id', 'Brokers by id.'),
     textVariable('search', 'Text', 'Any text that a line must hold.'),
     textVariable('request', 'Request', 'A correlation id, or <connection>-<number> of a client’s request.'),
     textVariable('trace', 'Trace', 'A trace id.'),

@@ -184,7 +184,6 @@ export interface Dashboard {
   readonly title: string
   readonly description: string
   readonly tags: readonly string[]
-  readonly style: 'dark'
   readonly timezone: 'utc'
   readonly editable: boolean
   readonly graphTooltip: 1

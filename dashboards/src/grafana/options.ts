@@ -48,7 +48,6 @@ export const BAR_GAUGE_OPTIONS = {
 
 export const TABLE_OPTIONS = {
   cellHeight: 'sm',
-  footer: { countRows: false, fields: '', reducer: ['sum'], show: false },
   showHeader: true
 } as const
 

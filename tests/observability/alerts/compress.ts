@@ -1,19 +1,9 @@
 // Rewrites alert rules and Alertmanager routes so that they run 60 times as fast in tests.
 import { parse, stringify } from 'yaml'
-import { tokenize } from '../../../tools/promql/tokens.ts'
+import { mapDurations, parseDuration } from '../../../tools/promql/index.ts'
 
 /** All that is a time in the shipped files is divided by this: a minute is a second. */
 const COMPRESSION = 60
-
-const UNIT_MS: Readonly<Record<string, number>> = {
-  ms: 1,
-  s: 1000,
-  m: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-  w: 604_800_000,
-  y: 31_536_000_000
-}
 
 interface RuleFile {
   readonly groups: readonly {
@@ -40,21 +30,12 @@ function compressRule<R extends { readonly expr: string; readonly for?: string }
 
 /** Only durations change; everything else is kept to the letter. */
 export function compressExpression(expr: string): string {
-  let changed = ''
-  let from = 0
-  for (const { kind, text, at } of tokenize(expr)) {
-    if (kind !== 'duration') continue
-    changed += expr.slice(from, at) + compressDuration(text)
-    from = at + text.length
-  }
-  return changed + expr.slice(from)
+  return mapDurations(expr, compressDuration)
 }
 
 /** '1h30m' → '90000ms'. */
 export function compressDuration(text: string): string {
-  let ms = 0
-  for (const [, count, unit = ''] of text.matchAll(/(\d+)(ms|[smhdwy])/g)) ms += Number(count) * (UNIT_MS[unit] ?? 0)
-  return `${Math.round(ms / COMPRESSION)}ms`
+  return `${Math.round(parseDuration(text) / COMPRESSION)}ms`
 }
 
 interface Route {

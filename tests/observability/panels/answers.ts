@@ -1,16 +1,19 @@
 // Runs every query of every dashboard and collects the results.
 import type { Dashboard } from '../../../dashboards/src/index.ts'
-import { OTHER_BROKERS } from '../../../tools/preview/awaited.ts'
-import { type BoardResult, isPanel, type PanelResult, type TargetResult } from '../../../tools/preview/collect.ts'
-import { logFiles } from '../../../tools/preview/log-files.ts'
-import { prometheusAt } from '../../../tools/preview/prometheus.ts'
-import { ask, dashboards } from '../../../tools/preview/render.ts'
-import type { DataSource } from '../../../tools/preview/series.ts'
+import { OTHER_BROKERS } from './query/awaited.ts'
+import {
+  type BoardResult,
+  collect,
+  dashboards,
+  type PanelResult,
+  type Span,
+  type TargetResult
+} from './query/collect.ts'
+import { prometheusAt } from './query/prometheus.ts'
+import type { DataSource } from './query/series.ts'
 
 export interface PanelQuestion {
   readonly prometheusUrl: string
-  /** Log files of brokers, in Loki's place. */
-  readonly logs: readonly string[]
   /** How far back. */
   readonly minutes: number
   /** Between two scrapes. */
@@ -34,26 +37,17 @@ export function nameOf(dashboard: { readonly title: string }, panel: { readonly 
 }
 
 /** Everything that all dashboards ask, as of now. */
-export function askAll({ prometheusUrl, logs, minutes, scrapeMs }: PanelQuestion): Promise<Answers> {
-  const sources = { prometheus: prometheusAt(prometheusUrl), loki: logFiles(logs) }
-  return answersOf(dashboards, sources, { minutes, scrapeMs, toMs: Date.now() })
+export function askAll({ prometheusUrl, minutes, scrapeMs }: PanelQuestion): Promise<Answers> {
+  return answersOf(dashboards, prometheusAt(prometheusUrl), { minutes, scrapeMs, toMs: Date.now() })
 }
 
-export async function answersOf(
-  all: readonly Dashboard[],
-  sources: { readonly prometheus: DataSource; readonly loki: DataSource },
-  span: { readonly minutes: number; readonly scrapeMs: number; readonly toMs: number }
-): Promise<Answers> {
+export async function answersOf(all: readonly Dashboard[], source: DataSource, span: Span): Promise<Answers> {
   const boards: BoardResult[] = []
-  for (const dashboard of all) boards.push(await ask(dashboard, sources, span))
-  const panels = boards.flatMap(({ dashboard, parts }) =>
-    parts.filter(isPanel).map(result => ({ name: nameOf(dashboard, result.panel), dashboard, result }))
+  for (const dashboard of all) boards.push(await collect(dashboard, source, span))
+  const panels = boards.flatMap(({ dashboard, panels: results }) =>
+    results.map(result => ({ name: nameOf(dashboard, result.panel), dashboard, result }))
   )
   return { boards, panels }
-}
-
-export function isOfPrometheus({ panel }: PanelResult): boolean {
-  return panel.datasource?.type === 'prometheus'
 }
 
 /** Values of all moments that are numbers. */

@@ -2,8 +2,6 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { prometheusAt } from '../../../tools/preview/prometheus.ts'
-import { writePages } from '../../../tools/preview/write.ts'
 import { Cleanup } from '../../durability/cleanup.ts'
 import { hasProgram, inRepository } from '../../stack/files.ts'
 import type { ScrapeConfig } from '../../stack/scrape-config.ts'
@@ -12,6 +10,7 @@ import { askAll, type PanelQuestion } from './answers.ts'
 import { emptyControl, RENAMING, renamedControl } from './controls.ts'
 import { lasting } from './lasting.ts'
 import { panelProblems } from './panel-problems.ts'
+import { prometheusAt } from './query/prometheus.ts'
 import { readRecordings, recordingProblems, writeHurried } from './rules.ts'
 import { setStage } from './stage.ts'
 import { stillProblems } from './still.ts'
@@ -27,8 +26,6 @@ export interface PanelsOptions {
   readonly say: (line: string) => void
   /** For data, logs and configurations; what is in it stays. */
   readonly folder: string
-  /** Where a page for each dashboard is written in the end, to be looked at. Default: nowhere. */
-  readonly pages?: string
 }
 
 /** Why this cannot run here, in a sentence; null when it can. */
@@ -51,7 +48,7 @@ export async function checkPanels(options: PanelsOptions): Promise<string[]> {
   }
 }
 
-async function check({ say, folder, pages }: PanelsOptions, cleanup: Cleanup): Promise<string[]> {
+async function check({ say, folder }: PanelsOptions, cleanup: Cleanup): Promise<string[]> {
   const beganMs = Date.now()
   const ruleFile = path.join(folder, 'recording.yml')
   writeHurried(RECORDING_RULES, ruleFile)
@@ -71,10 +68,9 @@ async function check({ say, folder, pages }: PanelsOptions, cleanup: Cleanup): P
   const { problems, skipped } = await stir(stage)
   await sleep(SETTLE_MS)
 
-  const asked = { prometheusUrl: whole.url, logs: stage.logFiles, scrapeMs: SCRAPE_MS }
+  const asked = { prometheusUrl: whole.url, scrapeMs: SCRAPE_MS }
   // All of it, however long it took, and what comes while it is asked for.
   const question = { ...asked, minutes: Math.ceil((Date.now() - beganMs) / 60_000) + 1 }
-  if (pages !== undefined) await writePages(pages, question, () => {})
   // Where not everything could happen, not everything has moved.
   const found = await problemsFound(question, { say, mustMove: skipped.length === 0 })
   const rules = readRecordings(RECORDING_RULES)

@@ -1,8 +1,6 @@
 // Checks that the dashboard test does fail when metrics are missing or renamed.
 import fs from 'node:fs'
 import path from 'node:path'
-import { prometheusAt } from '../../../tools/preview/prometheus.ts'
-import { dashboards } from '../../../tools/preview/render.ts'
 import type { Cleanup } from '../../durability/cleanup.ts'
 import type { RelabelConfig } from '../../stack/scrape-config.ts'
 import { LivePrometheus } from '../prometheus.ts'
@@ -10,6 +8,8 @@ import { askAll, type PanelQuestion } from './answers.ts'
 import { NOTHING_TO_SHOW } from './exceptions.ts'
 import { allPanels, constantRecordings, panelsThatRead, recordingsThatRead } from './expected.ts'
 import { lackingPanels } from './panel-problems.ts'
+import { dashboards } from './query/collect.ts'
+import { prometheusAt } from './query/prometheus.ts'
 import { lackingRecordings, type Recording } from './rules.ts'
 
 /** A counter, a gauge and a histogram, each read by panels and by rules. */
@@ -37,13 +37,11 @@ export async function emptyControl(
 ): Promise<string[]> {
   const home = path.join(folder, 'empty')
   fs.mkdirSync(home)
-  const noLog = path.join(home, 'broker.log')
-  fs.writeFileSync(noLog, '')
   const prometheus = await LivePrometheus.start(home, { jobs: [], ruleFiles: [ruleFile] })
   const stop = cleanup.add('empty Prometheus', () => prometheus.stop())
   const [constant] = constantRecordings(rules)
   if (constant !== undefined) await prometheus.until(constant, samples => samples.length > 0)
-  const answers = await askAll({ prometheusUrl: prometheus.url, logs: [noLog], minutes: 1, scrapeMs: 1000 })
+  const answers = await askAll({ prometheusUrl: prometheus.url, minutes: 1, scrapeMs: 1000 })
   const mute = new Set(Object.keys(NOTHING_TO_SHOW))
   const panels = [...allPanels(dashboards)].filter(name => !mute.has(name))
   const lacking = await lackingRecordings(prometheusAt(prometheus.url), rules)

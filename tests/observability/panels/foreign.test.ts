@@ -1,11 +1,10 @@
 import { tempDir } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { isPanel } from '../../../tools/preview/collect.ts'
-import { prometheusAt } from '../../../tools/preview/prometheus.ts'
-import { ask, dashboards } from '../../../tools/preview/render.ts'
 import { LivePrometheus } from '../prometheus.ts'
 import { finiteValues } from './answers.ts'
 import { whyNotPanels } from './check-panels.ts'
+import { collect, dashboards } from './query/collect.ts'
+import { prometheusAt } from './query/prometheus.ts'
 
 /** Nobody listens there. */
 const DEAD = '127.0.0.1:1'
@@ -32,8 +31,6 @@ async function valuesOf(url: string, board: string, title: string): Promise<read
   const dashboard = dashboards.find(one => one.title === board)
   if (dashboard === undefined) throw new Error(`there is no dashboard ${board}`)
   const span = { minutes: 1, scrapeMs: 200, toMs: Date.now() + 1000 }
-  const { parts } = await ask(dashboard, { prometheus: prometheusAt(url), loki: null }, span)
-  return parts
-    .filter(isPanel)
-    .flatMap(({ panel, targets }) => (panel.title === title ? targets.flatMap(finiteValues) : []))
+  const { panels } = await collect(dashboard, prometheusAt(url), span)
+  return panels.flatMap(({ panel, targets }) => (panel.title === title ? targets.flatMap(finiteValues) : []))
 }

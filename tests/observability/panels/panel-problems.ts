@@ -1,8 +1,8 @@
 // Finds dashboard panels with errors, missing data, too many series or legends without a label.
 import type { Target } from '../../../dashboards/src/index.ts'
-import type { BoardResult, TargetResult } from '../../../tools/preview/collect.ts'
 import { type Answers, type AskedPanel, finiteValues, isExcused } from './answers.ts'
 import { CAN_BE_INFINITE, NOTHING_TO_SHOW } from './exceptions.ts'
+import type { BoardResult, TargetResult } from './query/collect.ts'
 
 /** More cannot be told apart on a graph. */
 const SERIES_MAX = 50
@@ -21,19 +21,13 @@ export function lackingPanels(answers: Answers): Set<string> {
 
 function problemsOfPanel({ name, result }: AskedPanel): string[] {
   const { panel, targets } = result
-  const isList = panel.type === 'logs'
   return targets.flatMap((target, index) => {
     const asked = panel.targets[index] as Target
-    const problems = isList ? problemsOfLines(name, target) : problemsOfSeries(name, target, asked)
+    const problems = problemsOfSeries(name, target, asked)
     if (target.series.length > SERIES_MAX && panel.type !== 'table' && panel.type !== 'heatmap')
       problems.push(`has ${target.series.length} series, of which people see ${SERIES_MAX} at most`)
     return problems.map(problem => `${name} ${target.refId}: ${problem}: ${target.expr}`)
   })
-}
-
-function problemsOfLines(name: string, { error, lines }: TargetResult): string[] {
-  if (error !== null) return [error]
-  return lines.length > 0 || name in NOTHING_TO_SHOW ? [] : ['no lines']
 }
 
 function problemsOfSeries(name: string, target: TargetResult, asked: Target): string[] {
@@ -63,6 +57,6 @@ function missingLabels({ series }: TargetResult, { legendFormat = '' }: Target):
 
 function problemsOfVariables({ dashboard, variables }: BoardResult): string[] {
   return variables
-    .filter(({ options }) => options !== null && options.length === 0)
+    .filter(({ options }) => options.length === 0)
     .map(({ name }) => `${dashboard.title} / $${name}: nothing to choose from`)
 }

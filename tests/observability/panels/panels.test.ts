@@ -1,6 +1,4 @@
 import { expect, test } from 'vitest'
-import { dashboards } from '../../../tools/preview/render.ts'
-import type { DataSource, Series } from '../../../tools/preview/series.ts'
 import { inRepository } from '../../stack/files.ts'
 import { type Answers, answersOf } from './answers.ts'
 import { differences } from './controls.ts'
@@ -8,6 +6,8 @@ import { CAN_BE_INFINITE, CAN_BE_NAN, NOTHING_TO_SHOW, STANDS_STILL } from './ex
 import { allPanels, constantRecordings, panelsThatRead, recordingsThatRead } from './expected.ts'
 import { lasting } from './lasting.ts'
 import { lackingPanels, panelProblems } from './panel-problems.ts'
+import { dashboards } from './query/collect.ts'
+import type { DataSource, Series } from './query/series.ts'
 import { lackingRecordings, readRecordings, recordingsOf } from './rules.ts'
 import { stillProblems } from './still.ts'
 
@@ -26,7 +26,7 @@ const ALL_LABELS = Object.fromEntries(legendLabels.map(label => [label, 'x']))
 
 /** Answers every query with the same series. */
 function source(series: readonly Series[], options: readonly string[] = ['one']): DataSource {
-  const answer = { series, lines: series.map(({ labels }) => ({ atMs: 0, labels, line: '{}' })) }
+  const answer = { series }
   return {
     range: () => Promise.resolve(answer),
     instant: () => Promise.resolve(answer),
@@ -35,11 +35,11 @@ function source(series: readonly Series[], options: readonly string[] = ['one'])
 }
 
 function seriesOf(value: number, labels: Series['labels'] = ALL_LABELS): Series {
-  return { name: '', labels, points: [[SPAN.toMs, value]] }
+  return { labels, points: [[SPAN.toMs, value]] }
 }
 
 function asked(all: DataSource): Promise<Answers> {
-  return answersOf(dashboards, { prometheus: all, loki: all }, SPAN)
+  return answersOf(dashboards, all, SPAN)
 }
 
 test('nothing is wrong with dashboards that get what they ask for', async () => {

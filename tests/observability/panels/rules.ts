@@ -1,10 +1,10 @@
 // Reads the recording rules, and checks that each has recorded a value in Prometheus.
 import fs from 'node:fs'
 import { parse, stringify } from 'yaml'
-import { prometheusAt } from '../../../tools/preview/prometheus.ts'
-import type { DataSource } from '../../../tools/preview/series.ts'
 import { finiteValues } from './answers.ts'
 import { CAN_BE_NAN } from './exceptions.ts'
+import { prometheusAt } from './query/prometheus.ts'
+import type { DataSource } from './query/series.ts'
 
 type Labels = Readonly<Record<string, string>>
 

@@ -19,8 +19,6 @@ export interface Stage {
   readonly broker: SpawnedBroker
   readonly kafka: Kafka
   readonly collector: Collector
-  /** All that this broker and others have logged, a JSON object a line. */
-  readonly logFiles: string[]
   /** The main log directory. */
   readonly mainDir: string
   /** A log directory on a filesystem of its own, too small for much; null where nobody may mount one. */
@@ -92,13 +90,12 @@ export async function setStage(folder: string, cleanup: Cleanup, say: (line: str
   })
   const targets = new Targets(path.join(folder, 'targets.json'))
   targets.add(new URL(broker.adminUrl).host)
-  const logFiles = [logFile]
-  return { broker, kafka, collector, logFiles, mainDir, smallDir, targets, clusterPlace, folder, cleanup, say }
+  return { broker, kafka, collector, mainDir, smallDir, targets, clusterPlace, folder, cleanup, say }
 }
 
-/** Another broker, which is scraped and whose log is asked like those of the first. */
+/** Another broker, which Prometheus also scrapes. */
 export async function startAnother(
-  { cleanup, folder, logFiles, targets }: Stage,
+  { cleanup, folder, targets }: Stage,
   name: string,
   config: SpawnOptions['config'] & object
 ): Promise<SpawnedBroker> {
@@ -108,7 +105,6 @@ export async function startAnother(
     dataDir: path.join(folder, name),
     onOutput: text => fs.appendFileSync(logFile, text)
   })
-  logFiles.push(logFile)
   targets.add(new URL(broker.adminUrl).host)
   return broker
 }

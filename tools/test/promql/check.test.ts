@@ -10,9 +10,9 @@ const known = seriesOf(
     { name: 'limit', type: 'gauge', labels: [], buckets: null },
     { name: 'requests_total', type: 'counter', labels: ['api', 'error'], buckets: null },
     { name: 'bytes_total', type: 'counter', labels: [], buckets: null },
-    { name: 'latency_seconds', type: 'histogram', labels: ['api'], buckets: 'seedSeconds' }
+    { name: 'latency_seconds', type: 'histogram', labels: ['api'], buckets: 'requestSeconds' }
   ],
-  { seedSeconds: [0.1, 1] }
+  { requestSeconds: [0.1, 1] }
 )
 
 function check(text: string): string[] {
@@ -60,7 +60,7 @@ describe('a problem that Prometheus would keep to itself', () => {
     ['connections / on(listener) limit', '/ on listener, which one side does not have'],
     ['connections / on(job) limit', '/: several series by listener for one; say group_left or sum them up'],
     ['rate(bytes_total)', 'rate takes a range where a vector is given'],
-    ['rate(bytes_total[5m', "at 19: the end where ']' is expected"]
+    ['rate(bytes_total[5m', 'syntax error at position 19']
   ]
   test.each(cases)('%s', (expression, problem) => {
     expect(check(expression)).toEqual([problem])

@@ -101,6 +101,7 @@ describe('what it reads', () => {
   test('binds as tightly as Prometheus', () => {
     const same = (loose: string, bracketed: string): void => expect(parsePromql(loose)).toEqual(parsePromql(bracketed))
     same('a + b * c ^ d', 'a + (b * (c ^ d))')
+    same('a or b offset 1h > 2', 'a or (b > 2)')
     same('a ^ b ^ c', 'a ^ (b ^ c)')
     same('a - b - c', '(a - b) - c')
     same('a or b and c > d', 'a or (b and (c > d))')
@@ -121,8 +122,8 @@ describe('what it reads', () => {
   })
 
   test('an error says where and what', () => {
-    expect(() => parsePromql('rate(x[5m)')).toThrow("at 9: ')' where ']' is expected")
-    expect(() => parsePromql('sum(x')).toThrow("at 5: the end where ',' is expected")
+    expect(() => parsePromql('rate(x[5m)')).toThrow('syntax error at position 9')
+    expect(() => parsePromql('sum(x')).toThrow('syntax error at position 5')
     expect(() => typeOf(parsePromql('rate(x)'))).toThrow('rate takes a range where a vector is given')
   })
 })

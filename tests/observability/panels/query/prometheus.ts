@@ -1,5 +1,5 @@
-// Queries Prometheus through its HTTP API for the dashboard preview.
-import type { Answer, DataSource, Series } from './series.ts'
+// Queries Prometheus through its HTTP API.
+import type { DataSource, QueryResult, Series } from './series.ts'
 
 interface Sample {
   readonly metric: Readonly<Record<string, string>>
@@ -7,7 +7,7 @@ interface Sample {
   readonly values?: readonly (readonly [number, string])[]
 }
 
-interface ApiAnswer {
+interface ApiResponse {
   readonly status: 'success' | 'error'
   readonly error?: string
   readonly data?: unknown
@@ -20,13 +20,13 @@ export function prometheusAt(url: string): DataSource {
   return {
     async range(expr, { fromMs, toMs, stepMs }) {
       const query = { query: expr, start: seconds(fromMs), end: seconds(toMs), step: seconds(stepMs) }
-      return answerOf(await ask(`${url}/api/v1/query_range`, query))
+      return resultOf(await get(`${url}/api/v1/query_range`, query))
     },
     async instant(expr, { toMs }) {
-      return answerOf(await ask(`${url}/api/v1/query`, { query: expr, time: seconds(toMs) }))
+      return resultOf(await get(`${url}/api/v1/query`, { query: expr, time: seconds(toMs) }))
     },
     async labelValues(selector, label) {
-      return (await ask(`${url}/api/v1/label/${label}/values`, { 'match[]': selector })) as string[]
+      return (await get(`${url}/api/v1/label/${label}/values`, { 'match[]': selector })) as string[]
     }
   }
 }
@@ -35,27 +35,25 @@ function seconds(ms: number): string {
   return String(ms / 1000)
 }
 
-async function ask(url: string, query: Readonly<Record<string, string>>): Promise<unknown> {
+async function get(url: string, query: Readonly<Record<string, string>>): Promise<unknown> {
   const response = await fetch(`${url}?${new URLSearchParams(query).toString()}`, {
     signal: AbortSignal.timeout(TIMEOUT_MS)
   })
-  const answer = (await response.json()) as ApiAnswer
-  if (answer.status !== 'success') throw new Error(answer.error ?? `HTTP ${response.status}`)
-  return answer.data
+  const body = (await response.json()) as ApiResponse
+  if (body.status !== 'success') throw new Error(body.error ?? `HTTP ${response.status}`)
+  return body.data
 }
 
-function answerOf(data: unknown): Answer {
+function resultOf(data: unknown): QueryResult {
   const { result, resultType } = data as { readonly result: unknown; readonly resultType: string }
   // `time()` and other numbers without labels.
-  if (resultType === 'scalar')
-    return { lines: [], series: [seriesOf({ metric: {}, value: result as [number, string] })] }
-  return { lines: [], series: (result as Sample[]).map(seriesOf) }
+  if (resultType === 'scalar') return { series: [seriesOf({ metric: {}, value: result as [number, string] })] }
+  return { series: (result as Sample[]).map(seriesOf) }
 }
 
 function seriesOf({ metric, value, values }: Sample): Series {
   const samples = values ?? (value === undefined ? [] : [value])
   return {
-    name: '',
     labels: Object.fromEntries(Object.entries(metric).filter(([label]) => label !== '__name__')),
     points: samples.map(([at, text]) => [at * 1000, numberOf(text)])
   }
