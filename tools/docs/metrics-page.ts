@@ -24,7 +24,7 @@ const SCOPES: Record<Scope, string> = {
 const CLASSES: Record<Cardinality, string> = { A: 'A', T: 'T: topic', G: 'G: group', P: 'P: partition' }
 
 const MISSING: Record<NonNullable<(typeof owners)[keyof typeof owners]['awaits']>, string> = {
-  security: 'authentication or authorization'
+  security: 'delegation tokens'
 }
 
 const BUCKETS: Record<BucketSet, string> = {
@@ -46,7 +46,7 @@ export function metricsPage(): string {
 }
 
 function table(metrics: readonly Definition[]): string {
-  const head = ['metric', 'type', 'unit', 'labels', 'class', 'scope', 'what it says', 'source']
+  const head = ['metric', 'type', 'unit', 'labels', 'class', 'scope', 'description', 'source']
   const rows = metrics.map(metric => [
     `\`${metric.name}\``,
     typeOf(metric),
@@ -72,7 +72,7 @@ function labelsOf({ labels }: Definition): string {
 function helpOf({ help, owner }: Definition): string {
   const { awaits } = owners[owner]
   const text = help.replaceAll('|', '\\|').replaceAll('<', '&lt;')
-  return awaits === null ? text : `${text} *Always zero: StreamBus has no ${MISSING[awaits]} yet.*`
+  return awaits === null ? text : `${text} *Always zero: ${MISSING[awaits]} are not implemented.*`
 }
 
 function bucketTable(): string {
@@ -84,13 +84,13 @@ function bucketTable(): string {
 
 function sourceTable(): string {
   const rows = Object.entries(owners).map(([owner, { file, moment }]) => {
-    const where = file === null ? 'not there yet' : `\`packages/${file}\``
+    const where = file === null ? 'none' : `\`packages/${file}\``
     return `| ${owner} | ${where} | ${moment} |`
   })
   return [
     '## Sources',
     '',
-    'Where a metric gets its numbers, and when.',
+    'The source file that updates each metric, and when.',
     '',
     '| source | file | when |',
     '|---|---|---|',

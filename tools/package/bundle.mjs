@@ -6,11 +6,11 @@ import { fileURLToPath } from 'node:url'
 const PACKAGES = fileURLToPath(new URL('../../packages/', import.meta.url))
 
 /**
- * Libraries that dist has inside, as far as they are used: the script of msgpackr's native part would run wherever it is
- * installed, every start loads commander and pino, and the others are mostly files that nobody needs.
+ * Libraries that are bundled into dist. The native parts of msgpackr and level have install scripts, which pnpm and
+ * locked-down machines reject; every start loads commander and pino; the others consist mostly of unused files.
  */
 export const CARRIED =
-  /^(commander|pino|msgpackr|ajv|ajv-draft-04|node-forge|yaml|preact|@preact\/signals|htm|uplot)(\/|$)/
+  /^(commander|pino|msgpackr|level|ajv|ajv-draft-04|node-forge|yaml|preact|@preact\/signals|htm|uplot)(\/|$)/
 
 const OURS = /^(@streambus\/|[./])/
 

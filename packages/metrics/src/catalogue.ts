@@ -15,21 +15,20 @@ import { requestMetrics } from './catalogue/requests.ts'
 import { runtimeMetrics } from './catalogue/runtime.ts'
 import { schemaMetrics } from './catalogue/schemas.ts'
 import { securityMetrics } from './catalogue/security.ts'
-import { seedMetrics } from './catalogue/seed.ts'
 import { storageMetrics } from './catalogue/storage.ts'
 import { tlsMetrics } from './catalogue/tls.ts'
 import { topicMetrics } from './catalogue/topics.ts'
+import { totalMetrics } from './catalogue/totals.ts'
 import { transactionMetrics } from './catalogue/transactions.ts'
 import { waitMetrics } from './catalogue/waits.ts'
 import type { CellOf, Definition } from './definition.ts'
 
 /**
- * Every metric, once. Names, types, labels and buckets stand nowhere else; HELP lines, tests and documents come
- * from here. A metric enters when something feeds it; at zero before that stand only those whose owner awaits a part
- * of the broker that does not exist yet.
+ * The only definition of each metric's name, type, labels and buckets. HELP lines, dashboards and docs/METRICS.md are
+ * generated from it.
  */
 export const catalogue = {
-  ...seedMetrics,
+  ...totalMetrics,
   ...brokerMetrics,
   ...requestMetrics,
   ...connectionMetrics,
@@ -53,30 +52,30 @@ export const catalogue = {
   ...compatMetrics
 } as const satisfies Record<string, Definition>
 
-/** The same in parts, as documents show it. */
+/** The catalogue by section of docs/METRICS.md. */
 export const sections: readonly { readonly title: string; readonly metrics: Readonly<Record<string, Definition>> }[] = [
-  { title: 'Totals', metrics: seedMetrics },
-  { title: 'The broker', metrics: brokerMetrics },
+  { title: 'Totals', metrics: totalMetrics },
+  { title: 'Broker', metrics: brokerMetrics },
   { title: 'Requests', metrics: requestMetrics },
   { title: 'Connections', metrics: connectionMetrics },
-  { title: 'Requests that wait', metrics: waitMetrics },
-  { title: 'Producing and fetching', metrics: produceMetrics },
+  { title: 'Delayed requests (purgatory)', metrics: waitMetrics },
+  { title: 'Produce and fetch', metrics: produceMetrics },
   { title: 'Topics and partitions', metrics: topicMetrics },
   { title: 'Replication', metrics: replicationMetrics },
-  { title: 'Metadata and its quorum', metrics: metadataMetrics },
+  { title: 'Controller and metadata quorum', metrics: metadataMetrics },
   { title: 'Consumer groups', metrics: groupMetrics },
   { title: 'Transactions', metrics: transactionMetrics },
-  { title: 'Logs', metrics: storageMetrics },
+  { title: 'Partition logs', metrics: storageMetrics },
   { title: 'Log directories', metrics: logDirectoryMetrics },
   { title: 'Compaction', metrics: compactionMetrics },
-  { title: 'Security', metrics: securityMetrics },
+  { title: 'Authentication', metrics: securityMetrics },
   { title: 'TLS', metrics: tlsMetrics },
-  { title: 'Access control, quotas and audit', metrics: accessMetrics },
+  { title: 'ACLs, quotas and audit log', metrics: accessMetrics },
   { title: 'Schema registry', metrics: schemaMetrics },
-  { title: 'Admin port, log and traces', metrics: adminMetrics },
+  { title: 'Admin port, logging and tracing', metrics: adminMetrics },
   { title: 'Process and runtime', metrics: runtimeMetrics },
   { title: 'Host', metrics: hostMetrics },
-  { title: 'Names of other software', metrics: compatMetrics }
+  { title: 'Compatibility names', metrics: compatMetrics }
 ]
 
 export type MetricKey = keyof typeof catalogue

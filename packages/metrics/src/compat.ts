@@ -23,13 +23,13 @@ export class Compatibility {
     this.#cells.goGcDuration.observe(seconds)
   }
 
-  show(memory: NodeJS.MemoryUsage): void {
+  show(): void {
     const cells = this.#cells
-    cells.memoryRss.set(memory.rss)
-    cells.memoryHeapTotal.set(memory.heapTotal)
-    cells.memoryHeapUsed.set(memory.heapUsed)
-    cells.memoryExternal.set(memory.external)
-    cells.memoryArrayBuffers.set(memory.arrayBuffers)
+    cells.memoryRss.set(cells.processResidentMemory.value)
+    cells.memoryHeapTotal.set(cells.heapTotal.value)
+    cells.memoryHeapUsed.set(cells.heapUsed.value)
+    cells.memoryExternal.set(cells.externalMemory.value)
+    cells.memoryArrayBuffers.set(cells.arrayBuffers.value)
     const last = this.#delays[(this.#count - 1) % WINDOW] ?? 0
     cells.eventLoopLag.set(last)
     cells.eventLoopLagMs.set(last * 1000)

@@ -8,8 +8,8 @@ export type MetricType = 'counter' | 'gauge' | 'histogram' | 'summary'
 export type Unit = 'seconds' | 'bytes' | null
 
 /**
- * How values of several brokers combine: 'local' is summed, 'cluster' is the same view from every broker (use max),
- * 'owner' is non-zero only where the coordinator or leader is (summing is right).
+ * How values of several brokers combine: 'local' describes one broker, 'cluster' is the same on every broker
+ * (use max), 'owner' is non-zero only where the coordinator or leader is (summing is right).
  */
 export type Scope = 'local' | 'cluster' | 'owner'
 

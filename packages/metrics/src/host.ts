@@ -24,8 +24,6 @@ export function observeHost(metrics: BrokerMetrics, host: HostSources): void {
 }
 
 function showProcess(cells: Cells, read: ReadFile): void {
-  const status = read('/proc/self/status') ?? ''
-  cells.processVirtualMemory.set(numberIn(status, /^VmSize:\s+(\d+) kB$/m) * 1024)
   const limits = read('/proc/self/limits') ?? ''
   const isUnlimited = /^Max address space\s+unlimited/m.test(limits)
   const limit = numberIn(limits, /^Max address space\s+(\d+)/m)

@@ -1,5 +1,5 @@
 // Names the source file that sets each metric, and when; tests and the metrics reference use it.
-/** A part of the broker that does not exist yet: its metrics are served at zero, so that queries find them. */
+/** A feature that is not implemented ('security': delegation tokens). Its metric is served as zero. */
 export type Awaited = 'security'
 
 export interface Source {
@@ -21,18 +21,18 @@ function source(file: string | null, moment: string, awaits: Awaited | null = nu
 export const owners = {
   broker: source('broker/src/observability/bind-state.ts', 'at a scrape'),
   limits: source('broker/src/observability/bind-limits.ts', 'at a scrape'),
-  health: source('broker/src/observability/bind-health.ts', 'before a scrape and when health is asked'),
-  http: source('broker/src/admin/server.ts', 'when an HTTP request is answered'),
+  health: source('broker/src/observability/bind-health.ts', 'before a scrape and on a health request'),
+  http: source('broker/src/admin/server.ts', 'after each HTTP response'),
   logging: source('broker/src/observability/bind-log-lines.ts', 'when a line is logged'),
   tracing: source('broker/src/observability/open-tracing.ts', 'when spans are sent'),
   self: source('metrics/src/broker-metrics.ts', 'at a scrape'),
-  requests: source('broker/src/observability/bind-requests.ts', 'when a request is answered'),
-  connections: source('broker/src/observability/bind-connections.ts', 'when a socket has something to tell'),
+  requests: source('broker/src/observability/bind-requests.ts', 'after each request'),
+  connections: source('broker/src/observability/bind-connections.ts', 'on socket events'),
   sockets: source('broker/src/observability/bind-sockets.ts', 'at a scrape'),
   waits: source('broker/src/observability/bind-waits.ts', 'when a wait ends; sizes at a scrape'),
   partitions: source('broker/src/observability/bind-partitions.ts', 'when a batch or a request is handled'),
   topics: source('broker/src/observability/topic-series.ts', 'when a batch or a request is handled'),
-  topicState: source('broker/src/observability/partition-gauges.ts', 'at a scrape, in turns'),
+  topicState: source('broker/src/observability/partition-gauges.ts', 'at a scrape, time-sliced'),
   replicas: source('broker/src/observability/bind-replicas.ts', 'at a scrape'),
   replication: source(
     'broker/src/observability/bind-replication.ts',
@@ -41,18 +41,18 @@ export const owners = {
   metadata: source('broker/src/observability/bind-metadata.ts', 'when metadata is written; states at a scrape'),
   elections: source('broker/src/observability/bind-metadata.ts', 'when a leader is elected'),
   groups: source('broker/src/observability/bind-groups.ts', 'when a group changes or commits'),
-  lag: source('broker/src/observability/lag-series.ts', 'at a scrape, in turns'),
+  lag: source('broker/src/observability/lag-series.ts', 'at a scrape, time-sliced'),
   lagState: source('broker/src/observability/bind-lag.ts', 'at a scrape'),
-  log: source('broker/src/observability/bind-log.ts', 'when a log works on its files'),
+  log: source('broker/src/observability/bind-log.ts', 'on log I/O'),
   logState: source('broker/src/observability/bind-log-state.ts', 'at a scrape'),
   disks: source('broker/src/observability/bind-disks.ts', 'once a second'),
   io: source('broker/src/observability/measured-disk.ts', 'when a disk operation ends'),
-  clock: source('broker/src/observability/bind-retention-clock.ts', 'when retention looks at the clock'),
+  clock: source('broker/src/observability/bind-retention-clock.ts', 'on each retention check'),
   cleaner: source('broker/src/observability/bind-cleaner.ts', 'when compaction plans or ends a round'),
   transactions: source('broker/src/observability/bind-transactions.ts', 'when a transaction changes'),
   authorization: source(
     'broker/src/observability/bind-authorization.ts',
-    'when a right is asked for; rules at a scrape'
+    'on each decision; the ACL count at a scrape'
   ),
   authentication: source(
     'broker/src/observability/bind-authentication.ts',
@@ -62,17 +62,18 @@ export const owners = {
     'broker/src/observability/bind-tls.ts',
     'when a handshake ends, a connection closes or a certificate is read'
   ),
-  security: source(null, 'when there is something to show', 'security'),
+  security: source(null, 'never', 'security'),
   audit: source('broker/src/observability/bind-audit.ts', 'when an event is written or lost'),
   auditEvents: source('broker/src/observability/audit-trail.ts', 'when something happens that the audit log is for'),
-  quotas: source('broker/src/observability/bind-quotas.ts', 'when a client has to wait; their number at a scrape'),
+  quotas: source('broker/src/observability/bind-quotas.ts', 'when a client is throttled; the quota count at a scrape'),
   schemas: source(
     'broker/src/observability/bind-schemas.ts',
-    'when the schema registry answers or a batch is checked; counts at a scrape'
+    'after a registry request or a batch validation; counts at a scrape'
   ),
+  process: source('metrics/src/process-collectors.ts', "at a scrape, from prom-client's collectors"),
   runtime: source('metrics/src/runtime.ts', 'at a scrape; delays and pauses when they happen'),
   host: source('metrics/src/host.ts', 'at a scrape, from /proc and /sys'),
-  compat: source('metrics/src/compat.ts', 'with the metric that it repeats')
+  compat: source('metrics/src/compat.ts', 'with the metric that it copies')
 } as const satisfies Record<string, Source>
 
 export type Owner = keyof typeof owners

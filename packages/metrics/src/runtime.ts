@@ -1,10 +1,11 @@
 // Updates the metrics of the process, the event loop and the garbage collector.
 import { constants, PerformanceObserver } from 'node:perf_hooks'
-import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8'
+import { getHeapStatistics } from 'node:v8'
 import type { Clock, Timer } from '@streambus/base'
 import type { BrokerMetrics } from './broker-metrics.ts'
 import type { Cells } from './catalogue.ts'
 import { Compatibility } from './compat.ts'
+import { ProcessCollectors } from './process-collectors.ts'
 
 /** Fifty ticks a second cost nothing measurable and see every stall that a client could notice. */
 const TICK_MS = 20
@@ -24,17 +25,17 @@ interface Pause {
 
 export interface RuntimeOptions {
   readonly clock: Clock
-  /**
-   * Open descriptors of this process now, and their limit; null where the system does not tell (then served as NaN).
-   */
+  /** Null: not available on this system, served as NaN. */
   readonly openDescriptors: () => number | null
-  readonly maxDescriptors: number | null
+  /** Null: served as NaN. Default: prom-client reads the limit. */
+  readonly maxDescriptors?: number | null
 }
 
 /**
- * Feeds `process_*`, `nodejs_*` and the garbage collection metrics. Event loop delay and pauses are counted from
- * `start` to `stop`; unlike a library's event loop histogram nothing is reset by a scrape, so scrapers do not
- * take each other's data.
+ * Feeds `process_*` and `nodejs_*`. They come from prom-client, except for three of its collectors:
+ * - event loop lag, which every scrape resets, so two scrapers take each other's data, and which cannot be stopped;
+ * - garbage collection, which records only the first pause of each batch, and cannot be stopped either;
+ * - open descriptors, which lists all of them and blocks for milliseconds with thousands of files and sockets.
  */
 export class RuntimeMonitor {
   readonly #cells: Cells
@@ -51,12 +52,12 @@ export class RuntimeMonitor {
     this.#compatibility = new Compatibility(metrics.cells)
     this.#observer = new PerformanceObserver(list => this.#onPauses(list.getEntries()))
     for (const kind of GC_KINDS.values()) this.#cells.gcDuration.child(kind)
-    // Once: a value that differs by a microsecond from scrape to scrape is a restart to every rule that counts them.
-    this.#cells.processStart.set(options.clock.wallMs() / 1000 - process.uptime())
+    const collectors = new ProcessCollectors(metrics.cells)
+    metrics.beforeCollect(() => collectors.collect())
     metrics.beforeRender(() => this.#collect())
   }
 
-  /** Watches nothing while metrics are off. */
+  /** Event loop delay and GC pauses are measured until `stop`, unless metrics are disabled. */
   start(): void {
     if (!this.#isEnabled) return
     this.#observer.observe({ entryTypes: ['gc'] })
@@ -81,13 +82,6 @@ export class RuntimeMonitor {
     })
   }
 
-  #countResources(): void {
-    const { activeResources } = this.#cells
-    const counted = activeResources.blank()
-    for (const type of process.getActiveResourcesInfo()) counted.child(type).add(1)
-    activeResources.become(counted)
-  }
-
   #onPauses(entries: readonly Pause[]): void {
     for (const { detail, duration } of entries) {
       const kind = GC_KINDS.get(detail?.kind ?? 0) ?? 'other'
@@ -98,25 +92,12 @@ export class RuntimeMonitor {
 
   #collect(): void {
     const cells = this.#cells
-    const { user, system } = process.cpuUsage()
-    cells.processCpuUser.value = user / 1e6
-    cells.processCpuSystem.value = system / 1e6
-    cells.processCpu.value = (user + system) / 1e6
-    cells.processOpenDescriptors.set(this.#options.openDescriptors() ?? Number.NaN)
-    cells.processMaxDescriptors.set(this.#options.maxDescriptors ?? Number.NaN)
-    const memory = process.memoryUsage()
-    cells.processResidentMemory.set(memory.rss)
-    cells.heapTotal.set(memory.heapTotal)
-    cells.heapUsed.set(memory.heapUsed)
-    cells.externalMemory.set(memory.external)
-    cells.arrayBuffers.set(memory.arrayBuffers)
+    const { openDescriptors, maxDescriptors } = this.#options
+    cells.processOpenDescriptors.set(openDescriptors() ?? Number.NaN)
+    if (maxDescriptors !== undefined) cells.processMaxDescriptors.set(maxDescriptors ?? Number.NaN)
+    cells.arrayBuffers.set(process.memoryUsage().arrayBuffers)
     cells.heapLimit.set(getHeapStatistics().heap_size_limit)
-    this.#compatibility.show(memory)
-    for (const { space_name: space, space_used_size: used, space_size: size } of getHeapSpaceStatistics()) {
-      cells.heapSpaceUsed.child(space).set(used)
-      cells.heapSpaceTotal.child(space).set(size)
-    }
-    this.#countResources()
+    this.#compatibility.show()
     const { active, idle } = performance.eventLoopUtilization()
     cells.eventLoopTime.child('active').value = active / 1000
     cells.eventLoopTime.child('idle').value = idle / 1000

@@ -4,7 +4,6 @@ import { catalogue } from '../src/catalogue.ts'
 import type { Definition } from '../src/definition.ts'
 import { SEED_METRICS } from './support/seed-metrics.ts'
 
-// Nothing feeds those of groups yet, so nobody is shown them.
 const definitions: readonly Definition[] = Object.values(catalogue)
 
 describe('catalogue', () => {
@@ -13,7 +12,7 @@ describe('catalogue', () => {
     expect(names.filter((name, index) => names.indexOf(name) !== index)).toEqual([])
   })
 
-  it('holds the 44 metrics of the monitoring guide with their types, and no other as seed', () => {
+  it('holds the 44 core metrics with their types, and no other as seed', () => {
     const seed = definitions.filter(({ stability }) => stability === 'seed')
     expect(seed.map(({ name, type }) => `${name} ${type}`)).toEqual(
       SEED_METRICS.map(({ name, type }) => `${name} ${type}`)
@@ -26,7 +25,7 @@ describe('catalogue', () => {
     expect(labelled.map(({ name, labels }) => [name, ...labels])).toEqual([['streambus_consumer_group_lag', 'group']])
   })
 
-  it('gives the five contract histograms exactly the buckets of the guide', () => {
+  it('gives the five contract histograms their fixed buckets', () => {
     const sets = definitions
       .filter(({ stability, type }) => stability === 'seed' && type === 'histogram')
       .map(d => d.buckets)

@@ -60,14 +60,12 @@ describe('observeHost', () => {
     const metrics = createBrokerMetrics()
     const { cells } = metrics
     const read = files({
-      '/proc/self/status': 'Name:\tnode\nVmSize:\t  1024 kB\n',
       '/proc/self/limits': 'Max address space         unlimited            unlimited            bytes\n',
       '/proc/self/io': 'rchar: 9\nread_bytes: 4096\nwrite_bytes: 8192\ncancelled_write_bytes: 1\n',
       '/proc/pressure/io': 'some avg10=0.00 avg60=0.00 avg300=0.00 total=1500000\nfull avg10=0.00 total=7\n'
     })
     observeHost(metrics, { read, memoryBytes: 5_000, processors: 4 })
     metrics.collect()
-    expect(cells.processVirtualMemory.value).toBe(1024 * 1024)
     expect(cells.processVirtualMemoryMax.value).toBe(Number.POSITIVE_INFINITY)
     expect([cells.processIo.child('read').value, cells.processIo.child('write').value]).toEqual([4096, 8192])
     expect(cells.pressureStalled.child('io').value).toBe(1.5)

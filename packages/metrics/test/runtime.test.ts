@@ -34,7 +34,8 @@ function setup(): { clock: ManualClock; monitor: RuntimeMonitor; metrics: Return
 }
 
 describe('RuntimeMonitor', () => {
-  it('serves the process metrics that the monitoring guide queries', async () => {
+  it('serves the process metrics that dashboards query', async () => {
+    const usedSeconds = process.cpuUsage().user / 1e6
     const { metrics } = setup()
     const { values, types } = parseScrape(await metrics.render())
     expect(values.get('process_resident_memory_bytes')).toBeGreaterThan(1e6)
@@ -42,7 +43,11 @@ describe('RuntimeMonitor', () => {
     expect(types.get('go_gc_duration_seconds')).toBe('summary')
     expect(values.get('process_open_fds')).toBe(17)
     expect(values.get('process_max_fds')).toBeNaN()
-    expect(values.get('process_cpu_seconds_total')).toBeGreaterThan(0)
+    expect(
+      values.get('process_cpu_user_seconds_total'),
+      'includes the time before the first scrape'
+    ).toBeGreaterThanOrEqual(usedSeconds)
+    if (process.platform === 'linux') expect(values.get('process_virtual_memory_bytes')).toBeGreaterThan(1e6)
   })
 
   it('has started once, however often it is asked', async () => {
@@ -50,7 +55,7 @@ describe('RuntimeMonitor', () => {
     const started = async (): Promise<number | undefined> =>
       parseScrape(await metrics.render()).values.get('process_start_time_seconds')
     const first = await started()
-    expect(first).toBeCloseTo(1_700_000_000 - process.uptime(), 0)
+    expect(first).toBeCloseTo(Date.now() / 1000 - process.uptime(), -1)
     clock.nowMs += 1
     expect(await started()).toBe(first)
   })
@@ -76,12 +81,12 @@ describe('RuntimeMonitor', () => {
     expect(clock.pending).toBeNull()
   })
 
-  it('repeats delays of the last seconds and memory under the names of other software', () => {
+  it('repeats delays of the last seconds and memory under the names of other software', async () => {
     const { clock, monitor, metrics } = setup()
     const { cells } = metrics
     monitor.start()
     for (let tick = 1; tick <= 350; tick++) clock.fire(tick <= 100 ? 900 : tick - 100)
-    metrics.collect()
+    await metrics.refresh()
     monitor.stop()
     expect(cells.eventLoopLagMs.value).toBeCloseTo(250)
     expect([cells.eventLoopLagMin.value, cells.eventLoopLagMax.value]).toEqual([0.001, 0.25])
@@ -92,12 +97,12 @@ describe('RuntimeMonitor', () => {
     expect(cells.eventLoopDelay.count).toBe(350)
   })
 
-  it('tells the heap by space, and what keeps the event loop alive, as it is now', () => {
+  it('tells the heap by space, and what keeps the event loop alive, as it is now', async () => {
     const { metrics } = setup()
     const { cells } = metrics
-    metrics.collect()
+    await metrics.refresh()
     const timer = setTimeout(() => {}, 60_000)
-    metrics.collect()
+    await metrics.refresh()
     expect(cells.activeResources.child('Timeout').value).toBeGreaterThanOrEqual(1)
     clearTimeout(timer)
     const total = [...cells.heapSpaceTotal.children()].reduce((sum, { cell }) => sum + cell.value, 0)

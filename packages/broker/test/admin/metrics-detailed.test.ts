@@ -81,7 +81,7 @@ describe('what is asked for', () => {
     expect([status, contentType]).toEqual([200, 'text/plain; version=0.0.4; charset=utf-8'])
     expect(text).toBe(
       [
-        '# HELP streambus_partition_end_offset Offset of the next record.',
+        '# HELP streambus_partition_end_offset Log end offset of the replica on this broker.',
         '# TYPE streambus_partition_end_offset gauge',
         'streambus_partition_end_offset{topic="__consumer_offsets",partition="0"} 9',
         'streambus_partition_end_offset{topic="a",partition="0"} 9',

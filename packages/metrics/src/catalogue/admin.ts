@@ -9,7 +9,7 @@ export const adminMetrics = {
   ...ownedBy('http', {
     httpRequests: counter(
       'streambus_http_requests_total',
-      'Requests answered on the admin port, including those that are not HTTP or too slow (method other, route unmatched: 400, 408, 431).',
+      'Requests on the admin port. Malformed or timed-out requests (400, 408, 431) have method "other" and route "unmatched".',
       { labels: ['method', 'route', 'status'] }
     ),
     httpRequestDuration: histogram(
@@ -17,42 +17,48 @@ export const adminMetrics = {
       'Duration of requests on the admin port.',
       { unit: 'seconds', labels: ['method', 'route'], buckets: 'requestSeconds' }
     ),
-    httpRequestsInFlight: gauge('streambus_http_requests_in_flight', 'Requests being answered on the admin port.'),
+    httpRequestsInFlight: gauge('streambus_http_requests_in_flight', 'Requests in flight on the admin port.'),
     httpRequestSize: histogram(
       'streambus_http_request_size_bytes',
-      'Size of request bodies on the admin port, as announced.',
+      'Declared size of request bodies on the admin port.',
       { unit: 'bytes', buckets: 'sizeBytes' }
     ),
-    httpResponseSize: histogram('streambus_http_response_size_bytes', 'Size of answers on the admin port.', {
+    httpResponseSize: histogram('streambus_http_response_size_bytes', 'Size of responses on the admin port.', {
       unit: 'bytes',
       buckets: 'sizeBytes'
     }),
     httpRateLimited: counter(
       'streambus_http_rate_limited_total',
-      'What the admin port refused because of its limits: requests while too many are under way (requests), and connections closed because there are too many (connections).',
+      'Rejections by a limit of the admin port: too many concurrent requests (requests), or too many connections (connections).',
       { labels: ['limiter'] }
     )
   }),
   ...ownedBy('tracing', {
     otelSpans: counter(
       'streambus_otel_spans_total',
-      'Spans by result: exported, failed, dropped (the queue was full), left_out (of too many slow or failed requests). Zero without tracing.otlp.endpoint.',
+      'Spans by result: exported, failed, dropped (queue full) or left_out (over the budget for slow and failed requests). Zero without tracing.otlp.endpoint.',
       { labels: ['result'], whenEmpty: ['exported'] }
     ),
     otelQueueSize: gauge(
       'streambus_otel_queue_size',
-      'Spans that wait to be sent or are on their way; at 8,192 new ones are dropped.',
+      'Spans queued or being exported; new spans are dropped at 8,192.',
       signal
     ),
-    otelExport: histogram('streambus_otel_export_seconds', 'Sending one batch to the collector, retries included.', {
+    otelExport: histogram('streambus_otel_export_seconds', 'Time to export one batch of spans, including retries.', {
       ...signal,
       unit: 'seconds',
       buckets: 'requestSeconds'
     }),
-    otelExportErrors: counter('streambus_otel_export_errors_total', 'Batches that the collector did not take.', signal)
+    otelExportErrors: counter(
+      'streambus_otel_export_errors_total',
+      'Batches of spans that the collector did not accept.',
+      signal
+    )
   }),
   ...ownedBy('logging', {
-    logMessages: counter('streambus_log_messages_total', 'Lines written to the log.', { labels: ['level'] }),
-    logSuppressed: counter('streambus_log_suppressed_total', 'Repeated log lines left out by the rate limit.')
+    logMessages: counter('streambus_log_messages_total', 'Lines written to the broker log, by level.', {
+      labels: ['level']
+    }),
+    logSuppressed: counter('streambus_log_suppressed_total', 'Repeated log lines suppressed by the rate limit.')
   })
 }

@@ -1,24 +1,22 @@
 // Defines metrics under the names that dashboards for other software expect; `metrics.compat.enable` turns them off.
 import { gauge, ownedBy, summary } from '../definition.ts'
 
-// Names that users' queries and dashboards for other software ask for; metrics.compat.enable turns all of them off.
-
 const compat = { stability: 'compat' } as const
 const seconds = { ...compat, unit: 'seconds' } as const
 const bytes = { ...compat, unit: 'bytes' } as const
 
 function memory(what: string): string {
-  return `Compatibility: ${what}, under the name of Node's own memoryUsage().`
+  return `Compatibility: ${what}, named after process.memoryUsage().`
 }
 
 function lag(what: string): string {
-  return `Compatibility: ${what} of nodejs_eventloop_delay_seconds over the last 5 seconds, in prom-client's spelling.`
+  return `Compatibility: ${what} of nodejs_eventloop_delay_seconds over the last 5 seconds, under prom-client's name.`
 }
 
 export const compatMetrics = ownedBy('compat', {
   goGcDuration: summary(
     'go_gc_duration_seconds',
-    'Compatibility: pauses for garbage collection (of V8), under the name that dashboards for Go programs ask for.',
+    'Compatibility: V8 garbage collection pauses, under the name that Go dashboards use.',
     seconds
   ),
   eventLoopLagMs: gauge('event_loop_lag_milliseconds', 'Compatibility: the last event loop delay.', compat),
@@ -30,7 +28,7 @@ export const compatMetrics = ownedBy('compat', {
   eventLoopLagP90: gauge('nodejs_eventloop_lag_p90_seconds', lag('90th percentile'), seconds),
   eventLoopLagP99: gauge('nodejs_eventloop_lag_p99_seconds', lag('99th percentile'), seconds),
   memoryRss: gauge('process_memory_rss_bytes', memory('resident memory'), bytes),
-  memoryHeapTotal: gauge('process_memory_heapTotal_bytes', memory('heap that V8 holds'), bytes),
+  memoryHeapTotal: gauge('process_memory_heapTotal_bytes', memory('heap allocated by V8'), bytes),
   memoryHeapUsed: gauge('process_memory_heapUsed_bytes', memory('heap in use'), bytes),
   memoryExternal: gauge('process_memory_external_bytes', memory('memory outside the heap'), bytes),
   memoryArrayBuffers: gauge('process_memory_arrayBuffers_bytes', memory('buffers'), bytes)

@@ -7,55 +7,57 @@ const perListener = { labels: ['listener'] } as const
 
 export const connectionMetrics = {
   ...ownedBy('connections', {
-    connectionsActive: gauge('streambus_connections_active', 'Open connections.', perListener),
+    connectionsActive: gauge(
+      'streambus_connections_active',
+      'Open connections. Those of other brokers have listener="CLUSTER".',
+      perListener
+    ),
     connectionsCreated: counter('streambus_connections_created_total', 'Connections accepted.', perListener),
     connectionsClosed: counter(
       'streambus_connections_closed_total',
-      'Connections closed: by the client, because they were idle, instead of an answer (policy), because the broker stops (shutdown), or for a network error by its reason.',
+      'Closed connections by reason: client, idle, policy (closed instead of a response), shutdown, or the kind of network error.',
       { labels: ['listener', 'reason'] }
     ),
     connectionsRejected: counter(
       'streambus_connections_rejected_total',
-      'Connections refused, by the limit that refused them.',
+      'Rejected connections, by the limit that was reached.',
       { labels: ['listener', 'reason'] }
     ),
     networkErrorsByReason: counter(
       'streambus_network_errors_by_reason_total',
-      'Network errors by reason: the parts of streambus_network_errors_total.',
+      'streambus_network_errors_total by listener and reason.',
       { labels: ['listener', 'reason'] }
     )
   }),
   ...ownedBy('broker', {
-    connectionsLimit: gauge('streambus_connections_limit', 'Limit of connections of a listener.', perListener)
+    connectionsLimit: gauge('streambus_connections_limit', 'Connection limit of a listener.', perListener)
   }),
   ...ownedBy('sockets', {
     connectionsBackpressured: gauge(
       'streambus_connections_backpressured',
-      'Connections from which the broker does not read, because their client does not read its answers.',
+      'Connections that the broker has stopped reading because the client does not read its responses.',
       perListener
     ),
     connectionsThrottled: gauge(
       'streambus_connections_throttled',
-      'Connections from which the broker does not read for now, because their client has used more than its quota.',
+      'Connections that the broker has stopped reading because the client exceeded its quota.',
       perListener
     ),
-    insecureConnections: gauge(
-      'streambus_insecure_connections',
-      'Open connections without encryption (reason="plaintext").',
-      { labels: ['listener', 'reason'] }
-    ),
+    insecureConnections: gauge('streambus_insecure_connections', 'Open connections without TLS (reason="plaintext").', {
+      labels: ['listener', 'reason']
+    }),
     socketBuffered: gauge(
       'streambus_socket_buffered_bytes',
-      'Memory of incomplete requests (in), and of answers that clients have not read yet (out).',
+      'Memory held by incomplete requests (in) and by responses that clients have not read yet (out).',
       { unit: 'bytes', labels: ['direction'] }
     ),
     responseQueueSize: gauge(
       'streambus_response_queue_size',
-      'Answers that wait for an earlier one of their connection.'
+      'Responses queued behind an earlier response on the same connection.'
     ),
     clientSoftware: gauge(
       'streambus_client_software_connections',
-      'Open connections by what their client says it is (KIP-511), the 50 most frequent.',
+      'Open client connections by software name and version (KIP-511); the 50 most frequent.',
       { labels: ['name', 'version'], whenEmpty: ['', ''] }
     )
   })

@@ -10,92 +10,96 @@ const partition = { ...owner, labels: ['group', 'topic', 'partition'], cardinali
 
 export const groupMetrics = {
   ...ownedBy('lag', {
-    consumerGroups: gauge('streambus_consumer_groups', 'Consumer groups coordinated here, by state and type.', {
-      ...owner,
-      labels: ['state', 'type'],
-      whenEmpty: ['Empty', 'classic']
-    }),
+    consumerGroups: gauge(
+      'streambus_consumer_groups',
+      'Consumer groups that this broker coordinates, by state and type.',
+      {
+        ...owner,
+        labels: ['state', 'type'],
+        whenEmpty: ['Empty', 'classic']
+      }
+    ),
     consumerGroupMembers: gauge(
       'streambus_consumer_group_members',
-      'Members of each group coordinated here; group="" while there is none.',
+      'Members of each group that this broker coordinates; group="" while there is no group.',
       { ...group, whenEmpty: [''] }
     ),
     consumerGroupInfo: gauge(
       'streambus_consumer_group_info',
-      'Always 1; the labels have the state, the assignor and the kind (classic or consumer) of a group.',
+      "Always 1; the labels give a group's state, assignor and type (classic or consumer).",
       { ...owner, labels: ['group', 'state', 'protocol', 'type'], cardinality: 'G' }
     ),
     consumerGroupTopicLag: gauge(
       'streambus_consumer_group_topic_lag',
-      'Records that a group has not read, summed per topic; no markers, none of aborted transactions.',
+      'Consumer lag in records, per topic. Excludes transaction markers and aborted records.',
       topic
     ),
     consumerGroupPartitionLag: gauge(
       'streambus_consumer_group_partition_lag',
-      'Records of a partition that a group has not read; no markers, none of aborted transactions.',
+      'Consumer lag in records, per partition. Excludes transaction markers and aborted records.',
       partition
     ),
     consumerGroupCommittedOffset: gauge(
       'streambus_consumer_group_committed_offset',
-      'Offset of the next record that a group wants from a partition.',
+      'Committed offset of a group: the next record that it will consume.',
       partition
     ),
     consumerGroupLagSeconds: gauge(
       'streambus_consumer_group_lag_seconds',
-      'Age of the oldest record that a group has not read; 0 when it has read everything.',
+      'Age of the oldest record that a group has not consumed; 0 without lag.',
       { ...group, unit: 'seconds' }
     ),
     consumerGroupTopicLagSeconds: gauge(
       'streambus_consumer_group_topic_lag_seconds',
-      'Age of the oldest record of a topic that a group has not read; 0 when it has read everything.',
+      'Age of the oldest record of a topic that a group has not consumed; 0 without lag.',
       { ...topic, unit: 'seconds' }
     ),
     consumerGroupStatus: gauge(
       'streambus_consumer_group_status',
-      "1 for the state of the worst partition by Burrow's rules (OK, WARN, STOP, STALL, REWIND), 0 for the others.",
+      "1 for the status of the group's worst partition by Burrow's rules (OK, WARN, STOP, STALL, REWIND), 0 for the others.",
       { ...owner, labels: ['group', 'status'], cardinality: 'G' }
     ),
     consumerGroupRetentionHeadroom: gauge(
       'streambus_consumer_group_retention_headroom_seconds',
-      'Time until retention may delete the next record that a group has not read; +Inf when it will not.',
+      "Time until retention may delete the group's next unconsumed record; +Inf if it will not.",
       { ...topic, unit: 'seconds' }
     ),
     consumerGroupLostRecords: gauge(
       'streambus_consumer_group_lost_records',
-      'Records deleted before a group had read them; 0 an hour after it went on, or a day after the first was lost.',
+      'Records deleted before a group consumed them. Resets an hour after the group resumes, or a day after the first loss.',
       topic
     )
   }),
   ...ownedBy('groups', {
     consumerGroupRebalances: counter(
       'streambus_consumer_group_rebalances_total',
-      'Rebalances begun, by what caused them.',
+      'Rebalances started, by reason.',
       // As many groups as other counters have room for, with a dozen reasons each.
       { ...owner, labels: ['group', 'reason'], cardinality: 'G', childrenMax: 6_000, whenEmpty: ['', ''] }
     ),
     consumerGroupRebalance: histogram(
       'streambus_consumer_group_rebalance_seconds',
-      'One rebalance, from its cause until all members had their assignment.',
+      'Duration of a rebalance, from its trigger until every member has its assignment.',
       { ...owner, unit: 'seconds', labels: ['reason'], buckets: 'longSeconds' }
     ),
     consumerGroupOffsetCommits: counter(
       'streambus_consumer_group_offset_commits_total',
-      'Offsets committed, one for each partition.',
+      'Offset commits, counted per partition.',
       { ...group, whenEmpty: [''] }
     ),
     consumerGroupHeartbeatExpirations: counter(
       'streambus_consumer_group_heartbeat_expirations_total',
-      'Members removed because they sent no heartbeat in time.',
+      'Members removed because their session timed out.',
       { ...group, whenEmpty: [''] }
     ),
     offsetExpirations: counter(
       'streambus_offset_expirations_total',
-      'Committed offsets deleted because offsets.retention.minutes was over.',
+      'Committed offsets that expired after offsets.retention.minutes.',
       owner
     ),
     coordinatorLoad: histogram(
       'streambus_coordinator_load_seconds',
-      'Reading one internal partition back into memory, by coordinator (group, transaction).',
+      'Time to load one partition of __consumer_offsets (group) or __transaction_state (transaction).',
       { ...owner, unit: 'seconds', labels: ['coordinator'], buckets: 'requestSeconds' }
     )
   }),

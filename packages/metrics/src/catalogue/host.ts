@@ -1,21 +1,20 @@
 // Defines the metrics that the operating system provides about the process and its limits.
 import { counter, gauge, ownedBy } from '../definition.ts'
 
-// What the operating system says of this process and of the limits it runs in. Linux; NaN where the system is silent.
+// Linux only; NaN where the value is not available.
 
 const seconds = { unit: 'seconds' } as const
 const bytes = { unit: 'bytes' } as const
 
 export const hostMetrics = ownedBy('host', {
-  processVirtualMemory: gauge('process_virtual_memory_bytes', 'Virtual memory size.', bytes),
   processVirtualMemoryMax: gauge(
     'process_virtual_memory_max_bytes',
-    'Limit of virtual memory; +Inf without one. See streambus_memory_limit_bytes.',
+    'Virtual memory limit; +Inf if unlimited. See streambus_memory_limit_bytes.',
     bytes
   ),
   processIo: counter(
     'streambus_process_io_bytes_total',
-    'Bytes that this process had read from and written to disks.',
+    'Bytes that this process has read from and written to storage.',
     {
       ...bytes,
       labels: ['direction']
@@ -23,21 +22,21 @@ export const hostMetrics = ownedBy('host', {
   ),
   memoryLimit: gauge(
     'streambus_memory_limit_bytes',
-    'Memory that this process can have: the limit of its control group, else that of the machine.',
+    "Memory available to this process: its cgroup limit, or else the machine's memory.",
     bytes
   ),
   cpuLimit: gauge(
     'streambus_cpu_limit_cores',
-    'Processors that this process can have: the quota of its control group, else those of the machine.'
+    "CPU cores available to this process: its cgroup quota, or else the machine's cores."
   ),
   cpuThrottled: counter(
     'streambus_cpu_throttled_seconds_total',
-    'Time for which the control group was stopped because its quota was used up.',
+    'Time for which the cgroup was throttled by its CPU quota.',
     seconds
   ),
   pressureStalled: counter(
     'streambus_pressure_stalled_seconds_total',
-    'Time in which something on this machine waited for a resource (PSI): cpu, io, memory.',
+    'Time in which some task on this machine was stalled on a resource (PSI): cpu, io or memory.',
     { ...seconds, labels: ['resource'] }
   )
 })

@@ -12,98 +12,133 @@ const peer = { labels: ['group', 'peer'], whenEmpty: ['metadata', ''] } as const
 
 export const metadataMetrics = {
   ...ownedBy('metadata', {
-    brokers: gauge('streambus_brokers', 'Registered brokers by state.', { ...cluster, labels: ['state'] }),
-    metadataOffset: gauge('streambus_metadata_offset', 'Index of the last metadata record applied on this broker.'),
+    brokers: gauge('streambus_brokers', 'Registered brokers by state: active or fenced.', {
+      ...cluster,
+      labels: ['state']
+    }),
+    metadataOffset: gauge(
+      'streambus_metadata_offset',
+      'Index of the last metadata log entry that this broker has applied.'
+    ),
     metadataLagRecords: gauge(
       'streambus_metadata_lag_records',
-      'Metadata records committed and not applied on this broker yet.'
+      'Committed metadata log entries that this broker has not applied yet.'
     ),
     metadataLagSeconds: gauge(
       'streambus_metadata_lag_seconds',
-      'How long the oldest metadata record that this broker has not applied yet has been committed; 0 when there is none.',
+      'Time for which this broker has been applying committed metadata without catching up; 0 when it is caught up.',
       { unit: 'seconds' }
     ),
-    controllerQueueSize: gauge(
-      'streambus_controller_queue_size',
-      'Commands of the controller that wait for earlier ones.'
-    ),
+    controllerQueueSize: gauge('streambus_controller_queue_size', "Commands waiting in the controller's queue."),
     controllerEventQueue: histogram(
       'streambus_controller_event_queue_seconds',
-      'How long commands of the controller waited for earlier ones.',
+      "Time that commands waited in the controller's queue.",
       event
     ),
     controllerEventProcessing: histogram(
       'streambus_controller_event_processing_seconds',
-      'Time from the start of a command of the controller until it was answered: decided, committed, applied.',
+      'Time for the controller to process a command, including commit and apply.',
       event
     ),
     metadataErrors: counter(
       'streambus_metadata_errors_total',
-      'Commands that the controller could not carry out because their records were not written.'
+      'Controller commands that failed because their records could not be written.'
     ),
-    raftState: gauge('streambus_raft_state', '1 for the part this broker plays in the quorum, 0 for the others.', {
+    raftState: gauge('streambus_raft_state', "1 for this broker's role in the metadata quorum, 0 for the others.", {
       labels: ['group', 'state']
     }),
-    raftLeaderId: gauge('streambus_raft_leader_id', 'Leader of the quorum as this broker knows it; -1: none.', quorum),
-    raftVoters: gauge('streambus_raft_voters', 'Voters of the quorum.', { ...quorum, ...cluster }),
-    raftVotersReachable: gauge('streambus_raft_voters_reachable', 'Voters heard of lately, this one included.', quorum),
-    raftLastIndex: gauge('streambus_raft_last_index', 'Index of the last entry in the log.', quorum),
-    raftAppliedIndex: gauge('streambus_raft_applied_index', 'Index of the last entry applied.', quorum),
-    raftUncommitted: gauge('streambus_raft_uncommitted_entries', 'Entries written and not committed yet.', quorum),
-    raftUnapplied: gauge('streambus_raft_unapplied_entries', 'Entries committed and not applied yet.', quorum),
-    raftLogEntries: gauge('streambus_raft_log_entries', 'Entries in the log.', quorum),
-    raftLogSize: gauge('streambus_raft_log_size_bytes', 'Bytes of the log.', { ...quorum, unit: 'bytes' }),
-    raftProposals: counter('streambus_raft_proposals_total', 'Batches of entries proposed, by what became of them.', {
+    raftLeaderId: gauge(
+      'streambus_raft_leader_id',
+      'Id of the active controller as this broker knows it; -1 if it knows none.',
+      quorum
+    ),
+    raftVoters: gauge('streambus_raft_voters', 'Voters in the metadata quorum.', { ...quorum, ...cluster }),
+    raftVotersReachable: gauge(
+      'streambus_raft_voters_reachable',
+      'Voters that have contacted this broker within the session timeout, including itself if it is a voter.',
+      quorum
+    ),
+    raftLastIndex: gauge('streambus_raft_last_index', "Index of the last entry in this broker's metadata log.", quorum),
+    raftAppliedIndex: gauge('streambus_raft_applied_index', 'Index of the last applied entry.', quorum),
+    raftUncommitted: gauge('streambus_raft_uncommitted_entries', 'Entries appended but not yet committed.', quorum),
+    raftUnapplied: gauge('streambus_raft_unapplied_entries', 'Entries committed but not yet applied.', quorum),
+    raftLogEntries: gauge('streambus_raft_log_entries', 'Entries in the metadata log since the last snapshot.', quorum),
+    raftLogSize: gauge('streambus_raft_log_size_bytes', 'Size of the metadata log.', { ...quorum, unit: 'bytes' }),
+    raftProposals: counter('streambus_raft_proposals_total', 'Raft proposals by result: committed or failed.', {
       labels: ['group', 'result']
     }),
-    raftProposalsPending: gauge('streambus_raft_proposals_pending', 'Batches of entries not committed yet.', quorum),
-    raftAppend: histogram('streambus_raft_append_seconds', 'Writing entries to the log.', quorumTime),
-    raftFsync: histogram('streambus_raft_fsync_seconds', 'One sync of the log.', quorumTime),
-    raftCommit: histogram('streambus_raft_commit_seconds', 'Entries written until they are committed.', quorumTime),
-    raftElections: counter('streambus_raft_elections_total', 'Elections this broker stood in: won, lost, timeout.', {
-      labels: ['group', 'result'],
-      whenEmpty: ['metadata', 'won']
-    }),
+    raftProposalsPending: gauge(
+      'streambus_raft_proposals_pending',
+      'Raft proposals that are not committed yet.',
+      quorum
+    ),
+    raftAppend: histogram('streambus_raft_append_seconds', 'Time to append entries to the metadata log.', quorumTime),
+    raftFsync: histogram('streambus_raft_fsync_seconds', 'Duration of an fsync of the metadata log.', quorumTime),
+    raftCommit: histogram('streambus_raft_commit_seconds', 'Time from a proposal to its commit.', quorumTime),
+    raftElections: counter(
+      'streambus_raft_elections_total',
+      'Elections in which this broker was a candidate, by result: won, lost or timeout.',
+      {
+        labels: ['group', 'result'],
+        whenEmpty: ['metadata', 'won']
+      }
+    ),
     raftSnapshots: counter(
       'streambus_raft_snapshots_total',
-      'Snapshots of the metadata written, sent to a voter, or loaded (op: write, send, load).',
+      'Metadata snapshots written, sent to another broker or loaded (op: write, send, load).',
       snapshot
     ),
     raftSnapshotDuration: histogram(
       'streambus_raft_snapshot_seconds',
-      'Time to write, send or load a snapshot of the metadata.',
+      'Time to write, send or load a metadata snapshot.',
       {
         ...snapshot,
         unit: 'seconds',
         buckets: 'longSeconds'
       }
     ),
-    raftSnapshotSize: gauge('streambus_raft_snapshot_size_bytes', 'Size of the last snapshot of the metadata.', {
+    raftSnapshotSize: gauge('streambus_raft_snapshot_size_bytes', 'Size of the latest metadata snapshot.', {
       ...snapshot,
       unit: 'bytes'
     }),
-    raftApply: histogram('streambus_raft_apply_seconds', 'Applying the entries of one batch.', quorumTime)
+    raftApply: histogram(
+      'streambus_raft_apply_seconds',
+      'Time to apply one committed batch of metadata records.',
+      quorumTime
+    )
   }),
   ...ownedBy('elections', {
-    raftLeaderChanges: counter('streambus_raft_leader_changes_total', 'Changes of the leader of the quorum.', {
-      ...quorum,
-      whenEmpty: ['metadata']
-    }),
+    raftLeaderChanges: counter(
+      'streambus_raft_leader_changes_total',
+      'Controller elections that this broker has seen, except the first since its startup.',
+      {
+        ...quorum,
+        whenEmpty: ['metadata']
+      }
+    ),
     raftElectionDuration: histogram(
       'streambus_raft_election_seconds',
-      'How long the quorum had no leader that this broker knew.',
+      'Time for which this broker knew no active controller before an election ended.',
       { ...quorum, whenEmpty: ['metadata'], unit: 'seconds', buckets: 'longSeconds' }
     )
   }),
   ...ownedBy('replication', {
-    raftPeerLag: gauge('streambus_raft_peer_lag_entries', 'Entries by which a voter is behind its leader.', peer),
-    raftPeerContact: gauge('streambus_raft_peer_last_contact_seconds', 'Time since the leader has heard of a voter.', {
-      ...peer,
-      unit: 'seconds'
-    }),
+    raftPeerLag: gauge(
+      'streambus_raft_peer_lag_entries',
+      'Entries by which a voter or observer is behind. Reported by the active controller.',
+      peer
+    ),
+    raftPeerContact: gauge(
+      'streambus_raft_peer_last_contact_seconds',
+      "Time since the active controller's last contact with a voter or observer.",
+      {
+        ...peer,
+        unit: 'seconds'
+      }
+    ),
     raftPeerRoundTrip: histogram(
       'streambus_raft_peer_rtt_seconds',
-      'A heartbeat of the leader until a voter has answered it.',
+      "Round-trip time of the active controller's heartbeats.",
       {
         ...peer,
         unit: 'seconds',
@@ -112,10 +147,10 @@ export const metadataMetrics = {
     ),
     raftHeartbeatFailures: counter(
       'streambus_raft_heartbeat_failures_total',
-      'Heartbeats of the leader that a voter had not answered when the next one was sent.',
+      'Heartbeats of the active controller that had no response when the next one was sent.',
       peer
     ),
-    raftMessages: counter('streambus_raft_messages_total', 'Messages of the quorum, sent (out) and received (in).', {
+    raftMessages: counter('streambus_raft_messages_total', 'Raft messages sent (out) and received (in), by type.', {
       labels: ['group', 'type', 'direction'],
       whenEmpty: ['metadata', 'fetch', 'in']
     })

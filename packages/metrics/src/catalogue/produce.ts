@@ -1,8 +1,6 @@
 // Defines the metrics of batches that producers send and consumers fetch.
 import { counter, gauge, histogram, ownedBy } from '../definition.ts'
 
-// What producers send and consumers get, by batch.
-
 export const produceMetrics = {
   ...ownedBy('partitions', {
     produceBatchBytes: histogram('streambus_produce_batch_bytes', 'Size of accepted batches, as received.', {
@@ -12,52 +10,52 @@ export const produceMetrics = {
     produceBatchRecords: histogram('streambus_produce_batch_records', 'Records per accepted batch.', {
       buckets: 'count'
     }),
-    produceAcks: counter('streambus_produce_acks_total', 'Produce requests by the acks that they ask for.', {
+    produceAcks: counter('streambus_produce_acks_total', 'Produce requests by their acks setting.', {
       labels: ['acks']
     }),
-    produceBatches: counter('streambus_produce_batches_total', 'Accepted batches by their codec, as received.', {
+    produceBatches: counter('streambus_produce_batches_total', 'Accepted batches by compression codec, as received.', {
       labels: ['codec']
     }),
     batchesRecompressed: counter(
       'streambus_produce_batches_recompressed_total',
-      'Batches rebuilt because compression.type of their topic asks for another codec.'
+      "Batches recompressed because the topic's compression.type requires another codec."
     ),
-    invalidRecords: counter('streambus_invalid_records_total', 'Batches refused for what is in them.', {
+    invalidRecords: counter('streambus_invalid_records_total', 'Batches rejected by validation, by reason.', {
       labels: ['reason']
     }),
     producerDuplicates: counter(
       'streambus_producer_duplicates_total',
-      'Batches of idempotent producers that were there already, and were answered without being written again.'
+      'Duplicate batches of idempotent producers, acknowledged without a second append.'
     ),
     producerOutOfOrder: counter(
       'streambus_producer_out_of_order_total',
-      'Batches of idempotent producers refused because an earlier one is missing.'
+      'Batches of idempotent producers rejected with OUT_OF_ORDER_SEQUENCE_NUMBER.'
     ),
     producersFenced: counter(
       'streambus_producer_fenced_total',
-      'Batches refused because their producer has been replaced by a newer one.'
+      'Batches rejected because their producer was fenced by a newer epoch.'
     ),
     fetches: counter(
       'streambus_fetches_total',
-      'Fetches answered: sessionless with records, or empty. Sessions are not granted.',
+      'Consumer fetch responses with records (sessionless) or without (empty). Consumers get no fetch sessions.',
       { labels: ['kind'] }
     ),
     endToEndLatency: histogram(
       'streambus_end_to_end_latency_seconds',
-      'Age of what consumers get: time of delivery minus the largest timestamp of the first batch of each partition in an answer.',
+      "Age of the records sent to consumers: delivery time minus the maximum timestamp of each partition's first batch in a response.",
       { unit: 'seconds', buckets: 'longSeconds' }
     )
   }),
   ...ownedBy('logState', {
     producerIds: gauge(
       'streambus_producer_ids',
-      'Producers that partitions remember for idempotence, summed over partitions.'
+      'Producer ids in the idempotence state, summed over the replicas on this broker.'
     )
   }),
   ...ownedBy('log', {
     producerExpirations: counter(
       'streambus_producer_id_expirations_total',
-      'Producers that partitions have forgotten because producer.id.expiration.ms was over.'
+      'Producer ids that expired from a replica after producer.id.expiration.ms.'
     )
   })
 }

@@ -7,40 +7,55 @@ import { counter, gauge, histogram, ownedBy } from '../definition.ts'
 const seconds = { unit: 'seconds' } as const
 const bytes = { unit: 'bytes' } as const
 
-export const runtimeMetrics = ownedBy('runtime', {
-  processCpuUser: counter('process_cpu_user_seconds_total', 'User CPU time.', seconds),
-  processCpuSystem: counter('process_cpu_system_seconds_total', 'System CPU time.', seconds),
-  processCpu: counter('process_cpu_seconds_total', 'User and system CPU time.', seconds),
-  processStart: gauge('process_start_time_seconds', 'Unix time at which the process started.', seconds),
-  processResidentMemory: gauge('process_resident_memory_bytes', 'Resident memory size.', bytes),
-  processOpenDescriptors: gauge('process_open_fds', 'Open file descriptors.'),
-  processMaxDescriptors: gauge('process_max_fds', 'Limit of open file descriptors.'),
-  heapTotal: gauge('nodejs_heap_size_total_bytes', 'Heap that V8 holds.', bytes),
-  heapUsed: gauge('nodejs_heap_size_used_bytes', 'Heap in use.', bytes),
-  heapSpaceUsed: gauge('nodejs_heap_space_size_used_bytes', 'Heap in use, by space.', { ...bytes, labels: ['space'] }),
-  heapSpaceTotal: gauge('nodejs_heap_space_size_total_bytes', 'Heap that V8 holds, by space.', {
-    ...bytes,
-    labels: ['space']
+export const runtimeMetrics = {
+  ...ownedBy('process', {
+    processCpuUser: counter('process_cpu_user_seconds_total', 'User CPU time.', seconds),
+    processCpuSystem: counter('process_cpu_system_seconds_total', 'System CPU time.', seconds),
+    processCpu: counter('process_cpu_seconds_total', 'User and system CPU time.', seconds),
+    processStart: gauge('process_start_time_seconds', 'Unix time at which the process started.', seconds),
+    processResidentMemory: gauge('process_resident_memory_bytes', 'Resident memory size.', bytes),
+    processVirtualMemory: gauge('process_virtual_memory_bytes', 'Virtual memory size.', bytes),
+    processMaxDescriptors: gauge('process_max_fds', 'Maximum number of open file descriptors.'),
+    heapTotal: gauge('nodejs_heap_size_total_bytes', 'Heap allocated by V8.', bytes),
+    heapUsed: gauge('nodejs_heap_size_used_bytes', 'Heap in use.', bytes),
+    heapSpaceUsed: gauge('nodejs_heap_space_size_used_bytes', 'Heap in use, by space.', {
+      ...bytes,
+      labels: ['space']
+    }),
+    heapSpaceTotal: gauge('nodejs_heap_space_size_total_bytes', 'Heap allocated by V8, by space.', {
+      ...bytes,
+      labels: ['space']
+    }),
+    externalMemory: gauge(
+      'nodejs_external_memory_bytes',
+      'Memory of objects outside the V8 heap, including buffers.',
+      bytes
+    ),
+    activeResources: gauge(
+      'nodejs_active_resources',
+      'Resources that keep the event loop alive, by type: sockets, timers, requests.',
+      {
+        labels: ['type']
+      }
+    )
   }),
-  externalMemory: gauge('nodejs_external_memory_bytes', 'Memory of objects outside the heap, buffers included.', bytes),
-  arrayBuffers: gauge('nodejs_arraybuffers_bytes', 'Memory of buffers.', bytes),
-  heapLimit: gauge('nodejs_heap_limit_bytes', 'Heap at which the process ends.', bytes),
-  activeResources: gauge('nodejs_active_resources', 'What keeps the event loop alive: sockets, timers, requests.', {
-    labels: ['type']
-  }),
-  eventLoopDelay: histogram(
-    'nodejs_eventloop_delay_seconds',
-    'How late timers fire, because the event loop was busy.',
-    { ...seconds, buckets: 'loopSeconds' }
-  ),
-  eventLoopTime: counter(
-    'nodejs_eventloop_time_seconds_total',
-    'Time of the event loop; the share of active is its utilisation.',
-    { ...seconds, labels: ['state'] }
-  ),
-  gcDuration: histogram('nodejs_gc_duration_seconds', 'Pauses for garbage collection.', {
-    ...seconds,
-    labels: ['kind'],
-    buckets: 'loopSeconds'
+  ...ownedBy('runtime', {
+    processOpenDescriptors: gauge('process_open_fds', 'Open file descriptors.'),
+    arrayBuffers: gauge('nodejs_arraybuffers_bytes', 'Memory of Buffers and ArrayBuffers.', bytes),
+    heapLimit: gauge('nodejs_heap_limit_bytes', 'V8 heap limit, at which the process crashes.', bytes),
+    eventLoopDelay: histogram('nodejs_eventloop_delay_seconds', 'Event loop delay: how late a 20 ms timer fires.', {
+      ...seconds,
+      buckets: 'loopSeconds'
+    }),
+    eventLoopTime: counter(
+      'nodejs_eventloop_time_seconds_total',
+      'Event loop time, active or idle. The active fraction is the event loop utilization.',
+      { ...seconds, labels: ['state'] }
+    ),
+    gcDuration: histogram('nodejs_gc_duration_seconds', 'Garbage collection pauses, by kind.', {
+      ...seconds,
+      labels: ['kind'],
+      buckets: 'loopSeconds'
+    })
   })
-})
+}

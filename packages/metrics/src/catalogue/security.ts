@@ -6,10 +6,14 @@ const request = { unit: 'seconds', buckets: 'requestSeconds' } as const
 
 export const securityMetrics = {
   ...ownedBy('authentication', {
-    saslAuthentications: counter('streambus_sasl_authentications_total', 'Finished authentication attempts.', {
-      labels: ['listener', 'mechanism', 'result'],
-      whenEmpty: ['', '', '']
-    }),
+    saslAuthentications: counter(
+      'streambus_sasl_authentications_total',
+      'Completed SASL authentication attempts, by result.',
+      {
+        labels: ['listener', 'mechanism', 'result'],
+        whenEmpty: ['', '', '']
+      }
+    ),
     saslFailures: counter(
       'streambus_sasl_authentication_failures_total',
       'Failed authentication attempts, by reason.',
@@ -20,7 +24,7 @@ export const securityMetrics = {
     ),
     saslHandshakeDuration: histogram(
       'streambus_sasl_handshake_seconds',
-      'One authentication, from its first request.',
+      'Duration of a SASL authentication, from its first request.',
       {
         ...request,
         labels: ['mechanism'],
@@ -29,16 +33,16 @@ export const securityMetrics = {
     ),
     saslReauthentications: counter(
       'streambus_sasl_reauthentications_total',
-      'Authentications on connections that had one already (KIP-368).',
+      'SASL re-authentications on open connections (KIP-368).',
       { labels: ['result'], whenEmpty: [''] }
     ),
     expiredConnections: counter(
       'streambus_expired_connections_closed_total',
-      'Connections closed because their authentication had run out (KIP-368).'
+      'Connections closed because their SASL session expired (KIP-368).'
     ),
     scramUsers: gauge('streambus_scram_users', 'Users with SCRAM credentials.', cluster)
   }),
   ...ownedBy('security', {
-    delegationTokens: gauge('streambus_delegation_tokens', 'Delegation tokens that are valid.', cluster)
+    delegationTokens: gauge('streambus_delegation_tokens', 'Valid delegation tokens.', cluster)
   })
 }

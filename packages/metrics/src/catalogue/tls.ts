@@ -8,22 +8,22 @@ export const tlsMetrics = ownedBy('tls', {
     labels: ['listener', 'result'],
     whenEmpty: ['', '']
   }),
-  tlsHandshakeDuration: histogram('streambus_tls_handshake_seconds', 'One TLS handshake.', {
+  tlsHandshakeDuration: histogram('streambus_tls_handshake_seconds', 'Duration of a TLS handshake.', {
     ...request,
     labels: ['listener'],
     whenEmpty: ['']
   }),
-  tlsConnections: gauge('streambus_tls_connections', 'Open connections with TLS.', {
+  tlsConnections: gauge('streambus_tls_connections', 'Open TLS connections, by protocol version and cipher.', {
     labels: ['protocol', 'cipher'],
     whenEmpty: ['', '']
   }),
-  tlsReloads: counter('streambus_tls_reloads_total', 'Times that certificates were read again, by result.', {
+  tlsReloads: counter('streambus_tls_reloads_total', 'Certificate reloads, by result.', {
     labels: ['result'],
     whenEmpty: ['']
   }),
   tlsCertificateExpiry: gauge(
     'streambus_tls_certificate_expiry_timestamp_seconds',
-    'Unix time at which the first certificate of a listener runs out: of the broker (role="server"), or of those who sign certificates of clients (role="truststore").',
+    'Unix time of the earliest certificate expiry on a listener: in the broker\'s chain (role="server") or among the trusted CAs (role="truststore").',
     { unit: 'seconds', labels: ['listener', 'role'] }
   )
 })

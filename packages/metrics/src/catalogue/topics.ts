@@ -1,34 +1,36 @@
 // Defines the metrics of single topics and partitions.
 import { counter, gauge, ownedBy } from '../definition.ts'
 
-// By topic (class T) and by partition (class P). Sums over a family are right whatever has no series of its own.
+// By topic (class T) and by partition (class P). `__other__` keeps sums correct beyond the limits.
 
 const topic = { labels: ['topic'], cardinality: 'T' } as const
 const topicBytes = { ...topic, unit: 'bytes' } as const
 const partition = { labels: ['topic', 'partition'], cardinality: 'P' } as const
+const fromMetadata = { ...partition, scope: 'cluster' } as const
+const fromLeader = { ...partition, scope: 'owner' } as const
 
 export const topicMetrics = {
   ...ownedBy('topics', {
     topicMessagesIn: counter('streambus_topic_messages_in_total', 'Records accepted from producers.', topic),
     topicBytesIn: counter('streambus_topic_bytes_in_total', 'Batch bytes accepted from producers.', topic),
-    topicMessagesOut: counter('streambus_topic_messages_out_total', 'Records returned to consumers.', topic),
-    topicBytesOut: counter('streambus_topic_bytes_out_total', 'Batch bytes returned to consumers.', topic),
+    topicMessagesOut: counter('streambus_topic_messages_out_total', 'Records sent to consumers.', topic),
+    topicBytesOut: counter('streambus_topic_bytes_out_total', 'Batch bytes sent to consumers.', topic),
     topicProduceRequests: counter(
       'streambus_topic_produce_requests_total',
-      'Partitions in produce requests, accepted or refused.',
+      'Partitions in produce requests, accepted or rejected.',
       topic
     ),
     topicFetchRequests: counter(
       'streambus_topic_fetch_requests_total',
-      'Partitions in fetch requests that were answered, with records or without.',
+      'Partitions in consumer fetch responses, with or without records.',
       topic
     ),
-    topicErrors: counter('streambus_topic_errors_total', 'Error codes answered for partitions of a topic.', {
+    topicErrors: counter('streambus_topic_errors_total', "Error codes returned for a topic's partitions.", {
       labels: ['topic', 'api', 'error'],
       cardinality: 'T',
       whenEmpty: ['', '', '']
     }),
-    topicBytesRejected: counter('streambus_topic_bytes_rejected_total', 'Batch bytes refused, by the error.', {
+    topicBytesRejected: counter('streambus_topic_bytes_rejected_total', 'Batch bytes rejected, by error.', {
       labels: ['topic', 'reason'],
       cardinality: 'T',
       whenEmpty: ['', '']
@@ -36,45 +38,61 @@ export const topicMetrics = {
   }),
   ...ownedBy('topicState', {
     topicPartitions: gauge('streambus_topic_partitions', 'Partitions of a topic.', { ...topic, scope: 'cluster' }),
-    topicSize: gauge('streambus_topic_size_bytes', 'Bytes of a topic on this broker.', topicBytes),
-    topicReplicationFactor: gauge('streambus_topic_replication_factor', 'Replicas of each partition of a topic.', {
-      ...topic,
-      scope: 'cluster'
-    }),
+    topicSize: gauge(
+      'streambus_topic_size_bytes',
+      "Size of a topic's replicas on this broker, leaders and followers.",
+      topicBytes
+    ),
+    topicReplicationFactor: gauge(
+      'streambus_topic_replication_factor',
+      'Replication factor of a topic, taken from its first partition.',
+      {
+        ...topic,
+        scope: 'cluster'
+      }
+    ),
     topicLastAppend: gauge(
       'streambus_topic_last_append_timestamp_seconds',
-      'Unix time of the last append to a topic since the start; 0 before it.',
+      'Unix time at which this broker last accepted a batch for a topic from a producer; 0 if it has not since its startup.',
       { ...topic, unit: 'seconds' }
     ),
-    partitionStartOffset: gauge('streambus_partition_start_offset', 'Offset of the first record.', partition),
+    partitionStartOffset: gauge(
+      'streambus_partition_start_offset',
+      'Log start offset of the replica on this broker.',
+      partition
+    ),
     partitionHighWatermark: gauge(
       'streambus_partition_high_watermark',
-      'Offset up to which consumers may read.',
+      'High watermark of the replica on this broker: the offset up to which consumers can read.',
       partition
     ),
     partitionLastStableOffset: gauge(
       'streambus_partition_last_stable_offset',
-      'Offset up to which consumers of committed transactions may read.',
+      'Last stable offset (LSO) of the replica on this broker: the offset up to which read_committed consumers can read.',
       partition
     ),
-    partitionEndOffset: gauge('streambus_partition_end_offset', 'Offset of the next record.', partition),
-    partitionSize: gauge('streambus_partition_size_bytes', 'Bytes of a partition on this broker.', {
+    partitionEndOffset: gauge(
+      'streambus_partition_end_offset',
+      'Log end offset of the replica on this broker.',
+      partition
+    ),
+    partitionSize: gauge('streambus_partition_size_bytes', 'Size of the replica on this broker.', {
       ...partition,
       unit: 'bytes'
     }),
-    partitionSegments: gauge('streambus_partition_segments', 'Segments of a partition on this broker.', partition),
-    partitionLeaderEpoch: gauge('streambus_partition_leader_epoch', 'Leader epoch of a partition.', partition),
-    partitionIsLeader: gauge('streambus_partition_is_leader', '1 where this broker leads the partition.', partition),
-    partitionInSync: gauge('streambus_partition_in_sync_replicas', 'In-sync replicas of a partition.', partition),
+    partitionSegments: gauge('streambus_partition_segments', 'Log segments of the replica on this broker.', partition),
+    partitionLeaderEpoch: gauge('streambus_partition_leader_epoch', 'Leader epoch of a partition.', fromMetadata),
+    partitionIsLeader: gauge('streambus_partition_is_leader', "1 on the partition's leader, 0 elsewhere.", fromLeader),
+    partitionInSync: gauge('streambus_partition_in_sync_replicas', "Size of a partition's ISR.", fromMetadata),
     partitionUnderReplicated: gauge(
       'streambus_partition_under_replicated',
-      '1 while a replica is out of sync.',
-      partition
+      '1 on the leader of an under-replicated partition, 0 elsewhere.',
+      fromLeader
     ),
     partitionLsoLag: gauge(
       'streambus_partition_lso_lag',
-      'Records between last stable offset and high watermark: an open transaction holds them back.',
-      partition
+      'Offsets between the last stable offset and the high watermark, held back by an open transaction. 0 on followers.',
+      fromLeader
     )
   })
 }

@@ -4,46 +4,46 @@ import { counter, gauge, histogram, ownedBy } from '../definition.ts'
 const owner = { scope: 'owner' } as const
 
 export const transactionMetrics = ownedBy('transactions', {
-  transactionsStarted: counter('streambus_transactions_started_total', 'Transactions begun.', owner),
+  transactionsStarted: counter('streambus_transactions_started_total', 'Transactions started.', owner),
   transactionAborts: counter('streambus_transaction_aborts_total', 'Transactions aborted, by reason.', {
     ...owner,
     labels: ['reason'],
     whenEmpty: ['client']
   }),
-  transactionsByState: gauge('streambus_transactions_by_state', 'Transactional ids by the state they are in.', {
+  transactionsByState: gauge('streambus_transactions_by_state', 'Transactional ids by transaction state.', {
     ...owner,
     labels: ['state'],
     whenEmpty: ['Ongoing']
   }),
-  transactionalIds: gauge('streambus_transactional_ids', 'Transactional ids that are known.', owner),
+  transactionalIds: gauge('streambus_transactional_ids', 'Transactional ids that this broker coordinates.', owner),
   transactionOldestOpen: gauge(
     'streambus_transaction_oldest_open_seconds',
-    'How long the oldest open transaction has been open; 0 when none is.',
+    'Age of the oldest open transaction; 0 if there is none.',
     { ...owner, unit: 'seconds' }
   ),
   transactionsHanging: gauge(
     'streambus_transactions_hanging',
-    'Transactions open in a partition that their coordinator does not know.',
+    'Hanging transactions: open in a partition, but unknown to their coordinator.',
     owner
   ),
   transactionMarkersPending: gauge(
     'streambus_transaction_markers_pending',
-    'Commit and abort markers that are not written yet.',
+    'Commit and abort markers that are not yet written.',
     owner
   ),
   transactionMarkerErrors: counter(
     'streambus_transaction_marker_errors_total',
-    'Attempts to write markers that failed.',
+    'Failed attempts to write transaction markers.',
     owner
   ),
   transactionPhase: histogram(
     'streambus_transaction_phase_seconds',
-    'Ending a transaction, by phase: until the decision is durable (prepare), until all markers are written (markers).',
+    'Time to complete a transaction, by phase: until the decision is durable (prepare), and until all markers are written (markers).',
     { ...owner, labels: ['phase'], whenEmpty: ['prepare'], unit: 'seconds', buckets: 'requestSeconds' }
   ),
   transactionVerificationFailures: counter(
     'streambus_transaction_verification_failures_total',
-    'Transactional batches refused because their coordinator does not know the transaction.',
+    'Transactional batches rejected because their coordinator does not know the transaction (KIP-890).',
     owner
   )
 })

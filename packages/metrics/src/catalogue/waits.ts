@@ -1,23 +1,25 @@
 // Defines the metrics of requests that wait for data, for a commit or for their group.
 import { counter, gauge, histogram, ownedBy } from '../definition.ts'
 
-// Requests that wait: fetches for data, producers for the commit, members for their group.
-
 const operation = { labels: ['operation'] } as const
 
 export const waitMetrics = ownedBy('waits', {
-  purgatorySize: gauge('streambus_purgatory_size', 'Requests that wait now.', operation),
+  purgatorySize: gauge(
+    'streambus_purgatory_size',
+    'Delayed client requests that are waiting now, by operation.',
+    operation
+  ),
   purgatoryWatchKeys: gauge(
     'streambus_purgatory_watch_keys',
-    'Registrations of waiting requests: one for each partition that can wake one. More than zero while no request waits: some were left behind.',
+    'Watch keys of delayed requests, one for each partition that can complete one. A value above zero with an empty purgatory indicates a leak.',
     operation
   ),
   purgatoryCompleted: counter(
     'streambus_purgatory_completed_total',
-    'Waits that ended, because they had what they waited for (satisfied) or because their time was up (expired).',
+    'Delayed requests that completed (satisfied) or timed out (expired).',
     { labels: ['operation', 'result'] }
   ),
-  purgatoryWait: histogram('streambus_purgatory_wait_seconds', 'How long requests waited.', {
+  purgatoryWait: histogram('streambus_purgatory_wait_seconds', 'Time that delayed requests waited.', {
     unit: 'seconds',
     ...operation,
     buckets: 'requestSeconds'

@@ -1,9 +1,9 @@
-// Defines the 44 totals that queries, alerts and dashboards of users count on: names and types never change.
+// Defines the 44 core metrics, whose names and types never change.
 import { counter, gauge, histogram, ownedBy } from '../definition.ts'
 
-// All are served without labels from the first scrape on, because those queries divide one series by another and alert
+// All are served without labels from the first scrape on, because queries divide one series by another and alert
 // on a bare rate(); only the consumer group lag carries its group.
-// Six gauges end in `_total` against every convention: the names stand, broker.ts has their twins.
+// Six gauges end in `_total` against every convention: broker.ts defines equivalents without the suffix.
 
 const seed = { stability: 'seed' } as const
 const seconds = { stability: 'seed', unit: 'seconds' } as const
@@ -12,92 +12,112 @@ const cluster = { stability: 'seed', scope: 'cluster' } as const
 const owner = { stability: 'seed', scope: 'owner' } as const
 const latency = { stability: 'seed', unit: 'seconds', buckets: 'seedSeconds' } as const
 
-export const seedMetrics = {
+export const totalMetrics = {
   ...ownedBy('broker', {
-    brokerUptime: gauge('streambus_broker_uptime_seconds', 'Seconds since the broker began to start.', seconds),
+    brokerUptime: gauge('streambus_broker_uptime_seconds', "Seconds since the broker's startup began.", seconds),
     brokerStatus: gauge('streambus_broker_status', 'Broker status: 0 stopped, 1 starting, 2 running, 3 stopping.', seed)
   }),
   ...ownedBy('connections', {
-    brokerConnections: gauge('streambus_broker_connections', 'Open client connections.', seed)
+    brokerConnections: gauge(
+      'streambus_broker_connections',
+      'Open client connections, excluding those of other brokers.',
+      seed
+    )
   }),
   ...ownedBy('broker', {
     brokerActiveRequests: gauge(
       'streambus_broker_active_requests',
-      'Requests without an answer yet, including those that wait on purpose (long poll, join).',
+      'Client requests without a response yet, including long polls and rebalance waits.',
       seed
     )
   }),
   ...ownedBy('partitions', {
     messagesProduced: counter('streambus_messages_produced_total', 'Records accepted from producers.', seed),
-    messagesConsumed: counter('streambus_messages_consumed_total', 'Records returned to consumers.', seed)
+    messagesConsumed: counter(
+      'streambus_messages_consumed_total',
+      'Records sent to consumers, excluding replication.',
+      seed
+    )
   }),
   ...ownedBy('log', {
-    messagesStored: counter('streambus_messages_stored_total', 'Records appended to any local log.', seed)
+    messagesStored: counter(
+      'streambus_messages_stored_total',
+      'Records appended to the logs on this broker, including follower replicas and the metadata log.',
+      seed
+    )
   }),
   ...ownedBy('partitions', {
     bytesProduced: counter('streambus_bytes_produced_total', 'Batch bytes accepted from producers, as received.', seed),
-    bytesConsumed: counter('streambus_bytes_consumed_total', 'Batch bytes returned to consumers, as sent.', seed)
+    bytesConsumed: counter(
+      'streambus_bytes_consumed_total',
+      'Batch bytes sent to consumers, excluding replication.',
+      seed
+    )
   }),
   ...ownedBy('log', {
-    bytesStored: counter('streambus_bytes_stored_total', 'Batch bytes appended to any local log.', seed)
+    bytesStored: counter(
+      'streambus_bytes_stored_total',
+      'Batch bytes appended to the logs on this broker, including follower replicas and the metadata log.',
+      seed
+    )
   }),
   ...ownedBy('broker', {
     topicsTotal: gauge(
       'streambus_topics_total',
-      'Topics in the cluster, internal ones included. Twin: streambus_topics.',
+      'Topics in the cluster, including internal topics. Same as streambus_topics.',
       cluster
     ),
     partitionsTotal: gauge(
       'streambus_partitions_total',
-      'Partitions in the cluster. Twin: streambus_partitions.',
+      'Partitions in the cluster. Same as streambus_partitions.',
       cluster
     ),
     replicasTotal: gauge(
       'streambus_replicas_total',
-      'Replica assignments in the cluster. Twin: streambus_replicas.',
+      'Replica assignments in the cluster. Same as streambus_replicas.',
       cluster
     )
   }),
   ...ownedBy('requests', {
     produceLatency: histogram(
       'streambus_produce_latency_seconds',
-      'Time from reading a produce request until its answer is ready, including the wait for acks.',
+      'Time from reading a produce request until its response is ready, including the wait for acks.',
       latency
     ),
     consumeLatency: histogram(
       'streambus_consume_latency_seconds',
-      'Time to answer the fetch of a consumer, without the wait of its long poll.',
+      "Time to serve a consumer's fetch request, excluding the long poll.",
       latency
     )
   }),
   ...ownedBy('replication', {
     replicationLatency: histogram(
       'streambus_replication_latency_seconds',
-      'Time from the append on the leader until a replica has the batch.',
+      'Time from the append on the leader until a follower has confirmed the batch.',
       latency
     )
   }),
   ...ownedBy('partitions', {
     commitLatency: histogram(
       'streambus_commit_latency_seconds',
-      'Time from the append on the leader until consumers may read the batch; with one broker, until it is durable.',
+      'Time from the append on the leader until the high watermark passes the batch.',
       latency
     )
   }),
   ...ownedBy('lag', {
     consumerGroupsTotal: gauge(
       'streambus_consumer_groups_total',
-      'Consumer groups coordinated here. Twin: sum(streambus_consumer_groups).',
+      'Consumer groups that this broker coordinates. Same as sum(streambus_consumer_groups).',
       owner
     ),
     consumerGroupMembersTotal: gauge(
       'streambus_consumer_group_members_total',
-      'Members of the groups coordinated here. Twin: sum(streambus_consumer_group_members).',
+      'Members of the groups that this broker coordinates. Same as sum(streambus_consumer_group_members).',
       owner
     ),
     consumerGroupLag: gauge(
       'streambus_consumer_group_lag',
-      'Records that a group has not read; no markers, none of aborted transactions. group="" while there is none.',
+      'Consumer lag in records. Excludes transaction markers and aborted records. group="" while there is no group.',
       { ...owner, labels: ['group'], cardinality: 'G', whenEmpty: [''] }
     )
   }),
@@ -111,44 +131,56 @@ export const seedMetrics = {
     ),
     transactionDuration: histogram(
       'streambus_transaction_duration_seconds',
-      'Time from the first partition of a transaction until it is complete.',
+      'Time from adding the first partition to a transaction until the transaction is complete.',
       { ...latency, scope: 'owner' }
     )
   }),
   ...ownedBy('broker', {
     storageUsed: gauge(
       'streambus_storage_used_bytes',
-      'Bytes of segments, their indexes on disk, and the metadata log.',
+      'Bytes of segments, indexes and the metadata log on this broker.',
       bytes
     ),
     storageAvailable: gauge(
       'streambus_storage_available_bytes',
-      'Bytes free for the broker; a filesystem that several log directories share counts once.',
+      'Disk space available to the broker. A file system that several log directories share counts once.',
       bytes
     ),
-    segmentsTotal: gauge('streambus_segments_total', 'Log segments on disk. Twin: streambus_segments.', seed)
+    segmentsTotal: gauge(
+      'streambus_segments_total',
+      'Log segments of the replicas on this broker. Same as streambus_segments.',
+      seed
+    )
   }),
   ...ownedBy('cleaner', {
-    compactions: counter('streambus_compactions_total', 'Finished compaction passes.', seed)
+    compactions: counter('streambus_compactions_total', 'Completed compaction rounds.', seed)
   }),
   ...ownedBy('connections', {
-    networkBytesIn: counter('streambus_network_bytes_in_total', 'Bytes read from client sockets.', seed),
-    networkBytesOut: counter(
-      'streambus_network_bytes_out_total',
-      'Bytes of answers that client sockets have taken; each answer counts when all of it has been.',
+    networkBytesIn: counter(
+      'streambus_network_bytes_in_total',
+      'Bytes read from client connections, excluding replication.',
       seed
     ),
-    networkRequests: counter('streambus_network_requests_total', 'Complete requests taken off client sockets.', seed),
+    networkBytesOut: counter(
+      'streambus_network_bytes_out_total',
+      'Bytes written to client connections, excluding replication. A response counts once it is written in full.',
+      seed
+    ),
+    networkRequests: counter(
+      'streambus_network_requests_total',
+      'Requests read from client connections, excluding replication.',
+      seed
+    ),
     networkErrors: counter(
       'streambus_network_errors_total',
-      'Resets, framing and parse failures, stalls and write errors; no Kafka error codes and no clean closes.',
+      'Connection resets, framing and parse errors, timeouts and write errors. Excludes Kafka error codes and clean closes.',
       seed
     )
   }),
   ...ownedBy('authentication', {
     authenticationAttempts: counter(
       'streambus_authentication_attempts_total',
-      'Finished authentication attempts.',
+      'Completed authentication attempts.',
       seed
     ),
     authenticationFailures: counter('streambus_authentication_failures_total', 'Failed authentication attempts.', seed)
@@ -156,21 +188,25 @@ export const seedMetrics = {
   ...ownedBy('authorization', {
     authorizationChecks: counter(
       'streambus_authorization_checks_total',
-      'Authorization decisions, cached ones included.',
+      'Authorization decisions, including cached ones.',
       seed
     ),
-    authorizationDenials: counter('streambus_authorization_denials_total', 'Authorization decisions that denied.', seed)
+    authorizationDenials: counter(
+      'streambus_authorization_denials_total',
+      'Authorization decisions that denied access.',
+      seed
+    )
   }),
   ...ownedBy('audit', {
-    auditEventsLogged: counter('streambus_audit_events_logged_total', 'Audit events handed to their sink.', seed)
+    auditEventsLogged: counter('streambus_audit_events_logged_total', 'Audit events written to their sink.', seed)
   }),
   ...ownedBy('broker', {
-    clusterSize: gauge('streambus_cluster_size', 'Registered brokers, fenced ones included.', cluster),
+    clusterSize: gauge('streambus_cluster_size', 'Registered brokers, including fenced ones.', cluster),
     clusterLeader: gauge('streambus_cluster_leader', '1 on the active controller, 0 elsewhere.', seed),
     raftTerm: gauge('streambus_raft_term', 'Term of the metadata quorum as this broker knows it.', seed),
     raftCommitIndex: gauge(
       'streambus_raft_commit_index',
-      'Committed index of the metadata quorum as this broker knows it.',
+      'Commit index of the metadata log as this broker knows it.',
       seed
     )
   }),
