@@ -52,6 +52,7 @@ export class Broker {
   #clusterId: string | null = null
   #admin: AdminServer | null = null
   #running: Running | null = null
+  #publisher: MetadataPublisher | null = null
   #requests: RequestPipeline | null = null
   #security: ListenerSecurity | null = null
   #listeners: readonly BrokerListener[] = []
@@ -127,6 +128,7 @@ export class Broker {
     await Promise.all(stopping)
     // The failure is thrown last, so that the caller can start another broker on the same directories and ports.
     const failure = await this.#stopStorage(isClean).catch((error: unknown) => error ?? null)
+    this.#publisher?.stop()
     this.#running = null
     for (const directory of this.#directories.splice(0)) directory.release()
     await this.#admin?.stop(graceMs)
@@ -182,6 +184,7 @@ export class Broker {
     applySettings()
     await logChecks.run(controller.image, cancelled)
     const publisher = new MetadataPublisher({ ...context, ...running, nodeId: view.brokerId, applySettings })
+    this.#publisher = publisher
     await publisher.openPartitions(cancelled)
     peers.replication?.start(running.partitions)
     running.coordinators.start()

@@ -125,7 +125,7 @@ describe('the probes of a broker', () => {
     const end = disk.stallSyncs('/.health')
     expect(await storage()).toMatchObject({
       status: 'warning',
-      message: expect.stringMatching(/^\/data: .* under way for \d/)
+      message: expect.stringMatching(/^\/data: .* (under way|running) for \d/)
     })
     expect(await probes()).toEqual(RUNNING)
     await expect

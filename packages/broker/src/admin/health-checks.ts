@@ -10,9 +10,9 @@ const OK: CheckResult = { state: 'ok', message: '' }
 const FREE_BYTES_MIN = 64 * 1024
 /** How many partitions a message names. */
 const OFFLINE_NAMED = 5
-/** A test write that takes longer is told; whether that is too long, the disk watch decides. */
+/** A slower test write is a warning; the disk watch decides when it is an error. */
 const SLOW_WRITE_MS = 1_000
-/** Shares of a limit from which on people should know. */
+/** Fractions of a limit at which a check warns. */
 const CONNECTIONS_WARN = 0.9
 const HEAP_WARN = 0.9
 
@@ -20,17 +20,17 @@ export interface HealthSources {
   readonly view: BrokerView
   readonly clock: Clock
   readonly disk: Pick<DiskProbe, 'probe' | 'runningMs'>
-  /** Bytes of the heap in use, and those at which the process ends. */
+  /** Heap in use, and the limit at which the process crashes. */
   readonly heap: () => { readonly usedBytes: number; readonly limitBytes: number }
-  /** Logs that compaction has given up. */
+  /** Partitions that the log cleaner skips until the next restart. */
   readonly uncleanablePartitions: () => number
-  /** What the cluster knows of users and rights and this broker does not ask for. */
+  /** Users and ACLs of the cluster that this broker does not enforce. */
   readonly accessGaps: () => readonly string[]
 }
 
 /**
- * Some liveness probes ask for these. So they are in error only for what this broker itself cannot
- * do: a lost quorum is `degraded`, or Kubernetes would restart every broker and none would find a quorum.
+ * Liveness probes may use these checks, so only a failure of this broker is an error.
+ * A lost quorum is `degraded`, or Kubernetes would restart every broker and none would find a quorum.
  */
 export function brokerChecks(sources: HealthSources): readonly HealthCheck[] {
   const { view } = sources
@@ -61,10 +61,9 @@ async function checkStorage(sources: HealthSources): Promise<CheckResult> {
   const problems: CheckResult[] = found
     .filter(({ state }) => state !== 'ok')
     .map(({ state, message }) => ({ state: state === 'lost' ? (isServing ? 'degraded' : 'error') : state, message }))
-  // Of errors the first one says enough.
   const error = problems.find(({ state }) => state === 'error')
   if (error === undefined) return joined([...offlinePartitions(view), ...problems])
-  // What refuses writes is still read, by those who free the disk, too.
+  // A directory that rejects writes still serves reads, and the requests that free space.
   return found.every(({ isGone = false }) => isGone) ? { ...error, isOutage: true } : error
 }
 
@@ -77,17 +76,17 @@ async function checkDirectory(
     return { state: 'lost', message: error.includes(path) ? error : `${path}: ${error}`, isGone: true }
   if (refusal !== null) return { state: 'error', message: refusal }
   if (space !== null && space.availableBytes < Math.min(FREE_BYTES_MIN, space.totalBytes / 100)) {
-    return { state: 'error', message: `${path}: the disk is full, writes are refused` }
+    return { state: 'error', message: `${path}: the disk is full, writes are rejected` }
   }
   // The warning is about that; another write would block the event loop.
-  if (isStalled) return warn(warning ?? `${path}: a sync takes very long`)
+  if (isStalled) return warn(warning ?? `${path}: an fsync is stalled`)
   const written = await testWrite(path, sources)
   if (written.state !== 'ok') return written
   if (warning !== null) return warn(warning)
   return space === null ? warn(`${path}: free space is unknown`) : OK
 }
 
-/** Does not wait for a device that is silent. */
+/** Does not wait for a device that hangs. */
 async function testWrite(
   path: string,
   { disk, clock }: HealthSources
@@ -99,24 +98,35 @@ async function testWrite(
   if (ended === null) return { state: 'ok', message: '' }
   if (ended !== 'slow') return { state: 'lost', message: `${path}: a test write failed: ${ended.message}` }
   const seconds = (disk.runningMs(path, clock.monotonicMs()) / 1000).toFixed(1)
-  return { state: 'warning', message: `${path}: a test write has been under way for ${seconds} s` }
+  return { state: 'warning', message: `${path}: a test write has been running for ${seconds} s` }
 }
 
-/** No error: the other partitions are served, and a restart by whoever watches this would not mend the log. */
+/** Not an error: the other partitions are served, and a restart would not repair the log. */
 function offlinePartitions(view: BrokerView): CheckResult[] {
   const offline = view.offlinePartitions()
   if (offline.length === 0) return []
   const count = offline.length === 1 ? '1 partition is' : `${offline.length} partitions are`
   const names = offline.slice(0, OFFLINE_NAMED).map(({ topic, index }) => `${topic}-${index}`)
   if (offline.length > OFFLINE_NAMED) names.push('…')
-  return [{ state: 'degraded', message: `${count} offline: ${names.join(', ')}. The broker's log says why` }]
+  return [{ state: 'degraded', message: `${count} offline: ${names.join(', ')}. See the broker log for the cause` }]
+}
+
+/** Null while this broker knows an active controller. */
+export function quorumProblem(view: Pick<BrokerView, 'cluster' | 'quorum'>): string | null {
+  if (view.cluster().controllerId !== -1) return null
+  const { voters, votersReachable } = view.quorum()
+  if (voters === 0) return 'no active controller: this broker has not joined the metadata quorum yet'
+  const majority = Math.floor(voters / 2) + 1
+  if (votersReachable >= majority) return 'no active controller: an election is in progress'
+  return `no metadata quorum: ${votersReachable} of ${voters} voters reachable, ${majority} required`
 }
 
 function checkCluster(view: BrokerView): CheckResult {
-  const { controllerId, brokers } = view.cluster()
-  if (controllerId === -1) return { state: 'degraded', message: 'no controller is known' }
+  const problem = quorumProblem(view)
+  if (problem !== null) return { state: 'degraded', message: problem }
+  const { brokers } = view.cluster()
   if (brokers.some(({ id, isFenced }) => id === view.brokerId && !isFenced)) return OK
-  return { state: 'degraded', message: `broker ${view.brokerId} is not registered as active` }
+  return { state: 'degraded', message: `broker ${view.brokerId} is fenced or not registered` }
 }
 
 function checkNetwork(view: BrokerView): CheckResult {
@@ -125,7 +135,7 @@ function checkNetwork(view: BrokerView): CheckResult {
   const problems = listeners.map(({ name, isListening, connections, connectionsMax }): CheckResult => {
     if (!isListening) return { state: 'error', message: `listener ${name} is closed` }
     const message = `listener ${name} has ${connections} of at most ${connectionsMax} connections`
-    if (connections >= connectionsMax) return { state: 'degraded', message: `${message}: further ones are refused` }
+    if (connections >= connectionsMax) return { state: 'degraded', message: `${message}: new connections are refused` }
     return connections >= connectionsMax * CONNECTIONS_WARN ? warn(message) : OK
   })
   const result = joined(problems.filter(({ state }) => state !== 'ok'))
@@ -135,21 +145,23 @@ function checkNetwork(view: BrokerView): CheckResult {
 function checkCoordinator(view: BrokerView): CheckResult {
   const { shards, loading, failed } = view.coordinator()
   const problems: CheckResult[] = []
-  const of = (count: number, what: string): string => `${count} of ${shards} partitions of group state ${what}`
-  if (failed > 0) problems.push({ state: 'degraded', message: of(failed, 'cannot be read; the broker log says why') })
-  if (loading > 0) problems.push({ state: 'degraded', message: of(loading, 'are being loaded') })
+  const of = (count: number, what: string): string => `${count} of ${shards} __consumer_offsets partitions ${what}`
+  if (failed > 0) problems.push({ state: 'degraded', message: of(failed, 'cannot be read (see the broker log)') })
+  if (loading > 0) problems.push({ state: 'degraded', message: of(loading, 'are loading') })
   return joined(problems)
 }
 
 function checkCompaction(uncleanable: number): CheckResult {
   if (uncleanable === 0) return OK
-  return warn(`${uncleanable} logs are not compacted until the next start; the broker's log says why`)
+  return warn(
+    `compaction is disabled for ${uncleanable} uncleanable partitions until the next restart (see the broker log)`
+  )
 }
 
 function checkMemory({ usedBytes, limitBytes }: ReturnType<HealthSources['heap']>): CheckResult {
   if (usedBytes < limitBytes * HEAP_WARN) return OK
   const mib = (bytes: number): number => Math.round(bytes / 2 ** 20)
-  return warn(`${mib(usedBytes)} of ${mib(limitBytes)} MiB of heap are in use; at the limit the process ends`)
+  return warn(`${mib(usedBytes)} of ${mib(limitBytes)} MiB of heap are in use; the process crashes at the limit`)
 }
 
 function warn(message: string): CheckResult {

@@ -2,8 +2,8 @@
 import type { Clock } from '@streambus/base'
 
 /**
- * 'warning': nothing is refused yet. 'degraded': a part is not served, which leaves the broker healthy. 'error':
- * something that this broker is there for and cannot do.
+ * 'warning': no request is rejected yet. 'degraded': some requests fail, and a restart would not help. 'error': this
+ * broker cannot do its job.
  */
 export type CheckState = 'ok' | 'warning' | 'degraded' | 'error'
 
@@ -19,11 +19,11 @@ export interface CheckResult {
 }
 
 /** The three checks that `GET /health` shows; every check is part of one of them. */
-export type GuideCheck = 'broker' | 'storage' | 'cluster'
+export type CheckGroup = 'broker' | 'storage' | 'cluster'
 
 export interface HealthCheck {
   readonly name: string
-  readonly partOf: GuideCheck
+  readonly partOf: CheckGroup
   run(): CheckResult | Promise<CheckResult>
 }
 
@@ -33,7 +33,7 @@ interface TimedResult extends CheckResult {
 
 export interface CheckReport extends TimedResult {
   readonly name: string
-  readonly partOf: GuideCheck
+  readonly partOf: CheckGroup
 }
 
 export interface HealthReport {
@@ -56,9 +56,8 @@ export interface HealthOptions {
 const TIME_LIMIT_MS = 2_000
 
 /**
- * Runs all checks at once, each within a time limit; callers that come while checks run share their result. A check
- * that did not end in time is in error at once for whoever asks next, and is not run again before it ends: a check
- * that hangs holds nobody up twice.
+ * Runs all checks concurrently, each with a timeout; concurrent callers share one run. A check that has timed out is
+ * reported as an error at once, and is not started again until it has finished.
  */
 export class Health {
   readonly #options: HealthOptions
@@ -120,7 +119,7 @@ export function worse(a: CheckState, b: CheckState): CheckState {
   return CHECK_STATES.indexOf(a) >= CHECK_STATES.indexOf(b) ? a : b
 }
 
-/** Measured where the check ends, without the time that others take before anybody hears of it. Never rejects. */
+/** The duration excludes the wait for other checks. Never rejects. */
 async function runTimed(check: HealthCheck, clock: Clock): Promise<TimedResult> {
   const startedMs = clock.monotonicMs()
   const timed = (result: CheckResult): TimedResult => ({ ...result, durationMs: clock.monotonicMs() - startedMs })

@@ -98,6 +98,8 @@ export interface QuorumStatus {
   /** They follow the log without a vote. */
   readonly learners: readonly QuorumMember[]
   readonly commitIndex: number
+  /** Counts Raft's own entries too: the no-op of each election, and membership changes. */
+  readonly appliedIndex: number
   readonly lastIndex: number
   /** Entries behind the last snapshot. */
   readonly entryCount: number
@@ -113,6 +115,7 @@ const NOT_STARTED: QuorumStatus = {
   voters: [],
   learners: [],
   commitIndex: 0,
+  appliedIndex: 0,
   lastIndex: 0,
   entryCount: 0,
   snapshotIndex: 0,
@@ -189,7 +192,7 @@ export class MetadataQuorum implements MetadataStream {
     this.#running = { storage: opened.storage, driver }
     if (network === null) this.#refuseWithoutOthers()
     network?.attach(driver)
-    if (network !== null) this.#tick()
+    if (network !== null) this.#tick(watch)
     const leadsAlone = isAlone(driver.raft.membership, opened.identity.id) && !driver.raft.isRecovering
     if (network === null || leadsAlone) await started.promise
     isStarted = true
@@ -235,7 +238,7 @@ export class MetadataQuorum implements MetadataStream {
 
   get status(): QuorumStatus {
     if (this.#running === null) return NOT_STARTED
-    const { role, term, leader, membership, commitIndex, log, snapshot } = this.#running.driver.raft
+    const { role, term, leader, membership, commitIndex, appliedIndex, log, snapshot } = this.#running.driver.raft
     return {
       role,
       term,
@@ -243,6 +246,7 @@ export class MetadataQuorum implements MetadataStream {
       voters: membership.voters.map(({ id }) => memberOf(id)),
       learners: membership.learners.map(({ id }) => memberOf(id)),
       commitIndex,
+      appliedIndex,
       lastIndex: log.lastIndex,
       entryCount: log.lastIndex - snapshot.index,
       snapshotIndex: snapshot.index,
@@ -298,10 +302,11 @@ export class MetadataQuorum implements MetadataStream {
     else storage.closeUnclean()
   }
 
-  #tick(): void {
+  #tick(watch: QuorumWatch | null): void {
     this.#ticking = this.#options.clock.after(TICK_MS, () => {
       this.#running?.driver.tick()
-      this.#tick()
+      watch?.tick()
+      this.#tick(watch)
     })
   }
 

@@ -1,12 +1,19 @@
-// Tells from the steps of a member of the quorum how elections ended, and how long it knew no leader.
+// Derives election results, controller changes and the loss of the quorum from the state changes of a Raft member.
 import type { Clock } from '@streambus/base'
 import type { Standing } from '@streambus/raft/embedded'
 
+/** Several election timeouts: an ordinary controller failover takes less. */
+const QUORUM_LOST_MS = 3_000
+
 export interface QuorumWatchProbe {
-  /** This broker stood for election in vain: another one was preferred, or too few have answered. */
+  /** This broker was a candidate and did not win: another candidate did, or too few voters responded. */
   defeated(how: 'lost' | 'timeout'): void
-  /** Not the first leader since the start. `leaderlessMs`: since the last one was known. */
-  leaderChanged(leaderlessMs: number): void
+  /** Not called for the first leader since startup. `leaderlessMs`: the time without a known leader. */
+  leaderChanged(leaderlessMs: number, leader: { readonly nodeId: number; readonly term: number }): void
+  /** This broker had a leader, and has known none for QUORUM_LOST_MS. */
+  quorumLost(leaderlessMs: number): void
+  /** Follows `quorumLost`. */
+  quorumRestored(leaderlessMs: number): void
 }
 
 export class QuorumWatch {
@@ -15,6 +22,7 @@ export class QuorumWatch {
   #role: Standing['role'] = 'follower'
   #ledTerm = -1
   #leaderlessSinceMs: number | null = null
+  #isLost = false
 
   constructor(clock: Pick<Clock, 'monotonicMs'>, probe: QuorumWatchProbe) {
     this.#clock = clock
@@ -30,10 +38,21 @@ export class QuorumWatch {
       this.#leaderlessSinceMs ??= nowMs
       return
     }
+    const leaderlessMs = nowMs - (this.#leaderlessSinceMs ?? nowMs)
     if (this.#ledTerm !== -1 && this.#ledTerm !== term) {
-      this.#probe.leaderChanged(nowMs - (this.#leaderlessSinceMs ?? nowMs))
+      this.#probe.leaderChanged(leaderlessMs, { nodeId: Number.parseInt(leader, 10), term })
     }
+    if (this.#isLost) this.#probe.quorumRestored(leaderlessMs)
+    this.#isLost = false
     this.#ledTerm = term
     this.#leaderlessSinceMs = null
+  }
+
+  tick(): void {
+    if (this.#isLost || this.#ledTerm === -1 || this.#leaderlessSinceMs === null) return
+    const leaderlessMs = this.#clock.monotonicMs() - this.#leaderlessSinceMs
+    if (leaderlessMs < QUORUM_LOST_MS) return
+    this.#isLost = true
+    this.#probe.quorumLost(leaderlessMs)
   }
 }

@@ -26,7 +26,7 @@ export function bindAudit({ cells }: BrokerMetrics, { clock, log, repeated }: Au
     dropped: () => dropped.add(1),
     failed(error) {
       failures.add(1)
-      const message = 'the audit log cannot be written: events are lost until it can'
+      const message = 'cannot write the audit log: events are dropped until a write succeeds'
       repeated.remind('audit_failed', { log, level: 'error', message, fields: { event: 'audit_failed', err: error } })
     }
   }

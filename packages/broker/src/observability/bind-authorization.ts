@@ -41,7 +41,7 @@ export function bindAuthorization(metrics: BrokerMetrics, { log, repeated, image
         reason: decision.reason
       }
       const key = `access_denied ${principal} ${host} ${operation} ${type} ${name}`
-      repeated.remind(key, { log, level: 'warn', message: 'a client may not do what it asked for', fields })
+      repeated.remind(key, { log, level: 'warn', message: 'authorization denied', fields })
     }
   }
 }

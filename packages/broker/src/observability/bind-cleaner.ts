@@ -28,8 +28,8 @@ export function bindCleaner({ cells }: BrokerMetrics, log: Log, clock: Clock): C
     failed({ topic, index }, error, isFinal) {
       cells.compactionFailures.add(1)
       const fields = { event: 'compaction_failed', topic, partition: index, err: error }
-      const after = isFinal ? 'the partition is left as it is until the next start' : 'it is tried again'
-      log.error(`compaction failed and changed nothing; ${after}`, fields)
+      const after = isFinal ? 'the partition is uncleanable until the next restart' : 'it will be retried'
+      log.error(`compaction failed and left the log unchanged; ${after}`, fields)
     },
     uncleanable: count => cells.compactionUncleanable.set(count),
     looked({ maxDirtyRatio, backlogBytes }) {

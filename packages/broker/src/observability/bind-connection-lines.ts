@@ -28,7 +28,12 @@ export function bindConnectionLines(listener: string, log: Log, repeated: Repeat
     },
     rejected(host, reason) {
       const fields = { event: 'connection_refused', listener, client_host: host, reason }
-      repeated.write('refuse', { log, level: 'warn', message: 'connection refused: a limit is reached', fields })
+      repeated.write('refuse', {
+        log,
+        level: 'warn',
+        message: 'connection rejected: a connection limit was reached',
+        fields
+      })
     }
   }
 }

@@ -30,8 +30,9 @@ const CLOSE_REASONS: Record<NetworkErrorReason | OrderlyEnd, string> = {
   shutdown: 'shutdown'
 }
 
-/** Connects one listener's sockets to the metrics. One probe per listener. */
-export function bindConnections({ cells }: BrokerMetrics, listener: string): ConnectionProbe {
+/** One probe per listener. The inter-broker listener has series of its own, but is not part of the client totals. */
+export function bindConnections({ cells }: BrokerMetrics, listener: string, isInterBroker = false): ConnectionProbe {
+  const clients = isInterBroker ? null : cells
   const active = cells.connectionsActive.child(listener)
   const created = cells.connectionsCreated.child(listener)
   const closed = counters(CLOSE_REASONS, reason => cells.connectionsClosed.child(listener, reason))
@@ -41,17 +42,17 @@ export function bindConnections({ cells }: BrokerMetrics, listener: string): Con
     opened() {
       active.add(1)
       created.add(1)
-      cells.brokerConnections.add(1)
+      clients?.brokerConnections.add(1)
     },
     closed(reason) {
       closed[reason].add(1)
       active.add(-1)
-      cells.brokerConnections.add(-1)
+      clients?.brokerConnections.add(-1)
     },
     rejected: reason => rejected[reason].add(1),
-    bytesIn: count => cells.networkBytesIn.add(count),
-    bytesOut: count => cells.networkBytesOut.add(count),
-    requestFramed: () => cells.networkRequests.add(1),
+    bytesIn: count => clients?.networkBytesIn.add(count),
+    bytesOut: count => clients?.networkBytesOut.add(count),
+    requestFramed: () => clients?.networkRequests.add(1),
     networkError(reason) {
       errors[reason].add(1)
       cells.networkErrors.add(1)

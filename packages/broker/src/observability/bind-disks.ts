@@ -33,7 +33,7 @@ export function bindDisks(
       repeated.remind(`stalled ${path}`, {
         log,
         level: 'warn',
-        message: 'a sync takes very long: check the disk',
+        message: 'an fsync is stalled: check the disk',
         fields
       })
     },
@@ -43,7 +43,7 @@ export function bindDisks(
     },
     stallEnded(path) {
       const fields = { event: 'disk_stall_ended', log_dir: path }
-      repeated.remind(`stall-ended ${path}`, { log, level: 'info', message: 'syncs finish again', fields })
+      repeated.remind(`stall-ended ${path}`, { log, level: 'info', message: 'fsyncs complete again', fields })
     },
     spaceLow(path, warning) {
       cells.logDirectorySpaceLow.child(path).set(warning === null ? 0 : 1)
@@ -53,17 +53,17 @@ export function bindDisks(
     },
     fullRefusal(path, refusal) {
       showFull(path, { isRefused: refusal !== null })
-      if (refusal === null) log.info('the reserve for a full disk is back', { event: 'disk_full_ended', log_dir: path })
+      if (refusal === null) log.info('the disk reserve was restored', { event: 'disk_full_ended', log_dir: path })
       else log.error(refusal, { event: 'disk_full', log_dir: path })
     },
     writesFailing(path, failing) {
       showFull(path, { isFailing: failing !== null })
-      if (failing === null) log.info('the disk has room for writes again', { event: 'disk_full_ended', log_dir: path })
+      if (failing === null) log.info('the disk accepts writes again', { event: 'disk_full_ended', log_dir: path })
       else log.error(failing, { event: 'disk_full', log_dir: path })
     },
     spaceRefusal(path, refusal) {
       cells.logDirectoryRefusing.child(path, 'space').set(refusal === null ? 0 : 1)
-      if (refusal === null) log.info('producers are served again', { event: 'disk_full_ended', log_dir: path })
+      if (refusal === null) log.info('produce requests are accepted again', { event: 'disk_full_ended', log_dir: path })
       else log.error(refusal, { event: 'disk_full', log_dir: path })
     }
   }

@@ -24,7 +24,7 @@ export function bindGroups({ metrics: { cells }, log, timelines, clock }: GroupS
     rebalanceEnded(group, generation, { reason, tookMs }) {
       cells.consumerGroupRebalance.child(reason).observe(tookMs / 1000)
       timelines.add(group, clock.wallMs(), { kind: 'rebalance-ended', generation, reason, durationMs: tookMs })
-      log.info('rebalance done', { event: 'rebalance_ended', group, generation, reason, took_ms: tookMs })
+      log.info('rebalance completed', { event: 'rebalance_ended', group, generation, reason, took_ms: tookMs })
     },
     member(group, kind, { memberId, instanceId, clientId }) {
       // At zero from the first member on, so that the first one lost is seen as a rise.
@@ -64,10 +64,10 @@ export function bindGroupHosts({ cells }: BrokerMetrics, log: Log): HostProbe {
     },
     skipped(partition, offset, error) {
       const fields = { event: 'group_record_skipped', partition, offset, err: error }
-      log.warn('a record in __consumer_offsets cannot be understood and is ignored', fields)
+      log.warn('skipped an unreadable record in __consumer_offsets', fields)
     },
     loadFailed: (partition, error) =>
-      log.error('groups cannot be loaded', { event: 'groups_not_loaded', partition, err: error }),
-    bug: error => log.error('a timer of a group failed', { event: 'group_timer_failed', err: error as Error })
+      log.error('failed to load groups from __consumer_offsets', { event: 'groups_not_loaded', partition, err: error }),
+    bug: error => log.error('a group coordinator timer failed', { event: 'group_timer_failed', err: error as Error })
   }
 }

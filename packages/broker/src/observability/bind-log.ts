@@ -12,7 +12,7 @@ export const SLOW_STORAGE_MS = 1_000
 export function slowStorage(log: Log, repeated: RepeatedLines): (op: string, ms: number, path?: string) => void {
   return (op, ms, path) => {
     const fields = { event: 'slow_storage', op, duration_ms: Math.round(ms), ...(path === undefined ? {} : { path }) }
-    repeated.write('slow-storage', { log, level: 'warn', message: 'storage was slow', fields })
+    repeated.write('slow-storage', { log, level: 'warn', message: 'slow disk operation', fields })
   }
 }
 
@@ -37,7 +37,7 @@ export function bindLog({ cells }: BrokerMetrics, log: Log, repeated: RepeatedLi
     },
     rolled() {
       cells.segmentRolls.add(1)
-      log.debug('a log started a new segment', { event: 'segment_rolled' })
+      log.debug('rolled a new log segment', { event: 'segment_rolled' })
     },
     readBytes(bytes, durationMs) {
       cells.logReadBytes.value += bytes
@@ -59,21 +59,21 @@ export function bindLog({ cells }: BrokerMetrics, log: Log, repeated: RepeatedLi
       cells.recoveryScannedBytes.add(scannedBytes)
       cells.recoveryCutBytes.add(cutBytes)
       const fields = { event: 'log_recovered', scanned_bytes: scannedBytes, cut_bytes: cutBytes }
-      if (cutBytes > 0) log.warn('an incomplete end was cut off after an unclean stop', fields)
-      else log.debug('log checked after an unclean stop', fields)
+      if (cutBytes > 0) log.warn('log recovery truncated a torn write after an unclean shutdown', fields)
+      else log.debug('log recovered after an unclean shutdown', fields)
     },
     tailSetAside({ path, bytes, fromOffset, hasBatches }) {
       const fields = { event: 'log_tail_kept', path, bytes, from_offset: fromOffset }
       if (hasBatches) {
         cells.recoveryTailsKept.add(1)
         const message =
-          'a power cut lost a part of the unsynced end of a log; what followed was cut off and kept in a file'
+          'a power loss left a gap in the unflushed tail of a log; the batches after it were truncated and saved in a file'
         log.error(message, fields)
-      } else log.warn('what followed the last valid batch after an unclean stop was cut off and kept in a file', fields)
+      } else log.warn('log recovery truncated the bytes after the last valid batch and saved them in a file', fields)
     },
     ...bindDamage(cells, log, repeated),
     diskFull(path) {
-      const message = 'the disk is full: writes are refused, reads go on; free space or shorten retention'
+      const message = 'the disk is full: writes are rejected, reads continue; free space or shorten retention'
       repeated.remind(`disk-full ${path}`, { log, level: 'error', message, fields: { event: 'disk_full', path } })
     }
   }
@@ -89,12 +89,13 @@ function bindDamage(
     fileIgnored({ path, problem, consequence }) {
       corruptions.small_file.add(1)
       const fields = { event: 'damaged_file_ignored', path, problem, consequence }
-      log.error('a small file is damaged and is ignored', fields)
+      log.error('ignored a corrupt checkpoint or state file', fields)
     },
     holeFound({ path, fromOffset, untilOffset }) {
       corruptions.hole.add(1)
       const fields = { event: 'log_hole', path, from_offset: fromOffset, until_offset: untilOffset }
-      const message = 'records are missing: a segment file is shorter than it was, or is gone; restore it from a copy'
+      const message =
+        'records are missing: a segment file is truncated or deleted; without another replica, restore it from a backup'
       log.error(message, fields)
     },
     rangeOffline(path, fromOffset, untilOffset, cause) {
@@ -107,7 +108,7 @@ function bindDamage(
         until_offset: untilOffset,
         err: cause
       }
-      const message = 'records cannot be read: their range is offline, the rest is served'
+      const message = 'an offset range is unreadable and offline; the rest of the log is served'
       repeated.remind(`range-offline ${path}`, { log, level: 'error', message, fields })
     }
   }

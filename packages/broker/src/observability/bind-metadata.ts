@@ -6,7 +6,7 @@ import type { QuorumProbe } from '../controller/metadata-quorum.ts'
 import type { BrokerView } from './broker-view.ts'
 import type { Log } from './log.ts'
 
-/** The quorum of the metadata; there is no other. */
+/** The `group` label: the metadata quorum is the only Raft group. */
 const GROUP = 'metadata'
 const STATES = ['leader', 'follower', 'candidate', 'observer', 'unattached'] as const
 
@@ -70,16 +70,27 @@ export function bindMetadata(metrics: BrokerMetrics, view: Pick<BrokerView, 'clu
   }
 }
 
-/** What the quorum of the metadata does, and what of it an operator should read. */
+/** Connects the metadata quorum to the metrics and the log. */
 export function bindQuorum({ cells }: BrokerMetrics, log: Log): QuorumProbe {
   const elections = cells.raftElections.child(GROUP, 'won')
   for (const op of ['write', 'send', 'load']) cells.raftSnapshots.child(GROUP, op)
   return {
     elected: () => elections.add(1),
     defeated: how => cells.raftElections.child(GROUP, how).add(1),
-    leaderChanged(leaderlessMs) {
+    leaderChanged(leaderlessMs, { nodeId, term }) {
       cells.raftLeaderChanges.child(GROUP).add(1)
       cells.raftElectionDuration.child(GROUP).observe(leaderlessMs / 1000)
+      const fields = { event: 'controller_elected', node_id: nodeId, term, leaderless_ms: Math.round(leaderlessMs) }
+      log.info(`broker ${nodeId} was elected as the active controller`, fields)
+    },
+    quorumLost(leaderlessMs) {
+      const message =
+        'no active controller: this broker cannot reach a majority of the voters, so failover and metadata changes have stopped; restart the failed brokers or repair the network'
+      log.error(message, { event: 'quorum_lost', leaderless_ms: Math.round(leaderlessMs) })
+    },
+    quorumRestored(leaderlessMs) {
+      const fields = { event: 'quorum_restored', leaderless_ms: Math.round(leaderlessMs) }
+      log.info('the metadata quorum has an active controller again', fields)
     },
     snapshot(op, durationMs, bytes) {
       cells.raftSnapshots.child(GROUP, op).add(1)
@@ -87,13 +98,13 @@ export function bindQuorum({ cells }: BrokerMetrics, log: Log): QuorumProbe {
       cells.raftSnapshotSize.child(GROUP, op).set(bytes)
     },
     snapshotFailed(error) {
-      const message = 'the disk has no room for a snapshot of the metadata: their log grows until it has'
+      const message = 'not enough disk space for a metadata snapshot: the metadata log grows until space is freed'
       log.error(message, { event: 'metadata_snapshot_failed', err: error })
     }
   }
 }
 
-/** The log of the metadata is a log like others, and more. */
+/** The metadata log reports to the Raft metrics as well as to those of all logs. */
 export function bindMetadataLog({ cells }: BrokerMetrics, probe: LogProbe): LogProbe {
   const [append, fsync] = [cells.raftAppend.child(GROUP), cells.raftFsync.child(GROUP)]
   return {

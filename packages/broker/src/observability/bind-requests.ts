@@ -44,11 +44,16 @@ const WAITS: Readonly<Record<string, WaitOperation>> = {
   JoinGroup: 'join',
   SyncGroup: 'sync'
 }
-const LABELS: Readonly<Record<string, string>> = { Fetch: 'FetchConsumer' }
+const FETCH_FOLLOWER = 'FetchFollower'
 
-/** What an API is called in labels. */
-export function apiLabel(name: string): string {
-  return LABELS[name] ?? name
+/** The `api` label. As in Kafka, fetches of consumers and of followers have separate series. */
+export function apiLabel(name: string, isFollower = false): string {
+  if (name !== 'Fetch') return name
+  return isFollower ? FETCH_FOLLOWER : 'FetchConsumer'
+}
+
+export function isFromBroker({ session }: RequestTrack): boolean {
+  return typeof session.brokerId === 'number'
 }
 
 /** Those with histograms of their own by phase: six phases of 18 lines each. */
@@ -119,8 +124,8 @@ class ApiCells {
     else if (isNested) this.goodCount++
   }
 
-  constructor(cells: BrokerMetrics['cells'], { name, response }: MeasuredApi) {
-    const label = apiLabel(name)
+  constructor(cells: BrokerMetrics['cells'], { name, response }: MeasuredApi, label: string) {
+    const isFollower = label === FETCH_FOLLOWER
     this.#name = label
     this.#cells = cells
     this.duration = cells.requestDuration.child(label)
@@ -132,9 +137,9 @@ class ApiCells {
     this.requestSize = cells.requestSize.child(label)
     this.responseSize = cells.responseSize.child(label)
     this.restPhase = restPhaseOf(name)
-    this.waitsAs = WAITS[name] ?? null
+    this.waitsAs = isFollower ? null : (WAITS[name] ?? null)
     this.walk = compileErrorWalk(response.fields)
-    this.level = levelOf(cells, name)
+    this.level = isFollower ? null : levelOf(cells, name)
     const shared = HOT.has(name) ? label : 'other'
     const phase = (name: Phase) =>
       new PhaseCells(cells.requestPhaseTime.child(label, name), cells.requestPhase.child(shared, name))
@@ -180,22 +185,46 @@ class ApiCells {
   }
 }
 
-/** Connects the pipeline to the metrics. */
-export function bindRequests(metrics: BrokerMetrics, { apis, limits, waits, onError }: RequestBinding): RequestProbe {
-  const { cells } = metrics
-  // Indexed by API key, so that a request costs no look-up by name.
-  const byKey: ApiCells[] = []
-  for (const api of apis) byKey[api.key] = new ApiCells(cells, api)
-  const refused: Record<string, Counter> = {}
-  for (const label of Object.values(PARSE_ERRORS)) refused[label] = cells.requestParseErrors.child(label)
-  const find = (apiKey: number): ApiCells => {
-    const api = byKey[apiKey]
+/** The cells of all APIs, indexed by API key so that a request needs no lookup by name. */
+class ApiTable {
+  readonly #cells: BrokerMetrics['cells']
+  readonly #bySlot: ApiCells[] = []
+  readonly #fetch: MeasuredApi | null = null
+  readonly #followerSlot: number
+
+  constructor(cells: BrokerMetrics['cells'], apis: Iterable<MeasuredApi>) {
+    this.#cells = cells
+    for (const api of apis) {
+      this.#bySlot[api.key] = new ApiCells(cells, api, apiLabel(api.name))
+      if (api.name === 'Fetch') this.#fetch = api
+    }
+    this.#followerSlot = this.#bySlot.length
+  }
+
+  slotOf(request: RequestTrack): number {
+    const fetch = this.#fetch
+    if (request.apiKey !== fetch?.key || !isFromBroker(request)) return request.apiKey
+    // Created on first use: a single broker has no followers.
+    this.#bySlot[this.#followerSlot] ??= new ApiCells(this.#cells, fetch, FETCH_FOLLOWER)
+    return this.#followerSlot
+  }
+
+  at(slot: number): ApiCells {
+    const api = this.#bySlot[slot]
     assert(api !== undefined, 'a request that reached a handler belongs to a known API')
     return api
   }
-  const ended = new NumberRows(10, (numbers, at) => countEnded(find(numbers[at] as number), numbers, at))
+}
+
+/** Connects the pipeline to the metrics. */
+export function bindRequests(metrics: BrokerMetrics, { apis, limits, waits, onError }: RequestBinding): RequestProbe {
+  const { cells } = metrics
+  const table = new ApiTable(cells, apis)
+  const refused: Record<string, Counter> = {}
+  for (const label of Object.values(PARSE_ERRORS)) refused[label] = cells.requestParseErrors.child(label)
+  const ended = new NumberRows(10, (numbers, at) => countEnded(table.at(numbers[at] as number), numbers, at))
   const sent = new NumberRows(3, (numbers, at) => {
-    const { phases } = find(numbers[at] as number)
+    const { phases } = table.at(numbers[at] as number)
     phases.response_queue.spent(numbers[at + 1] as number)
     phases.send.spent(numbers[at + 2] as number)
   })
@@ -206,38 +235,39 @@ export function bindRequests(metrics: BrokerMetrics, { apis, limits, waits, onEr
   return {
     surplus: ({ api }) => cells.requestSurplus.child(apiLabel(api)).add(1),
     refused: reason => refused[PARSE_ERRORS[reason]]?.add(1),
-    started: ({ apiKey }) => find(apiKey).inFlight.add(1),
+    started: request => table.at(table.slotOf(request)).inFlight.add(1),
     finished(request, answer) {
-      const api = find(request.apiKey)
+      const slot = table.slotOf(request)
+      const api = table.at(slot)
       api.inFlight.add(-1)
       const hasErrors = api.judge(answer)
-      noteEnded(api, request, ended)
+      noteEnded(api, slot, request, ended)
       judgeTime(api, request, limits())
       if (hasErrors) onError?.(request, api.firstError, api.serverError)
       reportWait(waits, api, request)
     },
-    failed({ apiKey }) {
-      const api = find(apiKey)
+    failed(request) {
+      const api = table.at(table.slotOf(request))
       api.inFlight.add(-1)
       api.failures.add(1)
       api.results.bad.add(1)
       api.level?.available.bad.add(1)
     },
-    sent({ apiKey, readyMs }, flushedMs, sentMs) {
+    sent(request, flushedMs, sentMs) {
       const { numbers } = sent
       const at = sent.next()
-      numbers[at] = apiKey
-      numbers[at + 1] = flushedMs - readyMs
+      numbers[at] = table.slotOf(request)
+      numbers[at + 1] = flushedMs - request.readyMs
       numbers[at + 2] = sentMs - flushedMs
     }
   }
 }
 
-function noteEnded(api: ApiCells, request: RequestTrack, rows: NumberRows): void {
-  const { apiKey, apiVersion, arrivedMs, receivedMs, handledMs, parkedMs, readyMs } = request
+function noteEnded(api: ApiCells, slot: number, request: RequestTrack, rows: NumberRows): void {
+  const { apiVersion, arrivedMs, receivedMs, handledMs, parkedMs, readyMs } = request
   const { numbers } = rows
   const at = rows.next()
-  numbers[at] = apiKey
+  numbers[at] = slot
   numbers[at + 1] = apiVersion
   numbers[at + 2] = receivedMs - arrivedMs
   numbers[at + 3] = handledMs - receivedMs
@@ -274,8 +304,7 @@ function countEnded(api: ApiCells, numbers: Float64Array, at: number): void {
 function judgeTime(api: ApiCells, request: RequestTrack, limits: RequestLimits): void {
   const ownMs = ownMsOf(request, api.restPhase)
   if (ownMs > limits['slow.request.ms']) api.slow.add(1)
-  // A follower is no consumer.
-  if (api.level === null || typeof request.session.brokerId === 'number') return
+  if (api.level === null || isFromBroker(request)) return
   if (!api.isRefused) api.level.latency.observe(Math.max(0, ownMs) / 1000)
   const { good, bad } = api.level.fast
   if (ownMs <= api.level.goodMs(limits)) good.add(1)

@@ -4,9 +4,9 @@ import type { ClockStep, RetentionClockProbe } from '../partition/retention-cloc
 import type { Log } from './log.ts'
 
 const MESSAGES: Readonly<Record<ClockStep, string>> = {
-  forward: 'the wall clock jumped ahead: retention ignores that until it has lasted; check the clock',
-  backward: 'the wall clock was set back: retention follows at once and keeps records longer; check the clock',
-  off: 'much time has passed since the last run, if the wall clock is right: retention waits until that has lasted'
+  forward: 'the wall clock jumped forward: retention ignores the jump until it has persisted; check the system clock',
+  backward: 'the wall clock jumped backward: retention keeps records longer; check the system clock',
+  off: 'the wall clock is far ahead of the last shutdown: retention ignores the gap until the new time has persisted'
 }
 
 /** Connects the retention clock to the metrics and to the operator's log. */

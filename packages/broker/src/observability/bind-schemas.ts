@@ -35,7 +35,7 @@ export function bindSchemas(
     },
     schemaLookedUp: isFound => cells.schemaCache.child(isFound ? 'hit' : 'miss').add(1),
     damaged: (offset, error) =>
-      log.error('a record of _schemas cannot be read and is left out', {
+      log.error('skipped an unreadable record in _schemas', {
         event: 'schema_record_damaged',
         offset,
         err: error
@@ -66,8 +66,8 @@ export function observeSchemas(metrics: BrokerMetrics, api: Pick<SchemaApi, 'cou
   })
   metrics.beforeRender(() => {
     schemaRegistryLeader.set(counted === null ? 0 : 1)
-    if (counted === null) return
-    schemaSubjects.set(counted.subjects)
-    for (const type of TYPES) schemas.child(type).set(counted.schemas.get(type) ?? 0)
+    // Only the registry's leader reports: a former leader must not keep its last counts.
+    schemaSubjects.set(counted?.subjects ?? 0)
+    for (const type of TYPES) schemas.child(type).set(counted?.schemas.get(type) ?? 0)
   })
 }

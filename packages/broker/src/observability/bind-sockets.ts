@@ -9,6 +9,8 @@ export interface SocketSources {
   readonly listeners: () => Iterable<{
     readonly name: string
     readonly isEncrypted: boolean
+    /** Default: false. */
+    readonly isInterBroker?: boolean
     readonly listener: { sockets(): SocketTotals }
   }>
   /** Memory of frames that have begun to arrive. */
@@ -22,13 +24,14 @@ export function bindSockets(metrics: BrokerMetrics, { listeners, inputBytes }: S
     let outputBytes = 0
     let queuedAnswers = 0
     const software = new Map<string, { readonly labels: readonly [string, string]; count: number }>()
-    for (const { name, listener, isEncrypted } of listeners()) {
+    for (const { name, listener, isEncrypted, isInterBroker = false } of listeners()) {
       const totals = listener.sockets()
       cells.connectionsBackpressured.child(name).set(totals.backpressured)
       cells.connectionsThrottled.child(name).set(totals.throttled)
       if (!isEncrypted) cells.insecureConnections.child(name, 'plaintext').set(totals.connections)
       outputBytes += totals.outputBytes
       queuedAnswers += totals.queuedAnswers
+      if (isInterBroker) continue
       for (const each of totals.software) {
         const key = `${each.name} ${each.version}`
         const known = software.get(key)

@@ -61,10 +61,14 @@ export function bindTransactionHosts({ cells }: BrokerMetrics, log: Log): HostPr
     },
     skipped(partition, offset, error) {
       const fields = { event: 'transaction_record_skipped', partition, offset, err: error }
-      log.warn('a record of __transaction_state is not understood and has no effect', fields)
+      log.warn('skipped an unreadable record in __transaction_state', fields)
     },
     loadFailed: (partition, error) =>
-      log.error('transactions cannot be loaded', { event: 'transactions_not_loaded', partition, err: error }),
-    bug: error => log.error('a transaction could not be ended', { event: 'transaction_failed', err: error as Error })
+      log.error('failed to load transactions from __transaction_state', {
+        event: 'transactions_not_loaded',
+        partition,
+        err: error
+      }),
+    bug: error => log.error('failed to complete a transaction', { event: 'transaction_failed', err: error as Error })
   }
 }

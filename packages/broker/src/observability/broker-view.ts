@@ -14,6 +14,8 @@ export interface ListenerView {
   readonly host: string
   readonly port: number
   readonly isListening: boolean
+  /** It serves followers, not clients. Default: false. */
+  readonly isInterBroker?: boolean
   readonly connections: number
   readonly connectionsMax: number
 }
@@ -128,8 +130,8 @@ export interface ReplicaCounts {
   /** Partitions that this broker leads; of those, with fewer replicas in sync than there are or than they need. */
   readonly led: number
   /**
-   * Partitions that nobody serves: led here, with a log that cannot be used; and on the active controller those without
-   * a leader. So each is counted once in the cluster.
+   * Partitions led here whose log is unusable, plus those without a leader. The active controller counts the latter;
+   * while there is none, every broker does.
    */
   readonly offline: number
   /** Replicas here that can be read, but for some damaged records. */
@@ -143,6 +145,14 @@ export interface ReplicaCounts {
   readonly preferredLed: number
   /** Partitions of which this broker has a replica that is not in sync, and that somebody else leads. */
   readonly behind: number
+}
+
+/** Partition counts of the whole cluster, according to this broker's metadata. */
+export interface PartitionHealth {
+  readonly total: number
+  readonly offline: number
+  readonly underMinIsr: number
+  readonly underReplicated: number
 }
 
 export interface GroupView {
@@ -201,6 +211,7 @@ export interface BrokerView {
   cluster(): ClusterSummary
   quorum(): QuorumView
   replicas(): ReplicaCounts
+  partitionHealth(): PartitionHealth
   /** Sorted by name. */
   topicNames(): readonly string[]
   topic(name: string): TopicView | null

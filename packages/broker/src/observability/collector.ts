@@ -39,7 +39,7 @@ export async function openCollector(endpoint: string, begin: (count: number) => 
       const answer = ProtobufTraceSerializer.deserializeResponse(bytes)
       const { rejectedSpans, errorMessage } = answer.partialSuccess ?? {}
       const count = Number(rejectedSpans ?? 0)
-      refusal = count === 0 ? null : { count, message: errorMessage || 'the collector does not say why' }
+      refusal = count === 0 ? null : { count, message: errorMessage || 'the collector gave no reason' }
       return answer
     }
   }

@@ -118,9 +118,9 @@ class DetailedSeries {
     }
   }
 
-  #add(key: MetricKey, labels: readonly string[], value: number): void {
+  #add(key: MetricKey, labels: readonly string[], value: number | null): void {
     const listing = this.#listings.get(key)
-    if (listing === undefined) return
+    if (listing === undefined || value === null) return
     listing.add(labels, value)
     this.#count++
   }

@@ -40,7 +40,7 @@ export class LifecycleLines {
   }
 
   cancelled(): void {
-    this.#log.info('the broker was told to stop before it was ready', { event: 'broker_start_cancelled' })
+    this.#log.info('shutdown was requested before the broker was ready', { event: 'broker_start_cancelled' })
   }
 
   stopping(): void {

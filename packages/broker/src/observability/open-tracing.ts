@@ -56,7 +56,7 @@ export async function openTracing(options: TracingOptions): Promise<SpanSink | n
         // Not the error itself: it holds the whole answer of the collector, whatever that says.
         const reason = clientText(error?.message ?? 'unknown', REASON_LENGTH_MAX)
         const fields = { event: 'spans_not_exported', collector, count, reason, status: statusOf(error) }
-        repeated.remind('spans', { log, level: 'warn', message: 'spans could not be sent', fields })
+        repeated.remind('spans', { log, level: 'warn', message: 'failed to export spans', fields })
       }
     }
   }).catch(error => {

@@ -10,8 +10,8 @@ type GaugeWith<Arity extends readonly string[]> = {
 /** One gauge of something that there are many of. */
 interface Row<Key, View> {
   readonly key: Key
-  /** NaN: it has no such number now. */
-  readonly of: (view: View, brokerId: number) => number
+  /** NaN: the local log is offline. Null: no series, because this broker has no replica. */
+  readonly of: (view: View, brokerId: number) => number | null
   /** What several have together; null where that would mean nothing. */
   readonly together: 'sum' | 'max' | null
 }
@@ -30,24 +30,37 @@ export const TOPIC_GAUGES: readonly Row<GaugeWith<[string]>, TopicSums>[] = [
   { key: 'topicLastAppend', of: ({ lastAppendMs }) => lastAppendMs / 1000, together: 'max' }
 ]
 
-export const PARTITION_GAUGES: readonly Row<GaugeWith<[string, string]>, PartitionView>[] = [
-  { key: 'partitionStartOffset', of: ({ local }) => local?.logStartOffset ?? Number.NaN, together: null },
-  { key: 'partitionHighWatermark', of: ({ local }) => local?.highWatermark ?? Number.NaN, together: null },
-  { key: 'partitionLastStableOffset', of: ({ local }) => local?.lastStableOffset ?? Number.NaN, together: null },
-  { key: 'partitionEndOffset', of: ({ local }) => local?.endOffset ?? Number.NaN, together: null },
-  { key: 'partitionSize', of: ({ local }) => local?.sizeBytes ?? Number.NaN, together: 'sum' },
-  { key: 'partitionSegments', of: ({ local }) => local?.segments ?? Number.NaN, together: 'sum' },
+type PartitionRow = Row<GaugeWith<[string, string]>, PartitionView>
+
+/** A NaN from each broker without a replica would turn every `sum` over the cluster into NaN. */
+function ofReplica(
+  value: (local: NonNullable<PartitionView['local']>, isLeader: boolean) => number
+): PartitionRow['of'] {
+  return ({ local, leader, replicas }, brokerId) => {
+    if (local !== null) return value(local, leader === brokerId)
+    return replicas.includes(brokerId) ? Number.NaN : null
+  }
+}
+
+export const PARTITION_GAUGES: readonly PartitionRow[] = [
+  { key: 'partitionStartOffset', of: ofReplica(local => local.logStartOffset), together: null },
+  { key: 'partitionHighWatermark', of: ofReplica(local => local.highWatermark), together: null },
+  { key: 'partitionLastStableOffset', of: ofReplica(local => local.lastStableOffset), together: null },
+  { key: 'partitionEndOffset', of: ofReplica(local => local.endOffset), together: null },
+  { key: 'partitionSize', of: ofReplica(local => local.sizeBytes), together: 'sum' },
+  { key: 'partitionSegments', of: ofReplica(local => local.segments), together: 'sum' },
   { key: 'partitionLeaderEpoch', of: ({ leaderEpoch }) => leaderEpoch, together: null },
   { key: 'partitionIsLeader', of: ({ leader }, brokerId) => (leader === brokerId ? 1 : 0), together: 'sum' },
   { key: 'partitionInSync', of: ({ isr }) => isr.length, together: null },
+  // Only the leader reports these two, so that a sum over brokers counts each partition once.
   {
     key: 'partitionUnderReplicated',
-    of: ({ isr, replicas }) => (isr.length < replicas.length ? 1 : 0),
+    of: ({ leader, isr, replicas }, brokerId) => (leader === brokerId && isr.length < replicas.length ? 1 : 0),
     together: 'sum'
   },
   {
     key: 'partitionLsoLag',
-    of: ({ local }) => (local === null ? Number.NaN : local.highWatermark - local.lastStableOffset),
+    of: ofReplica((local, isLeader) => (isLeader ? local.highWatermark - local.lastStableOffset : 0)),
     together: 'sum'
   }
 ]
@@ -77,7 +90,7 @@ export class Rest<View> {
     this.count++
     for (const [at, { of, together }] of this.#rows.entries()) {
       const value = of(view, brokerId)
-      if (Number.isNaN(value)) continue
+      if (value === null || Number.isNaN(value)) continue
       const before = this.values[at] as number
       this.values[at] = together === 'max' ? Math.max(before, value) : before + value
     }

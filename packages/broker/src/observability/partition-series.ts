@@ -7,7 +7,7 @@ import type { TopicSlots } from './topic-slots.ts'
 /** In the order of TOPIC_GAUGES, and by partition in the order of PARTITION_GAUGES. */
 interface OwnGauges {
   readonly topic: readonly Gauge[]
-  readonly partitions: (readonly Gauge[])[]
+  readonly partitions: (Gauge | undefined)[][]
 }
 
 /**
@@ -71,24 +71,26 @@ export class PartitionSeries {
     const own = this.#own.get(name) ?? { topic: this.#topicGauges(name), partitions: [] }
     this.#own.set(name, own)
     const sums = sumsOf(topic)
-    for (const [at, { of }] of TOPIC_GAUGES.entries()) own.topic[at]?.set(of(sums, this.#brokerId))
+    for (const [at, { of }] of TOPIC_GAUGES.entries()) own.topic[at]?.set(of(sums, this.#brokerId) ?? 0)
     if (own.partitions.length > partitionCount) this.#endPartitions(name, own, partitionCount)
     for (const [at, partition] of topic.partitions.slice(0, partitionCount).entries()) {
-      const gauges = (own.partitions[at] ??= this.#partitionGauges(name, partition.index))
-      this.#showPartition(gauges, partition)
+      this.#showPartition(name, partition, (own.partitions[at] ??= []))
     }
   }
 
-  #showPartition(gauges: readonly Gauge[], partition: PartitionView): void {
-    for (const [at, { of }] of PARTITION_GAUGES.entries()) gauges[at]?.set(of(partition, this.#brokerId))
+  #showPartition(topic: string, partition: PartitionView, gauges: (Gauge | undefined)[]): void {
+    for (const [at, { key, of }] of PARTITION_GAUGES.entries()) {
+      const value = of(partition, this.#brokerId)
+      if (value !== null) (gauges[at] ??= this.#cells[key].child(topic, String(partition.index))).set(value)
+      else if (gauges[at] !== undefined) {
+        this.#cells[key].remove(topic, String(partition.index))
+        gauges[at] = undefined
+      }
+    }
   }
 
   #topicGauges(name: string): readonly Gauge[] {
     return TOPIC_GAUGES.map(({ key }) => this.#cells[key].child(name))
-  }
-
-  #partitionGauges(name: string, index: number): readonly Gauge[] {
-    return PARTITION_GAUGES.map(({ key }) => this.#cells[key].child(name, String(index)))
   }
 
   #showRest({

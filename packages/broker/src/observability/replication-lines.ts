@@ -6,14 +6,13 @@ import type { ReplicationEvents } from '../replication/replication.ts'
 import type { Log } from './log.ts'
 import type { RepeatedLines } from './repeated-lines.ts'
 
-const SAME_AUTHORITY =
-  'give all brokers of the cluster the same cluster.ssl.ca.location and cluster.ssl.ca.key.location'
+const SAME_AUTHORITY = 'give all brokers the same cluster.ssl.ca.location and cluster.ssl.ca.key.location'
 
 /** Of connections between brokers that come to nothing: the metadata then have no leader, for no visible reason. */
 export function peerLines(log: Log, repeated: RepeatedLines) {
   return (peer: string, error: NodeJS.ErrnoException): void => {
-    const why = /WRONG_VERSION|PACKET_LENGTH/.test(error.code ?? '') ? 'it speaks no TLS' : error.message
-    const message = `no connection to another broker at ${peer}: ${why}; ${SAME_AUTHORITY}`
+    const why = /WRONG_VERSION|PACKET_LENGTH/.test(error.code ?? '') ? 'it does not use TLS' : error.message
+    const message = `cannot connect to the broker at ${peer}: ${why}; ${SAME_AUTHORITY}`
     const fields = { event: 'peer_refused', peer, ...(error.code !== undefined && { code: error.code }) }
     repeated.remind(`peers ${peer} ${error.code}`, { log, level: 'warn', message, fields })
   }
@@ -23,7 +22,7 @@ export function peerLines(log: Log, repeated: RepeatedLines) {
 export function uncleanElectionLines(log: Log, repeated: RepeatedLines) {
   return (topic: string, partition: number, leader: number): void => {
     const fields = { event: 'unclean_election', topic, partition, leader }
-    const message = 'a replica leads that was not in sync: acknowledged records that it lacks are lost'
+    const message = 'unclean leader election: the new leader was not in the ISR, so acknowledged records may be lost'
     repeated.write('unclean', { log, level: 'warn', message, fields })
   }
 }
@@ -43,35 +42,35 @@ export function replicationLines(log: Log, repeated: RepeatedLines): Replication
   return {
     truncated(replica, fromOffset, toOffset) {
       const fields = { event: 'replica_truncated', ...about(replica), from_offset: fromOffset, to_offset: toOffset }
-      const message = 'records that the leader does not have were cut off'
+      const message = 'the follower truncated records that the leader does not have'
       repeated.write('truncated', { log, level: 'info', message, fields })
     },
     resynced(replica, logEndOffset) {
       const fields = { event: 'replica_resynced', ...about(replica), log_end_offset: logEndOffset }
       const message =
-        "the replica cannot continue from its log after compaction or an unclean election, and copies the leader's"
+        'the follower cannot resume from its log after compaction or an unclean election, and resyncs from the leader'
       repeated.write('resynced', { log, level: 'warn', message, fields })
     },
     contradicted(replica, offset) {
       const fields = { event: 'replica_contradicted', ...about(replica), offset, high_watermark: replica.highWatermark }
-      log.error('the leader does not have records that were committed: this replica keeps them and stops', fields)
+      log.error('the leader lacks committed records: this follower keeps them and stops fetching', fields)
     },
     refused(replica, error) {
       const fields = { event: 'replica_refused', ...about(replica), err: error }
-      const message = 'a leader sent records that are damaged: check its disk'
+      const message = 'the leader sent corrupt records: check its disk'
       repeated.remind(`refused ${replica.topic}-${replica.index}`, { log, level: 'error', message, fields })
     },
     unreadable(replica, error) {
       const fields = { event: 'read_failed', ...about(replica), err: error }
-      const message = 'a log cannot be read for its followers'
+      const message = "the leader cannot read its log for a follower's fetch"
       repeated.remind(`unreadable ${replica.topic}-${replica.index}`, { log, level: 'error', message, fields })
     },
     damaged(replica, isBackedUp) {
       const fields = { event: 'replica_damaged', ...about(replica), ...(replica.damage && { err: replica.damage }) }
       const wayOut = isBackedUp
-        ? 'it is made anew from another replica, and its files are kept: check the disk'
-        : 'no other replica is in sync, so it stays as it is: check the disk, and bring the others back'
-      log.error(`a replica is damaged: ${wayOut}`, fields)
+        ? 'its files are quarantined and it resyncs from another replica; check the disk'
+        : 'no other replica is in the ISR, so it is left unchanged; check the disk and restart the other replicas'
+      log.error(`a replica is corrupt: ${wayOut}`, fields)
     }
   }
 }

@@ -58,7 +58,7 @@ export class RequestLines {
     if (this.#surplusOf.has(name) || this.#surplusOf.size === SOFTWARE_MAX) return
     this.#surplusOf.add(name)
     const fields = { event: 'surplus_bytes', client_software: name, api, bytes: byteCount }
-    this.#log.info('a client sends extra bytes after its requests; they are ignored', fields)
+    this.#log.info('a client sends trailing bytes after its requests; they are ignored', fields)
   }
 
   slow(story: RequestStory): void {
@@ -69,7 +69,7 @@ export class RequestLines {
   failed(story: RequestStory): void {
     const level: LogLevel = PASSING.has(story.error ?? '') ? 'warn' : 'error'
     const fields = { event: 'request_failed', ...fieldsOf(story) }
-    this.#repeated.write('failed', { log: this.#log, level, message: 'the broker failed a request', fields })
+    this.#repeated.write('failed', { log: this.#log, level, message: 'a request failed with a server error', fields })
   }
 }
 

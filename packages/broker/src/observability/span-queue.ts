@@ -53,7 +53,10 @@ export class SpanQueue {
   close(graceMs: number): void {
     this.#isClosed = true
     if (this.#waiting === 0) return
-    this.#probe.failed(this.#waiting, new Error(`the collector did not take them within ${graceMs} ms of the stop`))
+    this.#probe.failed(
+      this.#waiting,
+      new Error(`the collector did not accept them within ${graceMs} ms of the shutdown`)
+    )
     this.#setWaiting(0)
   }
 

@@ -46,7 +46,7 @@ export class TopicLines {
     }
     const settings = changedNames(before.configs, topic.configs)
     if (settings.length === 0) return
-    const message = 'settings of a topic changed'
+    const message = 'topic configuration changed'
     this.#log.info(message, { event: 'topic_settings_changed', topic: name, settings: settings.join(',') })
   }
 }

@@ -18,7 +18,7 @@ export function tracingFailure(error: unknown): unknown {
   if (code !== 'ERR_MODULE_NOT_FOUND' || !message.includes('@opentelemetry/')) return error
   const packages = Object.entries(TRACING_PACKAGES).map(([name, version]) => `${name}@${version}`)
   return new Error(
-    `tracing.otlp.endpoint is set, and tracing needs OpenTelemetry, which is not installed. Install it beside StreamBus (npm install ${packages.join(' ')}), or leave the setting out`,
+    `tracing.otlp.endpoint is set, and tracing needs OpenTelemetry, which is not installed. Install it beside StreamBus (npm install ${packages.join(' ')}), or remove the setting`,
     { cause: error }
   )
 }

@@ -2,7 +2,7 @@
 import type { Clock, Prng } from '@streambus/base'
 import type { BrokerMetrics } from '@streambus/metrics'
 import { type RequestProbe, type RequestTrack, SILENT_REQUEST_PROBE } from '../pipeline/request-probe.ts'
-import { apiLabel, bindRequests, type MeasuredApi, type RequestLimits } from './bind-requests.ts'
+import { apiLabel, bindRequests, isFromBroker, type MeasuredApi, type RequestLimits } from './bind-requests.ts'
 import type { WaitProbe } from './bind-waits.ts'
 import type { Log } from './log.ts'
 import { bothProbes, NotableRequests, type TracedRoot } from './notable-requests.ts'
@@ -52,7 +52,8 @@ export async function watchRequests(options: WatchOptions): Promise<RequestWatch
     const name = names.get(track.apiKey) ?? ''
     const timeMs = options.clock.wallMs()
     const seconds = (track.readyMs - track.receivedMs) / 1000
-    cells.requestDuration.child(apiLabel(name)).setExemplar({ ...root, value: seconds, timeMs })
+    cells.requestDuration.child(apiLabel(name, isFromBroker(track))).setExemplar({ ...root, value: seconds, timeMs })
+    if (isFromBroker(track)) return
     if (name === 'Produce') cells.produceLatency.setExemplar({ ...root, value: seconds, timeMs })
     if (name !== 'Fetch') return
     cells.consumeLatency.setExemplar({ ...root, value: seconds - track.parkedMs / 1000, timeMs })

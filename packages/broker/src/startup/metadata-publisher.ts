@@ -3,6 +3,7 @@ import type { Clock } from '@streambus/base'
 import type { Commands } from '../controller/controller.ts'
 import type { Coordinators } from '../coordinator/coordinators.ts'
 import type { TopicImage } from '../metadata/image.ts'
+import { ClusterEventLog } from '../observability/cluster-event-log.ts'
 import type { Log } from '../observability/log.ts'
 import { TopicLines } from '../observability/topic-lines.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
@@ -24,6 +25,7 @@ export class MetadataPublisher {
   readonly #options: MetadataPublisherOptions
   /** The topics when `openPartitions` began. `start` catches up with the changes since then. */
   #opened: readonly TopicImage[] = []
+  #events: ClusterEventLog | null = null
 
   constructor(options: MetadataPublisherOptions) {
     this.#options = options
@@ -42,9 +44,11 @@ export class MetadataPublisher {
   }
 
   start(): void {
-    const { log, nodeId, controller, partitions, coordinators, applySettings } = this.#options
+    const { clock, log, nodeId, controller, partitions, coordinators, applySettings } = this.#options
     const { image } = controller
     const topicLines = new TopicLines(log.named('metadata'), image)
+    const events = new ClusterEventLog(log.named('metadata'), clock, image)
+    this.#events = events
     const onApplied = (): void => {
       coordinators.adopt()
       // Awaiting this would deadlock: the controller responds only after the current change has been applied.
@@ -53,10 +57,16 @@ export class MetadataPublisher {
     controller.onImage(changed => {
       applySettings()
       topicLines.changed(changed, image)
+      events.changed(changed)
       const applied = partitions.follow(image, changed)
       if (applied === null) onApplied()
       return applied?.then(onApplied) ?? null
     }, this.#opened)
     this.#opened = []
+  }
+
+  /** Logs the cluster events that are still being aggregated. */
+  stop(): void {
+    this.#events?.close()
   }
 }

@@ -13,6 +13,7 @@ import type { ConfigCatalogue } from '../handlers/config-catalogue.ts'
 import { currentConfigs } from '../handlers/current-configs.ts'
 import type { AuditEvents } from '../observability/audit-events.ts'
 import type { BrokerView } from '../observability/broker-view.ts'
+import { clientListeners } from '../observability/client-listeners.ts'
 import { clientText, type Log } from '../observability/log.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
 import type { HttpAccess } from '../security/acl/http-access.ts'
@@ -171,7 +172,10 @@ export class LiveConsole {
       recordsOut: cells.messagesConsumed.value,
       bytesIn: cells.bytesProduced.value,
       bytesOut: cells.bytesConsumed.value,
-      connections: this.#options.view.listeners().reduce((sum, { connections }) => sum + connections, 0)
+      connections: clientListeners(this.#options.view.listeners()).reduce(
+        (sum, { connections }) => sum + connections,
+        0
+      )
     }
   }
 

@@ -42,7 +42,7 @@ export interface Instruments {
   readonly waits: WaitProbe
   readonly partitions: PartitionProbe
   readonly controller: ControllerProbe
-  readonly connections: (listener: string) => ConnectionProbe
+  readonly connections: (listener: string, isInterBroker: boolean) => ConnectionProbe
   /** What a log reports to, given the one that also writes lines for the operator. */
   readonly logs: (probe: LogProbe) => LogProbe
   readonly requestClock: RequestClock
@@ -89,7 +89,7 @@ export function connectInstruments(options: InstrumentOptions): Instruments {
     waits: bindWaits(metrics, () => view.waitCounts()),
     partitions: bindPartitions(metrics, slots),
     controller: bindMetadata(metrics, view),
-    connections: name => bindConnections(metrics, name),
+    connections: (name, isInterBroker) => bindConnections(metrics, name, isInterBroker),
     logs: probe => probe,
     requestClock
   }

@@ -40,6 +40,7 @@ export interface BrokerListener {
   readonly listener: Listener
   readonly connectionsMax: number
   readonly isEncrypted: boolean
+  readonly isInterBroker: boolean
   /** Clients are told one address, whatever they have reached the broker by. */
   readonly hasAdvertisedHost: boolean
 }
@@ -85,7 +86,7 @@ export function createListeners(options: ListenersOptions): readonly BrokerListe
         entryMs: values['authentication.timeout.ms']
       },
       execute,
-      probe: instruments.connections(name),
+      probe: instruments.connections(name, port === null),
       clock,
       requestClock: instruments.requestClock,
       pool,
@@ -96,9 +97,9 @@ export function createListeners(options: ListenersOptions): readonly BrokerListe
       authenticate,
       log: audit?.doors(lines) ?? lines
     })
-    const isEncrypted = door !== null && door !== givenDoor
+    const isEncrypted = port === null ? values['cluster.ssl.ca.location'] !== '' : door !== null
     const hasAdvertisedHost = port !== null && config.advertised[index]?.host !== ''
-    return { name, listener, connectionsMax, isEncrypted, hasAdvertisedHost }
+    return { name, listener, connectionsMax, isEncrypted, isInterBroker: port === null, hasAdvertisedHost }
   })
 }
 

@@ -11,8 +11,8 @@ import type { GroupLagView } from '../coordinator/lag/lag-view.ts'
 import type { HangingTransaction } from '../coordinator/transaction/hanging.ts'
 import type { Transaction } from '../coordinator/transaction/transaction.ts'
 import type { DiskWatch } from '../log-dirs/disk-watch.ts'
-import type { PartitionImage } from '../metadata/image.ts'
-import { explicitConfigs } from '../metadata/min-in-sync.ts'
+import type { PartitionImage, TopicImage } from '../metadata/image.ts'
+import { explicitConfigs, type MinInSyncSetting } from '../metadata/min-in-sync.ts'
 import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
 import type {
   BrokerCounts,
@@ -24,13 +24,15 @@ import type {
   ListenerView,
   LogDirectoryView,
   OfflinePartition,
+  PartitionHealth,
   PartitionView,
   QuorumView,
   RecoveryView,
   ReplicaCounts,
   TopicView
 } from '../observability/broker-view.ts'
-import { countReplicas } from '../observability/replica-counts.ts'
+import { clientListeners } from '../observability/client-listeners.ts'
+import { countPartitions, countReplicas, type Observer } from '../observability/replica-counts.ts'
 import type { Leadership } from '../partition/leadership.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
 import { runSliced } from '../scheduling/time-slices.ts'
@@ -41,7 +43,8 @@ export interface LiveParts {
   readonly controller: Commands
   readonly metadata: MetadataStore
   readonly quorum: MetadataQuorum
-  readonly peers: Pick<Peers, 'isHeard'>
+  readonly peers: Pick<Peers, 'isHeard' | 'network'>
+  readonly settingsOf: (topic: TopicImage) => { readonly minInsyncReplicas: MinInSyncSetting }
   readonly partitions: PartitionSet
   readonly directories: readonly LogDirectory[]
   readonly failedDirectories: readonly FailedDirectory[]
@@ -176,7 +179,7 @@ export class LiveView implements BrokerView {
   }
 
   counts(): BrokerCounts {
-    const pendingRequests = this.#options.listeners().reduce((sum, listener) => sum + listener.pendingCount, 0)
+    const pendingRequests = clientListeners(this.#options.listeners()).reduce((sum, each) => sum + each.pendingCount, 0)
     if (this.#parts === null) return { ...NO_COUNTS, pendingRequests }
     const { controller, partitions } = this.#parts
     let replicas = 0
@@ -250,7 +253,9 @@ export class LiveView implements BrokerView {
     if (this.#parts === null) return NO_QUORUM
     const { metadata, quorum, peers } = this.#parts
     const { voters, lastIndex, entryCount: entries, pendingCount: pending } = quorum.status
-    const { appliedIndex, unappliedSinceMs } = metadata
+    const { unappliedSinceMs } = metadata
+    // The store never sees Raft's own entries, so its index stays behind after an election.
+    const appliedIndex = unappliedSinceMs === null ? quorum.status.appliedIndex : metadata.appliedIndex
     const lagMs = unappliedSinceMs === null ? 0 : this.#options.clock.monotonicMs() - unappliedSinceMs
     return {
       state: stateOf(quorum.status, this.brokerId),
@@ -267,9 +272,17 @@ export class LiveView implements BrokerView {
 
   replicas(): ReplicaCounts {
     if (this.#parts === null) return NO_REPLICAS
-    const { controller, partitions, quorum } = this.#parts
-    const isController = quorum.status.role === 'leader'
-    return countReplicas(controller.image.topics(), partitions, { nodeId: this.brokerId, isController })
+    const { controller, partitions } = this.#parts
+    return countReplicas(controller.image.topics(), partitions, observerOf(this.#parts, this.brokerId))
+  }
+
+  partitionHealth(): PartitionHealth {
+    if (this.#parts === null) return { total: 0, offline: 0, underMinIsr: 0, underReplicated: 0 }
+    const { controller, partitions, settingsOf } = this.#parts
+    return countPartitions(controller.image.topics(), partitions, {
+      ...observerOf(this.#parts, this.brokerId),
+      minInSyncOf: topic => settingsOf(topic).minInsyncReplicas
+    })
   }
 
   topicNames(): readonly string[] {
@@ -308,6 +321,13 @@ export class LiveView implements BrokerView {
           }
     return { index, leader, leaderEpoch, replicas, isr, local }
   }
+}
+
+function observerOf({ quorum, peers }: LiveParts, nodeId: number): Observer {
+  const { role, leader } = quorum.status
+  const exited = quorum.members.filter(({ id }) => peers.network?.lastWordOf(id) === 'gone')
+  const exitedWithoutController = leader === null ? new Set(exited.map(({ id }) => Number.parseInt(id, 10))) : null
+  return { nodeId, isController: role === 'leader', exitedWithoutController }
 }
 
 function stateOf({ role, leader, voters }: QuorumStatus, brokerId: number): QuorumView['state'] {

@@ -3,7 +3,7 @@ import { nodeSystem } from '@streambus/base/node'
 import { observeHost, RuntimeMonitor } from '@streambus/metrics'
 import { DiskProbe } from '../admin/disk-probe.ts'
 import type { Health } from '../admin/health.ts'
-import { countDescriptors, openFilesMax } from '../net/descriptor-limit.ts'
+import { countDescriptors } from '../net/descriptor-limit.ts'
 import { accessGaps } from '../startup/access-gaps.ts'
 import type { BrokerContext } from './context.ts'
 import { createHealth } from './health.ts'
@@ -28,8 +28,7 @@ export interface Monitoring {
 
 export function createMonitoring(options: MonitoringOptions): Monitoring {
   const { config, disk, clock, metrics, settings, parts } = options
-  const maxDescriptors = openFilesMax() ?? 0
-  const runtime = new RuntimeMonitor(metrics, { clock, openDescriptors: countDescriptors, maxDescriptors })
+  const runtime = new RuntimeMonitor(metrics, { clock, openDescriptors: countDescriptors })
   observeHost(metrics, nodeSystem)
   metrics.serveCompatibility(() => settings()['metrics.compat.enable'])
   metrics.cacheFor(() => settings()['metrics.cache.ms'])
@@ -63,9 +62,9 @@ function createLocalView({ config, version, revision = '', clock, disk, listener
     clock,
     disk,
     listeners: () =>
-      listeners().map(({ name, listener, connectionsMax }) => {
+      listeners().map(({ name, listener, connectionsMax, isInterBroker }) => {
         const { isListening, connectionCount: connections, pendingCount } = listener
-        return { name, ...listener.advertised, isListening, connections, connectionsMax, pendingCount }
+        return { name, ...listener.advertised, isListening, isInterBroker, connections, connectionsMax, pendingCount }
       })
   })
 }

@@ -60,7 +60,7 @@ async function states(change: (fixture: Fixture) => void): Promise<Record<string
 }
 
 describe('brokerChecks', () => {
-  it('are all ok on a healthy broker, and each is part of a check of the guide', async () => {
+  it('are all ok on a healthy broker, and each is part of a check of /health', async () => {
     expect(await states(() => {})).toEqual(ALL_OK)
     const parts = brokerChecks(new Fixture().sources).map(({ partOf }) => partOf)
     expect(new Set(parts)).toEqual(new Set(['broker', 'storage', 'cluster']))
@@ -109,7 +109,7 @@ describe('brokerChecks', () => {
     expect(await fixture.run('coordinator')).toEqual({
       state: 'degraded',
       message:
-        '1 of 50 partitions of group state cannot be read; the broker log says why; 2 of 50 partitions of group state are being loaded'
+        '1 of 50 __consumer_offsets partitions cannot be read (see the broker log); 2 of 50 __consumer_offsets partitions are loading'
     })
   })
 
@@ -151,12 +151,12 @@ describe('the storage check', () => {
     const fixture = new Fixture()
     const offline = (count: number) => Array.from({ length: count }, (_, index) => ({ topic: 't', index }))
     fixture.view.currentOffline = offline(1)
-    const message = "1 partition is offline: t-0. The broker's log says why"
+    const message = '1 partition is offline: t-0. See the broker log for the cause'
     expect(await storage([directory({})], fixture)).toEqual({ state: 'degraded', message })
     fixture.view.currentOffline = offline(7)
     expect(await storage([directory({ warning: 'low' })], fixture)).toEqual({
       state: 'degraded',
-      message: "7 partitions are offline: t-0, t-1, t-2, t-3, t-4, …. The broker's log says why; low"
+      message: '7 partitions are offline: t-0, t-1, t-2, t-3, t-4, …. See the broker log for the cause; low'
     })
   })
 
@@ -176,7 +176,7 @@ describe('the storage check', () => {
     fixture.answerOf = () => new Promise(() => {})
     const result = storage([directory({})], fixture)
     fixture.clock.advance(1_000)
-    expect(await result).toEqual({ state: 'warning', message: '/data: a test write has been under way for 3.4 s' })
+    expect(await result).toEqual({ state: 'warning', message: '/data: a test write has been running for 3.4 s' })
     expect(fixture.clock.timerCount).toBe(0)
   })
 

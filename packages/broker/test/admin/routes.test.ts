@@ -26,7 +26,7 @@ beforeEach(() => {
 })
 
 describe('GET /health', () => {
-  it('has the guide’s shape, byte for byte', async () => {
+  it('has the documented shape, byte for byte', async () => {
     const response = await get('/health')
     expect(response.status).toBe(200)
     expect(response.headers.get('content-type')).toBe('application/json; charset=utf-8')
@@ -94,7 +94,7 @@ describe('GET /health', () => {
     for (const off of ['0', 'false']) expect(await getJson(`/health?verbose=${off}`)).not.toHaveProperty('uptime')
   })
 
-  it('tells in the guide’s three checks what any of their parts has, errors first', async () => {
+  it('shows in its three checks what any of their parts has, errors first', async () => {
     const [listener] = admin.view.currentListeners
     if (listener === undefined) throw new Error('a listener is needed')
     admin.view.currentListeners = [{ ...listener, isListening: false }]

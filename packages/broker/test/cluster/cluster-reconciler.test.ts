@@ -20,6 +20,7 @@ async function open() {
           role: 'leader' as const,
           term: 1,
           commitIndex: 1,
+          appliedIndex: 1,
           lastIndex: 1,
           entryCount: 1,
           snapshotIndex: 0,

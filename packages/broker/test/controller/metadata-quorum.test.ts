@@ -98,6 +98,8 @@ test('the log ends in snapshots, and a start reads the last one and what came af
     elected() {},
     defeated() {},
     leaderChanged() {},
+    quorumLost() {},
+    quorumRestored() {},
     snapshot: (op: string, _durationMs: number, bytes: number) => void (op === 'write' && sizes.push(bytes)),
     snapshotFailed: (error: Error) => expect.fail(`${error}`)
   }

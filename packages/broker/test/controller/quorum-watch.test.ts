@@ -7,7 +7,9 @@ test('elections that this broker has lost, and leaders that came after others', 
   const said: unknown[] = []
   const watch = new QuorumWatch(clock, {
     defeated: how => void said.push(how),
-    leaderChanged: leaderlessMs => void said.push(leaderlessMs)
+    leaderChanged: leaderlessMs => void said.push(leaderlessMs),
+    quorumLost: () => expect.fail('no tick'),
+    quorumRestored: () => expect.fail('no tick')
   })
   watch.noticed({ role: 'follower', term: 4, leader: null })
   clock.advance(100)

@@ -26,6 +26,8 @@ test('a snapshot counts when another member was sent the last piece, with its ti
       elected() {},
       defeated() {},
       leaderChanged() {},
+      quorumLost() {},
+      quorumRestored() {},
       snapshot: (...of) => void seen.push(of),
       snapshotFailed: error => expect.fail(`${error}`)
     }

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import { bindLogState } from '../../src/observability/bind-log-state.ts'
 import { bindMetadata, bindMetadataLog, bindQuorum } from '../../src/observability/bind-metadata.ts'
 import { bindReplicas } from '../../src/observability/bind-replicas.ts'
-import { countReplicas } from '../../src/observability/replica-counts.ts'
+import { countPartitions, countReplicas } from '../../src/observability/replica-counts.ts'
 import { capturedLog } from './captured-log.ts'
 import { FakeBrokerView } from './fake-broker-view.ts'
 
@@ -16,7 +16,7 @@ test('elections and snapshots are counted, and a snapshot without room is said a
   const probe = bindQuorum(metrics, log)
   probe.elected()
   probe.defeated('lost')
-  probe.leaderChanged(1_500)
+  probe.leaderChanged(1_500, { nodeId: 2, term: 7 })
   probe.snapshot('write', 250, 4_096)
   probe.snapshotFailed(new Error('ENOSPC'))
   expect(cells.raftElections.child('metadata', 'won').value).toBe(1)
@@ -26,7 +26,10 @@ test('elections and snapshots are counted, and a snapshot without room is said a
   expect(cells.raftSnapshots.child('metadata', 'write').value).toBe(1)
   expect(cells.raftSnapshotDuration.child('metadata', 'write').sum).toBe(0.25)
   expect(cells.raftSnapshotSize.child('metadata', 'write').value).toBe(4_096)
-  expect(lines).toMatchObject([{ level: 'error', fields: { event: 'metadata_snapshot_failed' } }])
+  expect(lines).toMatchObject([
+    { level: 'info', fields: { event: 'controller_elected', node_id: 2, term: 7 } },
+    { level: 'error', fields: { event: 'metadata_snapshot_failed' } }
+  ])
 })
 
 test('how far the metadata has come: written, committed, applied', () => {
@@ -118,6 +121,13 @@ test('replicas are judged by the metadata and by what their topic asks for', () 
     countReplicas(topics as never, partitions as never, { nodeId: 1, isController })
   // What has no leader is counted once in the cluster, and a broken copy of what another broker leads is not offline.
   expect([countsOf(false).offline, countsOf(true).offline]).toEqual([1, 2])
+  const observer = { nodeId: 1, isController: false, minInSyncOf: () => null }
+  expect(countPartitions(topics as never, partitions as never, observer)).toEqual({
+    total: 9,
+    offline: 2,
+    underReplicated: 4,
+    underMinIsr: 2
+  })
   const counts = countsOf(false)
   expect(counts).toMatchObject({
     led: 5,

@@ -15,6 +15,7 @@ import type {
   ListenerView,
   LogDirectoryView,
   OfflinePartition,
+  PartitionHealth,
   QuorumView,
   RecoveryView,
   ReplicaCounts,
@@ -87,6 +88,8 @@ export class FakeBrokerView implements BrokerView {
     preferredLed: 0,
     behind: 0
   }
+  currentPartitionHealth: PartitionHealth = { total: 0, offline: 0, underMinIsr: 0, underReplicated: 0 }
+  partitionHealth = (): PartitionHealth => this.currentPartitionHealth
   quorum = (): QuorumView => this.currentQuorum
   replicas = (): ReplicaCounts => this.currentReplicas
   topicNames = (): readonly string[] => this.currentTopics.map(({ name }) => name)

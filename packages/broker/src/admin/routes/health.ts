@@ -2,7 +2,7 @@
 import { resolve } from 'node:path'
 import type { Clock } from '@streambus/base'
 import type { BrokerView } from '../../observability/broker-view.ts'
-import { type CheckReport, type CheckState, type GuideCheck, type Health, type HealthReport, worse } from '../health.ts'
+import { type CheckGroup, type CheckReport, type CheckState, type Health, type HealthReport, worse } from '../health.ts'
 import { isAsked, json, type Route, timestamp } from '../route.ts'
 
 export interface HealthRouteOptions {
@@ -11,9 +11,9 @@ export interface HealthRouteOptions {
   readonly clock: Clock
 }
 
-const GUIDE_CHECKS: readonly GuideCheck[] = ['broker', 'storage', 'cluster']
+const CHECK_GROUPS: readonly CheckGroup[] = ['broker', 'storage', 'cluster']
 
-/** Programs rely on this shape: three checks. `?verbose=1`: all of them, how long they took, who answers. */
+/** Programs rely on this shape: three checks. `?verbose=1` adds every check, its duration and the broker's identity. */
 export function healthRoute({ health, view, clock }: HealthRouteOptions): Route {
   return {
     method: 'GET',
@@ -21,7 +21,7 @@ export function healthRoute({ health, view, clock }: HealthRouteOptions): Route 
     summary: 'health of this broker: 200 or 503; ?verbose=1 for details',
     async handle({ query }) {
       const report = await health.run()
-      const head = { status: report.isHealthy ? 'healthy' : 'unhealthy', timestamp: timestamp(clock.wallMs()) }
+      const head = { status: statusOf(report), timestamp: timestamp(clock.wallMs()) }
       const status = report.isHealthy ? 200 : 503
       if (!isAsked(query.get('verbose'))) return json(status, { ...head, checks: briefChecks(report) })
       const uptime = Math.round(clock.monotonicMs() - view.startedMonotonicMs) / 1000
@@ -32,13 +32,19 @@ export function healthRoute({ health, view, clock }: HealthRouteOptions): Route 
   }
 }
 
-function briefChecks({ checks }: HealthReport): Record<string, string> {
-  const partsOf = (name: GuideCheck) => checks.filter(({ partOf, state }) => partOf === name && state !== 'ok')
-  return Object.fromEntries(GUIDE_CHECKS.map(name => [name, briefly(name, partsOf(name))]))
+/** Warnings and local partial failures leave the status `healthy`; the checks show them. */
+function statusOf({ isHealthy, checks }: HealthReport): 'healthy' | 'degraded' | 'unhealthy' {
+  if (!isHealthy) return 'unhealthy'
+  return checks.some(({ partOf, state }) => partOf === 'cluster' && state === 'degraded') ? 'degraded' : 'healthy'
 }
 
-/** `ok`, or the messages of its parts; those of an error stand for themselves. */
-function briefly(name: GuideCheck, problems: readonly CheckReport[]): string {
+function briefChecks({ checks }: HealthReport): Record<string, string> {
+  const partsOf = (name: CheckGroup) => checks.filter(({ partOf, state }) => partOf === name && state !== 'ok')
+  return Object.fromEntries(CHECK_GROUPS.map(name => [name, briefly(name, partsOf(name))]))
+}
+
+/** `ok`, or the messages of the group's checks. Errors hide the milder messages. */
+function briefly(name: CheckGroup, problems: readonly CheckReport[]): string {
   const worst = problems.reduce<CheckState>((state, problem) => worse(state, problem.state), 'ok')
   if (worst === 'ok') return 'ok'
   const inError = problems.filter(({ state }) => state === 'error')

@@ -11,6 +11,7 @@ import { diagnosticsRoutes } from './diagnostics.ts'
 import { groupRoute } from './group.ts'
 import { groupsRoute } from './groups.ts'
 import { healthRoute } from './health.ts'
+import { healthClusterRoute } from './health-cluster.ts'
 import { healthLiveRoute } from './health-live.ts'
 import { getLogLevelRoute, putLogLevelRoute } from './log-level.ts'
 import { metricsRoute } from './metrics.ts'
@@ -43,6 +44,7 @@ export function adminRoutes(options: AdminRoutesOptions): readonly Route[] {
     metricsRoute(metrics),
     metricsDetailedRoute({ view, clock, isEnabled: metrics.isEnabled }),
     healthRoute({ health, view, clock }),
+    healthClusterRoute(view, clock),
     healthLiveRoute(),
     readyRoute(health, view, '/health/ready'),
     readyRoute(health, view, '/ready'),

@@ -1,0 +1,171 @@
+// Logs what the committed metadata shows of failures and recoveries: fenced brokers, ISR changes, offline partitions.
+import type { Clock, Timer } from '@streambus/base'
+import type { MetadataImage, PartitionImage, RegisteredBroker, TopicImage } from '../metadata/image.ts'
+import type { Log } from './log.ts'
+
+/** Partition changes are collected for this long. The window doubles while they continue. */
+const WINDOW_MS_MIN = 1_000
+const WINDOW_MS_MAX = 16_000
+const EXAMPLES_MAX = 5
+
+const SUMMARIES = {
+  partitions_offline: (count: string) => `${count} went offline: no eligible replica can become the leader`,
+  partitions_online: (count: string) => `${count} came back online`,
+  partition_leaders_changed: (count: string, brokers: string) => `leadership of ${count} moved to ${brokers}`,
+  isr_shrunk: (count: string, brokers: string) => `${brokers} left the ISR of ${count}`,
+  isr_expanded: (count: string, brokers: string) => `${brokers} joined the ISR of ${count}`
+} as const
+
+type PartitionEvent = keyof typeof SUMMARIES
+
+interface Aggregate {
+  readonly partitions: Set<string>
+  readonly brokers: Set<number>
+  /** A controlled shutdown does not explain it. */
+  isFailure: boolean
+}
+
+/** Every broker logs the whole cluster, so the log of any survivor is complete. */
+export class ClusterEventLog {
+  readonly #log: Log
+  readonly #clock: Clock
+  readonly #image: MetadataImage
+  readonly #topics = new Map<string, TopicImage>()
+  #brokers: ReadonlyMap<number, RegisteredBroker>
+  readonly #pending = new Map<PartitionEvent, Aggregate>()
+  #timer: Timer | null = null
+  #windowMs = WINDOW_MS_MIN
+  #flushedMs = Number.NEGATIVE_INFINITY
+  #isClosed = false
+
+  /** The state of `image` at this moment is not logged. */
+  constructor(log: Log, clock: Clock, image: MetadataImage) {
+    this.#log = log
+    this.#clock = clock
+    this.#image = image
+    this.#brokers = new Map(image.brokers)
+    for (const topic of image.topics()) this.#topics.set(topic.name, topic)
+  }
+
+  /** Called after each metadata change, with the names of the topics that it affected. */
+  changed(topicNames: Iterable<string>): void {
+    if (this.#isClosed) return
+    this.#compareBrokers()
+    for (const name of topicNames) this.#compareTopic(name)
+    if (this.#pending.size === 0 || this.#timer !== null) return
+    const isContinuing = this.#clock.monotonicMs() - this.#flushedMs < this.#windowMs
+    this.#windowMs = isContinuing ? Math.min(this.#windowMs * 2, WINDOW_MS_MAX) : WINDOW_MS_MIN
+    this.#timer = this.#clock.after(this.#windowMs, () => this.#flush())
+  }
+
+  /** Writes the pending lines and leaves no timer. */
+  close(): void {
+    this.#isClosed = true
+    this.#timer?.cancel()
+    this.#flush()
+  }
+
+  #compareBrokers(): void {
+    const previous = this.#brokers
+    const { brokers } = this.#image
+    this.#brokers = new Map(brokers)
+    for (const broker of brokers.values()) this.#compareBroker(previous.get(broker.nodeId), broker)
+    for (const nodeId of previous.keys()) {
+      if (brokers.has(nodeId)) continue
+      this.#log.info(`broker ${nodeId} was unregistered`, { event: 'broker_unregistered', node_id: nodeId })
+    }
+  }
+
+  #compareBroker(before: RegisteredBroker | undefined, now: RegisteredBroker): void {
+    const name = `broker ${now.nodeId}`
+    const fields = { node_id: now.nodeId, broker_epoch: now.epoch }
+    const hasRegistered = before?.epoch !== now.epoch
+    if (before !== undefined && isLive(before) && (hasRegistered || !isLive(now))) {
+      if (now.isStopping) {
+        this.#log.info(`${name} began a controlled shutdown`, { event: 'broker_controlled_shutdown', ...fields })
+      } else {
+        const cause = hasRegistered ? 'restarted without a controlled shutdown' : 'has exited or is unreachable'
+        this.#log.warn(`${name} ${cause}, and was fenced`, { event: 'broker_fenced', ...fields })
+      }
+    }
+    if (hasRegistered) this.#log.info(`${name} registered`, { event: 'broker_registered', ...fields })
+    if (isLive(now) && (before === undefined || hasRegistered || !isLive(before))) {
+      this.#log.info(`${name} is live and was unfenced`, { event: 'broker_unfenced', ...fields })
+    }
+  }
+
+  #compareTopic(name: string): void {
+    const before = this.#topics.get(name)
+    const now = this.#image.topicByName(name)
+    if (now === undefined) this.#topics.delete(name)
+    else this.#topics.set(name, now)
+    if (now === undefined || before?.id !== now.id) return
+    for (const previous of before.partitions) {
+      const current = now.partitions[previous.index]
+      if (current === undefined || current === previous) continue
+      this.#comparePartition(`${name}-${current.index}`, previous, current)
+    }
+  }
+
+  #comparePartition(name: string, before: PartitionImage, now: PartitionImage): void {
+    if (now.leader === -1 && before.leader !== -1) this.#add('partitions_offline', name, before.leader).isFailure = true
+    else if (now.leader !== before.leader) {
+      this.#add(before.leader === -1 ? 'partitions_online' : 'partition_leaders_changed', name, now.leader)
+    }
+    for (const nodeId of before.isr) {
+      // A replica that a reassignment removes has not fallen behind.
+      if (now.isr.includes(nodeId) || !now.replicas.includes(nodeId)) continue
+      const shrink = this.#add('isr_shrunk', name, nodeId)
+      shrink.isFailure ||= this.#brokers.get(nodeId)?.isStopping !== true
+    }
+    for (const nodeId of now.isr) if (!before.isr.includes(nodeId)) this.#add('isr_expanded', name, nodeId)
+  }
+
+  #add(event: PartitionEvent, partition: string, nodeId: number): Aggregate {
+    const aggregate = this.#pending.get(event) ?? { partitions: new Set(), brokers: new Set(), isFailure: false }
+    // The event that happened last is logged last.
+    this.#pending.delete(event)
+    this.#pending.set(event, aggregate)
+    aggregate.partitions.add(partition)
+    aggregate.brokers.add(nodeId)
+    return aggregate
+  }
+
+  #flush(): void {
+    this.#timer = null
+    this.#flushedMs = this.#clock.monotonicMs()
+    if (this.#pending.size === 0) return
+    const totals = this.#totals()
+    for (const [event, { partitions, brokers, isFailure }] of this.#pending) {
+      const ids = [...brokers].sort((a, b) => a - b)
+      const count = partitions.size === 1 ? '1 partition' : `${partitions.size} partitions`
+      const message = SUMMARIES[event](count, `${ids.length === 1 ? 'broker' : 'brokers'} ${ids.join(', ')}`)
+      const level = isFailure ? (event === 'partitions_offline' ? 'error' : 'warn') : 'info'
+      const examples = [...partitions].slice(0, EXAMPLES_MAX).join(',')
+      this.#log.write(level, message, {
+        event,
+        partitions: partitions.size,
+        node_ids: ids.join(','),
+        examples,
+        ...totals
+      })
+    }
+    this.#pending.clear()
+  }
+
+  /** The state at the end of the window, in which a partition may have changed several times. */
+  #totals(): { offline_now: number; under_replicated_now: number } {
+    const totals = { offline_now: 0, under_replicated_now: 0 }
+    for (const { partitions } of this.#topics.values()) {
+      for (const { leader, isr, replicas } of partitions) {
+        if (leader === -1) totals.offline_now++
+        else if (isr.length < replicas.length) totals.under_replicated_now++
+      }
+    }
+    return totals
+  }
+}
+
+function isLive({ isFenced, isStopping }: RegisteredBroker): boolean {
+  return !isFenced && !isStopping
+}
