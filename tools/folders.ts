@@ -32,7 +32,6 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'packages/broker/src/coordinator/group/classic': 'The classic protocol: members decide',
   'packages/broker/src/coordinator/group/consumer': 'The consumer protocol (KIP-848): the broker decides',
   'packages/broker/src/coordinator/group/offsets': 'Committed offsets',
-  'packages/broker/src/coordinator/lag': 'How far behind groups are',
   'packages/broker/src/coordinator/runtime': 'State on a log, for any coordinator',
   'packages/broker/src/coordinator/transaction': 'Transactions, and the ids of their producers',
   'packages/broker/src/handlers': 'One file for each API; its header says which versions are served and what they add',
@@ -41,6 +40,10 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'packages/broker/src/metadata': 'Metadata records, the image that they build, and feature levels',
   'packages/broker/src/scheduling': 'Time-sliced work on the event loop',
   'packages/broker/src/startup': 'Steps before the broker serves clients: identity, directories and ports',
+  'packages/broker/src/data-access/backlog':
+    'What follows a committed offset: records, their age, and the retention headroom',
+  'packages/broker/src/view': 'Read-only views of this broker and of the whole cluster',
+  'packages/broker/src/view/lag': 'Consumer lag, its trend and its status',
   'packages/broker/src/wiring': 'One function per subsystem that builds it',
   'packages/broker/src/net': 'Sockets, frames and memory',
   'packages/broker/src/observability': 'What the broker reports → metrics, log lines and spans',

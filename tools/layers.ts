@@ -100,6 +100,8 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
 /** Arrows between the folders of packages/broker/src. Files directly in src compose the broker and may import all. */
 const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   wiring: [
+    'data-access',
+    'view',
     'admin',
     'base/keystore',
     'cluster',
@@ -129,6 +131,7 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'storage-log'
   ],
   startup: [
+    'view',
     'cluster',
     'config',
     'controller',
@@ -203,6 +206,20 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'log-dirs': ['config', 'metadata', 'scheduling', 'storage-log', 'storage-log/compaction'],
   metadata: ['inter-broker', 'protocol', 'security'],
   scheduling: [],
+  'data-access': ['partition', 'scheduling', 'storage-log'],
+  view: [
+    'cluster',
+    'controller',
+    'coordinator',
+    'data-access',
+    'inter-broker',
+    'log-dirs',
+    'metadata',
+    'partition',
+    'scheduling',
+    'security',
+    'storage-log'
+  ],
   // Its records are in a partition.
   schemas: [
     'scheduling',
@@ -224,8 +241,9 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   // A topic's settings become a log's configuration; rules about certificates are checked with the others.
   config: ['protocol/records', 'security', 'storage-log'],
   // The log's interface and the read-only view of the broker; never what binds metrics.
-  admin: ['config', 'coordinator', 'metadata', 'metrics', 'net', 'observability', 'security'],
+  admin: ['view', 'config', 'coordinator', 'metadata', 'metrics', 'net', 'observability', 'security'],
   observability: [
+    'view',
     'config',
     'controller',
     'coordinator',

@@ -79,7 +79,7 @@ export async function compose(options: ComposeOptions): Promise<Composition> {
     clock,
     prng: random.fork('member ids'),
     settings,
-    retentionNowMs: () => clock.wallMs(),
+    listener: { offsetStored() {}, offsetDeleted() {}, groupDeleted() {} },
     probe: SILENT_GROUP_PROBE,
     hostProbe: {
       loaded: options.onLoaded,
@@ -104,7 +104,7 @@ export async function compose(options: ComposeOptions): Promise<Composition> {
         controller.image,
         [...controller.image.topics()].map(({ name }) => name)
       )
-      groups.start()
+      groups.runtime.adopt()
     },
     async stop() {
       const failure = partitions.close(true)

@@ -125,6 +125,7 @@ export class Broker {
     const stopping = [this.schemas, ...this.#listeners.map(({ listener }) => listener)].map(part => part.stop(graceMs))
     this.#running?.parked.releaseAll()
     this.#running?.coordinators.close('NOT_COORDINATOR')
+    this.#running?.lag.stop()
     await Promise.all(stopping)
     // The failure is thrown last, so that the caller can start another broker on the same directories and ports.
     const failure = await this.#stopStorage(isClean).catch((error: unknown) => error ?? null)
@@ -187,7 +188,8 @@ export class Broker {
     this.#publisher = publisher
     await publisher.openPartitions(cancelled)
     peers.replication?.start(running.partitions)
-    running.coordinators.start()
+    running.coordinators.adopt()
+    running.lag.start()
     publisher.start()
     diskWatch.keepRoom()
     maintenance.start()

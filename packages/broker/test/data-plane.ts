@@ -14,6 +14,7 @@ import { SILENT_GROUP_PROBE } from '../src/coordinator/group/group-probe.ts'
 import { SILENT_TRANSACTION_PROBE } from '../src/coordinator/transaction/transaction-probe.ts'
 import { currentConfigs } from '../src/handlers/current-configs.ts'
 import { createRegistry } from '../src/handlers/index.ts'
+import { NO_OTHER_BROKERS } from '../src/inter-broker/other-brokers.ts'
 import type { MetadataImage } from '../src/metadata/image.ts'
 import { INTERNAL_TOPICS } from '../src/metadata/topic-names.ts'
 import { bindPartitions } from '../src/observability/bind-partitions.ts'
@@ -29,6 +30,7 @@ import { RequestClock } from '../src/pipeline/request-clock.ts'
 import type { Access } from '../src/security/access.ts'
 import { Quotas } from '../src/security/quota/quotas.ts'
 import { ANONYMOUS, type Session } from '../src/security/session.ts'
+import { createLag } from '../src/wiring/lag.ts'
 import { BROKER_DEFAULTS, openBareBroker, TOPIC_DEFAULTS } from './bare-broker.ts'
 import { completed } from './completed.ts'
 
@@ -102,6 +104,16 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     },
     bug: (error: unknown): void => void bugs.push(error)
   }
+  const retentionNowMs = () => clock.wallMs()
+  const lag = createLag({
+    nodeId: 1,
+    clock,
+    image: controller.image,
+    partitions,
+    others: NO_OTHER_BROKERS,
+    groups: () => groups,
+    retentionNowMs
+  })
   const coordinators = openCoordinators({
     patterns,
     controller,
@@ -109,7 +121,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     clock,
     prng: new SeededPrng(1),
     settings: () => ({ ...BROKER_DEFAULTS, ...options.brokerSettings }),
-    retentionNowMs: () => clock.wallMs(),
+    listener: lag.groups,
     groupProbe: SILENT_GROUP_PROBE,
     groupHosts: hostProbe,
     transactionProbe: SILENT_TRANSACTION_PROBE,
@@ -253,6 +265,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     queue,
     controller,
     partitions,
+    lag,
     parked,
     pool,
     metrics,

@@ -1,4 +1,4 @@
-// What the console reads of a broker. The broker's own views have these fields and more.
+// What the console reads of the broker that serves it. The broker's own views have these fields and more.
 export interface CheckFacts {
   readonly name: string
   readonly state: 'ok' | 'warning' | 'degraded' | 'error'
@@ -36,16 +36,16 @@ export interface ClusterFacts {
     readonly rack: string | null
     readonly isFenced: boolean
   }[]
-  /** Of the quorum of the metadata. */
+  /** The metadata quorum's term and commit index. */
   readonly term: number
   readonly commitIndex: number
 }
 
-/** This broker's part in the quorum of the metadata. */
+/** This broker's role in the metadata quorum. */
 export interface QuorumFacts {
   readonly state: string
   readonly voters: number
-  /** Heard of lately, this broker included. */
+  /** Voters with recent contact, this broker included. */
   readonly votersReachable: number
   /** −1: there is none. */
   readonly lastIndex: number
@@ -55,7 +55,7 @@ export interface QuorumFacts {
   readonly lagMs: number
 }
 
-/** Of the partitions that this broker leads, how many lack replicas in sync. */
+/** Partitions that have a leader, and how many of them lack in-sync replicas. */
 export interface ReplicaFacts {
   readonly led: number
   readonly underReplicated: number
@@ -76,14 +76,14 @@ export interface TransactionFacts {
   readonly updatedMs: number
 }
 
-/** Open in a partition, and unknown to its coordinator: nobody will end it. */
+/** A transaction that is open in a partition but unknown to its coordinator, so it never ends. */
 export interface HangingFacts {
   readonly topic: string
   readonly partition: number
   readonly producerId: number
   readonly producerEpoch: number
   readonly firstOffset: number
-  /** Of its last record. */
+  /** The timestamp of its last record. */
   readonly lastTimestampMs: number
 }
 
@@ -95,20 +95,22 @@ export interface PartitionLagFacts {
   readonly commitMs: number
   readonly logStartOffset: number | null
   readonly endOffset: number | null
-  readonly lag: number
-  readonly lostRecords: number
+  /** Null, like the fields below: the partition's leader did not respond. */
+  readonly lag: number | null
+  readonly lostRecords: number | null
   readonly lagSeconds: number | null
   /** All is read up to a transaction that is open: readers of committed records wait for its end. */
   readonly isHeldBack: boolean
   /** Until retention may take the next record; Infinity: never, as things are. */
   readonly headroomSeconds: number | null
-  readonly status: 'OK' | 'WARN' | 'STOP' | 'STALL' | 'REWIND'
+  readonly status: 'OK' | 'WARN' | 'STOP' | 'STALL' | 'REWIND' | null
 }
 
 export interface GroupFacts {
   readonly group: { readonly groupId: string; readonly stateName: string }
   readonly memberCount: number
-  readonly lag: number
+  /** Null: unknown in at least one partition. */
+  readonly lag: number | null
   readonly lagSeconds: number | null
   readonly trend: {
     readonly recordsPerSecond: number
@@ -125,7 +127,7 @@ export interface MemberFacts {
   readonly owned: ReadonlyMap<string, readonly number[]> | null
 }
 
-/** What happened in a group, as the broker tells it. */
+/** An event in a group's timeline. */
 export type GroupEvent = { readonly id: number; readonly timeMs: number } & (
   | {
       readonly kind: 'joined' | 'left' | 'expired' | 'fenced'
@@ -199,6 +201,8 @@ export interface BrokerFacts {
   readonly startedWallMs: number
   status(): string
   counts(): { readonly topics: number; readonly partitions: number }
+  /** Counts of the whole cluster. Default: no partition is offline. */
+  partitionHealth?(): { readonly offline: number }
   cluster(): ClusterFacts
   quorum(): QuorumFacts
   replicas(): ReplicaFacts

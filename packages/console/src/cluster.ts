@@ -1,8 +1,10 @@
-// This broker and the quorum of its metadata: who is there, where clients connect, and what its disks hold.
+// The cluster page's data: every broker with its disks, the metadata quorum, and this broker's listeners.
 import type { BrokerFacts, ClusterFacts, DirectoryFacts, QuorumFacts, ReplicaFacts } from './broker-facts.ts'
-import { type ScanHost, turnsOf } from './turns.ts'
+import type { BrokerReportFacts, ClusterSource, Completeness } from './cluster-source.ts'
 
-export interface ClusterPage extends ClusterFacts {
+export interface ClusterPage extends ClusterFacts, Completeness {
+  /** One for each broker that responded. */
+  readonly reports: readonly BrokerReportFacts[]
   readonly brokerId: number
   readonly version: string
   readonly revision: string
@@ -17,30 +19,29 @@ export interface ClusterPage extends ClusterFacts {
     readonly connectionsMax: number
   }[]
   readonly quorum: QuorumFacts
+  /** Summed over the reports. */
   readonly replicas: ReplicaFacts
+  /** Partitions without a leader. */
+  readonly offline: number
   readonly directories: readonly (Pick<DirectoryFacts, 'path'> & {
+    readonly brokerId: number
     readonly used: number
-    /** Null: the filesystem does not answer. */
+    /** Null: the filesystem does not respond. */
     readonly free: number | null
     readonly size: number | null
-    /** What somebody should look at; null: nothing. */
+    /** Null: the directory is healthy. */
     readonly problem: string | null
   })[]
 }
 
-export async function clusterOf(facts: BrokerFacts, host: ScanHost, nowMs: number): Promise<ClusterPage> {
-  // These look at every partition.
-  const rest = turnsOf(host)
+export async function clusterOf(facts: BrokerFacts, cluster: ClusterSource, nowMs: number): Promise<ClusterPage> {
+  const { value: reports, missingBrokers } = await cluster.brokers({ withChecks: true })
   const { topics, partitions } = facts.counts()
-  await rest()
-  const replicas = facts.replicas()
-  await rest()
-  const directories = facts.logDirectories()
-  await rest()
-  const cluster = facts.cluster()
   const listeners = facts.listeners()
   return {
-    ...cluster,
+    ...facts.cluster(),
+    missingBrokers,
+    reports,
     brokers: brokersOf(facts),
     brokerId: facts.brokerId,
     version: facts.version,
@@ -53,15 +54,19 @@ export async function clusterOf(facts: BrokerFacts, host: ScanHost, nowMs: numbe
       return { name, address, isListening, connections, connectionsMax }
     }),
     quorum: facts.quorum(),
-    replicas,
-    directories: directories.map(({ path, usedBytes, space, error, refusal, warning }) => ({
-      path,
-      used: usedBytes,
-      free: space?.availableBytes ?? null,
-      size: space?.totalBytes ?? null,
-      problem: error ?? refusal ?? warning
-    }))
+    replicas: replicasOf(reports),
+    offline: facts.partitionHealth?.().offline ?? 0,
+    directories: reports.flatMap(({ id: brokerId, directories }) =>
+      directories.map(({ path, usedBytes: used, availableBytes: free, totalBytes: size, problem }) => {
+        return { brokerId, path, used, free, size, problem }
+      })
+    )
   }
+}
+
+export function replicasOf(reports: readonly ReplicaFacts[]): ReplicaFacts {
+  const sum = (name: keyof ReplicaFacts): number => reports.reduce((total, report) => total + report[name], 0)
+  return { led: sum('led'), underReplicated: sum('underReplicated'), underMinIsr: sum('underMinIsr') }
 }
 
 /** Where clients find this broker. */

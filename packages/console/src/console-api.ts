@@ -4,6 +4,7 @@ import { type ConsoleAnswer, type ConsoleRequest, json, refused } from './answer
 import { Assets } from './assets.ts'
 import { type ChangeSources, changeHandlers } from './changes.ts'
 import { clusterOf } from './cluster.ts'
+import { type BrokerSources, BrokersMissing, type ClusterSource, clusterOfOne } from './cluster-source.ts'
 import { groupList, groupPage } from './groups.ts'
 import { graphsOf, type HomeSources, homeOf } from './home.ts'
 import { namesOf } from './names.ts'
@@ -34,7 +35,14 @@ const DATA = '/console/api/'
 const CLUSTER_DATA: ReadonlySet<string> = new Set(['cluster', 'access', 'verdict'])
 const HOUR_MS = 3_600_000
 
-export interface ConsoleSources extends HomeSources, TopicSources, ChangeSources, RecordsSources, AccessSources {
+export interface ConsoleSources
+  extends Omit<HomeSources & TopicSources, 'cluster'>,
+    BrokerSources,
+    ChangeSources,
+    RecordsSources,
+    AccessSources {
+  /** Default: `facts`, `totals` and `checks` describe a cluster of one broker. */
+  readonly cluster?: ClusterSource
   /** Null: there are no schemas. */
   readonly catalogue: () => Promise<SchemaFacts | null>
   /** Why the caller's ACLs forbid describing the cluster; null when they do not. Default: there are no ACLs. */
@@ -47,8 +55,9 @@ export class ConsoleApi {
   readonly #status: () => string
   readonly #clusterRefusal: () => string | null
 
-  constructor(sources: ConsoleSources) {
-    const { facts, history, wallMs } = sources
+  constructor(given: ConsoleSources) {
+    const sources = { ...given, cluster: given.cluster ?? clusterOfOne(given) }
+    const { facts, cluster, history, wallMs } = sources
     this.#status = () => facts.status()
     this.#clusterRefusal = sources.clusterRefusal ?? (() => null)
     const topics = new Topics(sources)
@@ -63,9 +72,9 @@ export class ConsoleApi {
         return topics.list({ find: query.get('find') ?? '', order })
       }),
       shows('topic', query => topics.page(query.get('name') ?? '')),
-      shows('names', async query => namesOf(facts, await sources.catalogue(), query.get('find') ?? '')),
-      shows('transactions', async query => transactionList(facts, query.get('find') ?? '', wallMs())),
-      shows('transaction', async query => transactionPage(facts, query.get('id') ?? '', wallMs())),
+      shows('names', async query => namesOf(sources, await sources.catalogue(), query.get('find') ?? '')),
+      shows('transactions', query => transactionList(cluster, query.get('find') ?? '', wallMs())),
+      shows('transaction', query => transactionPage(cluster, query.get('id') ?? '', wallMs())),
       shows('subjects', async query =>
         subjectList(await sources.catalogue(), { find: query.get('find') ?? '', topic: query.get('topic') })
       ),
@@ -76,7 +85,7 @@ export class ConsoleApi {
           hasTopic: name => facts.topic(name) !== null
         })
       ),
-      shows('cluster', () => clusterOf(facts, sources, wallMs())),
+      shows('cluster', () => clusterOf(facts, cluster, wallMs())),
       ['GET access', forTrusted(({ query }) => accessPage(sources, query.get('find') ?? ''))],
       ['GET verdict', forTrusted(({ query }) => accessVerdict(sources, query))],
       ['GET records', forTrusted(request => records.search(request))],
@@ -100,7 +109,13 @@ export class ConsoleApi {
     const forbidden = CLUSTER_DATA.has(path.slice(DATA.length)) ? this.#clusterRefusal() : null
     if (forbidden !== null) return refused(DATA, 403, forbidden)
     const handler = this.#handlers.get(`${request.method} ${path.slice(DATA.length)}`)
-    return handler === undefined ? refused(DATA, 404, 'The console has no such data.') : handler(request)
+    if (handler === undefined) return refused(DATA, 404, 'The console has no such data.')
+    try {
+      return await handler(request)
+    } catch (error) {
+      if (error instanceof BrokersMissing) return refused(path, 503, error.message)
+      throw error
+    }
   }
 
   async #file(name: string, acceptEncoding = ''): Promise<ConsoleAnswer> {

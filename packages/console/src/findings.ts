@@ -1,17 +1,12 @@
-// What is wrong with a broker now: sentences for people, each with the next step. Pure.
-import type {
-  CheckFacts,
-  ClusterFacts,
-  DirectoryFacts,
-  GroupFacts,
-  HangingFacts,
-  ReplicaFacts
-} from './broker-facts.ts'
+// Derives the cluster's current problems, each with a next step. Pure.
+import type { ClusterFacts, GroupFacts, HangingFacts } from './broker-facts.ts'
+import { replicasOf } from './cluster.ts'
+import { type BrokerReportFacts, brokersText, type Completeness } from './cluster-source.ts'
 import { agoText, type LagReason } from './lag-reason.ts'
 import type { Points } from './ring.ts'
 
 export interface Finding {
-  /** 'error': records are refused or get lost. 'warning': they will be, or somebody waits for them. */
+  /** 'error': records are rejected or lost. 'warning': they will be, or a consumer is waiting for them. */
   readonly severity: 'error' | 'warning'
   readonly title: string
   readonly text: string
@@ -27,91 +22,151 @@ export interface ExplainedGroup {
   readonly reason: LagReason | null
 }
 
-export interface Situation {
-  readonly checks: readonly CheckFacts[]
-  readonly directories: readonly Pick<DirectoryFacts, 'path'>[]
-  /** Free bytes of the last hour. */
+export interface Situation extends Completeness {
+  readonly reports: readonly Pick<BrokerReportFacts, 'id' | 'checks' | 'led' | 'underReplicated' | 'underMinIsr'>[]
+  readonly brokers: ClusterFacts['brokers']
+  /** Partitions without a leader. */
+  readonly offline: number
+  /** Free bytes of the fullest disk during the last hour. */
   readonly free: Points
   readonly groups: readonly ExplainedGroup[]
+  /** The ids of all groups whose lag is unknown. */
+  readonly unknownGroups: readonly string[]
   readonly hanging: readonly HangingFacts[]
-  readonly brokers: ClusterFacts['brokers']
-  readonly replicas: ReplicaFacts
 }
 
-/** From here on a group that only reads too slowly is worth a line. */
+/** A group that is merely slow becomes a finding at this lag. */
 const FAR_SECONDS = 60
-/** Below it retention is about to take records that a group has not read. */
+/** Below this headroom, retention is about to delete unread records. */
 const HEADROOM_SECONDS = 3600
 const FULL_WARNING_MS = 24 * 3_600_000
 const FULL_ERROR_MS = 4 * 3_600_000
-/** Free space of a shorter time says nothing of where it goes. */
+/** A shorter history of free space gives no forecast. */
 const FREE_SPAN_MS_MIN = 10 * 60_000
 
-const NEXT_OF_CHECK: Readonly<Record<string, string>> = {
-  broker: 'It may be starting or stopping: wait, then look at its log.',
-  storage: 'Free space on the disk, or look at the broker’s log for what it says of the directory.',
-  cluster: 'Look at the broker’s log.',
-  network: 'Raise max.connections, or find the client that opens so many.',
-  coordinator: 'Wait while groups are loaded; the broker’s log names what cannot be read.',
-  compaction: 'Look at the broker’s log, then start the broker again.',
-  memory: 'Give the process more memory, or spread the load.'
+const CHECKS: Readonly<Record<string, { readonly title: string; readonly next: string }>> = {
+  broker: {
+    title: 'A broker is not serving clients',
+    next: 'It may be starting or stopping. Wait, then check its log.'
+  },
+  storage: { title: 'Storage has a problem', next: 'Free disk space, or check the broker’s log for the directory.' },
+  cluster: { title: 'The cluster has a problem', next: 'Check the Cluster page and the broker’s log.' },
+  network: {
+    title: 'Connections are near their limit',
+    next: 'Raise max.connections, or find the client that opens them.'
+  },
+  coordinator: {
+    title: 'Some consumer groups are unavailable',
+    next: 'Wait while the coordinator loads. The broker’s log names any partition that it cannot read.'
+  },
+  compaction: { title: 'Compaction is failing', next: 'Check the broker’s log, then restart the broker.' },
+  memory: { title: 'Memory is low', next: 'Give the process more memory, or spread the load.' }
 }
 
-const TITLE_OF_CHECK: Readonly<Record<string, string>> = {
-  broker: 'The broker does not serve clients',
-  storage: 'Storage needs you',
-  cluster: 'The cluster has a problem',
-  network: 'Connections are near their limit',
-  coordinator: 'Some consumer groups are not served',
-  compaction: 'Some topics are not compacted',
-  memory: 'Memory is short'
-}
-
-/** The worst first. */
-export function findingsOf({ checks, directories, free, groups, hanging, ...cluster }: Situation): readonly Finding[] {
-  const ofTopics = [...ofDisk(directories, free), ...ofHanging(hanging)]
+/** Errors first. */
+export function findingsOf(situation: Situation): readonly Finding[] {
+  const { free, groups, hanging, offline, unknownGroups } = situation
   const byNeed = groups.toSorted((a, b) => Number(standsStill(b)) - Number(standsStill(a)))
-  const found = [...checks.flatMap(ofCheck), ...ofBrokers(cluster), ...ofTopics, ...byNeed.flatMap(ofGroup)]
+  const found = [
+    ...ofOffline(offline),
+    ...ofChecks(situation),
+    ...ofBrokers(situation),
+    ...ofDisk(free),
+    ...ofHanging(hanging),
+    ...ofUnknownLag(unknownGroups),
+    ...byNeed.flatMap(ofGroup)
+  ]
   return found.toSorted((a, b) => Number(b.severity === 'error') - Number(a.severity === 'error'))
 }
 
-function ofCheck({ name, state, message }: CheckFacts): Finding[] {
-  if (state === 'ok') return []
+/** One finding for each failing check, however many brokers report it. */
+function ofChecks({ reports, brokers }: Situation): Finding[] {
+  const failing = reports.flatMap(({ id, checks }) =>
+    checks.flatMap(check => (check.state === 'ok' ? [] : { ...check, id }))
+  )
+  return Array.from(
+    Map.groupBy(failing, ({ name }) => name),
+    ([name, all]) => {
+      const sentences = Array.from(
+        Map.groupBy(all, ({ message }) => message.replace(/\.$/, '')),
+        ([message, same]) =>
+          brokers.length > 1 ? `${brokersText(same.map(({ id }) => id))}: ${message}.` : `${message}.`
+      )
+      return {
+        severity: all.some(({ state }) => state === 'error') ? 'error' : 'warning',
+        ...(CHECKS[name] ?? { title: `The check “${name}” fails`, next: 'Check the broker’s log.' }),
+        text: sentences.join(' '),
+        page: name === 'storage' ? '#/topics?sort=size' : '#/cluster',
+        record: null
+      }
+    }
+  )
+}
+
+function ofOffline(count: number): Finding[] {
+  if (count === 0) return []
   return [
     {
-      severity: state === 'error' ? 'error' : 'warning',
-      title: TITLE_OF_CHECK[name] ?? `The check “${name}” fails`,
-      text: message.endsWith('.') ? message : `${message}.`,
-      next: NEXT_OF_CHECK[name] ?? 'Look at the broker’s log.',
-      page: name === 'storage' ? '#/topics?sort=size' : null,
+      severity: 'error',
+      title: `${partitionsAre(count)} offline`,
+      text: 'No eligible replica is running, so producers and consumers get errors.',
+      next: 'Start a broker that holds a replica. The Topics page shows which topics are affected.',
+      page: '#/topics',
       record: null
     }
   ]
 }
 
-function ofBrokers({ brokers, replicas }: Pick<Situation, 'brokers' | 'replicas'>): Finding[] {
-  const away = brokers.filter(({ isFenced }) => isFenced).map(({ id }) => id)
-  const { underReplicated, underMinIsr } = replicas
-  if (away.length === 0 && underReplicated === 0) return []
-  const gone = away.length > 0 && `${away.length === 1 ? 'Broker' : 'Brokers'} ${away.join(', ')} ${isOrAre(away)} away`
-  const lacking = `${underReplicated} partitions that this broker leads lack a copy`
-  const refused = `${underMinIsr} of them refuse producers that want enough copies`
-  return [
-    {
+function ofBrokers({ brokers, reports, missingBrokers }: Situation): Finding[] {
+  const down = brokers.filter(({ isFenced }) => isFenced).map(({ id }) => id)
+  const silent = missingBrokers.filter(id => !down.includes(id))
+  const { underReplicated, underMinIsr } = replicasOf(reports)
+  const common = { page: '#/cluster', record: null }
+  const findings: Finding[] = []
+  if (down.length > 0 || underReplicated > 0) {
+    const rejecting =
+      underMinIsr > 0 ? ` ${partitionsAre(underMinIsr)} below min.insync.replicas and reject acks=all.` : ''
+    findings.push({
+      ...common,
       severity: underMinIsr > 0 ? 'error' : 'warning',
-      title: gone || 'Copies are not in sync',
-      text: `${underMinIsr > 0 ? `${lacking}, and ${refused}` : lacking}.`,
-      next: gone
-        ? 'Start it again on its data, or replace it.'
-        : 'They catch up by themselves, unless a disk or the network is too slow.',
-      page: '#/cluster',
+      title:
+        down.length > 0 ? `${brokersText(down)} ${down.length === 1 ? 'is' : 'are'} down` : 'Replicas are out of sync',
+      text: `${partitionsAre(underReplicated)} under-replicated.${rejecting}`,
+      next:
+        down.length > 0
+          ? 'Restart it with its data, or replace it.'
+          : 'Followers catch up unless a disk or the network is too slow.'
+    })
+  }
+  if (silent.length > 0) {
+    findings.push({
+      ...common,
+      severity: 'warning',
+      title: `${brokersText(silent)} did not respond`,
+      text: 'Groups, transactions, traffic and problems may be missing from this page.',
+      next: 'This is normal during a restart or an upgrade. Otherwise check the broker’s log and the network.'
+    })
+  }
+  return findings
+}
+
+function ofUnknownLag(groupIds: readonly string[]): Finding[] {
+  const [first] = groupIds
+  if (first === undefined) return []
+  return [
+    {
+      severity: 'warning',
+      title: `The lag of ${groupIds.length === 1 ? first : `${groupIds.length} groups`} is unknown`,
+      text: 'A consumed partition is offline, or its leader did not respond.',
+      next: 'Check the Cluster page for a broker that is down.',
+      page: groupIds.length === 1 ? `#/groups/${encodeURIComponent(first)}` : '#/groups',
       record: null
     }
   ]
 }
 
-function isOrAre({ length }: readonly unknown[]): string {
-  return length === 1 ? 'is' : 'are'
+function partitionsAre(count: number): string {
+  return count === 1 ? '1 partition is' : `${count.toLocaleString('en')} partitions are`
 }
 
 /** How long until the fullest disk is full, as the last hour went; null: it does not fill up, or that is not known. */
@@ -127,16 +182,15 @@ export function fullInMs({ times, values }: Points): number | null {
   return perMs <= 0 ? null : last.free / perMs
 }
 
-function ofDisk(directories: Situation['directories'], free: Points): Finding[] {
+function ofDisk(free: Points): Finding[] {
   const leftMs = fullInMs(free)
-  const path = directories[0]?.path
-  if (leftMs === null || leftMs > FULL_WARNING_MS || path === undefined) return []
+  if (leftMs === null || leftMs > FULL_WARNING_MS) return []
   return [
     {
       severity: leftMs < FULL_ERROR_MS ? 'error' : 'warning',
-      title: `The disk is full in about ${agoText(leftMs)}`,
-      text: 'That is how fast free space went during the last hour. Then producers are refused.',
-      next: 'See which topic takes most, and shorten its retention or add space.',
+      title: `A disk will be full in about ${agoText(leftMs)}`,
+      text: 'The forecast uses the last hour. A broker with a full disk rejects producers.',
+      next: 'Find the largest topic and shorten its retention, or add space.',
       page: '#/topics?sort=size',
       record: null
     }
@@ -151,15 +205,15 @@ function ofHanging(hanging: readonly HangingFacts[]): Finding[] {
     {
       severity: 'warning',
       title: `${count} in ${[...new Set(hanging.map(({ topic }) => topic))].slice(0, 3).join(', ')}`,
-      text: `Readers of committed records stop at offset ${first.firstOffset} of ${first.topic}, partition ${first.partition}: nobody will end it.`,
-      next: 'Abort it under Transactions: readers then go on without its records.',
+      text: `read_committed consumers are blocked at offset ${first.firstOffset} of ${first.topic}, partition ${first.partition}. No coordinator will end it.`,
+      next: 'Abort it under Transactions. Consumers then continue without its records.',
       page: '#/transactions',
       record: null
     }
   ]
 }
 
-/** It gets no further by itself. All of this was watched for a while; a consumer that is away may be starting again. */
+/** The group will not recover by itself. A group without consumers is left out: it may be restarting. */
 function standsStill({ reason }: ExplainedGroup): boolean {
   return reason !== null && ['restarting', 'stuck', 'silent', 'neglected'].includes(reason.kind)
 }
@@ -167,29 +221,30 @@ function standsStill({ reason }: ExplainedGroup): boolean {
 function ofGroup({ facts, reason }: ExplainedGroup): Finding[] {
   const { groupId } = facts.group
   const page = `#/groups/${encodeURIComponent(groupId)}`
-  const lost = facts.partitions.reduce((sum, each) => sum + each.lostRecords, 0)
+  const lost = facts.partitions.reduce((sum, each) => sum + (each.lostRecords ?? 0), 0)
   if (lost > 0) {
     return [
       {
         severity: 'error',
         title: `${groupId} has missed ${lost.toLocaleString('en')} records`,
         text: 'They were deleted by retention before the group read them.',
-        next: 'Raise retention.ms of the topic, then mend what holds the group up.',
+        next: 'Raise the topic’s retention.ms, then fix what slows the group down.',
         page,
         record: null
       }
     ]
   }
   if (reason === null) return []
-  const headroom = Math.min(
-    ...facts.partitions.map(each => (each.lag > 0 ? (each.headroomSeconds ?? Infinity) : Infinity))
+  const headroom = facts.partitions.reduce(
+    (least, { lag, headroomSeconds }) => Math.min(least, lag === 0 ? Infinity : (headroomSeconds ?? Infinity)),
+    Infinity
   )
   if (headroom < HEADROOM_SECONDS) {
     return [
       {
         severity: 'error',
         title: `${groupId} loses records in about ${agoText(headroom * 1000)}`,
-        text: `${reason.text} Retention deletes what it has not read by then.`,
+        text: `${reason.text} Retention will then delete unread records.`,
         next: `${reason.next} Raise retention.ms of the topic to gain time.`.trim(),
         page,
         record: reason.record

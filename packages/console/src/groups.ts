@@ -1,27 +1,28 @@
 // The list of consumer groups, and one of them with its members, partitions and timeline.
-import type { BrokerFacts, GroupDetails, GroupEvent, GroupFacts } from './broker-facts.ts'
+import type { GroupDetails, GroupEvent, GroupFacts } from './broker-facts.ts'
+import { type ClusterSource, type Completeness, existing } from './cluster-source.ts'
 import type { History } from './history.ts'
 import { explain, furthest, type GroupLine, lineOf } from './home.ts'
 
 /** Rows of a list; a search finds the others. */
 export const ROWS_MAX = 200
-/** So many groups can be looked into for a reason without keeping the broker from its work. */
+/** Explaining a group's lag costs an RPC to its coordinator. */
 const EXPLAINED_MAX = 50
 
 export interface GroupSources {
-  readonly facts: BrokerFacts
+  readonly cluster: ClusterSource
   readonly history: History
   readonly wallMs: () => number
 }
 
-export interface GroupList {
+export interface GroupList extends Completeness {
   readonly groups: readonly GroupLine[]
   /** With and without the search. */
   readonly found: number
   readonly total: number
 }
 
-export interface GroupPage extends GroupLine {
+export interface GroupPage extends GroupLine, Completeness {
   readonly type: string
   readonly protocol: string
   readonly trend: GroupFacts['trend']
@@ -37,41 +38,44 @@ export interface GroupPage extends GroupLine {
     readonly committed: number
     readonly committedMs: number
     readonly end: number | null
-    readonly lag: number
+    /** Null: unknown, because the partition's leader did not respond. */
+    readonly lag: number | null
     readonly lagSeconds: number | null
     /** Null: retention takes nothing before it is read, as things are. */
     readonly headroomSeconds: number | null
-    readonly lost: number
-    readonly status: string
+    readonly lost: number | null
+    readonly status: string | null
     /** The client that reads it; null: none. */
     readonly consumer: string | null
   }[]
-  /** Partitions that a consumer has, and of which nothing was committed: how far it is there is not known. */
+  /** Assigned partitions without a commit, whose lag is therefore unknown. */
   readonly uncommitted: readonly { readonly topic: string; readonly partitions: readonly number[] }[]
   /** Newest first. */
   readonly events: readonly GroupEvent[]
 }
 
 /** Those whose id contains `find`, the furthest behind first. */
-export async function groupList({ facts, history, wallMs }: GroupSources, find: string): Promise<GroupList> {
+export async function groupList({ cluster, history, wallMs }: GroupSources, find: string): Promise<GroupList> {
   const nowMs = wallMs()
-  const all = await facts.groups()
+  const { value: all, missingBrokers } = await cluster.groups()
   const wanted = find.toLowerCase()
   const found = all.filter(({ group }) => group.groupId.toLowerCase().includes(wanted))
   const shown = furthest(found, ROWS_MAX)
-  const explained = await Promise.all(shown.slice(0, EXPLAINED_MAX).map(group => explain(facts, group, nowMs)))
+  const explained = await Promise.all(shown.slice(0, EXPLAINED_MAX).map(group => explain(cluster, group, nowMs)))
   const groups = shown.map((group, index) => lineOf(group, explained[index]?.reason ?? null, history, nowMs))
-  return { groups, found: found.length, total: all.length }
+  return { groups, found: found.length, total: all.length, missingBrokers }
 }
 
-export async function groupPage({ facts, history, wallMs }: GroupSources, id: string): Promise<GroupPage | null> {
-  const found = await facts.group(id)
+export async function groupPage({ cluster, history, wallMs }: GroupSources, id: string): Promise<GroupPage | null> {
+  const result = await cluster.group(id)
+  const found = existing(result)
   if (found === null) return null
   const nowMs = wallMs()
   const { lag, description, events } = found
-  const { reason } = await explain(facts, lag, nowMs)
+  const { reason } = await explain(cluster, lag, nowMs)
   return {
     ...lineOf(lag, reason, history, nowMs),
+    missingBrokers: result.missingBrokers,
     type: description.type,
     protocol: description.protocol,
     trend: lag.trend,
@@ -89,7 +93,7 @@ export async function groupPage({ facts, history, wallMs }: GroupSources, id: st
 
 function offsetsOf({ lag, description: { members } }: GroupDetails): GroupPage['offsets'] {
   return lag.partitions
-    .toSorted((a, b) => b.lag - a.lag)
+    .toSorted((a, b) => (b.lag ?? Number.MAX_VALUE) - (a.lag ?? Number.MAX_VALUE))
     .map(of => {
       const reader = members.find(({ owned }) => owned?.get(of.topic)?.includes(of.partition) === true)
       return {

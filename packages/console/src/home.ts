@@ -1,11 +1,11 @@
-// What the first page shows: what is wrong, how much flows, and the groups that are furthest behind.
-import type { BrokerFacts, CheckFacts, GroupFacts, Totals } from './broker-facts.ts'
+// The home page's data: the cluster's problems, its traffic, and the groups with the most lag.
+import type { BrokerFacts, GroupFacts, Totals } from './broker-facts.ts'
+import { type BrokerReportFacts, type ClusterSource, type Completeness, missingIn } from './cluster-source.ts'
 import { type ExplainedGroup, type Finding, findingsOf, fullInMs } from './findings.ts'
 import { DAY_MS, type History, SERIES, type SeriesName } from './history.ts'
 import { AT_REST, BEHIND_SECONDS, type LagReason, reasonOf } from './lag-reason.ts'
 import { ofRestarts } from './restarts.ts'
 import type { Points } from './ring.ts'
-import { type ScanHost, turnsOf } from './turns.ts'
 
 /** Groups on the page; the list of groups has all. */
 const GROUPS_SHOWN = 20
@@ -13,11 +13,10 @@ const GROUP_LINE_POINTS = 96
 const GRAPH_POINTS = 240
 const HOUR_MS = 3_600_000
 
-export interface HomeSources extends ScanHost {
+export interface HomeSources {
   readonly facts: BrokerFacts
+  readonly cluster: ClusterSource
   readonly history: History
-  readonly totals: () => Totals
-  readonly checks: () => Promise<readonly CheckFacts[]>
   /** False: there are no numbers, by `metrics.enabled`. */
   readonly hasMetrics: () => boolean
   readonly wallMs: () => number
@@ -27,14 +26,15 @@ export interface GroupLine {
   readonly id: string
   readonly state: string
   readonly members: number
-  readonly lag: number
+  /** Null: unknown. */
+  readonly lag: number | null
   readonly lagSeconds: number | null
   readonly reason: LagReason | null
   /** Seconds behind during the last day. */
   readonly day: Points
 }
 
-export interface Home {
+export interface Home extends Completeness {
   readonly nowMs: number
   readonly broker: {
     readonly id: number
@@ -45,6 +45,7 @@ export interface Home {
     readonly upMs: number
   }
   readonly hasMetrics: boolean
+  /** Summed over the brokers that responded. */
   readonly totals: Totals
   readonly counts: {
     readonly topics: number
@@ -54,6 +55,7 @@ export interface Home {
     readonly behind: number
   }
   readonly disks: readonly {
+    readonly brokerId: number
     readonly path: string
     readonly used: number
     readonly free: number
@@ -64,22 +66,21 @@ export interface Home {
   readonly groups: readonly GroupLine[]
 }
 
-export async function homeOf(sources: HomeSources): Promise<Home> {
-  const { facts, history, totals, checks, hasMetrics, wallMs } = sources
+export async function homeOf({ facts, cluster, history, hasMetrics, wallMs }: HomeSources): Promise<Home> {
   const nowMs = wallMs()
-  const [all, health] = await Promise.all([facts.groups(), checks()])
-  const explained = await Promise.all(furthest(all).map(group => explain(facts, group, nowMs)))
+  const [groups, brokers, transactions] = await Promise.all([
+    cluster.groups(),
+    cluster.brokers({ withChecks: true }),
+    cluster.transactions()
+  ])
+  const [all, reports] = [groups.value, brokers.value]
+  const explained = await Promise.all(furthest(all).map(group => explain(cluster, group, nowMs)))
   const free = history.points('diskFree', nowMs - HOUR_MS, nowMs, 60)
-  // These look at every partition.
-  const rest = turnsOf(sources)
-  const directories = facts.logDirectories()
-  await rest()
-  const hanging = facts.hangingTransactions()
-  await rest()
-  const counts = facts.counts()
-  await rest()
+  const { topics, partitions } = facts.counts()
+  const missingBrokers = missingIn(groups, brokers, transactions)
   return {
     nowMs,
+    missingBrokers,
     broker: {
       id: facts.brokerId,
       version: facts.version,
@@ -89,22 +90,37 @@ export async function homeOf(sources: HomeSources): Promise<Home> {
       upMs: nowMs - facts.startedWallMs
     },
     hasMetrics: hasMetrics(),
-    totals: totals(),
-    counts: { ...pick(counts), groups: all.length, behind: all.filter(isBehind).length },
-    disks: directories.map(({ path, usedBytes, space }) => {
-      return { path, used: usedBytes, free: space?.availableBytes ?? 0, size: space?.totalBytes ?? 0 }
-    }),
+    totals: totalsOf(reports),
+    counts: { topics, partitions, groups: all.length, behind: all.filter(isBehind).length },
+    disks: reports.flatMap(({ id: brokerId, directories }) =>
+      directories.map(({ path, usedBytes: used, availableBytes, totalBytes }) => {
+        return { brokerId, path, used, free: availableBytes ?? 0, size: totalBytes ?? 0 }
+      })
+    ),
     fullInMs: fullInMs(free),
     findings: findingsOf({
-      checks: health,
-      directories,
+      reports,
+      missingBrokers,
+      brokers: facts.cluster().brokers,
+      offline: facts.partitionHealth?.().offline ?? 0,
       free,
       groups: explained,
-      hanging,
-      brokers: facts.cluster().brokers,
-      replicas: facts.replicas()
+      unknownGroups: all.filter(({ lag }) => lag === null).map(({ group }) => group.groupId),
+      hanging: transactions.value.hanging
     }),
     groups: explained.map(({ facts: group, reason }) => lineOf(group, reason, history, nowMs))
+  }
+}
+
+function totalsOf(reports: readonly BrokerReportFacts[]): Totals {
+  const sum = (name: Exclude<keyof Totals, 'connections'>): number =>
+    reports.reduce((total, { traffic }) => total + (traffic?.[name] ?? 0), 0)
+  return {
+    recordsIn: sum('recordsIn'),
+    recordsOut: sum('recordsOut'),
+    bytesIn: sum('bytesIn'),
+    bytesOut: sum('bytesOut'),
+    connections: reports.reduce((total, { connections }) => total + connections, 0)
   }
 }
 
@@ -116,10 +132,10 @@ export function graphsOf(history: History, nowMs: number, spanMs: number): Recor
   return Object.fromEntries(points) as Record<SeriesName, Points>
 }
 
-export async function explain(facts: BrokerFacts, group: GroupFacts, nowMs: number): Promise<ExplainedGroup> {
+export async function explain(cluster: ClusterSource, group: GroupFacts, nowMs: number): Promise<ExplainedGroup> {
   const isCalm = group.lag === 0 && AT_REST.has(group.group.stateName)
-  const details = isCalm ? null : await facts.group(group.group.groupId)
-  const restarts = details && ofRestarts(details, name => facts.topic(name), nowMs)
+  const details = isCalm ? null : (await cluster.groupDetails(group.group.groupId)).value
+  const restarts = details && (await ofRestarts({ ...details, lag: group }, cluster, nowMs))
   return { facts: group, reason: restarts ?? reasonOf(group, details?.description.members ?? [], nowMs) }
 }
 
@@ -139,19 +155,23 @@ export function lineOf(group: GroupFacts, reason: LagReason | null, history: His
   }
 }
 
-/** By seconds behind; one whose seconds are not known now counts by its records. */
+/** The groups with the most lag in seconds first, then in records. */
 export function furthest(groups: readonly GroupFacts[], count = GROUPS_SHOWN): readonly GroupFacts[] {
-  const seconds = ({ lagSeconds, lag }: GroupFacts): number => lagSeconds ?? (lag > 0 ? Infinity : 0)
   const byName = (a: GroupFacts, b: GroupFacts): number => (a.group.groupId < b.group.groupId ? -1 : 1)
   return groups
-    .toSorted((a, b) => (seconds(b) > seconds(a) ? 1 : seconds(b) < seconds(a) ? -1 : b.lag - a.lag || byName(a, b)))
+    .map(group => ({ group, seconds: rankingSeconds(group), lag: group.lag ?? 0 }))
+    .sort((a, b) => (a.seconds === b.seconds ? b.lag - a.lag || byName(a.group, b.group) : b.seconds - a.seconds))
     .slice(0, count)
+    .map(({ group }) => group)
 }
 
-function isBehind({ lagSeconds }: GroupFacts): boolean {
-  return (lagSeconds ?? 0) >= BEHIND_SECONDS
+/** Records of unknown age rank first. An unknown partition ranks like one that has just fallen behind. */
+function rankingSeconds({ lagSeconds, partitions }: GroupFacts): number {
+  const secondsIn = ({ lag, lagSeconds: known }: GroupFacts['partitions'][number]): number =>
+    known ?? (lag === null ? BEHIND_SECONDS : lag > 0 ? Number.POSITIVE_INFINITY : 0)
+  return lagSeconds ?? partitions.reduce((worst, each) => Math.max(worst, secondsIn(each)), 0)
 }
 
-function pick({ topics, partitions }: { topics: number; partitions: number }): { topics: number; partitions: number } {
-  return { topics, partitions }
+function isBehind({ partitions }: GroupFacts): boolean {
+  return partitions.some(({ lagSeconds }) => (lagSeconds ?? 0) >= BEHIND_SECONDS)
 }

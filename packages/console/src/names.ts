@@ -1,10 +1,11 @@
 // Finds whatever has a page by a part of its name, for the palette.
 import type { BrokerFacts } from './broker-facts.ts'
+import { type ClusterSource, type Completeness, missingIn } from './cluster-source.ts'
 import type { SchemaFacts } from './schemas.ts'
 
 const NAMES_MAX = 12
 
-export interface Names {
+export interface Names extends Completeness {
   readonly topics: readonly string[]
   readonly groups: readonly string[]
   readonly transactions: readonly string[]
@@ -13,11 +14,17 @@ export interface Names {
 }
 
 /** Of each kind the best few: those that begin with `find`, then those that contain it. */
-export async function namesOf(facts: BrokerFacts, schemas: SchemaFacts | null, find: string): Promise<Names> {
-  const groups = (await facts.groups()).map(({ group }) => group.groupId).sort()
-  const transactions = Array.from(facts.transactions(), ({ transactionalId }) => transactionalId).sort()
+export async function namesOf(
+  { facts, cluster }: { readonly facts: BrokerFacts; readonly cluster: ClusterSource },
+  schemas: SchemaFacts | null,
+  find: string
+): Promise<Names> {
+  const [allGroups, allTransactions] = await Promise.all([cluster.groups(), cluster.transactions()])
+  const groups = allGroups.value.map(({ group }) => group.groupId).sort()
+  const transactions = allTransactions.value.all.map(({ transactionalId }) => transactionalId).sort()
   const subjects = [...(schemas?.subjects ?? [])].filter(name => (schemas?.versions(name).length ?? 0) > 0).sort()
   return {
+    missingBrokers: missingIn(allGroups, allTransactions),
     topics: best(facts.topicNames(), find),
     groups: best(groups, find),
     transactions: best(transactions, find),

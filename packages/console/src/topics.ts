@@ -1,12 +1,20 @@
 // The list of topics with what they hold, what arrives, and who reads them.
-import type { BrokerFacts, GroupFacts, PartitionFacts, SettingFacts, TopicFacts } from './broker-facts.ts'
+import type { BrokerFacts, GroupFacts, SettingFacts } from './broker-facts.ts'
 import { bootstrapOf } from './cluster.ts'
+import {
+  type ClusterPartitionFacts,
+  type ClusterSource,
+  type ClusterTopicFacts,
+  type Completeness,
+  missingIn
+} from './cluster-source.ts'
 import { ROWS_MAX } from './groups.ts'
 import { type ScanHost, turnsOf } from './turns.ts'
 
 export interface TopicReader {
   readonly id: string
-  readonly lag: number
+  /** Null: unknown. */
+  readonly lag: number | null
   readonly lagSeconds: number | null
 }
 
@@ -14,19 +22,20 @@ export interface TopicRow {
   readonly name: string
   readonly isInternal: boolean
   readonly partitions: number
-  /** Partitions without a log that can be used here. */
+  /** Partitions without a leader that responds. `size` and `records` leave them out. */
   readonly offline: number
+  /** The sum of the leaders' logs. */
   readonly size: number
   /** Between the first and the last offset: compaction may have removed some. */
   readonly records: number
-  /** Records per second since the last look, and bytes by which it has grown; null at the first. */
+  /** Records and bytes per second since the last request; null at the first, and while a partition is offline. */
   readonly rate: number | null
   readonly growth: number | null
   readonly lastAppendMs: number
   readonly groups: readonly TopicReader[]
 }
 
-export interface TopicPage extends TopicRow {
+export interface TopicPage extends TopicRow, Completeness {
   /** Where clients find the broker: host:port. */
   readonly bootstrap: string
   readonly logs: readonly {
@@ -34,9 +43,9 @@ export interface TopicPage extends TopicRow {
     readonly leader: number
     readonly replicas: readonly number[]
     readonly isr: readonly number[]
-    /** Only other brokers have it. */
+    /** This broker has no replica. */
     readonly isElsewhere: boolean
-    /** Null: its log is elsewhere, or cannot be used. */
+    /** The leader's log; null: the partition is offline. */
     readonly log: {
       readonly start: number
       readonly end: number
@@ -55,11 +64,11 @@ export interface TopicPage extends TopicRow {
   }[]
 }
 
-export interface TopicList {
+export interface TopicList extends Completeness {
   readonly topics: readonly TopicRow[]
   readonly found: number
   readonly total: number
-  /** Of all topics together. */
+  /** The sum over all topics. */
   readonly size: number
 }
 
@@ -69,7 +78,7 @@ export type TopicOrder = (typeof TOPIC_ORDERS)[number]
 /** A rate over less time jumps. */
 const RATE_SPAN_MS_MIN = 2_000
 
-/** Of all partitions together. */
+/** The sums over a topic's partitions. */
 interface Extent {
   readonly end: number
   readonly size: number
@@ -78,7 +87,7 @@ interface Extent {
 type Rates = Pick<TopicRow, 'rate' | 'growth'>
 const NO_RATES: Rates = { rate: null, growth: null }
 
-/** What arrived in each topic between two looks. Costs nothing while nobody looks. */
+/** Each topic's growth between two requests. Costs nothing while no browser is open. */
 class TopicRates {
   #extents: ReadonlyMap<string, Extent> = new Map()
   #atMs = Number.NEGATIVE_INFINITY
@@ -105,32 +114,34 @@ class TopicRates {
 
 export interface TopicSources extends ScanHost {
   readonly facts: BrokerFacts
+  readonly cluster: ClusterSource
   /** All settings of a topic with these of its own. */
   readonly topicSettings: (own: ReadonlyMap<string, string>, topic: string) => readonly SettingFacts[]
 }
 
 export class Topics {
   readonly #facts: BrokerFacts
+  readonly #cluster: ClusterSource
   readonly #host: ScanHost
   readonly #settings: (own: ReadonlyMap<string, string>, topic: string) => readonly SettingFacts[]
   readonly #rates = new TopicRates()
 
   constructor(sources: TopicSources) {
     this.#facts = sources.facts
+    this.#cluster = sources.cluster
     this.#host = sources
     this.#settings = sources.topicSettings
   }
 
   async list({ find, order }: { readonly find: string; readonly order: TopicOrder }): Promise<TopicList> {
-    const readers = readersOf(await this.#facts.groups())
-    const all: TopicFacts[] = []
+    const [groups, topics] = await Promise.all([this.#cluster.groups(), this.#cluster.topics(this.#facts.topicNames())])
+    const [readers, all] = [readersOf(groups.value), topics.value]
     const rest = turnsOf(this.#host)
-    for (const name of this.#facts.topicNames()) {
-      const topic = this.#facts.topic(name)
-      if (topic !== null) all.push(topic)
-      await rest()
-    }
-    const rates = this.#rates.look(this.#host.monotonicMs(), new Map(all.map(topic => [topic.name, extentOf(topic)])))
+    const online = all.filter(({ partitions }) => partitions.every(({ log }) => log !== null))
+    const rates = this.#rates.look(
+      this.#host.monotonicMs(),
+      new Map(online.map(topic => [topic.name, extentOf(topic)]))
+    )
     const wanted = find.toLowerCase()
     const rows: TopicRow[] = []
     let size = 0
@@ -138,16 +149,23 @@ export class Topics {
       const { name } = topic
       size += extentOf(topic).size
       if (name.toLowerCase().includes(wanted))
-        rows.push(this.#row(topic, rates.get(name) ?? NO_RATES, readers.get(name) ?? []))
+        rows.push(rowOf(topic, rates.get(name) ?? NO_RATES, readers.get(name) ?? []))
       await rest()
     }
-    return { topics: rows.toSorted(by(order)).slice(0, ROWS_MAX), found: rows.length, total: all.length, size }
+    return {
+      topics: rows.toSorted(by(order)).slice(0, ROWS_MAX),
+      found: rows.length,
+      total: all.length,
+      size,
+      missingBrokers: missingIn(groups, topics)
+    }
   }
 
   async page(name: string): Promise<TopicPage | null> {
-    const topic = this.#facts.topic(name)
-    if (topic === null) return null
-    const readers = readersOf(await this.#facts.groups()).get(name) ?? []
+    const [groups, topics] = await Promise.all([this.#cluster.groups(), this.#cluster.topics([name])])
+    const [topic] = topics.value
+    if (topic === undefined) return null
+    const readers = readersOf(groups.value).get(name) ?? []
     const settings = this.#settings(topic.configs, name).map(({ name: setting, value, documentation, synonyms }) => {
       const isOwn = topic.configs.has(setting)
       return {
@@ -160,49 +178,46 @@ export class Topics {
     })
     const bootstrap = bootstrapOf(this.#facts)
     const logs = topic.partitions.map(partition => logOf(partition, this.#facts.brokerId))
-    return { ...this.#row(topic, NO_RATES, readers), bootstrap, logs, settings }
-  }
-
-  #row({ name, isInternal, partitions }: TopicFacts, rates: Rates, groups: TopicReader[]): TopicRow {
-    const row = { offline: 0, size: 0, records: 0, lastAppendMs: 0 }
-    for (const partition of partitions) {
-      const { local } = partition
-      if (local === null && !isElsewhere(partition, this.#facts.brokerId)) row.offline++
-      row.size += local?.sizeBytes ?? 0
-      row.records += local === null ? 0 : local.highWatermark - local.logStartOffset
-      row.lastAppendMs = Math.max(row.lastAppendMs, local?.lastAppendMs ?? 0)
-    }
-    return { name, isInternal, partitions: partitions.length, ...row, ...rates, groups }
+    return { ...rowOf(topic, NO_RATES, readers), bootstrap, logs, settings, missingBrokers: missingIn(groups, topics) }
   }
 }
 
+function rowOf({ name, isInternal, partitions }: ClusterTopicFacts, rates: Rates, groups: TopicReader[]): TopicRow {
+  const row = { offline: 0, size: 0, records: 0, lastAppendMs: 0 }
+  for (const { log } of partitions) {
+    if (log === null) row.offline++
+    row.size += log?.sizeBytes ?? 0
+    row.records += log === null ? 0 : log.highWatermark - log.logStartOffset
+    row.lastAppendMs = Math.max(row.lastAppendMs, log?.lastAppendMs ?? 0)
+  }
+  return { name, isInternal, partitions: partitions.length, ...row, ...rates, groups }
+}
+
 function by(order: TopicOrder): (a: TopicRow, b: TopicRow) => number {
-  // Whoever looks for a topic looks for one of their own. Programs begin the names of theirs with a line.
+  // Application topics come first. By convention, the topics of tools start with an underscore.
   const isOwn = ({ isInternal, name }: TopicRow): boolean => !isInternal && !name.startsWith('_')
   const byName = (a: TopicRow, b: TopicRow): number => Number(isOwn(b)) - Number(isOwn(a)) || (a.name < b.name ? -1 : 1)
   return order === 'name' ? byName : (a, b) => (b[order] ?? 0) - (a[order] ?? 0) || byName(a, b)
 }
 
-function isElsewhere({ replicas }: PartitionFacts, brokerId: number): boolean {
-  return !replicas.includes(brokerId)
-}
-
-function logOf(partition: PartitionFacts, brokerId: number): TopicPage['logs'][number] {
-  const { index, leader, replicas, isr, local } = partition
-  const log = local && {
-    start: local.logStartOffset,
-    end: local.highWatermark,
-    size: local.sizeBytes,
-    lastAppendMs: local.lastAppendMs
+function logOf(
+  { index, leader, replicas, isr, log }: ClusterPartitionFacts,
+  brokerId: number
+): TopicPage['logs'][number] {
+  const shown = log && {
+    start: log.logStartOffset,
+    end: log.highWatermark,
+    size: log.sizeBytes,
+    lastAppendMs: log.lastAppendMs
   }
-  return { partition: index, leader, replicas, isr, isElsewhere: isElsewhere(partition, brokerId), log }
+  return { partition: index, leader, replicas, isr, isElsewhere: !replicas.includes(brokerId), log: shown }
 }
 
-function extentOf({ partitions }: TopicFacts): Extent {
+function extentOf({ partitions }: ClusterTopicFacts): Extent {
   const extent = { end: 0, size: 0 }
-  for (const { local } of partitions) {
-    extent.end += local?.highWatermark ?? 0
-    extent.size += local?.sizeBytes ?? 0
+  for (const { log } of partitions) {
+    extent.end += log?.highWatermark ?? 0
+    extent.size += log?.sizeBytes ?? 0
   }
   return extent
 }
@@ -215,12 +230,14 @@ function readersOf(groups: readonly GroupFacts[]): Map<string, TopicReader[]> {
       const seconds = its.map(({ lagSeconds }) => lagSeconds)
       const reader = {
         id: group.groupId,
-        lag: its.reduce((sum, { lag }) => sum + lag, 0),
+        lag: its.reduce<number | null>((sum, { lag }) => (sum === null || lag === null ? null : sum + lag), 0),
         lagSeconds: seconds.includes(null) ? null : Math.max(...seconds.map(Number))
       }
-      readers.set(topic, [...(readers.get(topic) ?? []), reader])
+      const others = readers.get(topic)
+      if (others === undefined) readers.set(topic, [reader])
+      else others.push(reader)
     }
   }
-  for (const of of readers.values()) of.sort((a, b) => b.lag - a.lag)
+  for (const of of readers.values()) of.sort((a, b) => (b.lag ?? Number.MAX_VALUE) - (a.lag ?? Number.MAX_VALUE))
   return readers
 }

@@ -1,5 +1,6 @@
-// The transactional ids with what is open, one of them with its partitions, and transactions that nobody will end.
-import type { BrokerFacts, HangingFacts, TransactionFacts } from './broker-facts.ts'
+// The list of transactional ids and hanging transactions, and one transaction with its partitions.
+import type { HangingFacts, TransactionFacts } from './broker-facts.ts'
+import { type ClusterSource, type Completeness, existing, type Gathered, missingIn } from './cluster-source.ts'
 import { ROWS_MAX } from './groups.ts'
 
 /** What a person has seen of a transaction, so that no later one is aborted in its place. */
@@ -19,16 +20,16 @@ export interface TransactionRow {
   readonly updatedMs: number
 }
 
-/** A partition, and how many records readers of committed ones wait for there. */
+/** A partition, and how many of its records `read_committed` consumers wait for. */
 export interface WaitingPlace {
   readonly topic: string
   readonly partition: number
-  /** Where those readers stop: the first record whose transaction is open. Null: that is not known here. */
+  /** The last stable offset. Both are null while the partition's leader is missing. */
   readonly undecided: number | null
-  readonly waiting: number
+  readonly waiting: number | null
 }
 
-export interface TransactionList {
+export interface TransactionList extends Completeness {
   readonly transactions: readonly TransactionRow[]
   readonly found: number
   readonly total: number
@@ -36,7 +37,7 @@ export interface TransactionList {
   readonly hanging: readonly (HangingFacts & Pick<WaitingPlace, 'waiting'>)[]
 }
 
-export interface TransactionPage extends TransactionRow {
+export interface TransactionPage extends TransactionRow, Completeness {
   readonly producerId: number
   readonly producerEpoch: number
   readonly places: readonly WaitingPlace[]
@@ -45,38 +46,40 @@ export interface TransactionPage extends TransactionRow {
 const OPEN_STATES = new Set(['Ongoing', 'PrepareCommit', 'PrepareAbort'])
 const HANGING_MAX = 100
 
-/** Those whose id contains `find`: the longest open first, then those that have changed last. */
-export function transactionList(facts: BrokerFacts, find: string, nowMs: number): TransactionList {
-  const all = [...facts.transactions()].map(each => rowOf(each, nowMs))
+/** The ids that contain `find`: the longest open first, then the most recently updated. */
+export async function transactionList(cluster: ClusterSource, find: string, nowMs: number): Promise<TransactionList> {
+  const transactions = await cluster.transactions()
+  const all = transactions.value.all.map(each => rowOf(each, nowMs))
   const wanted = find.toLowerCase()
   const found = all.filter(({ id }) => id.toLowerCase().includes(wanted))
   found.sort((a, b) => (b.openMs ?? -1) - (a.openMs ?? -1) || b.updatedMs - a.updatedMs || (a.id < b.id ? -1 : 1))
-  const hanging = facts.hangingTransactions().slice(0, HANGING_MAX)
+  const hanging = transactions.value.hanging.slice(0, HANGING_MAX)
+  const places = await placesOf(cluster, hanging)
   return {
+    missingBrokers: missingIn(transactions, places),
     transactions: found.slice(0, ROWS_MAX),
     found: found.length,
     total: all.length,
     open: all.filter(({ openMs }) => openMs !== null).length,
-    hanging: hanging.map(each => ({ ...each, waiting: placeOf(facts, each.topic, each.partition).waiting }))
+    hanging: hanging.map((each, at) => ({ ...each, waiting: places.value[at]?.waiting ?? null }))
   }
 }
 
-/** Null: there is no such id. */
-export function transactionPage(facts: BrokerFacts, id: string, nowMs: number): TransactionPage | null {
-  for (const transaction of facts.transactions()) {
-    if (transaction.transactionalId !== id) continue
-    const { producerId, producerEpoch, partitions } = transaction
-    const row = rowOf(transaction, nowMs)
-    const places = [...partitions].flatMap(([topic, indexes]) => [...indexes].map(index => ({ topic, index })))
-    return {
-      ...row,
-      producerId,
-      producerEpoch,
-      // A past transaction holds nobody up.
-      places: row.openMs === null ? [] : places.map(({ topic, index }) => placeOf(facts, topic, index))
-    }
-  }
-  return null
+/** Null: there is no such id. Throws BrokersMissing. */
+export async function transactionPage(
+  cluster: ClusterSource,
+  id: string,
+  nowMs: number
+): Promise<TransactionPage | null> {
+  const { value, missingBrokers } = await cluster.transactions()
+  const transaction = existing({ value: value.all.find(each => each.transactionalId === id) ?? null, missingBrokers })
+  if (transaction === null) return null
+  const { producerId, producerEpoch, partitions } = transaction
+  const row = rowOf(transaction, nowMs)
+  const written = [...partitions].flatMap(([topic, indexes]) => [...indexes].map(partition => ({ topic, partition })))
+  // A completed transaction blocks no consumer.
+  const places = await placesOf(cluster, row.openMs === null ? [] : written)
+  return { ...row, producerId, producerEpoch, places: places.value, missingBrokers: places.missingBrokers }
 }
 
 function rowOf({ transactionalId, state, partitions, ...of }: TransactionFacts, nowMs: number): TransactionRow {
@@ -90,11 +93,18 @@ function rowOf({ transactionalId, state, partitions, ...of }: TransactionFacts, 
   }
 }
 
-function placeOf(facts: BrokerFacts, topic: string, partition: number): WaitingPlace {
-  const local = facts.topic(topic)?.partitions[partition]?.local ?? null
-  if (local === null) return { topic, partition, undecided: null, waiting: 0 }
-  const { lastStableOffset, highWatermark } = local
-  return { topic, partition, undecided: lastStableOffset, waiting: Math.max(0, highWatermark - lastStableOffset) }
+async function placesOf(
+  cluster: ClusterSource,
+  places: readonly Pick<WaitingPlace, 'topic' | 'partition'>[]
+): Promise<Gathered<WaitingPlace[]>> {
+  const { value: topics, missingBrokers } = await cluster.topics([...new Set(places.map(({ topic }) => topic))])
+  const byName = new Map(topics.map(({ name, partitions }) => [name, partitions]))
+  const value = places.map(({ topic, partition }) => {
+    const log = byName.get(topic)?.[partition]?.log ?? null
+    const waiting = log && Math.max(0, log.highWatermark - log.lastStableOffset)
+    return { topic, partition, undecided: log?.lastStableOffset ?? null, waiting }
+  })
+  return { value, missingBrokers }
 }
 
 /** What a page has sent; null when it is nothing of that kind. */

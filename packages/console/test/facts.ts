@@ -1,5 +1,12 @@
 // Groups with values of a test's choice.
-import type { GroupFacts, MemberFacts, PartitionLagFacts } from '../src/broker-facts.ts'
+
+import type { BrokerFacts, GroupFacts, MemberFacts, PartitionLagFacts } from '../src/broker-facts.ts'
+import { type BrokerSources, type ClusterSource, clusterOfOne } from '../src/cluster-source.ts'
+
+/** A cluster of one broker that has only these facts. */
+export function clusterWith(facts: Partial<BrokerFacts>): ClusterSource {
+  return clusterOfOne({ facts } as BrokerSources)
+}
 
 export const NOW_MS = 1_000_000_000
 
@@ -25,7 +32,7 @@ export function group(partitions: readonly PartitionLagFacts[], changes: Partial
   return {
     group: { groupId: 'billing', stateName: 'Stable' },
     memberCount: 1,
-    lag: partitions.reduce((sum, { lag }) => sum + lag, 0),
+    lag: partitions.some(({ lag }) => lag === null) ? null : partitions.reduce((sum, { lag }) => sum + lag!, 0),
     lagSeconds: Math.max(...partitions.map(({ lagSeconds }) => lagSeconds ?? 0)),
     trend: null,
     partitions,

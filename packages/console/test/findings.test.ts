@@ -5,14 +5,23 @@ import { findingsOf, fullInMs, type Situation } from '../src/findings.ts'
 import { reasonOf } from '../src/lag-reason.ts'
 import { group, NOW_MS, partition } from './facts.ts'
 
-const WELL: Situation = {
+const REPORT = {
+  id: 1,
   checks: [{ name: 'storage', state: 'ok', message: '' }],
-  directories: [{ path: '/data' }],
+  led: 3,
+  underReplicated: 0,
+  underMinIsr: 0
+} as const
+const BROKERS = [1, 2, 3].map(id => ({ id, host: 'h', port: 1, rack: null, isFenced: false }))
+const WELL: Situation = {
+  reports: [REPORT],
+  missingBrokers: [],
+  brokers: BROKERS,
+  offline: 0,
   free: { times: [], values: [] },
   groups: [],
-  hanging: [],
-  brokers: [],
-  replicas: { led: 3, underReplicated: 0, underMinIsr: 0 }
+  unknownGroups: [],
+  hanging: []
 }
 
 function titles(changes: Partial<Situation>): string[] {
@@ -33,15 +42,33 @@ test('a failed check comes before a warning', () => {
     { name: 'memory', state: 'warning', message: 'tight' },
     { name: 'storage', state: 'error', message: '/data: the disk is full' }
   ] as const
-  expect(titles({ checks })).toEqual(['error: Storage needs you', 'warning: Memory is short'])
+  expect(titles({ reports: [{ ...REPORT, checks }] })).toEqual([
+    'error: Storage has a problem',
+    'warning: Memory is low'
+  ])
 })
 
-test('brokers that are away, and copies that are not in sync', () => {
-  const brokers = [1, 2, 3].map(id => ({ id, host: 'h', port: 1, rack: null, isFenced: id === 2 }))
-  const replicas = { led: 3, underReplicated: 2, underMinIsr: 0 }
-  expect(titles({ brokers, replicas })).toEqual(['warning: Broker 2 is away'])
-  expect(titles({ replicas })).toEqual(['warning: Copies are not in sync'])
-  expect(titles({ brokers, replicas: { ...replicas, underMinIsr: 1 } })).toEqual(['error: Broker 2 is away'])
+test('a check that fails on several brokers is one finding that names them', () => {
+  const reports = ['full', 'slow', 'full'].map((message, at) => ({
+    ...REPORT,
+    id: at + 1,
+    checks: [{ name: 'storage', state: 'warning', message } as const]
+  }))
+  expect(findingsOf({ ...WELL, reports }).map(({ text }) => text)).toEqual(['Brokers 1, 3: full. Broker 2: slow.'])
+})
+
+test('brokers that are down, and under-replicated partitions on any broker', () => {
+  const down = { brokers: BROKERS.map(each => ({ ...each, isFenced: each.id === 2 })), missingBrokers: [2] }
+  const lacking = { ...REPORT, id: 3, underReplicated: 2 }
+  expect(titles({ ...down, reports: [REPORT, lacking] })).toEqual(['warning: Broker 2 is down'])
+  expect(titles({ reports: [REPORT, lacking] })).toEqual(['warning: Replicas are out of sync'])
+  expect(titles({ ...down, reports: [REPORT, { ...lacking, underMinIsr: 1 }] })).toEqual(['error: Broker 2 is down'])
+})
+
+test('offline partitions, a broker that does not respond and unknown lag are never "all is well"', () => {
+  expect(titles({ offline: 1 })).toEqual(['error: 1 partition is offline'])
+  expect(titles({ missingBrokers: [2, 3] })).toEqual(['warning: Brokers 2, 3 did not respond'])
+  expect(titles({ unknownGroups: ['billing'] })).toEqual(['warning: The lag of billing is unknown'])
 })
 
 describe('groups', () => {
@@ -84,8 +111,8 @@ describe('the disk', () => {
 
   test('is full when the last hour goes on', () => {
     expect(fullInMs(falling(100))).toBeCloseTo(9 * HOUR_MS)
-    expect(titles({ free: falling(100) })).toEqual(['warning: The disk is full in about 9 h'])
-    expect(titles({ free: falling(500) })).toEqual(['error: The disk is full in about 60 min'])
+    expect(titles({ free: falling(100) })).toEqual(['warning: A disk will be full in about 9 h'])
+    expect(titles({ free: falling(500) })).toEqual(['error: A disk will be full in about 60 min'])
   })
 
   test('is not, when space comes back or too little is known', () => {

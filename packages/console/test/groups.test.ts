@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import type { BrokerFacts } from '../src/broker-facts.ts'
 import { groupPage } from '../src/groups.ts'
 import { History } from '../src/history.ts'
-import { group, member, NOW_MS, partition } from './facts.ts'
+import { clusterWith, group, member, NOW_MS, partition } from './facts.ts'
 
 test('names the partitions whose consumer has committed nothing yet', async () => {
   const members = [member('a', [3, 0]), member('b', [1, 2])]
@@ -13,7 +13,7 @@ test('names the partitions whose consumer has committed nothing yet', async () =
     events: []
   }
   const facts: Pick<BrokerFacts, 'group'> = { group: async () => found }
-  const sources = { facts: facts as BrokerFacts, history: new History(), wallMs: () => NOW_MS }
+  const sources = { cluster: clusterWith(facts), history: new History(), wallMs: () => NOW_MS }
   const page = await groupPage(sources, 'billing')
   expect(page?.uncommitted).toEqual([{ topic: 'orders', partitions: [1, 3] }])
 })

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import type { GroupDetails, GroupEvent, TopicFacts } from '../src/broker-facts.ts'
 import { ofRestarts } from '../src/restarts.ts'
-import { group, member, NOW_MS, partition } from './facts.ts'
+import { clusterWith, group, member, NOW_MS, partition } from './facts.ts'
 
 const LOCAL = { logStartOffset: 7, highWatermark: 9, lastStableOffset: 9, sizeBytes: 1, lastAppendMs: 0 }
 const TOPIC: TopicFacts = {
@@ -23,25 +23,30 @@ function detailsOf(agoMs: readonly number[], changes: Partial<GroupDetails['lag'
   return { lag, description: { type: 'classic', protocol: 'range', members: [member('a', [0, 1, 2])] }, events }
 }
 
+const CLUSTER = clusterWith({ topic: () => TOPIC })
 const MINUTES = [200_000, 140_000, 80_000, 20_000]
 
-test('one that is gone every minute', () => {
-  const reason = ofRestarts(detailsOf(MINUTES), () => TOPIC, NOW_MS)
-  expect(reason?.text).toBe('Its consumers were gone 4 times in the last 3 min, and came back each time.')
+test('one that is gone every minute', async () => {
+  const reason = await ofRestarts(detailsOf(MINUTES), CLUSTER, NOW_MS)
+  expect(reason?.text).toBe('Its consumers left or timed out 4 times in the last 3 min, and rejoined each time.')
 })
 
 test.each([
   ['a few that went', detailsOf([80_000, 20_000])],
   ['many consumers that were replaced once each', detailsOf(MINUTES, { memberCount: 4 })],
   ['one that has recovered', detailsOf(MINUTES.map(ms => ms + 130_000))]
-])('not %s', (_, details) => {
-  expect(ofRestarts(details, () => TOPIC, NOW_MS)).toBeNull()
+])('not %s', async (_, details) => {
+  expect(await ofRestarts(details, CLUSTER, NOW_MS)).toBeNull()
 })
 
-test('names the next record where nothing was ever committed, or not for longest', () => {
-  const recordOf = (partitions: GroupDetails['lag']['partitions']) =>
-    ofRestarts(detailsOf(MINUTES, { partitions }), () => TOPIC, NOW_MS)?.record
-  expect(recordOf([partition(0, { lag: 5 }), partition(2)])).toEqual({ topic: 'orders', partition: 1, offset: 7 })
+test('names the next record where nothing was ever committed, or not for longest', async () => {
+  const recordOf = async (partitions: GroupDetails['lag']['partitions']) =>
+    (await ofRestarts(detailsOf(MINUTES, { partitions }), CLUSTER, NOW_MS))?.record
+  expect(await recordOf([partition(0, { lag: 5 }), partition(2)])).toEqual({ topic: 'orders', partition: 1, offset: 7 })
   const old = partition(1, { lag: 5, commitMs: 1, committedOffset: 55 })
-  expect(recordOf([partition(0, { lag: 9 }), old, partition(2)])).toEqual({ topic: 'orders', partition: 1, offset: 55 })
+  expect(await recordOf([partition(0, { lag: 9 }), old, partition(2)])).toEqual({
+    topic: 'orders',
+    partition: 1,
+    offset: 55
+  })
 })

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest'
 import type { BrokerFacts, TopicFacts } from '../src/broker-facts.ts'
 import { Topics } from '../src/topics.ts'
+import { clusterWith } from './facts.ts'
 
 function topicOf(name: string, { end, size }: { readonly end: number; readonly size: number }): TopicFacts {
   const log = { logStartOffset: 0, highWatermark: end, lastStableOffset: end, sizeBytes: size, lastAppendMs: 0 }
@@ -17,7 +18,10 @@ function listOf(topics: Map<string, TopicFacts>): { readonly topics: Topics; pas
     topic: name => topics.get(name) ?? null
   }
   const host = { monotonicMs: () => nowMs, pause: async () => {}, topicSettings: () => [] }
-  return { topics: new Topics({ ...host, facts: facts as BrokerFacts }), pass: ms => void (nowMs += ms) }
+  return {
+    topics: new Topics({ ...host, facts: facts as BrokerFacts, cluster: clusterWith(facts) }),
+    pass: ms => void (nowMs += ms)
+  }
 }
 
 test('how fast each topic grows, in records and bytes, and the size of all', async () => {

@@ -116,7 +116,7 @@ export class TransactionBroker {
       clock,
       prng: random.fork(`boot ${boot}`),
       settings: () => SETTINGS,
-      retentionNowMs: () => clock.wallMs(),
+      listener: { offsetStored() {}, offsetDeleted() {}, groupDeleted() {} },
       patterns,
       groupProbe: SILENT_GROUP_PROBE,
       groupHosts: hostProbe,
@@ -154,7 +154,7 @@ export class TransactionBroker {
       [...controller.image.topics()].map(({ name }) => name)
     )
     this.#syncsExpected = 0
-    coordinators.start()
+    coordinators.adopt()
     this.#life = { clock, pipeline, partitions, coordinators, unanswered: new Set() }
     trace.add(`broker ${boot} is up`)
   }

@@ -1,6 +1,6 @@
 // The health checks of the broker, its storage and its cluster.
 import type { Clock } from '@streambus/base'
-import type { BrokerView, LogDirectoryView } from '../observability/broker-view.ts'
+import type { BrokerView, LogDirectoryView } from '../view/broker-view.ts'
 import type { DiskProbe } from './disk-probe.ts'
 import { type CheckResult, type HealthCheck, worse } from './health.ts'
 

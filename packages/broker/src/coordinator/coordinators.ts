@@ -17,9 +17,7 @@ export interface CoordinatorsOptions
 export interface Coordinators {
   readonly groups: Groups
   readonly transactions: Transactions
-  /** Once, when the partitions are open. */
-  start(): void
-  /** After every change of the partitions that are led here. */
+  /** Once the partitions are open, and after every change of the partitions that are led here. */
   adopt(): void
   /** Whoever waits gets the error, which should make clients try again. */
   close(error: ErrorName): void
@@ -37,10 +35,6 @@ export function openCoordinators(options: CoordinatorsOptions): Coordinators {
   return {
     groups,
     transactions,
-    start() {
-      groups.start()
-      transactions.runtime.adopt()
-    },
     adopt() {
       groups.runtime.adopt()
       transactions.runtime.adopt()

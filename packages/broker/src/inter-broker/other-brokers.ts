@@ -1,6 +1,6 @@
 // The interface through which a subsystem calls its counterparts on other brokers.
 import { CoordinatorError } from './coordinator-error.ts'
-import type { RpcName } from './table.ts'
+import type { RpcHandlers, RpcName } from './table.ts'
 
 export interface OtherBrokers {
   /** The other broker that leads a partition. Null: this broker leads it, or it has no leader. */
@@ -11,6 +11,10 @@ export interface OtherBrokers {
 
 /** RPC handlers by name. Arguments and responses are plain data. */
 export type Services = ReadonlyMap<RpcName, (...args: never[]) => Promise<unknown>>
+
+export function servicesOf(handlers: Partial<RpcHandlers>): Services {
+  return new Map(Object.entries(handlers) as [RpcName, (...args: never[]) => Promise<unknown>][])
+}
 
 export const NO_OTHER_BROKERS: OtherBrokers = {
   leaderOf: () => null,

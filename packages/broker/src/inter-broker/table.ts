@@ -20,6 +20,7 @@ import {
   tuple,
   type ValueOf
 } from './shape.ts'
+import * as view from './view-shapes.ts'
 
 /** Version 1: after a restart, the controller compares the replicas' logs before it elects a leader. */
 export const LOG_COMPARISON_VERSION = 1
@@ -134,6 +135,8 @@ function rpc<const Request extends readonly Shape<unknown>[], Response>(
 }
 
 const IDEMPOTENT = { isIdempotent: true }
+/** A broker without this RPC responds with UNSUPPORTED_VERSION, and the caller reports it as missing. */
+const OPTIONAL = { since: 1 }
 const outcome = { errorCode: number, errorMessage: optional(string) }
 const refusal = struct(outcome)
 const partitionName = { topicId: string, index: number }
@@ -248,6 +251,32 @@ export const RPCS = {
   join: rpc('join', [string, string], ignored),
   catchUp: rpc('catchUp', [], number, IDEMPOTENT),
   commitIfUnchanged: rpc('commitIfUnchanged', [string, number, array(metadataRecord)], boolean),
+
+  // Served by any broker, for the view of the cluster.
+  measureBacklogs: rpc(
+    'measureBacklogs',
+    [view.backlogQueries, struct({ withAges: boolean, budgetMs: number })],
+    array(nullable(view.backlog)),
+    OPTIONAL
+  ),
+  partitionBounds: rpc('partitionBounds', [view.partitionIds], array(nullable(view.partitionBounds)), OPTIONAL),
+  listGroupLags: rpc('listGroupLags', [nullable(string)], view.coordinatorPage(view.groupLag), OPTIONAL),
+  describeGroupLag: rpc(
+    'describeGroupLag',
+    [string],
+    view.found(struct({ ...view.groupDetails, lag: view.groupLag })),
+    OPTIONAL
+  ),
+  describeGroupMembers: rpc('describeGroupMembers', [string], view.found(struct(view.groupDetails)), OPTIONAL),
+  listTransactions: rpc('listTransactions', [nullable(string)], view.coordinatorPage(view.transaction), OPTIONAL),
+  listHangingTransactions: rpc('listHangingTransactions', [], nullable(array(view.hangingTransaction)), OPTIONAL),
+  describeLeaderLogs: rpc(
+    'describeLeaderLogs',
+    [view.partitionIds],
+    nullable(array(nullable(view.leaderLog))),
+    OPTIONAL
+  ),
+  describeBroker: rpc('describeBroker', [boolean], nullable(view.brokerReport), OPTIONAL),
 
   // Served by any broker.
   wallClock: rpc('wallClock', [], number),

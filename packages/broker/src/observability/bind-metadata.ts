@@ -3,7 +3,7 @@ import type { BrokerMetrics, Histogram } from '@streambus/metrics'
 import type { LogProbe } from '@streambus/storage-log'
 import type { ControllerEvent, ControllerProbe, ElectionType } from '../controller/controller-probe.ts'
 import type { QuorumProbe } from '../controller/metadata-quorum.ts'
-import type { BrokerView } from './broker-view.ts'
+import type { BrokerView } from '../view/broker-view.ts'
 import type { Log } from './log.ts'
 
 /** The `group` label: the metadata quorum is the only Raft group. */

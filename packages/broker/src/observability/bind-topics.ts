@@ -2,7 +2,7 @@
 import type { Clock } from '@streambus/base'
 import type { BrokerMetrics, SeriesBudget } from '@streambus/metrics'
 import { runSliced } from '../scheduling/time-slices.ts'
-import type { BrokerView } from './broker-view.ts'
+import type { BrokerView } from '../view/broker-view.ts'
 import { PartitionSeries } from './partition-series.ts'
 import { foldTopic } from './topic-series.ts'
 import type { TopicSlots } from './topic-slots.ts'

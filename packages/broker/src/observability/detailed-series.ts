@@ -1,9 +1,9 @@
 // Computes the metric series for /metrics/detailed, for every topic, partition and group that is asked for.
 import type { Clock } from '@streambus/base'
 import { catalogue, Listing, type MetricKey } from '@streambus/metrics'
-import type { GroupLagView } from '../coordinator/lag/lag-view.ts'
 import { runSliced } from '../scheduling/time-slices.ts'
-import type { BrokerView, TopicView } from './broker-view.ts'
+import type { BrokerView, TopicView } from '../view/broker-view.ts'
+import type { GroupLagView } from '../view/lag/lag-view.ts'
 import { GROUP_GAUGES, GROUP_PARTITION_GAUGES, GROUP_TOPIC_GAUGES, type LagGauge, topicLagsOf } from './lag-gauges.ts'
 import { PARTITION_GAUGES, sumsOf, TOPIC_GAUGES } from './partition-gauges.ts'
 

@@ -1,7 +1,7 @@
 // Defines the lag metrics of consumer groups, and how each value is calculated.
 import type { Cells, Family, Gauge, MetricKey } from '@streambus/metrics'
-import type { LagStatus } from '../coordinator/lag/burrow.ts'
-import { type GroupLagView, type PartitionLagView, sumOf } from '../coordinator/lag/lag-view.ts'
+import type { LagStatus } from '../view/lag/burrow.ts'
+import { type GroupLagView, type LagSum, type PartitionLagView, sumOf } from '../view/lag/lag-view.ts'
 
 type GaugeFamily = {
   [Key in MetricKey]: Cells[Key] extends Family<Gauge, infer _> ? Key : never
@@ -9,27 +9,27 @@ type GaugeFamily = {
 
 type Sample = readonly [labels: readonly string[], value: number]
 
-/** What one gauge shows of something: no series where the number is not known now. */
+/** One gauge's series for a group, topic or partition. An unknown value has no series. */
 export interface LagGauge<View> {
   readonly key: GaugeFamily
   readonly of: (view: View) => readonly Sample[]
 }
 
 /** The lag of a group in one topic. */
-export interface GroupTopicLag {
+export interface GroupTopicLag extends LagSum {
   readonly group: string
   readonly topic: string
-  readonly lag: number
-  readonly lagSeconds: number | null
-  readonly headroomSeconds: number
-  readonly newlyLostRecords: number
 }
 
 export const STATUSES: readonly LagStatus[] = ['OK', 'WARN', 'STOP', 'STALL', 'REWIND']
 
 export const GROUP_GAUGES: readonly LagGauge<GroupLagView>[] = [
   { key: 'consumerGroupMembers', of: ({ group, memberCount }) => [[[group.groupId], memberCount]] },
-  { key: 'consumerGroupLag', of: ({ group, lag }) => [[[group.groupId], lag]] },
+  { key: 'consumerGroupLag', of: ({ group, lag }) => ifKnown([group.groupId], lag) },
+  {
+    key: 'consumerGroupLagUnknownPartitions',
+    of: ({ group, unknownPartitions }) => [[[group.groupId], unknownPartitions]]
+  },
   {
     key: 'consumerGroupInfo',
     of: ({ group }) => [[[group.groupId, group.stateName, group.protocolName, group.type], 1]]
@@ -37,30 +37,31 @@ export const GROUP_GAUGES: readonly LagGauge<GroupLagView>[] = [
   { key: 'consumerGroupLagSeconds', of: ({ group, lagSeconds }) => ifKnown([group.groupId], lagSeconds) },
   {
     key: 'consumerGroupStatus',
-    of: ({ group, status }) => STATUSES.map(each => [[group.groupId, each], each === status ? 1 : 0])
+    of: ({ group, status }) =>
+      status === null ? [] : STATUSES.map(each => [[group.groupId, each], each === status ? 1 : 0])
   }
 ]
 
 export const GROUP_TOPIC_GAUGES: readonly LagGauge<GroupTopicLag>[] = [
-  { key: 'consumerGroupTopicLag', of: ({ group, topic, lag }) => [[[group, topic], lag]] },
+  { key: 'consumerGroupTopicLag', of: ({ group, topic, lag }) => ifKnown([group, topic], lag) },
   {
     key: 'consumerGroupTopicLagSeconds',
     of: ({ group, topic, lagSeconds }) => ifKnown([group, topic], lagSeconds)
   },
   {
     key: 'consumerGroupRetentionHeadroom',
-    of: ({ group, topic, headroomSeconds }) => [[[group, topic], headroomSeconds]]
+    of: ({ group, topic, headroomSeconds }) => ifKnown([group, topic], headroomSeconds)
   },
   {
     key: 'consumerGroupLostRecords',
-    of: ({ group, topic, newlyLostRecords }) => [[[group, topic], newlyLostRecords]]
+    of: ({ group, topic, newlyLostRecords }) => ifKnown([group, topic], newlyLostRecords)
   }
 ]
 
 export const GROUP_PARTITION_GAUGES: readonly LagGauge<PartitionLagView>[] = [
   {
     key: 'consumerGroupPartitionLag',
-    of: ({ group, topic, partition, lag }) => [[[group, topic, String(partition)], lag]]
+    of: ({ group, topic, partition, lag }) => ifKnown([group, topic, String(partition)], lag)
   },
   {
     key: 'consumerGroupCommittedOffset',

@@ -1,7 +1,7 @@
 // Updates the lag metrics of consumer groups, and combines groups beyond the limit as `__other__`.
 import { type Cells, type Family, type Gauge, OVERFLOW_LABEL } from '@streambus/metrics'
-import { worstOf } from '../coordinator/lag/burrow.ts'
-import type { GroupLagView } from '../coordinator/lag/lag-view.ts'
+import { worstOf } from '../view/lag/burrow.ts'
+import type { GroupLagView } from '../view/lag/lag-view.ts'
 import {
   GROUP_GAUGES,
   GROUP_PARTITION_GAUGES,
@@ -24,24 +24,25 @@ export interface LagSeriesLimits {
   readonly seriesMax: number
 }
 
-/** What has no series of its own: lags are added up, of the others the worst counts. */
+/** Everything beyond a limit: lags are summed, and the other values are the worst one's. */
 class Rest {
   count = 0
-  lag = 0
+  /** Null: unknown, because a part is. */
+  lag: number | null = 0
   lagSeconds: number | null = null
   headroomSeconds = Number.POSITIVE_INFINITY
   newlyLostRecords = 0
 
-  add(lag: number, lagSeconds: number | null): void {
+  add(lag: number | null, lagSeconds: number | null): void {
     this.count++
-    this.lag += lag
+    this.lag = lag === null || this.lag === null ? null : this.lag + lag
     if (lagSeconds !== null) this.lagSeconds = Math.max(this.lagSeconds ?? 0, lagSeconds)
   }
 
   addTopic({ lag, lagSeconds, headroomSeconds, newlyLostRecords }: GroupTopicLag): void {
     this.add(lag, lagSeconds)
-    this.headroomSeconds = Math.min(this.headroomSeconds, headroomSeconds)
-    this.newlyLostRecords += newlyLostRecords
+    this.headroomSeconds = Math.min(this.headroomSeconds, headroomSeconds ?? Number.POSITIVE_INFINITY)
+    this.newlyLostRecords += newlyLostRecords ?? 0
   }
 }
 
@@ -57,6 +58,7 @@ export class LagSeries {
   readonly #groups: Cells['consumerGroups']
   readonly #members: Cells['consumerGroupMembers']
   readonly #lag: Cells['consumerGroupLag']
+  readonly #unknown: Cells['consumerGroupLagUnknownPartitions']
   readonly #info: Cells['consumerGroupInfo']
   readonly #seconds: Cells['consumerGroupLagSeconds']
   readonly #status: Cells['consumerGroupStatus']
@@ -76,6 +78,7 @@ export class LagSeries {
     this.#groups = this.#renew(cells.consumerGroups)
     this.#members = this.#renew(cells.consumerGroupMembers)
     this.#lag = this.#renew(cells.consumerGroupLag)
+    this.#unknown = this.#renew(cells.consumerGroupLagUnknownPartitions)
     this.#info = this.#renew(cells.consumerGroupInfo)
     this.#seconds = this.#renew(cells.consumerGroupLagSeconds)
     this.#status = this.#renew(cells.consumerGroupStatus)
@@ -142,13 +145,14 @@ export class LagSeries {
     for (const each of groups) {
       this.#count(each)
       this.#members.child(OVERFLOW_LABEL).add(each.memberCount)
+      this.#unknown.child(OVERFLOW_LABEL).add(each.unknownPartitions)
       rest.add(each.lag, each.lagSeconds)
     }
-    this.#lag.child(OVERFLOW_LABEL).set(rest.lag)
+    if (rest.lag !== null) this.#lag.child(OVERFLOW_LABEL).set(rest.lag)
     if (rest.lagSeconds !== null) this.#seconds.child(OVERFLOW_LABEL).set(rest.lagSeconds)
-    const status = worstOf(groups.map(each => each.status))
+    const status = worstOf(groups.map(each => each.status ?? 'OK'))
     for (const each of STATUSES) this.#status.child(OVERFLOW_LABEL, each).set(each === status ? 1 : 0)
-    for (const family of [this.#members, this.#lag, this.#info, this.#seconds, this.#status]) {
+    for (const family of [this.#members, this.#lag, this.#unknown, this.#info, this.#seconds, this.#status]) {
       family.noteDropped(groups.length)
     }
   }
@@ -168,7 +172,7 @@ export class LagSeries {
     }
     if (rest.count === 0) return
     const other = [OVERFLOW_LABEL, OVERFLOW_LABEL] as const
-    this.#topicLag.child(...other).set(rest.lag)
+    if (rest.lag !== null) this.#topicLag.child(...other).set(rest.lag)
     if (rest.lagSeconds !== null) this.#topicSeconds.child(...other).set(rest.lagSeconds)
     this.#headroom.child(...other).set(rest.headroomSeconds)
     this.#lost.child(...other).set(rest.newlyLostRecords)
@@ -191,8 +195,8 @@ export class LagSeries {
       yield
     }
     if (rest.count === 0) return
-    // Offsets of several partitions add up to nothing that means something.
-    this.#partitionLag.child(OVERFLOW_LABEL, OVERFLOW_LABEL, OVERFLOW_LABEL).set(rest.lag)
+    // A sum of committed offsets would be meaningless.
+    if (rest.lag !== null) this.#partitionLag.child(OVERFLOW_LABEL, OVERFLOW_LABEL, OVERFLOW_LABEL).set(rest.lag)
     for (const family of [this.#partitionLag, this.#committed]) family.noteDropped(rest.count)
   }
 
@@ -203,7 +207,9 @@ export class LagSeries {
   }
 }
 
-/** The most first; by their ids where it is the same, so that it is always the same ones that have series. */
+/** The most lag first. Ties go by id, so that the same groups keep their series. */
 function byLag(a: GroupLagView, b: GroupLagView): number {
-  return b.lag - a.lag || (a.group.groupId < b.group.groupId ? -1 : 1)
+  return (
+    b.knownLag - a.knownLag || b.unknownPartitions - a.unknownPartitions || (a.group.groupId < b.group.groupId ? -1 : 1)
+  )
 }

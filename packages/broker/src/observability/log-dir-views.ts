@@ -3,8 +3,8 @@ import { resolve } from 'node:path'
 import { Errors } from '@streambus/protocol'
 import type { LogDirectory } from '@streambus/storage-log'
 import type { LogDirView } from '../handlers/35-describe-log-dirs.ts'
-import type { LogDirectoryView } from '../observability/broker-view.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
+import type { LogDirectoryView } from '../view/broker-view.ts'
 
 /**
  * The log directories as DescribeLogDirs shows them, with absolute paths as Kafka's. `views` are those of the same

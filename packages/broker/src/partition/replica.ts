@@ -63,6 +63,8 @@ export class Replica {
   lastAppendMs = 0
   /** Where the last batch of a producer ended since the start; 0: there was none. Only markers follow. */
   dataEndOffset = 0
+  /** The log start before the latest DeleteRecords, and the monotonic time of that request. */
+  lastDeletion: { readonly startOffset: number; readonly atMs: number } | null = null
   /** True once the topic was deleted, or the partition moved to other brokers. */
   isGone = false
   /** No other broker has a replica. */
@@ -319,6 +321,7 @@ export class Replica {
   moveLogStart(offset: number): void {
     if (offset <= this.log.logStartOffset) return
     this.directory.checkSyncs()
+    this.lastDeletion = { startOffset: this.log.logStartOffset, atMs: this.clock.monotonicMs() }
     this.log.deleteRecordsBefore(offset)
     // A replica that forgot the deletion could still be elected, and would serve the records again.
     if (!this.isAlone) this.log.copyLogStart()

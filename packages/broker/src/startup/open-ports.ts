@@ -6,8 +6,8 @@ import type { Address } from '../config/listeners.ts'
 import { parseAddress } from '../config/listeners.ts'
 import type { Config } from '../config/load.ts'
 import type { MetadataImage } from '../metadata/image.ts'
-import type { OpenPort } from '../observability/broker-view.ts'
 import type { Log } from '../observability/log.ts'
+import type { OpenPort } from '../view/broker-view.ts'
 import { listenText } from './identity.ts'
 
 export interface BoundPorts {

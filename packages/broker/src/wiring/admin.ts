@@ -12,9 +12,10 @@ import { type Address, isLoopback } from '../config/listeners.ts'
 import type { Config, HttpAddress } from '../config/load.ts'
 import type { ConfigValues } from '../config/schema.ts'
 import type { AuditEvents } from '../observability/audit-events.ts'
-import type { BrokerView, OpenPort } from '../observability/broker-view.ts'
 import type { Log, LogControl } from '../observability/log.ts'
 import type { RepeatedLines } from '../observability/repeated-lines.ts'
+import type { BrokerView, OpenPort } from '../view/broker-view.ts'
+import type { ClusterView } from '../view/cluster-view.ts'
 import { LiveConsole, type RunningParts } from './console.ts'
 import { httpSecurity } from './http-access.ts'
 import type { SchemaService } from './schemas.ts'
@@ -31,6 +32,7 @@ export interface AdminOptions {
   readonly repeated: RepeatedLines
   readonly audit: AuditEvents | null
   readonly view: BrokerView
+  readonly cluster: ClusterView
   readonly ports: () => readonly OpenPort[]
   readonly health: Health
   readonly metrics: BrokerMetrics

@@ -1,16 +1,21 @@
 // Restricts the data sources of the console to what the ACLs allow one caller, with the operations of the Kafka APIs.
 import type { ConsoleSources, LogSource } from '@streambus/console'
-import { visibleTo } from '../admin/visible-view.ts'
-import type { BrokerView } from '../observability/broker-view.ts'
 import type { HttpAccess } from '../security/acl/http-access.ts'
 import { CLUSTER_NAME, type Operation, type ResourceType } from '../security/acl/terms.ts'
 import { lower } from '../security/acl/words.ts'
+import type { BrokerView } from '../view/broker-view.ts'
+import type { ClusterView } from '../view/cluster-view.ts'
+import { visibleCluster, visibleTo } from '../view/visible-view.ts'
 
 /** A sentence for the user, or null when the operation is allowed. */
 type Refusal = (operation: Operation, type: ResourceType, name: string) => string | null
 type Catalogue = NonNullable<Awaited<ReturnType<ConsoleSources['catalogue']>>>
 
-export function restrictedSources(sources: ConsoleSources, view: BrokerView, access: HttpAccess): ConsoleSources {
+export function restrictedSources(
+  sources: ConsoleSources,
+  { view, cluster }: { readonly view: BrokerView; readonly cluster: ClusterView },
+  access: HttpAccess
+): ConsoleSources {
   const refusal: Refusal = (operation, type, name) => {
     if (access.isAllowed(operation, type, name)) return null
     return `The ACLs do not allow you to ${lower(operation)} ${type === 'CLUSTER' ? 'the cluster' : `${lower(type)} ${name}`}.`
@@ -18,6 +23,7 @@ export function restrictedSources(sources: ConsoleSources, view: BrokerView, acc
   return {
     ...sources,
     facts: visibleTo(view, access),
+    cluster: visibleCluster(cluster, access),
     logs: restrictedLogs(sources.logs, access, refusal),
     topicRefusal: (operation, topic) => refusal(operation, 'TOPIC', topic),
     clusterRefusal: () => refusal('DESCRIBE', 'CLUSTER', CLUSTER_NAME),

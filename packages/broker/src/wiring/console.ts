@@ -12,11 +12,12 @@ import type { Transactions } from '../coordinator/transaction/transactions.ts'
 import type { ConfigCatalogue } from '../handlers/config-catalogue.ts'
 import { currentConfigs } from '../handlers/current-configs.ts'
 import type { AuditEvents } from '../observability/audit-events.ts'
-import type { BrokerView } from '../observability/broker-view.ts'
-import { clientListeners } from '../observability/client-listeners.ts'
 import { clientText, type Log } from '../observability/log.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
 import type { HttpAccess } from '../security/acl/http-access.ts'
+import type { BrokerView } from '../view/broker-view.ts'
+import { clientListeners } from '../view/client-listeners.ts'
+import type { ClusterView } from '../view/cluster-view.ts'
 import { consoleAccess } from './console-access.ts'
 import { ConsoleLogs } from './console-logs.ts'
 import { commitOffsets } from './console-offsets.ts'
@@ -41,6 +42,7 @@ export interface LiveConsoleOptions {
   readonly log: Log
   readonly audit: AuditEvents | null
   readonly view: BrokerView
+  readonly cluster: ClusterView
   readonly health: Health
   readonly metrics: BrokerMetrics
   readonly schemas: Pick<SchemaService, 'recordReader' | 'catalogue'>
@@ -103,8 +105,7 @@ export class LiveConsole {
   async #apiFor({ access, path }: MountedRequest): Promise<ConsoleApi> {
     if (access === undefined || !path.startsWith('/console/api/')) return this.#load()
     const api =
-      this.#restricted.get(access) ??
-      (await this.#create(restrictedSources(this.#sources(), this.#options.view, access)))
+      this.#restricted.get(access) ?? (await this.#create(restrictedSources(this.#sources(), this.#options, access)))
     this.#restricted.set(access, api)
     return api
   }
@@ -119,6 +120,7 @@ export class LiveConsole {
     const log = this.#options.log.named('admin.console')
     return {
       facts: view,
+      cluster: this.#options.cluster,
       history: this.#history,
       totals: () => this.#totals(),
       checks: () => this.#check(),
@@ -216,8 +218,8 @@ export class LiveConsole {
   }
 
   async #sampleGroups(): Promise<void> {
-    const { clock, view } = this.#options
-    const groups = await view.groups()
+    const { clock, cluster } = this.#options
+    const { value: groups } = await cluster.groups()
     const samples = groups.map(({ group: { groupId }, lagSeconds }) => ({ groupId, lagSeconds }))
     this.#history.addGroups(clock.wallMs(), samples)
   }

@@ -6,12 +6,12 @@ import type { ConfigValues } from '../config/schema.ts'
 import type { Commands } from '../controller/controller.ts'
 import { type Coordinators, openCoordinators } from '../coordinator/coordinators.ts'
 import { LazyPatterns } from '../coordinator/group/consumer/lazy-patterns.ts'
+import type { GroupListener } from '../coordinator/group/offsets/offset-listener.ts'
 import type { GroupTimelines } from '../coordinator/group/timeline.ts'
 import { bindGroupHosts, bindGroups } from '../observability/bind-groups.ts'
 import { bindTransactionHosts, bindTransactions } from '../observability/bind-transactions.ts'
 import type { Log } from '../observability/log.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
-import type { RetentionClock } from '../partition/retention-clock.ts'
 
 export interface CoordinatorSources {
   readonly controller: Commands
@@ -21,20 +21,19 @@ export interface CoordinatorSources {
   readonly metrics: BrokerMetrics
   /** In force now. */
   readonly settings: () => ConfigValues
-  readonly retentionClock: RetentionClock
+  readonly listener: GroupListener
   readonly timelines: GroupTimelines
   readonly peers: Peers
 }
 
 export function createCoordinators(options: CoordinatorSources): Coordinators {
-  const { metrics, timelines, retentionClock, peers } = options
+  const { metrics, timelines, peers } = options
   const { clock } = peers
   const log = options.log.named('groups')
   const coordinators: Coordinators = openCoordinators({
     ...options,
     clock,
     others: peers,
-    retentionNowMs: () => retentionClock.nowMs(),
     patterns: new LazyPatterns(),
     groupProbe: bindGroups({ metrics, log, timelines, clock }),
     groupHosts: bindGroupHosts(metrics, log),

@@ -6,7 +6,7 @@ import type { DiskProbe } from '../admin/disk-probe.ts'
 import { Health } from '../admin/health.ts'
 import { brokerChecks } from '../admin/health-checks.ts'
 import { bindHealth } from '../observability/bind-health.ts'
-import type { BrokerView } from '../observability/broker-view.ts'
+import type { BrokerView } from '../view/broker-view.ts'
 
 export interface HealthSources {
   readonly view: BrokerView

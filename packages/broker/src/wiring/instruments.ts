@@ -23,11 +23,11 @@ import { TopicChoice } from '../observability/topic-choice.ts'
 import { TopicSlots } from '../observability/topic-slots.ts'
 import { type PartitionProbe, SILENT_PARTITION_PROBE } from '../partition/partition-probe.ts'
 import { RequestClock } from '../pipeline/request-clock.ts'
-import type { LiveView } from './local-view.ts'
+import type { LocalView } from '../view/local-view.ts'
 
 export interface InstrumentOptions {
   readonly metrics: BrokerMetrics
-  readonly view: LiveView
+  readonly view: LocalView
   readonly clock: Clock
   /** In force now. */
   readonly settings: () => ConfigValues

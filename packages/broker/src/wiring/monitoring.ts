@@ -5,11 +5,12 @@ import { DiskProbe } from '../admin/disk-probe.ts'
 import type { Health } from '../admin/health.ts'
 import { countDescriptors } from '../net/descriptor-limit.ts'
 import { accessGaps } from '../startup/access-gaps.ts'
+import { LocalView } from '../view/local-view.ts'
+import { type ClusterViewParts, createClusterView } from './cluster-view.ts'
 import type { BrokerContext } from './context.ts'
 import { createHealth } from './health.ts'
 import { connectInstruments, type Instruments } from './instruments.ts'
 import type { BrokerListener } from './listeners.ts'
-import { LiveView } from './local-view.ts'
 import type { Running } from './running.ts'
 
 export interface MonitoringOptions extends BrokerContext {
@@ -18,9 +19,9 @@ export interface MonitoringOptions extends BrokerContext {
   readonly listeners: () => readonly BrokerListener[]
 }
 
-export interface Monitoring {
+export interface Monitoring extends ClusterViewParts {
   readonly runtime: RuntimeMonitor
-  readonly view: LiveView
+  readonly view: LocalView
   readonly diskProbe: DiskProbe
   readonly health: Health
   readonly instruments: Instruments
@@ -47,11 +48,19 @@ export function createMonitoring(options: MonitoringOptions): Monitoring {
     }
   })
   const pools = { input: options.pool, output: options.fetchPool }
-  return { runtime, view, diskProbe, health, instruments: connectInstruments({ ...options, view, pools }) }
+  const clusterView = createClusterView({ view, clock, health, metrics, others: () => parts()?.peers })
+  return {
+    runtime,
+    view,
+    ...clusterView,
+    diskProbe,
+    health,
+    instruments: connectInstruments({ ...options, view, pools })
+  }
 }
 
-function createLocalView({ config, version, revision = '', clock, disk, listeners }: MonitoringOptions): LiveView {
-  return new LiveView({
+function createLocalView({ config, version, revision = '', clock, disk, listeners }: MonitoringOptions): LocalView {
+  return new LocalView({
     brokerId: config.values['node.id'],
     rack: config.values['broker.rack'] || null,
     version,

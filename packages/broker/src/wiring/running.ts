@@ -8,6 +8,8 @@ import type { DiskWatch } from '../log-dirs/disk-watch.ts'
 import type { LogChecks } from '../log-dirs/recovery/log-checks.ts'
 import type { ParkedFetches } from '../partition/parked-fetches.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
+import type { ClusterView } from '../view/cluster-view.ts'
+import type { Lag } from './lag.ts'
 import type { LogMaintenance } from './log-maintenance.ts'
 import type { MetadataParts } from './metadata.ts'
 
@@ -20,6 +22,8 @@ export interface Running extends MetadataParts {
   readonly maintenance: LogMaintenance
   readonly parked: ParkedFetches
   readonly coordinators: Coordinators
+  readonly lag: Lag
+  readonly clusterView: ClusterView
   readonly timelines: GroupTimelines
   readonly peers: Peers
 }

@@ -4,6 +4,7 @@ import { GroupTimelines } from '../coordinator/group/timeline.ts'
 import type { ConfigCatalogue } from '../handlers/config-catalogue.ts'
 import { configChanges } from '../handlers/config-changes.ts'
 import { currentConfigs } from '../handlers/current-configs.ts'
+import { servicesOf } from '../inter-broker/other-brokers.ts'
 import type { DiskWatch } from '../log-dirs/disk-watch.ts'
 import { freeSpaceProblem } from '../log-dirs/free-space.ts'
 import { bindLog } from '../observability/bind-log.ts'
@@ -13,6 +14,7 @@ import type { PartitionSet } from '../partition/partition-set.ts'
 import type { ClaimedDirectories } from '../startup/open-directories.ts'
 import type { BrokerContext } from './context.ts'
 import { createCoordinators } from './coordinators.ts'
+import { createLag, type Lag } from './lag.ts'
 import { createDiskWatch, createLogChecks } from './log-dirs.ts'
 import { createLogMaintenance, type LogMaintenance } from './log-maintenance.ts'
 import { createMetadata, type MetadataParts } from './metadata.ts'
@@ -62,12 +64,38 @@ export async function createSubsystems(options: SubsystemOptions): Promise<Runni
     onDeletable: replica => maintenance.housekeeping.retainSoon(replica)
   })
   const maintenance: LogMaintenance = createLogMaintenance({ ...options, partitions, diskWatch, peers })
-  const { retentionClock } = maintenance
+  const lag: Lag = createLag({
+    nodeId: config.values['node.id'],
+    clock: peers.clock,
+    image: controller.image,
+    partitions,
+    others: peers,
+    groups: () => coordinators.groups,
+    retentionNowMs: () => maintenance.retentionClock.nowMs()
+  })
   const timelines = new GroupTimelines()
-  const coordinators = createCoordinators({ ...options, controller, partitions, retentionClock, timelines, peers })
+  const coordinators = createCoordinators({
+    ...options,
+    controller,
+    partitions,
+    listener: lag.groups,
+    timelines,
+    peers
+  })
   peers.serve(new Map([...coordinators.transactions.services(), ...options.schemas.services()]))
+  peers.serve(servicesOf({ ...lag.services, ...options.viewServices }))
   const storage = { directories, logChecks, partitions, diskWatch, maintenance }
-  return { ...metadata, ...storage, configs, parked: new ParkedFetches(), coordinators, timelines, peers }
+  return {
+    ...metadata,
+    ...storage,
+    configs,
+    parked: new ParkedFetches(),
+    coordinators,
+    lag,
+    timelines,
+    peers,
+    clusterView: options.cluster
+  }
 }
 
 function createLogProbe({ instruments, metrics, log, repeated, directories }: SubsystemOptions): LogProbe {

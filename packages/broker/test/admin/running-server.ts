@@ -11,6 +11,7 @@ import { ADMIN_TOKEN } from '../../src/config/settings/admin.ts'
 import { bindState } from '../../src/observability/bind-state.ts'
 import { createPinoLog } from '../../src/observability/pino-log.ts'
 import { RepeatedLines } from '../../src/observability/repeated-lines.ts'
+import { createClusterView } from '../../src/wiring/cluster-view.ts'
 import { createHealth } from '../../src/wiring/health.ts'
 import { capturedLog, type Line } from '../observability/captured-log.ts'
 import { FakeBrokerView } from '../observability/fake-broker-view.ts'
@@ -62,7 +63,16 @@ export async function startServer(
     host: '127.0.0.1',
     port: 0,
     routes: [
-      ...adminRoutes({ view, health, metrics, clock, log, logControl, heapSnapshotBytesMax: () => heapSnapshotBytes }),
+      ...adminRoutes({
+        view,
+        cluster: createClusterView({ view, clock, health, metrics, others: () => undefined }).cluster,
+        health,
+        metrics,
+        clock,
+        log,
+        logControl,
+        heapSnapshotBytesMax: () => heapSnapshotBytes
+      }),
       ...extra
     ],
     metrics,

@@ -26,7 +26,7 @@ async function commitMany({ plane, client }: GroupPlane): Promise<void> {
     client.commit(offsets, { topic: 'wide' })
     await plane.settle()
   }
-  expect(plane.groups.lag.offsetCount).toBe(MANY)
+  expect(plane.lag.groups.offsetCount).toBe(MANY)
 }
 
 test.each(['simple', 'classic', 'consumer'])(
@@ -68,13 +68,13 @@ test('a group with more offsets than fit in a batch is deleted', async () => {
   const deleted = groups.client.deleteGroup()
   for (let turn = 0; turn < 50; turn++) await groups.plane.settle()
   expect(deleted.body?.results[0]?.errorCode).toBe(Errors.NONE.code)
-  expect(groups.plane.groups.lag.offsetCount).toBe(0)
+  expect(groups.plane.lag.groups.offsetCount).toBe(0)
 })
 
 test('they expire in one round of checks, and the group with them', async () => {
   const groups = await openGroups(SMALL_BATCHES)
   await commitMany(groups)
   await pass(groups, 60_000 + CHECK_MS)
-  expect(groups.plane.groups.lag.offsetCount).toBe(0)
+  expect(groups.plane.lag.groups.offsetCount).toBe(0)
   expect(groups.plane.groups.describe('g')).toBeNull()
 })

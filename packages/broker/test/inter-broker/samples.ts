@@ -2,6 +2,7 @@
 
 import type { RpcName, RpcRequest, RpcResponse } from '../../src/inter-broker/table.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
+import { VIEW_SAMPLES } from './view-samples.ts'
 
 const endpoint = { host: 'h', port: 9092 }
 const broker = { nodeId: 1, ...endpoint, rack: 'a', endpoints: { PLAINTEXT: endpoint }, isClean: true }
@@ -115,6 +116,7 @@ export const RPC_SAMPLES: { [Name in RpcName]: [request: RpcRequest<Name>, respo
     ],
     'done'
   ],
+  ...VIEW_SAMPLES,
   transactionPlaces: [[[7]], { shards: [0], places: ['t/0/7'] }],
   schemaRequest: [
     [{ method: 'GET', path: '/subjects', accept: 'application/json', body: '' }, 'deleted=true'],

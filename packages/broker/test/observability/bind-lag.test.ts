@@ -1,9 +1,10 @@
 import type { Clock } from '@streambus/base'
 import { createBrokerMetrics, OVERFLOW_LABEL, SeriesBudget } from '@streambus/metrics'
 import { expect, test } from 'vitest'
-import type { GroupLagView } from '../../src/coordinator/lag/lag-view.ts'
 import { bindLag } from '../../src/observability/bind-lag.ts'
 import { LagSeries } from '../../src/observability/lag-series.ts'
+import { type GroupLagView, sumOf } from '../../src/view/lag/lag-view.ts'
+import { pairLag } from '../../src/view/lag/pair-lag.ts'
 import { BusyClock } from '../busy-clock.ts'
 import { FakeBrokerView, groupLag } from './fake-broker-view.ts'
 import { ManualClock } from './manual-clock.ts'
@@ -27,9 +28,7 @@ function group(id: string, lags: readonly (number | null)[], change: Partial<Gro
     const lag = seconds ?? 0
     return { ...base.partitions[0], partition, lag, lagSeconds: seconds, headroomSeconds: 1_000 - lag }
   }) as GroupLagView['partitions']
-  const lag = lags.reduce<number>((sum, each) => sum + (each ?? 0), 0)
-  const lagSeconds = lags.includes(null) ? null : Math.max(...(lags as number[]))
-  return { ...base, partitions, lag, lagSeconds, ...change }
+  return { ...base, partitions, ...sumOf(partitions), ...change }
 }
 
 function sum(family: { children(): Iterable<{ readonly cell: { readonly value: number } }> }): number {
@@ -71,6 +70,26 @@ test('those with the most lag have series of their own; the others are added up,
   expect(cells.metricsSeriesDropped.child('streambus_consumer_group_partition_lag').value).toBe(4)
 })
 
+test('unknown lag has no series, and is not added to the other groups as 0', async () => {
+  const { metrics, view } = setup({ groupsMax: 1 })
+  const withUnknown = (id: string, records: number): GroupLagView => {
+    const known = group(id, [records, 0])
+    const partitions = [known.partitions[0]!, pairLag(known.partitions[1]!, null, null, 0)]
+    return { ...known, partitions, ...sumOf(partitions) }
+  }
+  view.groupLags = [withUnknown('a', 9), withUnknown('b', 2), group('c', [1])]
+  const series = (await metrics.render())
+    .split('\n')
+    .filter(line => /^streambus_consumer_group_(\w+_)?(lag|status)\b|unknown_partitions\{/.test(line))
+  expect(series.filter(line => !line.includes('status{group="__other__"')).toSorted()).toEqual([
+    'streambus_consumer_group_lag_unknown_partitions{group="__other__"} 1',
+    'streambus_consumer_group_lag_unknown_partitions{group="a"} 1',
+    // The placeholder of an empty family.
+    'streambus_consumer_group_lag{group=""} 0',
+    'streambus_consumer_group_partition_lag{group="a",topic="t",partition="0"} 9'
+  ])
+})
+
 test('topics, and partitions behind them, have series while there is room; groups always', () => {
   const shown = (seriesMax: number): number[] => {
     const { cells } = createBrokerMetrics()
@@ -84,9 +103,9 @@ test('topics, and partitions behind them, have series while there is room; group
     })
   }
   expect(shown(-100)).toEqual([3, 0, 0])
-  expect(shown(27 + 1)).toEqual([3, 0, 0])
-  expect(shown(27 + 8)).toEqual([3, 2, 0])
-  expect(shown(27 + 12 + 5)).toEqual([3, 3, 2])
+  expect(shown(30 + 1)).toEqual([3, 0, 0])
+  expect(shown(30 + 8)).toEqual([3, 2, 0])
+  expect(shown(30 + 12 + 5)).toEqual([3, 3, 2])
   expect(shown(MANY)).toEqual([3, 3, 6])
 })
 

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import { bindLogState } from '../../src/observability/bind-log-state.ts'
 import { bindMetadata, bindMetadataLog, bindQuorum } from '../../src/observability/bind-metadata.ts'
 import { bindReplicas } from '../../src/observability/bind-replicas.ts'
-import { countPartitions, countReplicas } from '../../src/observability/replica-counts.ts'
+import { countPartitions, countReplicas } from '../../src/view/replica-counts.ts'
 import { capturedLog } from './captured-log.ts'
 import { FakeBrokerView } from './fake-broker-view.ts'
 

@@ -2,9 +2,9 @@
 import { ClassicGroup } from '../../src/coordinator/group/classic/classic-group.ts'
 import { describeClassic } from '../../src/coordinator/group/describe.ts'
 import { GroupTimelines } from '../../src/coordinator/group/timeline.ts'
-import type { GroupLagView } from '../../src/coordinator/lag/lag-view.ts'
 import type { HangingTransaction } from '../../src/coordinator/transaction/hanging.ts'
 import type { Transaction } from '../../src/coordinator/transaction/transaction.ts'
+import { INTERNAL_TOPICS } from '../../src/metadata/topic-names.ts'
 import type {
   BrokerCounts,
   BrokerStatus,
@@ -20,7 +20,8 @@ import type {
   RecoveryView,
   ReplicaCounts,
   TopicView
-} from '../../src/observability/broker-view.ts'
+} from '../../src/view/broker-view.ts'
+import { type GroupLagView, sumOf } from '../../src/view/lag/lag-view.ts'
 
 /** A view whose answers a test sets. Starts as one healthy broker with nothing in it. */
 export class FakeBrokerView implements BrokerView {
@@ -93,12 +94,18 @@ export class FakeBrokerView implements BrokerView {
   quorum = (): QuorumView => this.currentQuorum
   replicas = (): ReplicaCounts => this.currentReplicas
   topicNames = (): readonly string[] => this.currentTopics.map(({ name }) => name)
-  topic = (name: string): TopicView | null => this.currentTopics.find(entry => entry.name === name) ?? null
+  topic = (name: string): TopicView | null =>
+    this.currentTopics.find(entry => entry.name === name) ?? (INTERNAL_TOPICS.has(name) ? topic(name) : null)
   groups = (): Promise<readonly GroupLagView[]> => Promise.resolve(this.groupLags)
   group = (id: string): Promise<GroupView | null> => {
     const lag = this.groupLags.find(({ group }) => group.groupId === id)
     return Promise.resolve(lag === undefined ? null : groupView(lag))
   }
+  groupDetails = this.group
+  coordinatesGroup = (): boolean => true
+  loadedShards = () => ({ groups: [0], transactions: [0] })
+  leaderLog = (id: { topic: string; partition: number }) =>
+    this.topic(id.topic)?.partitions[id.partition]?.local ?? null
   committedOffsets = (): number => 0
   coordinator = (): CoordinatorView => this.currentCoordinator
   currentTransactions: Transaction[] = []
@@ -169,7 +176,7 @@ export function groupLag(groupId: string): GroupLagView {
     }
   ]
   const trend = { direction: 'growing' as const, recordsPerSecond: 1.5 }
-  return { group, memberCount: 1, lag: 3, hiddenOffsets: 0, lagSeconds: 4.5, status: 'OK', trend, partitions }
+  return { group, memberCount: 1, ...sumOf(partitions), trend, partitions }
 }
 
 function groupView(lag: GroupLagView): GroupView {

@@ -44,6 +44,11 @@ export const groupMetrics = {
       'Committed offset of a group: the next record that it will consume.',
       partition
     ),
+    consumerGroupLagUnknownPartitions: gauge(
+      'streambus_consumer_group_lag_unknown_partitions',
+      "Consumed partitions that are offline or whose leader does not respond. Above 0, the group's lag series is absent.",
+      group
+    ),
     consumerGroupLagSeconds: gauge(
       'streambus_consumer_group_lag_seconds',
       'Age of the oldest record that a group has not consumed; 0 without lag.',

@@ -1,14 +1,21 @@
-// GET /api/v1/cluster: all brokers, the controller, and details of this broker.
-import type { BrokerView, OpenPort } from '../../observability/broker-view.ts'
+// GET /api/v1/cluster: all brokers with their disks, the controller, and details of this broker.
+import type { BrokerView, OpenPort } from '../../view/broker-view.ts'
+import type { ClusterView } from '../../view/cluster-view.ts'
+import type { BrokerReport } from '../../view/view-services.ts'
 import { json, type Route } from '../route.ts'
 
-export function clusterRoute(view: BrokerView, ports: () => readonly OpenPort[] = () => []): Route {
+export function clusterRoute(
+  view: BrokerView,
+  cluster: ClusterView,
+  ports: () => readonly OpenPort[] = () => []
+): Route {
   return {
     method: 'GET',
     path: '/api/v1/cluster',
     summary: "brokers, controller, and this broker's part",
     clusterOperation: 'DESCRIBE',
-    handle() {
+    async handle() {
+      const { value: reports, missingBrokers } = await cluster.brokers({ withChecks: false })
       const { clusterId, controllerId, brokers, term, commitIndex } = view.cluster()
       const { topics, partitions, replicas } = view.counts()
       return json(200, {
@@ -16,9 +23,21 @@ export function clusterRoute(view: BrokerView, ports: () => readonly OpenPort[] 
         controller_id: controllerId,
         term,
         commit_index: commitIndex,
-        brokers: brokers.map(({ id, host, port, rack, isFenced }) => ({ id, host, port, rack, fenced: isFenced })),
+        brokers: brokers.map(({ id, host, port, rack, isFenced }) => {
+          const report = reports.find(each => each.id === id)
+          return {
+            id,
+            host,
+            port,
+            rack,
+            fenced: isFenced,
+            report: report === undefined ? null : describeReport(report)
+          }
+        }),
+        missing_brokers: missingBrokers,
         topics,
         partitions,
+        offline_partitions: view.partitionHealth().offline,
         replicas,
         this_broker: {
           id: view.brokerId,
@@ -37,5 +56,19 @@ export function clusterRoute(view: BrokerView, ports: () => readonly OpenPort[] 
         }
       })
     }
+  }
+}
+
+function describeReport(report: BrokerReport): object {
+  return {
+    version: report.version,
+    started_at: new Date(report.startedWallMs).toISOString(),
+    connections: report.connections,
+    leader_partitions: report.led,
+    under_replicated_partitions: report.underReplicated,
+    under_min_isr_partitions: report.underMinIsr,
+    log_dirs: report.directories.map(({ path, usedBytes, availableBytes, totalBytes, problem }) => {
+      return { path, used_bytes: usedBytes, available_bytes: availableBytes, total_bytes: totalBytes, problem }
+    })
   }
 }

@@ -1,12 +1,12 @@
 // GET /api/v1/groups/:id: one consumer group with its members, lag and recent events.
 import type { MemberDescription } from '../../coordinator/group/describe.ts'
 import type { TimelineEvent } from '../../coordinator/group/timeline.ts'
-import type { PartitionLagView } from '../../coordinator/lag/lag-view.ts'
-import type { BrokerView } from '../../observability/broker-view.ts'
+import type { ClusterView } from '../../view/cluster-view.ts'
+import type { PartitionLagView } from '../../view/lag/lag-view.ts'
 import { failure, json, type Route } from '../route.ts'
 import { summariseGroup } from './groups.ts'
 
-export function groupRoute(view: BrokerView): Route {
+export function groupRoute({ cluster }: { readonly cluster: ClusterView }): Route {
   return {
     method: 'GET',
     path: '/api/v1/groups/:id',
@@ -16,7 +16,12 @@ export function groupRoute(view: BrokerView): Route {
       const after = /^\d{1,15}$/.test(afterText) ? Number(afterText) : -1
       if (after < 0)
         return failure(400, 'invalid_after', `after must be the id of an event, a whole number; got '${afterText}'`)
-      const found = await view.group(params.get('id') ?? '')
+      const { value: found, missingBrokers } = await cluster.group(params.get('id') ?? '')
+      if (found === null && missingBrokers.length > 0) {
+        const message = `the group's coordinator is unavailable: no response from broker ${missingBrokers.join(', ')}`
+        const response = failure(503, 'coordinator_unavailable', message, { missing_brokers: missingBrokers })
+        return { ...response, headers: { 'Retry-After': '1' } }
+      }
       if (found === null) return failure(404, 'unknown_group', 'no group has this id; GET /api/v1/groups lists them')
       const { lag, description, events } = found
       return json(200, {
@@ -25,7 +30,8 @@ export function groupRoute(view: BrokerView): Route {
         protocol: description.protocol,
         members: description.members.map(describeMember),
         offsets: lag.partitions.map(describeOffset),
-        timeline: events.filter(({ id }) => id > after).map(describeEvent)
+        timeline: events.filter(({ id }) => id > after).map(describeEvent),
+        missing_brokers: missingBrokers
       })
     }
   }

@@ -1,6 +1,6 @@
 // GET /health/cluster: whether the whole cluster can serve reads and writes, according to this broker's metadata.
 import type { Clock } from '@streambus/base'
-import type { BrokerView, PartitionHealth } from '../../observability/broker-view.ts'
+import type { BrokerView, PartitionHealth } from '../../view/broker-view.ts'
 import { quorumProblem } from '../health-checks.ts'
 import { json, type Route, timestamp } from '../route.ts'
 

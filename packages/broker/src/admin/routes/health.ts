@@ -1,7 +1,7 @@
 // GET /health: the results of the health checks.
 import { resolve } from 'node:path'
 import type { Clock } from '@streambus/base'
-import type { BrokerView } from '../../observability/broker-view.ts'
+import type { BrokerView } from '../../view/broker-view.ts'
 import { type CheckGroup, type CheckReport, type CheckState, type Health, type HealthReport, worse } from '../health.ts'
 import { isAsked, json, type Route, timestamp } from '../route.ts'
 

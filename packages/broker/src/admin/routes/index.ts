@@ -1,11 +1,12 @@
 // Puts together all routes of the admin port.
 import type { Clock } from '@streambus/base'
 import type { BrokerMetrics } from '@streambus/metrics'
-import type { BrokerView, OpenPort } from '../../observability/broker-view.ts'
 import type { Log, LogControl } from '../../observability/log.ts'
+import type { BrokerView, OpenPort } from '../../view/broker-view.ts'
+import type { ClusterView } from '../../view/cluster-view.ts'
+import { visibleCluster, visibleTo } from '../../view/visible-view.ts'
 import type { Health } from '../health.ts'
 import { type AdminResponse, failure, json, type Route } from '../route.ts'
-import { visibleTo } from '../visible-view.ts'
 import { clusterRoute } from './cluster.ts'
 import { diagnosticsRoutes } from './diagnostics.ts'
 import { groupRoute } from './group.ts'
@@ -25,6 +26,7 @@ import { transactionsRoute } from './transactions.ts'
 
 export interface AdminRoutesOptions {
   readonly view: BrokerView
+  readonly cluster: ClusterView
   readonly health: Health
   readonly metrics: BrokerMetrics
   readonly clock: Clock
@@ -39,7 +41,7 @@ export interface AdminRoutesOptions {
 
 /** Every route of the admin port. */
 export function adminRoutes(options: AdminRoutesOptions): readonly Route[] {
-  const { view, health, metrics, clock, log, logControl } = options
+  const { view, cluster, health, metrics, clock, log, logControl } = options
   const routes: readonly Route[] = [
     metricsRoute(metrics),
     metricsDetailedRoute({ view, clock, isEnabled: metrics.isEnabled }),
@@ -50,11 +52,16 @@ export function adminRoutes(options: AdminRoutesOptions): readonly Route[] {
     readyRoute(health, view, '/ready'),
     monitoringHealthRoute(health),
     monitoringMetricsRoute(metrics, view),
-    clusterRoute(view, options.ports),
+    clusterRoute(view, cluster, options.ports),
     ...[topicsRoute, topicRoute, groupsRoute, groupRoute, transactionsRoute].map(create =>
       onceStarted(view, {
-        ...create(view, clock),
-        handle: request => create(visibleTo(view, request.access), clock).handle(request)
+        ...create(options),
+        handle(request) {
+          const { access } = request
+          return create({ view: visibleTo(view, access), cluster: visibleCluster(cluster, access), clock }).handle(
+            request
+          )
+        }
       })
     ),
     getLogLevelRoute(logControl),

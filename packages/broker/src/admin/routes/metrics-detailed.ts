@@ -1,11 +1,11 @@
 // GET /metrics/detailed: selected metrics of all topics, partitions and groups, without the limits of /metrics.
 import type { Clock } from '@streambus/base'
 import { CONTENT_TYPES, negotiate, writeSnapshot } from '@streambus/metrics'
-import type { BrokerView } from '../../observability/broker-view.ts'
 import { detailedSeries } from '../../observability/detailed-series.ts'
+import type { BrokerView } from '../../view/broker-view.ts'
+import { visibleTo } from '../../view/visible-view.ts'
 import { detailedQuery } from '../detailed-query.ts'
 import { type AdminResponse, failure, type Route } from '../route.ts'
-import { visibleTo } from '../visible-view.ts'
 import { metricsAreOff } from './metrics.ts'
 
 /** Series of one answer: about 10 MB of text, and 30 MB of memory until they are sent. */

@@ -1,6 +1,6 @@
 // GET /api/v1/monitoring/metrics: the most important metrics as JSON, for use without Prometheus.
 import { type BrokerMetrics, type Cells, OVERFLOW_LABEL } from '@streambus/metrics'
-import type { BrokerView } from '../../observability/broker-view.ts'
+import type { BrokerView } from '../../view/broker-view.ts'
 import { json, type Route } from '../route.ts'
 import { metricsAreOff } from './metrics.ts'
 

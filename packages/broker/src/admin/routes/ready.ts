@@ -1,6 +1,7 @@
 // GET /ready and /health/ready: whether the broker can serve clients and, if not, why.
-import type { BrokerView } from '../../observability/broker-view.ts'
+
 import { isReady } from '../../observability/readiness.ts'
+import type { BrokerView } from '../../view/broker-view.ts'
 import type { Health, HealthReport } from '../health.ts'
 import { type AdminResponse, isAsked, json, type Route } from '../route.ts'
 

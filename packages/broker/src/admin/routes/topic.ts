@@ -1,40 +1,49 @@
 // GET /api/v1/topics/:name: one topic with its settings and partitions.
-import type { BrokerView, PartitionView } from '../../observability/broker-view.ts'
+import type { LogView } from '../../view/broker-view.ts'
+import type { ClusterPartition, ClusterView } from '../../view/cluster-view.ts'
 import { failure, json, type Route } from '../route.ts'
 
-export function topicRoute(view: BrokerView): Route {
+export function topicRoute({ cluster }: { readonly cluster: ClusterView }): Route {
   return {
     method: 'GET',
     path: '/api/v1/topics/:name',
     summary: 'one topic: its own settings and its partitions',
-    handle({ params }) {
-      const topic = view.topic(params.get('name') ?? '')
-      if (topic === null) return failure(404, 'unknown_topic', 'no topic has this name; GET /api/v1/topics lists them')
+    async handle({ params }) {
+      const { value, missingBrokers } = await cluster.topics([params.get('name') ?? ''])
+      const [topic] = value
+      if (topic === undefined)
+        return failure(404, 'unknown_topic', 'no topic has this name; GET /api/v1/topics lists them')
       const { name, id, isInternal, configs, partitions } = topic
       return json(200, {
         name,
         id,
         internal: isInternal,
         configs: Object.fromEntries(configs),
-        partitions: partitions.map(describePartition)
+        partitions: partitions.map(describePartition),
+        missing_brokers: missingBrokers
       })
     }
   }
 }
 
-function describePartition({ index, leader, leaderEpoch, replicas, isr, local }: PartitionView): object {
+function describePartition({ index, leader, leaderEpoch, replicas, isr, log, local }: ClusterPartition): object {
   return {
     partition: index,
     leader,
     leader_epoch: leaderEpoch,
     replicas,
     isr,
-    local: local && {
-      start_offset: local.logStartOffset,
-      high_watermark: local.highWatermark,
-      end_offset: local.endOffset,
-      size_bytes: local.sizeBytes,
-      segments: local.segments
-    }
+    log: log && describeLog(log),
+    local: local && describeLog(local)
+  }
+}
+
+function describeLog({ logStartOffset, highWatermark, endOffset, sizeBytes, segments }: LogView): object {
+  return {
+    start_offset: logStartOffset,
+    high_watermark: highWatermark,
+    end_offset: endOffset,
+    size_bytes: sizeBytes,
+    segments
   }
 }

@@ -1,8 +1,9 @@
-// GET /api/v1/transactions: the transactional ids that this broker coordinates, page by page, and what hangs.
+// GET /api/v1/transactions: the cluster's transactional ids, page by page, and its hanging transactions.
 import type { Clock } from '@streambus/base'
 import type { HangingTransaction } from '../../coordinator/transaction/hanging.ts'
-import { isEnding, isTransactionState, type Transaction } from '../../coordinator/transaction/transaction.ts'
-import type { BrokerView } from '../../observability/broker-view.ts'
+import { isEnding, isTransactionState } from '../../coordinator/transaction/transaction.ts'
+import type { TransactionView } from '../../view/broker-view.ts'
+import type { ClusterView } from '../../view/cluster-view.ts'
 import { PAGE_LIMIT_MAX, pageLimit } from '../page-limit.ts'
 import { failure, json, type Route } from '../route.ts'
 
@@ -11,13 +12,12 @@ const HANGING_MAX = 100
 /** Producers date their records, and some mean nanoseconds. */
 const DATE_MS_MAX = 8.64e15
 
-/** The ids coordinated here in their order, a page at a time, and transactions that nobody will end. */
-export function transactionsRoute(view: BrokerView, clock: Clock): Route {
+export function transactionsRoute({ cluster, clock }: { readonly cluster: ClusterView; readonly clock: Clock }): Route {
   return {
     method: 'GET',
     path: '/api/v1/transactions',
     summary: `transactional ids, and transactions that hang; ?state=Ongoing, ?after=ID&limit=1…${PAGE_LIMIT_MAX} for pages`,
-    handle({ query }) {
+    async handle({ query }) {
       const limit = pageLimit(query)
       if (typeof limit !== 'number') return limit
       const state = query.get('state')
@@ -25,23 +25,24 @@ export function transactionsRoute(view: BrokerView, clock: Clock): Route {
         return failure(400, 'invalid_state', 'state must be one of Kafka’s, such as Ongoing or CompleteCommit')
       }
       const after = query.get('after') ?? ''
-      const all = Array.from(view.transactions()).filter(each => state === null || each.state === state)
+      const { value, missingBrokers } = await cluster.transactions()
+      const all = value.all.filter(each => state === null || each.state === state)
       const left = all.filter(({ transactionalId }) => transactionalId > after)
-      left.sort((a, b) => (a.transactionalId < b.transactionalId ? -1 : 1))
       const page = left.slice(0, limit)
-      const hanging = view.hangingTransactions()
+      const { hanging } = value
       return json(200, {
         transactions: page.map(each => summarise(each, clock.wallMs())),
         total: all.length,
         next_after: left.length > limit ? (page.at(-1)?.transactionalId ?? null) : null,
         hanging: hanging.slice(0, HANGING_MAX).map(summariseHanging),
-        hanging_total: hanging.length
+        hanging_total: hanging.length,
+        missing_brokers: missingBrokers
       })
     }
   }
 }
 
-function summarise(transaction: Transaction, nowMs: number): object {
+function summarise(transaction: TransactionView, nowMs: number): object {
   const { transactionalId, state, startedMs, timeoutMs, producerId, producerEpoch, partitions } = transaction
   const isOpen = state === 'Ongoing' || isEnding(transaction)
   return {

@@ -1,5 +1,5 @@
-// Creates the group coordinator and connects it to its topic, its settings and the lag calculation.
-import type { Clock, Prng, Timer } from '@streambus/base'
+// Creates the group coordinator and connects it to its topic and its settings.
+import type { Clock, Prng } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
 import { decodeGroupRecord, encodeGroupRecord, type GroupRecord } from '@streambus/protocol/group-records'
 import { groupValue } from '../../config/group.ts'
@@ -7,7 +7,6 @@ import type { ConfigValues } from '../../config/schema.ts'
 import type { Commands } from '../../controller/controller.ts'
 import { OFFSETS_TOPIC } from '../../metadata/topic-names.ts'
 import type { PartitionSet } from '../../partition/partition-set.ts'
-import { GroupLag } from '../lag/group-lag.ts'
 import { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
 import { InternalTopic } from '../runtime/internal-topic.ts'
 import type { HostProbe } from '../runtime/shard-host.ts'
@@ -18,19 +17,17 @@ import { GroupCoordinator } from './group-coordinator.ts'
 import type { GroupProbe } from './group-probe.ts'
 import type { GroupSettings, GroupTiming } from './group-settings.ts'
 import { GroupShard } from './group-shard.ts'
-
-/** How often it is looked where partitions and groups are, for what is judged by comparing moments. */
-const SAMPLE_MS = 10_000
+import type { GroupListener } from './offsets/offset-listener.ts'
 
 export interface GroupsOptions {
   readonly controller: Commands
-  readonly partitions: Pick<PartitionSet, 'find' | 'leader'>
+  readonly partitions: Pick<PartitionSet, 'leader'>
   readonly clock: Clock
   readonly prng: Prng
   /** Settings in force now. */
   readonly settings: () => ConfigValues
-  /** The clock that retention goes by. */
-  readonly retentionNowMs: () => number
+  /** Receives every commit, for the lag. */
+  readonly listener: GroupListener
   readonly patterns: LazyPatterns
   readonly probe: GroupProbe
   readonly hostProbe: HostProbe
@@ -41,31 +38,17 @@ export class Groups {
   readonly coordinator: GroupCoordinator
   readonly runtime: CoordinatorRuntime<GroupShard, GroupRecord>
   readonly topic: InternalTopic
-  /** How far the groups have come. */
-  readonly lag: GroupLag
-  readonly #clock: Clock
   readonly #topics: GroupTopics
-  #timer: Timer | null = null
 
   constructor(options: GroupsOptions) {
-    const { controller, partitions, clock, prng, patterns, settings, hostProbe, retentionNowMs } = options
-    this.#clock = clock
+    const { controller, partitions, clock, prng, patterns, settings, hostProbe, listener } = options
     this.#topics = controller.image
     this.topic = new InternalTopic(OFFSETS_TOPIC, controller, () => ({
       partitionCount: settings()['offsets.topic.num.partitions'],
       replicationFactor: settings()['offsets.topic.replication.factor'],
       segmentBytes: settings()['offsets.topic.segment.bytes']
     }))
-    const find = (topic: string, index: number) => partitions.find(topic, index)
-    const lag = new GroupLag({
-      shards: () => this.runtime.shards(),
-      shardOf: groupId => this.runtime.shardOf(groupId),
-      find,
-      clock,
-      retentionNowMs
-    })
-    const probe = withLag(options.probe, lag)
-    this.lag = lag
+    const probe = withListener(options.probe, listener)
     this.runtime = new CoordinatorRuntime<GroupShard, GroupRecord>({
       topic: OFFSETS_TOPIC,
       partitionCount: () => this.topic.partitionCount,
@@ -73,7 +56,7 @@ export class Groups {
       clock,
       format: { encode: encodeGroupRecord, decode: decodeGroupRecord },
       createShard: timers => {
-        const shared = { prng, probe, offsets: lag, topics: this.#topics, patterns }
+        const shared = { prng, probe, offsets: listener, topics: this.#topics, patterns }
         const timing = (groupId: string) => groupTiming(controller.image.configsOf('group', groupId), settings())
         return new GroupShard({ ...shared, timers, timing, settings: () => groupSettings(settings()) })
       },
@@ -87,14 +70,8 @@ export class Groups {
     })
   }
 
-  start(): void {
-    this.runtime.adopt()
-    this.#sampleLater()
-  }
-
   /** Whoever waits gets the error, which should make clients try again. */
   close(error: ErrorName): void {
-    this.#timer?.cancel()
     this.runtime.close(error)
   }
 
@@ -109,20 +86,13 @@ export class Groups {
     for (const name of changed) if (this.#topics.topicByName(name) === undefined) deleted.add(name)
     if (deleted.size > 0) this.runtime.tellAll(shard => shard.topicsDeleted(deleted))
   }
-
-  #sampleLater(): void {
-    this.#timer = this.#clock.after(SAMPLE_MS, () => {
-      this.lag.sample()
-      this.#sampleLater()
-    })
-  }
 }
 
-function withLag(probe: GroupProbe, lag: GroupLag): GroupProbe {
+function withListener(probe: GroupProbe, listener: GroupListener): GroupProbe {
   return {
     ...probe,
     groupDeleted(groupId) {
-      lag.groupDeleted(groupId)
+      listener.groupDeleted(groupId)
       probe.groupDeleted(groupId)
     }
   }

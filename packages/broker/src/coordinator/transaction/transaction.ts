@@ -106,7 +106,7 @@ export function isExhausted(epoch: number): boolean {
 }
 
 /** Its end is decided, and not yet known everywhere. */
-export function isEnding({ state }: Transaction): boolean {
+export function isEnding({ state }: Pick<Transaction, 'state'>): boolean {
   return state === 'PrepareCommit' || state === 'PrepareAbort'
 }
 

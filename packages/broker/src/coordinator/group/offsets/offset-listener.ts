@@ -18,3 +18,8 @@ export interface OffsetListener {
   /** By a request, with its group, or because it has expired. */
   offsetDeleted(of: GroupPartition): void
 }
+
+export interface GroupListener extends OffsetListener {
+  /** The group was deleted, or moved to another coordinator. */
+  groupDeleted(groupId: string): void
+}

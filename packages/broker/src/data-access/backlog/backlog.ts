@@ -1,0 +1,50 @@
+// What a partition's leader reports about the records after a committed offset.
+export interface PartitionId {
+  readonly topic: string
+  readonly partition: number
+}
+
+export interface BacklogQuery extends PartitionId {
+  /** The leader caches the oldest unread record for each group. */
+  readonly group: string
+  readonly committedOffset: number
+}
+
+export interface MeasureOptions {
+  /** False: only count records, and leave the age and the retention headroom unknown. */
+  readonly withAges: boolean
+  /** Time for reading logs. When it is used up, the remaining backlogs are estimated. */
+  readonly budgetMs: number
+}
+
+export interface Backlog {
+  readonly logStartOffset: number
+  /** The log start about a day ago. Records below it are no recent loss. */
+  readonly dayAgoStartOffset: number
+  /** The high watermark. */
+  readonly endOffset: number
+  /** The lowest high watermark of the last ten minutes. */
+  readonly recentEndOffset: number
+  /** Unread records, without markers and aborted records. Never too low. */
+  readonly records: number
+  readonly hasTransactions: boolean
+  /** Everything is read up to an open transaction. */
+  readonly isHeldBack: boolean
+  /** Age of the oldest unread record; null: unknown. */
+  readonly lagSeconds: number | null
+  /** Time until retention may delete that record; Infinity: never; null: unknown. */
+  readonly headroomSeconds: number | null
+  /** The budget was used up before this backlog was complete. */
+  readonly isEstimate: boolean
+}
+
+/** A partition's offsets, for judging a commit. */
+export interface PartitionBounds extends Pick<Backlog, 'logStartOffset' | 'dayAgoStartOffset' | 'endOffset'> {
+  /** Only transaction markers follow this offset; 0: unknown. */
+  readonly dataEndOffset: number
+  /** The latest DeleteRecords. Kafka Streams sends one right after a commit, which must not count as a loss. */
+  readonly lastDeletion: { readonly previousStartOffset: number; readonly agoMs: number } | null
+}
+
+/** The span of `recentEndOffset`, and of the growth rate behind the headroom. */
+export const RECENT_MS = 600_000

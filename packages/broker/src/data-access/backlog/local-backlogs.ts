@@ -1,0 +1,254 @@
+// Measures the backlog after a committed offset in the partitions that this broker leads.
+import type { Clock } from '@streambus/base'
+import { isUnreadable, type Unread } from '@streambus/storage-log'
+import type { PartitionSet } from '../../partition/partition-set.ts'
+import type { Replica } from '../../partition/replica.ts'
+import { runSliced, slicedResult } from '../../scheduling/time-slices.ts'
+import {
+  type Backlog,
+  type BacklogQuery,
+  type MeasureOptions,
+  type PartitionBounds,
+  type PartitionId,
+  RECENT_MS
+} from './backlog.ts'
+import { EndOffsetHistory } from './end-offset-history.ts'
+import { lagOf } from './partition-lag.ts'
+import { retentionHeadroomSeconds } from './retention-headroom.ts'
+import { StartOffsetHistory } from './start-offset-history.ts'
+import { UnreadAges, type UnreadQuestion } from './unread-ages.ts'
+
+/** Work per event-loop turn. A log read that has started finishes in its turn. */
+const SLICE_MS = 5
+/** Limit for counting one backlog. In a long backlog of transactions, the next measurement continues the count. */
+const COUNT_MS = 200
+/** Pairs of group and partition whose oldest unread record is cached. */
+const CACHED_MAX = 100_000
+/** A cached record is dropped when no coordinator has needed it for one to two such periods. */
+const CACHE_PERIOD_MS = 300_000
+
+export interface LocalBacklogsOptions {
+  readonly partitions: Pick<PartitionSet, 'leader' | 'all'>
+  readonly clock: Clock
+  /** The clock that retention uses. */
+  readonly retentionNowMs: () => number
+}
+
+interface Budget {
+  leftMs: number
+}
+
+interface Range {
+  readonly logStartOffset: number
+  readonly endOffset: number
+}
+
+interface History {
+  readonly ends: EndOffsetHistory
+  readonly starts: StartOffsetHistory
+}
+
+interface Search extends UnreadQuestion<Unread> {
+  readonly partition: Replica
+}
+
+export class LocalBacklogs {
+  readonly #options: LocalBacklogsOptions
+  readonly #ages = new UnreadAges<Unread>({ entriesMax: CACHED_MAX })
+  readonly #histories = new WeakMap<Replica, History>()
+  #cacheSweptMs: number
+  #isSampling = false
+  #isStopped = false
+
+  constructor(options: LocalBacklogsOptions) {
+    this.#options = options
+    this.#cacheSweptMs = options.clock.monotonicMs()
+  }
+
+  /** Time-sliced. Null for a partition that this broker does not lead. */
+  measure(queries: readonly BacklogQuery[], options: MeasureOptions): Promise<(Backlog | null)[]> {
+    return slicedResult(this.#options.clock, this.#measureAll(queries, options), SLICE_MS)
+  }
+
+  /** Null for a partition that this broker does not lead. */
+  bounds(id: PartitionId): PartitionBounds | null {
+    const replica = this.#led(id)
+    if (replica === null) return null
+    const { dataEndOffset, lastDeletion } = replica
+    const nowMs = this.#options.clock.monotonicMs()
+    return {
+      ...rangeOf(replica),
+      dayAgoStartOffset: this.#historyOf(replica).starts.dayAgoOffset,
+      dataEndOffset,
+      lastDeletion: lastDeletion && { previousStartOffset: lastDeletion.startOffset, agoMs: nowMs - lastDeletion.atMs }
+    }
+  }
+
+  /** Call every few seconds. Followers are sampled too, so that a new leader knows its partition's growth rate. */
+  sample(): void {
+    if (this.#isSampling) return
+    this.#isSampling = true
+    void runSliced(this.#options.clock, this.#sampleSteps(), SLICE_MS)
+  }
+
+  /** Call before the logs are closed. */
+  stop(): void {
+    this.#isStopped = true
+  }
+
+  *#sampleSteps(): Generator<void, void> {
+    const { clock, partitions } = this.#options
+    for (const replica of partitions.all()) {
+      if (this.#isStopped) return
+      if (replica.log.logEndOffset > 0 || this.#histories.has(replica)) {
+        const { ends, starts } = this.#historyOf(replica)
+        ends.add(clock.wallMs(), endsOf(replica))
+        starts.add(clock.wallMs(), replica.log.logStartOffset)
+      }
+      yield
+    }
+    this.#isSampling = false
+    if (clock.monotonicMs() - this.#cacheSweptMs < CACHE_PERIOD_MS) return
+    this.#cacheSweptMs = clock.monotonicMs()
+    this.#ages.endRound()
+  }
+
+  *#measureAll(queries: readonly BacklogQuery[], options: MeasureOptions): Generator<void, (Backlog | null)[]> {
+    const budget = { leftMs: options.budgetMs }
+    const backlogs: (Backlog | null)[] = []
+    for (const query of queries) {
+      const replica = this.#led(query)
+      const steps = replica && this.#measureOne(replica, query, options.withAges, budget)
+      backlogs.push(steps && (yield* whileTrue(() => this.#led(query) === replica, steps)))
+      yield
+    }
+    return backlogs
+  }
+
+  /** Each step reads the log at most once. */
+  *#measureOne(replica: Replica, query: BacklogQuery, withAges: boolean, budget: Budget): Generator<void, Backlog> {
+    const { group, committedOffset } = query
+    const range = rangeOf(replica)
+    const offsets = lagOf({ committedOffset, ...range })?.records ?? 0
+    const nowMs = this.#options.clock.wallMs()
+    const { ends, starts } = this.#historyOf(replica)
+    const search = { group, partition: replica, committedOffset, nowMs, times: ends }
+    const lagSeconds = offsets === 0 ? 0 : withAges ? yield* this.#ageSeconds(search, budget) : null
+    const next = offsets === 0 ? 'nothing' : withAges ? this.#whatFollows(search, range) : 'records'
+    const records = next === 'nothing' ? 0 : yield* this.#countRecords(replica, range, offsets, budget)
+    const unreadOffset = lagSeconds === 0 ? null : Math.max(committedOffset, range.logStartOffset)
+    return {
+      ...range,
+      dayAgoStartOffset: starts.dayAgoOffset,
+      recentEndOffset: ends.watermarksSince(nowMs - RECENT_MS)[0] ?? range.endOffset,
+      records,
+      hasTransactions: replica.hasTransactions,
+      isHeldBack: next === 'open-transaction',
+      lagSeconds,
+      headroomSeconds: withAges ? this.#headroom(replica, unreadOffset, ends) : null,
+      isEstimate: budget.leftMs <= 0
+    }
+  }
+
+  /** `nothing`: only markers, aborted or deleted records follow the committed offset. */
+  #whatFollows(search: Search, { logStartOffset, endOffset }: Range): 'nothing' | 'open-transaction' | 'records' {
+    const unread = this.#ages.foundFor(search)
+    const { log, highWatermark, lastStableOffset } = search.partition
+    // Records that were deleted meanwhile are still inside the measured range.
+    if (unread === null || log.logStartOffset !== logStartOffset) return 'records'
+    const { record, nextOffset, untilOffset } = unread
+    if (nextOffset >= (record === null ? untilOffset : endOffset)) return 'nothing'
+    const isOpen = lastStableOffset < highWatermark && nextOffset >= lastStableOffset
+    return isOpen && record !== null ? 'open-transaction' : 'records'
+  }
+
+  /** Subtracts the markers and aborted records found so far from the last `offsets` offsets. */
+  *#countRecords(replica: Replica, range: Range, offsets: number, budget: Budget): Generator<void, number> {
+    if (!replica.hasTransactions) return offsets
+    const { clock } = this.#options
+    let records = offsets
+    for (let leftMs = Math.min(COUNT_MS, budget.leftMs); leftMs > 0; ) {
+      const startedMs = clock.monotonicMs()
+      const count = replica.countRecords(range.endOffset - offsets, range.endOffset)
+      const tookMs = clock.monotonicMs() - startedMs
+      budget.leftMs -= tookMs
+      leftMs -= tookMs
+      if (count === null) return records
+      records = count.records
+      if (count.isDone) return records
+      yield
+      if (replica.log.logStartOffset !== range.logStartOffset) return records
+    }
+    return records
+  }
+
+  /** A long search continues in the next step for as long as it makes progress. */
+  *#ageSeconds(search: Search, budget: Budget): Generator<void, number | null> {
+    const { clock } = this.#options
+    let reached = -1
+    while (budget.leftMs > 0) {
+      const startedMs = clock.monotonicMs()
+      const seconds = this.#ages.secondsOf(search)
+      budget.leftMs -= clock.monotonicMs() - startedMs
+      const searchedTo = this.#ages.searchedTo(search) ?? -1
+      if (seconds !== null || searchedTo <= reached) return seconds
+      reached = searchedTo
+      yield
+    }
+    return this.#ages.estimateOf(search)
+  }
+
+  #headroom({ log, settings }: Replica, unreadOffset: number | null, ends: EndOffsetHistory): number | null {
+    if (unreadOffset === null) return Number.POSITIVE_INFINITY
+    const { logStartOffset, logEndOffset, sizeBytes } = log
+    const recordsPerSecond = ends.recordsPerSecondSince(this.#options.clock.wallMs() - RECENT_MS)
+    const question = {
+      config: settings.retentionDeletes ? settings.log : { ...settings.log, retentionMs: -1, retentionBytes: -1 },
+      logStartOffset,
+      committedOffset: unreadOffset,
+      unreadOffset,
+      bytesPerSecond: recordsPerSecond * (sizeBytes / Math.max(1, logEndOffset - logStartOffset)),
+      nowMs: this.#options.retentionNowMs()
+    }
+    try {
+      return log.lookUp(({ all: segments }) => retentionHeadroomSeconds({ ...question, segments }))
+    } catch (error) {
+      if (isUnreadable(error)) return null
+      throw error
+    }
+  }
+
+  /** A new leader's high watermark may be below the previous one until its followers have fetched. */
+  #led({ topic, partition }: PartitionId): Replica | null {
+    const leader = this.#options.partitions.leader(topic, partition)
+    return this.#isStopped || typeof leader === 'string' || !leader.isEndKnown ? null : leader.replica
+  }
+
+  #historyOf(replica: Replica): History {
+    let history = this.#histories.get(replica)
+    if (history !== undefined) return history
+    const nowMs = this.#options.clock.wallMs()
+    history = { ends: new EndOffsetHistory(), starts: new StartOffsetHistory(nowMs, replica.log.logStartOffset) }
+    history.ends.add(nowMs, endsOf(replica))
+    this.#histories.set(replica, history)
+    return history
+  }
+}
+
+/** Null if the condition stops holding between two steps. */
+function* whileTrue<T>(condition: () => boolean, steps: Generator<void, T>): Generator<void, T | null> {
+  do {
+    const { done, value } = steps.next()
+    if (done === true) return value
+    yield
+  } while (condition())
+  return null
+}
+
+function rangeOf({ log, highWatermark }: Replica): Range {
+  return { logStartOffset: log.logStartOffset, endOffset: highWatermark }
+}
+
+function endsOf({ log, highWatermark }: Replica): { logEndOffset: number; highWatermark: number } {
+  return { logEndOffset: log.logEndOffset, highWatermark }
+}

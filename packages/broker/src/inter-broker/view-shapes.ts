@@ -1,0 +1,162 @@
+// The shapes of what brokers report to each other for the view of the cluster. table.ts declares the RPCs.
+import { array, boolean, bytes, map, nullable, number, optional, type Shape, set, string, struct } from './shape.ts'
+
+const maybeNumber = nullable(number)
+const partitionId = { topic: string, partition: number }
+const offsets = { logStartOffset: number, dayAgoStartOffset: number, endOffset: number }
+
+export const partitionIds = array(struct(partitionId))
+export const backlogQueries = array(struct({ ...partitionId, group: string, committedOffset: number }))
+
+export const backlog = struct({
+  ...offsets,
+  recentEndOffset: number,
+  records: number,
+  hasTransactions: boolean,
+  isHeldBack: boolean,
+  lagSeconds: maybeNumber,
+  headroomSeconds: maybeNumber,
+  isEstimate: boolean
+})
+
+export const partitionBounds = struct({
+  ...offsets,
+  dataEndOffset: number,
+  lastDeletion: nullable(struct({ previousStartOffset: number, agoMs: number }))
+})
+
+const lag = {
+  lag: maybeNumber,
+  hiddenOffsets: maybeNumber,
+  newlyLostRecords: maybeNumber,
+  lagSeconds: maybeNumber,
+  headroomSeconds: maybeNumber,
+  status: nullable(string)
+}
+
+export const groupLag = struct({
+  group: struct({ groupId: string, type: string, stateName: string, protocolName: string, protocolTypeName: string }),
+  memberCount: number,
+  ...lag,
+  knownLag: number,
+  unknownPartitions: number,
+  trend: nullable(struct({ recordsPerSecond: number, direction: string })),
+  partitions: array(
+    struct({
+      ...partitionId,
+      group: string,
+      committedOffset: number,
+      metadata: string,
+      commitMs: number,
+      logStartOffset: maybeNumber,
+      endOffset: maybeNumber,
+      ...lag,
+      lostRecords: maybeNumber,
+      isAboveEnd: boolean,
+      isHeldBack: boolean
+    })
+  )
+})
+
+export const groupDetails = {
+  description: struct({
+    groupId: string,
+    type: string,
+    state: string,
+    protocolType: string,
+    protocol: string,
+    generation: number,
+    members: array(
+      struct({
+        memberId: string,
+        instanceId: nullable(string),
+        clientId: string,
+        clientHost: string,
+        metadata: bytes,
+        assignment: bytes,
+        owned: nullable(map(array(number)))
+      })
+    )
+  }),
+  events: array(
+    struct({
+      id: number,
+      timeMs: number,
+      kind: string,
+      memberId: optional(string),
+      clientId: optional(string),
+      instanceId: optional(nullable(string)),
+      generation: optional(number),
+      reason: optional(string),
+      durationMs: optional(number)
+    })
+  )
+}
+
+const producer = { producerId: number, producerEpoch: number }
+
+export const transaction = struct({
+  transactionalId: string,
+  state: string,
+  ...producer,
+  timeoutMs: number,
+  partitions: map(set(number)),
+  startedMs: number,
+  updatedMs: number
+})
+
+export const hangingTransaction = struct({
+  ...partitionId,
+  ...producer,
+  coordinatorEpoch: number,
+  firstOffset: number,
+  lastTimestampMs: number
+})
+
+export const leaderLog = struct({
+  logStartOffset: number,
+  highWatermark: number,
+  lastStableOffset: number,
+  endOffset: number,
+  lastAppendMs: number,
+  sizeBytes: number,
+  segments: number
+})
+
+export const brokerReport = struct({
+  id: number,
+  version: string,
+  startedWallMs: number,
+  connections: number,
+  traffic: nullable(
+    struct({
+      recordsIn: number,
+      recordsOut: number,
+      bytesIn: number,
+      bytesOut: number,
+      produceBuckets: array(number),
+      fetchBuckets: array(number)
+    })
+  ),
+  checks: array(struct({ name: string, state: string, message: string })),
+  led: number,
+  underReplicated: number,
+  underMinIsr: number,
+  directories: array(
+    struct({
+      path: string,
+      usedBytes: number,
+      availableBytes: maybeNumber,
+      totalBytes: maybeNumber,
+      problem: nullable(string)
+    })
+  )
+})
+
+export function coordinatorPage<Item>(item: Shape<Item>) {
+  return nullable(struct({ shards: array(number), items: array(item), nextAfter: nullable(string) }))
+}
+
+export function found<T>(value: Shape<T>) {
+  return nullable(struct({ found: nullable(value) }))
+}

@@ -1,0 +1,105 @@
+// Keeps the last few commits of one group for one partition.
+import type { CommitSample } from './burrow.ts'
+
+const FIELDS = 3
+
+export interface CommitWindowOptions {
+  /** Commits kept; Burrow's default is 10. 24 bytes each. */
+  readonly commitsMax: number
+  /** Commits that follow one another sooner share a place; Burrow's `min-distance`. */
+  readonly minDistanceMs: number
+}
+
+/** A full window is at least so wide, however often the group commits: Kafka's auto.commit.interval.ms is 5 s. */
+export const WINDOW_WIDTH_MS = 60_000
+
+const COMMITS_MAX = 10
+/** Skipped records are reported for this long. */
+const SKIPPED_MS = 3_600_000
+
+export const COMMIT_WINDOW_DEFAULTS: CommitWindowOptions = {
+  commitsMax: COMMITS_MAX,
+  minDistanceMs: Math.ceil(WINDOW_WIDTH_MS / (COMMITS_MAX - 1))
+}
+
+/** The last commits of one group for one partition, in the order in which they were made. Fixed size. */
+export class CommitWindow {
+  readonly #options: CommitWindowOptions
+  /** A ring of offset, time, lag; NaN: no lag. */
+  readonly #ring: Float64Array
+  #count = 0
+  #next = 0
+  #allReadMs = Number.NEGATIVE_INFINITY
+  #skipped = 0
+  #skippedMs = Number.NEGATIVE_INFINITY
+
+  constructor(options: CommitWindowOptions = COMMIT_WINDOW_DEFAULTS) {
+    if (options.commitsMax < 1) throw new RangeError(`commitsMax must be at least 1, got ${options.commitsMax}`)
+    this.#options = options
+    this.#ring = new Float64Array(options.commitsMax * FIELDS)
+  }
+
+  /**
+   * A commit too soon after the last one replaces it but keeps its time, as in Burrow: otherwise a group that commits
+   * often would never have more than one place in its window. Of the lags that share a place the smallest stays: who
+   * had read everything for a moment is not behind.
+   */
+  add({ offset, timeMs, lag }: CommitSample): void {
+    const { commitsMax, minDistanceMs } = this.#options
+    const last = (this.#next + commitsMax - 1) % commitsMax
+    const lastMs = this.#ring[last * FIELDS + 1] as number
+    const isSoon = this.#count > 0 && timeMs - lastMs < minDistanceMs
+    if (isSoon) {
+      const lastLag = this.#ring[last * FIELDS + 2] as number
+      this.#ring.set([offset, lastMs, smallerOf(lastLag, lag ?? Number.NaN)], last * FIELDS)
+      return
+    }
+    this.#ring.set([offset, timeMs, lag ?? Number.NaN], this.#next * FIELDS)
+    this.#next = (this.#next + 1) % commitsMax
+    this.#count = Math.min(commitsMax, this.#count + 1)
+  }
+
+  /** Adds the lag to the latest commit. False: `offset` is not the latest commit any more. */
+  noteLag(offset: number, lag: number): boolean {
+    const { commitsMax } = this.#options
+    const last = ((this.#next + commitsMax - 1) % commitsMax) * FIELDS
+    if (this.#count === 0 || this.#ring[last] !== offset) return false
+    this.#ring[last + 2] = smallerOf(this.#ring[last + 2] as number, lag)
+    return true
+  }
+
+  /** No readable record follows `offset` even now, so that commit had no lag, whatever the log end was. */
+  noteAllRead(offset: number, nowMs: number): void {
+    if (this.noteLag(offset, 0)) this.#allReadMs = nowMs
+  }
+
+  /** The group has committed past records that were deleted before it read them. */
+  noteSkipped(records: number, nowMs: number): void {
+    this.#skipped = this.skippedRecords(nowMs) + records
+    this.#skippedMs = nowMs
+  }
+
+  skippedRecords(nowMs: number): number {
+    return nowMs - this.#skippedMs < SKIPPED_MS ? this.#skipped : 0
+  }
+
+  /** Time of the last `noteAllRead`; −Infinity: never. */
+  get allReadMs(): number {
+    return this.#allReadMs
+  }
+
+  /** Oldest first. */
+  commits(): CommitSample[] {
+    const { commitsMax } = this.#options
+    return Array.from({ length: this.#count }, (_, i) => {
+      const at = ((this.#next + commitsMax - this.#count + i) % commitsMax) * FIELDS
+      const [offset, timeMs, lag] = this.#ring.subarray(at, at + FIELDS) as unknown as [number, number, number]
+      return { offset, timeMs, lag: Number.isNaN(lag) ? null : lag }
+    })
+  }
+}
+
+/** NaN counts as none. */
+function smallerOf(a: number, b: number): number {
+  return a < b || Number.isNaN(b) ? a : b
+}

@@ -1,0 +1,47 @@
+// Creates the view of the whole cluster, and the services through which other brokers see this one.
+import type { Clock } from '@streambus/base'
+import type { BrokerMetrics } from '@streambus/metrics'
+import type { Health } from '../admin/health.ts'
+import { NO_OTHER_BROKERS, type OtherBrokers } from '../inter-broker/other-brokers.ts'
+import type { RpcHandlers } from '../inter-broker/table.ts'
+import { SharedResult } from '../scheduling/shared-result.ts'
+import type { BrokerView } from '../view/broker-view.ts'
+import type { ClusterView } from '../view/cluster-view.ts'
+import { GatheringView } from '../view/gathering-view.ts'
+import { type Traffic, type ViewServices, viewServices } from '../view/view-services.ts'
+
+/** Health checks write to the disk, so the consoles of all brokers share a result for this long. */
+const CHECKS_MS = 5_000
+
+export interface ClusterViewOptions {
+  readonly view: BrokerView
+  readonly clock: Clock
+  readonly health: Pick<Health, 'run'>
+  readonly metrics: BrokerMetrics
+  /** Undefined until the broker has opened its log directories. */
+  readonly others: () => Pick<OtherBrokers, 'ask'> | undefined
+}
+
+export interface ClusterViewParts {
+  readonly cluster: ClusterView
+  readonly viewServices: RpcHandlers<keyof ViewServices>
+}
+
+export function createClusterView({ view, clock, health, metrics, others }: ClusterViewOptions): ClusterViewParts {
+  const checks = new SharedResult({ clock, youngMs: CHECKS_MS, compute: async () => (await health.run()).checks })
+  const local = viewServices({ view, checks: () => checks.get(), traffic: () => trafficOf(metrics) })
+  const ask: OtherBrokers['ask'] = (...call) => (others() ?? NO_OTHER_BROKERS).ask(...call)
+  return { cluster: new GatheringView({ view, clock, local, others: { ask } }), viewServices: local }
+}
+
+function trafficOf({ isEnabled, cells }: BrokerMetrics): Traffic | null {
+  if (!isEnabled) return null
+  return {
+    recordsIn: cells.messagesProduced.value,
+    recordsOut: cells.messagesConsumed.value,
+    bytesIn: cells.bytesProduced.value,
+    bytesOut: cells.bytesConsumed.value,
+    produceBuckets: [...cells.produceLatency.counts],
+    fetchBuckets: [...cells.consumeLatency.counts]
+  }
+}

@@ -1,0 +1,153 @@
+import { offsetCommitApi } from '@streambus/protocol'
+import { RecordBatchBuilder } from '@streambus/protocol/records'
+import fc from 'fast-check'
+import { beforeEach, expect, test } from 'vitest'
+import { type DataPlane, openDataPlane } from '../../data-plane.ts'
+import { GroupClient } from '../../handlers/group-client.ts'
+
+const NOBODY = -1
+
+let plane: DataPlane
+const sequences = new Map<number, number>()
+beforeEach(openPlane)
+
+async function openPlane(): Promise<void> {
+  plane = await openDataPlane()
+  plane.lag.start()
+  sequences.clear()
+  await plane.createTopic('t')
+  new GroupClient(plane).findCoordinator()
+  await plane.settle()
+}
+
+/** As the transaction coordinator lets it in. Without a producer: outside of any transaction. */
+async function write(count: number, producerId = 7): Promise<void> {
+  const leader = plane.leader('t')
+  const builder = new RecordBatchBuilder()
+  for (let i = 0; i < count; i++) builder.append({ value: Buffer.from('x'), timestamp: plane.clock.wallMs() })
+  const baseSequence = sequences.get(producerId) ?? 0
+  sequences.set(producerId, baseSequence + count)
+  const { admission } = leader.replica.log.transactionOf(producerId)
+  const isPlain = producerId === NOBODY
+  const batch = builder.build(isPlain ? {} : { producerId, producerEpoch: 0, baseSequence, isTransactional: true })
+  leader.commitLater(leader.appendFromClient(batch, 11, isPlain ? undefined : admission))
+  await plane.settle()
+}
+
+async function end(isCommit: boolean, producerId = 7): Promise<void> {
+  const leader = plane.leader('t')
+  const marker = { producerId, producerEpoch: 0, isCommit, coordinatorEpoch: 0, timestamp: 1 }
+  leader.commitLater(leader.appendMarker(marker))
+  await plane.settle()
+}
+
+async function commit(committedOffset: number): Promise<void> {
+  const partitions = [{ partitionIndex: 0, committedOffset, committedMetadata: null }]
+  const topics = [{ name: 't', partitions }]
+  plane.inject(offsetCommitApi, 9, { groupId: 'g', generationIdOrMemberEpoch: -1, memberId: '', topics })
+  await plane.settle()
+}
+
+async function lagAfter(ms: number) {
+  plane.clock.advance(ms)
+  await plane.settle()
+  const found = await plane.lag.groups.one('g')
+  const [partition] = found?.partitions ?? []
+  return [found?.lag, found?.lagSeconds, found?.status, partition?.isHeldBack]
+}
+
+/** Ten times with 10 s in between: enough for a judgement. */
+async function reads(step: (round: number) => Promise<void>): Promise<void> {
+  for (let round = 0; round < 10; round++) {
+    await step(round)
+    plane.clock.advance(10_000)
+  }
+}
+
+test('who has read every record is not behind, whatever markers and aborted records follow', async () => {
+  await reads(async round => {
+    await write(1)
+    await end(true)
+    // "Last record + 1", as many clients commit: the marker stays ahead.
+    await commit(round * 2 + 1)
+  })
+  expect(await lagAfter(0)).toEqual([0, 0, 'OK', false])
+  await write(1)
+  await end(true)
+  expect(await lagAfter(1_000)).toEqual([1, 1, 'OK', false])
+  await commit(21)
+  await write(2)
+  await end(false)
+  expect(await lagAfter(3_600_000)).toEqual([0, 0, 'OK', false])
+  await write(1)
+  await end(true)
+  expect(await lagAfter(5_000)).toEqual([1, 5, 'OK', false])
+  expect(await lagAfter(600_000)).toEqual([1, 605, 'STOP', false])
+})
+
+test('a group that waits for an open transaction has not stopped, but is as far behind as that is old', async () => {
+  await reads(async round => {
+    await write(1)
+    await end(true)
+    await commit(round * 2 + 2)
+  })
+  await write(2)
+  expect(await lagAfter(1_200_000)).toEqual([2, 1_200, 'OK', true])
+  await end(true)
+  expect(await lagAfter(1_000)).toEqual([2, 1_201, 'OK', false])
+  expect(await lagAfter(600_000)).toEqual([2, 1_801, 'STOP', false])
+})
+
+test('who commits the same offset while transactions are aborted is well, also when a record has just come', async () => {
+  await write(1)
+  await end(true)
+  await reads(async () => {
+    await write(3)
+    await end(false)
+    await commit(2)
+    expect(await lagAfter(0)).toEqual([0, 0, 'OK', false])
+  })
+  await write(1)
+  await end(true)
+  expect(await lagAfter(2_000)).toEqual([1, 2, 'OK', false])
+})
+
+type Step =
+  | { readonly do: 'write'; readonly producerId: number; readonly count: number }
+  | { readonly do: 'end'; readonly producerId: number; readonly isCommit: boolean }
+  | { readonly do: 'commit'; readonly to: number }
+
+const producers = fc.constantFrom(7, 8, 9)
+const STEPS: fc.Arbitrary<Step> = fc.oneof(
+  fc.record({
+    do: fc.constant('write'),
+    producerId: fc.oneof(producers, fc.constant(NOBODY)),
+    count: fc.integer({ min: 1, max: 3 })
+  }),
+  fc.record({ do: fc.constant('end'), producerId: producers, isCommit: fc.boolean() }),
+  fc.record({ do: fc.constant('commit'), to: fc.nat(1_000) })
+)
+
+test('the lag of a group is how many records it will still get, if what is open is committed', async () => {
+  const run = async (steps: readonly Step[]): Promise<void> => {
+    await openPlane()
+    /** What is at each offset: a record for readers, or a producer's that is open, or nothing for them. */
+    let log: ('record' | 'nothing' | number)[] = []
+    let committed = 0
+    await commit(committed)
+    for (const step of steps) {
+      if (step.do === 'write') {
+        const { producerId, count } = step
+        await write(count, producerId)
+        log.push(...Array(count).fill(producerId === NOBODY ? 'record' : producerId))
+      } else if (step.do === 'end') {
+        await end(step.isCommit, step.producerId)
+        log = log.map(each => (each !== step.producerId ? each : step.isCommit ? 'record' : 'nothing'))
+        log.push('nothing')
+      } else await commit((committed = step.to % (log.length + 1)))
+      const wanted = log.slice(committed).filter(each => each !== 'nothing').length
+      expect((await lagAfter(0))[0]).toBe(wanted)
+    }
+  }
+  await fc.assert(fc.asyncProperty(fc.array(STEPS, { minLength: 10, maxLength: 40 }), run), { numRuns: 30 })
+})

@@ -1,0 +1,127 @@
+// What the console reads of the whole cluster, and the same for a host that only describes one broker.
+import type {
+  BrokerFacts,
+  CheckFacts,
+  GroupDetails,
+  GroupFacts,
+  HangingFacts,
+  PartitionFacts,
+  TopicFacts,
+  Totals,
+  TransactionFacts
+} from './broker-facts.ts'
+
+/** Part of every response that several brokers contribute to. */
+export interface Completeness {
+  /** Brokers whose part is missing. Empty: the result is complete. */
+  readonly missingBrokers: readonly number[]
+}
+
+export interface Gathered<T> extends Completeness {
+  readonly value: T
+}
+
+export interface ClusterPartitionFacts extends PartitionFacts {
+  /** The leader's log. Null: the partition is offline, or its leader is missing. */
+  readonly log: PartitionFacts['local']
+}
+
+export interface ClusterTopicFacts extends TopicFacts {
+  readonly partitions: readonly ClusterPartitionFacts[]
+}
+
+export interface BrokerReportFacts {
+  readonly id: number
+  readonly version: string
+  readonly startedWallMs: number
+  readonly connections: number
+  /** Null: metrics are disabled. */
+  readonly traffic: Omit<Totals, 'connections'> | null
+  readonly checks: readonly CheckFacts[]
+  /** Partitions that it leads, and how many of those lack in-sync replicas. */
+  readonly led: number
+  readonly underReplicated: number
+  readonly underMinIsr: number
+  readonly directories: readonly {
+    readonly path: string
+    readonly usedBytes: number
+    readonly availableBytes: number | null
+    readonly totalBytes: number | null
+    readonly problem: string | null
+  }[]
+}
+
+export interface ClusterSource {
+  groups(): Promise<Gathered<readonly GroupFacts[]>>
+  /** Null with missing brokers: the coordinator is unavailable. */
+  group(groupId: string): Promise<Gathered<GroupDetails | null>>
+  groupDetails(groupId: string): Promise<Gathered<Omit<GroupDetails, 'lag'> | null>>
+  topics(names: readonly string[]): Promise<Gathered<readonly ClusterTopicFacts[]>>
+  transactions(): Promise<
+    Gathered<{ readonly all: readonly TransactionFacts[]; readonly hanging: readonly HangingFacts[] }>
+  >
+  brokers(options: { readonly withChecks: boolean }): Promise<Gathered<readonly BrokerReportFacts[]>>
+}
+
+/** The broker that has the requested item did not respond, so it is unknown whether the item exists. */
+export class BrokersMissing extends Error {
+  override readonly name = 'BrokersMissing'
+  readonly missingBrokers: readonly number[]
+
+  constructor(missingBrokers: readonly number[]) {
+    super(`${brokersText(missingBrokers)} did not respond. Try again after the failover, or check the Cluster page.`)
+    this.missingBrokers = missingBrokers
+  }
+}
+
+/** Null: it does not exist. Throws BrokersMissing. */
+export function existing<T>({ value, missingBrokers }: Gathered<T | null>): T | null {
+  if (value === null && missingBrokers.length > 0) throw new BrokersMissing(missingBrokers)
+  return value
+}
+
+export function missingIn(...results: readonly Completeness[]): number[] {
+  return [...new Set(results.flatMap(({ missingBrokers }) => missingBrokers))].sort((a, b) => a - b)
+}
+
+export function brokersText(ids: readonly number[]): string {
+  return `${ids.length === 1 ? 'Broker' : 'Brokers'} ${ids.join(', ')}`
+}
+
+export interface BrokerSources {
+  readonly facts: BrokerFacts
+  readonly totals: () => Totals
+  readonly checks: () => Promise<readonly CheckFacts[]>
+}
+
+export function clusterOfOne({ facts, totals, checks }: BrokerSources): ClusterSource {
+  const complete = <T>(value: T): Gathered<T> => ({ value, missingBrokers: [] })
+  const withLogs = (topic: TopicFacts): ClusterTopicFacts => ({
+    ...topic,
+    partitions: topic.partitions.map(partition => ({ ...partition, log: partition.local }))
+  })
+  const report = async (): Promise<BrokerReportFacts> => ({
+    id: facts.brokerId,
+    version: facts.version,
+    startedWallMs: facts.startedWallMs,
+    connections: totals().connections,
+    traffic: totals(),
+    checks: await checks(),
+    ...facts.replicas(),
+    directories: facts.logDirectories().map(({ path, usedBytes, space, error, refusal, warning }) => ({
+      path,
+      usedBytes,
+      availableBytes: space?.availableBytes ?? null,
+      totalBytes: space?.totalBytes ?? null,
+      problem: error ?? refusal ?? warning
+    }))
+  })
+  return {
+    groups: async () => complete(await facts.groups()),
+    group: async id => complete(await facts.group(id)),
+    groupDetails: async id => complete(await facts.group(id)),
+    topics: async names => complete(names.flatMap(name => facts.topic(name) ?? []).map(withLogs)),
+    transactions: async () => complete({ all: [...facts.transactions()], hanging: facts.hangingTransactions() }),
+    brokers: async () => complete([await report()])
+  }
+}
