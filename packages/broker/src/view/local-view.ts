@@ -349,7 +349,7 @@ function logViewOf({ log, highWatermark, lastStableOffset, lastAppendMs }: Repli
   return { logStartOffset, highWatermark, lastStableOffset, lastAppendMs, endOffset, sizeBytes, segments }
 }
 
-function observerOf({ quorum, peers }: LiveParts, nodeId: number): Observer {
+function observerOf({ quorum, peers }: LocalParts, nodeId: number): Observer {
   const { role, leader } = quorum.status
   const exited = quorum.members.filter(({ id }) => peers.network?.lastWordOf(id) === 'gone')
   const exitedWithoutController = leader === null ? new Set(exited.map(({ id }) => Number.parseInt(id, 10))) : null
