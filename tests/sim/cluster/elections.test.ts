@@ -1,6 +1,8 @@
 // Elections after restarts in which one replica has lost data.
+import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { describe, expect, test } from 'vitest'
 import type { Damage } from '../../safety/damage.ts'
+import { produce } from '../../safety/producers.ts'
 import type { PartitionRef } from '../../safety/session.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
@@ -144,4 +146,23 @@ test('a broker without its metadata log and the copy of meta.properties is not t
     cluster.start(3)
     await cluster.healed()
     expect(await valuesOf(cluster, orders, 3)).toEqual(VALUES)
+  }))
+
+test('a longer log that wins the comparison does not bring back deleted records', () =>
+  withSimCluster({ brokers: 5 }, async cluster => {
+    const orders = await filled(cluster, 'orders', [4, 5], { 'min.insync.replicas': '1' })
+    // Broker 4 keeps an uncommitted record, and misses the deletion.
+    cluster.isolate(4)
+    const records = new RecordBatchBuilder().append({ value: Buffer.from('late'), timestamp: 0 }).build()
+    produce(cluster.session(), orders, { records, transactionalId: null }).catch(() => {})
+    await cluster.sleep(100)
+    await cluster.stop('kill', 4)
+    cluster.reconnect()
+    await cluster.sleep(5_000)
+    expect(await cluster.admin.deleteRecords(orders, 4)).toBe(true)
+    await cluster.stop('kill', 5)
+    cluster.start(4, 5)
+    await cluster.until(() => (cluster.partition(orders)?.isr.length === 2 ? null : 'not in sync'))
+    expect(cluster.partition(orders)?.leader).toBe(4)
+    expect(await valuesOf(cluster, orders)).toEqual([...VALUES.slice(4), 'late'])
   }))

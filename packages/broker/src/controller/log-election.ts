@@ -33,7 +33,13 @@ export function electByLogs(partition: PartitionImage, election: LogElection): P
   const next = changed(partition, { leader: winner.nodeId, isr: [winner.nodeId], eligible: complete ? others : [] })
   // An unclean epoch lets followers discard their logs, and they may have what a damaged leader lacks.
   const isClean = complete !== undefined || (survivor?.isEligible === true && survivor.condition === 'damaged')
-  return isClean ? next : { ...next, uncleanEpoch: next.leaderEpoch }
+  if (!isClean) return { ...next, uncleanEpoch: next.leaderEpoch }
+  // A winner from outside the ISR may have missed an acknowledged DeleteRecords.
+  const offset = Math.max(
+    ...candidates.map(each => (each.isEligible && isIntact(each) ? (each.logStartOffset ?? 0) : 0))
+  )
+  const isBehind = !winner.isEligible && offset > (winner.logStartOffset ?? offset) && offset <= winner.endOffset
+  return isBehind ? { ...next, logStart: { leaderEpoch: next.leaderEpoch, offset } } : next
 }
 
 /** The most complete log first; equal logs in the order of preferred leadership. */

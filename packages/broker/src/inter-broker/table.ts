@@ -56,6 +56,7 @@ const partition = {
   eligible: optional(ids),
   unverified: since(1, ids),
   uncleanEpoch: optional(number),
+  logStart: optional(struct({ leaderEpoch: number, offset: number })),
   adding: optional(ids),
   removing: optional(ids),
   directories: optional(strings)
@@ -199,6 +200,7 @@ const rights = struct({ cluster: strings, literals: grants, prefixes: grants })
 const logReport = struct({
   condition: string,
   lastEpoch: number,
+  logStartOffset: optional(number),
   endOffset: number,
   highWatermark: number,
   epochs: array(tuple(number, number))

@@ -21,6 +21,8 @@ export interface PartitionImage {
   readonly unverified?: readonly number[]
   /** The last leader epoch that began without all committed records, as somebody had allowed. Undefined: none. */
   readonly uncleanEpoch?: number
+  /** The leader of this epoch missed a deletion, and moves its log start here before it serves clients. */
+  readonly logStart?: { readonly leaderEpoch: number; readonly offset: number }
   /** While the partition moves: replicas that are new, and those that will go. Undefined: none. */
   readonly adding?: readonly number[]
   readonly removing?: readonly number[]

@@ -59,6 +59,7 @@ export type MetadataRecord =
       readonly eligible?: readonly number[]
       readonly unverified?: readonly number[]
       readonly uncleanEpoch?: number
+      readonly logStart?: { readonly leaderEpoch: number; readonly offset: number }
       readonly adding?: readonly number[]
       readonly removing?: readonly number[]
       readonly directories?: readonly string[]

@@ -1,5 +1,5 @@
 // An open replica with its current role on this broker: leader, follower or neither.
-import { assert } from '@streambus/base'
+import { assert, DiskError } from '@streambus/base'
 import type { PartitionImage } from '../metadata/image.ts'
 import type { NotLed } from './commit-queue.ts'
 import type { FollowerReader } from './follower-reader.ts'
@@ -42,6 +42,7 @@ export function applyRole(held: Held, roles: PartitionImage, host: RoleHost, awa
   if (!isLed || held.leadership?.epoch !== leaderEpoch) {
     held.leadership?.end('NOT_LEADER_OR_FOLLOWER')
     if (isLed || leader < 0) replication?.unfollow(replica)
+    if (isLed && roles.logStart?.leaderEpoch === leaderEpoch) catchUpLogStart(replica, roles.logStart.offset)
     held.leadership = isLed ? new Leadership(replica, leaderEpoch, awaited) : null
   }
   // A fetch would put a damaged replica into the ISR. It waits for its resync instead.
@@ -52,6 +53,18 @@ export function applyRole(held: Held, roles: PartitionImage, host: RoleHost, awa
   if (replication === undefined) assert(replica.isAlone, 'replicas on other brokers need replication')
   else if (isLed) held.leadership?.update(roles, replication)
   else if (isFollower) replication.follow(replica, leader, leaderEpoch)
+}
+
+/** Another replica has deleted the records below `offset`, so they were committed. */
+function catchUpLogStart(replica: Replica, offset: number): void {
+  if (offset > replica.log.logEndOffset) return
+  replica.commitFollowed(offset)
+  try {
+    replica.moveLogStart(offset)
+  } catch (error) {
+    // Serving deleted records again is better than failing the metadata update for every other partition.
+    if (!(error instanceof DiskError)) throw error
+  }
 }
 
 export function endCopy(held: Held, error: NotLed): void {

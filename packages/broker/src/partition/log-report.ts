@@ -12,7 +12,8 @@ export function reportReplica(replica: Replica): LogReport {
   const { log, highWatermark } = replica
   const epochs = latestEpochs(log)
   const lastEpoch = epochs.at(-1)?.[0] ?? -1
-  return { condition: conditionOf(replica), lastEpoch, endOffset: log.logEndOffset, highWatermark, epochs }
+  const { logStartOffset, logEndOffset: endOffset } = log
+  return { condition: conditionOf(replica), lastEpoch, logStartOffset, endOffset, highWatermark, epochs }
 }
 
 /** For a log that is missing or cannot be opened. */
