@@ -12,6 +12,7 @@ import type {
   SchemaCounts,
   SchemaTask
 } from '@streambus/schema-registry'
+import { loadRegistry } from '@streambus/schema-registry/log'
 import type { AnywhereLog } from './anywhere-log.ts'
 
 /** The first segments of the registry's paths: an admin port has others beside them. */
@@ -39,6 +40,8 @@ export interface SchemaApiOptions {
     handle(request: RegistryRequest): Promise<RegistryResponse>
     run(task: SchemaTask): Promise<readonly string[]>
   } | null
+  /** Resolves in the next turn of the event loop. With it, the registry's code is loaded over several turns. */
+  readonly nextTurn?: (() => Promise<void>) | null
   /** Null while the registry can be asked; else why not. */
   readonly notReady: () => string | null
 }
@@ -126,8 +129,9 @@ export class SchemaApi {
   }
 
   async #create(): Promise<Loaded> {
-    const { topic, probe, clusterId, version } = this.#options
-    const { Registry, RegistryApi: Api } = await import('@streambus/schema-registry')
+    const { topic, probe, clusterId, version, nextTurn = null } = this.#options
+    const { Registry, RegistryApi: Api } =
+      nextTurn === null ? await import('@streambus/schema-registry') : await loadRegistry(nextTurn)
     const registry = new Registry(
       topic,
       (offset, error) => probe.damaged(offset, error),

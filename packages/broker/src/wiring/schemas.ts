@@ -85,6 +85,7 @@ export class SchemaService {
     this.#validator = this.#worker === null ? null : new RegistryWorker(this.#own, probe, clock)
     const api = new SchemaApi({
       worker: this.#worker,
+      nextTurn: this.#worker === null ? null : () => new Promise(resolve => void clock.after(0, resolve)),
       topic: new AnywhereLog({ clock, own: this.#own, place, ask }),
       probe,
       monotonicMs: () => clock.monotonicMs(),
