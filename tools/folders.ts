@@ -157,6 +157,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'tests/sim/cluster': 'Whole brokers, with only their disks, clocks and connections simulated',
   'tests/sim/cluster/registry': 'The schema registry under leader changes',
   'tests/sim/cluster/safety': 'Faults combined with damage, compaction and admin operations',
+  'tests/sim/kit': 'The clock, disk, network and produce workload of all simulations',
   'tests/sim/members': 'Members of both protocols',
   'tests/sim/replication': 'Brokers that replicate partitions, and whatever may happen to them',
   'tests/sim/transactions': 'Producers of transactions, and what readers see of them',

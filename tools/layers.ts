@@ -515,6 +515,9 @@ function leavesPackage(file: string, specifier: string): boolean {
   if (file.includes('/test/') && target === 'packages/testkit') return false
   // What several tests and benches drive, such as a browser.
   if (file.includes('/test/') && target === 'tools') return false
+  // All simulations share one kit, which imports the testkit by path for the same reason.
+  if (file.includes('/test/') && specifier.includes('/tests/sim/kit/')) return false
+  if (file.startsWith('tests/sim/kit/') && target === 'packages/testkit') return false
   // Simulations compose brokers from their parts, or look at them, through these doors only.
   if (SIMULATION_DOORS.has(file) && ['packages/broker', 'packages/cli'].includes(target)) return false
   return target !== home && (target.startsWith('packages/') || home.startsWith('packages/'))

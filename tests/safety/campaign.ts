@@ -1,8 +1,8 @@
 // Rounds on real processes: stop or kill all brokers under load, damage the files of one, restart, check every replica.
 import { nodeClock, nodeDisk } from '@streambus/base/node'
 import { ClusterClient, Connection, parseBootstrap, sleep } from '@streambus/wire-client'
-import { Random } from '../sim/random.ts'
-import { Violation } from '../sim/violation.ts'
+import { Random } from '../sim/kit/random.ts'
+import { Violation } from '../sim/kit/violation.ts'
 import { Admin, type NewTopic } from './admin.ts'
 import {
   applyDamage,

@@ -1,6 +1,6 @@
 // Damages the files of a stopped broker, on a real or a simulated disk.
 import { type Disk, readWhole } from '@streambus/base'
-import type { Random } from '../sim/random.ts'
+import type { Random } from '../sim/kit/random.ts'
 
 /** `path` is absolute. Only `delete` applies to a directory. */
 export type Damage =

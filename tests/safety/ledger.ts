@@ -1,6 +1,6 @@
 // The oracle of one partition: what clients have sent and had acknowledged, and what a replica may therefore serve.
-import type { Random } from '../sim/random.ts'
-import { holds } from '../sim/violation.ts'
+import type { Random } from '../sim/kit/random.ts'
+import { holds } from '../sim/kit/violation.ts'
 import type { ReadRecord, ReplicaView } from './read-replica.ts'
 import { labelOf, type PartitionRef, type TopicRef } from './session.ts'
 

@@ -2,7 +2,7 @@
 import { type ErrorName, endTxnApi, initProducerIdApi, produceApi } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { coordinator } from '../sim/cluster/coordinator.ts'
-import { holds } from '../sim/violation.ts'
+import { holds } from '../sim/kit/violation.ts'
 import type { PartitionLedger, Transaction } from './ledger.ts'
 import { errorName, finalError, labelOf, type PartitionRef, retrying, type Session } from './session.ts'
 

@@ -3,7 +3,7 @@ import { crc32c } from '@streambus/base'
 import { fetchApi } from '@streambus/protocol'
 import { CRC_START, HEADER_BYTES, isControl, isTransactional, readRecords } from '@streambus/protocol/records'
 import type { Connection } from '@streambus/wire-client'
-import { holds } from '../sim/violation.ts'
+import { holds } from '../sim/kit/violation.ts'
 import { errorName, labelOf, type PartitionRef } from './session.ts'
 
 const FETCH_BYTES = 1 << 20

@@ -3,7 +3,7 @@ import path from 'node:path'
 import { describeQuorumApi, metadataApi } from '@streambus/protocol'
 import { freePort, SpawnedBroker } from '@streambus/testkit'
 import type { ClusterClient } from '@streambus/wire-client'
-import { Violation } from '../sim/violation.ts'
+import { Violation } from '../sim/kit/violation.ts'
 
 export const IDS = [1, 2, 3]
 

@@ -2,8 +2,8 @@
 import type { Clock } from '@streambus/base'
 import { type ErrorName, errorByCode } from '@streambus/protocol'
 import { type ClusterClient, sleep } from '@streambus/wire-client'
-import type { Random } from '../sim/random.ts'
-import { Violation } from '../sim/violation.ts'
+import type { Random } from '../sim/kit/random.ts'
+import { Violation } from '../sim/kit/violation.ts'
 
 /** Works on real and on simulated clusters. */
 export interface Session {

@@ -1,5 +1,5 @@
 // Compares all that one replica of a quiescent cluster serves with the ledger of its partition.
-import { Violation } from '../sim/violation.ts'
+import { Violation } from '../sim/kit/violation.ts'
 import type { PartitionLedger } from './ledger.ts'
 import { type ReplicaView, readReplica } from './read-replica.ts'
 import { labelOf, type Session } from './session.ts'

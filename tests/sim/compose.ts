@@ -19,7 +19,7 @@ import {
   TOPIC_DEFAULTS,
   type TopicSettings
 } from './broker-parts.ts'
-import type { Random } from './random.ts'
+import type { Random } from './kit/random.ts'
 import { PASSING_TOPIC } from './topics.ts'
 
 const SEGMENT_BYTES = 32 * 1024

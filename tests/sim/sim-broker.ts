@@ -1,15 +1,16 @@
 // The simulated broker, which can be stopped, killed or lose power, and restarts on the same disk.
 import { DiskError } from '@streambus/base'
 import { decodeResponse } from '@streambus/protocol'
-import { MemoryDisk } from '@streambus/testkit'
 import { type ConfigValues, completed, type Exchange, type GroupShard, letRun, OFFSETS_TOPIC } from './broker-parts.ts'
 import { type Composition, compose } from './compose.ts'
 import type { Arrival, Check } from './facts.ts'
-import type { Random } from './random.ts'
-import { BrokerClock, type Timeline } from './timeline.ts'
+import { TimedDisk } from './kit/disk.ts'
+import { ProcessClock } from './kit/process-clock.ts'
+import type { Random } from './kit/random.ts'
+import type { Timeline } from './kit/timeline.ts'
+import { Violation } from './kit/violation.ts'
 import { PASSING_TOPIC, Topics } from './topics.ts'
 import type { Trace } from './trace.ts'
-import { Violation } from './violation.ts'
 
 /** The topic that all members want. */
 export const TOPIC = 't'
@@ -32,12 +33,12 @@ export interface SimBrokerOptions {
   /** How long the next sync takes. */
   readonly syncMs: () => number
   /** How slow the next start is. */
-  readonly slowness: () => BrokerClock['slow']
+  readonly slowness: () => ProcessClock['slow']
 }
 
 interface Life {
   readonly boot: number
-  readonly clock: BrokerClock
+  readonly clock: ProcessClock
   /** Partitions whose shards are active. */
   readonly loaded: Set<number>
   readonly shards: Map<number, GroupShard>
@@ -48,19 +49,19 @@ interface Life {
 
 /** One broker with many lives on one disk. */
 export class SimBroker {
-  readonly disk = new MemoryDisk({ syncs: 'manual' })
+  readonly disk: TimedDisk
   readonly topics = new Topics()
   readonly #options: SimBrokerOptions
   #life: Life | null = null
   #boots = 0
   #arrivals = 0
-  #syncsExpected = 0
   #topicsVersion = -1
   /** Why the process must end: a disk that failed. */
   #fatal: string | null = null
 
   constructor(options: SimBrokerOptions) {
     this.#options = options
+    this.disk = new TimedDisk(options.timeline, options.syncMs)
   }
 
   get isUp(): boolean {
@@ -102,7 +103,7 @@ export class SimBroker {
   async start(): Promise<void> {
     const { timeline, trace, random, settings } = this.#options
     const boot = ++this.#boots
-    const clock = new BrokerClock(timeline)
+    const clock = new ProcessClock(timeline, timeline.nowMs)
     const life: Life = {
       boot,
       clock,
@@ -114,7 +115,7 @@ export class SimBroker {
     }
     this.#life = life
     this.#fatal = null
-    this.#syncsExpected = 0
+    this.disk.forgetScheduledSyncs()
     const composition = await compose({
       disk: this.disk,
       clock,
@@ -148,11 +149,11 @@ export class SimBroker {
     trace.add(`broker ${life.boot} ends: ${how}`)
     if (how === 'stop' && life.composition !== null) await this.#stop(life.composition)
     this.#life = null
-    life.clock.die()
+    life.clock.isOver = true
     if (how === 'power-cut') {
       this.disk.crash({ choice: { kind: 'random', index: random.fork(`cut ${life.boot}`).u32() } })
     } else this.disk.kill()
-    this.#syncsExpected = 0
+    this.disk.forgetScheduledSyncs()
     for (const [arrival, disconnect] of life.unanswered) {
       check.lost?.(arrival)
       disconnect()
@@ -236,18 +237,9 @@ export class SimBroker {
     }
   }
 
-  /** After each event: syncs that have begun take their time. */
+  /** Called after each event. */
   watchSyncs(): void {
-    const { timeline, syncMs } = this.#options
-    const { boot } = this.disk
-    while (this.#syncsExpected < this.disk.pendingSyncs) {
-      this.#syncsExpected++
-      timeline.after(syncMs(), () => {
-        if (boot !== this.disk.boot) return
-        this.#syncsExpected--
-        this.disk.completeSyncs(1)
-      })
-    }
+    this.disk.scheduleSyncs()
   }
 
   #partitionOf(life: Life, groupId: string): number {

@@ -1,5 +1,6 @@
 // Runs one simulation seed: a period of faults, then recovery, with checks after every event.
 
+import { BrokerClient } from './broker-client.ts'
 import { letRun } from './broker-parts.ts'
 import { CountingCheck } from './checks/counting-check.ts'
 import { EpochsCheck } from './checks/epochs-check.ts'
@@ -11,19 +12,18 @@ import { OrphansCheck } from './checks/orphans-check.ts'
 import { checkSettled } from './checks/settled-check.ts'
 import { World } from './checks/world.ts'
 import type { Arrival, Check } from './facts.ts'
+import { Random } from './kit/random.ts'
+import { Timeline } from './kit/timeline.ts'
+import { holds, Violation } from './kit/violation.ts'
 import { ClassicMemberActor } from './members/classic-member.ts'
 import { ConsumerMemberActor } from './members/consumer-member.ts'
 import { Crew, type MakeMember } from './members/crew.ts'
-import { Network } from './network.ts'
 import { Operator } from './operator.ts'
 import { PassingTopic } from './passing-topic.ts'
-import { Random } from './random.ts'
 import { OTHER_TOPIC, SimBroker, TOPIC } from './sim-broker.ts'
 import { drawSwarm, type FaultKind, type GroupProtocol, REBALANCE_MS_MAX, SESSION_MS_MAX, type Swarm } from './swarm.ts'
-import { Timeline } from './timeline.ts'
 import { Trace } from './trace.ts'
 import { Trouble } from './trouble.ts'
-import { holds, Violation } from './violation.ts'
 
 /** The shortest that the setting, which is in minutes, allows. */
 const RETENTION_MS = 60_000
@@ -91,7 +91,7 @@ class Run {
   readonly counting = new CountingCheck()
   readonly #options: SimulationOptions
   readonly #broker: SimBroker
-  readonly #network: Network
+  readonly #network: BrokerClient
   readonly #crew: Crew
   readonly #operator: Operator
   readonly #passing: PassingTopic
@@ -155,7 +155,7 @@ class Run {
       new FencingCheck(this.#world),
       this.counting
     ]
-    this.#network = new Network({ timeline, broker: this.#broker, random: random.fork('network'), swarm, trace })
+    this.#network = new BrokerClient({ timeline, broker: this.#broker, random: random.fork('network'), swarm, trace })
     const surroundings = { timeline, network: this.#network, random: random.fork('clients'), trace }
     const { topics } = this.#broker
     const make = options.make ?? makeMember
@@ -193,8 +193,8 @@ class Run {
 
   async #heal(): Promise<void> {
     this.trace.add('the trouble ends')
-    for (const each of [this.#network, this.#crew, this.#operator, this.#passing, this.#trouble])
-      each.isTroubled = false
+    this.#network.heal()
+    for (const each of [this.#crew, this.#operator, this.#passing, this.#trouble]) each.isTroubled = false
     this.#trouble.next = null
     if (!this.#broker.isUp) await this.#start()
     this.#crew.heal(({ belief }) => this.#holdings.isMisled(belief.memberId))

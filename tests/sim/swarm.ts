@@ -1,5 +1,5 @@
 // Chooses for each simulation seed which kinds of fault occur, and how often.
-import type { Random } from './random.ts'
+import type { Random } from './kit/random.ts'
 
 const GENERAL_KINDS = [
   'delay',

@@ -1,6 +1,6 @@
 // Records the events of a simulation as text and as a hash, to compare and debug runs.
 import { createHash } from 'node:crypto'
-import type { Timeline } from './timeline.ts'
+import type { Timeline } from './kit/timeline.ts'
 
 /** What has happened, as lines; all of them go into the hash, the last ones are kept for whoever has to understand. */
 export class Trace {

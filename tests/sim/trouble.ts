@@ -1,8 +1,10 @@
 // Injects faults into the simulated broker: crashes, full disks and failed or slow syncs.
-import type { Random } from './random.ts'
+
+import type { ProcessClock } from './kit/process-clock.ts'
+import type { Random } from './kit/random.ts'
+import type { Timeline } from './kit/timeline.ts'
 import type { End, SimBroker } from './sim-broker.ts'
 import type { Swarm } from './swarm.ts'
-import type { BrokerClock, Timeline } from './timeline.ts'
 
 /** What happens to the broker and its disk, by rates. */
 export class Trouble {
@@ -37,7 +39,7 @@ export class Trouble {
     return isSlow && this.isTroubled ? slowMs : quickMs
   }
 
-  readonly slowness = (): BrokerClock['slow'] => {
+  readonly slowness = (): ProcessClock['slow'] => {
     const isSlow = this.#syncs.chance(this.#swarm.rates['slow-load'])
     const turnMs = this.#syncs.between(1, 3_000)
     return isSlow && this.isTroubled ? { lookMs: 25, turnMs } : null

@@ -1,10 +1,11 @@
 // New brokers that look for their cluster on a simulated network. A broker that has found one only answers handshakes.
 import { TcpTransport } from '@streambus/raft/network'
 import { type ClusterBootstrapOptions, findCluster, readQuestion } from '../cluster/parts.ts'
-import { Wires } from '../cluster/wires.ts'
-import { Random } from '../random.ts'
-import { Life } from '../replication/life.ts'
-import { Timeline } from '../timeline.ts'
+import { SimNetwork, uniformLatency } from '../kit/network.ts'
+import { ProcessClock } from '../kit/process-clock.ts'
+import { Random } from '../kit/random.ts'
+import { SimTcp } from '../kit/tcp.ts'
+import { Timeline } from '../kit/timeline.ts'
 
 export type Settings = Pick<ClusterBootstrapOptions, 'seeds' | 'seedSetting' | 'mappedAddress'>
 
@@ -19,17 +20,19 @@ export class BootstrapWorld {
   readonly errors = new Map<number, string>()
   readonly timeline: Timeline
   readonly #random: Random
-  readonly #wires: Wires
-  readonly #lives = new Map<number, Life>()
+  readonly #tcp: SimTcp
+  readonly #lives = new Map<number, ProcessClock>()
 
   constructor(seed: number, delayMsMax: number) {
     this.#random = new Random(seed)
     this.timeline = new Timeline(this.#random.fork('timeline'))
-    this.#wires = new Wires({
-      timeline: this.timeline,
-      random: this.#random.fork('wires'),
-      delayMsMax: () => delayMsMax
-    })
+    this.#tcp = new SimTcp(
+      new SimNetwork({
+        timeline: this.timeline,
+        random: this.#random.fork('wires'),
+        faults: uniformLatency(delayMsMax)
+      })
+    )
   }
 
   /** Kills the broker first if it runs. */
@@ -37,9 +40,9 @@ export class BootstrapWorld {
     const former = this.#lives.get(node)
     if (former !== undefined) {
       former.isOver = true
-      this.#wires.ended(`n${node}`, former, 'kill')
+      this.#tcp.ended(`n${node}`, former, 'kill')
     }
-    const life = new Life(this.timeline)
+    const life = new ProcessClock(this.timeline)
     this.#lives.set(node, life)
     this.#live(node, life, settings).catch((error: Error) => this.errors.set(node, error.message))
   }
@@ -50,8 +53,8 @@ export class BootstrapWorld {
     while (!isDone() && this.timeline.step(untilMs))
   }
 
-  async #live(node: number, clock: Life, settings: Settings): Promise<void> {
-    const sockets = this.#wires.socketsOf(`n${node}`, clock)
+  async #live(node: number, clock: ProcessClock, settings: Settings): Promise<void> {
+    const sockets = this.#tcp.socketsOf(`n${node}`, clock)
     const listen = addressOf(node)
     if (!this.clusters.has(node)) {
       const own = { clock, sockets, listen, prng: this.#random, nodeId: node, onWaiting() {}, goOn() {} }

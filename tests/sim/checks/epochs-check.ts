@@ -1,8 +1,8 @@
 // Checks in a simulation that member epochs never go back, and that outdated requests have no effect.
 import { consumerGroupHeartbeatApi, joinGroupApi, offsetCommitApi, syncGroupApi } from '@streambus/protocol'
 import { type Arrival, answerOf, type Check, nameOf, requestOf } from '../facts.ts'
+import { holds } from '../kit/violation.ts'
 import { partitionName } from '../topics.ts'
-import { holds } from '../violation.ts'
 import type { HoldingsCheck } from './holdings-check.ts'
 import { wordsOf } from './words.ts'
 import type { World } from './world.ts'

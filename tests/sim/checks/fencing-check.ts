@@ -7,7 +7,7 @@ import {
   syncGroupApi
 } from '@streambus/protocol'
 import { type Arrival, answerOf, type Check, nameOf, requestOf } from '../facts.ts'
-import { holds } from '../violation.ts'
+import { holds } from '../kit/violation.ts'
 import type { World } from './world.ts'
 
 /** Who holds an instance id: the process that was answered last. */

@@ -1,8 +1,8 @@
 // Checks in a simulation that a classic group's generations never go back or give a partition two owners.
 import { heartbeatApi, type JoinGroupResponse, joinGroupApi, offsetCommitApi, syncGroupApi } from '@streambus/protocol'
 import { type Arrival, answerOf, type Check, nameOf, requestOf } from '../facts.ts'
+import { holds } from '../kit/violation.ts'
 import { assignedTo } from '../members/assignment.ts'
-import { holds } from '../violation.ts'
 import type { World } from './world.ts'
 
 /** Members as their leader was told of them; before version 5 without their instance ids. */

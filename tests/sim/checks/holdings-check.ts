@@ -1,8 +1,8 @@
 // Checks in a simulation that each partition has only one owner at a time within a group.
 import { consumerGroupHeartbeatApi, leaveGroupApi } from '@streambus/protocol'
 import { type Arrival, answerOf, type Check, nameOf, requestOf } from '../facts.ts'
+import { holds } from '../kit/violation.ts'
 import type { MemberActor } from '../members/actor.ts'
-import { holds } from '../violation.ts'
 import { type Grant, grantOf, wordsOf } from './words.ts'
 import type { World } from './world.ts'
 

@@ -7,8 +7,8 @@ import {
   offsetFetchApi
 } from '@streambus/protocol'
 import { type Arrival, answerOf, type Check, nameOf, requestOf } from '../facts.ts'
+import { holds } from '../kit/violation.ts'
 import { PASSING_TOPIC, partitionName, splitPartition } from '../topics.ts'
-import { holds } from '../violation.ts'
 import type { World } from './world.ts'
 
 /** Of a partition of a group: a commit (its text names it) or its deletion (null), in the order of arrival. */

@@ -1,9 +1,9 @@
 // Checks in a simulation that deleting a topic also deletes the offsets committed for it.
 import { offsetCommitApi } from '@streambus/protocol'
 import { type Arrival, type Check, requestOf } from '../facts.ts'
+import { holds } from '../kit/violation.ts'
 import { PASSING_GROUPS } from '../passing-topic.ts'
 import { PASSING_TOPIC } from '../topics.ts'
-import { holds } from '../violation.ts'
 import type { World } from './world.ts'
 
 /**

@@ -1,7 +1,8 @@
 // Checks that every simulated group reaches a stable assignment once the faults have ended.
+
+import { holds } from '../kit/violation.ts'
 import type { MemberActor } from '../members/actor.ts'
 import { splitPartition } from '../topics.ts'
-import { holds } from '../violation.ts'
 import type { World } from './world.ts'
 
 /**

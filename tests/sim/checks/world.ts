@@ -1,7 +1,7 @@
 // Gives the simulation's checks access to the broker's groups, and tells when offsets may expire.
 import type { AnyGroup } from '../broker-parts.ts'
+import type { Timeline } from '../kit/timeline.ts'
 import type { SimBroker } from '../sim-broker.ts'
-import type { Timeline } from '../timeline.ts'
 import { splitPartition } from '../topics.ts'
 
 /** What the checks may look at beside requests and answers. */

@@ -1,9 +1,10 @@
 // What must hold after each event, whatever has happened to the cluster.
 import type { MetadataImage, PartitionImage } from '../broker-parts.ts'
+import { holds } from '../kit/violation.ts'
+import type { Acked } from '../kit/workload.ts'
 import { CommittedPartition } from '../replication/committed.ts'
-import { holds } from '../violation.ts'
 import { type Machine, nameOf } from './machine.ts'
-import { type Acked, TOPIC } from './producer.ts'
+import { TOPIC } from './producer.ts'
 
 export const MIN_IN_SYNC = 2
 

@@ -2,8 +2,8 @@
 import type { Clock } from '@streambus/base'
 import { errorByCode, offsetCommitApi, offsetFetchApi } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
-import type { Random } from '../random.ts'
-import { holds, Violation } from '../violation.ts'
+import type { Random } from '../kit/random.ts'
+import { holds, Violation } from '../kit/violation.ts'
 import { coordinator } from './coordinator.ts'
 import { TOPIC } from './producer.ts'
 

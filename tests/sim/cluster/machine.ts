@@ -1,13 +1,13 @@
 // A simulated machine: a disk that can lose what was not synced, and on it one life of a broker after the other.
 import { Broker, type Config, identified, type Log, loadConfig } from '@streambus/broker'
 import { inlineRunner } from '@streambus/broker/inline-compaction'
-import { MemoryDisk } from '@streambus/testkit'
-import type { Random } from '../random.ts'
-import { Life } from '../replication/life.ts'
-import type { Timeline } from '../timeline.ts'
+import { TimedDisk } from '../kit/disk.ts'
+import { ProcessClock } from '../kit/process-clock.ts'
+import type { Random } from '../kit/random.ts'
+import type { SimTcp } from '../kit/tcp.ts'
+import type { Timeline } from '../kit/timeline.ts'
 import type { Trace } from '../trace.ts'
 import type { Running } from './parts.ts'
-import type { Wires } from './wires.ts'
 
 const PORT = 9_000
 export const LOG_DIR = '/data'
@@ -27,7 +27,7 @@ export interface MachineOptions {
   readonly timeline: Timeline
   readonly trace: Trace
   readonly random: Random
-  readonly wires: Wires
+  readonly tcp: SimTcp
   readonly diskMsMax: () => number
   /** `cluster.join` of the next start. */
   readonly seeds: () => readonly number[]
@@ -48,10 +48,9 @@ export function addressOf(id: number): string {
 export class Machine {
   readonly id: number
   readonly #options: MachineOptions
-  #disk = new MemoryDisk({ syncs: 'manual' })
-  #plannedSyncs = 0
+  #disk: TimedDisk
   #starts = 0
-  #life: Life | null = null
+  #life: ProcessClock | null = null
   #broker: Broker | null = null
   /** Clients can connect. */
   isServing = false
@@ -65,13 +64,14 @@ export class Machine {
   constructor(options: MachineOptions) {
     this.id = options.id
     this.#options = options
+    this.#disk = this.#newDisk()
   }
 
-  get life(): Life | null {
+  get life(): ProcessClock | null {
     return this.#life
   }
 
-  get disk(): MemoryDisk {
+  get disk(): TimedDisk {
     return this.#disk
   }
 
@@ -85,19 +85,19 @@ export class Machine {
   }
 
   start(): void {
-    const { timeline, random, wires } = this.#options
-    const life = new Life(timeline)
-    wires.powered(nameOf(this.id))
+    const { timeline, random, tcp } = this.#options
+    const life = new ProcessClock(timeline)
+    tcp.powered(nameOf(this.id))
     this.#say('starts')
     this.#life = life
     void this.#run(life, random.fork(`life ${++this.#starts}`))
   }
 
-  async #run(life: Life, prng: Random): Promise<void> {
-    const { timeline, wires, seeds, settings, onAlarm } = this.#options
+  async #run(life: ProcessClock, prng: Random): Promise<void> {
+    const { timeline, tcp, seeds, settings, onAlarm } = this.#options
     const name = nameOf(this.id)
     const log = this.#log()
-    const common = { disk: this.#disk, clock: life, prng, sockets: wires.socketsOf(name, life) }
+    const common = { disk: this.#disk, clock: life, prng, sockets: tcp.socketsOf(name, life) }
     try {
       const config = await identified(await configOf(this.id, seeds(), settings), { ...common, log: () => log })
       const broker = new Broker({
@@ -125,7 +125,7 @@ export class Machine {
 
   /** `kill`: the page cache survives. `power`: any subset of what was not synced does. */
   end(how: 'kill' | 'power'): void {
-    const { wires, random } = this.#options
+    const { tcp, random } = this.#options
     const life = this.#life
     if (life === null) return
     this.#say(how === 'kill' ? 'is killed' : 'has no power')
@@ -135,10 +135,10 @@ export class Machine {
     this.#life = null
     this.#broker = null
     this.isServing = false
-    this.#plannedSyncs = 0
+    this.#disk.forgetScheduledSyncs()
     if (how === 'power') this.#disk.crash({ choice: { kind: 'random', index: random.u32() } })
     else this.#disk.kill()
-    wires.ended(nameOf(this.id), life, how)
+    tcp.ended(nameOf(this.id), life, how)
   }
 
   /** In order, as on SIGTERM. */
@@ -162,24 +162,17 @@ export class Machine {
   wipe(): void {
     this.end('power')
     this.#say('gets an empty disk')
-    this.#disk = new MemoryDisk({ syncs: 'manual' })
+    this.#disk = this.#newDisk()
   }
 
-  /** After each event: syncs that it began end some time. */
+  /** Called after each event. */
   planSyncs(): void {
+    this.#disk.scheduleSyncs(this.#life ?? undefined)
+  }
+
+  #newDisk(): TimedDisk {
     const { timeline, random, diskMsMax } = this.#options
-    const disk = this.#disk
-    const { boot } = disk
-    const life = this.#life
-    for (; this.#plannedSyncs < disk.pendingSyncs; this.#plannedSyncs++) {
-      timeline.after(random.between(0, diskMsMax()), () =>
-        life?.turn(() => {
-          if (boot !== disk.boot || disk !== this.#disk) return
-          this.#plannedSyncs--
-          disk.completeSyncs(1)
-        })
-      )
-    }
+    return new TimedDisk(timeline, () => random.between(0, diskMsMax()))
   }
 
   #say(what: string): void {

@@ -1,79 +1,50 @@
-// A client that writes with acks=all and idempotence, and repeats each batch until it is acknowledged.
+// Runs the produce workload over the Kafka protocol.
 import type { Clock } from '@streambus/base'
 import { Errors, errorByCode, initProducerIdApi, produceApi } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import type { ClusterClient } from '@streambus/wire-client'
-import type { Random } from '../random.ts'
-import { Violation } from '../violation.ts'
+import { Violation } from '../kit/violation.ts'
+import { ProducerWorkload, type WorkloadOptions } from '../kit/workload.ts'
 
 export const TOPIC = 't'
 const VERSION = 9
 const TIMEOUT_MS = 1_500
 
-export interface Acked {
-  readonly partition: number
-  readonly baseOffset: number
-  readonly values: readonly string[]
-  /** The highest offset that was acknowledged before this batch was sent for the first time; −1: none. */
-  readonly after: number
-}
-
-export interface ProducerOptions {
-  readonly id: number
-  readonly partition: number
+export interface ProducerOptions extends WorkloadOptions {
   readonly clock: Clock
-  readonly random: Random
   readonly client: ClusterClient
-  readonly pauseMsMax: number
-  /** Of the partition, by anybody. */
-  readonly lastAcked: () => number
-  readonly onAcked: (acked: Acked) => void
   readonly onRefused: (error: string) => void
 }
 
-export class Producer {
+export class Producer extends ProducerWorkload {
   readonly #options: ProducerOptions
-  #sequence = 0
-  isStopped = false
-  /** Nothing is on its way. */
-  isIdle = true
+  #identity = { producerId: -1, producerEpoch: -1 }
 
   constructor(options: ProducerOptions) {
+    super(options)
     this.#options = options
   }
 
-  /** Resolves when it was stopped and all it has begun is acknowledged. */
-  async run(): Promise<void> {
-    const { id, partition, random, pauseMsMax, lastAcked, onAcked } = this.#options
-    const producer = await this.#untilDone(() => this.#begin())
-    while (!this.isStopped) {
-      await this.#pause(random.between(0, pauseMsMax))
-      this.isIdle = false
-      const values = Array.from({ length: random.between(1, 3) }, (_, i) => `p${id}-${this.#sequence + i}`)
-      const after = lastAcked()
-      const records = this.#batch(values, producer)
-      const baseOffset = await this.#untilDone(() => this.#send(records))
-      onAcked({ partition, baseOffset, values, after })
-      this.#sequence += values.length
-      this.isIdle = true
-    }
-  }
-
-  async #begin(): Promise<{ readonly producerId: number; readonly producerEpoch: number }> {
+  protected override async initialize(): Promise<void> {
     const connection = await this.#options.client.any()
-    const { errorCode, ...made } = await connection.send(initProducerIdApi, {
+    const { errorCode, producerId, producerEpoch } = await connection.send(initProducerIdApi, {
       transactionalId: null,
       transactionTimeoutMs: 60_000
     })
     this.#check(errorCode)
-    return made
+    this.#identity = { producerId, producerEpoch }
   }
 
-  #batch(values: readonly string[], producer: { readonly producerId: number; readonly producerEpoch: number }): Buffer {
+  protected prepare(values: readonly string[], baseSequence: number): () => Promise<number> {
     const builder = new RecordBatchBuilder()
     const timestamp = this.#options.clock.wallMs()
     for (const value of values) builder.append({ key: null, value: Buffer.from(value), headers: [], timestamp })
-    return builder.build({ ...producer, baseSequence: this.#sequence })
+    const records = builder.build({ ...this.#identity, baseSequence })
+    return () => this.#send(records)
+  }
+
+  protected forgetLeader(): void {
+    this.#options.client.forget()
   }
 
   async #send(records: Buffer): Promise<number> {
@@ -94,21 +65,5 @@ export class Producer {
     this.#options.onRefused(name)
     if (!retriable) throw new Violation('R10', `producer ${this.#options.id} is refused for good: ${name}`)
     throw new Error(name)
-  }
-
-  async #untilDone<T>(run: () => Promise<T>): Promise<T> {
-    for (;;) {
-      try {
-        return await run()
-      } catch (error) {
-        if (error instanceof Violation) throw error
-        this.#options.client.forget()
-        await this.#pause(this.#options.random.between(5, 50))
-      }
-    }
-  }
-
-  #pause(ms: number): Promise<void> {
-    return new Promise(resolve => void this.#options.clock.after(ms, resolve))
   }
 }

@@ -7,17 +7,18 @@ import { initProducerId, produce } from '../../safety/producers.ts'
 import { type ReplicaView, readReplica } from '../../safety/read-replica.ts'
 import { type PartitionRef, retrying, type Session } from '../../safety/session.ts'
 import type { MetadataImage, PartitionImage } from '../broker-parts.ts'
-import { Random } from '../random.ts'
-import { Life } from '../replication/life.ts'
-import { Timeline } from '../timeline.ts'
+import { EventLoop } from '../kit/event-loop.ts'
+import { SimNetwork, uniformLatency } from '../kit/network.ts'
+import { ProcessClock } from '../kit/process-clock.ts'
+import { Random } from '../kit/random.ts'
+import { SimTcp } from '../kit/tcp.ts'
+import { Timeline } from '../kit/timeline.ts'
+import { holds, Violation } from '../kit/violation.ts'
 import { Trace } from '../trace.ts'
-import { holds, Violation } from '../violation.ts'
 import { dialerOf, openClient } from './client.ts'
-import { EventLoop } from './event-loop.ts'
 import { type HealthOptions, healthProblem } from './health.ts'
 import { addressOf, LOG_DIR, Machine, nameOf } from './machine.ts'
 import { clusterLeave, Sink } from './parts.ts'
-import { Wires } from './wires.ts'
 
 /** Longer than `replica.lag.time.max.ms`. */
 export const HEAL_MS_MAX = 45_000
@@ -49,7 +50,7 @@ export class SimCluster {
   diskMsMax: number
   readonly #options: SimClusterOptions
   readonly #timeline: Timeline
-  readonly #wires: Wires
+  readonly #tcp: SimTcp
   readonly #session: Session
   #clientCount = 0
   #lastId = 0
@@ -63,7 +64,9 @@ export class SimCluster {
     const timeline = new Timeline(this.random.fork('ties'))
     this.#timeline = timeline
     this.trace = new Trace(timeline, linesMax)
-    this.#wires = new Wires({ timeline, random: this.random.fork('network'), delayMsMax: () => delayMsMax })
+    this.#tcp = new SimTcp(
+      new SimNetwork({ timeline, random: this.random.fork('network'), faults: uniformLatency(delayMsMax) })
+    )
     this.loop = new EventLoop(timeline)
     this.loop.afterEach(() => this.#afterEvent())
     for (let count = 0; count < options.brokers; count++) this.addMachine()
@@ -117,7 +120,7 @@ export class SimCluster {
       timeline: this.#timeline,
       trace: this.trace,
       random: this.random.fork(`machine ${id}`),
-      wires: this.#wires,
+      tcp: this.#tcp,
       diskMsMax: () => this.diskMsMax,
       seeds: () => (this.machines.size === 1 ? [] : this.ids),
       settings: this.#options.settings ?? {},
@@ -157,13 +160,13 @@ export class SimCluster {
   /** Partitions the network between this broker and the others. Clients still reach it. */
   isolate(id: number): void {
     this.trace.add(`${nameOf(id)} is isolated`)
-    for (const other of this.ids) this.#wires.cuts.add(`n${id}>n${other}`).add(`n${other}>n${id}`)
-    this.#wires.cuts.delete(`n${id}>n${id}`)
+    for (const other of this.ids) this.#tcp.network.cuts.add(`n${id}>n${other}`).add(`n${other}>n${id}`)
+    this.#tcp.network.cuts.delete(`n${id}>n${id}`)
   }
 
   reconnect(): void {
-    if (this.#wires.cuts.size > 0) this.trace.add('the network partition ends')
-    this.#wires.cuts.clear()
+    if (this.#tcp.network.cuts.size > 0) this.trace.add('the network partition ends')
+    this.#tcp.network.cuts.clear()
   }
 
   /** All files and directories of a broker. */
@@ -202,8 +205,8 @@ export class SimCluster {
   /** A client with connections of its own. */
   session(): Session {
     const id = this.#clientCount++
-    const clock = new Life(this.#timeline)
-    const sockets = this.#wires.socketsOf(`client ${id}`, clock)
+    const clock = new ProcessClock(this.#timeline)
+    const sockets = this.#tcp.socketsOf(`client ${id}`, clock)
     const { ids } = this
     // The next brokers to join come last: the present ones may all leave.
     const future = [1, 2, 3].map(count => this.#lastId + count)
@@ -234,14 +237,14 @@ export class SimCluster {
 
   /** Runs `streambus cluster leave` once. Resolves with whether it succeeded; then the machine is forgotten. */
   async leave(id: number): Promise<boolean> {
-    const clock = new Life(this.#timeline)
+    const clock = new ProcessClock(this.#timeline)
     const client = this.#clientCount++
     const write = (line: Buffer, _: unknown, done: () => void): void => {
       this.trace.add(`cluster leave: ${line.toString().trim()}`)
       done()
     }
     const output = new Sink(new Writable({ write }))
-    const dial = dialerOf(client, this.#wires.socketsOf(`client ${client}`, clock))
+    const dial = dialerOf(client, this.#tcp.socketsOf(`client ${client}`, clock))
     const streams = { stdin: new Readable(), stdout: output, stderr: output }
     const io = { ...streams, env: {}, clock, dial, onInterrupt: () => () => {} }
     const bootstrap = this.ids.filter(other => other !== id).map(addressOf)

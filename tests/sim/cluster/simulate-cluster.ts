@@ -1,12 +1,14 @@
 // Runs one seed: a cluster that is put together, troubled and repaired, with checks after each event.
 import { createTopicsApi, Errors } from '@streambus/protocol'
 import { letRun } from '../broker-parts.ts'
-import { Random } from '../random.ts'
-import { Life } from '../replication/life.ts'
-import { Timeline } from '../timeline.ts'
+import { SimNetwork, uniformLatency } from '../kit/network.ts'
+import { ProcessClock } from '../kit/process-clock.ts'
+import { Random } from '../kit/random.ts'
+import { SimTcp } from '../kit/tcp.ts'
+import { Timeline } from '../kit/timeline.ts'
+import { holds, Violation } from '../kit/violation.ts'
 import { Trace } from '../trace.ts'
 import { PARTITIONS as ACCOUNT_PARTITIONS, TOPIC as ACCOUNTS } from '../transactions/transaction-broker.ts'
-import { holds, Violation } from '../violation.ts'
 import { Checks } from './checks.ts'
 import { openClient } from './client.ts'
 import { Committer } from './committer.ts'
@@ -14,7 +16,6 @@ import { Machine } from './machine.ts'
 import { Producer, TOPIC } from './producer.ts'
 import { drawSwarm, type Swarm, type Trouble } from './swarm.ts'
 import { Transactions } from './transactions.ts'
-import { Wires } from './wires.ts'
 
 const IDS = [1, 2, 3]
 const FOUNDING_MS_MAX = 30_000
@@ -56,7 +57,7 @@ class Run {
   readonly #seed: Random
   readonly #random: Random
   readonly #swarm: Swarm
-  readonly #wires: Wires
+  readonly #tcp: SimTcp
   readonly #machines: readonly Machine[]
   readonly #checks: Checks
   readonly #producers: Producer[] = []
@@ -77,7 +78,9 @@ class Run {
     this.trace.add(JSON.stringify(this.#swarm))
     const { delayMsMax, diskMsMax, partitions } = this.#swarm
     this.#diskMsMax = diskMsMax
-    this.#wires = new Wires({ timeline, random: random.fork('network'), delayMsMax: () => delayMsMax })
+    this.#tcp = new SimTcp(
+      new SimNetwork({ timeline, random: random.fork('network'), faults: uniformLatency(delayMsMax) })
+    )
     this.#machines = IDS.map(
       id =>
         new Machine({
@@ -85,7 +88,7 @@ class Run {
           timeline,
           trace: this.trace,
           random: random.fork(`machine ${id}`),
-          wires: this.#wires,
+          tcp: this.#tcp,
           diskMsMax: () => this.#diskMsMax,
           seeds: () => IDS,
           onAlarm: what => this.#fail(new Violation('ALARM', what))
@@ -144,8 +147,8 @@ class Run {
   }
 
   #client(id: number): ReturnType<typeof openClient> {
-    const clock = new Life(this.#timeline)
-    return openClient({ id, clock, sockets: this.#wires.socketsOf(`client ${id}`, clock), brokers: IDS })
+    const clock = new ProcessClock(this.#timeline)
+    return openClient({ id, clock, sockets: this.#tcp.socketsOf(`client ${id}`, clock), brokers: IDS })
   }
 
   #produce(id: number): void {
@@ -154,7 +157,7 @@ class Run {
     const producer = new Producer({
       id,
       partition,
-      clock: new Life(this.#timeline),
+      clock: new ProcessClock(this.#timeline),
       random: this.#seed.fork(`producer ${id}`),
       client: this.#client(id),
       pauseMsMax,
@@ -171,7 +174,7 @@ class Run {
 
   #commit(): void {
     this.#committer = new Committer({
-      clock: new Life(this.#timeline),
+      clock: new ProcessClock(this.#timeline),
       random: this.#seed.fork('groups'),
       client: this.#client(200),
       onAcked: () => this.#count('offsets')
@@ -293,7 +296,7 @@ class Run {
 
   #cut({ id }: Machine): void {
     const random = this.#random
-    const { cuts } = this.#wires
+    const { cuts } = this.#tcp.network
     if (cuts.size > 0) return
     const ways = IDS.flatMap(other => (other === id ? [] : [`n${other}>n${id}`, `n${id}>n${other}`]))
     const cut = ways.filter(() => random.chance(0.7))
@@ -310,7 +313,7 @@ class Run {
   #heal(): void {
     this.trace.add('everything is repaired')
     this.#isHealing = true
-    this.#wires.cuts.clear()
+    this.#tcp.network.cuts.clear()
     this.#diskMsMax = 5
     for (const { life, start } of this.#machines.map(machine => ({
       life: machine.life,

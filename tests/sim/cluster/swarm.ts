@@ -1,5 +1,5 @@
 // Draws, for each seed, the cluster, its clients and what will trouble them.
-import type { Random } from '../random.ts'
+import type { Random } from '../kit/random.ts'
 
 export const TROUBLES = ['kill', 'stop', 'power', 'blackout', 'wipe', 'pause', 'cut', 'slow-disk'] as const
 export type Trouble = (typeof TROUBLES)[number]

@@ -10,13 +10,13 @@ import {
 } from '@streambus/protocol'
 import { readLastOffset, walkBatches } from '@streambus/protocol/records'
 import type { ClusterClient, Connection } from '@streambus/wire-client'
-import type { Random } from '../random.ts'
-import type { Timeline } from '../timeline.ts'
+import type { Random } from '../kit/random.ts'
+import type { Timeline } from '../kit/timeline.ts'
+import { holds, Violation } from '../kit/violation.ts'
 import { committedValues } from '../transactions/committed-values.ts'
 import { Ledger } from '../transactions/ledger.ts'
 import { SimProducer, type Surroundings } from '../transactions/producer.ts'
 import { PARTITIONS, TOPIC } from '../transactions/transaction-broker.ts'
-import { holds, Violation } from '../violation.ts'
 import { coordinator } from './coordinator.ts'
 
 const IDS = ['alice', 'bob']

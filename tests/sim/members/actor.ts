@@ -1,7 +1,7 @@
 // The interface that simulated group members of both protocols implement.
-import type { Network } from '../network.ts'
-import type { Random } from '../random.ts'
-import type { Timeline } from '../timeline.ts'
+import type { BrokerClient } from '../broker-client.ts'
+import type { Random } from '../kit/random.ts'
+import type { Timeline } from '../kit/timeline.ts'
 import type { Topics } from '../topics.ts'
 import type { Trace } from '../trace.ts'
 
@@ -45,7 +45,7 @@ export interface MemberActor {
 
 export interface Surroundings {
   readonly timeline: Timeline
-  readonly network: Network
+  readonly network: BrokerClient
   readonly random: Random
   readonly trace: Trace
 }

@@ -13,8 +13,8 @@ import {
 } from '@streambus/protocol'
 import { encodeAssignment, encodeSubscription } from '@streambus/protocol/consumer-protocol'
 import { nameOf } from '../facts.ts'
+import { Violation } from '../kit/violation.ts'
 import { partitionName } from '../topics.ts'
-import { Violation } from '../violation.ts'
 import type { Belief, MemberActor, MemberOptions, Surroundings } from './actor.ts'
 import { assignCooperatively, assignedTo, assignInTurns } from './assignment.ts'
 

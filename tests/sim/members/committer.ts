@@ -1,8 +1,8 @@
 // Reads partitions and commits offsets for a simulated member of the consumer protocol.
 import { offsetCommitApi, offsetFetchApi } from '@streambus/protocol'
 import { nameOf } from '../facts.ts'
+import { Violation } from '../kit/violation.ts'
 import { splitPartition } from '../topics.ts'
-import { Violation } from '../violation.ts'
 import type { Process } from './process.ts'
 
 const TIMEOUT_MS = 5_000

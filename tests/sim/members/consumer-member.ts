@@ -1,7 +1,7 @@
 // A simulated consumer that uses the consumer group protocol (KIP-848), modelled on the Java client.
 import type { ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse, Input } from '@streambus/protocol'
 import { nameOf } from '../facts.ts'
-import { Violation } from '../violation.ts'
+import { Violation } from '../kit/violation.ts'
 import type { Belief, MemberActor, MemberOptions, Surroundings } from './actor.ts'
 import { Committer, isPassing } from './committer.ts'
 import { HeartbeatFields } from './heartbeat-fields.ts'

@@ -1,5 +1,5 @@
 // Decides when a simulated group switches between the classic and the consumer protocol.
-import type { Random } from '../random.ts'
+import type { Random } from '../kit/random.ts'
 import type { GroupProtocol, Swarm } from '../swarm.ts'
 
 export type Protocol = 'classic' | 'consumer'

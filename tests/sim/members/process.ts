@@ -1,6 +1,6 @@
 // A simulated client process that can pause, which delays its work, or end, which cancels it.
 import type { Timer } from '@streambus/base'
-import type { Sending } from '../network.ts'
+import type { Sending } from '../broker-client.ts'
 import type { Surroundings } from './actor.ts'
 
 /** A process of a client: what it has begun happens while it runs, late when it stands still, never after its end. */

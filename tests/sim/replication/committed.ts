@@ -1,7 +1,7 @@
 // What is committed, said once: whoever says otherwise later is wrong.
 import { readRecords, walkBatches } from '@streambus/protocol/records'
 import type { PartitionSet, Replica } from '../broker-parts.ts'
-import { holds } from '../violation.ts'
+import { holds } from '../kit/violation.ts'
 
 const TOPIC = 't'
 const READ_BYTES = 1 << 20

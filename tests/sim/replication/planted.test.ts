@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { firstFound } from './first-found.ts'
 
 // Each of these bugs violates something in one of these seeds. They take their time once, whatever the count of tests.
-const SEEDS = 12
+const SEEDS = 14
 let found: ReturnType<typeof firstFound> | undefined
 
 async function nothingHappens(): Promise<void> {

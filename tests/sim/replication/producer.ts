@@ -1,94 +1,52 @@
-// A client that writes with acks=all and idempotence, and repeats each batch until it is acknowledged.
+// Runs the produce workload directly against the leader's partition, without the Produce handler.
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { AppendRefused } from '@streambus/storage-log'
-import type { Random } from '../random.ts'
-import type { Timeline } from '../timeline.ts'
+import type { SimNetwork } from '../kit/network.ts'
+import { ProducerWorkload, type WorkloadOptions } from '../kit/workload.ts'
 import { type SimNode, TOPIC } from './sim-node.ts'
 
 const API_VERSION = 12
 const TIMEOUT_MS = 1_500
 
-export interface Acked {
-  readonly partition: number
-  readonly baseOffset: number
-  readonly values: readonly string[]
-}
-
-export interface ProducerOptions {
-  readonly id: number
-  readonly partition: number
-  readonly timeline: Timeline
-  readonly random: Random
+export interface ProducerOptions extends WorkloadOptions {
+  readonly network: SimNetwork
   readonly nodes: readonly SimNode[]
-  readonly delayMsMax: number
-  readonly pauseMsMax: number
-  /** Whom the controller has as leader. Clients ask when something went wrong, and stay with that until then. */
+  /** The leader according to the controller. The producer caches it until an attempt fails. */
   readonly leader: () => number
-  readonly onAcked: (acked: Acked) => void
 }
 
-export class Producer {
+export class Producer extends ProducerWorkload {
   readonly #options: ProducerOptions
-  #sequence = 0
-  #attempt = 0
   #leader = -1
-  isStopped = false
-  /** Nothing is on its way. */
-  isIdle = true
-  ackedCount = 0
+  /** Stopped, with all batches acknowledged. */
+  isFinished = false
 
   constructor(options: ProducerOptions) {
+    super(options)
     this.#options = options
-    this.#next()
+    void this.run().then(() => (this.isFinished = true))
   }
 
-  #next(): void {
-    const { timeline, random, pauseMsMax, id } = this.#options
-    this.isIdle = true
-    timeline.after(random.between(0, pauseMsMax), () => {
-      if (this.isStopped) return
-      this.isIdle = false
-      const count = random.between(1, 3)
-      const values = Array.from({ length: count }, (_, i) => `p${id}-${this.#sequence + i}`)
-      this.#send(values)
-    })
-  }
-
-  #send(values: readonly string[]): void {
-    const { timeline, random, nodes, delayMsMax, leader, partition, onAcked } = this.#options
-    const attempt = ++this.#attempt
-    const later = (run: () => void): void => void timeline.after(random.between(0, delayMsMax), run)
-    const answered = (baseOffset: number | null): void =>
-      later(() => {
-        if (attempt !== this.#attempt) return
-        if (baseOffset === null) {
-          this.#leader = -1
-          const next = ++this.#attempt
-          timeline.after(random.between(5, 50), () => {
-            if (next === this.#attempt) this.#send(values)
-          })
-          return
-        }
-        this.#attempt++
-        this.#sequence += values.length
-        this.ackedCount++
-        onAcked({ partition, baseOffset, values })
-        this.#next()
+  protected prepare(values: readonly string[], baseSequence: number): () => Promise<number> {
+    const { network, nodes, leader } = this.#options
+    return () =>
+      new Promise((resolve, reject) => {
+        if (this.#leader < 0) this.#leader = leader()
+        const node = nodes.find(({ id }) => id === this.#leader)
+        network.request<number>({
+          timeoutMs: TIMEOUT_MS,
+          serve: respond => {
+            const running = node?.running
+            if (running == null) return respond(null)
+            running.life.turn(() => produce(running, { ...this.#options, values, baseSequence }, respond))
+          },
+          done: baseOffset => (baseOffset === null ? reject(new Error('not acknowledged')) : resolve(baseOffset))
+        })
       })
-    timeline.after(TIMEOUT_MS, () => {
-      if (attempt !== this.#attempt) return
-      this.#leader = -1
-      this.#send(values)
-    })
-    if (this.#leader < 0) this.#leader = leader()
-    const node = nodes.find(({ id }) => id === this.#leader)
-    const baseSequence = this.#sequence
-    // It may arrive long after the next attempt.
-    later(() => {
-      const running = node?.running
-      if (running == null) return answered(null)
-      running.life.turn(() => produce(running, { ...this.#options, values, baseSequence }, answered))
-    })
+  }
+
+  protected forgetLeader(): void {
+    this.#leader = -1
   }
 }
 

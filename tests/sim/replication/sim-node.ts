@@ -1,7 +1,6 @@
 // One simulated broker: real partitions and replication on a disk that can lose what was not synced.
 import { BufferPool } from '@streambus/base'
 import { LogDirectory, OpenFiles, SILENT_LOG_PROBE } from '@streambus/storage-log'
-import { MemoryDisk } from '@streambus/testkit'
 import {
   DirectoryState,
   type MetadataImage,
@@ -13,11 +12,12 @@ import {
   type TopicImage,
   type TopicSettings
 } from '../broker-parts.ts'
-import type { Random } from '../random.ts'
-import type { Timeline } from '../timeline.ts'
+import { TimedDisk } from '../kit/disk.ts'
+import { ProcessClock } from '../kit/process-clock.ts'
+import type { Random } from '../kit/random.ts'
+import type { Timeline } from '../kit/timeline.ts'
 import type { Trace } from '../trace.ts'
-import { Life } from './life.ts'
-import type { Network } from './network.ts'
+import type { FetchLinks } from './fetch-links.ts'
 import type { ClusterImage, SimController } from './sim-controller.ts'
 
 export const TOPIC = 't'
@@ -33,7 +33,7 @@ export interface SimNodeOptions {
   readonly timeline: Timeline
   readonly trace: Trace
   readonly random: Random
-  readonly network: Network
+  readonly network: FetchLinks
   readonly controller: () => SimController
   readonly minInsync: number
   readonly diskMsMax: () => number
@@ -49,7 +49,7 @@ export interface SimNodeOptions {
 }
 
 interface Running {
-  readonly life: Life
+  readonly life: ProcessClock
   readonly partitions: PartitionSet
   readonly replication: Replication
   readonly directory: LogDirectory
@@ -60,8 +60,7 @@ interface Running {
 export class SimNode {
   readonly id: number
   readonly #options: SimNodeOptions
-  #disk = new MemoryDisk({ syncs: 'manual' })
-  #plannedSyncs = 0
+  #disk: TimedDisk
   #running: Running | null = null
   #starts = 0
   #isEmpty = true
@@ -71,6 +70,7 @@ export class SimNode {
   constructor(options: SimNodeOptions) {
     this.id = options.id
     this.#options = options
+    this.#disk = this.#newDisk()
   }
 
   get running(): Running | null {
@@ -79,7 +79,7 @@ export class SimNode {
 
   start(): void {
     const { id, timeline, trace, controller, minInsync, network, onAlarm, onCut } = this.#options
-    const life = new Life(timeline)
+    const life = new ProcessClock(timeline)
     const directory = LogDirectory.open(this.#disk, '/data')
     const state = new DirectoryState(directory.path, directory.ballast)
     const epoch = controller().register(id, this.#isEmpty && this.#starts > 0)
@@ -170,7 +170,7 @@ export class SimNode {
     for (const { index, log } of running.partitions.all()) this.durableEnds[index] = log.durableEndOffset
     running.life.isOver = true
     this.#running = null
-    this.#plannedSyncs = 0
+    this.#disk.forgetScheduledSyncs()
     if (how === 'power') this.#disk.crash({ choice: { kind: 'random', index: this.#options.random.u32() } })
     else {
       this.#disk.kill()
@@ -181,7 +181,7 @@ export class SimNode {
   /** The disk is replaced by an empty one. */
   wipe(): void {
     this.#options.trace.add(`n${this.id}: has an empty disk`)
-    this.#disk = new MemoryDisk({ syncs: 'manual' })
+    this.#disk = this.#newDisk()
     this.#isEmpty = true
     this.durableEnds.fill(0)
   }
@@ -212,21 +212,14 @@ export class SimNode {
     else this.#options.onAlarm(`n${this.id}: ${what}`)
   }
 
-  /** After each event: syncs that it began end some time. */
+  /** Called after each event. */
   planSyncs(): void {
+    this.#disk.scheduleSyncs(this.#running?.life)
+  }
+
+  #newDisk(): TimedDisk {
     const { timeline, random, diskMsMax } = this.#options
-    const disk = this.#disk
-    const { boot } = disk
-    const life = this.#running?.life
-    for (; this.#plannedSyncs < disk.pendingSyncs; this.#plannedSyncs++) {
-      timeline.after(random.between(0, diskMsMax()), () =>
-        life?.turn(() => {
-          if (boot !== disk.boot || disk !== this.#disk) return
-          this.#plannedSyncs--
-          disk.completeSyncs(1)
-        })
-      )
-    }
+    return new TimedDisk(timeline, () => random.between(0, diskMsMax()))
   }
 
   #adopt({ partitions, image }: Running): void {
@@ -253,7 +246,7 @@ export class SimNode {
   }
 
   /** Of the controller: its answer may never come, although it did what was asked. */
-  #ask<T>(life: Life, ask: () => T): Promise<T> {
+  #ask<T>(life: ProcessClock, ask: () => T): Promise<T> {
     const { timeline, random, newsMsMax, lostAnswers } = this.#options
     return new Promise((resolve, reject) => {
       timeline.after(random.between(0, newsMsMax), () => {

@@ -1,12 +1,14 @@
 // Runs one seed: brokers that replicate, with troubles and then without, and checks after each event.
 import { letRun, type PartitionImage } from '../broker-parts.ts'
-import { Random } from '../random.ts'
-import { Timeline } from '../timeline.ts'
+import { SimNetwork, uniformLatency } from '../kit/network.ts'
+import { Random } from '../kit/random.ts'
+import { Timeline } from '../kit/timeline.ts'
+import { holds, Violation } from '../kit/violation.ts'
+import type { Acked } from '../kit/workload.ts'
 import { Trace } from '../trace.ts'
-import { holds, Violation } from '../violation.ts'
 import { CommittedPartition } from './committed.ts'
-import { Network, type Server } from './network.ts'
-import { type Acked, Producer } from './producer.ts'
+import { FetchLinks, type Server } from './fetch-links.ts'
+import { Producer } from './producer.ts'
 import { SimController } from './sim-controller.ts'
 import { SimNode, TOPIC } from './sim-node.ts'
 import { drawSwarm, type Swarm, type Trouble } from './swarm.ts'
@@ -49,7 +51,7 @@ class Run {
   readonly #timeline: Timeline
   readonly #random: Random
   readonly #swarm: Swarm
-  readonly #network: Network
+  readonly #network: SimNetwork
   readonly #nodes: readonly SimNode[]
   readonly #controller: SimController
   readonly #committed: readonly CommittedPartition[]
@@ -71,12 +73,12 @@ class Run {
     const timeline = this.#timeline
     this.trace.add(JSON.stringify(this.#swarm))
     const ids = Array.from({ length: nodes }, (_, i) => i + 1)
-    this.#network = new Network({
-      timeline,
-      random: random.fork('network'),
-      delayMsMax,
-      serverOf: id => this.#serverOf(id)
-    })
+    // A short backoff, so that delayed responses arrive right after a partition ends.
+    const retransmitMs = { first: 10, max: 40 }
+    const faults = uniformLatency(delayMsMax)
+    const network = new SimNetwork({ timeline, random: random.fork('network'), faults, retransmitMs })
+    const links = new FetchLinks({ timeline, network, serverOf: id => this.#serverOf(id) })
+    this.#network = network
     this.#controller = new SimController({
       partitions: Array.from({ length: partitions }, (_, index) => firstImage(index, ids)),
       trace,
@@ -93,7 +95,7 @@ class Run {
           timeline,
           trace,
           random: random.fork(`node ${id}`),
-          network: this.#network,
+          network: links,
           controller: () => this.#controller,
           minInsync: Math.min(minInsync, nodes),
           diskMsMax: () => this.#diskMsMax,
@@ -112,10 +114,10 @@ class Run {
       return new Producer({
         id: i + 1,
         partition,
-        timeline,
+        clock: timeline,
+        network,
         random: random.fork(`producer ${i}`),
         nodes: this.#nodes,
-        delayMsMax,
         pauseMsMax,
         leader: () => this.#controller.image.partitions[partition]?.leader ?? -1,
         onAcked: acked => void this.#acked.push(acked)
@@ -310,7 +312,6 @@ class Run {
     this.#timeline.after(random.between(50, 4_000), () => {
       for (const way of cut) cuts.delete(way)
       this.trace.add(`network: ${cut.join(' ')} pass again`)
-      this.#network.healed()
     })
   }
 
@@ -333,7 +334,7 @@ class Run {
   }
 
   #isRecovered(): boolean {
-    if (!this.#producers.every(({ isStopped, isIdle }) => isStopped && isIdle)) return false
+    if (!this.#producers.every(({ isFinished }) => isFinished)) return false
     return this.#controller.image.partitions.every(({ index, isr, replicas }) => {
       if (isr.length < replicas.length) return false
       const ends = this.#nodes.map(({ running }) => running?.partitions.find(TOPIC, index))

@@ -1,5 +1,5 @@
 // What goes wrong in a simulated cluster, and how often: each seed draws its own.
-import type { Random } from '../random.ts'
+import type { Random } from '../kit/random.ts'
 
 export const TROUBLES = ['kill', 'power', 'blackout', 'wipe', 'pause', 'cut', 'fence', 'move', 'slow-disk'] as const
 export type Trouble = (typeof TROUBLES)[number]

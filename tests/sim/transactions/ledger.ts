@@ -1,5 +1,5 @@
 // Remembers every transaction that simulated producers begin, and checks what readers of committed records see.
-import { holds } from '../violation.ts'
+import { holds } from '../kit/violation.ts'
 
 export interface Written {
   readonly partition: number

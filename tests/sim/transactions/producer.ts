@@ -12,7 +12,7 @@ import {
   txnOffsetCommitApi
 } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
-import type { Random } from '../random.ts'
+import type { Random } from '../kit/random.ts'
 import type { KnownTransaction, Ledger } from './ledger.ts'
 import { PARTITIONS, TOPIC } from './transaction-broker.ts'
 

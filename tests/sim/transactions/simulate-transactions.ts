@@ -10,10 +10,11 @@ import {
 } from '@streambus/protocol'
 import { readLastOffset, walkBatches } from '@streambus/protocol/records'
 import { letRun } from '../broker-parts.ts'
-import { Random } from '../random.ts'
-import { Timeline } from '../timeline.ts'
+import { type NetworkFaults, SimNetwork } from '../kit/network.ts'
+import { Random } from '../kit/random.ts'
+import { Timeline } from '../kit/timeline.ts'
+import { holds, Violation } from '../kit/violation.ts'
 import { Trace } from '../trace.ts'
-import { holds, Violation } from '../violation.ts'
 import { committedValues } from './committed-values.ts'
 import { Ledger } from './ledger.ts'
 import { SimProducer } from './producer.ts'
@@ -48,12 +49,21 @@ export async function simulateTransactions(
   return { seed, hash: run.trace.digest(), violation, counts: run.counts }
 }
 
+const HEALTHY: NetworkFaults = { latencyMs: random => random.between(1, 5) }
+const LOSSY: NetworkFaults = { ...HEALTHY, loss: 0.03 }
+const LATE_AND_LOSSY: NetworkFaults = {
+  ...LOSSY,
+  latencyMs: random => random.between(1, 5) + (random.chance(0.03) ? random.between(100, 6_000) : 0),
+  duplication: 0.01,
+  lateDuplication: 0.1
+}
+
 class Run {
   readonly trace: Trace
   readonly counts = new Map<string, number>()
   readonly #timeline: Timeline
   readonly #random: Random
-  readonly #network: Random
+  readonly #network: SimNetwork
   readonly #broker: TransactionBroker
   readonly #ledger = new Ledger()
   readonly #isNew: boolean
@@ -65,10 +75,12 @@ class Run {
   constructor(seed: number) {
     this.#random = new Random(seed)
     this.#timeline = new Timeline(this.#random.fork('ties'))
-    this.#network = this.#random.fork('network')
     this.trace = new Trace(this.#timeline, 0)
     this.#isNew = this.#random.fork('protocol').chance(0.7)
     this.#changes = this.#random.fork('changes').chance(0.2)
+    // Clients of the older protocol rely on connections that deliver nothing late.
+    const faults = this.#isNew && !this.#changes ? LATE_AND_LOSSY : LOSSY
+    this.#network = new SimNetwork({ timeline: this.#timeline, random: this.#random.fork('network'), faults })
     this.#broker = new TransactionBroker({
       timeline: this.#timeline,
       random: this.#random,
@@ -87,6 +99,7 @@ class Run {
     this.#lookAgain()
     await this.#until(TROUBLE_MS)
     this.#isTroubled = false
+    this.#network.heal(HEALTHY)
     if (!this.#broker.isUp) await this.#broker.start()
     await this.#until(TROUBLE_MS + QUIET_MS)
     await this.#judge()
@@ -124,24 +137,18 @@ class Run {
   }
 
   #ask<Req, Res>(api: ApiSchema<Req, Res>, version: number, body: Input<Req>): Promise<Res | null> {
-    const network = this.#network
-    const strikes = (share: number): boolean => network.chance(share) && this.#isTroubled
-    return new Promise(resolve => {
-      const timer = this.#timeline.after(ANSWER_MS, () => resolve(null))
-      const isAnswerLost = strikes(0.03)
-      const deliver = (done: (answer: Res | null) => void): void => this.#broker.execute(api, version, body, done)
-      const answered = (answer: Res | null): void => {
-        this.trace.add(`${api.name} ${JSON.stringify(answer)}`)
-        if (isAnswerLost) return
-        timer.cancel()
-        this.#timeline.after(network.between(1, 5), () => resolve(answer))
-      }
-      // Clients of the older protocol count on connections that repeat nothing late.
-      const isLatePossible = this.#isNew && !this.#changes
-      const lateMs = isLatePossible && strikes(0.03) ? network.between(100, 6_000) : 0
-      if (!strikes(0.03)) this.#timeline.after(network.between(1, 5) + lateMs, () => deliver(answered))
-      if (isLatePossible && strikes(0.1)) this.#timeline.after(network.between(1, 30_000), () => deliver(() => {}))
-    })
+    return new Promise(resolve =>
+      this.#network.request<Res>({
+        timeoutMs: ANSWER_MS,
+        duplicates: 'ignored',
+        serve: respond =>
+          this.#broker.execute(api, version, body, response => {
+            this.trace.add(`${api.name} ${JSON.stringify(response)}`)
+            respond(response)
+          }),
+        done: resolve
+      })
+    )
   }
 
   #trouble(): void {

@@ -1,6 +1,5 @@
 // A simulated broker with partitions, groups and transactions, which is killed and loses power, on one disk.
 import { type ApiSchema, decodeResponse, encodeRequestFrame, type Input } from '@streambus/protocol'
-import { MemoryDisk } from '@streambus/testkit'
 import {
   BROKER_DEFAULTS,
   type Coordinators,
@@ -25,10 +24,12 @@ import {
   TOPIC_DEFAULTS,
   transactionHandlers
 } from '../broker-parts.ts'
-import type { Random } from '../random.ts'
-import { BrokerClock, type Timeline } from '../timeline.ts'
+import { TimedDisk } from '../kit/disk.ts'
+import { ProcessClock } from '../kit/process-clock.ts'
+import type { Random } from '../kit/random.ts'
+import type { Timeline } from '../kit/timeline.ts'
+import { Violation } from '../kit/violation.ts'
 import type { Trace } from '../trace.ts'
-import { Violation } from '../violation.ts'
 
 export const TOPIC = 'accounts'
 export const PARTITIONS = 3
@@ -50,7 +51,7 @@ const ME = {
 }
 
 interface Life {
-  readonly clock: BrokerClock
+  readonly clock: ProcessClock
   readonly pipeline: Pipeline
   readonly partitions: PartitionSet
   readonly coordinators: Coordinators
@@ -65,18 +66,18 @@ export interface TransactionBrokerOptions {
 }
 
 export class TransactionBroker {
-  readonly disk = new MemoryDisk({ syncs: 'manual' })
+  readonly disk: TimedDisk
   readonly #options: TransactionBrokerOptions
-  readonly #syncs: Random
   #life: Life | null = null
   #boots = 0
   /** The last one that has ended. */
   #endedBoot = 0
-  #syncsExpected = 0
 
   constructor(options: TransactionBrokerOptions) {
     this.#options = options
-    this.#syncs = options.random.fork('syncs')
+    const syncs = options.random.fork('syncs')
+    const fsyncMs = (): number => (syncs.chance(0.02) ? syncs.between(20, 3_000) : syncs.between(0, 4))
+    this.disk = new TimedDisk(options.timeline, fsyncMs)
   }
 
   get isUp(): boolean {
@@ -91,7 +92,7 @@ export class TransactionBroker {
   async start(): Promise<void> {
     const { timeline, random, trace } = this.#options
     const boot = ++this.#boots
-    const clock = new BrokerClock(timeline)
+    const clock = new ProcessClock(timeline, timeline.nowMs)
     const bug = (error: unknown): void => {
       // A process that was killed does nothing more; here its last promises still go on, without files.
       if (boot <= this.#endedBoot) return
@@ -153,7 +154,7 @@ export class TransactionBroker {
       controller.image,
       [...controller.image.topics()].map(({ name }) => name)
     )
-    this.#syncsExpected = 0
+    this.disk.forgetScheduledSyncs()
     coordinators.adopt()
     this.#life = { clock, pipeline, partitions, coordinators, unanswered: new Set() }
     trace.add(`broker ${boot} is up`)
@@ -165,7 +166,7 @@ export class TransactionBroker {
     this.#options.trace.add(`broker ${this.#boots} ends: ${how}`)
     this.#life = null
     this.#endedBoot = this.#boots
-    life.clock.die()
+    life.clock.isOver = true
     const index = this.#options.random.fork(`cut ${this.#boots}`).u32()
     if (how === 'power-cut') this.disk.crash({ choice: { kind: 'random', index } })
     else this.disk.kill()
@@ -207,17 +208,8 @@ export class TransactionBroker {
     life.pipeline.execute(Buffer.from(frame), ME, exchange)
   }
 
-  /** After each event: syncs that have begun take their time. */
+  /** Called after each event. */
   watchSyncs(): void {
-    const { boot } = this.disk
-    while (this.#syncsExpected < this.disk.pendingSyncs) {
-      this.#syncsExpected++
-      const ms = this.#syncs.chance(0.02) ? this.#syncs.between(20, 3_000) : this.#syncs.between(0, 4)
-      this.#options.timeline.after(ms, () => {
-        if (boot !== this.disk.boot) return
-        this.#syncsExpected--
-        this.disk.completeSyncs(1)
-      })
-    }
+    this.disk.scheduleSyncs()
   }
 }

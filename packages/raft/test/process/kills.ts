@@ -1,8 +1,9 @@
 // Real processes under kill −9, with clients that remember what they were told.
+
+import { Random } from '../../../../tests/sim/kit/random.ts'
+import { Violation } from '../../../../tests/sim/kit/violation.ts'
 import { ExampleCluster } from '../../example/cluster.ts'
 import { History } from '../sim/history.ts'
-import { Random } from '../sim/random.ts'
-import { Violation } from '../sim/violation.ts'
 
 const CLIENTS = 4
 const PROCESSES = [0, 1, 2] as const

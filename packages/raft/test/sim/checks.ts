@@ -1,10 +1,11 @@
 // What must hold after every event: the safety properties of the Raft paper, and some that they rest on.
+
+import { holds } from '../../../../tests/sim/kit/violation.ts'
 import type { Entry, NodeId } from '../../src/core/entry.ts'
 import type { Raft } from '../../src/core/raft.ts'
 import type { NodeMessage } from '../../src/node/interfaces.ts'
 import { isTransfer } from '../../src/node/interfaces.ts'
 import { entryText, positionText } from '../text.ts'
-import { holds } from './violation.ts'
 
 interface Seen {
   commitIndex: number

@@ -1,9 +1,9 @@
 // Clients of the simulated cluster: they write and read all the time, and remember what they were told.
 
+import type { Random } from '../../../../tests/sim/kit/random.ts'
 import type { Outcome } from '../../src/node/outcome.ts'
 import type { Cluster } from './cluster.ts'
 import { History } from './history.ts'
-import type { Random } from './random.ts'
 
 const THINK_MS_MAX = 20
 /** Then a client gives up on an answer and asks somebody else. */

@@ -1,6 +1,7 @@
 // Looks for the first seed in which something happens that must not.
+
+import type { Violation } from '../../../../tests/sim/kit/violation.ts'
 import { simulate } from './simulation.ts'
-import type { Violation } from './violation.ts'
 
 export interface Found {
   readonly seed: number

@@ -1,5 +1,5 @@
 // What clients asked and were told, and whether one order of everything explains it.
-import { holds } from './violation.ts'
+import { holds } from '../../../../tests/sim/kit/violation.ts'
 
 export interface Operation {
   readonly text: string

@@ -1,10 +1,11 @@
 // A node of the simulation: its disk outlives it, its process is killed, paused and started again.
+
+import type { Random } from '../../../../tests/sim/kit/random.ts'
 import type { NodeId, SnapshotInfo } from '../../src/core/entry.ts'
 import { Driver } from '../../src/node/driver.ts'
 import type { NodeMessage } from '../../src/node/interfaces.ts'
 import { SimMachine } from './machine.ts'
 import type { DiskWorld, Opened, ProcessDisk } from './process-disk.ts'
-import type { Random } from './random.ts'
 import type { World } from './world.ts'
 
 /** Thrown where the process is killed; nothing behind that place happens. */
@@ -173,7 +174,7 @@ export class SimProcess {
 
   #send(message: NodeMessage): void {
     this.#sim.checks.sent(message)
-    this.#sim.network.send(message)
+    this.#sim.send(message)
   }
 
   /** False: the process ended in it. */

@@ -1,11 +1,11 @@
 // The storage of the product on a simulated disk, for simulated processes.
 import type { Clock } from '@streambus/base'
+import type { Random } from '../../../../tests/sim/kit/random.ts'
 import { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import type { Entry, NodeId, SnapshotInfo } from '../../src/core/entry.ts'
 import type { RaftStorage } from '../../src/node/interfaces.ts'
 import { DiskStorage, type OpenedStorage } from '../../src/storage/disk-storage.ts'
 import type { DiskWorld, Opened, ProcessDisk } from './process-disk.ts'
-import type { Random } from './random.ts'
 
 const LOG = '/raft/log'
 

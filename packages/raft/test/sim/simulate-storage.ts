@@ -1,9 +1,9 @@
 // A simulated cluster on the storage of the product, whose disks are simulated in turn.
-import type { EventQueue } from './events.ts'
+import type { Timeline } from '../../../../tests/sim/kit/timeline.ts'
 import { RealDisk } from './real-disk.ts'
 import { type Outcome, Simulation, type SimulationOptions } from './simulation.ts'
 
-function clockOf(events: EventQueue) {
+function clockOf(events: Timeline) {
   return {
     monotonicMs: () => events.nowMs,
     wallMs: () => Math.floor(1_700_000_000_000 + events.nowMs),

@@ -1,19 +1,22 @@
 // One seed, one run of a whole cluster in virtual time: trouble for a while, then it has to recover.
+
+import { SimNetwork } from '../../../../tests/sim/kit/network.ts'
+import { Random } from '../../../../tests/sim/kit/random.ts'
+import { Timeline } from '../../../../tests/sim/kit/timeline.ts'
+import { Violation } from '../../../../tests/sim/kit/violation.ts'
 import type { Member, NodeId, SnapshotInfo } from '../../src/core/entry.ts'
 import type { Raft } from '../../src/core/raft.ts'
+import type { NodeMessage } from '../../src/node/interfaces.ts'
 import { messageText } from '../text.ts'
 import { Checks } from './checks.ts'
 import { Clients } from './clients.ts'
 import type { Cluster } from './cluster.ts'
 import { SimDisk } from './disk.ts'
-import { EventQueue } from './events.ts'
-import { SimNetwork } from './network.ts'
+import { NO_FAULTS, networkFaults } from './links.ts'
 import { SimProcess } from './process.ts'
 import type { ProcessDisk } from './process-disk.ts'
-import { Random } from './random.ts'
 import { drawSwarm, type Swarm } from './swarm.ts'
 import { Trouble } from './trouble.ts'
-import { Violation } from './violation.ts'
 
 const TROUBLE_MS = 4_000
 const RECOVERY_MS = 6_000
@@ -23,7 +26,7 @@ const NOTICE_MS = 3
 export interface NewDisk {
   readonly id: NodeId
   readonly first: SnapshotInfo | undefined
-  readonly events: EventQueue
+  readonly events: Timeline
   readonly random: Random
 }
 
@@ -54,7 +57,7 @@ export interface Outcome {
 export class Simulation implements Cluster {
   readonly random: Random
   readonly swarm: Swarm
-  readonly events = new EventQueue()
+  readonly events = new Timeline()
   readonly checks = new Checks()
   readonly network: SimNetwork
   readonly processes = new Map<NodeId, SimProcess>()
@@ -70,11 +73,8 @@ export class Simulation implements Cluster {
     this.#options = options
     this.random = new Random(options.seed)
     this.swarm = { ...drawSwarm(this.random.fork('swarm')), ...options.swarm }
-    this.network = new SimNetwork(this.events, this.random.fork('network'), message => {
-      this.say(() => messageText(message))
-      this.processes.get(message.to)?.run(driver => driver.receive(message))
-    })
-    this.network.faults = this.swarm.network
+    const faults = networkFaults(this.swarm.network)
+    this.network = new SimNetwork({ timeline: this.events, random: this.random.fork('network'), faults })
     this.clients = new Clients(this)
     this.#trouble = new Trouble(this)
   }
@@ -105,6 +105,13 @@ export class Simulation implements Cluster {
       this.#options.newDisk?.({ id, first, events: this.events, random: this.random.fork(`disk ${id}`) }) ??
       new SimDisk(first)
     )
+  }
+
+  send(message: NodeMessage): void {
+    this.network.send(message.from, message.to, () => {
+      this.say(() => messageText(message))
+      this.processes.get(message.to)?.run(driver => driver.receive(message))
+    })
   }
 
   say(text: () => string): void {
@@ -187,7 +194,7 @@ export class Simulation implements Cluster {
 
   *#runFor(ms: number): Generator<void, void> {
     const untilMs = this.events.nowMs + ms
-    while (this.events.runNext(untilMs)) {
+    while (this.events.step(untilMs)) {
       this.#fingerprint = (this.#fingerprint * 31 + this.#mark()) >>> 0
       yield
     }
@@ -208,7 +215,7 @@ export class Simulation implements Cluster {
     this.#isCalm = true
     this.#stallUntilMs = 0
     this.#trouble.stop()
-    this.network.heal()
+    this.network.heal(networkFaults(NO_FAULTS))
     for (const { id } of this.processes.values()) this.#restart(id)
     // First without a word from clients: what is left of the trouble has to be settled by the cluster itself.
     this.clients.stop()

@@ -1,6 +1,7 @@
 // Which kinds of trouble a seed has, and how much: every seed is another mixture, and most kinds are off in many.
-import type { NetworkFaults } from './network.ts'
-import type { Random } from './random.ts'
+
+import type { Random } from '../../../../tests/sim/kit/random.ts'
+import type { LinkFaults } from './links.ts'
 
 /** How often per second of virtual time. */
 export interface Rates {
@@ -27,7 +28,7 @@ export interface Swarm {
   readonly rates: Rates
   /** At each step of the storage. */
   readonly killAtPoint: number
-  readonly network: NetworkFaults
+  readonly network: LinkFaults
   readonly diskMsMax: number
   readonly isWriteLate: boolean
   readonly isClockSkewed: boolean

@@ -1,10 +1,10 @@
 // What goes wrong in a simulation, and what operators do meanwhile.
 
+import type { Random } from '../../../../tests/sim/kit/random.ts'
 import type { Membership, NodeId } from '../../src/core/entry.ts'
 import type { MembershipChange } from '../../src/core/membership.ts'
 import type { Cluster } from './cluster.ts'
 import type { SimProcess } from './process.ts'
-import type { Random } from './random.ts'
 import type { Rates } from './swarm.ts'
 
 const PROCESSES_MAX = 9
@@ -103,7 +103,7 @@ export class Trouble {
     this.#sim.say(() => `for ${ms} ms nothing passes ${links.map(([from, to]) => `${from} → ${to}`).join(', ')}`)
     for (const [from, to] of links) this.#sim.network.cut(from, to)
     this.#sim.events.after(ms, () => {
-      for (const [from, to] of links) this.#sim.network.join(from, to)
+      for (const [from, to] of links) this.#sim.network.restore(from, to)
     })
   }
 

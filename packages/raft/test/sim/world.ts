@@ -1,20 +1,23 @@
 // What the parts of a simulation see of the whole.
+
+import type { SimNetwork } from '../../../../tests/sim/kit/network.ts'
+import type { Random } from '../../../../tests/sim/kit/random.ts'
+import type { Timeline } from '../../../../tests/sim/kit/timeline.ts'
 import type { NodeId, SnapshotInfo } from '../../src/core/entry.ts'
 import type { Raft } from '../../src/core/raft.ts'
+import type { NodeMessage } from '../../src/node/interfaces.ts'
 import type { Checks } from './checks.ts'
-import type { EventQueue } from './events.ts'
-import type { SimNetwork } from './network.ts'
 import type { ProcessDisk } from './process-disk.ts'
-import type { Random } from './random.ts'
 import type { Swarm } from './swarm.ts'
 
 /** For a single process. */
 export interface World {
   readonly random: Random
   readonly swarm: Swarm
-  readonly events: EventQueue
+  readonly events: Timeline
   readonly checks: Checks
   readonly network: SimNetwork
+  send(message: NodeMessage): void
   newDisk(id: NodeId, first: SnapshotInfo | undefined): ProcessDisk
   /** A line of the transcript. */
   say(text: () => string): void

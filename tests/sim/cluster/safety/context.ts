@@ -1,5 +1,5 @@
 // What the parts of one seed share.
-import type { Random } from '../../random.ts'
+import type { Random } from '../../kit/random.ts'
 import type { SimCluster } from '../sim-cluster.ts'
 import type { MetadataChecks } from './metadata-checks.ts'
 import type { Model } from './model.ts'

@@ -2,7 +2,7 @@
 import type { Acknowledgement } from '../../../safety/producers.ts'
 import { labelOf } from '../../../safety/session.ts'
 import type { PartitionImage, TopicImage } from '../../broker-parts.ts'
-import { holds } from '../../violation.ts'
+import { holds } from '../../kit/violation.ts'
 import type { SimCluster } from '../sim-cluster.ts'
 import { completeReplicas, type Model, replicationFactorOf } from './model.ts'
 

@@ -2,7 +2,7 @@
 import { Admin, type Configs } from '../../../safety/admin.ts'
 import { PartitionLedger } from '../../../safety/ledger.ts'
 import { labelOf } from '../../../safety/session.ts'
-import { holds } from '../../violation.ts'
+import { holds } from '../../kit/violation.ts'
 import { type Context, shuffled } from './context.ts'
 import { replicationFactorOf, Setting, type TopicModel } from './model.ts'
 import { Tasks } from './tasks.ts'

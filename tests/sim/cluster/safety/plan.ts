@@ -1,5 +1,5 @@
 // Draws the cluster of a seed and the kinds of faults and operations in it. Each seed leaves some out (swarm testing).
-import type { Random } from '../../random.ts'
+import type { Random } from '../../kit/random.ts'
 
 export const FEATURES = [
   'crashes',

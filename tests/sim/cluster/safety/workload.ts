@@ -4,7 +4,7 @@ import type { PartitionLedger } from '../../../safety/ledger.ts'
 import { IdempotentProducer, type ProducerSession, TransactionalProducer } from '../../../safety/producers.ts'
 import { errorName, labelOf, type Session } from '../../../safety/session.ts'
 import { probeLeader } from '../../../safety/verify-replica.ts'
-import { holds } from '../../violation.ts'
+import { holds } from '../../kit/violation.ts'
 import type { Context } from './context.ts'
 import { Tasks } from './tasks.ts'
 

@@ -1,25 +1,32 @@
-// The virtual time of a simulation: runs events in order and provides the broker's clock.
-import type { Clock, Timer } from '@streambus/base'
+// The virtual time of a simulation: runs events in order.
+import type { Timer } from '@streambus/base'
 import type { Random } from './random.ts'
 
 interface Event {
   readonly atMs: number
-  /** Drawn, so that what falls due in the same millisecond comes in any order. */
+  /** Orders simultaneous events. */
   readonly tie: number
   readonly order: number
   readonly run: () => void
   isCancelled: boolean
 }
 
-/** Virtual time: a heap of what is to come. One step is one event; nothing happens between steps. */
+/** A heap of pending events. One step is one event; nothing happens between steps. */
 export class Timeline {
-  readonly #random: Random
+  readonly #ties: Random | null
   readonly #heap: Event[] = []
   #order = 0
   #nowMs = 0
 
-  constructor(random: Random) {
-    this.#random = random
+  /** Events that have run. */
+  count = 0
+
+  /**
+   * With `ties`, time has whole milliseconds, and the events of one millisecond run in random order. Without, delays
+   * are exact, and simultaneous events run in the order in which they were scheduled.
+   */
+  constructor(ties: Random | null = null) {
+    this.#ties = ties
   }
 
   get nowMs(): number {
@@ -27,8 +34,8 @@ export class Timeline {
   }
 
   after(delayMs: number, run: () => void): Timer {
-    const atMs = this.#nowMs + Math.max(0, Math.ceil(delayMs))
-    const event = { atMs, tie: this.#random.u32(), order: this.#order++, run, isCancelled: false }
+    const atMs = this.#nowMs + Math.max(0, this.#ties === null ? delayMs : Math.ceil(delayMs))
+    const event = { atMs, tie: this.#ties?.u32() ?? 0, order: this.#order++, run, isCancelled: false }
     this.#push(event)
     return { cancel: () => void (event.isCancelled = true) }
   }
@@ -43,6 +50,7 @@ export class Timeline {
       if (next.atMs > untilMs) break
       this.#pop()
       this.#nowMs = Math.max(this.#nowMs, next.atMs)
+      this.count++
       next.run()
       return true
     }
@@ -50,7 +58,7 @@ export class Timeline {
     return false
   }
 
-  /** Somebody's work has taken this long: everything else is late. */
+  /** Advances time by the duration of some work, which delays all pending events. */
   spend(ms: number): void {
     this.#nowMs += ms
   }
@@ -88,38 +96,4 @@ export class Timeline {
 function isBefore(a: Event, b: Event): boolean {
   if (a.atMs !== b.atMs) return a.atMs < b.atMs
   return a.tie !== b.tie ? a.tie < b.tie : a.order < b.order
-}
-
-/** The clock of one life of a broker: dies with it. While it is slow, turns of its event loop come late. */
-export class BrokerClock implements Clock {
-  readonly #timeline: Timeline
-  readonly #originMs: number
-  #isDead = false
-  /** What each look at the clock costs, and how late a turn of the event loop comes. */
-  slow: { readonly lookMs: number; readonly turnMs: number } | null = null
-
-  constructor(timeline: Timeline) {
-    this.#timeline = timeline
-    this.#originMs = timeline.nowMs
-  }
-
-  monotonicMs(): number {
-    if (this.slow !== null) this.#timeline.spend(this.slow.lookMs)
-    return this.#timeline.nowMs - this.#originMs
-  }
-
-  wallMs(): number {
-    return 1_700_000_000_000 + this.#timeline.nowMs
-  }
-
-  after(delayMs: number, run: () => void): Timer {
-    const lateMs = this.slow !== null && delayMs === 0 ? this.slow.turnMs : 0
-    return this.#timeline.after(delayMs + lateMs, () => {
-      if (!this.#isDead) run()
-    })
-  }
-
-  die(): void {
-    this.#isDead = true
-  }
 }

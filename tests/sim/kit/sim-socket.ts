@@ -1,7 +1,7 @@
 // One end of a simulated connection, with what the product uses of Node's sockets.
 import { Duplex } from 'node:stream'
 import type { Timer } from '@streambus/base'
-import type { Life } from '../replication/life.ts'
+import type { ProcessClock } from './process-clock.ts'
 
 /** Bytes on their way, or the end of a connection. */
 export type Segment = Buffer | 'end' | 'reset'
@@ -13,7 +13,7 @@ export interface System {
 }
 
 export interface SimSocketOptions {
-  readonly life: Life
+  readonly life: ProcessClock
   readonly system: System
   /** The machine at the other end. */
   readonly remote: string
@@ -21,7 +21,7 @@ export interface SimSocketOptions {
 }
 
 export class SimSocket extends Duplex {
-  readonly life: Life
+  readonly life: ProcessClock
   readonly remoteAddress: string
   readonly remotePort: number
   readonly localAddress = ''

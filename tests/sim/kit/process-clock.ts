@@ -1,18 +1,22 @@
-// One life of a simulated broker process: what it does dies with it, and waits while it is stopped.
+// The clock and event loop of one simulated process. Its timers stop when it exits, and wait while it is paused.
 import type { Clock, Timer } from '@streambus/base'
-import type { Timeline } from '../timeline.ts'
+import type { Timeline } from './timeline.ts'
 
-export class Life implements Clock {
+export class ProcessClock implements Clock {
   readonly #timeline: Timeline
-  /** Turns of a process that is stopped; null while it runs. */
+  /** The queued turns of a paused process; null while it runs. */
   #waiting: (() => void)[] | null = null
   #isPaused = false
-  #aheadMs = 0
+  #aheadMs: number
   isOver = false
   /** CPU time that passes for this process between two readings of its clock, so that time-sliced work yields. */
   msPerReading = 0
+  /** An overloaded machine: each clock reading delays the whole simulation, and each event loop turn is late. */
+  slow: { readonly lookMs: number; readonly turnMs: number } | null = null
 
-  constructor(timeline: Timeline) {
+  /** Monotonic time counts from `originMs` of the timeline. */
+  constructor(timeline: Timeline, originMs = 0) {
+    this.#aheadMs = -originMs
     this.#timeline = timeline
   }
 
@@ -21,6 +25,7 @@ export class Life implements Clock {
   }
 
   monotonicMs(): number {
+    if (this.slow !== null) this.#timeline.spend(this.slow.lookMs)
     this.#aheadMs += this.msPerReading
     return this.#timeline.nowMs + this.#aheadMs
   }
@@ -31,7 +36,8 @@ export class Life implements Clock {
 
   after(delayMs: number, run: () => void): Timer {
     let isCancelled = false
-    const timer = this.#timeline.after(delayMs, () => this.turn(() => isCancelled || run()))
+    const lateMs = delayMs === 0 ? (this.slow?.turnMs ?? 0) : 0
+    const timer = this.#timeline.after(delayMs + lateMs, () => this.turn(() => isCancelled || run()))
     return {
       cancel() {
         isCancelled = true
@@ -57,7 +63,7 @@ export class Life implements Clock {
     this.#catchUp()
   }
 
-  /** Turn by turn, in their order; what comes meanwhile waits behind them. */
+  /** Runs the queued turns in order, one per event. New turns queue behind them. */
   #catchUp(): void {
     this.#timeline.after(0, () => {
       if (this.#isPaused || this.isOver) return

@@ -1,7 +1,7 @@
 // Runs the events of a timeline one by one until a script has ended, and lets all promises settle between two events.
 import { setImmediate } from 'node:timers'
-import type { Timeline } from '../timeline.ts'
-import { holds, Violation } from '../violation.ts'
+import type { Timeline } from './timeline.ts'
+import { holds, Violation } from './violation.ts'
 
 /** Node drains its task queues after each immediate, so many of them can share one turn of its own event loop. */
 const EVENTS_PER_TURN = 256

@@ -1,5 +1,6 @@
-// Chance with branches: what one part of a simulation draws never shifts what another one draws.
-import { SeededPrng } from '../../../testkit/src/seeded-prng.ts'
+// A seeded random generator with independent branches, so that parts of a simulation do not affect each other.
+// By path: the testkit's entry point would load the whole broker into Raft's simulation.
+import { SeededPrng } from '../../../packages/testkit/src/seeded-prng.ts'
 
 export class Random extends SeededPrng {
   /** The same label gives the same branch, however much was drawn before. */

@@ -1,4 +1,4 @@
-// Connections between simulated brokers: slow, cut in one direction or both, and never out of order.
+// The followers' Fetch connections to their leaders, on the simulated network.
 import {
   decodeResponse,
   encodeResponseFrame,
@@ -8,57 +8,42 @@ import {
   WireWriter
 } from '@streambus/protocol'
 import type { AnswerRoom, LeaderLink } from '../broker-parts.ts'
-import type { Random } from '../random.ts'
-import type { Timeline } from '../timeline.ts'
-import type { Life } from './life.ts'
+import type { SimNetwork } from '../kit/network.ts'
+import type { ProcessClock } from '../kit/process-clock.ts'
+import type { Timeline } from '../kit/timeline.ts'
 
 const VERSION = 18
 
-/** The far end of a connection: a life of a broker, or none when its process is dead. */
+/** The broker process at the other end of a connection. */
 export interface Server {
-  readonly life: Life
+  readonly life: ProcessClock
   fetch(
     request: ReturnType<typeof fetchApi.request.decode>,
     room: AnswerRoom
   ): Promise<Parameters<typeof fetchApi.response.encode>[1]>
 }
 
-export interface NetworkOptions {
+export interface FetchLinksOptions {
   readonly timeline: Timeline
-  readonly random: Random
-  readonly delayMsMax: number
-  /** Of a broker that runs; null: connections to it are refused. */
+  readonly network: SimNetwork
+  /** Null: the broker is down, and connections to it are refused. */
   readonly serverOf: (id: number) => Server | null
 }
 
-export class Network {
-  readonly #options: NetworkOptions
-  /** Directions in which nothing passes: "1>2". What was sent waits, as TCP does it. */
-  readonly cuts = new Set<string>()
+export class FetchLinks {
+  readonly #options: FetchLinksOptions
   readonly #connections = new Set<Connection>()
-  readonly #held: { readonly way: string; readonly deliver: () => void }[] = []
 
-  constructor(options: NetworkOptions) {
+  constructor(options: FetchLinksOptions) {
     this.#options = options
   }
 
-  heal(): void {
-    this.cuts.clear()
-    this.healed()
-  }
-
-  /** After cuts were taken away: what waited for them goes on. */
-  healed(): void {
-    const held = this.#held.splice(0)
-    for (const { way, deliver } of held) this.#pass(way, deliver)
-  }
-
-  link(from: number, to: number, life: Life): LeaderLink {
+  link(from: number, to: number, life: ProcessClock): LeaderLink {
     let connection: Connection | null = null
     return {
       fetch: request => {
         if (connection === null || connection.isClosed) {
-          connection = new Connection(this, { from, to, life })
+          connection = new Connection(this.#options, from, to, life)
           this.#connections.add(connection)
         }
         return connection.fetch(request)
@@ -67,50 +52,30 @@ export class Network {
     }
   }
 
-  /** A process has ended: its machine says so to whoever is connected. After a power cut nobody says anything. */
-  ended(life: Life): void {
+  /** Resets the connections to a killed process. Not called after a power loss. */
+  ended(life: ProcessClock): void {
     for (const connection of this.#connections) {
       if (connection.isClosed || connection.life.isOver) this.#connections.delete(connection)
       else if (connection.server?.life === life) this.#options.timeline.after(1, () => connection.close('reset'))
     }
   }
-
-  serverOf(id: number): Server | null {
-    return this.#options.serverOf(id)
-  }
-
-  /** In the order of `stream`, which holds what is on its way. */
-  send(way: string, stream: (() => void)[], deliver: () => void): void {
-    const { timeline, random, delayMsMax } = this.#options
-    stream.push(deliver)
-    timeline.after(random.between(0, delayMsMax), () => this.#pass(way, () => stream.shift()?.()))
-  }
-
-  #pass(way: string, deliver: () => void): void {
-    if (this.cuts.has(way)) this.#held.push({ way, deliver })
-    else deliver()
-  }
 }
 
 class Connection {
-  readonly #network: Network
-  readonly #from: number
-  readonly #to: number
-  readonly life: Life
+  readonly life: ProcessClock
   readonly server: Server | null
-  readonly #there: (() => void)[] = []
-  readonly #back: (() => void)[] = []
+  readonly #toServer: (request: Buffer) => void
+  readonly #toClient: (response: Buffer) => void
   readonly #waiting: { resolve(response: FetchResponse): void; reject(error: Error): void }[] = []
   /** Answers leave in the order of the requests. */
   #answers: Promise<void> = Promise.resolve()
   isClosed = false
 
-  constructor(network: Network, ends: { readonly from: number; readonly to: number; readonly life: Life }) {
-    this.#network = network
-    this.#from = ends.from
-    this.#to = ends.to
-    this.life = ends.life
-    this.server = network.serverOf(ends.to)
+  constructor({ network, serverOf }: FetchLinksOptions, from: number, to: number, life: ProcessClock) {
+    this.life = life
+    this.server = serverOf(to)
+    this.#toServer = network.stream(`${from}`, `${to}`, request => this.#arrived(request))
+    this.#toClient = network.stream(`${to}`, `${from}`, response => this.#answered(response))
   }
 
   fetch(request: Parameters<LeaderLink['fetch']>[0]): Promise<FetchResponse> {
@@ -119,7 +84,7 @@ class Connection {
     const bytes = Buffer.concat(writer.chunks())
     return new Promise((resolve, reject) => {
       this.#waiting.push({ resolve, reject })
-      this.#network.send(`${this.#from}>${this.#to}`, this.#there, () => this.#arrived(bytes))
+      this.#toServer(bytes)
     })
   }
 
@@ -148,8 +113,7 @@ class Connection {
         const body = await answer
         const frame = Buffer.concat(encodeResponseFrame({ api: fetchApi, version: VERSION, correlationId: 0, body }))
         for (const run of released) run()
-        if (!server.life.isOver)
-          this.#network.send(`${this.#to}>${this.#from}`, this.#back, () => this.#answered(frame))
+        if (!server.life.isOver) this.#toClient(frame)
       })
     })
   }

@@ -1,0 +1,35 @@
+// A simulated disk whose fsyncs take simulated time.
+import { MemoryDisk } from '@streambus/testkit'
+import type { ProcessClock } from './process-clock.ts'
+import type { Timeline } from './timeline.ts'
+
+export class TimedDisk extends MemoryDisk {
+  readonly #timeline: Timeline
+  readonly #fsyncMs: () => number
+  #scheduled = 0
+
+  /** `fsyncMs` draws the duration of each fsync. */
+  constructor(timeline: Timeline, fsyncMs: () => number) {
+    super({ syncs: 'manual' })
+    this.#timeline = timeline
+    this.#fsyncMs = fsyncMs
+  }
+
+  /** Called after each event. If `owner` is paused, it sees the completions when it resumes. */
+  scheduleSyncs(owner?: ProcessClock): void {
+    const { boot } = this
+    const complete = (): void => {
+      if (boot !== this.boot) return
+      this.#scheduled--
+      this.completeSyncs(1)
+    }
+    for (; this.#scheduled < this.pendingSyncs; this.#scheduled++) {
+      this.#timeline.after(this.#fsyncMs(), owner === undefined ? complete : () => owner.turn(complete))
+    }
+  }
+
+  /** Called when the process exits, or after its pending fsyncs were completed directly. */
+  forgetScheduledSyncs(): void {
+    this.#scheduled = 0
+  }
+}
