@@ -10,7 +10,7 @@ import { claimLogDirs, markAsLeft } from './startup/open-directories.ts'
 import { announcePorts } from './startup/open-ports.ts'
 import { registrationOf } from './startup/registration.ts'
 import { StartCancelled, throwIfAborted } from './startup/start-cancelled.ts'
-import { listenInstead } from './startup/taken-port.ts'
+import { listenOrReclaim } from './startup/taken-port.ts'
 import { warnOfUnreachable } from './startup/unreachable-listeners.ts'
 import { createAdminServer } from './wiring/admin.ts'
 import { type BrokerContext, type BrokerOptions, createContext } from './wiring/context.ts'
@@ -191,7 +191,7 @@ export class Broker {
     running.coordinators.adopt()
     running.lag.start()
     publisher.start()
-    diskWatch.keepRoom()
+    diskWatch.reserveBallast()
     maintenance.start()
     return running
   }
@@ -205,7 +205,9 @@ export class Broker {
     await security.open()
     const { execute } = this.#requests
     this.#listeners = createListeners({ ...context, execute, security, clusterAddress: running.peers.address })
-    const bound = await Promise.all(this.#listeners.map(({ listener }) => listenInstead(() => listener.start(), clock)))
+    const bound = await Promise.all(
+      this.#listeners.map(({ listener }) => listenOrReclaim(() => listener.start(), clock))
+    )
     return bound.slice(0, config.listeners.length)
   }
 

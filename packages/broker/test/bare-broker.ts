@@ -104,7 +104,7 @@ export function openBareBroker(options: BareBrokerOptions) {
     prng,
     defaults: () => ({ partitionCount: 1, replicationFactor: 1 }),
     placement: () => partitions.placement(),
-    roomProblem: () => null,
+    spaceProblem: () => null,
     configChanges: plainChanges,
     configProblem: () => null,
     minInSync: new MinInSyncPolicy({ image: store.image, nodeId: 1, staticSetting: null, hasOlderBrokers: () => false })

@@ -132,7 +132,7 @@ describe('the probes of a broker', () => {
       .poll(storage)
       .toMatchObject({ message: expect.stringMatching(/longer than log\.dir\.stall\.warn\.ms \(5000\)$/) })
     expect(await probes()).toEqual(RUNNING)
-    await expect.poll(storage).toMatchObject({ status: 'error', message: expect.stringMatching(/writes are refused/) })
+    await expect.poll(storage).toMatchObject({ status: 'error', message: expect.stringMatching(/writes are rejected/) })
     expect(await probes()).toEqual({ ...RUNNING, codes: [503, 200, 200, 200, 503] })
     const { broker, cluster, network } = await checks()
     expect([broker, cluster, network].map(check => check?.status)).toEqual(['ok', 'ok', 'ok'])

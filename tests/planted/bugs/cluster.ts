@@ -24,15 +24,15 @@ export const CLUSTER_BUGS: readonly Bug[] = [
     'partition.leaderEpoch'
   ]),
   bug('c5', 'a silent broker is waited for', 'broker/src/cluster/broker-liveness.ts', [
-    'return nowMs - Math.max(contact ?? this.#controllerSinceMs, this.awake.sinceMs) > silentMsMax()',
-    'return nowMs - Math.max(contact ?? this.#controllerSinceMs, this.awake.sinceMs) > 1_000 * silentMsMax()'
+    'return nowMs - Math.max(contact ?? this.#controllerSinceMs, this.pauses.sinceMs) > sessionTimeoutMs()',
+    'return nowMs - Math.max(contact ?? this.#controllerSinceMs, this.pauses.sinceMs) > 1_000 * sessionTimeoutMs()'
   ]),
   bug('c6', 'whoever has caught up stays out of the in-sync set', 'broker/src/partition/isr-tracker.ts', [
     'if (leaving.length === 0 && joining.length === 0) return',
     'if (leaving.length === 0) return'
   ]),
   bug('c7', 'any replica that is there may lead', 'broker/src/controller/election.ts', [
-    'leader : firstAwaited(replicas, able, electorate)',
+    'leader : firstReachable(replicas, able, electorate)',
     'leader : replicas.find(isAvailable)'
   ]),
   bug(
@@ -66,7 +66,7 @@ export const CLUSTER_BUGS: readonly Bug[] = [
   ]),
   bug('c14', 'a follower begins where it knows that all is committed', 'broker/src/replication/following.ts', [
     'replica.log.retractEpoch()',
-    'replica.log.retractEpoch()\n    replica.cutTo(replica.highWatermark)'
+    'replica.log.retractEpoch()\n    replica.truncateTo(replica.highWatermark)'
   ]),
   bug('c15', 'a leader counts on followers that have less', 'broker/src/partition/isr-tracker.ts', [
     'if (follower.endOffset < ackedOffset && this.#counts(follower)) ackedOffset = follower.endOffset',

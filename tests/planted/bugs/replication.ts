@@ -23,7 +23,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
   ]),
   bug('p2', 'a follower begins at its high watermark', 'replication/following.ts', [
     'replica.log.retractEpoch()',
-    'replica.log.retractEpoch()\n    replica.cutTo(replica.highWatermark)'
+    'replica.log.retractEpoch()\n    replica.truncateTo(replica.highWatermark)'
   ]),
   bug('p3', 'a smaller in-sync set counts before the controller has answered', 'partition/isr-tracker.ts', [
     'if (isJoining || this.#roles.isr.includes(brokerId)) return true',

@@ -1,6 +1,6 @@
 // New brokers that look for their cluster on a simulated network. A broker that has found one only answers handshakes.
 import { TcpTransport } from '@streambus/raft/network'
-import { type ClusterBootstrapOptions, findCluster, readQuestion } from '../cluster/parts.ts'
+import { type ClusterBootstrapOptions, findCluster, parseNodeIdRequest } from '../cluster/parts.ts'
 import { SimNetwork, uniformLatency } from '../kit/network.ts'
 import { ProcessClock } from '../kit/process-clock.ts'
 import { Random } from '../kit/random.ts'
@@ -57,7 +57,7 @@ export class BootstrapWorld {
     const sockets = this.#tcp.socketsOf(`n${node}`, clock)
     const listen = addressOf(node)
     if (!this.clusters.has(node)) {
-      const own = { clock, sockets, listen, prng: this.#random, nodeId: node, onWaiting() {}, goOn() {} }
+      const own = { clock, sockets, listen, prng: this.#random, nodeId: node, onWaiting() {}, checkCancelled() {} }
       const { clusterId } = await findCluster({ ...settings, ...own })
       if (clock.isOver) return
       const id = clusterId ?? `cluster-${this.created.length}`
@@ -73,7 +73,7 @@ export class BootstrapWorld {
       clock,
       sockets,
       isNew: () => false,
-      greeting: question => (readQuestion(question) === null ? '' : JSON.stringify(readQuestion(question))),
+      greeting: question => (parseNodeIdRequest(question) === null ? '' : JSON.stringify(parseNodeIdRequest(question))),
       receive() {},
       connected() {},
       gone() {}

@@ -4,7 +4,7 @@ import '../../../packages/broker/src/cluster/network-peers.ts'
 import '@streambus/schema-registry'
 
 export { type ClusterBootstrapOptions, findCluster } from '../../../packages/broker/src/cluster/cluster-bootstrap.ts'
-export { readQuestion } from '../../../packages/broker/src/cluster/node-ids.ts'
+export { parseNodeIdRequest } from '../../../packages/broker/src/cluster/node-ids.ts'
 export type { Running } from '../../../packages/broker/src/wiring/running.ts'
 export { clusterLeave } from '../../../packages/cli/src/commands/cluster-leave.ts'
 export { Sink } from '../../../packages/cli/src/sink.ts'

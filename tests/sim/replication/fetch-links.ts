@@ -7,7 +7,7 @@ import {
   WireReader,
   WireWriter
 } from '@streambus/protocol'
-import type { AnswerRoom, LeaderLink } from '../broker-parts.ts'
+import type { LeaderLink, ResponseContext } from '../broker-parts.ts'
 import type { SimNetwork } from '../kit/network.ts'
 import type { ProcessClock } from '../kit/process-clock.ts'
 import type { Timeline } from '../kit/timeline.ts'
@@ -19,7 +19,7 @@ export interface Server {
   readonly life: ProcessClock
   fetch(
     request: ReturnType<typeof fetchApi.request.decode>,
-    room: AnswerRoom
+    room: ResponseContext
   ): Promise<Parameters<typeof fetchApi.response.encode>[1]>
 }
 
@@ -103,7 +103,7 @@ class Connection {
     server.life.turn(() => {
       const request = fetchApi.request.decode(new WireReader(bytes), VERSION)
       const released: (() => void)[] = []
-      const room: AnswerRoom = {
+      const room: ResponseContext = {
         bytesAtOnce: Number.POSITIVE_INFINITY,
         afterWrite: run => void released.push(run),
         unpark() {}

@@ -1,5 +1,5 @@
 // The controller of a simulated cluster, as simple as it can be: it never fails, and its word arrives late.
-import type { IsrAnswer, IsrProposal, PartitionImage } from '../broker-parts.ts'
+import type { IsrProposal, IsrResponse, PartitionImage } from '../broker-parts.ts'
 import type { Trace } from '../trace.ts'
 
 export interface BrokerState {
@@ -75,7 +75,7 @@ export class SimController {
     })
   }
 
-  alterIsr(from: number, { index, leaderEpoch, partitionEpoch, isr }: IsrProposal): IsrAnswer {
+  alterIsr(from: number, { index, leaderEpoch, partitionEpoch, isr }: IsrProposal): IsrResponse {
     const partition = this.#partitions[index]
     if (partition?.leaderEpoch !== leaderEpoch) return { kind: 'superseded' }
     if (partition.partitionEpoch !== partitionEpoch) return { kind: 'superseded' }
@@ -93,7 +93,7 @@ export class SimController {
   }
 
   /** Its log is damaged: it does not count any more. */
-  #resign(id: number, { index, isr, leader }: PartitionImage): IsrAnswer {
+  #resign(id: number, { index, isr, leader }: PartitionImage): IsrResponse {
     const others = isr.filter(member => member !== id)
     if (!others.some(member => this.#brokers.get(member)?.isFenced === false)) return { kind: 'refused' }
     this.#options.trace.add(`controller: n${id} does not count any more in t-${index}`)

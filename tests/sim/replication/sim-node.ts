@@ -90,7 +90,7 @@ export class SimNode {
       nodeId: id,
       clock: life,
       firstSessionId: this.#starts * 100_000,
-      limits: () => ({ lagMsMax: 3_000, silentMsMax: 1_000, responseBytesMax: 4_000, partitionBytesMax: 2_000 }),
+      limits: () => ({ lagMsMax: 3_000, sessionTimeoutMs: 1_000, responseBytesMax: 4_000, partitionBytesMax: 2_000 }),
       cluster: {
         brokerEpoch: () => epoch,
         link: leader => network.link(id, leader, life),

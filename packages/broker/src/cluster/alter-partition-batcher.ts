@@ -1,63 +1,63 @@
-// Asks for changes of in-sync sets, those of many partitions at a time.
+// Batches the ISR changes of many partitions into AlterPartition requests.
 import type { Clock, Timer } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
-import type { InSyncWish } from '../controller/cluster-commands.ts'
+import type { IsrChange } from '../controller/cluster-commands.ts'
 
-/** An answer that takes longer may be lost; the others do not wait for it. */
-const ANSWER_MS_MAX = 500
+/** A response that takes longer may be lost, so the next batch does not wait for it. */
+const RESPONSE_TIMEOUT_MS = 500
 
-type Ask = (wishes: readonly InSyncWish[]) => Promise<readonly ErrorName[]>
+type Send = (requested: readonly IsrChange[]) => Promise<readonly ErrorName[]>
 
 interface Waiting {
-  readonly wish: InSyncWish
-  resolve(answer: ErrorName): void
+  readonly change: IsrChange
+  resolve(response: ErrorName): void
   reject(error: unknown): void
 }
 
 /**
- * When a broker comes back, all partitions want it in their sets at once. The first one is asked for immediately, and
- * those that come until it is answered go together: each request costs every broker a look at what has changed.
+ * When a broker returns, all its partitions expand their ISR at once. The first change is sent immediately, and those
+ * that arrive before its response form the next batch, because each request makes every broker apply a metadata change.
  */
 export class AlterPartitionBatcher {
   readonly #clock: Pick<Clock, 'after'>
-  readonly #ask: Ask
+  readonly #request: Send
   #waiting: Waiting[] = []
-  /** Until the last request is answered, or late. */
-  #late: Timer | null = null
+  /** Set until the last request has a response or has timed out. */
+  #timeout: Timer | null = null
 
-  constructor(clock: Pick<Clock, 'after'>, ask: Ask) {
+  constructor(clock: Pick<Clock, 'after'>, ask: Send) {
     this.#clock = clock
-    this.#ask = ask
+    this.#request = ask
   }
 
-  /** Rejects as the request does. */
-  ask(wish: InSyncWish): Promise<ErrorName> {
+  /** Rejects if the request fails. */
+  ask(change: IsrChange): Promise<ErrorName> {
     return new Promise((resolve, reject) => {
-      this.#waiting.push({ wish, resolve, reject })
-      if (this.#late === null) this.#send()
+      this.#waiting.push({ change, resolve, reject })
+      if (this.#timeout === null) this.#send()
     })
   }
 
   #send(): void {
-    const asked = this.#waiting
-    this.#late = null
-    if (asked.length === 0) return
+    const batch = this.#waiting
+    this.#timeout = null
+    if (batch.length === 0) return
     this.#waiting = []
-    const late = this.#clock.after(ANSWER_MS_MAX, () => this.#send())
-    this.#late = late
-    const goOn = (): void => {
-      if (this.#late !== late) return
+    const late = this.#clock.after(RESPONSE_TIMEOUT_MS, () => this.#send())
+    this.#timeout = late
+    const sendNext = (): void => {
+      if (this.#timeout !== late) return
       late.cancel()
       this.#send()
     }
-    this.#ask(asked.map(({ wish }) => wish)).then(
-      answers => {
-        for (const [at, { resolve }] of asked.entries()) resolve(answers[at] as ErrorName)
-        goOn()
+    this.#request(batch.map(({ change }) => change)).then(
+      responses => {
+        for (const [at, { resolve }] of batch.entries()) resolve(responses[at] as ErrorName)
+        sendNext()
       },
       error => {
-        for (const { reject } of asked) reject(error)
-        goOn()
+        for (const { reject } of batch) reject(error)
+        sendNext()
       }
     )
   }

@@ -2,8 +2,8 @@
 // rule that depends only on those lists, and creates the cluster only if every broker it reaches votes for it.
 import type { Welcome } from '@streambus/raft/network'
 
-/** The handshake question that a new broker responds to with its Ballot. Members and older releases respond with ''. */
-export const BOOTSTRAP_QUESTION = 'bootstrap'
+/** The handshake request to which a new broker responds with its Ballot. Members and older releases respond with ''. */
+export const BOOTSTRAP_REQUEST = 'bootstrap'
 /** A handshake has at most 4 KiB. */
 const SEED_BYTES_MAX = 3_000
 /** Quotes, their escapes and a comma. */
@@ -24,7 +24,7 @@ export function encodeBallot({ seeds, vote }: Ballot): string {
   return JSON.stringify({ seeds: fitting, vote })
 }
 
-/** Null: the greeting is no ballot. */
+/** Null: the handshake response is not a ballot. */
 export function decodeBallot(greeting: string): Ballot | null {
   try {
     const { seeds, vote } = JSON.parse(greeting) as Record<string, unknown>

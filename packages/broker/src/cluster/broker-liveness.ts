@@ -2,7 +2,7 @@
 
 import type { Clock } from '@streambus/base'
 import type { QuorumMember } from '../controller/metadata-quorum.ts'
-import { Awake } from '../replication/awake.ts'
+import { PauseDetector } from '../scheduling/pause-detector.ts'
 import type { PeerId } from './peer-calls.ts'
 import { peerIdOf } from './peer-id.ts'
 import type { LocalMetadata } from './peers.ts'
@@ -18,17 +18,17 @@ export interface MemberContext extends LocalMetadata {
   readonly memberId: PeerId
   readonly network: QuorumNetwork
   /** [broker.session.timeout.ms] A process that has exited is detected without waiting for it. */
-  readonly silentMsMax: () => number
+  readonly sessionTimeoutMs: () => number
 }
 
 export class BrokerLiveness {
-  readonly awake: Awake
+  readonly pauses: PauseDetector
   readonly #context: MemberContext
   #controllerSinceMs = 0
 
   constructor(context: MemberContext) {
     this.#context = context
-    this.awake = new Awake(context.clock)
+    this.pauses = new PauseDetector(context.clock)
   }
 
   /** Called while this broker is not the controller: a new controller gives each broker a full session timeout. */
@@ -42,7 +42,7 @@ export class BrokerLiveness {
     const { voters, learners } = quorum.status
     const ids = [...learners, ...voters].filter(({ nodeId }) => nodeId === brokerId).map(peerIdOf)
     // With a new disk a broker is a new member, and the old member may not have been removed yet.
-    return ids.find(id => typeof network.lastWordOf(id) === 'number') ?? ids[0] ?? null
+    return ids.find(id => typeof network.lastContactOf(id) === 'number') ?? ids[0] ?? null
   }
 
   /** The quorum leader; null if there is none, or if it is this broker. */
@@ -53,7 +53,7 @@ export class BrokerLiveness {
 
   /** Null if the member was never in contact, or its process has exited. */
   lastContactMs(member: QuorumMember): number | null {
-    const contact = this.#context.network.lastWordOf(peerIdOf(member))
+    const contact = this.#context.network.lastContactOf(peerIdOf(member))
     return typeof contact === 'number' ? contact : null
   }
 
@@ -66,13 +66,13 @@ export class BrokerLiveness {
   }
 
   isSessionExpired(nodeId: number, nowMs: number): boolean {
-    const { network, quorum, silentMsMax } = this.#context
+    const { network, quorum, sessionTimeoutMs } = this.#context
     const { voters, learners } = quorum.status
     const member = [...voters, ...learners].find(each => each.nodeId === nodeId)
     if (member === undefined) return true
-    const contact = network.lastWordOf(peerIdOf(member))
+    const contact = network.lastContactOf(peerIdOf(member))
     if (contact === 'gone') return true
-    return nowMs - Math.max(contact ?? this.#controllerSinceMs, this.awake.sinceMs) > silentMsMax()
+    return nowMs - Math.max(contact ?? this.#controllerSinceMs, this.pauses.sinceMs) > sessionTimeoutMs()
   }
 
   /** Whether all unfenced brokers except `failedId` are alive. */
@@ -81,7 +81,7 @@ export class BrokerLiveness {
     return [...store.image.brokers.values()].every(({ nodeId, isFenced }) => {
       if (isFenced || nodeId === failedId || nodeId === ownId) return true
       return (
-        typeof network.lastWordOf(this.memberOf(nodeId) ?? '') === 'number' && !this.isSessionExpired(nodeId, nowMs)
+        typeof network.lastContactOf(this.memberOf(nodeId) ?? '') === 'number' && !this.isSessionExpired(nodeId, nowMs)
       )
     })
   }

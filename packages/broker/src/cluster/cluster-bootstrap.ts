@@ -1,13 +1,15 @@
 // Finds the cluster of a broker without data: it joins the cluster of a seed, or creates one as bootstrap.ts decides.
 import type { Clock, Prng, Timer } from '@streambus/base'
 import { type Sockets, TcpTransport, type Welcome, whoIsAt } from '@streambus/raft/network'
-import { BOOTSTRAP_QUESTION, encodeBallot, type Survey, surveyAll, tally } from './bootstrap.ts'
-import { type Admission, questionOf, readAdmission } from './node-ids.ts'
+import { BOOTSTRAP_REQUEST, encodeBallot, type Survey, surveyAll, tally } from './bootstrap.ts'
+import { type Admission, nodeIdRequest, readAdmission } from './node-ids.ts'
 
 const RETRY_MS = 250
-/** A broker that has just ended still has its id, and a port that is opened just now does not answer as it will. */
-const PATIENCE_MS = 5_000
-/** Brokers that are started together find each other sooner. */
+/**
+ * How long a rejection is retried: a broker that has just exited still holds its id, and a port may just be opening.
+ */
+const REJECTION_RETRY_MS = 5_000
+/** Waiting is logged only after this long. Brokers that are started together find each other sooner. */
 const QUIET_MS = 2_000
 /** Once a seed has responded as a member, an unreachable seed delays the join no longer than this. */
 const OTHER_SEEDS_MS = 250
@@ -20,23 +22,23 @@ export interface ClusterBootstrapOptions {
   readonly seeds: readonly string[]
   readonly seedSetting?: string
   readonly mappedAddress?: string
-  /** Where this one will be reached; null: nowhere yet. */
+  /** This broker's inter-broker address; null: not known yet. */
   readonly listen: string | null
-  /** Null: the cluster gives it one. */
+  /** Null: the cluster assigns one. */
   readonly nodeId: number | null
-  /** Called when it takes longer, with what is missing, and whenever that changes. */
+  /** Called with the reason for a long wait, and again whenever the reason changes. */
   readonly onWaiting: (what: string) => void
-  /** Called before each attempt; ends everything by throwing. */
-  readonly goOn: () => void
+  /** Called before each attempt. Aborts the bootstrap by throwing. */
+  readonly checkCancelled: () => void
 }
 
 export interface Belonging {
-  /** Null: this broker begins one. */
+  /** Null: this broker creates the cluster. */
   readonly clusterId: string | null
   readonly nodeId: number | null
 }
 
-/** Ends the start if it lasts. */
+/** Fails the startup if it persists. */
 interface Problem {
   readonly problem: string
 }
@@ -51,11 +53,11 @@ interface Member {
   readonly cluster: string
 }
 
-/** Rejects with a sentence for the operator when this broker cannot belong to the others as it is set. */
+/** Rejects with a message for the operator if this broker cannot join with its configuration. */
 export async function findCluster(options: ClusterBootstrapOptions): Promise<Belonging> {
   const { clock, prng, sockets, listen } = options
   const id = Buffer.from(prng.bytes(8)).toString('hex')
-  const newcomer = new ClusterBootstrap(options, id)
+  const bootstrap = new ClusterBootstrap(options, id)
   // Other new brokers need this one's ballot.
   const transport = new TcpTransport({
     cluster: '',
@@ -64,14 +66,14 @@ export async function findCluster(options: ClusterBootstrapOptions): Promise<Bel
     clock,
     sockets,
     isNew: () => true,
-    greeting: question => (question === BOOTSTRAP_QUESTION ? newcomer.ballot : ''),
+    greeting: question => (question === BOOTSTRAP_REQUEST ? bootstrap.ballot : ''),
     receive() {},
     connected() {},
     gone() {}
   })
   try {
     if (listen !== null) await transport.listen(listen)
-    return await newcomer.find()
+    return await bootstrap.find()
   } finally {
     transport.close()
   }
@@ -79,10 +81,10 @@ export async function findCluster(options: ClusterBootstrapOptions): Promise<Bel
 
 class ClusterBootstrap {
   readonly #options: ClusterBootstrapOptions
-  /** Of this process, for the time being. */
+  /** This process's temporary handshake id. */
   readonly #id: string
   readonly #beganMs: number
-  /** Since when the others say that this broker cannot belong to them. */
+  /** Since when the cluster has rejected this broker. */
   #refusedSinceMs: number | null = null
   /** The last reason for waiting that was logged. */
   #logged: string | null = null
@@ -99,9 +101,9 @@ class ClusterBootstrap {
   }
 
   async find(): Promise<Belonging> {
-    const { clock, goOn } = this.#options
+    const { clock, checkCancelled } = this.#options
     for (;;) {
-      goOn()
+      checkCancelled()
       const next = await this.#attempt()
       if ('clusterId' in next) return next
       if ('problem' in next) this.#refuseLater(next.problem)
@@ -117,7 +119,7 @@ class ClusterBootstrap {
     const { seeds, seedSetting = 'cluster.join', nodeId } = this.#options
     const unmapped = await this.#mappingProblem()
     if (unmapped !== null) return unmapped
-    const direct = await this.#askSeeds()
+    const direct = await this.#handshakeSeeds()
     const [member, ...others] = membersIn(direct)
     if (member !== undefined) {
       const foreign = others.find(({ cluster }) => cluster !== member.cluster)
@@ -127,8 +129,8 @@ class ClusterBootstrap {
     }
     const responses = [...direct.values()]
     if (responses.every(isStranger)) {
-      const port = 'the port between brokers is needed (cluster.listener, 9093 as shipped), not that for clients'
-      return { problem: `no broker of a cluster answers at ${responses[0]?.message}: ${port}` }
+      const port = 'use the inter-broker port (cluster.listener, 9093 by default), not the client port'
+      return { problem: `no broker responds to the inter-broker handshake at ${responses[0]?.message}: ${port}` }
     }
     const survey = await surveyAll(direct, address => this.#request(address))
     const { vote, obstacle } = tally(survey, { id: this.#id, seeds })
@@ -136,18 +138,18 @@ class ClusterBootstrap {
     if (obstacle !== null) return { obstacle }
     // In Kafka's settings a single entry is how the first node names itself.
     if (seeds.length === 1 && survey.size === 1 && seedSetting === 'cluster.join') {
-      const remedy = 'leave it out to begin a cluster, or name the others'
+      const remedy = 'remove it to create a cluster, or list the other brokers'
       throw new Error(`cluster.join names ${seeds[0]}, which is this broker itself: ${remedy}`)
     }
     return { clusterId: null, nodeId }
   }
 
   #request(address: string): Promise<Welcome> {
-    return whoIsAt(address, this.#options.sockets, BOOTSTRAP_QUESTION)
+    return whoIsAt(address, this.#options.sockets, BOOTSTRAP_REQUEST)
   }
 
   /** Waits for all seeds, unless one is a member of a cluster. */
-  async #askSeeds(): Promise<Survey> {
+  async #handshakeSeeds(): Promise<Survey> {
     const { seeds, clock } = this.#options
     const responses = new Map<string, Welcome | Error>()
     const enough = Promise.withResolvers<void>()
@@ -177,19 +179,19 @@ class ClusterBootstrap {
   async #admission({ address, cluster: clusterId }: Member): Promise<Belonging | Problem | Obstacle> {
     const { sockets, nodeId } = this.#options
     const ask = async (at: string): Promise<Admission> => {
-      const response = await whoIsAt(at, sockets, questionOf(nodeId)).catch(() => null)
+      const response = await whoIsAt(at, sockets, nodeIdRequest(nodeId)).catch(() => null)
       return (response?.cluster === clusterId ? readAdmission(response.greeting) : null) ?? { leader: null }
     }
     const first = await ask(address)
     const admission = 'leader' in first && first.leader !== null ? await ask(first.leader) : first
-    if ('leader' in admission) return { obstacle: 'no broker leads the metadata of the cluster now' }
+    if ('leader' in admission) return { obstacle: 'the cluster has no active controller' }
     return 'problem' in admission ? admission : { clusterId, nodeId: admission.nodeId }
   }
 
   #refuseLater(problem: string): void {
     const nowMs = this.#options.clock.monotonicMs()
     this.#refusedSinceMs ??= nowMs
-    if (nowMs - this.#refusedSinceMs > PATIENCE_MS) throw new Error(problem)
+    if (nowMs - this.#refusedSinceMs > REJECTION_RETRY_MS) throw new Error(problem)
   }
 
   #wait(what: string): void {

@@ -1,47 +1,47 @@
-// What time it is for records: a broker whose clock is wrong goes by those of the others, when it dates or deletes.
+// The cluster's wall clock: a broker with clock skew uses its peers' time for timestamps and retention.
 import type { Clock, Timer } from '@streambus/base'
 
-/** Clocks that are less apart are all right: nothing is dated or deleted so exactly. */
-const APART_MS = 60_000
-const LOOK_MS = 10_000
-/** While a broker has not said yet what its clock says. */
+/** Smaller clock skew is tolerated: neither timestamps nor retention need that precision. */
+const SKEW_MS_MAX = 60_000
+const POLL_MS = 10_000
+/** The polling interval while a broker has not reported its time yet. */
 const MISSING_MS = 1_000
-/** An answer that took longer says too little. */
-const ANSWER_MS_MAX = 5_000
-/** Whoever is there answers at once. */
+/** A slower response is too imprecise. */
+const RESPONSE_TIMEOUT_MS = 5_000
+/** A live broker responds immediately. */
 const START_MS_MAX = 500
 
 export interface ClusterClockOptions {
-  /** Of this machine. */
+  /** The local clock. */
   readonly clock: Clock
-  /** All other brokers that belong to the cluster, whether they are there or not. */
+  /** All other registered brokers, live or not. */
   readonly others: () => readonly number[]
-  /** What the wall clock there says; null: it does not answer, or is too old to know. */
+  /** Fetches a broker's wall clock time. Null: it does not respond, or its release lacks the RPC. */
   readonly ask: (brokerId: number) => Promise<number | null>
-  /** Once per difference: how far the clock here is ahead of the time that counts; 0: not any more. */
-  readonly onApart: (aheadMs: number) => void
+  /** Called when skew begins, with how far the local clock is ahead of the cluster's, and with 0 when it ends. */
+  readonly onClockSkew: (aheadMs: number) => void
 }
 
 /**
- * What was deleted by a wrong clock is gone, and what was dated by one is deleted too soon once the clock is right. So
- * the wall clock of this machine counts only as far as more than half of all brokers agree with it.
+ * A wrong clock deletes records irreversibly, and records with its timestamps expire too early once it is corrected. So
+ * the local wall clock is used only while a majority of brokers agrees with it.
  *
- * Clocks of others are kept as wall − monotonic (here): so they go on while a broker is away or cannot be reached.
+ * Peers' clocks are stored as offsets from the local monotonic clock, so they keep running while a peer is unreachable.
  */
 export class ClusterClock implements Clock {
   /**
-   * For logs. A clock that is ahead harms nobody there: its records only stay longer. One that was held back would
-   * refuse those of clients that are right as from the future, when most brokers are wrong.
+   * The clock for logs: corrected if it is behind, but not if it is ahead, which only keeps records longer. If most
+   * brokers were wrong, a clock that was set back would reject correct client timestamps as being in the future.
    */
   readonly ofLogs: Clock
   readonly #options: ClusterClockOptions
   readonly #offsets = new Map<number, number>()
-  /** More than half of the brokers say that it is not earlier, and not later. */
+  /** The bounds of the clock offset according to a majority of brokers. */
   #earliest = Number.NEGATIVE_INFINITY
   #latest = Number.POSITIVE_INFINITY
-  /** More than half have not come further, or one of those that are known, while these are too few. */
+  /** The offset that a majority has reached. While too few peers are known, the lowest known offset. */
   #aged = Number.POSITIVE_INFINITY
-  #isApart = false
+  #hasSkew = false
   #timer: Timer | null = null
   #isStopped = false
 
@@ -58,11 +58,11 @@ export class ClusterClock implements Clock {
     }
   }
 
-  /** Resolves when another broker has said what time it is, if one is there. */
+  /** Resolves when a peer has reported its time, or when none responds. */
   async start(): Promise<void> {
     const late = Promise.withResolvers<void>()
     const timer = this.#options.clock.after(START_MS_MAX, late.resolve)
-    await Promise.race([this.#look(), late.promise])
+    await Promise.race([this.#poll(), late.promise])
     timer.cancel()
   }
 
@@ -79,33 +79,33 @@ export class ClusterClock implements Clock {
     return this.#options.clock.after(delayMs, run)
   }
 
-  /** Of two brokers that disagree, nobody can say which one is right: each has its own. */
+  /** Two brokers that disagree have no majority, so each uses its own clock. */
   wallMs(): number {
     return this.#agreedMs(this.#options.clock.wallMs())
   }
 
-  /** By which records age, when the clock here says `wallMs`: of two that disagree, the earlier one. */
+  /** The time by which records age, given the local `wallMs`. If two brokers disagree, the earlier time counts. */
   agedMs(wallMs: number): number {
     const ms = this.#agreedMs(wallMs)
     const limitMs = this.#aged + this.monotonicMs()
-    return ms > limitMs + APART_MS ? Math.floor(limitMs) : ms
+    return ms > limitMs + SKEW_MS_MAX ? Math.floor(limitMs) : ms
   }
 
   #agreedMs(ms: number): number {
     if (this.#latest === Number.POSITIVE_INFINITY && this.#earliest === Number.NEGATIVE_INFINITY) return ms
     const atMs = this.monotonicMs()
-    if (ms - atMs > this.#latest + APART_MS) return Math.floor(this.#latest + atMs)
-    return ms - atMs < this.#earliest - APART_MS ? Math.floor(this.#earliest + atMs) : ms
+    if (ms - atMs > this.#latest + SKEW_MS_MAX) return Math.floor(this.#latest + atMs)
+    return ms - atMs < this.#earliest - SKEW_MS_MAX ? Math.floor(this.#earliest + atMs) : ms
   }
 
-  /** Asks all. Resolves with the first answer, or when there is none. */
-  async #look(): Promise<void> {
+  /** Polls all peers. Resolves with the first response, or when all have failed. */
+  async #poll(): Promise<void> {
     if (this.#isStopped) return
     const others = this.#options.others()
     for (const id of this.#offsets.keys()) if (!others.includes(id)) this.#offsets.delete(id)
-    this.#weigh(others)
+    this.#computeBounds(others)
     const isComplete = others.every(id => this.#offsets.has(id))
-    this.#timer = this.#options.clock.after(isComplete ? LOOK_MS : MISSING_MS, () => void this.#look())
+    this.#timer = this.#options.clock.after(isComplete ? POLL_MS : MISSING_MS, () => void this.#poll())
     await Promise.any(others.map(id => this.#ask(id))).catch(() => {})
   }
 
@@ -114,22 +114,23 @@ export class ClusterClock implements Clock {
     const sentMs = this.monotonicMs()
     const wallMs = await ask(id)
     const tookMs = this.monotonicMs() - sentMs
-    if (wallMs === null || tookMs > ANSWER_MS_MAX || this.#isStopped) throw new Error('it does not say')
+    if (wallMs === null || tookMs > RESPONSE_TIMEOUT_MS || this.#isStopped)
+      throw new Error('the broker did not report its time')
     this.#offsets.set(id, wallMs - sentMs - tookMs / 2)
-    this.#weigh(others())
+    this.#computeBounds(others())
   }
 
-  #weigh(others: readonly number[]): void {
+  #computeBounds(others: readonly number[]): void {
     const known = others.flatMap(id => this.#offsets.get(id) ?? []).toSorted((a, b) => b - a)
-    // With one more, more than half of all brokers, this one included.
+    // One more than this is a majority of all brokers, including this one.
     const half = Math.floor((others.length + 1) / 2)
     this.#earliest = known[half] ?? Number.NEGATIVE_INFINITY
     this.#latest = known.at(-1 - half) ?? Number.POSITIVE_INFINITY
     this.#aged = known[Math.min(half, known.length) - 1] ?? Number.POSITIVE_INFINITY
     const wallMs = this.#options.clock.wallMs()
     const aheadMs = wallMs - this.agedMs(wallMs)
-    const isApart = aheadMs !== 0
-    if (isApart !== this.#isApart) this.#options.onApart(aheadMs)
-    this.#isApart = isApart
+    const hasSkew = aheadMs !== 0
+    if (hasSkew !== this.#hasSkew) this.#options.onClockSkew(aheadMs)
+    this.#hasSkew = hasSkew
   }
 }

@@ -1,21 +1,21 @@
-// Carries commands to the broker whose controller decides, wherever that is.
+// Routes commands to the active controller, which may be this broker.
 import type { Clock } from '@streambus/base'
 import { ProposalRefused } from '../controller/metadata-stream.ts'
 import { RPCS, type RpcHandlers, type RpcName } from '../inter-broker/table.ts'
 import { PeerCallFailed, type PeerId } from './peer-calls.ts'
-import type { RoutedAnswer } from './rpc.ts'
+import type { RpcResponse } from './rpc.ts'
 
-/** A new leader is usually found within a fraction of a second. */
+/** An election usually takes a fraction of a second. */
 const RETRY_MS = 50
 
 export interface CommandRouteOptions {
   readonly clock: Clock
-  /** This broker decides. */
+  /** This broker is the active controller. */
   readonly isHere: () => boolean
-  /** Who decides otherwise; null: nobody, or nobody knows. */
+  /** The remote controller; null: none is known. */
   readonly leader: () => PeerId | null
-  readonly call: (to: PeerId, name: RpcName, args: readonly unknown[], timeoutMs: number) => Promise<RoutedAnswer>
-  /** Resolves when this broker has carried out what was committed up to an index of the metadata log. */
+  readonly call: (to: PeerId, name: RpcName, args: readonly unknown[], timeoutMs: number) => Promise<RpcResponse>
+  /** Resolves when this broker has applied the metadata log up to `index`. */
   readonly reached: (index: number) => Promise<void>
   readonly timeoutMs: () => number
 }
@@ -29,28 +29,28 @@ export class CommandRoute {
     this.#options = options
   }
 
-  /** The named commands of `target`, carried out there when this broker decides, and elsewhere otherwise. */
+  /** Wraps the named commands of `target`. They run locally on the active controller, and are RPCs on other brokers. */
   through<Name extends RpcName, T extends RpcHandlers<Name>>(target: T, names: readonly Name[]): Pick<T, Name> {
     const routed = names.map(name => {
       const command = target[name] as Command
-      const run = (...args: never[]): Promise<unknown> => this.#carryOut(name, args, () => command.apply(target, args))
+      const run = (...args: never[]): Promise<unknown> => this.#execute(name, args, () => command.apply(target, args))
       return [name, run]
     })
     return Object.fromEntries(routed) as Pick<T, Name>
   }
 
   /**
-   * Rejects with ProposalRefused when nobody decides in time. A command whose answer was lost may have been carried
-   * out: only some are repeated.
+   * Rejects with ProposalRefused if no controller responds in time. A command whose response was lost may have been
+   * executed, so only idempotent commands are retried.
    */
-  async #carryOut(name: RpcName, args: readonly unknown[], here: () => Promise<unknown>): Promise<unknown> {
+  async #execute(name: RpcName, args: readonly unknown[], here: () => Promise<unknown>): Promise<unknown> {
     const { clock, isHere, leader, call, reached, timeoutMs } = this.#options
     const untilMs = clock.monotonicMs() + timeoutMs()
     for (;;) {
       if (isHere()) return here()
       const to = leader()
       const leftMs = untilMs - clock.monotonicMs()
-      if (leftMs <= 0) throw new ProposalRefused('NOT_CONTROLLER', 'no broker leads the metadata now')
+      if (leftMs <= 0) throw new ProposalRefused('NOT_CONTROLLER', 'there is no active controller')
       if (to !== null) {
         try {
           const { answer, index } = await call(to, name, args, leftMs)

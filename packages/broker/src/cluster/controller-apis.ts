@@ -6,10 +6,10 @@ import type { QuorumAdmin } from '../controller/quorum-admin.ts'
 import { metadataLevelOf } from '../inter-broker/table.ts'
 import type { MetadataRecord } from '../metadata/records.ts'
 import type { BrokerLiveness, MemberContext } from './broker-liveness.ts'
-import { type Admission, NodeIds, readQuestion } from './node-ids.ts'
+import { type Admission, NodeIds, parseNodeIdRequest } from './node-ids.ts'
 import type { PeerId } from './peer-calls.ts'
 import { peerIdOf } from './peer-id.ts'
-import type { RoutedAnswer, RpcCall } from './rpc.ts'
+import type { RpcCall, RpcResponse } from './rpc.ts'
 
 /** RPC names, by the class that handles them. */
 export const CONTROLLER_COMMANDS = [
@@ -61,7 +61,7 @@ export class ControllerApis {
   }
 
   /** `peerVersion`: the caller's highest protocol version. `forward` sends a command to the active controller. */
-  async handle({ name, args }: RpcCall, peerVersion: number, forward: MemberCommands): Promise<RoutedAnswer> {
+  async handle({ name, args }: RpcCall, peerVersion: number, forward: MemberCommands): Promise<RpcResponse> {
     const { queue, store } = this.#context
     const command = this.#commands.get(name)
     if (command === undefined) throw new ProposalRefused('UNSUPPORTED_VERSION', `this broker does not serve ${name}`)
@@ -82,7 +82,7 @@ export class ControllerApis {
 
   /** The handshake response for a broker that is about to join. */
   handshake(request: string): string {
-    const wanted = readQuestion(request)
+    const wanted = parseNodeIdRequest(request)
     return wanted === null ? '' : JSON.stringify(this.#admit(wanted.nodeId))
   }
 
@@ -131,5 +131,5 @@ export class ControllerApis {
 }
 
 function duplicateId(nodeId: number): string {
-  return `broker ${nodeId} is there already, with another log directory: give this one another node.id, or none`
+  return `broker ${nodeId} is already registered with another log directory: choose another node.id, or leave it unset`
 }

@@ -1,4 +1,4 @@
-// Reads the answers of a leader into buffers that are used again: each record that it has comes this way.
+// Reads a leader's Fetch responses into pooled buffers. All replicated records pass through here.
 import type { BufferPool, ReadInto } from '@streambus/base'
 import { checkFrameLength, FRAME_LENGTH_BYTES } from '@streambus/protocol'
 import type { AnswerSource } from '@streambus/wire-client'
@@ -6,13 +6,13 @@ import type { AnswerSource } from '@streambus/wire-client'
 const READ_BYTES_MIN = 64 * 1024
 
 /**
- * Whoever awaits an answer uses it after the read has returned, and before the next one does. So what was handed out
- * goes back to the pool with the next bytes.
+ * The caller uses a response after the socket read has returned and before the next read returns. So a buffer that was
+ * handed out goes back to the pool when the next bytes arrive.
  */
 export class FetchResponseReader implements ReadInto, AnswerSource {
   readonly #pool: BufferPool
   readonly #frameBytesMax: number
-  #onAnswer: (frame: Buffer) => void = () => {}
+  #onResponse: (frame: Buffer) => void = () => {}
   #onError: (error: Error) => void = () => {}
   #own: Buffer | null = null
   #ownBytes = 0
@@ -23,8 +23,8 @@ export class FetchResponseReader implements ReadInto, AnswerSource {
     this.#frameBytesMax = frameBytesMax
   }
 
-  listen(onAnswer: (frame: Buffer) => void, onError: (error: Error) => void): void {
-    this.#onAnswer = onAnswer
+  listen(onResponse: (frame: Buffer) => void, onError: (error: Error) => void): void {
+    this.#onResponse = onResponse
     this.#onError = onError
   }
 
@@ -44,7 +44,7 @@ export class FetchResponseReader implements ReadInto, AnswerSource {
     return true
   }
 
-  /** After the connection has ended. */
+  /** Called after the connection has closed. */
   close(): void {
     this.#giveBack()
     if (this.#own !== null) this.#pool.give(this.#own)
@@ -57,7 +57,7 @@ export class FetchResponseReader implements ReadInto, AnswerSource {
     let at = 0
     let frameBytes = this.#frameBytesAt(own, at)
     while (frameBytes <= end - at) {
-      this.#onAnswer(own.subarray(at + FRAME_LENGTH_BYTES, at + frameBytes))
+      this.#onResponse(own.subarray(at + FRAME_LENGTH_BYTES, at + frameBytes))
       at += frameBytes
       frameBytes = this.#frameBytesAt(own, at)
     }
@@ -68,7 +68,7 @@ export class FetchResponseReader implements ReadInto, AnswerSource {
     else this.#used = own
   }
 
-  /** With its length. While that has not arrived, more than there is. */
+  /** The frame's size, including its length prefix. While the prefix is incomplete, more than the bytes available. */
   #frameBytesAt(own: Buffer, at: number): number {
     if (this.#ownBytes - at < FRAME_LENGTH_BYTES) return FRAME_LENGTH_BYTES + 1
     const length = own.readInt32BE(at)

@@ -1,4 +1,4 @@
-// Connections over which this broker fetches from those that lead the partitions it follows.
+// The connections over which this broker's followers fetch from their leaders.
 import type { BufferPool, Clock, ReadInto } from '@streambus/base'
 import { type FetchRequest, type FetchResponse, fetchApi, type Input } from '@streambus/protocol'
 import type { Socket } from '@streambus/raft/network'
@@ -7,18 +7,18 @@ import type { LeaderLink } from '../replication/fetcher.ts'
 import { FetchResponseReader } from './fetch-response-reader.ts'
 
 const CONNECT_TIMEOUT_MS = 1_000
-/** Above what is asked for, by one batch. */
-const ANSWER_BYTES_MAX = 128 * 1024 * 1024
+/** A response may exceed the requested size by one batch. */
+const RESPONSE_BYTES_MAX = 128 * 1024 * 1024
 
 export interface LeaderLinkOptions {
   readonly clock: Clock
-  /** For what is fetched. */
+  /** Buffers for Fetch responses. */
   readonly pool: BufferPool
-  /** The socket reads into `into`. Rejects when the broker is not known, or not there. */
+  /** The socket reads into `into`. Rejects if the broker is unknown or unreachable. */
   readonly dial: (into: ReadInto) => Promise<Socket>
 }
 
-/** Connects with the first fetch, and again with the next one after the connection has ended. */
+/** Connects on the first fetch, and reconnects on the next fetch after a disconnect. */
 export class TcpLeaderLink implements LeaderLink {
   readonly #options: LeaderLinkOptions
   #connection: Promise<Connection> | null = null
@@ -34,7 +34,7 @@ export class TcpLeaderLink implements LeaderLink {
     try {
       return await (await own).send(fetchApi, request)
     } catch (error) {
-      // The next fetch begins with a new connection, and so with a new session.
+      // The next fetch opens a new connection, and with it a new fetch session.
       if (this.#connection === own) this.#connection = null
       destroy(own)
       throw error
@@ -49,11 +49,11 @@ export class TcpLeaderLink implements LeaderLink {
 
   async #connect(): Promise<Connection> {
     const { clock } = this.#options
-    if (this.#isClosed) throw new Error('nothing is fetched any more')
+    if (this.#isClosed) throw new Error('the link to the leader is closed')
     const address = { host: 'leader', port: 0 }
-    // Loaded by the first fetch: a broker that is alone needs no client.
+    // Loaded by the first fetch, because a single broker needs no client.
     const client = await import('@streambus/wire-client')
-    const answers = new FetchResponseReader(this.#options.pool, ANSWER_BYTES_MAX)
+    const answers = new FetchResponseReader(this.#options.pool, RESPONSE_BYTES_MAX)
     const dial = (): Promise<Socket> => this.#dial(answers)
     const connectTimeoutMs = CONNECT_TIMEOUT_MS
     return client.Connection.open({ address, clientId: 'replica', connectTimeoutMs, clock, dial, answers })

@@ -13,7 +13,7 @@ export interface DescribedLogs {
 /** Null: the broker has not responded. */
 export type DescribeLogs = (nodeId: number, partitions: readonly PartitionName[]) => Promise<DescribedLogs | null>
 
-/** Asks the available replicas of those `partitions` that have no leader. */
+/** Requests reports from the available replicas of those `partitions` that have no leader. */
 export async function surveyLogs(
   image: MetadataImage,
   partitions: readonly PartitionName[],

@@ -18,9 +18,9 @@ const MEMBER_TIMEOUT_MS = 30_000
 export interface MembershipOptions extends MemberContext {
   readonly liveness: BrokerLiveness
   readonly quorumAdmin: QuorumAdmin
-  readonly balance: Pick<ReconcileRules, 'isBalanced' | 'balanceMs'>
+  readonly balance: Pick<ReconcileRules, 'isRebalanceEnabled' | 'rebalanceIntervalMs'>
   /** This broker has lost contact with the controller, and the others have probably fenced it. */
-  readonly onCutOff: () => void
+  readonly onQuorumLost: () => void
 }
 
 export class Membership {
@@ -41,23 +41,25 @@ export class Membership {
       image: store.image,
       knownIndex: () => store.knownIndex,
       desk: options.quorumAdmin,
-      isThere: member =>
+      isAlive: member =>
         clock.monotonicMs() - (liveness.lastContactMs(member) ?? Number.NEGATIVE_INFINITY) < MEMBER_TIMEOUT_MS
     })
     this.#recovery = new LeaderRecovery(options)
     this.#quorumLoss = new QuorumLossDetector({
       ...options,
-      awake: liveness.awake,
-      lastWordMs: () => liveness.lastControllerContactMs(),
+      pauses: liveness.pauses,
+      lastContactMs: () => liveness.lastControllerContactMs(),
       mayHaveOthers: () =>
-        options.quorum.members.some(({ id }) => id !== options.memberId && typeof network.lastWordOf(id) === 'number')
+        options.quorum.members.some(
+          ({ id }) => id !== options.memberId && typeof network.lastContactOf(id) === 'number'
+        )
     })
   }
 
   start(): void {
     this.#timer = this.#options.clock.after(TICK_MS, () => {
-      this.#options.liveness.awake.look()
-      this.#quorumLoss.look()
+      this.#options.liveness.pauses.tick()
+      this.#quorumLoss.tick()
       void this.reconcile().then(() => {
         if (!this.#isStopped) this.start()
       })
@@ -75,7 +77,7 @@ export class Membership {
     const nowMs = clock.monotonicMs()
     if (!queue.isActive) {
       liveness.resetSessions(nowMs)
-      this.#reconciler.rest()
+      this.#reconciler.reset()
       return
     }
     try {
@@ -86,7 +88,7 @@ export class Membership {
       }
       this.#recovery.tick()
       await this.#recordAddresses()
-      await this.#reconciler.look()
+      await this.#reconciler.tick()
       // Last, because it is rejected until the learner has caught up.
       await this.#promote()
     } catch (error) {
@@ -106,14 +108,14 @@ export class Membership {
   }
 
   async #promote(): Promise<void> {
-    const { quorum, store, clock, silentMsMax, liveness } = this.#options
+    const { quorum, store, clock, sessionTimeoutMs, liveness } = this.#options
     const { voters, learners } = quorum.status
-    const sinceMs = clock.monotonicMs() - silentMsMax()
-    const isThere = (member: QuorumMember): boolean =>
+    const sinceMs = clock.monotonicMs() - sessionTimeoutMs()
+    const isAlive = (member: QuorumMember): boolean =>
       member.nodeId === this.#options.nodeId || (liveness.lastContactMs(member) ?? Number.NEGATIVE_INFINITY) >= sinceMs
-    const belongs = ({ nodeId }: QuorumMember): boolean => store.image.brokers.has(nodeId)
+    const isRegistered = ({ nodeId }: QuorumMember): boolean => store.image.brokers.has(nodeId)
     const rackOf = ({ nodeId }: QuorumMember): string | null => store.image.brokers.get(nodeId)?.rack ?? null
-    const next = nextVoter({ voters, learners, belongs, isThere, rackOf })
+    const next = nextVoter({ voters, learners, isRegistered, isAlive, rackOf })
     if (next !== null) await quorum.changeMembers({ kind: 'promote', id: peerIdOf(next) })
   }
 }

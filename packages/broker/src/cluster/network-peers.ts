@@ -12,7 +12,7 @@ import type { Services } from '../inter-broker/other-brokers.ts'
 import { PORT_GIVEN, PORT_WANTED } from '../inter-broker/port-release.ts'
 import type { RpcName } from '../inter-broker/table.ts'
 import type { RegisteredBroker } from '../metadata/image.ts'
-import type { IsrAnswer, IsrProposal } from '../partition/isr-tracker.ts'
+import type { IsrProposal, IsrResponse } from '../partition/isr-tracker.ts'
 import type { MemberState, ReplicationProbe, ReplicationState } from '../partition/replication-probe.ts'
 import { Replication, type ReplicationEvents, type ReplicationLimits } from '../replication/replication.ts'
 import { sleep } from '../scheduling/sleep.ts'
@@ -30,7 +30,7 @@ import { PeerCallFailed, type PeerId } from './peer-calls.ts'
 import { peerIdOf } from './peer-id.ts'
 import type { Connections, LocalMetadata, Peers, RoutedCommands } from './peers.ts'
 import { QuorumNetwork } from './quorum-network.ts'
-import { type RoutedAnswer, type RpcCall, sendRpc, serveRpc } from './rpc.ts'
+import { type RpcCall, type RpcResponse, sendRpc, serveRpc } from './rpc.ts'
 
 export interface NetworkPeersOptions {
   readonly clock: Clock
@@ -53,17 +53,17 @@ export interface NetworkPeersOptions {
   readonly isJoining: boolean
   /** See QuorumNetworkOptions. */
   readonly lostVoters: ReadonlySet<string>
-  readonly silentMsMax: () => number
+  readonly sessionTimeoutMs: () => number
   readonly limits: () => ReplicationLimits
   readonly probe: ReplicationProbe
   readonly events: ReplicationEvents
-  readonly balance: Pick<ReconcileRules, 'isBalanced' | 'balanceMs'>
+  readonly balance: Pick<ReconcileRules, 'isRebalanceEnabled' | 'rebalanceIntervalMs'>
   /** This broker was decommissioned. */
   readonly onLeft: () => void
   /** This broker has lost contact with the controller, and disconnects its clients. */
-  readonly onCutOff: () => void
+  readonly onQuorumLost: () => void
   /** See ClusterClockOptions. */
-  readonly onApart: (aheadMs: number) => void
+  readonly onClockSkew: (aheadMs: number) => void
   readonly sockets: Sockets
   /** Makes a connected socket read into the caller's buffers. */
   readonly readInto: (socket: Socket, into: ReadInto) => Socket
@@ -177,11 +177,11 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
       beforeRetry: () => this.#beforeRetry()
     })
     const lifecycle = new BrokerLifecycle({ ...context, routed: client.cluster })
-    const onCutOff = (): void => {
-      this.#options.onCutOff()
+    const onQuorumLost = (): void => {
+      this.#options.onQuorumLost()
       this.#connections.dismiss()
     }
-    const membership = new Membership({ ...context, liveness, quorumAdmin, onCutOff })
+    const membership = new Membership({ ...context, liveness, quorumAdmin, onQuorumLost })
     this.#components = { liveness, apis, client, lifecycle, membership }
     return client.routed
   }
@@ -216,7 +216,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     }
     await client.catchUp()
     await this.clock.start()
-    if (quorum.hasGivenUp) await this.#fenceOthers()
+    if (quorum.hasRemovedLostVoters) await this.#fenceOthers()
   }
 
   /** Registering briefly removes this broker from each ISR, which would leave only lost brokers there. */
@@ -277,14 +277,14 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
 
   heardMs(brokerId: number): number | null {
     const id = this.#memberOf(brokerId)
-    const heard = this.network.lastWordOf(id)
+    const heard = this.network.lastContactOf(id)
     return heard === 'gone' ? this.network.lostSinceMs(id) : heard
   }
 
   isHeard(brokerId: number): boolean {
-    const heard = this.network.lastWordOf(this.#memberOf(brokerId))
-    const { clock, silentMsMax } = this.#options
-    return typeof heard === 'number' && clock.monotonicMs() - heard <= silentMsMax()
+    const heard = this.network.lastContactOf(this.#memberOf(brokerId))
+    const { clock, sessionTimeoutMs } = this.#options
+    return typeof heard === 'number' && clock.monotonicMs() - heard <= sessionTimeoutMs()
   }
 
   isUpToDate(): Promise<boolean> {
@@ -295,7 +295,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     this.#services = new Map([...this.#services, ...services])
   }
 
-  async #handle(call: RpcCall, peerVersion: number): Promise<RoutedAnswer> {
+  async #handle(call: RpcCall, peerVersion: number): Promise<RpcResponse> {
     const service = this.#services.get(call.name)
     if (service !== undefined) return { answer: await service(...(call.args as never[])), index: -1 }
     return this.#connected.apis.handle(call, peerVersion, this.#connected.client.member)
@@ -308,7 +308,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
 
   async ready(connections: Connections): Promise<void> {
     // A single voter has started without its peers, so it has not checked for a duplicate yet.
-    while (this.network.takenForCopyMs() !== null) {
+    while (this.network.duplicateDetectedMs() !== null) {
       this.#throwIfDuplicate()
       await sleep(this.#options.clock, DUPLICATE_POLL_MS)
     }
@@ -320,11 +320,10 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   }
 
   #throwIfDuplicate(): void {
-    if ((this.network.takenForCopyMs() ?? 0) < DUPLICATE_TIMEOUT_MS) return
-    const what = `broker ${this.#options.nodeId} is there already, and log.dirs has a copy of its data`
-    const wayOut =
-      'stop the other one; or look at a copy that `streambus restore` has made, which is a broker of its own'
-    throw new Error(`${what}: ${wayOut}`)
+    if ((this.network.duplicateDetectedMs() ?? 0) < DUPLICATE_TIMEOUT_MS) return
+    const what = `broker ${this.#options.nodeId} is already running, and log.dirs has a copy of its data`
+    const remedy = 'stop the other process, or use `streambus restore` to turn the copy into a separate broker'
+    throw new Error(`${what}: ${remedy}`)
   }
 
   leaderOf(topic: string, index: number): number | null {
@@ -414,7 +413,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     await this.#connected.client.cluster.noteRoom({ nodeId: this.#options.nodeId, isFull }).catch(onRejected(() => {}))
   }
 
-  async #alterIsr(proposal: IsrProposal): Promise<IsrAnswer> {
+  async #alterIsr(proposal: IsrProposal): Promise<IsrResponse> {
     const { nodeId } = this.#options
     const error = await this.#inSync.ask({ ...proposal, nodeId })
     if (error === 'NOT_CONTROLLER') throw new Error('there is no active controller')

@@ -6,12 +6,12 @@ import { Packr } from 'msgpackr/pack'
 import { Unpackr } from 'msgpackr/unpack'
 import { LATEST_VERSION } from '../inter-broker/table.ts'
 
-/** Who a broker is among the others; see MetadataQuorum. */
+/** A broker's member id in the quorum; see MetadataQuorum. */
 export type PeerId = string
 
 /**
- * `unreachable`: the question did not leave. `unknown`: nobody knows whether it was answered. Anything else is the name
- * of the error that the other broker has answered with.
+ * `unreachable`: the request was not sent. `unknown`: it may or may not have been executed. Any other reason is the
+ * error name in the peer's response.
  */
 export class PeerCallFailed extends Error {
   override readonly name = 'PeerCallFailed'
@@ -25,7 +25,7 @@ export class PeerCallFailed extends Error {
     this.peerVersion = peerVersion
   }
 
-  /** For whoever has asked this broker, when it has only passed the question on. */
+  /** The error to return to the original caller if this broker has forwarded the request. */
   get errorName(): ErrorName {
     return this.reason === 'unreachable' || this.reason === 'unknown' ? 'NOT_CONTROLLER' : this.reason
   }
@@ -33,11 +33,11 @@ export class PeerCallFailed extends Error {
 
 export interface PeerCallsOptions {
   readonly clock: Clock
-  /** Another one in each process: an answer to the one before may still come. */
+  /** Differs in each process, because a response to the previous process may still arrive. */
   readonly firstId: number
-  /** False: it is lost. */
+  /** False: the message was not sent. */
   tell(to: PeerId, bytes: Uint8Array): boolean
-  /** Answers a question. What it throws is told to whoever asked, unless it is a failed assertion or a disk. */
+  /** Handles a request. Errors are sent to the caller, except failed assertions and disk errors. */
   answer(name: string, args: readonly unknown[], from: PeerId, peerVersion: number): Promise<unknown>
 }
 
@@ -64,7 +64,7 @@ export class PeerCalls {
     this.#lastId = options.firstId
   }
 
-  /** Arguments and answers are data: plain objects, arrays, maps, strings, numbers. Rejects with PeerCallFailed. */
+  /** Arguments and responses are plain objects, arrays, maps, strings and numbers. Rejects with PeerCallFailed. */
   call(to: PeerId, name: string, args: readonly unknown[], timeoutMs: number): Promise<unknown> {
     const id = ++this.#lastId
     return new Promise((resolve, reject) => {
@@ -73,30 +73,30 @@ export class PeerCalls {
         return
       }
       const timer = this.#options.clock.after(timeoutMs, () => {
-        this.#fail(id, `broker ${to} has not answered ${name} within ${timeoutMs} ms`)
+        this.#fail(id, `broker ${to} has not responded to ${name} within ${timeoutMs} ms`)
       })
       this.#waiting.set(id, { to, timer, resolve, reject })
     })
   }
 
-  /** Something has come from another broker. */
+  /** Handles a message from another broker. */
   told(from: PeerId, bytes: Uint8Array): void {
     let message: unknown
     try {
       message = this.#unpackr.unpack(bytes)
     } catch {
-      // Whoever sent it hears nothing, and gives up.
+      // The sender gets no response and times out.
       return
     }
     if (!Array.isArray(message)) return
     const [kind, id, ...rest] = message as [string, number, ...unknown[]]
     if (kind === 'call') void this.#answer(from, id, rest as Request)
-    else this.#answered(from, id, { kind, rest })
+    else this.#onResponse(from, id, { kind, rest })
   }
 
-  /** The process there has ended: it answers nothing any more. */
+  /** Fails the pending calls to a peer whose process has exited. */
   gone(peer: PeerId): void {
-    for (const [id, { to }] of this.#waiting) if (to === peer) this.#fail(id, `broker ${peer} has ended`)
+    for (const [id, { to }] of this.#waiting) if (to === peer) this.#fail(id, `broker ${peer} has exited`)
   }
 
   close(): void {
@@ -115,7 +115,7 @@ export class PeerCalls {
     this.#options.tell(from, this.#packr.pack(answer))
   }
 
-  #answered(from: PeerId, id: number, { kind, rest }: { kind: string; rest: readonly unknown[] }): void {
+  #onResponse(from: PeerId, id: number, { kind, rest }: { kind: string; rest: readonly unknown[] }): void {
     const waiting = this.#waiting.get(id)
     if (waiting?.to !== from) return
     this.#waiting.delete(id)

@@ -1,4 +1,4 @@
-// How brokers reach each other: with TLS when their cluster has an authority.
+// Creates the inter-broker sockets: mutual TLS if the cluster has a CA, otherwise plain TCP.
 import type { Clock, Disk } from '@streambus/base'
 import type { KeyAndCertificate } from '@streambus/base/certificates'
 import type { OnRefused, Sockets } from '@streambus/raft/network'
@@ -7,11 +7,11 @@ import type { Config } from '../config/load.ts'
 export interface PeerSocketsOptions {
   readonly disk: Disk
   readonly clock: Clock
-  /** Another broker speaks no TLS, or belongs to another authority. */
+  /** A peer does not use TLS, or its certificate is from another CA. */
   readonly onRefused?: OnRefused
 }
 
-/** Each broker makes its certificate, and a new one before it runs out. Rejects with a sentence for the operator. */
+/** Each broker issues its own certificate and renews it before it expires. Rejects with a message for the operator. */
 export async function peerSockets(
   { values }: Pick<Config, 'values'>,
   { disk, clock, onRefused }: PeerSocketsOptions

@@ -19,7 +19,7 @@ export interface LocalMetadata {
   readonly store: MetadataStore
   readonly controller: Controller
   readonly cluster: ClusterCommands
-  readonly rules: Omit<ReconcileRules, 'isBalanced' | 'balanceMs'>
+  readonly rules: Omit<ReconcileRules, 'isRebalanceEnabled' | 'rebalanceIntervalMs'>
 }
 
 export type RoutedCluster = Pick<

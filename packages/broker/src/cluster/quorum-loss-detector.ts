@@ -1,49 +1,47 @@
-// Notices that this broker hears no more of those who agree on the metadata, while they may go on without it.
+// Detects that this broker is partitioned from the metadata quorum, which may continue without it.
 import type { Clock } from '@streambus/base'
-import type { Awake } from '../replication/awake.ts'
+import type { PauseDetector } from '../scheduling/pause-detector.ts'
 
-/** What the others need to notice, and to agree on who leads instead. */
+/** The time that the other brokers need to detect the failure and elect new leaders. */
 const ELECTED_MS = 300
 
 export interface QuorumLossOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
-  readonly awake: Pick<Awake, 'sinceMs'>
-  /** So long a broker may be silent before others lead in its place. */
-  readonly silentMsMax: () => number
-  /**
-   * Monotonic time of the last word from whoever leads the metadata, which may be this broker; null: nobody does.
-   */
-  readonly lastWordMs: () => number | null
-  /** Another member may be there. False: the processes of all have ended, and this broker is all that is left. */
+  readonly pauses: Pick<PauseDetector, 'sinceMs'>
+  /** [broker.session.timeout.ms] */
+  readonly sessionTimeoutMs: () => number
+  /** The monotonic time of the last contact with the active controller, which may be this broker; null: none. */
+  readonly lastContactMs: () => number | null
+  /** False: all other members' processes are known to have exited. */
   readonly mayHaveOthers: () => boolean
-  /** Its clients should look for the others. */
-  readonly onCutOff: () => void
+  /** This broker's clients should reconnect to other brokers. */
+  readonly onQuorumLost: () => void
 }
 
 export class QuorumLossDetector {
   readonly #options: QuorumLossOptions
-  #lastWordMs: number
-  /** How long the silence has to last for the next time. Clients that find nobody else come back. */
+  #lastContactMs: number
+  /** The time without contact at which the next report is due. It doubles, because clients may reconnect. */
   #nextMs = 0
 
   constructor(options: QuorumLossOptions) {
     this.#options = options
-    this.#lastWordMs = options.clock.monotonicMs()
+    this.#lastContactMs = options.clock.monotonicMs()
   }
 
-  /** To be called often. */
-  look(): void {
-    const { clock, awake, silentMsMax, lastWordMs, mayHaveOthers, onCutOff } = this.#options
+  /** Called on each membership tick. */
+  tick(): void {
+    const { clock, pauses, sessionTimeoutMs, lastContactMs, mayHaveOthers, onQuorumLost } = this.#options
     const nowMs = clock.monotonicMs()
-    this.#lastWordMs = Math.max(this.#lastWordMs, lastWordMs() ?? 0, awake.sinceMs)
-    const silentMs = nowMs - this.#lastWordMs
-    if (silentMs <= silentMsMax() || !mayHaveOthers()) {
-      this.#nextMs = silentMsMax()
+    this.#lastContactMs = Math.max(this.#lastContactMs, lastContactMs() ?? 0, pauses.sinceMs)
+    const silentMs = nowMs - this.#lastContactMs
+    if (silentMs <= sessionTimeoutMs() || !mayHaveOthers()) {
+      this.#nextMs = sessionTimeoutMs()
       return
     }
-    // Only then others lead in its place.
+    // The failover is not complete before that.
     if (silentMs < this.#nextMs + ELECTED_MS) return
     this.#nextMs = silentMs * 2
-    onCutOff()
+    onQuorumLost()
   }
 }

@@ -1,4 +1,4 @@
-// The connections to the other members of the metadata's quorum: for its algorithm, and for questions between brokers.
+// The connections to the other members of the metadata quorum, for Raft messages and RPCs.
 import type { Clock, Prng } from '@streambus/base'
 import type { Member, NodeMessage } from '@streambus/raft/embedded'
 import { type Socket, type Sockets, TcpTransport, type Welcome } from '@streambus/raft/network'
@@ -7,7 +7,7 @@ import type { QuorumTrafficProbe } from '../partition/replication-probe.ts'
 import { PeerCalls, type PeerCallsOptions, type PeerId } from './peer-calls.ts'
 import { QuorumTraffic } from './quorum-traffic.ts'
 
-/** Longer than a member is not asked again. */
+/** Longer than the reconnect backoff. */
 const REFUSED_MS = 2_000
 
 export interface QuorumNetworkOptions extends Pick<PeerCallsOptions, 'answer'> {
@@ -17,20 +17,20 @@ export interface QuorumNetworkOptions extends Pick<PeerCallsOptions, 'answer'> {
   readonly prng: Prng
   readonly sockets: Sockets
   readonly probe: { readonly quorum: QuorumTrafficProbe }
-  /** `host:port`, without a host on every interface, and what others are told instead. */
+  /** The `host:port` to bind (no host: all interfaces), and the address to advertise instead. */
   readonly listen: string
   readonly advertised?: string | undefined
-  /** Answers who does not belong to the cluster yet. */
+  /** Responds to the handshake of a broker that is not a member yet. */
   readonly greeting: (question: string) => string
-  /** Whoever comes from one of these log directories was given up, and is not listened to. */
+  /** Directory ids of voters that were declared lost. Their messages are ignored. */
   readonly lostVoters: ReadonlySet<string>
-  /** Another broker wants to send requests, as clients do. */
+  /** Another broker has opened a connection for Kafka requests. */
   readonly visited: (brokerId: number, socket: Socket) => void
-  /** Its process has ended. */
+  /** The peer's process has exited. */
   readonly gone: (id: PeerId) => void
 }
 
-/** What hears of the others; the driver of the algorithm is one. */
+/** Receives the peers' messages and connection events. The Raft driver implements it. */
 export interface QuorumListener {
   receive(message: NodeMessage): void
   peerConnected(id: PeerId): void
@@ -42,12 +42,12 @@ export class QuorumNetwork {
   readonly #options: QuorumNetworkOptions
   readonly #transport: TcpTransport
   readonly #traffic: QuorumTraffic
-  readonly #heard = new Map<PeerId, number | 'gone'>()
-  /** When a connection ended that was not made again. */
+  readonly #lastContact = new Map<PeerId, number | 'gone'>()
+  /** When each disconnected peer lost its connection. */
   readonly #lost = new Map<PeerId, number>()
-  /** Since when, and until when, a member has refused this process because it is connected to another one like it. */
+  /** When a member first and last rejected this process because it is connected to another one with the same id. */
   readonly #refused = new Map<PeerId, { readonly sinceMs: number; readonly lastMs: number }>()
-  /** Addresses at which members have answered, whatever the others know. */
+  /** Addresses at which members have responded. They override the addresses stored in the quorum. */
   readonly #found = new Map<PeerId, string>()
   #members: readonly Member[] = []
   #listener: QuorumListener | null = null
@@ -75,7 +75,7 @@ export class QuorumNetwork {
       greeting: options.greeting,
       receive: message => {
         if (isLost(options.lostVoters, message.from)) return
-        this.#heard.set(message.from, clock.monotonicMs())
+        this.#lastContact.set(message.from, clock.monotonicMs())
         this.#traffic.received(message)
         this.#listener?.receive(message)
       },
@@ -84,16 +84,16 @@ export class QuorumNetwork {
       },
       visited: (from, socket) => options.visited(Number.parseInt(from, 10), socket),
       connected: id => {
-        this.#heard.set(id, clock.monotonicMs())
+        this.#lastContact.set(id, clock.monotonicMs())
         this.#lost.delete(id)
         this.#refused.delete(id)
         this.#traffic.connected(id)
         this.#listener?.peerConnected(id)
       },
-      alive: id => void this.#heard.set(id, clock.monotonicMs()),
+      alive: id => void this.#lastContact.set(id, clock.monotonicMs()),
       lost: id => void this.#lost.set(id, clock.monotonicMs()),
       gone: id => {
-        this.#heard.set(id, 'gone')
+        this.#lastContact.set(id, 'gone')
         this.calls.gone(id)
         this.#listener?.peerGone(id)
         options.gone(id)
@@ -105,23 +105,22 @@ export class QuorumNetwork {
     })
   }
 
-  /** Where others reach this broker; '' before `listen`. */
+  /** The advertised address; '' before `listen`. */
   get address(): string {
     return this.#address
   }
 
-  /** Where a broker that is connected here says that it is reached; null: it is not connected. */
+  /** The address that a connected peer advertises; null: it is not connected. */
   addressOf(id: PeerId): string | null {
     return id === this.#options.id ? this.#address : this.#transport.addressOf(id)
   }
 
-  /** Rejects when the address is taken. */
+  /** Rejects if the address is in use. */
   async listen(isAnyPort = false): Promise<void> {
     const { listen } = this.#options
     this.#address = await this.#transport.listen(isAnyPort ? listen.replace(/:\d+$/, ':0') : listen)
   }
 
-  /** Others cannot reach this broker any more. */
   stopListening(): void {
     this.#transport.stopListening()
     this.#address = ''
@@ -136,46 +135,46 @@ export class QuorumNetwork {
     this.#transport.send(message)
   }
 
-  /** Keeps connections to these. */
+  /** Keeps connections to `members` open. */
   follow(members: readonly Member[]): void {
     this.#members = members
     this.#isMember = members.some(({ id }) => id === this.#options.id)
     this.#transport.follow(members.map(({ id, address }) => ({ id, address: this.#found.get(id) ?? address })))
   }
 
-  /** A broker answers at this address. */
+  /** Records that a member responds at this address. */
   found({ id, address }: Member): void {
     if (this.#found.get(id) === address) return
     this.#found.set(id, address)
     this.follow(this.#members)
   }
 
-  /** A connection to the requests of another broker. Rejects when there is none now. */
+  /** Opens a connection for Kafka requests to another broker. Rejects if it is unreachable. */
   visit(id: PeerId): Promise<Socket> {
     return this.#transport.visit(id)
   }
 
-  /** Monotonic time of the last word from a member; `gone`: its process has ended since. Null: there was none yet. */
-  lastWordOf(id: PeerId): number | 'gone' | null {
-    return this.#heard.get(id) ?? null
+  /** The monotonic time of the last contact with a member. `gone`: its process has exited since. Null: none yet. */
+  lastContactOf(id: PeerId): number | 'gone' | null {
+    return this.#lastContact.get(id) ?? null
   }
 
-  /** Monotonic time at which the connection to a member ended; null: it has one, or never had. */
+  /** The monotonic time at which a member disconnected; null: it is connected, or never was. */
   lostSinceMs(id: PeerId): number | null {
     return this.#lost.get(id) ?? null
   }
 
   /**
-   * So long a member has been connected to another process that is this broker, too. Null: none is. The process before
-   * this one is taken for it until the end of its connections has been noticed.
+   * How long a member has been connected to another process with this broker's id; null: none is. After a restart, that
+   * is the previous process until its connections are detected as closed.
    */
-  takenForCopyMs(): number | null {
+  duplicateDetectedMs(): number | null {
     const nowMs = this.#options.clock.monotonicMs()
     const now = [...this.#refused.values()].filter(({ lastMs }) => nowMs - lastMs < REFUSED_MS)
     return now.length === 0 ? null : Math.max(...now.map(({ sinceMs, lastMs }) => lastMs - sinceMs))
   }
 
-  /** Who is at an address. Rejects when nobody answers, or a member of another cluster does. */
+  /** Performs a handshake with an address. Rejects if there is no response, or one from another cluster. */
   meet(address: string): Promise<Welcome> {
     return this.#transport.meet(address)
   }

@@ -1,4 +1,4 @@
-// Counts what the members of the quorum say to each other, and times the answers to the leader's heartbeats.
+// Counts Raft messages and measures the round-trip time of the leader's heartbeats.
 import type { Clock } from '@streambus/base'
 import type { NodeMessage } from '@streambus/raft/embedded'
 import type { QuorumTrafficProbe } from '../partition/replication-probe.ts'
@@ -7,8 +7,8 @@ import type { PeerId } from './peer-calls.ts'
 export class QuorumTraffic {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #probe: QuorumTrafficProbe
-  /** When the first heartbeat was sent that has no answer. */
-  readonly #unansweredMs = new Map<PeerId, number>()
+  /** When the oldest heartbeat without a response was sent. */
+  readonly #pendingSinceMs = new Map<PeerId, number>()
 
   constructor(clock: Pick<Clock, 'monotonicMs'>, probe: QuorumTrafficProbe) {
     this.#clock = clock
@@ -18,23 +18,23 @@ export class QuorumTraffic {
   sent({ to, body: { kind } }: NodeMessage): void {
     this.#probe.message(kind, 'out')
     if (kind !== 'heartbeat') return
-    if (this.#unansweredMs.has(to)) this.#probe.peerSilent(nodeOf(to))
-    else this.#unansweredMs.set(to, this.#clock.monotonicMs())
+    if (this.#pendingSinceMs.has(to)) this.#probe.peerSilent(nodeOf(to))
+    else this.#pendingSinceMs.set(to, this.#clock.monotonicMs())
   }
 
   received({ from, body: { kind } }: NodeMessage): void {
     this.#probe.message(kind, 'in')
-    // Another one leads: nobody answers this broker any more.
-    if (kind === 'heartbeat') this.#unansweredMs.clear()
-    const sentMs = this.#unansweredMs.get(from)
+    // Another member is the leader, so this broker's heartbeats get no more responses.
+    if (kind === 'heartbeat') this.#pendingSinceMs.clear()
+    const sentMs = this.#pendingSinceMs.get(from)
     if (kind !== 'heartbeat-result' || sentMs === undefined) return
-    this.#unansweredMs.delete(from)
-    this.#probe.peerAnswered(nodeOf(from), this.#clock.monotonicMs() - sentMs)
+    this.#pendingSinceMs.delete(from)
+    this.#probe.peerResponded(nodeOf(from), this.#clock.monotonicMs() - sentMs)
   }
 
   /** What was sent over an earlier connection may be lost. */
   connected(id: PeerId): void {
-    this.#unansweredMs.delete(id)
+    this.#pendingSinceMs.delete(id)
   }
 }
 

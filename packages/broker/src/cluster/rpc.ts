@@ -4,7 +4,7 @@ import { RPCS, type Rpc, type RpcName } from '../inter-broker/table.ts'
 import { PeerCallFailed, type PeerCalls, type PeerId } from './peer-calls.ts'
 
 /** The envelope of every response. Its field names are on the wire. */
-export interface RoutedAnswer {
+export interface RpcResponse {
   readonly answer: unknown
   /** The metadata index that the response is based on, which the caller waits for; −1: none. */
   readonly index: number
@@ -23,7 +23,7 @@ export async function sendRpc(
   to: PeerId,
   { name, args }: RpcCall,
   timeoutMs: number
-): Promise<RoutedAnswer> {
+): Promise<RpcResponse> {
   const { wireName, since, request, response }: Rpc = RPCS[name]
   try {
     const { answer, index } = (await calls.call(
@@ -31,7 +31,7 @@ export async function sendRpc(
       wireName,
       request.convert(args, 'encode'),
       timeoutMs
-    )) as RoutedAnswer
+    )) as RpcResponse
     return { answer: response.convert(answer, 'decode'), index }
   } catch (error) {
     if (error instanceof ShapeMismatch) throw new PeerCallFailed(error.errorName, `${wireName}: ${error.message}`)
@@ -48,8 +48,8 @@ export async function sendRpc(
 export async function serveRpc(
   wireName: string,
   args: readonly unknown[],
-  handle: (call: RpcCall) => Promise<RoutedAnswer>
-): Promise<RoutedAnswer> {
+  handle: (call: RpcCall) => Promise<RpcResponse>
+): Promise<RpcResponse> {
   const name = NAMES.get(wireName)
   if (name === undefined) throw new PeerCallFailed('UNSUPPORTED_VERSION', `this release has no RPC ${wireName}`)
   const { request, response }: Rpc = RPCS[name]

@@ -1,4 +1,4 @@
-// Adds and deletes access rules, each request as one command.
+// Creates and deletes ACLs, with one controller command per request.
 import { Errors } from '@streambus/protocol'
 import { type AclRule, ruleKey, ruleProblem } from '../security/acl/rule.ts'
 import type { Commands, Refusal } from './controller.ts'
@@ -9,7 +9,7 @@ export interface DeletedRules extends Refusal {
 
 const DONE: Refusal = { errorCode: Errors.NONE.code, errorMessage: '' }
 
-/** One answer each, in order. A rule that is there already counts as created. */
+/** One result per ACL, in order. An existing ACL counts as created. */
 export function createAcls(controller: Commands, rules: readonly (AclRule | Refusal)[]): Promise<Refusal[]> {
   return controller.carryOut(
     'alter_acls',
@@ -29,7 +29,7 @@ export function createAcls(controller: Commands, rules: readonly (AclRule | Refu
   )
 }
 
-/** The rules that each filter has deleted. One that several filters name is in all their answers. */
+/** The ACLs that each filter has deleted. An ACL that matches several filters is in all their results. */
 export function deleteAcls(
   controller: Commands,
   filters: readonly (((rule: AclRule) => boolean) | Refusal)[]

@@ -1,27 +1,27 @@
-// What follows for all partitions when a broker comes, goes, or is about to stop.
+// Derives the partition changes that follow when a broker registers, is fenced or unfenced, or shuts down.
 import { LOG_COMPARISON_VERSION } from '../inter-broker/table.ts'
 import type { BrokerInfo, BrokerState, MetadataImage, PartitionImage, TopicImage } from '../metadata/image.ts'
 import type { MetadataRecord } from '../metadata/records.ts'
 import { changed, type Electorate, elect, withMinInSync } from './election.ts'
 
 export interface ElectionRule extends Omit<Electorate, 'isAvailable' | 'hasRoom' | 'comparesLogs'> {
-  /** `flush.policy=os`: a replica may have lost what it had confirmed when its machine stopped. */
+  /** `flush.policy=os`: after a power loss, a replica may lack records that it has confirmed. */
   readonly mayForget: boolean
 }
 
-/** What elections need to know of a topic's settings. */
+/** The topic settings that affect elections. */
 export type ElectionRules = (topic: TopicImage) => ElectionRule
 
 export interface Registration extends BrokerInfo {
-  /** Its last stop lost nothing. */
+  /** The broker had a clean shutdown. */
   readonly isClean: boolean
-  /** Of the log directories that it has now. Default: those that it had. */
+  /** The ids of its current log directories. Default: unchanged. */
   readonly directoryIds?: readonly string[]
 }
 
 /**
- * A broker that is alone in its cluster goes on at once, with one record. Among others it begins as a follower, and
- * leads nothing before it has said that it is ready.
+ * The only broker of a cluster resumes immediately, with one record. With other brokers, it registers as fenced and
+ * leads nothing until it reports that it is ready.
  */
 export function registerBroker(
   image: MetadataImage,
@@ -34,7 +34,7 @@ export function registerBroker(
   const isAlone = [...image.brokers.keys()].every(other => other === nodeId)
   if (isAlone) return [{ type: 'broker', ...known, epoch }]
   const fenced = { nodeId, isFenced: true, isStopping: false }
-  // The elections below do what an unclean start needs.
+  // The elections below handle an unclean restart.
   const registered: MetadataRecord = { type: 'broker', ...known, epoch, isClean: true }
   const change = { ...fenced, hasForgotten: !isClean, ...(directoryIds !== undefined && { directoryIds }) }
   return [registered, ...changeBroker(image, change, rules)]
@@ -44,15 +44,15 @@ export interface BrokerChange extends BrokerState {
   readonly nodeId: number
   /** All other brokers are live, so the remaining ISR members commit at once, without a release of this one. */
   readonly isOnlyFailure?: boolean
-  /** Its machine has stopped without a warning. */
+  /** The broker had an unclean shutdown. */
   readonly hasForgotten?: boolean
   /** See Registration. */
   readonly directoryIds?: readonly string[]
 }
 
 /**
- * Another state for a broker, and a record for each partition that it changes. Committed together, so that no broker
- * ever sees a leader that is gone.
+ * The broker's new state, and a record for each partition that it affects. They are committed as one batch, so that no
+ * broker ever sees a fenced leader.
  */
 export function changeBroker(image: MetadataImage, change: BrokerChange, rules: ElectionRules): MetadataRecord[] {
   const { nodeId, isFenced, isStopping, hasForgotten = false, directoryIds } = change
@@ -75,7 +75,7 @@ export function changeBroker(image: MetadataImage, change: BrokerChange, rules: 
       const elected = elect(held, { ...rule, isAvailable, hasRoom, comparesLogs })
       let next = comparesLogs && isReleased ? withMinInSync(elected, rule.minInSync) : elected
       if (hasForgotten && comparesLogs) next = withUnverified(elected, nodeId)
-      else if (hasForgotten && mayForget) next = withoutHeir(elected, nodeId)
+      else if (hasForgotten && mayForget) next = withoutEligible(elected, nodeId)
       if (next !== partition) records.push(partitionRecord(topic, next))
     }
   }
@@ -83,8 +83,8 @@ export function changeBroker(image: MetadataImage, change: BrokerChange, rules: 
 }
 
 /**
- * A replica whose log directory is not there any more has nothing, and begins anew. When nobody else has the records,
- * the partition stays offline: the directory may come back.
+ * A replica whose log directory is missing has lost its data and must resync. If no other replica is complete, the
+ * partition stays offline, because the directory may come back.
  */
 function withoutLostDisk(partition: PartitionImage, nodeId: number, directoryIds: readonly string[]): PartitionImage {
   const { replicas, directories = [], leader } = partition
@@ -104,8 +104,8 @@ function withUnverified(partition: PartitionImage, nodeId: number): PartitionIma
   return changed(partition, { unverified: eligible.filter(id => id === nodeId || unverified.includes(id)) })
 }
 
-/** It may not lead before it has caught up, unless nobody else can: then it has most of what there is. */
-function withoutHeir(partition: PartitionImage, nodeId: number): PartitionImage {
+/** Removes a replica from the ELR, so that it must catch up before it can lead. The last complete replica stays. */
+function withoutEligible(partition: PartitionImage, nodeId: number): PartitionImage {
   const eligible = partition.eligible?.filter(other => other !== nodeId) ?? []
   return eligible.length + partition.isr.length === 0 ? partition : changed(partition, { eligible })
 }

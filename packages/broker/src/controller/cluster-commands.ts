@@ -1,10 +1,11 @@
-// Decides what commands about brokers, leaders and replicas change in the metadata.
+// The controller's commands for brokers, leaders and replicas.
 import { type ErrorName, Errors } from '@streambus/protocol'
 import type { LogReport } from '../inter-broker/log-report.ts'
 import { LOG_COMPARISON_VERSION } from '../inter-broker/table.ts'
 import type { BrokerState, MetadataImage, PartitionImage, RegisteredBroker, TopicImage } from '../metadata/image.ts'
 import { raiseProblem } from '../metadata/protocol-version.ts'
 import type { MetadataRecord } from '../metadata/records.ts'
+import { alterInSync, type IsrChangeRequest } from './alter-partition.ts'
 import {
   type BrokerChange,
   changeBroker,
@@ -18,7 +19,6 @@ import { type CommandQueue, type Decide, type Refusal, refuse } from './command-
 import type { ControllerEvent } from './controller-probe.ts'
 import { type Electorate, elect, preferLeader } from './election.ts'
 import type { ElectionWatch } from './election-watch.ts'
-import { alterInSync, type InSyncProposal } from './in-sync.ts'
 import { electByLogs } from './log-election.ts'
 import { cancelReassignment, finishReassignment, isMoving, reassign } from './reassignment.ts'
 
@@ -27,13 +27,15 @@ export interface PartitionName {
   readonly index: number
 }
 
-export interface InSyncWish extends PartitionName, Omit<InSyncProposal, 'isr'> {
-  /** A member counts only as the process that has caught up. `brokerEpoch` −1: whichever it is, as for the leader. */
+export interface IsrChange extends PartitionName, Omit<IsrChangeRequest, 'isr'> {
+  /**
+   * The broker epoch identifies the process that has caught up (KIP-903). −1 matches any process, as for the leader.
+   */
   readonly isr: readonly { readonly brokerId: number; readonly brokerEpoch: number }[]
 }
 
 export interface Reassignment extends PartitionName {
-  /** Null: back to where it was. */
+  /** Null cancels the reassignment. */
   readonly replicas: readonly number[] | null
 }
 
@@ -44,7 +46,7 @@ export type LogReports = (topicId: string, partition: PartitionImage) => Readonl
 export interface ReplicaSurvey {
   /** Never rejects: a broker that does not respond has no reports. */
   surveyLogs(partitions: readonly PartitionName[]): Promise<LogReports>
-  /** The broker has left the cluster, or was given up. */
+  /** The broker was decommissioned or declared lost. */
   isRemoved(nodeId: number): boolean
 }
 
@@ -52,16 +54,16 @@ export interface ClusterCommandsOptions {
   readonly queue: CommandQueue
   readonly image: MetadataImage
   readonly rules: ElectionRules
-  /** Default: nobody wants to know of elections. */
+  /** Default: elections are not reported. */
   readonly elections?: Pick<ElectionWatch, 'decided'>
   /** Default: there is no other broker. */
   readonly replicas?: ReplicaSurvey
 }
 
-/** What becomes of a partition; the name of an error: nothing, and why. */
+/** Returns the partition's new state, or the error that prevents the change. */
 type Change = (partition: PartitionImage, electorate: Electorate & ElectionRule) => PartitionImage | ErrorName
 
-/** Answers are one per item, in order, NONE where all is well. */
+/** Commands for several partitions return one error name per partition, in order; NONE means success. */
 export class ClusterCommands {
   readonly #options: ClusterCommandsOptions
 
@@ -69,7 +71,7 @@ export class ClusterCommands {
     this.#options = options
   }
 
-  /** Makes the cluster known to itself and this broker known to the cluster. Once, at start, before clients come. */
+  /** Registers a broker at its startup, and creates the cluster if it is the first one. */
   register(registration: Registration & { readonly clusterId: string }): Promise<void> {
     const { image, rules } = this.#options
     const { clusterId, ...broker } = registration
@@ -107,7 +109,7 @@ export class ClusterCommands {
   }
 
   /**
-   * Nothing when the broker is in this state already, or not known. `brokerEpoch`: the registration that the request is
+   * Does nothing if the broker is unknown or already in this state. `brokerEpoch`: the registration that the request is
    * for, so that a delayed request of an earlier process is ignored. Default: the current one.
    */
   changeBroker(
@@ -123,7 +125,7 @@ export class ClusterCommands {
     })
   }
 
-  /** Others lead in place of a broker whose disk is full, as far as they are in sync. */
+  /** Records whether a broker's disk is full. Its leaderships then move to other ISR members. */
   noteRoom({ nodeId, isFull }: { readonly nodeId: number; readonly isFull: boolean }): Promise<void> {
     const { image, rules } = this.#options
     return this.#run('change_broker', () => {
@@ -134,8 +136,8 @@ export class ClusterCommands {
   }
 
   /**
-   * Forgets a broker that will not come back. One that is there must not have any partitions; it ends when it hears of
-   * this. One that is gone may leave replicas behind, for whoever gets its id.
+   * Unregisters a broker permanently. A live broker must have no replicas, and exits when it applies the record. A
+   * fenced broker may keep replicas, which a new broker with the same id inherits.
    */
   unregister(nodeId: number): Promise<Refusal> {
     const { image, rules } = this.#options
@@ -150,16 +152,12 @@ export class ClusterCommands {
         const { isFenced } = broker
         const isOther = (other: RegisteredBroker): boolean => other !== broker && !other.isFenced && !other.isStopping
         if (!isFenced && ![...image.brokers.values()].some(isOther)) {
-          return refused(
-            refuse('INVALID_REQUEST', `no other broker is there that could go on without broker ${nodeId}`)
-          )
+          return refused(refuse('INVALID_REQUEST', `no other live broker could take over from broker ${nodeId}`))
         }
         const heldCount = isFenced ? 0 : replicaCount(image, nodeId)
         if (heldCount > 0) {
-          const wayOut = `\`streambus cluster leave ${nodeId}\` moves them to others first`
-          return refused(
-            refuse('INVALID_REQUEST', `broker ${nodeId} is there, and has ${heldCount} partitions: ${wayOut}`)
-          )
+          const remedy = `\`streambus cluster leave ${nodeId}\` reassigns them first`
+          return refused(refuse('INVALID_REQUEST', `broker ${nodeId} is live and has ${heldCount} replicas: ${remedy}`))
         }
         const fenced = isFenced ? [] : changeBroker(image, { nodeId, isFenced: true, isStopping: false }, rules)
         const removed: MetadataRecord = { type: 'broker-removed', nodeId, epoch: image.lastBrokerEpoch }
@@ -169,8 +167,8 @@ export class ClusterCommands {
     )
   }
 
-  /** What leaders ask for when a follower has caught up or lags. */
-  alterInSync(proposals: readonly InSyncWish[]): Promise<readonly ErrorName[]> {
+  /** AlterPartition: leaders expand or shrink their ISR when a follower has caught up or lags. */
+  alterInSync(proposals: readonly IsrChange[]): Promise<readonly ErrorName[]> {
     const { image } = this.#options
     return this.#change('alter_in_sync', proposals, (partition, electorate, { isr, ...proposal }) => {
       const epochs = new Map(isr.map(({ brokerId, brokerEpoch }) => [brokerId, brokerEpoch]))
@@ -205,9 +203,9 @@ export class ClusterCommands {
     return leaderless.length > 0
   }
 
-  reassign(wishes: readonly Reassignment[]): Promise<readonly ErrorName[]> {
+  reassign(requested: readonly Reassignment[]): Promise<readonly ErrorName[]> {
     const { image } = this.#options
-    return this.#change('reassign', wishes, (partition, electorate, { replicas }) => {
+    return this.#change('reassign', requested, (partition, electorate, { replicas }) => {
       if (replicas === null) return cancelReassignment(partition, electorate)
       const isPossible = replicas.length > 0 && new Set(replicas).size === replicas.length
       if (!isPossible || !replicas.every(id => image.brokers.has(id))) return 'INVALID_REPLICA_ASSIGNMENT'
@@ -249,7 +247,7 @@ export class ClusterCommands {
     )
   }
 
-  /** As the queue does, and tells what leaders were elected by it. */
+  /** CommandQueue.run, which also reports the elections among the committed records. */
   #run<T>(event: ControllerEvent, decide: Decide<T>, onRefused?: (refusal: Refusal) => T): Promise<T> {
     const { queue, elections } = this.#options
     const decided: Decide<T> = () => {
@@ -294,7 +292,7 @@ export class ClusterCommands {
     )
   }
 
-  /** Null: it stays as it is. */
+  /** Null: the partition does not change. */
   #next({ topicId, index }: PartitionName, change: Change): MetadataRecord | ErrorName | null {
     const topic = this.#options.image.topicById(topicId)
     const partition = topic?.partitions[index]

@@ -1,4 +1,4 @@
-// Carries out the commands of the active controller, one at a time.
+// Executes the active controller's commands, one at a time.
 import type { Clock } from '@streambus/base'
 import { type ErrorName, Errors } from '@streambus/protocol'
 import { metadataLevelOf } from '../inter-broker/table.ts'
@@ -10,7 +10,7 @@ import type { MetadataStore } from './metadata-store.ts'
 import { type MetadataDecider, type MetadataStream, ProposalRefused } from './metadata-stream.ts'
 import { findViolation, type Violation } from './partition-invariants.ts'
 
-/** A refused command: the protocol's error code and a sentence for a person. */
+/** A rejected command: Kafka's error code and a message. */
 export interface Refusal {
   readonly errorCode: number
   readonly errorMessage: string
@@ -20,7 +20,7 @@ export function refuse(error: ErrorName, errorMessage: string): Refusal {
   return { errorCode: Errors[error].code, errorMessage }
 }
 
-/** What a command changes, and what is answered when that is committed. Looks at the committed state only. */
+/** Computes, from the committed image only, a command's records and its response once they are committed. */
 export type Decide<T> = () => { readonly records: readonly MetadataRecord[]; readonly answer: () => T }
 
 export interface CommandQueueOptions {
@@ -44,9 +44,9 @@ class UnsafeChange extends ProposalRefused {
 }
 
 /**
- * Turns commands into metadata records: decide on the committed image, propose one batch, wait until it is committed
- * and this broker has carried it out, answer. Every broker has one; only that of the broker that leads the metadata
- * decides, the others refuse with NOT_CONTROLLER.
+ * Executes each command in four steps: decide on the committed image, propose one batch, wait until it is committed and
+ * applied locally, respond. Every broker has a queue, but only the active controller's executes commands; the others
+ * reject them with NOT_CONTROLLER.
  */
 export class CommandQueue implements MetadataDecider {
   readonly #options: CommandQueueOptions
@@ -71,14 +71,14 @@ export class CommandQueue implements MetadataDecider {
     this.#isActive = false
   }
 
-  /** Resolves when every command under way has been answered. */
+  /** Resolves when all queued commands have finished. */
   async settled(): Promise<void> {
     await this.#last.catch(() => {})
   }
 
   /**
-   * `onRefused`: the answer when this broker does not lead the metadata, their log has no room, or the records
-   * break a partition invariant; without it the command rejects.
+   * `onRefused` builds the response if this broker is not the active controller, the metadata log is full, or the
+   * records break a partition invariant. Without it, the promise rejects.
    */
   run<T>(event: ControllerEvent, decide: Decide<T>, onRefused?: (refusal: Refusal) => T): Promise<T> {
     const { clock } = this.#options
@@ -88,7 +88,7 @@ export class CommandQueue implements MetadataDecider {
       const beganMs = clock.monotonicMs()
       this.#probe.began(event, beganMs - queuedMs)
       try {
-        return await this.#carryOut(event, decide, onRefused)
+        return await this.#execute(event, decide, onRefused)
       } finally {
         this.#probe.ended(event, clock.monotonicMs() - beganMs)
       }
@@ -97,17 +97,17 @@ export class CommandQueue implements MetadataDecider {
     return run
   }
 
-  async #carryOut<T>(event: ControllerEvent, decide: Decide<T>, onRefused?: (refusal: Refusal) => T): Promise<T> {
+  async #execute<T>(event: ControllerEvent, decide: Decide<T>, onRefused?: (refusal: Refusal) => T): Promise<T> {
     const { store, clock } = this.#options
     try {
-      if (!this.#isActive) throw new ProposalRefused('NOT_CONTROLLER', 'this broker does not lead the metadata')
+      if (!this.#isActive) throw new ProposalRefused('NOT_CONTROLLER', 'this broker is not the active controller')
       const { records, answer } = decide()
       if (records.length === 0) return answer()
       requireVersion(records, store.image.protocolVersion)
       this.#checkInvariants(event, records)
       await this.#propose(records)
       const committedMs = clock.monotonicMs()
-      await store.carriedOut()
+      await store.applied()
       this.#probe.applied(clock.monotonicMs() - committedMs)
       return answer()
     } catch (error) {

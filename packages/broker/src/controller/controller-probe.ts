@@ -1,6 +1,6 @@
 // The interface through which the controller reports its commands.
 
-/** Commands of the controller, as they are counted. */
+/** The command types, as labelled in metrics. */
 export type ControllerEvent =
   | 'register'
   | 'assign_directories'
@@ -19,24 +19,23 @@ export type ControllerEvent =
   | 'raise_version'
   | 'recover_leaders'
 
-/** How a partition got its leader: unclean: one that may lack records; the last three: from one that was there. */
+/** `unclean`: the new leader may lack records. The last three types transfer leadership from a live leader. */
 export type ElectionType = 'clean' | 'unclean' | 'preferred' | 'controlled_shutdown' | 'full_disk'
 
-/** What the controller reports of its commands. */
 export interface ControllerProbe {
-  /** A command waits for those before it. */
+  /** A command has entered the queue. */
   queued(): void
-  /** It has begun, after so long. */
+  /** The command has left the queue after `queuedMs`. */
   began(event: ControllerEvent, queuedMs: number): void
-  /** It is answered, well or not, so long after it began. */
+  /** The command has succeeded or failed, `durationMs` after it began. */
   ended(event: ControllerEvent, durationMs: number): void
-  /** Its records, if it changed something, were committed, so long after they were decided. */
+  /** Its records, if any, were committed `durationMs` after they were proposed. */
   committed(durationMs: number): void
-  /** They were applied, and whoever follows the metadata was told. */
+  /** The metadata listeners have applied the records. */
   applied(durationMs: number): void
-  /** They were not committed. `isDeposed`: another broker leads by now, and is asked instead. */
+  /** The records were not committed. `isDeposed`: this broker is no longer the active controller. */
   failed(isDeposed: boolean): void
-  /** A partition has another leader. `leaderlessMs`: how long it had none; null: it had one, or that is not known. */
+  /** A partition has a new leader. `leaderlessMs`: how long it had none; null: it had one, or that is unknown. */
   elected(type: ElectionType, leaderlessMs: number | null): void
 }
 

@@ -1,4 +1,4 @@
-// Decides what commands about topics, settings and producer ids change in the metadata.
+// The controller's commands for topics, settings and producer ids.
 import type { Clock, Prng } from '@streambus/base'
 import { Errors } from '@streambus/protocol'
 import type { DirectoryAssignment, Placement } from '../metadata/directory-assignment.ts'
@@ -17,12 +17,12 @@ import { placeReplicas } from './placement.ts'
 export type { Refusal } from './command-queue.ts'
 
 const PRODUCER_ID_BLOCK = 1_000
-/** Of directory assignments: keeps a batch of metadata small. */
+/** Keeps each batch of directory assignments small. */
 const ASSIGNMENTS_PER_BATCH = 1_000
 /** Kafka stops at about this many, too: each partition costs files and memory on its replicas. */
 export const PARTITIONS_PER_REQUEST_MAX = 10_000
 export const PARTITIONS_MAX = 100_000
-/** One may be away for an upgrade while another one fails. */
+/** One broker may be down for a rolling upgrade while another one fails. */
 const REPLICAS_ENOUGH = 3
 
 export interface NewTopic {
@@ -35,25 +35,25 @@ export interface NewTopic {
   readonly configs: ReadonlyMap<string, string>
 }
 
-/** Topics of the same request that earlier commands have planned. */
+/** Topics that earlier commands of the same request have planned. */
 export interface PlannedBefore {
   readonly names: readonly string[]
   readonly partitions: number
 }
 
-/** What the topics planned before use up, of the same command and of the commands before. */
+/** What the topics planned so far use, in this command and the request's earlier ones. */
 interface Taken {
   /** Collision keys of their names. */
   readonly keys: Set<string>
   partitions: number
-  /** Those of them that the image has by now. */
+  /** The part of `partitions` that is already in the image. */
   readonly createdPartitions: number
   readonly place: Placement
 }
 
 export type CreatedTopic = Refusal | { readonly errorCode: 0; readonly topic: TopicImage }
 
-/** One setting and what becomes of it; lists can be appended to, and lose items. */
+/** One change of one setting. `append` and `subtract` apply to lists. */
 export type ConfigOperation =
   | { readonly name: string; readonly do: 'set' | 'append' | 'subtract'; readonly value: string }
   | { readonly name: string; readonly do: 'delete' }
@@ -63,13 +63,13 @@ export interface ConfigAlteration {
   /** A topic, a broker's id, or '' for all brokers. */
   readonly name: string
   readonly validateOnly: boolean
-  /** Each setting once. */
+  /** At most one per setting. */
   readonly operations: readonly ConfigOperation[]
   /** All other settings return to their defaults. */
   readonly isReplacement: boolean
 }
 
-/** What to set (a string) or take back (null), or why that cannot be. */
+/** The values to set or, if null, to delete; or the reason for rejecting the change. */
 export type ConfigChanges = ReadonlyMap<string, string | null> | Refusal
 
 const ALTERED: Refusal = { errorCode: Errors.NONE.code, errorMessage: '' }
@@ -87,17 +87,17 @@ export interface ControllerOptions {
   readonly minInSync: Pick<MinInSyncPolicy, 'storedDefault' | 'effectsOf' | 'corrections'>
   /** Chooses log directories for the partitions that one command creates. */
   readonly placement: () => Placement
-  /** Why no more partitions fit on the disk now; null when they do. */
-  readonly roomProblem: () => string | null
+  /** Why the disk has no space for more partitions; null if it has. */
+  readonly spaceProblem: () => string | null
   /** Whether names that differ only in case are one directory in log.dirs. Default false. */
   readonly ignoresCase?: boolean
-  /** What an alteration means for a resource that has these settings of its own now. */
+  /** Applies an alteration to a resource's current own settings. */
   readonly configChanges: (alteration: ConfigAlteration, current: ReadonlyMap<string, string>) => ConfigChanges
-  /** Why these topic settings cannot be; null when they can. */
+  /** Why these topic settings are invalid; null if they are valid. */
   readonly configProblem: (configs: ReadonlyMap<string, string>) => string | null
 }
 
-/** The controller as the rest of the broker sees it, wherever it decides. */
+/** The controller's interface for the rest of the broker, whichever broker is the active controller. */
 export type Commands = Pick<
   Controller,
   | 'image'
@@ -115,7 +115,7 @@ export type Commands = Pick<
   | 'settled'
 >
 
-/** The commands about topics, settings and producer ids. See CommandQueue for where they are carried out. */
+/** CommandQueue executes these commands. */
 export class Controller {
   readonly #options: ControllerOptions
   readonly #state: MetadataState
@@ -152,8 +152,8 @@ export class Controller {
   }
 
   /**
-   * Writes down where replicas of this broker are. What the metadata log has no room for is found again at the next
-   * start. False: another broker leads the metadata, and may not have heard of all.
+   * Records the log directories of a broker's replicas. Assignments that do not fit in a full metadata log are found
+   * again at the next start. False: this broker is no longer the active controller, and some may be missing.
    */
   async assignDirectories(nodeId: number, assignments: readonly DirectoryAssignment[]): Promise<boolean> {
     for (let at = 0; at < assignments.length; at += ASSIGNMENTS_PER_BATCH) {
@@ -169,8 +169,8 @@ export class Controller {
   }
 
   /**
-   * One answer per topic, in order. With `validateOnly` nothing is created; the topic described is what would be.
-   * `before`: for a request for many topics, which is carried out in several commands.
+   * One result per topic, in order. With `validateOnly`, results describe the topics that would be created. `before` is
+   * for large requests, which are split into several commands.
    */
   createTopics(
     topics: readonly NewTopic[],
@@ -196,12 +196,12 @@ export class Controller {
     )
   }
 
-  /** Topics that clients asked for and that do not exist, with all defaults. Errors by name; see AutoCreation. */
+  /** Auto-creates the missing topics with default settings. Returns errors by name; see AutoCreation. */
   ensureTopics(names: readonly string[]): Promise<ReadonlyMap<string, number>> {
     return this.#autoCreation.ensure(names)
   }
 
-  /** By id. The id is never used again. */
+  /** A deleted topic's id is never reused. */
   deleteTopic(topicId: string): Promise<{ readonly errorCode: number; readonly errorMessage?: string }> {
     return this.#queue.run(
       'delete_topic',
@@ -238,7 +238,7 @@ export class Controller {
     return answer as Refusal
   }
 
-  /** One answer each, in order, and one sync for all of them. None may be there twice. */
+  /** One result per alteration, in order, with one fsync for all. No resource may appear twice. */
   alterAllConfigs(alterations: readonly ConfigAlteration[]): Promise<Refusal[]> {
     return this.#queue.run(
       'alter_configs',
@@ -259,7 +259,7 @@ export class Controller {
     await this.#queue.run('alter_configs', () => ({ records: minInSync.corrections(), answer: () => undefined }))
   }
 
-  /** A block of producer ids that was never handed out and never will be again. */
+  /** A block of producer ids that is allocated only once. */
   allocateProducerIds(): Promise<{ readonly first: number; readonly count: number }> {
     return this.#queue.run('allocate_producer_ids', () => {
       const first = this.#state.nextProducerId
@@ -268,21 +268,19 @@ export class Controller {
     })
   }
 
-  /**
-   * A command that is decided elsewhere, by the committed image. `onRefused`: the answer when nothing could be written.
-   */
+  /** Executes a command that is defined outside this class. See CommandQueue.run. */
   carryOut<T>(event: ControllerEvent, decide: Decide<T>, onRefused: (refusal: Refusal) => T): Promise<T> {
     return this.#queue.run(event, decide, onRefused)
   }
 
-  /** How many replicas a new topic gets now when somebody asks for so many; −1: he does not care. */
+  /** The replication factor of a topic created now with this requested one; −1 requests the default. */
   replicasFor(asked: number): number {
     const { replicationFactor } = this.#options.defaults()
     const preset = replicationFactor === -1 ? Math.min(this.#state.brokers.size, REPLICAS_ENOUGH) : replicationFactor
     return asked === -1 ? preset : asked
   }
 
-  /** Resolves when every command under way has been answered. */
+  /** Resolves when all queued commands have finished. */
   settled(): Promise<void> {
     return this.#queue.settled()
   }
@@ -310,7 +308,7 @@ export class Controller {
     if (invalid !== null) return invalid
     const collision = collisions.problemOf(topic.name)
     if (collision !== null) return refuse('INVALID_TOPIC_EXCEPTION', collision)
-    const full = this.#options.roomProblem()
+    const full = this.#options.spaceProblem()
     if (full !== null) return refuse('KAFKA_STORAGE_ERROR', full)
     const key = collisionKey(topic.name)
     if (taken.keys.has(key))
@@ -361,7 +359,7 @@ export class Controller {
     const count = topic.partitionCount === -1 ? defaults.partitionCount : topic.partitionCount
     const tooMany = this.#countRefusal(count, taken)
     if (tooMany !== null) return tooMany
-    // So that topics of one partition are spread, too.
+    // The offset spreads single-partition topics over the brokers too.
     const start = this.#state.partitionCount + taken.partitions - taken.createdPartitions
     return this.#placed({ start, count, replicationFactor: this.replicasFor(topic.replicationFactor) })
   }
@@ -384,9 +382,9 @@ export class Controller {
     }
     const tooMany = this.#countRefusal(count)
     if (tooMany !== null) return tooMany
-    const full = this.#options.roomProblem()
+    const full = this.#options.spaceProblem()
     if (full !== null) return refuse('KAFKA_STORAGE_ERROR', full)
-    // While the topic moves, its old replicas are there as well.
+    // During a reassignment, `replicas` also lists the ones being removed.
     const [{ replicas: present, removing = [] }] = topic.partitions as [PartitionImage]
     const replicationFactor = present.length - removing.length
     const replicas =
@@ -411,25 +409,25 @@ export class Controller {
   #placed(wanted: Pick<Parameters<typeof placeReplicas>[0], 'start' | 'count' | 'replicationFactor'>) {
     const { replicationFactor } = wanted
     const all = [...this.#state.brokers.values()]
-    const brokers = all.filter(({ nodeId }) => this.#isThere(nodeId))
+    const brokers = all.filter(({ nodeId }) => this.#isAlive(nodeId))
     if (replicationFactor < 1 || replicationFactor > all.length) {
       const range = `replication factor ${replicationFactor} is outside 1…${all.length}, the number of brokers`
       return refuse('INVALID_REPLICATION_FACTOR', range)
     }
-    if (brokers.length === 0) return refuse('INVALID_REPLICATION_FACTOR', 'no broker is there that could lead')
+    if (brokers.length === 0) return refuse('INVALID_REPLICATION_FACTOR', 'no live broker is available as leader')
     return placeReplicas({ ...wanted, brokers, away: all.filter(broker => !brokers.includes(broker)) })
   }
 
   /**
-   * The first replica that is there leads, or the first of them that could take records. Those that are away are not in
-   * sync: nobody has heard from them that they have begun.
+   * The leader is the first live replica, preferring one whose disk is not full. Replicas on unavailable brokers start
+   * outside the ISR.
    */
   #newPartition(
     topicId: string,
     plan: { readonly index: number; readonly nodes: readonly number[]; readonly place: Placement }
   ): MetadataRecord {
     const { index, nodes, place } = plan
-    const isr = nodes.filter(id => this.#isThere(id))
+    const isr = nodes.filter(id => this.#isAlive(id))
     const leader = isr.find(id => this.#state.brokers.get(id)?.isFull !== true) ?? (isr[0] as number)
     const epochs = { leader, leaderEpoch: 0, partitionEpoch: 0 }
     return { type: 'partition', topicId, index, ...epochs, replicas: nodes, isr, directories: nodes.map(place) }
@@ -443,7 +441,7 @@ export class Controller {
     return refuse('INVALID_PARTITIONS', `${present} + ${count} partitions are more than ${PARTITIONS_MAX}`)
   }
 
-  #isThere(nodeId: number): boolean {
+  #isAlive(nodeId: number): boolean {
     const { isFenced = true, isStopping = true } = this.#state.brokers.get(nodeId) ?? {}
     return !isFenced && !isStopping
   }
@@ -458,8 +456,10 @@ export class Controller {
     for (const nodes of assignments) {
       const isGood =
         nodes.length > 0 && new Set(nodes).size === nodes.length && nodes.every(id => this.#state.brokers.has(id))
-      const problem = isGood ? 'are all away: one has to lead' : 'are not different brokers of the cluster'
-      if (!isGood || !nodes.some(id => this.#isThere(id)))
+      const problem = isGood
+        ? 'are all unavailable: one must be live to lead'
+        : 'are not distinct brokers of the cluster'
+      if (!isGood || !nodes.some(id => this.#isAlive(id)))
         return refuse('INVALID_REPLICA_ASSIGNMENT', `[${nodes.join(', ')}] ${problem}`)
     }
     return assignments
@@ -468,7 +468,7 @@ export class Controller {
 
 const NOTHING = { partitions: 0, createdPartitions: 0 }
 
-/** The topic that the records of one plan make. */
+/** The topic that the records of one plan create. */
 function created(records: readonly MetadataRecord[]): CreatedTopic {
   const state = new MetadataState()
   state.applyAll(records)

@@ -1,4 +1,4 @@
-// Makes the copy of a broker's data a cluster of its own, so that nobody ever takes it for the broker that was copied.
+// Turns a copy of a broker's data into a separate cluster, so that it is never mistaken for the original broker.
 import type { Clock, Disk, Prng } from '@streambus/base'
 import { DiskStorage, type OpenedStorage } from '@streambus/raft/embedded'
 import { METADATA_DIRECTORY, METADATA_LOG } from '@streambus/storage-log'
@@ -11,28 +11,27 @@ export interface CopiedMetadataOptions {
   readonly disk: Disk
   readonly clock: Clock
   readonly prng: Prng
-  /** All log directories of the copy. Nobody else uses them. */
+  /** All log directories of the copy. No other process may use them. */
   readonly directories: readonly string[]
 }
 
 export interface OwnCluster {
   readonly clusterId: string
-  /** Brokers that it had beside it, and does not know any more. */
+  /** The other brokers of the original cluster, which the copy no longer knows. */
   readonly others: readonly number[]
-  /** Partitions that only others had. */
+  /** Partitions that had no replica on this broker. */
   readonly missing: readonly string[]
-  /** As `log.dirs.lost`, it lets them begin again, empty. Until then they are offline. */
+  /** Setting `log.dirs.lost` to this id recreates those partitions empty. Until then they are offline. */
   readonly missingId: string
 }
 
 const RECORDS_PER_PIECE = 1_000
 
 /**
- * The copy gets other directory ids, and with them another vote: it could not remember what the original has voted for
- * since. If that had others beside it, it also gets another cluster id, because the others may go on without it.
+ * The copy gets new directory ids, which make it a new Raft member: it cannot know how the original has voted since. A
+ * copy of a broker with peers also gets a new cluster id, because the peers may continue without it.
  *
- * Null: there are no metadata that have an id, as of a release before clusters. Throws when they cannot be read; then
- * nothing has changed.
+ * Null: the data is from a release without clusters. Throws, without changing anything, if the metadata is unreadable.
  */
 export async function foundOwnCluster(options: CopiedMetadataOptions): Promise<OwnCluster | null> {
   const { disk, prng, directories } = options
@@ -103,13 +102,13 @@ function membersOf({ entries, snapshot }: OpenedStorage['stored']): readonly num
   return [...latest.voters, ...latest.learners].map(({ id }) => Number.parseInt(id, 10))
 }
 
-/** Above all that it has seen, so that whoever remembers an index or a term sees them rise. */
+/** The highest index and term so far. The copy continues above them, so that neither decreases for an observer. */
 function lastOf({ entries, snapshot, vote }: OpenedStorage['stored']): Position {
   const { index, term } = entries.at(-1) ?? snapshot
   return { index, term: Math.max(term, vote.term) }
 }
 
-/** What a broker does that begins a cluster, up to the first entry of its leader: with that, the rest is there. */
+/** Writes the log of a new cluster up to its first leader entry, which commits the entries before it. */
 async function write(
   { disk, clock }: CopiedMetadataOptions,
   of: {
@@ -143,7 +142,7 @@ function moved({ directories }: PartitionImage, ids: ReadonlyMap<string, string>
   return directories === undefined ? {} : { directories: directories.map(id => ids.get(id) ?? id) }
 }
 
-/** Whatever the others had later is not in the copy: what it has is all there is. */
+/** Makes this broker the partition's only replica. Later records of the other replicas are not in the copy. */
 function alone(
   partition: PartitionImage,
   of: { readonly nodeId: number; readonly ids: ReadonlyMap<string, string>; readonly missingId: string }

@@ -1,4 +1,4 @@
-// Tells which leaders the commands of the controller have elected, and how long their partitions had none.
+// Reports the leader elections in the controller's commands, and how long each partition was leaderless.
 import type { Clock } from '@streambus/base'
 import type { MetadataImage, PartitionImage } from '../metadata/image.ts'
 import type { MetadataRecord } from '../metadata/records.ts'
@@ -8,7 +8,7 @@ export interface ElectionWatchOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly image: MetadataImage
   readonly probe: Pick<ControllerProbe, 'elected'>
-  /** Monotonic time of the last word from a broker; null: it is not known, as of this one. */
+  /** The monotonic time of the last contact with a broker; null: unknown, as for this broker itself. */
   readonly heardMs: (nodeId: number) => number | null
   /** `leader` may lack records that were acknowledged. */
   readonly onUnclean: (topic: string, index: number, leader: number) => void
@@ -18,14 +18,14 @@ type PartitionRecord = Extract<MetadataRecord, { type: 'partition' }>
 
 export class ElectionWatch {
   readonly #options: ElectionWatchOptions
-  /** Since when partitions have had no leader, as far as this broker has seen it. */
+  /** Since when each partition has been leaderless, as far as this controller has seen. */
   readonly #leaderlessSinceMs = new Map<string, number>()
 
   constructor(options: ElectionWatchOptions) {
     this.#options = options
   }
 
-  /** `records` are about to be proposed. The function that is returned is to be called when they are committed. */
+  /** Called before `records` are proposed. The returned function must be called when they are committed. */
   decided(records: readonly MetadataRecord[]): () => void {
     const { image } = this.#options
     const changes = records.flatMap(record => {
@@ -52,13 +52,13 @@ export class ElectionWatch {
       return
     }
     this.#leaderlessSinceMs.delete(key)
-    // Whoever hands over leads until the next one does.
+    // A leadership transfer has no gap: the old leader serves until the new one takes over.
     const isGap = (type === 'clean' || type === 'unclean') && sinceMs !== null
     probe.elected(type, isGap ? nowMs - sinceMs : null)
     if (type === 'unclean') onUnclean(image.topicById(topicId)?.name ?? topicId, index, leader)
   }
 
-  /** Null: there is no leader now. */
+  /** Null: the partition becomes leaderless. */
   #typeOf(before: PartitionImage, next: PartitionRecord, records: readonly MetadataRecord[]): ElectionType | null {
     if (next.leader === -1) return null
     const { leader, isr, eligible = [] } = before

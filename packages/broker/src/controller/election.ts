@@ -1,29 +1,29 @@
-// Decides who leads a partition and which replicas count, as brokers come and go (KIP-497, 841, 966).
+// Elects partition leaders and maintains the ISR and ELR as brokers fail and return (KIP-497, 841, 966).
 import type { PartitionImage } from '../metadata/image.ts'
 import { effectiveMinInSync, type MinInSyncSetting } from '../metadata/min-in-sync.ts'
 
-/** What an election looks at beside the partition itself. */
+/** The inputs of an election besides the partition itself. */
 export interface Electorate {
-  /** Registered, not fenced, and not about to stop. */
+  /** Registered, not fenced, and not in controlled shutdown. */
   isAvailable(nodeId: number): boolean
-  /** False: its disk is full, so it leads only where nobody else in sync can. Default: all have room. */
+  /** False: the broker's disk is full, so it leads only if no other ISR member can. Default: true. */
   hasRoom?(nodeId: number): boolean
   /** `min.insync.replicas` of the topic. */
   readonly minInSync: MinInSyncSetting
-  /** For so long clients may still wait before they connect to a broker that has come back. Default: none does. */
-  readonly awaitedMs?: (nodeId: number) => number
-  /** Somebody said that a leader without all committed records is better than none. */
+  /** How long clients may still be in reconnect backoff for a broker that has returned. Default: 0. */
+  readonly clientBackoffMs?: (nodeId: number) => number
+  /** Unclean leader election is enabled or was requested. */
   readonly isUncleanAllowed?: boolean
   /** The cluster's protocol version has `electByLogs`, which then elects wherever no ISR member is available. */
   readonly comparesLogs?: boolean
 }
 
 /**
- * The partition as it has to be with the brokers that are available now; the same object when nothing changes.
+ * The partition's state for the currently available brokers; the same object if nothing changes.
  *
  * A leader commits records only while the ISR has its minimum size and no replica is eligible, so an eligible replica
- * has all committed records. With `comparesLogs`, a fenced replica stays eligible until the leader releases it:
- * after a crash of all brokers, the controller may not know yet that the leader is dead, too.
+ * has all committed records. With `comparesLogs`, a fenced replica stays eligible until the leader releases it: after a
+ * crash of all brokers, the controller may not know yet that the leader is dead, too.
  */
 export function elect(partition: PartitionImage, electorate: Electorate): PartitionImage {
   const { replicas, leader } = partition
@@ -33,13 +33,13 @@ export function elect(partition: PartitionImage, electorate: Electorate): Partit
   const { minInSync, comparesLogs = false } = electorate
   const eligible = comparesLogs ? outsideIsr(partition, isr, left) : eligibleAfter(partition, { isr, left, minInSync })
   const able = withRoom(isr, electorate)
-  const inSync = able.includes(leader) ? leader : firstAwaited(replicas, able, electorate)
+  const inSync = able.includes(leader) ? leader : firstReachable(replicas, able, electorate)
   if (inSync !== undefined) return changed(partition, { leader: inSync, isr, eligible })
   if (comparesLogs && replicas.length > 1) return changed(partition, { leader: -1, isr, eligible })
-  const heir = replicas.find(nodeId => eligible.includes(nodeId) && isAvailable(nodeId))
-  if (heir !== undefined) {
-    const rest = eligibleAfter({ ...partition, eligible }, { isr: [heir], left: [], minInSync })
-    return changed(partition, { leader: heir, isr: [heir], eligible: rest })
+  const successor = replicas.find(nodeId => eligible.includes(nodeId) && isAvailable(nodeId))
+  if (successor !== undefined) {
+    const rest = eligibleAfter({ ...partition, eligible }, { isr: [successor], left: [], minInSync })
+    return changed(partition, { leader: successor, isr: [successor], eligible: rest })
   }
   const anyone = electorate.isUncleanAllowed === true ? replicas.find(isAvailable) : undefined
   if (anyone === undefined) return changed(partition, { leader: -1, isr, eligible })
@@ -47,15 +47,16 @@ export function elect(partition: PartitionImage, electorate: Electorate): Partit
   return { ...unclean, uncleanEpoch: unclean.leaderEpoch }
 }
 
-/** The first replica in sync that clients connect to at once, or else the one that they do soonest. */
-export function firstAwaited(
+/** The first in-sync replica with the shortest remaining client reconnect backoff. */
+export function firstReachable(
   replicas: readonly number[],
   inSync: readonly number[],
-  { awaitedMs = () => 0 }: Pick<Electorate, 'awaitedMs'>
+  { clientBackoffMs = () => 0 }: Pick<Electorate, 'clientBackoffMs'>
 ): number | undefined {
   let best: number | undefined
   for (const nodeId of replicas) {
-    if (inSync.includes(nodeId) && (best === undefined || awaitedMs(nodeId) < awaitedMs(best))) best = nodeId
+    if (inSync.includes(nodeId) && (best === undefined || clientBackoffMs(nodeId) < clientBackoffMs(best)))
+      best = nodeId
   }
   return best
 }
@@ -65,16 +66,16 @@ function withRoom(inSync: readonly number[], { hasRoom }: Electorate): readonly 
   return able.length > 0 ? able : inSync
 }
 
-/** A leader whose disk is full gives way when somebody else is in sync. */
+/** Moves leadership from a broker with a full disk to another ISR member, if there is one. */
 export function relieve(partition: PartitionImage, electorate: Electorate): PartitionImage {
   const { leader, replicas, isr } = partition
   const able = withRoom(isr, electorate)
   return able.includes(leader)
     ? partition
-    : changed(partition, { leader: firstAwaited(replicas, able, electorate) ?? leader })
+    : changed(partition, { leader: firstReachable(replicas, able, electorate) ?? leader })
 }
 
-/** The first replica leads, if it is in sync: that spreads the leaders as they were placed. */
+/** Preferred leader election: the first replica leads if it is in the ISR, which restores the planned balance. */
 export function preferLeader(partition: PartitionImage, electorate: Electorate): PartitionImage {
   const [first = -1] = partition.replicas
   const mayLead =
@@ -87,7 +88,7 @@ export function completeReplicas({ isr, eligible = [] }: PartitionImage): readon
   return [...isr, ...eligible]
 }
 
-/** Replicas that are not in sync and have all committed records. */
+/** The ELR: replicas outside the ISR that have all committed records. */
 export function eligibleAfter(
   partition: PartitionImage,
   next: { readonly isr: readonly number[]; readonly left: readonly number[]; readonly minInSync: MinInSyncSetting }
@@ -104,10 +105,7 @@ function outsideIsr(
   return replicas.filter(nodeId => !isr.includes(nodeId) && (eligible.includes(nodeId) || left.includes(nodeId)))
 }
 
-/**
- * With another `min.insync.replicas`: if those in sync commit records by themselves from now on, nobody else has all of
- * them any more.
- */
+/** Applies a changed `min.insync.replicas`: the ELR is cleared if the ISR can now commit records by itself. */
 export function withMinInSync(partition: PartitionImage, minInSync: MinInSyncSetting): PartitionImage {
   return changed(partition, { eligible: eligibleAfter(partition, { isr: partition.isr, left: [], minInSync }) })
 }
@@ -116,7 +114,7 @@ type Change = Partial<
   Pick<PartitionImage, 'leader' | 'isr' | 'eligible' | 'unverified' | 'replicas' | 'adding' | 'removing'>
 >
 
-/** With the epochs that the change needs: each new leader has a new one. */
+/** Applies `change` and bumps the partition epoch, and the leader epoch if the leader changes. */
 export function changed(partition: PartitionImage, change: Change): PartitionImage {
   const keys = Object.keys(change) as (keyof Change)[]
   if (keys.every(key => isSame(partition[key] ?? [], change[key] ?? []))) return partition

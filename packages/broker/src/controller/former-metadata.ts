@@ -1,9 +1,9 @@
-// Reads the metadata of format 1, which was a log from its first record on, to go on from it.
+// Reads the metadata of data format 1, a plain log without snapshots, in order to migrate it.
 import type { Clock, Disk, DiskError } from '@streambus/base'
 import { LOG_CONFIG_DEFAULTS, Log, type LogConfig, type LogProbe } from '@streambus/storage-log'
 import { MetadataState } from '../metadata/image.ts'
 import { type MetadataRecord, RecordCodec } from '../metadata/records.ts'
-import { replayMetadata, withTheWayOut } from './metadata-replay.ts'
+import { replayMetadata, withRemedy } from './metadata-replay.ts'
 
 const CONFIG: LogConfig = {
   ...LOG_CONFIG_DEFAULTS,
@@ -14,7 +14,7 @@ const CONFIG: LogConfig = {
   retentionBytes: -1
 }
 
-/** Where it is, and what the checkpoints of its log directory say. */
+/** The log's directory and checkpoints. */
 export interface FormerMetadataPlace {
   readonly directory: string
   readonly cleanStart: boolean
@@ -24,14 +24,14 @@ export interface FormerMetadataPlace {
 }
 
 export interface FormerMetadata {
-  /** They make up its whole state. */
+  /** The records of the complete state. */
   readonly records: readonly MetadataRecord[]
-  /** Above all that it had, so that whoever remembers an old index or term sees them rise. */
+  /** Above every index and term of the old log, so that neither decreases for an observer. */
   readonly index: number
   readonly term: number
 }
 
-/** Changes nothing but a torn end. Throws LogCorrupt with the way out, DiskError. */
+/** Changes nothing except truncating a torn tail. Throws LogCorrupt with a remedy, or DiskError. */
 export function readFormerMetadata(
   place: FormerMetadataPlace,
   options: {
@@ -50,7 +50,7 @@ export function readFormerMetadata(
     const [index, term] = [Math.max(1, log.logEndOffset), Math.max(1, log.latestEpoch + 1)]
     return { records: state.records(), index, term }
   } catch (error) {
-    throw withTheWayOut(place.directory, error)
+    throw withRemedy(place.directory, error)
   } finally {
     log?.closeUnclean()
   }

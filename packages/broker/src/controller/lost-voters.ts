@@ -1,23 +1,23 @@
-// Lets one broker go on alone when all others that voted on the metadata are lost for good.
+// Lets one broker continue alone when all other voters are permanently lost.
 import type { DiskStorage, Membership, NodeId, OpenedStorage } from '@streambus/raft/embedded'
 
 export interface LostVotersOptions {
   readonly storage: Pick<DiskStorage, 'write'>
   readonly stored: OpenedStorage['stored']
-  /** This broker, and where others will reach it. */
+  /** This broker's member id and advertised address. */
   readonly own: { readonly id: NodeId; readonly address: string }
-  /** Ids of the log directories of those that are lost. */
+  /** The directory ids of the lost voters. */
   readonly lost: ReadonlySet<string>
 }
 
-/** The directory is part of who a member is: with a new disk, the same broker is another one. */
+/** A member id includes the directory id, so a broker with a new disk is a different member. */
 export function isLost(lost: ReadonlySet<string>, id: NodeId): boolean {
   return lost.has(id.slice(id.indexOf('-') + 1))
 }
 
 /**
- * What is stored, with this broker as the only voter, if somebody has said that all others are lost. It is durable when
- * this resolves. Nothing changes as long as one of them may come back.
+ * Durably makes this broker the only voter if the operator has declared all other voters lost. Otherwise returns the
+ * stored state unchanged.
  */
 export async function withoutLostVoters(options: LostVotersOptions): Promise<OpenedStorage['stored']> {
   const { storage, stored, own, lost } = options
@@ -27,7 +27,7 @@ export async function withoutLostVoters(options: LostVotersOptions): Promise<Ope
   const others = voters.filter(({ id }) => id !== own.id)
   if (others.length === 0 || !others.every(({ id }) => isLost(lost, id))) return stored
   const last = entries.at(-1) ?? snapshot
-  // Nobody else has had this term.
+  // No other member has used this term.
   const term = Math.max(vote.term, last.term) + 1
   const entry = {
     kind: 'membership',

@@ -1,4 +1,4 @@
-// Reads and writes meta.properties, the file that says which broker a log directory belongs to.
+// Reads and writes meta.properties, which identifies the broker that owns a log directory.
 import { resolve } from 'node:path'
 import { crc32c, type Disk, readWhole, replaceWhole } from '@streambus/base'
 import { isDiskFull } from '@streambus/storage-log'
@@ -7,15 +7,17 @@ const FILE = 'meta.properties'
 /** Always of version 1. A format that this release must not open has to remove or replace it. */
 export const META_PROPERTIES_COPY = `${FILE}.copy`
 const VERSION = '1'
-/** With a journal. Releases that know of none must not start there: they would miss what only that has. */
+/**
+ * Marks a directory with a journal. Releases without journal support must not start, or they would lose its records.
+ */
 const JOURNAL_VERSION = '2'
 
-/** Who a log directory belongs to (Kafka's `meta.properties`). */
+/** The contents of Kafka's `meta.properties`. */
 export interface MetaProperties {
   readonly clusterId: string
   readonly nodeId: number
   readonly directoryId: string
-  /** Addresses of the cluster that it was made to join. */
+  /** The seed addresses of the cluster that the directory was created to join. */
   readonly joins?: string
   /** Ids that the directory had before its broker lost its Raft vote. The metadata may still name them. */
   readonly formerIds?: readonly string[]
@@ -37,15 +39,15 @@ export function ignoresCase(disk: Disk, directory: string): boolean {
 }
 
 /**
- * From the copy if the file is corrupt or missing. Null when the directory is new. Throws when the file is there and
- * neither can be believed: the data might be another broker's.
+ * Falls back to the copy if the file is corrupt or missing. Null for a new directory. Throws if the file exists and
+ * neither it nor the copy is valid, because the data might be another broker's.
  */
 export function readMetaProperties(disk: Disk, directory: string): MetaProperties | null {
   const path = `${directory}/${FILE}`
   const text = readText(disk, path)
   const properties = parse(text) ?? parse(readText(disk, `${directory}/${META_PROPERTIES_COPY}`))
   if (properties !== null || text === null) return properties
-  throw new Error(`${path} is damaged or of another version; restore it, or start on an empty log.dirs`)
+  throw new Error(`${path} is corrupt or has an unknown version; restore it, or start on an empty log.dirs`)
 }
 
 /** Durable when it returns. */
@@ -120,7 +122,7 @@ function protect(disk: Disk, directory: string, properties: MetaProperties): boo
   return isDamaged
 }
 
-/** Before a log directory gets a journal, and after it has lost it. Durable when it returns. False: it was noted. */
+/** Called before a directory's journal is created and after it is removed. Durable on return. False: no change. */
 export function noteJournal(disk: Disk, directory: string, isThere: boolean): boolean {
   const path = `${directory}/${FILE}`
   const text = readWhole(disk, path).toString('utf8')
@@ -130,9 +132,9 @@ export function noteJournal(disk: Disk, directory: string, isThere: boolean): bo
 }
 
 /**
- * Gives new directories to this node and checks that the others are its own. Returns the cluster id (the configured
- * one, else the one found, else `newId()`), the directories' ids by path, and which of them are new. Throws with the
- * directory, what it says and the way out.
+ * Claims new directories for this node and verifies that it owns the others. Returns the cluster id (configured, else
+ * stored, else `newId()`), the directory ids by path, and the new directories. Errors name the directory, its owner and
+ * a remedy.
  */
 export function claimDirectories(options: {
   readonly disk: Disk
@@ -140,7 +142,7 @@ export function claimDirectories(options: {
   readonly nodeId: number
   /** Empty: not configured. */
   readonly clusterId: string
-  /** Others have to take this broker in; they are here. */
+  /** The seed addresses, if this broker is joining a cluster. */
   readonly joins?: string | undefined
   readonly newId: () => string
 }): {
@@ -167,7 +169,7 @@ export function claimDirectories(options: {
     }
   }
   checkTwins(found)
-  // Only now: a refused start must not have claimed anything.
+  // Only after all checks, so that a rejected start claims nothing.
   const joining = options.joins === undefined ? {} : { joins: options.joins }
   const directoryIds = new Map<string, string>()
   const restored: string[] = []
@@ -181,16 +183,16 @@ export function claimDirectories(options: {
   return { clusterId, directoryIds, begun, restored }
 }
 
-/** Throws for directories without data of a broker, before anything is written: for `log.dirs.require.data`. */
+/** Enforces `log.dirs.require.data`: throws, before anything is written, if a directory has no broker data. */
 export function requireData(disk: Disk, directories: readonly string[]): void {
   const empty = directories.filter(directory => !hasMetaProperties(disk, directory))
   if (empty.length === 0) return
   const which = empty.map(directory => resolve(directory)).join(', ')
-  const wayOut = 'mount its disk, or correct log.dirs; to begin a new log directory there, start once without'
-  throw new Error(`there is no broker data in ${which}: ${wayOut} log.dirs.require.data (--require-data)`)
+  const remedy = 'mount its disk, or correct log.dirs; to create a new log directory there, start once without'
+  throw new Error(`there is no broker data in ${which}: ${remedy} log.dirs.require.data (--require-data)`)
 }
 
-/** The metadata names directories by their ids. */
+/** Directory ids must be unique, because the metadata refers to directories by id. */
 function checkTwins(
   found: readonly { readonly directory: string; readonly properties: MetaProperties | null }[]
 ): void {
@@ -200,7 +202,7 @@ function checkTwins(
     const twin = byId.get(properties.directoryId)
     if (twin !== undefined) {
       const both = `${twin} and ${directory} have the same directory.id ${properties.directoryId}`
-      throw new Error(`${both}: one is a copy of the other; take it out of log.dirs`)
+      throw new Error(`${both}: one is a copy of the other; remove it from log.dirs`)
     }
     byId.set(properties.directoryId, directory)
   }

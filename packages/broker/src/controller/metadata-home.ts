@@ -4,21 +4,21 @@ import { type LogDirectory, METADATA_DIRECTORY } from '@streambus/storage-log'
 import type { FormerMetadataPlace } from './former-metadata.ts'
 import { hasChecksum, hasMetaProperties, META_PROPERTIES_COPY, readMetaProperties } from './meta-properties.ts'
 
-/** Of format 1, where it looked like a partition. An older release refuses to start without it. */
+/** The metadata directory of data format 1, named like a partition. An older release does not start without it. */
 const FORMER_DIRECTORY = `${METADATA_DIRECTORY}-0`
 const FROM_CLUSTER = 'If other brokers have the metadata, name them in cluster.join: this broker then fetches it'
 
 export interface MetadataHome {
   readonly directory: string
-  /** Of the log directory. */
+  /** The path of the log directory that contains `directory`. */
   readonly logDirectory: string
-  /** Metadata of format 1, to go on from when `directory` has none. */
+  /** Metadata of format 1, which is migrated if `directory` has none. */
   readonly former: FormerMetadataPlace | null
-  /** When all that it had is in `directory`. */
+  /** Called when the migrated state is durable in `directory`. */
   removeFormer(): void
-  /** Throws when there are partitions: a broker without metadata would set them all aside as unknown. */
+  /** Throws if there are partitions: a broker without metadata would quarantine them all as unknown. */
   refuseIfUsed(): void
-  /** Throws when another cluster was to take this broker in: it would begin a second one with the same id. */
+  /** Throws if this broker was joining a cluster: it would create a second cluster with the same id. */
   refuseIfJoining(): void
 }
 
@@ -27,10 +27,9 @@ export function holdsMetadata(disk: Disk, { path }: LogDirectory): boolean {
 }
 
 /**
- * Where the metadata log is: in the log directory that holds it, whatever its place in `log.dirs`; in the first one
- * of a new broker. Throws when partitions or an identity are there and the metadata is not: starting without it would
- * set all partitions aside as unknown, or forget the topics of a directory that is not mounted. A broker that
- * `isJoining` fetches it from its cluster instead.
+ * Finds the metadata log in any entry of `log.dirs`; a new broker puts it in the first. Throws if partitions or an
+ * identity exist without metadata: starting would quarantine all partitions as unknown, or forget the topics of an
+ * unmounted directory. A broker that `isJoining` fetches the metadata from its cluster instead.
  */
 export function metadataHome(disk: Disk, directories: readonly LogDirectory[], isJoining = false): MetadataHome {
   const holders = directories.filter(directory => holdsMetadata(disk, directory))
@@ -46,30 +45,30 @@ export function metadataHome(disk: Disk, directories: readonly LogDirectory[], i
     throw new Error(`${missing}: add the log directory that does, or start on an empty one. ${FROM_CLUSTER}`)
   }
   const [first] = directories as [LogDirectory]
-  // Before the directories get their identity: a crash in between must not look like metadata that is gone.
+  // Before meta.properties is written, so that a crash in between does not look like lost metadata.
   disk.makeDirectory(`${first.path}/${METADATA_DIRECTORY}`)
   disk.syncDirectory(first.path)
   return homeIn(disk, first, directories)
 }
 
-/** Kafka writes them beside its partitions, and we do not. */
+/** Files that Kafka writes in its log directories and StreamBus does not. */
 const FILES_OF_KAFKA = ['bootstrap.checkpoint', 'replication-offset-checkpoint']
 
 /**
- * Throws for log directories of Apache Kafka, before anything is written there. It has names and formats in common with
- * us: its metadata would look like a damaged log of ours, and be cut.
+ * Throws for Apache Kafka's log directories, before anything is written. Because file names and formats overlap,
+ * Kafka's metadata would look like a corrupt log and be truncated.
  */
 export function refuseKafkaData(disk: Disk, paths: readonly string[]): void {
   const holdsMetadataOfKafka = (path: string): boolean => disk.exists(`${path}/${FORMER_DIRECTORY}/quorum-state`)
-  // Beside metadata of ours these files are what somebody has left there.
+  // Next to StreamBus metadata, Kafka's files are only leftovers.
   const names = [METADATA_DIRECTORY, FORMER_DIRECTORY, META_PROPERTIES_COPY]
   const isOurs = paths.some(path => names.some(name => disk.exists(`${path}/${name}`)) || hasChecksum(disk, path))
   const holdsFilesOfKafka = (path: string): boolean =>
     !isOurs && hasMetaProperties(disk, path) && FILES_OF_KAFKA.some(name => disk.exists(`${path}/${name}`))
   const found = paths.find(path => holdsMetadataOfKafka(path) || holdsFilesOfKafka(path))
   if (found === undefined) return
-  const wayOut = 'name another one in log.dirs, and copy topics from the running Kafka, for instance with MirrorMaker'
-  throw new Error(`${found} holds the data of an Apache Kafka, and was left as it is: ${wayOut}`)
+  const remedy = 'name another one in log.dirs, and copy topics from the running Kafka, for instance with MirrorMaker'
+  throw new Error(`${found} holds Apache Kafka data and was not modified: ${remedy}`)
 }
 
 function isUsed(directory: LogDirectory): boolean {
@@ -104,7 +103,7 @@ function homeIn(disk: Disk, directory: LogDirectory, all: readonly LogDirectory[
     refuseIfJoining() {
       const { joins } = readMetaProperties(disk, directory.path) ?? {}
       if (joins === undefined) return
-      const awaited = `this broker was about to join the cluster at ${joins}, which has not taken it in yet`
+      const awaited = `this broker was about to join the cluster at ${joins}, which has not admitted it yet`
       throw new Error(`${awaited}: start it again with cluster.join=${joins}, or on an empty log.dirs`)
     }
   }

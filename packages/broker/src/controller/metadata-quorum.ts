@@ -1,4 +1,4 @@
-// This broker's member of the quorum that agrees on the metadata: its log, its vote and its snapshots.
+// This broker's member of the metadata quorum: its Raft log, vote and snapshots.
 import { type Clock, type Disk, DiskError, type Prng, type Timer } from '@streambus/base'
 import {
   changeMembers,
@@ -21,12 +21,12 @@ import { type MetadataRecord, NewerMetadata, RecordCodec } from '../metadata/rec
 import { readFormerMetadata } from './former-metadata.ts'
 import { withoutLostVoters } from './lost-voters.ts'
 import type { MetadataHome } from './metadata-home.ts'
-import { withTheWayOut } from './metadata-replay.ts'
+import { withRemedy } from './metadata-replay.ts'
 import { type MetadataDecider, type MetadataFollower, type MetadataStream, ProposalRefused } from './metadata-stream.ts'
 import { QuorumWatch, type QuorumWatchProbe } from './quorum-watch.ts'
 import { SentSnapshots } from './sent-snapshots.ts'
 
-/** The log behind the last snapshot is read at each start, and is in memory. */
+/** The log after the last snapshot is read at each start and kept in memory. */
 const SNAPSHOT_AFTER_BYTES = 1024 * 1024
 /** A broker's failover is one entry, with 230 to 300 bytes for each of up to 100,000 partitions. */
 const ENTRY_BYTES_MAX = 48 * 1024 * 1024
@@ -34,16 +34,16 @@ const ENTRY_BYTES_MAX = 48 * 1024 * 1024
 const VERSION_0_ENTRY_BYTES_MAX = 16 * 1024 * 1024 - 1024
 const RECORDS_PER_PIECE = 1_000
 const TICK_MS = 50
-const HAND_OVER_MS_MAX = 1_000
-const HAND_OVER_LOOK_MS = 5
+const TRANSFER_TIMEOUT_MS = 1_000
+const TRANSFER_POLL_MS = 5
 
-/** The way to the other members. */
+/** The transport to the other members. */
 export interface MemberNetwork {
-  /** Where others reach this broker. */
+  /** This broker's advertised address. */
   readonly address: string
   attach(listener: Pick<Driver<void>, 'receive' | 'peerConnected' | 'peerGone'>): void
   send(message: NodeMessage): void
-  /** These are the members now. */
+  /** Called when the membership changes. */
   follow(members: readonly Member[]): void
 }
 
@@ -54,36 +54,36 @@ export interface MetadataQuorumOptions {
   readonly home: MetadataHome
   readonly nodeId: number
   readonly clusterId: string
-  /** Of the log directory that holds the metadata: with a new disk, a broker is another member (KIP-853). */
+  /** The id of the log directory that holds the metadata. With a new disk, a broker is a new member (KIP-853). */
   readonly directoryId: string
   readonly probe: LogProbe
   readonly quorumProbe?: QuorumProbe
-  /** The disk is full: gives up room that was kept for the metadata. False when there is none. */
+  /** Releases the ballast when the disk is full. False if there is none. */
   readonly makeRoom?: () => boolean
-  /** Something is damaged, and everything it had is elsewhere. */
+  /** Reports corruption that was repaired from a redundant copy. */
   readonly onDamage?: (what: string) => void
   readonly onFatal: (error: DiskError) => void
-  /** Default: nobody else can be a member. */
+  /** Default: the quorum can have no other members. */
   readonly network?: MemberNetwork | null
-  /** A new broker waits to become a member of a cluster that exists. Default: it begins one. */
+  /** A new broker waits to be added to an existing cluster. Default: it creates one. */
   readonly isJoining?: boolean
   /** The current protocol version of the cluster. Default: 0. */
   readonly protocolVersion?: () => number
-  /** Ids of log directories of members that are lost for good [cluster.voters.lost]. */
+  /** The directory ids of permanently lost members [cluster.voters.lost]. */
   readonly lostVoters?: ReadonlySet<string>
 }
 
 /** What the quorum reports; durations in milliseconds. */
 export interface QuorumProbe extends QuorumWatchProbe {
-  /** This broker leads the metadata. */
+  /** This broker has become the quorum leader. */
   elected(): void
   /** `send`: to another member. */
   snapshot(op: 'write' | 'send' | 'load', durationMs: number, bytes: number): void
-  /** There was no room for one. The log grows until there is. */
+  /** The disk had no space for a snapshot. The log grows until it has. */
   snapshotFailed(error: Error): void
 }
 
-/** The disk is part of who it is: a broker with a new one is another member (KIP-853). */
+/** A broker with a new disk is a new member (KIP-853). */
 export interface QuorumMember {
   readonly nodeId: number
   readonly directoryId: string
@@ -95,13 +95,13 @@ export interface QuorumStatus {
   /** Null: there is none, or this broker does not know it. */
   readonly leader: QuorumMember | null
   readonly voters: readonly QuorumMember[]
-  /** They follow the log without a vote. */
+  /** Members that replicate the log but do not vote. */
   readonly learners: readonly QuorumMember[]
   readonly commitIndex: number
   /** Counts Raft's own entries too: the no-op of each election, and membership changes. */
   readonly appliedIndex: number
   readonly lastIndex: number
-  /** Entries behind the last snapshot. */
+  /** Entries after the last snapshot. */
   readonly entryCount: number
   readonly snapshotIndex: number
   /** Proposals that are not committed yet. */
@@ -127,26 +127,22 @@ interface Running {
   readonly driver: Driver<void>
 }
 
-/**
- * A broker by itself is a quorum of one: the same log, but nobody to talk to and nothing to wait for, so that it needs
- * neither a port nor timers.
- */
+/** A single broker is a quorum of one. It has the same log, but needs neither a port nor timers. */
 export class MetadataQuorum implements MetadataStream {
   readonly #options: MetadataQuorumOptions
   readonly #codec = new RecordCodec()
   #running: Running | null = null
   #ticking: Timer | null = null
   #pendingCount = 0
-  #hasGivenUp = false
+  #hasRemovedLostVoters = false
 
   constructor(options: MetadataQuorumOptions) {
     this.#options = options
   }
 
   /**
-   * Resolves when `follower` has everything that was committed before; where there are other members, or will be, as
-   * soon as they are listened to. Throws LogCorrupt, with the file and the way out, when something is missing that
-   * nobody else has.
+   * A sole member resolves when `follower` has all committed records; a cluster member, as soon as it can receive
+   * messages. Rejects with LogCorrupt, naming the file and a remedy, if data is missing that no other member has.
    */
   async start({ follower, decider }: { follower: MetadataFollower; decider: MetadataDecider }): Promise<void> {
     const { home, prng, quorumProbe, network = null, lostVoters: lost = new Set() } = this.#options
@@ -154,7 +150,7 @@ export class MetadataQuorum implements MetadataStream {
     this.#refuseIfLost(opened)
     const own = { id: opened.identity.id, address: network?.address ?? '' }
     const stored = await withoutLostVoters({ ...opened, own, lost })
-    this.#hasGivenUp = stored !== opened.stored
+    this.#hasRemovedLostVoters = stored !== opened.stored
     const started = Promise.withResolvers<void>()
     let isStarted = false
     const machine = this.#machine(follower, error => {
@@ -184,7 +180,7 @@ export class MetadataQuorum implements MetadataStream {
       onStanding: standing => watch?.noticed(standing),
       onPieceSent: (to, piece) => sent.noticed(to, piece),
       ...(network !== null && {
-        // One write for all that a packet has brought.
+        // One write for all messages of a packet.
         defer: queueMicrotask,
         onMembership: ({ voters, learners }) => network.follow([...voters, ...learners])
       })
@@ -196,11 +192,11 @@ export class MetadataQuorum implements MetadataStream {
     const leadsAlone = isAlone(driver.raft.membership, opened.identity.id) && !driver.raft.isRecovering
     if (network === null || leadsAlone) await started.promise
     isStarted = true
-    // Not before: until now it was the only copy.
+    // Until now the old log was the only copy.
     home.removeFormer()
   }
 
-  /** Changes who belongs to the quorum; only where the metadata are led. Resolves when it is committed. */
+  /** Changes the quorum's membership; only on its leader. Resolves when the change is committed. */
   async changeMembers(change: MembershipChange): Promise<void> {
     if (this.#running === null) throw refusalFor('not-leader')
     const refusal = await changeMembers(this.#running.driver, change, this.#options.clock)
@@ -208,8 +204,8 @@ export class MetadataQuorum implements MetadataStream {
   }
 
   /**
-   * Resolves when everything is applied here that was committed before the call, by whoever leads. Rejects with
-   * ProposalRefused where the metadata are not led.
+   * Raft's ReadIndex: resolves when all entries committed before the call are applied. Rejects with ProposalRefused
+   * unless this broker is the leader.
    */
   async confirm(): Promise<void> {
     if (this.#running === null) throw refusalFor('not-leader')
@@ -218,19 +214,19 @@ export class MetadataQuorum implements MetadataStream {
     if (!outcome.isDone) throw refusalFor(outcome.why)
   }
 
-  /** Another voter leads the metadata when this resolves, if there is one and it answers in time. */
+  /** Leadership transfer. Resolves when another voter leads, if there is one and it responds in time. */
   async handOver(): Promise<void> {
     const { driver } = this.#running ?? {}
     if (driver?.raft.role !== 'leader' || driver.raft.handOver() !== null) return
     driver.work()
     const { clock } = this.#options
-    const untilMs = clock.monotonicMs() + HAND_OVER_MS_MAX
+    const untilMs = clock.monotonicMs() + TRANSFER_TIMEOUT_MS
     while (driver.raft.role === 'leader' && clock.monotonicMs() < untilMs) {
-      await new Promise<void>(resolve => void clock.after(HAND_OVER_LOOK_MS, resolve))
+      await new Promise<void>(resolve => void clock.after(TRANSFER_POLL_MS, resolve))
     }
   }
 
-  /** With and without a vote. */
+  /** Voters and learners. */
   get members(): readonly Member[] {
     const { voters, learners } = this.#running?.driver.raft.membership ?? { voters: [], learners: [] }
     return [...voters, ...learners]
@@ -254,12 +250,12 @@ export class MetadataQuorum implements MetadataStream {
     }
   }
 
-  /** At this start, all others that voted were given up. */
-  get hasGivenUp(): boolean {
-    return this.#hasGivenUp
+  /** This start has removed all other voters as lost. */
+  get hasRemovedLostVoters(): boolean {
+    return this.#hasRemovedLostVoters
   }
 
-  /** Of the last entry that a member is known to have; −1: not known, as of others where another broker leads. */
+  /** A member's match index; −1: unknown, as for other members when this broker is not the leader. */
   lastIndexOf({ nodeId, directoryId }: QuorumMember): number {
     const { raft } = this.#running?.driver ?? {}
     const id = `${nodeId}-${directoryId}`
@@ -270,7 +266,7 @@ export class MetadataQuorum implements MetadataStream {
     return this.#options.home.directory
   }
 
-  /** The log as one among others; null before the start. */
+  /** The underlying log; null before `start`. */
   get files(): DiskStorage['log'] | null {
     return this.#running?.storage.log ?? null
   }
@@ -292,7 +288,7 @@ export class MetadataQuorum implements MetadataStream {
     }
   }
 
-  /** Unclean: as after a crash, nothing is written any more. */
+  /** An unclean close writes nothing, like a crash. */
   async close(isClean: boolean): Promise<void> {
     if (this.#running === null) return
     const { driver, storage } = this.#running
@@ -323,24 +319,24 @@ export class MetadataQuorum implements MetadataStream {
       const options = { ...this.#options, directory: home.directory, identity, founding, onFatal, snapshotProbe }
       return await DiskStorage.open(options)
     } catch (error) {
-      throw withTheWayOut(home.directory, error)
+      throw withRemedy(home.directory, error)
     }
   }
 
-  /** Nobody can be elected without them, and nothing replicated. */
+  /** Without its peers, this broker can neither elect a leader nor replicate. */
   #refuseWithoutOthers(): void {
     const others = this.members.map(({ id }) => memberOf(id).nodeId).filter(id => id !== this.#options.nodeId)
     if (others.length === 0) return
     throw new Error(
-      `it belongs to a cluster with broker ${others.join(', ')}, and has no port for other brokers: set ` +
-        'cluster.listener. Where clients have to say who they are, brokers do so with cluster.ssl.ca.location and ' +
+      `it belongs to a cluster with broker ${others.join(', ')}, but has no inter-broker listener: set ` +
+        'cluster.listener. If clients must authenticate, brokers must too, with cluster.ssl.ca.location and ' +
         'cluster.ssl.ca.key.location, the same two files on each'
     )
   }
 
   /**
-   * Partitions come after records about them: without any record, the log is not there any more. A member of a cluster
-   * fetches it again, and opens no partition until it has caught up.
+   * Partitions are created after their records, so partitions without any record mean that the log is lost. A cluster
+   * member fetches it again, and opens no partition until it has caught up.
    */
   #refuseIfLost({ storage, stored, pieces }: OpenedStorage): void {
     const { home, network = null, isJoining = false } = this.#options
@@ -363,7 +359,7 @@ export class MetadataQuorum implements MetadataStream {
     onFatal(error instanceof DiskError ? error : new DiskError(damage))
   }
 
-  /** The first state of the cluster: empty, or that of a log of format 1. */
+  /** The cluster's initial state: empty, or migrated from a log of format 1. */
   #founding(): Founding {
     const { home } = this.#options
     home.refuseIfJoining()
@@ -383,7 +379,7 @@ export class MetadataQuorum implements MetadataStream {
           const reason = `entry ${index} cannot be understood: ${(error as Error).message}`
           const path = `${this.#options.home.directory}/log`
           const corrupt = new LogCorrupt({ path, position: 0, reason, quarantined: null })
-          fail(withTheWayOut(this.#options.home.directory, corrupt) as Error)
+          fail(withRemedy(this.#options.home.directory, corrupt) as Error)
         }
       },
       snapshot: () => this.#pieces([...follower.records()]),
@@ -393,7 +389,7 @@ export class MetadataQuorum implements MetadataStream {
     }
   }
 
-  /** Encoded one by one, while other things go on. */
+  /** Encodes lazily, so that other work can run between the chunks. */
   *#pieces(records: readonly MetadataRecord[]): Generator<Uint8Array, void> {
     for (let at = 0; at < records.length; at += RECORDS_PER_PIECE) {
       yield this.#codec.encodeAll(records.slice(at, at + RECORDS_PER_PIECE))
@@ -423,7 +419,7 @@ function refusalFor(why: (Outcome<void> & { isDone: false })['why']): ProposalRe
     return new ProposalRefused('KAFKA_STORAGE_ERROR', 'the disk with the metadata is full; free space and retry')
   }
   if (why === 'busy' || why === 'too-large') {
-    return new ProposalRefused('KAFKA_STORAGE_ERROR', `the metadata log takes no more at once (${why})`)
+    return new ProposalRefused('KAFKA_STORAGE_ERROR', `the metadata log cannot accept this proposal (${why})`)
   }
-  return new ProposalRefused('NOT_CONTROLLER', `this broker does not lead the metadata (${why})`)
+  return new ProposalRefused('NOT_CONTROLLER', `this broker is not the active controller (${why})`)
 }

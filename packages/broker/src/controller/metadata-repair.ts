@@ -5,7 +5,7 @@ import type { MetadataHome } from './metadata-home.ts'
 
 export interface MetadataRepairOptions extends Pick<LostVoteOptions, 'disk' | 'clock' | 'onFatal'> {
   readonly home: MetadataHome
-  /** The broker was told the addresses of a cluster, and is not the one that founds it. */
+  /** The broker has seed addresses and is not the one that creates the cluster. */
   readonly isJoining: boolean
   /** The log directory that holds the metadata had no identity before this start. */
   readonly isNewDirectory: boolean

@@ -1,4 +1,4 @@
-// Reads all records of a metadata log of format 1, and stops at any damage.
+// Reads all records of a metadata log of format 1, and fails on any corruption.
 import {
   computeCrc,
   forEachRecord,
@@ -13,9 +13,8 @@ import { type Log, LogCorrupt } from '@streambus/storage-log'
 const READ_BYTES = 1024 * 1024
 
 /**
- * Hands over the value of every record of a metadata log, in order, and believes none: each batch must follow the one
- * before and have the CRC it was written with, whatever the last stop was like. Forgotten topics would take their
- * partitions with them. Throws LogCorrupt with file and byte; DiskError.
+ * Visits each record's value in order. Every batch's offset and CRC are verified, even after a clean shutdown, because
+ * a lost topic record would lose its partitions. Throws LogCorrupt with file and position, or DiskError.
  */
 export function replayMetadata(log: Log, visit: (value: Buffer) => void): void {
   const untilOffset = log.logEndOffset
@@ -32,11 +31,8 @@ export function replayMetadata(log: Log, visit: (value: Buffer) => void): void {
   }
 }
 
-/**
- * For damage in `directory`. What to do is different from other logs: without the metadata, nothing of the broker can
- * be served.
- */
-export function withTheWayOut(directory: string, error: unknown): unknown {
+/** Adds the remedy for corruption in `directory`. Unlike with other logs, the broker cannot start without this one. */
+export function withRemedy(directory: string, error: unknown): unknown {
   if (!(error instanceof LogCorrupt) || !error.path.startsWith(`${directory}/`)) return error
   const { path, position, reason, quarantined } = error
   const kept = quarantined === null ? '' : `, without the file ${quarantined}`
@@ -53,7 +49,7 @@ interface Place {
 }
 
 interface Replay {
-  /** Of the first batch. */
+  /** The position of the first batch. */
   readonly at: Place
   readonly expected: { offset: number; leaderEpoch: number }
   readonly visit: (value: Buffer) => void

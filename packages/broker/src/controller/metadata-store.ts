@@ -1,19 +1,16 @@
-// What this broker knows of the cluster's metadata, and who has to act when it changes.
+// Holds this broker's metadata image and notifies the listeners when it changes.
 import type { Clock } from '@streambus/base'
 import { type MetadataImage, MetadataState, type TopicImage } from '../metadata/image.ts'
 import type { MetadataRecord } from '../metadata/records.ts'
 import type { MetadataBatch, MetadataFollower } from './metadata-stream.ts'
 
 /**
- * Called with the names of the topics that have changed; the next call waits until what it returned has resolved. What
- * is committed meanwhile comes together, so that a topic may have gone and come again.
+ * Called with the names of the changed topics. The next call waits for the returned promise, and combines all changes
+ * committed meanwhile, so a topic may have been deleted and recreated.
  */
 export type ImageListener = (changedTopics: ReadonlySet<string>, image: MetadataImage) => Promise<void> | null
 
-/**
- * Follows the stream of metadata, on every broker alike. The image changes at once; listeners carry out what follows
- * from it, which takes longer.
- */
+/** Follows the metadata log on every broker. The image changes synchronously; listeners apply the changes later. */
 export class MetadataStore implements MetadataFollower {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #state = new MetadataState()
@@ -23,7 +20,7 @@ export class MetadataStore implements MetadataFollower {
   #appliedIndex = -1
   #unappliedSinceMs: number | null = null
   #awaiting: (() => void)[] = []
-  #carryingOut: Promise<void> = Promise.resolve()
+  #applying: Promise<void> = Promise.resolve()
 
   constructor(clock: Pick<Clock, 'monotonicMs'>) {
     this.#clock = clock
@@ -34,29 +31,29 @@ export class MetadataStore implements MetadataFollower {
     return this.#state
   }
 
-  /** Up to here the image has what was committed; −1: it has nothing. */
+  /** The image reflects the log up to this index; −1: it is empty. */
   get knownIndex(): number {
     return this.#knownIndex
   }
 
-  /** Up to here listeners have carried out what was committed. */
+  /** The listeners have applied the log up to this index. */
   get appliedIndex(): number {
     return this.#appliedIndex
   }
 
-  /** Monotonic time since which something is committed that listeners have not carried out; null: there is nothing. */
+  /** The monotonic time since which committed records have been waiting for the listeners; null: none are. */
   get unappliedSinceMs(): number | null {
     return this.#unappliedSinceMs
   }
 
-  /** `known`: the topics as whoever listens has seen them before; it hears of those that have changed since. */
+  /** `known`: the topics as the listener last saw them. It is notified of those that have changed since. */
   onImage(listener: ImageListener, known: readonly TopicImage[] | null = null): void {
     this.#listeners.push(listener)
     if (known === null) return
     const present = new Set(this.#state.topics())
     for (const topic of known) if (!present.delete(topic)) this.#changed.add(topic.name)
     for (const { name } of present) this.#changed.add(name)
-    if (this.#changed.size > 0) this.#tellListeners()
+    if (this.#changed.size > 0) this.#notifyListeners()
   }
 
   onCommitted({ index, records }: MetadataBatch): void {
@@ -71,16 +68,16 @@ export class MetadataStore implements MetadataFollower {
     return this.#state.records()
   }
 
-  /** Resolves when listeners have carried out what was committed up to `index`. */
+  /** Resolves when the listeners have applied the log up to `index`. */
   async reached(index: number): Promise<void> {
     while (this.#appliedIndex < index) {
-      await (this.#unappliedSinceMs === null ? this.#nextChange() : this.carriedOut())
+      await (this.#unappliedSinceMs === null ? this.#nextChange() : this.applied())
     }
   }
 
-  /** Resolves when listeners have carried out what is committed now. Rejects when one of them has failed. */
-  carriedOut(): Promise<void> {
-    return this.#carryingOut
+  /** Resolves when the listeners have applied all records committed so far. Rejects if a listener has failed. */
+  applied(): Promise<void> {
+    return this.#applying
   }
 
   #nextChange(): Promise<void> {
@@ -98,16 +95,16 @@ export class MetadataStore implements MetadataFollower {
       this.#appliedIndex = index
       return
     }
-    this.#tellListeners()
+    this.#notifyListeners()
   }
 
-  #tellListeners(): void {
+  #notifyListeners(): void {
     if (this.#unappliedSinceMs !== null) return
     this.#unappliedSinceMs = this.#clock.monotonicMs()
-    this.#carryingOut = this.#carryOut()
+    this.#applying = this.#execute()
   }
 
-  async #carryOut(): Promise<void> {
+  async #execute(): Promise<void> {
     try {
       while (this.#appliedIndex < this.#knownIndex || this.#changed.size > 0) {
         const index = this.#knownIndex

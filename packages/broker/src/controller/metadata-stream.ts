@@ -1,41 +1,41 @@
-// The agreed log of the cluster's metadata, as brokers see it: a stream to follow, and a way to add to it.
+// The interfaces for following the replicated metadata log and for proposing records to it.
 import type { MetadataRecord } from '../metadata/records.ts'
 
-/** Records that were committed together. Indexes rise, not always by one. */
+/** Records that were committed together. Indexes increase, but may have gaps. */
 export interface MetadataBatch {
   readonly index: number
   readonly records: Iterable<MetadataRecord>
 }
 
-/** Every broker follows the stream, and sees nothing before it is committed. */
+/** Receives committed records only. Every broker has one. */
 export interface MetadataFollower {
-  /** In the order of the log, each batch once. */
+  /** Called once per batch, in log order. */
   onCommitted(batch: MetadataBatch): void
-  /** Everything begins anew: these records make up the whole state at `index`. */
+  /** Replaces the whole state with the one at `index`. */
   onSnapshot(batch: MetadataBatch): void
-  /** The records that make up the whole state as it is now. */
+  /** The records of the complete current state. */
   records(): Iterable<MetadataRecord>
 }
 
 /** The controller, which is active on one broker at a time. */
 export interface MetadataDecider {
-  /** It may propose from now on: the follower has everything that was committed in earlier terms. */
+  /** The controller may now propose: the follower has all records committed in earlier terms. */
   onLeading(term: number): void
-  /** Another broker may have decided something since. */
+  /** Another broker may be the active controller by now. */
   onDeposed(): void
 }
 
 export interface MetadataStream {
   /**
-   * Resolves when the records are committed, together, and the follower has them. Rejects with ProposalRefused; only on
-   * the broker that leads it does not.
+   * Resolves when the records are committed as one batch and the follower has them. Rejects with ProposalRefused, for
+   * example on a broker that is not the leader.
    */
   propose(records: readonly MetadataRecord[]): Promise<void>
 }
 
 /**
- * `NOT_CONTROLLER`: another broker decides, or nobody; what was proposed may still be committed when this broker was
- * deposed meanwhile. `KAFKA_STORAGE_ERROR`: there is no room for the records; nothing has changed.
+ * `NOT_CONTROLLER`: this broker is not the active controller; if it was deposed during the proposal, the records may
+ * still be committed. `KAFKA_STORAGE_ERROR`: there is no space for the records; nothing has changed.
  * `UNSUPPORTED_VERSION`: the cluster's protocol version, or the active controller, is too old; nothing has changed.
  */
 export class ProposalRefused extends Error {

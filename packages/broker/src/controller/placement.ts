@@ -3,27 +3,27 @@ import { assert } from '@streambus/base'
 
 export interface Candidate {
   readonly nodeId: number
-  /** Null: nobody has said where it is. */
+  /** Null: no rack is configured. */
   readonly rack: string | null
 }
 
 /**
- * Replicas for `count` new partitions, starting with partition `firstIndex`: leaders go round robin over the brokers
- * from `start` on. The followers of a partition are in racks that it has no replica in, as far as there are any, and
- * change from round to round, so that what one broker leads falls to all the others. Brokers that are away only follow,
- * and only where those that are there do not suffice. There is at least one broker, and all together are enough.
+ * Assigns replicas for `count` new partitions. Leaders go round robin from `start`. Followers are placed in racks
+ * without a replica where possible, and rotate each round, so that a failed broker's leaderships spread over all
+ * others. Unavailable brokers are only followers, and only if the live ones do not suffice. Requires at least one live
+ * broker, and enough brokers in total.
  */
 export function placeReplicas(options: {
   readonly brokers: readonly Candidate[]
-  /** They get what they have missed when they are back. Default: none. */
+  /** Unavailable brokers, which catch up when they return. Default: none. */
   readonly away?: readonly Candidate[]
   readonly start: number
   readonly count: number
   readonly replicationFactor: number
 }): number[][] {
   const { start, count, replicationFactor, away = [] } = options
-  const brokers = byTurns(options.brokers)
-  // Or the loop below would never end, and this broker would answer nobody any more.
+  const brokers = interleaveRacks(options.brokers)
+  // Otherwise the loop below would never end and block the event loop.
   assert(brokers.length > 0 && replicationFactor <= brokers.length + away.length, 'there are brokers for all replicas')
   return Array.from({ length: count }, (_, i) => {
     const at = start + i
@@ -44,8 +44,8 @@ export function placeReplicas(options: {
   })
 }
 
-/** One broker of each rack, then the next one of each: neighbours are in different racks. */
-function byTurns(brokers: readonly Candidate[]): readonly Candidate[] {
+/** Interleaves brokers by rack, so that neighbours are in different racks. */
+function interleaveRacks(brokers: readonly Candidate[]): readonly Candidate[] {
   const seen = new Map<string | null, number>()
   const turns = brokers.map(broker => {
     const turn = seen.get(broker.rack) ?? 0

@@ -1,15 +1,15 @@
-// Answers questions about the quorum of the metadata, and requests to change who votes.
+// Implements DescribeQuorum, AddRaftVoter and RemoveRaftVoter.
 import type { Clock } from '@streambus/base'
 import { Errors } from '@streambus/protocol'
 import { type Refusal, refuse } from './command-queue.ts'
 import type { MetadataQuorum, QuorumMember, QuorumStatus } from './metadata-quorum.ts'
 
-/** How far a member is. Times are those of the wall clock; −1: not known. */
+/** A member's replication progress. Times are wall clock times; −1: unknown. */
 export interface MemberProgress extends QuorumMember {
-  /** Of the last entry that it has; −1: not known. */
+  /** The index of its last entry; −1: unknown. */
   readonly lastIndex: number
   readonly heardMs: number
-  /** When it had everything that there was then. */
+  /** When it was last caught up with the leader. */
   readonly caughtUpMs: number
 }
 
@@ -22,28 +22,28 @@ export interface VoterChange extends QuorumMember {
   readonly kind: 'add' | 'remove'
 }
 
-export interface QuorumDeskOptions {
+export interface QuorumAdminOptions {
   readonly quorum: Pick<MetadataQuorum, 'status' | 'lastIndexOf' | 'changeMembers'>
   readonly clock: Pick<Clock, 'monotonicMs' | 'wallMs'>
-  /** Monotonic time of the last word from a member; null: there is none, or its process has ended. */
+  /** The monotonic time of the last contact with a member; null: none, or its process has exited. */
   readonly heardMs: (member: QuorumMember) => number | null
 }
 
-/** Silent for so long, a member counts as gone when somebody wants to remove it. */
-const SILENT_MS = 3_000
+/** For RemoveRaftVoter, a member without contact for this long is down. */
+const MEMBER_TIMEOUT_MS = 3_000
 
-/** Right about others only where the metadata are led. */
+/** Only the quorum leader knows the other members' progress. */
 export class QuorumAdmin {
-  readonly #options: QuorumDeskOptions
+  readonly #options: QuorumAdminOptions
   readonly #seen = new Map<string, { readonly heardMs: number; readonly caughtUpMs: number }>()
   #last = { atMs: -1, index: Number.POSITIVE_INFINITY }
 
-  constructor(options: QuorumDeskOptions) {
+  constructor(options: QuorumAdminOptions) {
     this.#options = options
   }
 
-  /** Notes who has caught up. To be called often by whoever leads. */
-  look(): void {
+  /** Records which members are caught up. Called on each tick of the active controller. */
+  tick(): void {
     const { quorum, clock, heardMs } = this.#options
     const { voters, learners, lastIndex } = quorum.status
     const atMs = clock.wallMs()
@@ -65,7 +65,7 @@ export class QuorumAdmin {
     const nowMs = clock.wallMs()
     const progress = (member: QuorumMember): MemberProgress => {
       const isLeader = leader !== null && keyOf(member) === keyOf(leader)
-      // Of the leader, Kafka tells the time now.
+      // Like Kafka, report the current time for the leader.
       if (isLeader) return { ...member, lastIndex, heardMs: nowMs, caughtUpMs: nowMs }
       const seen = this.#seen.get(keyOf(member)) ?? { heardMs: -1, caughtUpMs: -1 }
       return { ...member, ...seen, lastIndex: quorum.lastIndexOf(member) }
@@ -80,8 +80,8 @@ export class QuorumAdmin {
   }
 
   /**
-   * Brokers get and lose their votes by themselves. Somebody may take one away all the same: that of a broker that is
-   * gone, or of one that another can vote for.
+   * The controller promotes and demotes voters automatically. An operator may still remove a voter that is down, or one
+   * that a learner can replace.
    */
   async changeVoter({ kind, ...member }: VoterChange): Promise<Refusal> {
     const { quorum } = this.#options
@@ -89,28 +89,28 @@ export class QuorumAdmin {
     const isIn = (members: readonly QuorumMember[]): boolean => members.some(each => keyOf(each) === keyOf(member))
     const who = `broker ${member.nodeId} (directory ${member.directoryId})`
     if (kind === 'add') {
-      if (isIn(voters)) return refuse('DUPLICATE_VOTER', `${who} votes already`)
-      const wayOut = isIn(learners) ? 'it gets a vote when one is needed' : 'start it with cluster.join'
-      return refuse('INVALID_REQUEST', `brokers of the cluster vote without being told to; ${who}: ${wayOut}`)
+      if (isIn(voters)) return refuse('DUPLICATE_VOTER', `${who} is already a voter`)
+      const remedy = isIn(learners) ? 'it is promoted when a voter is needed' : 'start it with cluster.join'
+      return refuse('INVALID_REQUEST', `voters are added automatically; ${who}: ${remedy}`)
     }
-    if (!isIn(voters)) return refuse('VOTER_NOT_FOUND', `${who} has no vote`)
+    if (!isIn(voters)) return refuse('VOTER_NOT_FOUND', `${who} is not a voter`)
     const id = keyOf(member)
-    if (!this.#isThere(member)) await quorum.changeMembers({ kind: 'remove', id })
-    else if (learners.some(each => this.#isThere(each)) && leader !== null && id !== keyOf(leader)) {
+    if (!this.#isAlive(member)) await quorum.changeMembers({ kind: 'remove', id })
+    else if (learners.some(each => this.#isAlive(each)) && leader !== null && id !== keyOf(leader)) {
       await quorum.changeMembers({ kind: 'demote', id })
     } else {
-      const wayOut = `\`streambus cluster leave ${member.nodeId}\` takes it out of the cluster`
-      return refuse('INVALID_REQUEST', `${who} is there, and nobody else can vote in its place; ${wayOut}`)
+      const remedy = `\`streambus cluster leave ${member.nodeId}\` decommissions it`
+      return refuse('INVALID_REQUEST', `${who} is live, and no learner can replace it as a voter; ${remedy}`)
     }
     return { errorCode: Errors.NONE.code, errorMessage: '' }
   }
 
-  #isThere(member: QuorumMember): boolean {
+  #isAlive(member: QuorumMember): boolean {
     const { quorum, clock, heardMs } = this.#options
     const { leader } = quorum.status
     if (leader !== null && keyOf(leader) === keyOf(member)) return true
     const heard = heardMs(member)
-    return heard !== null && clock.monotonicMs() - heard < SILENT_MS
+    return heard !== null && clock.monotonicMs() - heard < MEMBER_TIMEOUT_MS
   }
 }
 

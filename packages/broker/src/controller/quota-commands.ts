@@ -1,10 +1,10 @@
-// Sets and removes quotas, each request as one command.
+// Sets and removes quotas, with one controller command per request.
 import { Errors } from '@streambus/protocol'
 import type { MetadataRecord } from '../metadata/records.ts'
 import { QUOTA_KEYS, type QuotaEntity, type QuotaKey } from '../security/quota/quota-table.ts'
 import type { Commands, Refusal } from './controller.ts'
 
-/** The name of an entity as requests have it, and null for the default. */
+/** One component of a quota entity. A null name is the default entity. */
 export interface EntityPart {
   readonly entityType: string
   readonly entityName: string | null
@@ -17,7 +17,7 @@ export interface QuotaAlteration {
 
 const DONE: Refusal = { errorCode: Errors.NONE.code, errorMessage: '' }
 
-/** One answer each, in order. All that is asked for an entity is done, or nothing of it. */
+/** One result per alteration, in order. Each entity's changes are atomic. */
 export function alterQuotas(
   controller: Commands,
   alterations: readonly QuotaAlteration[],
@@ -43,7 +43,7 @@ export function alterQuotas(
   )
 }
 
-/** A sentence when there can be no such entity. */
+/** Returns an error message if the entity is invalid. */
 export function entityOf(parts: readonly EntityPart[]): QuotaEntity | string {
   const entity: { user?: string | null; clientId?: string | null } = {}
   for (const { entityType, entityName } of parts) {
@@ -57,7 +57,8 @@ export function entityOf(parts: readonly EntityPart[]): QuotaEntity | string {
 }
 
 function problemOf({ key, value, remove }: QuotaAlteration['ops'][number]): string | null {
-  if (!QUOTA_KEYS.some(known => known === key)) return `there is no quota "${key}"; ${QUOTA_KEYS.join(', ')} are there`
+  if (!QUOTA_KEYS.some(known => known === key))
+    return `there is no quota "${key}"; the quotas are ${QUOTA_KEYS.join(', ')}`
   if (remove || (Number.isFinite(value) && value > 0)) return null
   return `quota ${key} must be greater than 0`
 }

@@ -1,18 +1,15 @@
-// Knows which brokers have come back only just now, so that others lead rather than they.
+// Tracks recently unfenced brokers, which elections avoid while clients may still be in reconnect backoff.
 import type { Clock } from '@streambus/base'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { MetadataStore } from './metadata-store.ts'
 
-/**
- * Clients that could not reach a broker try again less and less often: librdkafka waits for up to 10 s before it
- * connects to one that has been back for long.
- */
-const AWAITED_MS = 12_000
+/** Clients back off exponentially from an unreachable broker: librdkafka waits up to 10 s before it reconnects. */
+const CLIENT_BACKOFF_MS_MAX = 12_000
 
 export class RecentlyUnfencedBrokers {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #image: Pick<MetadataImage, 'brokers'>
-  /** Of each broker: as which process it is there, and since when. */
+  /** Each unfenced broker's epoch, and when it was unfenced. */
   readonly #present = new Map<number, { readonly epoch: number; readonly sinceMs: number }>()
 
   constructor(store: Pick<MetadataStore, 'image' | 'onImage'>, clock: Pick<Clock, 'monotonicMs'>) {
@@ -24,10 +21,10 @@ export class RecentlyUnfencedBrokers {
     })
   }
 
-  /** For so long clients may still wait before they connect to it; 0: none does. */
-  readonly awaitedMs = (nodeId: number): number => {
+  /** How long clients may still be in reconnect backoff for a broker; 0 once that has passed. */
+  readonly clientBackoffMs = (nodeId: number): number => {
     const nowMs = this.#clock.monotonicMs()
-    return Math.max(0, (this.#present.get(nodeId)?.sinceMs ?? nowMs) + AWAITED_MS - nowMs)
+    return Math.max(0, (this.#present.get(nodeId)?.sinceMs ?? nowMs) + CLIENT_BACKOFF_MS_MAX - nowMs)
   }
 
   #note(): void {

@@ -1,4 +1,4 @@
-// Gives topics of the broker's own more replicas as brokers join: those of a single broker have one.
+// Raises the replication factor of internal topics as brokers join. On a single broker they start with 1.
 
 import type { MetadataImage, TopicImage } from '../metadata/image.ts'
 import type { ClusterCommands, Reassignment } from './cluster-commands.ts'
@@ -8,20 +8,20 @@ import { type HeldPartition, planReplicas } from './replica-plan.ts'
 export interface ReplicaGrowthOptions {
   readonly image: MetadataImage
   readonly cluster: Pick<ClusterCommands, 'reassign'>
-  /** Names, and how many replicas each would get now if it were new. */
+  /** The internal topics, with the replication factor that each would get if it were created now. */
   readonly wanted: () => ReadonlyMap<string, number>
 }
 
 export class ReplicaGrowth {
   readonly #options: ReplicaGrowthOptions
-  /** The least replicas that a partition of a topic has had, and how many brokers there were. */
+  /** Per topic: its lowest replication factor, and the number of brokers, at the last check. */
   readonly #known = new Map<string, { readonly least: number; readonly brokers: number }>()
 
   constructor(options: ReplicaGrowthOptions) {
     this.#options = options
   }
 
-  async look(): Promise<void> {
+  async tick(): Promise<void> {
     const { image, cluster, wanted } = this.#options
     const moves: Reassignment[] = []
     for (const [name, replicationFactor] of wanted()) {
@@ -36,14 +36,17 @@ export class ReplicaGrowth {
         replicationFactor,
         isSpread: false
       })
-      // A replica that is away for a moment keeps its place.
+      // A replica that is temporarily down is not replaced.
       const grown = plan.filter(({ replicas, target }) => replicas.every(nodeId => target.includes(nodeId)))
       moves.push(...grown.map(({ index, target }) => ({ topicId: topic.id, index, replicas: target })))
     }
     if (moves.length > 0) await cluster.reassign(moves)
   }
 
-  /** Somebody wants fewer replicas, perhaps because a broker is about to leave. Another one that joins ends that. */
+  /**
+   * An operator has lowered the replication factor, perhaps to decommission a broker. Holds until the broker count
+   * changes.
+   */
   #isShrunk({ name, partitions }: TopicImage): boolean {
     const least = Math.min(...partitions.map(({ replicas, adding = [] }) => replicas.length - adding.length))
     const brokers = this.#options.image.brokers.size

@@ -1,10 +1,10 @@
-// Plans which brokers should hold the replicas of partitions that exist, and moves as few of them as it can.
+// Plans reassignments of existing partitions, moving as few replicas as possible.
 import type { Candidate } from './placement.ts'
 
 export interface HeldPartition {
   readonly topic: string
   readonly index: number
-  /** The first one leads when it can. */
+  /** The first one is the preferred leader. */
   readonly replicas: readonly number[]
 }
 
@@ -13,16 +13,16 @@ export interface PlannedMove extends HeldPartition {
 }
 
 export interface ReplicaPlanOptions {
-  /** All partitions of the cluster: what a broker holds of them is its load. */
+  /** All partitions of the cluster, which determine each broker's load. */
   readonly partitions: readonly HeldPartition[]
   readonly isChosen: (partition: HeldPartition) => boolean
-  /** Those that may hold the chosen partitions. */
+  /** The brokers that may hold the chosen partitions. */
   readonly brokers: readonly Candidate[]
   /** Brokers that keep the replicas they have and get no new ones, because they are down. Default: none. */
   readonly down?: readonly Candidate[]
-  /** Null: each partition has as many replicas as now. Never more than there are brokers. */
+  /** Null: each partition keeps its replication factor. Capped at the number of brokers. */
   readonly replicationFactor: number | null
-  /** Replicas that could stay move as well, until all brokers hold about as many. */
+  /** Also moves replicas that could stay, until the brokers are balanced. */
   readonly isSpread: boolean
 }
 
@@ -31,14 +31,14 @@ interface Draft {
   readonly target: number[]
 }
 
-/** What changes, in the order of the partitions. There is at least one broker. */
+/** The changed partitions, in input order. Requires at least one broker. */
 export function planReplicas(options: ReplicaPlanOptions): PlannedMove[] {
   const { partitions, isChosen, isSpread } = options
   const planner = new Planner(options)
   const drafts = partitions.filter(isChosen).map((partition): Draft => ({ partition, target: planner.fit(partition) }))
   while (isSpread && drafts.map(draft => planner.even(draft)).includes(true));
   const moves = drafts.filter(draft => isSpread || isChanged(draft))
-  // Where data are copied anyway, another leader costs nothing.
+  // For a partition that is reassigned anyway, changing the preferred leader costs nothing.
   for (const draft of moves) planner.shareLead(draft)
   return moves.filter(isChanged).map(({ partition, target }) => ({ ...partition, target }))
 }
@@ -51,9 +51,9 @@ class Planner {
   readonly #brokers: ReadonlyMap<number, Candidate>
   readonly #down: ReadonlyMap<number, Candidate>
   readonly #replicationFactor: number | null
-  /** Replicas by broker: of everything (''), and of each topic. */
+  /** Replica counts by broker. */
   readonly #loads: Counts = new Map()
-  /** The same for first replicas, which lead. */
+  /** Preferred leader counts by broker. */
   readonly #leads: Counts = new Map()
 
   constructor({ partitions, brokers, down = [], replicationFactor }: ReplicaPlanOptions) {
@@ -66,7 +66,7 @@ class Planner {
     }
   }
 
-  /** As many replicas as there should be, on brokers that may hold them. */
+  /** Returns a replica list of the wanted size on the allowed brokers. */
   fit({ topic, replicas }: HeldPartition): number[] {
     const downCount = replicas.filter(nodeId => this.#down.has(nodeId)).length
     const wanted = Math.min(this.#replicationFactor ?? replicas.length, this.#brokers.size + downCount)
@@ -88,7 +88,7 @@ class Planner {
     return target
   }
 
-  /** Gives one replica to a broker that has fewer. False: it lies well. */
+  /** Moves one replica to a broker that has fewer. False: no move improves the balance. */
   even({ partition: { topic }, target }: Draft): boolean {
     for (const from of target) {
       const stay = target.filter(nodeId => nodeId !== from)
@@ -96,7 +96,7 @@ class Planner {
       if (to === undefined || this.#isNear(stay, to) > this.#isNear(stay, from)) continue
       const total = this.#load('', from) - this.#load('', to)
       const own = this.#load(topic, from) - this.#load(topic, to)
-      // Each step brings the totals, or else those of the topic, closer together: it ends.
+      // Each step narrows the gap in the totals, or else in the topic's counts, so the loop terminates.
       if (!((total > 1 && own > 0) || (total > 0 && own > 1))) continue
       this.#count(topic, from, -1)
       this.#count(topic, to, 1)
@@ -110,7 +110,9 @@ class Planner {
     return false
   }
 
-  /** Another replica comes first if its broker leads less of the topic, or as much of it and less at all. */
+  /**
+   * Prefers another replica as leader if its broker leads fewer of the topic's partitions, or fewer in total on a tie.
+   */
   shareLead({ partition: { topic }, target }: Draft): void {
     const [first] = target as [number]
     const [best] = target.toSorted((a, b) => this.#leadsBy(topic, a, b)) as [number]
@@ -130,13 +132,13 @@ class Planner {
     return ofTopic === 0 ? ofAll : ofTopic
   }
 
-  /** Brokers without a replica, the best one first. */
+  /** The brokers without a replica of the partition, best first. */
   #others(topic: string, target: readonly number[]): number[] {
     const others = [...this.#brokers.keys()].filter(nodeId => !target.includes(nodeId))
     return others.toSorted((a, b) => this.#worth(topic, target, a) - this.#worth(topic, target, b) || a - b)
   }
 
-  /** Less is better: another rack, then few replicas of the topic, then few at all. */
+  /** Lower is better: first a different rack, then few replicas of the topic, then few replicas in total. */
   #worth(topic: string, target: readonly number[], nodeId: number): number {
     return this.#isNear(target, nodeId) * 1e12 + this.#load(topic, nodeId) * 1e6 + this.#load('', nodeId)
   }
@@ -162,7 +164,7 @@ class Planner {
   }
 }
 
-/** By topic, and for all of them under '', a number for each broker. */
+/** A count per broker for each topic, and under '' for all topics. */
 type Counts = Map<string, Map<number, number>>
 
 function valueIn(counts: Counts, topic: string, nodeId: number): number {

@@ -85,7 +85,7 @@ export function planRestore(request: RestoreRequest): RestorePlan {
   }
 }
 
-/** As after a clean stop of all brokers. The higher leader epoch lets surviving consumers detect the truncation. */
+/** The state after a clean shutdown of all brokers. The higher leader epoch lets consumers detect the truncation. */
 function restored(was: PartitionImage, replicas: readonly number[], isAlone: boolean): PartitionImage {
   const roles = isAlone ? { leader: replicas[0] as number, isr: replicas } : { leader: -1, isr: [], eligible: replicas }
   const epochs = { leaderEpoch: was.leaderEpoch + 1, partitionEpoch: was.partitionEpoch + 1 }
@@ -144,7 +144,7 @@ export async function writeRestoredMetadata(options: RestoredBroker): Promise<vo
   disk.syncDirectory(home)
 }
 
-/** What a broker writes that founds a cluster with this state: entries of term 0, then its first one as leader. */
+/** The log of a broker that creates a cluster with this state: entries of term 0, then its first leader entry. */
 function entriesOf({ records }: RestorePlan, founderId: string): OpenedStorage['stored']['entries'] {
   const codec = new RecordCodec()
   const membership = { voters: [{ id: founderId, address: '' }], learners: [] }

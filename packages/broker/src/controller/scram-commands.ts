@@ -1,4 +1,4 @@
-// Sets and deletes passwords of users, each request as one command.
+// Sets and deletes SCRAM credentials, with one controller command per request.
 import { Errors } from '@streambus/protocol'
 import type { MetadataRecord } from '../metadata/records.ts'
 import {
@@ -11,13 +11,13 @@ import type { Commands, Refusal } from './controller.ts'
 
 export interface ScramChange {
   readonly user: string
-  /** Null: the request has one that does not exist. */
+  /** Null: the request names an unknown mechanism. */
   readonly mechanism: ScramMechanism | null
-  /** Null: the user loses the one that there is. */
+  /** Null deletes the credential. */
   readonly credential: ScramCredential | null
 }
 
-/** One answer for each user. Who has one change that is refused keeps everything as it was. */
+/** Returns errors by user. If one of a user's changes is rejected, none of them is applied. */
 export function alterScramUsers(
   controller: Commands,
   changes: readonly ScramChange[]

@@ -1,4 +1,4 @@
-// Tells from the pieces that members of the quorum were sent which snapshots they have got, and how long that took.
+// Derives the size and duration of snapshot transfers from the chunks sent to each member.
 import type { Clock } from '@streambus/base'
 import type { NodeId, SnapshotPiece } from '@streambus/raft/embedded'
 
@@ -6,7 +6,7 @@ interface Sending {
   readonly snapshot: string
   readonly sinceMs: number
   bytes: number
-  /** Pieces that were sent, from the first one on: one that was lost is sent again, and counts once. */
+  /** The next new chunk. A retransmitted chunk counts once. */
   next: number
 }
 
@@ -25,7 +25,7 @@ export class SentSnapshots {
     const nowMs = this.#clock.monotonicMs()
     let sending = this.#sendings.get(to)
     if (sending?.snapshot !== snapshot) {
-      // It may have the first pieces from another leader.
+      // The member may have received the first chunks from another leader.
       sending = { snapshot, sinceMs: nowMs, bytes: 0, next: piece }
       this.#sendings.set(to, sending)
     }

@@ -245,7 +245,7 @@ class ProduceCall {
   /** What waits for its commit is reported when that is decided. */
   #reported({ probe }: Replica, answer: PartitionAnswer): PartitionAnswer {
     const isWaiting = this.#acks === -1 && answer.errorCode === Errors.NONE.code
-    if (!isWaiting) probe.produceAnswered(answer.errorCode)
+    if (!isWaiting) probe.produceResponded(answer.errorCode)
     return answer
   }
 
@@ -277,7 +277,7 @@ class ProduceCall {
         else this.#accepted(leader, appended, answer)
         this.#reported(replica, answer)
       } catch (error) {
-        const endedBy = isOfHistory(error) ? await leader.whetherEnded() : null
+        const endedBy = isOfHistory(error) ? await leader.confirmLeadership() : null
         if (endedBy === null) Object.assign(answer, this.#rejected(replica, error, copy.length))
         else Object.assign(answer, this.#reported(replica, this.#notLed(replica, endedBy)))
       }
@@ -351,7 +351,7 @@ class ProduceCall {
   #wait(leader: Leadership, appended: Appended, answer: PartitionAnswer): void {
     this.#waitingCount++
     const done = (): void => {
-      leader.replica.probe.produceAnswered(answer.errorCode)
+      leader.replica.probe.produceResponded(answer.errorCode)
       this.#waitingCount--
       if (this.#waitingCount === 0) this.#finish?.()
     }

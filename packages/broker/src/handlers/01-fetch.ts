@@ -258,7 +258,7 @@ class FetchCall implements FetchWatcher {
       const { answer, read } = this.#read(want, limits)
       if (reportsMissing(answer)) this.#doubt(want, answer)
       responses[want.topicIndex]?.partitions.push(answer)
-      if (typeof want.leader !== 'string') want.leader.replica.probe.fetchAnswered(answer.errorCode)
+      if (typeof want.leader !== 'string') want.leader.replica.probe.fetchResponded(answer.errorCode)
       if (read === null) continue
       reads.push(read)
       hasData = true

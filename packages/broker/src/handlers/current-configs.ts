@@ -14,7 +14,7 @@ import type { MetadataImage, TopicImage } from '../metadata/image.ts'
 import { defaultMinInSync, MIN_IN_SYNC, minInSyncOfTopic, replicationFactorOf } from '../metadata/min-in-sync.ts'
 import type { ConfigCatalogue } from './config-catalogue.ts'
 
-/** Settings as the admin requests show and judge them: those of the start under those that the image has now. */
+/** Describes and validates settings for the admin APIs: the static configuration, overridden by the image. */
 export function currentConfigs(options: { readonly config: Config; readonly image: MetadataImage }): ConfigCatalogue {
   const { config, image } = options
   const layers = (): DynamicLayers => dynamicLayers(config, image)

@@ -1,15 +1,16 @@
-// Refuses producers while the reserve file of a full disk (the ballast) is in use, and restores it when there is room.
+// Rejects producers while the reserve file of a full disk (the ballast) is released, and restores it when space is
+// free.
 import { type Clock, type Disk, DiskError, type DiskSpace } from '@streambus/base'
 import { BALLAST_BYTES, type LogDirectory } from '@streambus/storage-log'
 import type { DirectoryState } from './directory-state.ts'
 
-/** So many times its size must be free before it is taken back: as much is left for producers then. */
-const BACK_FACTOR = 2
-/** A quota may refuse what the filesystem calls free: not asked more often. */
+/** This multiple of the ballast's size must be free to restore it, which leaves as much again for producers. */
+const RECOVERY_FACTOR = 2
+/** The backoff after a failed attempt. A disk quota can fail it although the file system reports free space. */
 const RETRY_MS = 5_000
 
 export interface BallastProbe {
-  /** Producers are refused because the ballast is in use, or served again. */
+  /** Called when producers are rejected because the ballast is released, and with null when it is restored. */
   fullRefusal(path: string, refusal: string | null): void
 }
 
@@ -23,14 +24,14 @@ export interface BallastWatchOptions {
 interface Place {
   readonly directory: LogDirectory
   readonly state: DirectoryState
-  /** Which filesystem it is on; null when that did not say. */
+  /** The directory's file system; null if unknown. */
   readonly device: string | null
   retryMs: number
 }
 
 /**
- * Keeps producers away while a ballast is in use, and takes it back when there is room: what it has set free is for
- * deletions, checkpoints and the next start alone. Directories on one filesystem share their room, so they share this.
+ * The space of a released ballast is only for deletions, checkpoints and the next startup. Directories on one file
+ * system share their free space, so they all reject producers while any of their ballasts is released.
  */
 export class BallastWatch {
   readonly #options: BallastWatchOptions
@@ -40,12 +41,12 @@ export class BallastWatch {
   constructor(options: BallastWatchOptions) {
     this.#options = options
     this.#places = [...options.states].map(([directory, state]) => {
-      directory.ballast.onGiven(() => this.#judge())
+      directory.ballast.onGiven(() => this.#evaluate())
       return { directory, state, device: this.#space(directory)?.device ?? null, retryMs: 0 }
     })
   }
 
-  /** To be called when the start is over: before that it may need all the room there is. */
+  /** Called after startup, which may need all free space. */
   start(): void {
     this.#isRunning = true
     this.check()
@@ -55,29 +56,29 @@ export class BallastWatch {
     this.#isRunning = false
   }
 
-  /** To be called about once a second. */
+  /** Called about once a second. */
   check(): void {
     if (!this.#isRunning) return
     for (const place of this.#places) {
       const { directory, state, retryMs } = place
       if (directory.ballast.isThere || state.isStalled || this.#options.clock.monotonicMs() < retryMs) continue
       const availableBytes = this.#space(directory)?.availableBytes ?? 0
-      if (availableBytes >= BACK_FACTOR * BALLAST_BYTES) this.#takeOn(place)
+      if (availableBytes >= RECOVERY_FACTOR * BALLAST_BYTES) this.#takeOn(place)
     }
-    this.#judge()
+    this.#evaluate()
   }
 
   #takeOn(place: Place): void {
     try {
       if (place.directory.ballast.takeOn()) return
     } catch (error) {
-      // A disk that fails is for its logs to report.
+      // The directory's logs report a failing disk.
       if (!(error instanceof DiskError)) throw error
     }
     place.retryMs = this.#options.clock.monotonicMs() + RETRY_MS
   }
 
-  #judge(): void {
+  #evaluate(): void {
     if (!this.#isRunning) return
     for (const { state, directory, device } of this.#places) {
       const isFull = this.#places.some(
@@ -101,7 +102,7 @@ export class BallastWatch {
 }
 
 function refusalText({ path }: LogDirectory): string {
-  const why = `${path}: the disk is full, and the reserve for deleting is in use`
-  const way = `free ${BACK_FACTOR * BALLAST_BYTES} bytes, delete records or topics, or shorten retention`
-  return `${why}: writes are refused, reads go on; ${way}`
+  const why = `${path}: the disk is full, and the space reserved for deletions is in use`
+  const way = `free ${RECOVERY_FACTOR * BALLAST_BYTES} bytes, delete records or topics, or shorten retention`
+  return `${why}: writes are rejected, reads continue; ${way}`
 }

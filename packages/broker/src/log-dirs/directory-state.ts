@@ -2,7 +2,7 @@
 import { DiskError } from '@streambus/base'
 import type { Ballast } from '@streambus/storage-log'
 
-/** Where the disk watch and the partitions meet: how well one log directory can be written to at present. */
+/** The disk monitors write this state, and partitions read it. */
 export class DirectoryState {
   readonly path: string
   #stallRefusal: string | null = null
@@ -19,44 +19,44 @@ export class DirectoryState {
     this.#ballast = ballast
   }
 
-  /** Gives up the room that is kept for what frees space or must not fail. False when it was given up before. */
-  giveRoom(): boolean {
+  /** Releases the ballast, for an operation that frees space or must not fail. False if it is already released. */
+  releaseBallast(): boolean {
     return this.#ballast.give()
   }
 
-  /** Why producers are refused, as a sentence for them and for the operator; null while they are served. */
+  /** Why producers are rejected, as a message for them and the operator; null while they are accepted. */
   get refusal(): string | null {
     return this.#stallRefusal ?? this.#fullRefusal ?? this.#spaceRefusal
   }
 
-  /** What the operator should look at; null when there is nothing. */
+  /** A warning for the operator, or null. */
   get warning(): string | null {
     return this.#stallWarning ?? this.#spaceWarning
   }
 
-  /** A sync is overdue: who syncs here and waits for it would stop the event loop for as long. */
+  /** An fsync is overdue, so a synchronous fsync here would block the event loop just as long. */
   get isStalled(): boolean {
     return this.#stallWarning !== null || this.#stallRefusal !== null
   }
 
-  /** The disk is full, and the room that was kept is in use: for what must not take from it. */
+  /** The disk is full and the ballast is released. Optional writes must not use its space. */
   get isFull(): boolean {
     return this.#fullRefusal !== null
   }
 
-  /** Producers are refused for lack of room, or would be if anything had asked the disk beforehand. */
-  get isOutOfRoom(): boolean {
+  /** Producers are rejected for lack of disk space, or their writes fail for that reason. */
+  get isOutOfSpace(): boolean {
     return (this.#fullRefusal ?? this.#spaceRefusal ?? this.#failing) !== null
   }
 
-  /** Throws DiskError while a sync is overdue: for what must not wait for another one. */
+  /** Throws DiskError while an fsync is overdue. For callers that must not block on another one. */
   checkSyncs(): void {
     if (!this.isStalled) return
     const message = this.#stallRefusal ?? this.#stallWarning ?? ''
     throw new DiskError({ code: 'ETIMEDOUT', operation: 'fdatasync', path: this.path, message })
   }
 
-  /** How often a producer's records found no room, although they were not refused beforehand. */
+  /** How many produce requests failed for lack of space although no limit had rejected them. */
   get failedWriteCount(): number {
     return this.#failedWriteCount
   }
@@ -65,7 +65,7 @@ export class DirectoryState {
     this.#failedWriteCount++
   }
 
-  /** That records find no room, although they are not refused beforehand; null as far as they find it. */
+  /** A message while writes fail for lack of space although no limit rejects them; otherwise null. */
   get failing(): string | null {
     return this.#failing
   }

@@ -1,4 +1,4 @@
-// Checks every log directory at least once a second for stalled syncs and low disk space.
+// Checks every log directory at least once a second for stalled fsyncs and low disk space.
 import { assert, type Clock, type Disk, type DiskError, type Timer } from '@streambus/base'
 import type { LogDirectory } from '@streambus/storage-log'
 import type { DiskLimits } from '../config/disk-limits.ts'
@@ -8,9 +8,9 @@ import { type SpaceProbe, SpaceWatch } from './space-watch.ts'
 import { type StallProbe, StallWatch } from './stall-watch.ts'
 
 const PERIOD_MS = 1_000
-/** A small disk may be full within a second: the less room is left, the sooner it is looked at again. */
+/** A small disk can fill within a second, so the check interval shrinks with the free space. */
 const SPACE_MS_MIN = 50
-/** So fast producers are thought to be at most where less than a second's worth is left. */
+/** The assumed maximum write rate, from which that interval is computed. */
 const BYTES_PER_MS = 100_000
 
 export interface DiskWatchProbe extends StallProbe, SpaceProbe, BallastProbe {}
@@ -19,15 +19,16 @@ export interface DiskWatchOptions {
   readonly clock: Clock
   readonly disk: Disk
   readonly directories: readonly LogDirectory[]
-  /** How long the longest sync under way in a directory has taken, in ms; 0 when none is. */
+  /** The duration in ms of the oldest pending fsync in a directory; 0 if there is none. */
   readonly syncRunningMs: (directory: LogDirectory, nowMs: number) => number
   readonly limits: () => DiskLimits
   readonly probe: DiskWatchProbe
-  /** Called once; nothing is watched afterwards. The process must end: no sync of that directory will. */
+  /**
+   * Called once, after which monitoring stops. The process must exit, because the directory's fsyncs never complete.
+   */
   readonly onStuck: (error: DiskError) => void
 }
 
-/** Looks at every log directory once a second or more often: do its syncs end, is there room left. */
 export class DiskWatch {
   readonly #options: DiskWatchOptions
   readonly #states: ReadonlyMap<LogDirectory, DirectoryState>
@@ -63,15 +64,15 @@ export class DiskWatch {
     return state
   }
 
-  /** A full disk: gives up the room that is kept in the log directory of `path`. */
-  makeRoomIn(path: string): boolean {
-    for (const state of this.#states.values()) if (path.startsWith(`${state.path}/`)) return state.giveRoom()
+  /** Releases the ballast of the log directory that contains `path`, because its disk is full. */
+  releaseBallastIn(path: string): boolean {
+    for (const state of this.#states.values()) if (path.startsWith(`${state.path}/`)) return state.releaseBallast()
     return false
   }
 
   /**
-   * Why nothing may be created whose metadata is in `path`: the room there, or in every log directory, is kept for
-   * freeing space, and that is in use. Null when something may.
+   * Why no partitions may be created: the ballast is in use in the directory of `path`, which holds the metadata, or in
+   * all log directories. Null if they may.
    */
   fullFor(path: string): string | null {
     const full = [...this.#states.values()].filter(({ isFull }) => isFull)
@@ -80,15 +81,15 @@ export class DiskWatch {
     return stops?.refusal ?? null
   }
 
-  /** The start has had what it needs: from now on room is kept, as soon as there is any, or producers are refused. */
-  keepRoom(): void {
+  /** Called after startup. Allocates the ballast as soon as there is space, and rejects producers until then. */
+  reserveBallast(): void {
     this.#ballasts.start()
   }
 
   start(): void {
     this.#checkedMs = this.#options.clock.monotonicMs()
     this.#plan()
-    // At once: a broker that starts on a full disk must not take writes for a second.
+    // Immediately, so that a broker that starts on a full disk does not accept writes for a second.
     this.#checkSpace()
   }
 
@@ -111,7 +112,7 @@ export class DiskWatch {
     this.#ballasts.check()
     let leftBytes = Number.POSITIVE_INFINITY
     for (const { space, state } of this.#watches) {
-      // Asking a filesystem whose device is silent may block as long as the device is.
+      // statfs on an unresponsive device may block indefinitely.
       if (!state.isStalled) leftBytes = Math.min(leftBytes, space.check())
     }
     const delayMs = Math.min(PERIOD_MS, Math.max(SPACE_MS_MIN, leftBytes / BYTES_PER_MS))
@@ -126,7 +127,7 @@ export class DiskWatch {
     for (const { stalls, space, state } of this.#watches) {
       const wasStalled = state.isStalled
       stalls.check(nowMs, lostMs)
-      // What is known of its space is as old as the stall.
+      // The free space was not checked during the stall.
       if (wasStalled && !state.isStalled) space.check()
     }
   }

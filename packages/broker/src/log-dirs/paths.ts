@@ -1,12 +1,12 @@
-// Resolves the paths in `log.dirs`, and refuses directories that would conflict with each other.
+// Resolves the paths in `log.dirs`, and rejects directories that would conflict with each other.
 import { parsePartitionDirectoryName } from '@streambus/storage-log'
 import { ConfigErrors } from '../config/errors.ts'
 
-/** Where a path leads. */
+/** A resolved path. */
 export interface Place {
-  /** Absolute, with links followed. */
+  /** Absolute, with symbolic links resolved. */
   readonly path: string
-  /** Of the directory, whatever its name; null: it does not exist. */
+  /** Identifies the directory under any of its names; null: it does not exist. */
   readonly identity: string | null
 }
 
@@ -15,7 +15,7 @@ export interface PlacesOptions {
   readonly placeOf: (path: string) => Place
 }
 
-/** The paths to open, in order. Throws ConfigErrors when two of them cannot be log directories beside each other. */
+/** The paths to open, in order. Throws ConfigErrors if two of them conflict. */
 export function logDirPaths(given: readonly string[], { home, placeOf }: PlacesOptions): readonly string[] {
   const paths = given.map(path => withHome(path, placeOf, home).replace(/(?<=.)\/+$/, ''))
   const places = paths.map(path => ({ path, place: placeOf(path) }))
@@ -27,7 +27,7 @@ export function logDirPaths(given: readonly string[], { home, placeOf }: PlacesO
   return paths
 }
 
-/** Shells leave `--log-dirs=~/data` and `A=x,~/data` as they are, and files know no shell. */
+/** Expands `~`, which shells leave alone in `--log-dirs=~/data` and `A=x,~/data`, as do configuration files. */
 function withHome(path: string, placeOf: PlacesOptions['placeOf'], home: string): string {
   const isHome = path === '~' || path.startsWith('~/')
   return isHome && home !== '' && placeOf('./~').identity === null ? `${home}${path.slice(1)}` : path
@@ -42,7 +42,7 @@ function problemOf(path: string, place: Place, other: { readonly path: string; r
   return `${both}, where ${inner} would be a partition: choose directories beside each other`
 }
 
-/** The first name below `outer` on the way to `path`, if a partition could be called so. */
+/** The first component of `path` below `outer`, if it is a valid partition directory name. */
 function partitionNameWithin(path: string, outer: string): string | null {
   if (!path.startsWith(`${outer}/`)) return null
   const [name = ''] = path.slice(outer.length + 1).split('/')

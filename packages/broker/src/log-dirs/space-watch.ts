@@ -1,24 +1,24 @@
-// Watches free disk space: warns when it is low, refuses producers when it is almost gone, and accepts them again.
+// Monitors free disk space: warns when it is low, and rejects producers while it is almost exhausted.
 import { type Clock, type Disk, DiskError, type DiskSpace } from '@streambus/base'
 import { BALLAST_BYTES } from '@streambus/storage-log'
 import type { DiskLimits } from '../config/disk-limits.ts'
 import type { DirectoryState } from './directory-state.ts'
 
-/** On small disks these shares count instead of the bytes of the settings. */
+/** On small disks, these fractions cap the configured byte limits. */
 const WARN_SHARE_MAX = 0.15
 const REFUSE_SHARE_MAX = 0.05
-/** So much more than the limit must be free again, so that a disk at its limit does not flap. */
-const BACK_FACTOR = 1.1
-/** So long no write may have failed for lack of room, and so much must be free, before writes are thought to work. */
+/** Hysteresis: this multiple of the limit must be free again, so that a disk at its limit does not flap. */
+const RECOVERY_FACTOR = 1.1
+/** Writes count as working again after this long without a failure, if this much space is free. */
 const QUIET_MS = 10_000
-const ROOM_BYTES = BALLAST_BYTES
+const RECOVERED_BYTES_MIN = BALLAST_BYTES
 
 export interface SpaceProbe {
-  /** Once when it becomes low and once when it is enough again; `warning` is null then. */
+  /** Called when space becomes low, and with a null `warning` when it recovers. */
   spaceLow(path: string, warning: string | null): void
-  /** Producers are refused, or served again. */
+  /** Called when producers are rejected, and with null when they are accepted again. */
   spaceRefusal(path: string, refusal: string | null): void
-  /** Nothing is refused beforehand, because no limit says so, and writes fail for lack of room; or not any more. */
+  /** Called when writes fail for lack of space although no limit is reached, and with null when they recover. */
   writesFailing(path: string, failing: string | null): void
 }
 
@@ -31,8 +31,8 @@ export interface SpaceWatchOptions {
 }
 
 /**
- * Keeps the last of a disk for the broker itself: metadata, checkpoints and deletions need room when producers have
- * taken the rest. Retention, DeleteRecords, consumers and internal writes go on below every limit.
+ * Reserves the last free space for metadata, checkpoints and deletions by rejecting producers. Retention,
+ * DeleteRecords, consumers and internal writes continue below every limit.
  */
 export class SpaceWatch {
   readonly #options: SpaceWatchOptions
@@ -47,8 +47,8 @@ export class SpaceWatch {
   }
 
   /**
-   * Returns the bytes that may still be written before producers are refused: the fewer, the sooner the next call has
-   * to come. A filesystem that does not say leaves everything as it was.
+   * Returns the bytes that may still be written before producers are rejected, from which the caller derives the next
+   * interval. If the free space cannot be read, the state does not change.
    */
   check(): number {
     const { state, probe, limits } = this.#options
@@ -71,7 +71,7 @@ export class SpaceWatch {
     return refuseBelow === 0 ? Number.POSITIVE_INFINITY : space.availableBytes - refuseBelow
   }
 
-  /** A quota may refuse what the filesystem calls free, so what is free is not enough to know. */
+  /** A disk quota can fail writes although the file system reports free space, so failed writes are tracked too. */
   #checkWrites(space: DiskSpace | null): void {
     const { state, probe, clock } = this.#options
     const nowMs = clock.monotonicMs()
@@ -84,7 +84,7 @@ export class SpaceWatch {
       this.#isFailing = false
     }
     if (this.#isFailing === wasFailing) return
-    const advice = 'writes fail for lack of room; free space or shorten retention'
+    const advice = 'writes fail for lack of disk space; free space or shorten retention'
     state.setFailing(this.#isFailing ? `${state.path}: ${advice}` : null)
     probe.writesFailing(state.path, state.failing)
   }
@@ -100,16 +100,16 @@ export class SpaceWatch {
 }
 
 function hasRoom({ availableBytes, totalBytes }: DiskSpace): boolean {
-  return availableBytes >= Math.min(ROOM_BYTES, totalBytes * REFUSE_SHARE_MAX)
+  return availableBytes >= Math.min(RECOVERED_BYTES_MIN, totalBytes * REFUSE_SHARE_MAX)
 }
 
 function isBelow({ availableBytes }: DiskSpace, limitBytes: number, wasBelow: boolean): boolean {
-  return availableBytes < (wasBelow ? limitBytes * BACK_FACTOR : limitBytes)
+  return availableBytes < (wasBelow ? limitBytes * RECOVERY_FACTOR : limitBytes)
 }
 
 function refusalText(limitBytes: number): string {
   const limit = limitText('log.dir.free.refuse.bytes', limitBytes)
-  return `fewer than ${limit}: writes are refused, reads go on; free space or shorten retention`
+  return `fewer than ${limit}: writes are rejected, reads continue; free space or shorten retention`
 }
 
 function limitText(setting: string, limitBytes: number): string {

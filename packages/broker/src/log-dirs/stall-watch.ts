@@ -1,24 +1,24 @@
-// Watches for disk syncs that take too long: warns, then refuses producers, and at last ends the process.
+// Monitors slow fsyncs: first warns, then rejects producers, and finally exits the process.
 import { DiskError } from '@streambus/base'
 import type { DiskLimits } from '../config/disk-limits.ts'
 import type { DirectoryState } from './directory-state.ts'
 
 export interface StallWatchOptions {
   readonly state: DirectoryState
-  /** How long the longest sync under way in the directory has taken, in ms; 0 when none is. */
+  /** The duration in ms of the directory's oldest pending fsync; 0 if there is none. */
   readonly syncRunningMs: (nowMs: number) => number
   readonly limits: () => Pick<DiskLimits, 'warnMs' | 'refuseMs' | 'exitMs'>
   readonly probe: StallProbe
-  /** The device does not answer any more: the process must end. */
+  /** The device is unresponsive, and the process must exit. */
   readonly onStuck: (error: DiskError) => void
 }
 
 export interface StallProbe {
-  /** At every check, the longest sync under way. */
+  /** Called at every check with the duration of the oldest pending fsync. */
   syncRunning(path: string, runningMs: number): void
   /** Once per stall, when it passes the first limit. */
   stalled(path: string, runningMs: number): void
-  /** Producers are refused, or served again. */
+  /** Called when producers are rejected, and with null when they are accepted again. */
   stallRefusal(path: string, refusal: string | null): void
   stallEnded(path: string): void
 }
@@ -29,8 +29,8 @@ interface Pause {
 }
 
 /**
- * Syncs of one directory that take too long: first a warning, then no more writes from producers, last the end of the
- * process, because a device that is silent for a minute is gone and clients should find a broker that is not.
+ * Monitors the fsyncs of one directory. A device that is unresponsive for a minute has failed, so the process exits and
+ * clients fail over to another broker.
  */
 export class StallWatch {
   readonly #options: StallWatchOptions
@@ -43,8 +43,8 @@ export class StallWatch {
   }
 
   /**
-   * To be called about once a second. `lostMs`: for how long before this call the event loop did not turn (a stopped
-   * process, a virtual machine that was frozen). A sync may have ended in that time unheard, so it does not count.
+   * Called about once a second. `lostMs`: how long the process was paused before this call (SIGSTOP, a frozen VM). That
+   * time is not counted, because an fsync may have completed during it.
    */
   check(nowMs: number, lostMs: number): void {
     const { state, probe, limits } = this.#options
@@ -53,9 +53,9 @@ export class StallWatch {
     probe.syncRunning(state.path, runningMs)
     const isOver = (limitMs: number): boolean => limitMs > 0 && runningMs > limitMs
     if (isOver(exitMs)) return this.#giveUp(runningMs, exitMs)
-    const took = `${state.path}: a sync has been under way for ${Math.floor(runningMs / 1000)} s`
+    const took = `${state.path}: an fsync has been pending for ${Math.floor(runningMs / 1000)} s`
     const refusal = isOver(refuseMs)
-      ? `${took}, longer than log.dir.stall.refuse.ms (${refuseMs}): writes are refused until it ends; check the disk`
+      ? `${took}, longer than log.dir.stall.refuse.ms (${refuseMs}): writes are rejected until it completes; check the disk`
       : null
     state.setStall(isOver(warnMs) ? `${took}, longer than log.dir.stall.warn.ms (${warnMs})` : null, refusal)
     this.#report(runningMs, refusal)
@@ -74,7 +74,7 @@ export class StallWatch {
     const runningMs = this.#options.syncRunningMs(nowMs)
     const startedMs = nowMs - runningMs
     if (lostMs > 0) this.#pauses.push({ endedMs: nowMs, lostMs })
-    // A pause that ended before the oldest sync began says nothing about any.
+    // Pauses that ended before the oldest pending fsync began are irrelevant.
     this.#pauses = runningMs === 0 ? [] : this.#pauses.filter(pause => pause.endedMs > startedMs)
     let countedMs = runningMs
     for (const pause of this.#pauses) countedMs -= pause.lostMs
@@ -83,8 +83,8 @@ export class StallWatch {
 
   #giveUp(runningMs: number, exitMs: number): void {
     const { path } = this.#options.state
-    const took = `${path}: a sync has been under way for ${Math.floor(runningMs / 1000)} s`
-    const message = `${took}, longer than log.dir.stall.exit.ms (${exitMs}): the disk does not answer`
+    const took = `${path}: an fsync has been pending for ${Math.floor(runningMs / 1000)} s`
+    const message = `${took}, longer than log.dir.stall.exit.ms (${exitMs}): the disk is unresponsive`
     this.#options.onStuck(new DiskError({ code: 'ETIMEDOUT', operation: 'fdatasync', path, message }))
   }
 }

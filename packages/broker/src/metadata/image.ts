@@ -15,15 +15,15 @@ export interface PartitionImage {
   readonly partitionEpoch: number
   readonly replicas: readonly number[]
   readonly isr: readonly number[]
-  /** Not in sync, but with all committed records: may lead when nobody in sync can. Undefined: none. */
+  /** Eligible leader replicas (ELR, KIP-966): outside the ISR, but with all committed records. Undefined: none. */
   readonly eligible?: readonly number[]
   /** The `eligible` replicas whose broker has had an unclean restart: a log may be shorter than it was. */
   readonly unverified?: readonly number[]
-  /** The last leader epoch that began without all committed records, as somebody had allowed. Undefined: none. */
+  /** The last leader epoch that began with an unclean election. Undefined: none. */
   readonly uncleanEpoch?: number
   /** The leader of this epoch missed a deletion, and moves its log start here before it serves clients. */
   readonly logStart?: { readonly leaderEpoch: number; readonly offset: number }
-  /** While the partition moves: replicas that are new, and those that will go. Undefined: none. */
+  /** During a reassignment, the replicas being added and removed. Undefined: none. */
   readonly adding?: readonly number[]
   readonly removing?: readonly number[]
   /**
@@ -40,17 +40,17 @@ export interface TopicImage {
   readonly partitions: readonly PartitionImage[]
   /** The topic's own settings, without the broker's defaults. */
   readonly configs: ReadonlyMap<string, string>
-  /** Names of those that nobody has chosen: they change with the number of replicas. Undefined: none. */
+  /** Settings that the controller stored as defaults; they follow the replication factor. Undefined: none. */
   readonly automatic?: ReadonlySet<string>
 }
 
 /** Whether a broker may lead partitions and count among their replicas. */
 export interface BrokerState {
-  /** Nobody has heard of it for too long, or its process is known to have ended. */
+  /** Its session has timed out, or its process is known to have exited. */
   readonly isFenced: boolean
-  /** It has said that it will stop: others lead from now on. */
+  /** It is in controlled shutdown, so its leaderships move to other brokers. */
   readonly isStopping: boolean
-  /** A disk of its takes no records for lack of room: others lead, as far as they are in sync. Undefined: no. */
+  /** One of its disks is full, so elections prefer other ISR members. Undefined: false. */
   readonly isFull?: boolean
 }
 
@@ -59,7 +59,7 @@ export interface Endpoint {
   readonly port: number
 }
 
-/** Its own address is that of the first listener. */
+/** `host` and `port` are those of the first listener. */
 export interface BrokerInfo extends Endpoint {
   readonly nodeId: number
   /** By the name of the listener. Undefined: written before this was recorded. */
@@ -70,11 +70,11 @@ export interface BrokerInfo extends Endpoint {
 }
 
 export interface RegisteredBroker extends BrokerInfo, BrokerState {
-  /** Rises with each registration in the cluster, so that what an earlier process has said can be told apart. */
+  /** Increases with each registration in the cluster, which fences requests from a broker's earlier process. */
   readonly epoch: number
 }
 
-/** What the rest of the broker sees of the metadata: always the committed state, never a speculative one. */
+/** The committed metadata, as the rest of the broker sees it. It never includes uncommitted records. */
 export interface MetadataImage {
   readonly clusterId: string
   /** The inter-broker protocol version that all brokers support and use. */
@@ -82,14 +82,14 @@ export interface MetadataImage {
   /** A live broker that takes admin requests; −1 before one has registered. */
   readonly controllerId: number
   readonly brokers: ReadonlyMap<number, RegisteredBroker>
-  /** The highest that was ever given; no broker gets it, or a lower one, again. */
+  /** The highest broker epoch ever assigned. Epochs are never reused. */
   readonly lastBrokerEpoch: number
   readonly topicCount: number
   readonly partitionCount: number
-  /** Grows with every topic that comes or goes and every partition that comes. Another one after a start. */
+  /** Increases when a topic is created or deleted, or a partition is added. Not stable across restarts. */
   readonly topicsVersion: number
   readonly nextProducerId: number
-  /** Access rules, whether there is an authorizer or not. */
+  /** The ACLs, whether or not an authorizer is configured. */
   readonly acls: RuleSet
   readonly scramUsers: ScramTable
   readonly quotas: QuotaTable
@@ -99,13 +99,13 @@ export interface MetadataImage {
   wasDeleted(topicId: string): boolean
   topics(): Iterable<TopicImage>
   configsOf(resource: ConfigResource, name: string): ReadonlyMap<string, string>
-  /** Those that have settings of their own; whether they exist is for their coordinator to say. */
+  /** Groups with their own settings. Only a group's coordinator knows whether it exists. */
   configuredGroups(): Iterable<string>
-  /** Applied to an empty state, they give this one. */
+  /** The records that rebuild this image when applied to an empty one. */
   records(): MetadataRecord[]
 }
 
-const NOBODY = -1
+const NO_BROKER = -1
 const NO_CONFIGS: ReadonlyMap<string, string> = new Map()
 
 interface TopicDraft extends TopicImage {
@@ -115,9 +115,9 @@ interface TopicDraft extends TopicImage {
 }
 
 /**
- * The sum of the metadata records. Topics are replaced, not edited, so that whoever holds a TopicImage holds a
- * consistent one; the tables around them change in place, because copying them for each of 10,000 topics would not do.
- * Within one batch a topic is copied once, or one of 10,000 partitions would be copied 10,000 times.
+ * The result of applying the metadata records. Topics are copied on write, so that a TopicImage stays consistent for
+ * its holder. The tables that hold them change in place, because copying them for each of 10,000 topics is too slow. A
+ * topic is copied at most once per batch, or one with 10,000 partitions would be copied 10,000 times.
  */
 export class MetadataState implements MetadataImage {
   clusterId = ''
@@ -137,7 +137,7 @@ export class MetadataState implements MetadataImage {
   readonly #nameByKey = new Map<string, string>()
   readonly #brokerConfigs = new Map<string, Map<string, string>>()
   readonly #groupConfigs = new Map<string, Map<string, string>>()
-  /** Topics that nobody outside has seen since the last `publish`, so that they may be edited. */
+  /** Topics copied since the last `publish`. No reader has seen them, so they may be edited in place. */
   readonly #drafts = new Map<string, TopicDraft>()
 
   get topicCount(): number {
@@ -176,7 +176,7 @@ export class MetadataState implements MetadataImage {
     return this.#groupConfigs.keys()
   }
 
-  /** Applies records that belong together. Returns the names of the topics that changed or inherit what changed. */
+  /** Applies one batch. Returns the names of the topics that changed or inherit a changed setting. */
   applyAll(records: Iterable<MetadataRecord>): ReadonlySet<string> {
     const changed = new Set<string>()
     for (const record of records) {
@@ -189,14 +189,13 @@ export class MetadataState implements MetadataImage {
     return changed
   }
 
-  /** What was read from the image until now stays as it is; without it, the next `apply` may still edit it. */
+  /** Freezes the current topic images. Until this is called, the next `apply` may edit them in place. */
   publish(): void {
     this.#drafts.clear()
   }
 
   /**
-   * Records that make up this state: applied to an empty one, they give it again. Each type of record has its place
-   * here, as in `apply`.
+   * The records that rebuild this state when applied to an empty one. Must cover each record type that `apply` does.
    */
   records(): MetadataRecord[] {
     const records: MetadataRecord[] = []
@@ -209,9 +208,9 @@ export class MetadataState implements MetadataImage {
       records.push({ type: 'broker', ...broker, isClean: true })
     }
     if (!brokers.some(({ epoch }) => epoch === this.lastBrokerEpoch) && this.lastBrokerEpoch > 0) {
-      records.push({ type: 'broker-removed', nodeId: NOBODY, epoch: this.lastBrokerEpoch })
+      records.push({ type: 'broker-removed', nodeId: NO_BROKER, epoch: this.lastBrokerEpoch })
     }
-    // The last one to register is the controller, and remains it unless another broker is better off.
+    // Applying a registration sets `controllerId`, so the current controller's registration is repeated last.
     const last = records.findLast(record => record.type === 'broker' && record.nodeId === this.controllerId)
     if (last !== undefined) records.push(last)
     for (const { nodeId, isFenced, isStopping, isFull = false } of brokers.toSorted(
@@ -236,7 +235,7 @@ export class MetadataState implements MetadataImage {
     return records
   }
 
-  /** Forgets everything and begins anew from what `records()` gave. Returns the names of all topics, old and new. */
+  /** Replaces the state with the output of `records()`. Returns the names of all topics, old and new. */
   restore(records: Iterable<MetadataRecord>): ReadonlySet<string> {
     const names = new Set(this.#byName.keys())
     this.clusterId = ''
@@ -278,7 +277,7 @@ export class MetadataState implements MetadataImage {
       case 'broker-removed':
         this.brokers.delete(record.nodeId)
         this.lastBrokerEpoch = Math.max(this.lastBrokerEpoch, record.epoch)
-        if (record.nodeId === this.controllerId) this.#findController(NOBODY)
+        if (record.nodeId === this.controllerId) this.#findController(NO_BROKER)
         return null
       case 'topic':
         return this.#addTopic(record)
@@ -430,7 +429,7 @@ function configRecords(
   })
 }
 
-/** Topics take what they do not set themselves from the broker. */
+/** Topics inherit the broker's settings that they do not override. */
 function isInheritable(record: MetadataRecord): boolean {
   return record.type === 'config' && record.resource === 'broker'
 }

@@ -1,5 +1,5 @@
-// The types of metadata records, and how they are encoded.
-// These entry points have no native part: the package `streambus` carries them with it, and installs no script.
+// The metadata record types and their encoding. The msgpackr entry points used here have no native addon, so the
+// `streambus` package can bundle them and needs no install script.
 import { Packr } from 'msgpackr/pack'
 import { Unpackr } from 'msgpackr/unpack'
 import type { Shape } from '../inter-broker/shape.ts'
@@ -21,7 +21,7 @@ export type MetadataRecord =
   | { readonly type: 'cluster'; readonly clusterId: string; readonly deletedTopicIds?: readonly string[] }
   /** Every broker supports this inter-broker protocol version, and may use it from now on. */
   | { readonly type: 'protocol-version'; readonly version: number }
-  /** A broker has started. `isClean`: its last stop lost nothing, so its leaderships simply go on. */
+  /** A broker registers. `isClean`: it had a clean shutdown, so its partitions keep their leader epochs. */
   | {
       readonly type: 'broker'
       readonly nodeId: number
@@ -35,7 +35,7 @@ export type MetadataRecord =
       readonly epoch?: number
       readonly maxVersion?: number
     }
-  /** See BrokerState; a registration ends all of it. */
+  /** See BrokerState. A registration resets all these flags. */
   | {
       readonly type: 'broker-state'
       readonly nodeId: number
@@ -43,7 +43,7 @@ export type MetadataRecord =
       readonly isStopping: boolean
       readonly isFull?: boolean
     }
-  /** It has left for good. `epoch`: the highest that any broker ever had; see RegisteredBroker. */
+  /** A broker is unregistered. `epoch`: the highest broker epoch so far; see RegisteredBroker. */
   | { readonly type: 'broker-removed'; readonly nodeId: number; readonly epoch: number }
   | { readonly type: 'topic'; readonly name: string; readonly id: string }
   | {
@@ -66,8 +66,8 @@ export type MetadataRecord =
     }
   | { readonly type: 'topic-removed'; readonly topicId: string }
   /**
-   * `value` null takes the setting back. Brokers are named by their id, '' is the default of all brokers. A group need
-   * not exist.
+   * A null `value` deletes the setting. A broker's name is its id, and '' is the cluster-wide default. A group need not
+   * exist.
    */
   | {
       readonly type: 'config'
@@ -75,21 +75,21 @@ export type MetadataRecord =
       readonly name: string
       readonly key: string
       readonly value: string | null
-      /** See TopicImage. Undefined: somebody has chosen it, or it was written before this was recorded. */
+      /** See TopicImage. Undefined: a user has set it, or it was written before this field existed. */
       readonly isAutomatic?: boolean
     }
-  /** An access rule comes or goes. */
+  /** Adds or removes an ACL. */
   | { readonly type: 'acl' | 'acl-removed'; readonly rule: AclRule }
-  /** A user gets a password, or loses it (null). */
+  /** Sets a user's SCRAM credential; null deletes it. */
   | {
       readonly type: 'scram-user'
       readonly user: string
       readonly mechanism: ScramMechanism
       readonly credential: ScramCredential | null
     }
-  /** Null takes the quota back. */
+  /** A null `limit` deletes the quota. */
   | { readonly type: 'quota'; readonly entity: QuotaEntity; readonly key: QuotaKey; readonly limit: number | null }
-  /** Producer ids below `next` are spoken for. */
+  /** Producer ids below `next` are allocated. */
   | { readonly type: 'producer-ids'; readonly next: number }
 
 export type ConfigResource = 'topic' | 'broker' | 'group'
@@ -97,7 +97,7 @@ export type ConfigResource = 'topic' | 'broker' | 'group'
 const VERSION = 0
 const OPTIONS = { useRecords: false, moreTypes: false }
 
-/** A record newer than this program, or bytes that are none: the metadata log cannot be read, nothing is guessed. */
+/** A record from a newer release, or invalid bytes. The broker does not guess, so the metadata log is unreadable. */
 export class UnknownMetadataRecord extends Error {
   override readonly name = 'UnknownMetadataRecord'
 }
@@ -115,7 +115,7 @@ export class RecordCodec {
   readonly #packr = new Packr(OPTIONS)
   readonly #unpackr = new Unpackr(OPTIONS)
 
-  /** What is committed together, or a part of a snapshot. */
+  /** Encodes one batch, or one chunk of a snapshot. */
   encodeAll(records: readonly MetadataRecord[]): Buffer {
     return Buffer.from(
       this.#packr.pack(records.map(record => ({ v: VERSION, ...metadataRecord.convert(record, 'encode') })))
@@ -128,7 +128,7 @@ export class RecordCodec {
     return values.map(value => this.#recordOf(value))
   }
 
-  /** As format 1 stored each record. */
+  /** Decodes a single record, as data format 1 stored them. */
   decode(bytes: Uint8Array): MetadataRecord {
     return this.#recordOf(this.#unpackr.unpack(bytes))
   }

@@ -8,7 +8,7 @@ const JOURNAL_TOPIC = '.journal'
 
 export const OFFSETS_TOPIC = '__consumer_offsets'
 export const TRANSACTIONS_TOPIC = '__transaction_state'
-/** Topics in which the broker keeps records of its own. */
+/** Topics in which the broker stores its own state. */
 export const INTERNAL_TOPICS: ReadonlySet<string> = new Set([OFFSETS_TOPIC, TRANSACTIONS_TOPIC])
 
 /** Why a topic cannot have this name; null when it can. */

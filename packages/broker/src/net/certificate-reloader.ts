@@ -49,7 +49,7 @@ export class CertificateReloader {
     this.#scheduleReload()
   }
 
-  /** Rejects with a sentence for the operator. */
+  /** Rejects with a message for the operator. */
   static async open(listener: string, options: CertificateReloaderOptions): Promise<CertificateReloader> {
     return new CertificateReloader(listener, options, await listenerTls(listener, options))
   }

@@ -18,7 +18,7 @@ const NO_PROBE: HandshakeProbe = { ended() {}, connections() {} }
 
 export interface TlsState {
   readonly options: TlsAcceptorOptions
-  /** Differs when anything else does. */
+  /** Changes whenever the configuration does. */
   readonly fingerprint: string
   readonly expiries: Expiries
 }

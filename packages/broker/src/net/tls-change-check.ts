@@ -1,4 +1,4 @@
-// Tries a dynamic change of TLS settings before it is committed, on the broker that has the files.
+// Validates a dynamic TLS change before it is committed, on the broker that has the files.
 import type { Clock, Disk } from '@streambus/base'
 import { dynamicLayers } from '../config/dynamic.ts'
 import { resolveListener, tlsListenersOf } from '../config/listener-settings.ts'

@@ -1,4 +1,4 @@
-// Keeps the audit log of a running broker, if its settings ask for one.
+// Connects audit events to the audit log, if one is configured.
 import type { Clock, Disk } from '@streambus/base'
 import type { BrokerMetrics } from '@streambus/metrics'
 import { isShownSetting } from '../config/describe.ts'
@@ -20,7 +20,7 @@ export interface AuditTrailOptions {
   readonly repeated: RepeatedLines
 }
 
-/** Exists before its file is open: whoever reports to it is made before the broker starts. */
+/** Created before its file is opened, because the subsystems that report to it are created before startup. */
 export class AuditTrail {
   readonly events: AuditEvents | null
   readonly #options: AuditTrailOptions
@@ -38,12 +38,12 @@ export class AuditTrail {
       values['audit.log.path'] === '' ? null : new AuditEvents({ write, clock, withAllowed, isShown: isShownSetting })
   }
 
-  /** `probe`, which hears of every request, together with the audit log. */
+  /** Combines the request probe with the audit log's. */
   watching(probe: RequestProbe, ...known: Parameters<AuditEvents['requests']>): RequestProbe {
     return this.events === null ? probe : bothProbes(probe, this.events.requests(...known))
   }
 
-  /** Throws DiskError: a broker that should keep an audit log does not start without. */
+  /** Throws DiskError: a broker does not start without its configured audit log. */
   start(): void {
     if (this.events === null) return
     const { values, disk, clock, metrics, log, repeated } = this.#options

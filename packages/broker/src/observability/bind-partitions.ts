@@ -120,13 +120,13 @@ class BoundTopic implements TopicProbe {
     this.#shared.cells.commitLatency.observe(latencyMs / 1000)
   }
 
-  produceAnswered(errorCode: number): void {
+  produceResponded(errorCode: number): void {
     const topic = this.#topic()
     topic.produceRequests.value++
     if (errorCode !== 0) topic.error('Produce', errorCode)
   }
 
-  fetchAnswered(errorCode: number): void {
+  fetchResponded(errorCode: number): void {
     const topic = this.#topic()
     topic.fetchRequests.value++
     if (errorCode !== 0) topic.error('FetchConsumer', errorCode)

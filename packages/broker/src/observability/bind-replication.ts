@@ -29,7 +29,8 @@ export function bindReplication(metrics: BrokerMetrics, state: () => Replication
 
 function bindTraffic({ cells }: BrokerMetrics): QuorumTrafficProbe {
   return {
-    peerAnswered: (peer, roundTripMs) => cells.raftPeerRoundTrip.child(GROUP, String(peer)).observe(roundTripMs / 1000),
+    peerResponded: (peer, roundTripMs) =>
+      cells.raftPeerRoundTrip.child(GROUP, String(peer)).observe(roundTripMs / 1000),
     peerSilent: peer => cells.raftHeartbeatFailures.child(GROUP, String(peer)).add(1),
     message: (type, direction) => cells.raftMessages.child(GROUP, type, direction).add(1)
   }

@@ -30,7 +30,7 @@ export function bindTls({ cells }: BrokerMetrics, log: Log, listener: string): T
     reloadFailed(reason) {
       reloads.failure.add(1)
       const fields = { event: 'tls_reload_failed', listener, reason }
-      log.error('new certificates cannot be used: clients get the ones from before', fields)
+      log.error('new certificates cannot be used: the listener keeps the previous ones', fields)
     }
   }
 }

@@ -6,10 +6,7 @@ import type { LogDirView } from '../handlers/35-describe-log-dirs.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
 import type { LogDirectoryView } from '../view/broker-view.ts'
 
-/**
- * The log directories as DescribeLogDirs shows them, with absolute paths as Kafka's. `views` are those of the same
- * directories, in order, and then of those that could not be opened.
- */
+/** Paths are absolute, as in Kafka. `views` has the entries of `directories` in order, followed by the offline ones. */
 export function logDirViews(
   directories: readonly LogDirectory[],
   views: readonly LogDirectoryView[],

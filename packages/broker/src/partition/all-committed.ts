@@ -1,12 +1,12 @@
 // Waits until everything written so far to some partitions is committed, before their end offsets are reported. A
-// producer with acks=1 is answered before its batch is synced, and counts on finding it afterwards.
+// producer with acks=1 gets its response before the fsync, and expects to find its batch afterwards.
 import type { Leadership } from './leadership.ts'
 
 const NONE: ReadonlySet<Leadership> = new Set()
 
 /**
- * Waits for the syncs that cover what is written now, not for what comes later. Null: there is nothing to wait for.
- * Resolves with the partitions where that took longer than `timeoutMs`, or that are gone.
+ * Waits for the records written so far, not for later ones. Null: there is nothing to wait for. Resolves with the
+ * partitions that timed out or lost their leadership.
  */
 export function untilAllCommitted(
   partitions: Iterable<Leadership>,

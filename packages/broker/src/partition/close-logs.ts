@@ -1,7 +1,9 @@
-// Closes the logs of all partitions, whatever becomes of single ones.
+// Closes the logs of all partitions, even if some fail.
 import type { Log } from '@streambus/storage-log'
 
-/** Syncs them and writes what makes the next start quick, if `clean`. Returns the first error; all are closed then. */
+/**
+ * A `clean` close fsyncs each log and saves its state for a fast restart. Closes all logs and returns the first error.
+ */
 export function closeLogs(logs: Iterable<Log>, clean: boolean): unknown {
   let failure: unknown = null
   for (const log of logs) {

@@ -1,5 +1,5 @@
 // Queue of appended batches that are not yet below the high watermark, with the requests that wait for them.
-/** Why this broker does not serve a partition to clients, by Kafka's names. */
+/** The Kafka errors with which this broker declines to serve a partition. */
 export type NotLed =
   | 'UNKNOWN_TOPIC_OR_PARTITION'
   | 'UNKNOWN_TOPIC_ID'
@@ -10,7 +10,7 @@ export type NotLed =
 
 export type WaitFailure = NotLed | 'REQUEST_TIMED_OUT' | 'NOT_ENOUGH_REPLICAS_AFTER_APPEND'
 
-/** Told once: the batch is below the high watermark, or why nobody here will say that it is. */
+/** Notified once: the batch is below the high watermark, or this leader will not confirm it. */
 export interface CommitWaiter {
   committed(): void
   failed(error: WaitFailure): void
@@ -18,19 +18,19 @@ export interface CommitWaiter {
 
 interface Entry {
   readonly lastOffset: number
-  /** −1: no batch, somebody only wants to know when all before is committed. */
+  /** −1: the entry has no batch, and only waits for the earlier ones to be committed. */
   readonly appendedMs: number
   readonly deadlineMs: number
   waiter: CommitWaiter | null
 }
 
-/** Batches between append and high watermark, in offset order, with whoever waits for them. */
+/** The batches between the high watermark and the log end, in offset order, with their waiters. */
 export class CommitQueue {
   readonly #entries: Entry[] = []
   #head = 0
   #waiters = 0
 
-  /** Of those who wait for a batch of theirs. */
+  /** Counts only waiters with a batch of their own. */
   get waiterCount(): number {
     return this.#waiters
   }
@@ -39,21 +39,18 @@ export class CommitQueue {
     return this.#head === this.#entries.length
   }
 
-  /**
-   * `lastOffset` must not be below the last one pushed (a duplicate batch may ask for an older offset: it goes to the
-   * end).
-   */
+  /** Entries complete in order, so a duplicate batch with an older offset waits for the entries before it. */
   push(lastOffset: number, appendedMs: number, deadlineMs: number, waiter: CommitWaiter | null): void {
     if (waiter !== null) this.#waiters++
     this.#entries.push({ lastOffset, appendedMs, deadlineMs, waiter })
   }
 
-  /** For who has no batch of its own, and waits for those of others up to `lastOffset`. */
+  /** For a caller without a batch, which waits until `lastOffset` is committed. */
   pushReader(lastOffset: number, deadlineMs: number, waiter: CommitWaiter): void {
     this.#entries.push({ lastOffset, appendedMs: -1, deadlineMs, waiter })
   }
 
-  /** Everything below `highWatermark` is committed; `onLatency` gets append → now for each batch. */
+  /** Completes the entries below `highWatermark`. `onLatency` receives each batch's time from append to commit. */
   advance(highWatermark: number, nowMs: number, onLatency: (latencyMs: number) => void): void {
     let entry = this.#entries[this.#head]
     while (entry !== undefined && entry.lastOffset < highWatermark) {
@@ -71,17 +68,16 @@ export class CommitQueue {
     }
   }
 
-  /** Tells waiters whose time is up; their batches stay in the log and may still be committed. */
+  /** Fails the waiters that have timed out. Their batches stay in the log and may still be committed. */
   expire(nowMs: number): void {
     this.#fail(nowMs, 'REQUEST_TIMED_OUT')
   }
 
-  /** Tells all waiters that they wait in vain. */
   failAll(error: WaitFailure): void {
     this.#fail(Number.POSITIVE_INFINITY, error)
   }
 
-  /** Tells them so, and forgets the batches as well: nobody will say here any more that they are committed. */
+  /** Fails all waiters and drops the entries, because this leader will commit nothing more. */
   end(error: NotLed): void {
     this.failAll(error)
     this.#entries.length = 0

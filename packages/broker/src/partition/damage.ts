@@ -1,15 +1,15 @@
-// Decides what becomes of a replica whose log is damaged, so that nothing is lost that another one has.
+// Decides the next repair step for a corrupt replica, so that no committed record is lost.
 import type { PartitionImage } from '../metadata/image.ts'
 import { effectiveMinInSync, type MinInSyncSetting } from '../metadata/min-in-sync.ts'
 
 /**
- * What the leader of a partition may think that a replica here has. `silent`: nothing; it has not asked since another
- * broker leads. `counted`: all that it has. `withdrawing`: it is about to say that it has nothing. `withdrawn`: the
- * leader has heard that, and asks for no set with it any more. `resigned`: what that one asked for before is void, too.
+ * What the leader may believe about this replica. `silent`: nothing, because it has not fetched from this leader.
+ * `counted`: it has what it has fetched. `withdrawing`: it is about to report an empty log. `withdrawn`: the leader
+ * knows, and proposes no ISR with it. `resigned`: the leader's earlier proposals are invalid too.
  */
 export type Standing = 'silent' | 'counted' | 'withdrawing' | 'withdrawn' | 'resigned'
 
-/** `replace`: nobody can elect it now or later, so it may begin anew. `keep`: for now. */
+/** `replace`: the replica can no longer be elected, so it may be reset and resynced. `keep`: no action for now. */
 export type DamageStep = 'keep' | 'withdraw' | 'resign' | 'replace'
 
 export interface DamagedReplica {
@@ -21,7 +21,7 @@ export interface DamagedReplica {
   readonly minInSync: MinInSyncSetting
 }
 
-/** An empty replica that somebody could elect would cost what was acknowledged: that comes before everything else. */
+/** Electing an empty replica would lose acknowledged records, so a replica is reset only once it cannot be elected. */
 export function damageStep(partition: PartitionImage, replica: DamagedReplica): DamageStep {
   const { nodeId, standing, minInSync, isUnreadable = false } = replica
   const { leader, replicas, isr, eligible = [] } = partition
@@ -35,7 +35,7 @@ export function damageStep(partition: PartitionImage, replica: DamagedReplica): 
   if (leader === nodeId || standing === 'withdrawn') return 'resign'
   if (standing === 'withdrawing') return 'keep'
   if (standing === 'counted') {
-    // Producers would be refused, and a replica that is away now may come back first.
+    // Withdrawing would drop the ISR below its minimum, and a replica that is down may return first.
     const isShort = others.length < effectiveMinInSync(minInSync, partition)
     const isNeeded = isr.includes(nodeId) && isShort && isr.length < replicas.length
     return isNeeded ? 'keep' : 'withdraw'

@@ -1,22 +1,22 @@
-/** Takes the files of deleted partitions off the disk, a few at a time, until nothing of them is left. */
+/** Deletes the files of deleted partitions in the background, a few at a time. */
 import { type Clock, type Disk, DiskError, type Timer } from '@streambus/base'
 import { SlicedWork } from '../scheduling/sliced-work.ts'
 
-/** How soon a directory is tried again that could not be removed. */
+/** The retry interval for a directory that could not be removed. */
 const RETRY_MS = 10_000
-/** So many files of a partition go at once: those of a small topic are gone when its deletion is answered. */
+/** Files deleted synchronously, so that a small topic is gone when the DeleteTopics response is sent. */
 const AT_ONCE_FILES = 32
 
 export interface DeletedPartitionsOptions {
   readonly clock: Clock
   readonly disk: Disk
-  /** What blocks there would stop the event loop. */
+  /** I/O on a stalled disk would block the event loop. */
   readonly isStalled: (directory: string) => boolean
 }
 
 /**
- * Network and FUSE file systems keep a file that is removed while somebody has it open, under a hidden name, and its
- * directory with it. So a directory that cannot be removed is tried again, here and by the next start.
+ * Network and FUSE file systems keep a deleted file under a hidden name while it is open, and with it its directory. So
+ * a failed removal is retried, also by the next start.
  */
 export class DeletedPartitions {
   readonly #options: DeletedPartitionsOptions
@@ -34,12 +34,12 @@ export class DeletedPartitions {
     })
   }
 
-  /** Directories that are still there, with the ids of their topics. */
+  /** The directories that still exist, with their topic ids. */
   get left(): ReadonlyMap<string, string> {
     return this.#left
   }
 
-  /** `directory` is nobody's any more. */
+  /** `directory` must no longer be in use. */
   add(directory: string, topicId: string): void {
     this.#left.set(directory, topicId)
     const work = this.#remove(directory)
@@ -47,7 +47,7 @@ export class DeletedPartitions {
     this.#sliced.add(directory, work)
   }
 
-  /** What is left is found by the next start. */
+  /** The next start finds the remaining directories. */
   stop(): void {
     this.#timer?.cancel()
     this.#sliced.stop()
@@ -65,7 +65,7 @@ export class DeletedPartitions {
     else this.#retryLater()
   }
 
-  /** Null: the disk refused. */
+  /** Null: a disk error. */
   #attempt<T>(step: () => T): T | null {
     try {
       return step()

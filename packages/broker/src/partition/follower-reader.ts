@@ -1,13 +1,13 @@
-// A partition that another broker leads, for consumers that read from the nearest replica (KIP-392).
+// Serves consumers that fetch from a follower (KIP-392).
 import type { ReadOptions, ReadResult } from '@streambus/storage-log'
 import type { NotLed } from './commit-queue.ts'
 import type { FetchWatcher, Leadership } from './leadership.ts'
 import type { Isolation, Replica } from './replica.ts'
 
-/** What consumers need of a partition, whoever leads it. */
+/** What a consumer's fetch needs, from a leader or a follower. */
 export type ReplicaReader = Pick<Leadership, 'replica' | 'endedBy' | 'read' | 'watch' | 'unwatch'>
 
-/** Holds for one leader epoch, as a leadership does. Shows what the leader has said is committed, a moment later. */
+/** Valid for one leader epoch, like a Leadership. Its high watermark trails the leader's slightly. */
 export class FollowerReader implements ReplicaReader {
   readonly replica: Replica
   readonly #watchers = new Set<FetchWatcher>()

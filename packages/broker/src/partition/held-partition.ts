@@ -3,13 +3,13 @@ import { assert, DiskError } from '@streambus/base'
 import type { PartitionImage } from '../metadata/image.ts'
 import type { NotLed } from './commit-queue.ts'
 import type { FollowerReader } from './follower-reader.ts'
-import type { InSyncHost } from './isr-tracker.ts'
+import type { IsrHost } from './isr-tracker.ts'
 import { Leadership } from './leadership.ts'
 import type { Replica } from './replica.ts'
 
-/** The other brokers, as far as partitions need them. */
-export interface ReplicationHost extends InSyncHost {
-  /** `replica` has to follow broker `leader`. Called again with each change of the metadata. */
+/** The replication interface that partitions use. */
+export interface ReplicationHost extends IsrHost {
+  /** Makes `replica` follow broker `leader`. Called again with each metadata change. */
   follow(replica: Replica, leader: number, leaderEpoch: number): void
   /** The replica is the leader, has no leader, or is removed: no fetch response may be appended to it any more. */
   unfollow(replica: Replica): void

@@ -7,15 +7,15 @@ import type { Replica } from './replica.ts'
 import type { RetentionClock } from './retention-clock.ts'
 import { writeTrustedTime } from './trusted-time-file.ts'
 
-/** How late an acks=all answer may notice that its time is up. */
+/** The resolution of acks=all timeouts. */
 const WAITS_MS = 250
-/** How late `flush.ms` may be on a log that nobody writes to any more. */
+/** The resolution of `flush.ms` on an idle log. */
 const FLUSH_MS = 250
-/** How soon a step of the wall clock is noticed. */
+/** How soon a jump of the wall clock is detected. */
 const CLOCK_MS = 10_000
-/** How soon a partition that had no room to open is tried again. */
+/** The retry interval for a partition that could not be opened for lack of disk space. */
 const RETRY_MS = 5_000
-/** Bounds what a start has to read again to know its producers. */
+/** Bounds how much of a log a restart must read to rebuild the producer state. */
 const SNAPSHOT_MS = 600_000
 
 export interface HousekeepingOptions {
@@ -23,25 +23,22 @@ export interface HousekeepingOptions {
   readonly disk: Disk
   readonly partitions: PartitionSet
   readonly directories: readonly LogDirectory[]
-  /** By what records age. */
+  /** The clock by which records age. */
   readonly retentionClock: RetentionClock
   readonly retentionCheckMs: () => number
   readonly checkpointMs: () => number
-  /** What syncs in this directory would stop the event loop until the disk answers: it waits for the next time. */
+  /** An fsync on a stalled disk would block the event loop, so its directory is skipped until the next round. */
   readonly isStalled: (directory: LogDirectory) => boolean
-  /** No room for what can wait: it is tried again next time. */
+  /** Background work failed for lack of disk space, and is retried in the next round. */
   readonly onShortage: (error: DiskError) => void
 }
 
-/**
- * What partitions need from time to time. One timer each for all partitions, so that an idle partition costs nothing;
- * what takes long for thousands of them is done in slices.
- */
+/** Each task has one timer for all partitions, so that an idle partition costs nothing. Long tasks are time-sliced. */
 export class Housekeeping {
   readonly #options: HousekeepingOptions
   readonly #timers = new Map<string, Timer>()
   readonly #sliced: SlicedWork
-  /** Where retention has something to delete before its time comes. */
+  /** Replicas that have segments to delete before the next retention check. */
   readonly #deletable = new Set<Replica>()
 
   constructor(options: HousekeepingOptions) {
@@ -62,7 +59,7 @@ export class Housekeeping {
     this.#inSlices(checkpointMs, 'checkpoint', directory => this.#checkpoint(directory))
   }
 
-  /** What a start after a crash has checked and synced, the next one need not check again. */
+  /** Checkpoints what crash recovery has checked and fsynced, so that the next start need not check it again. */
   checkpointRecovered(): void {
     for (const directory of this.#options.directories) {
       if (!directory.cleanStart) this.#sliced.add(`checkpoint ${directory.path}`, this.#checkpoint(directory))
@@ -70,8 +67,8 @@ export class Housekeeping {
   }
 
   /**
-   * Applies retention to `replica` in one of the next turns: who shortens it on a full disk, or deletes records,
-   * needs the room now.
+   * Applies retention to `replica` within the next turns: an operator who shortens retention or deletes records on a
+   * full disk needs the space now.
    */
   retainSoon(replica: Replica): void {
     this.#deletable.add(replica)
@@ -84,7 +81,7 @@ export class Housekeeping {
     this.#sliced.stop()
   }
 
-  /** Bounds what an unclean start has to check. At once, for a stop. */
+  /** Synchronous, for shutdown. Checkpoints bound what recovery has to check. */
   saveCheckpoints(): void {
     const { directories, partitions } = this.#options
     for (const directory of directories) {
@@ -99,7 +96,9 @@ export class Housekeeping {
     if (!this.#options.isStalled(directory)) this.#writeCheckpoints(directory)
   }
 
-  /** Not in slices: a log that is cut between being asked and being written down would be promised too much. */
+  /**
+   * Not time-sliced: a log that was truncated between reading and writing its offsets would get too high a checkpoint.
+   */
   #writeCheckpoints(directory: LogDirectory): void {
     const { disk, partitions, retentionClock } = this.#options
     const rows = [...partitions.in(directory)].map(({ topic, index, log, isAlone, highWatermark }) => ({
@@ -113,7 +112,7 @@ export class Housekeeping {
     directory.ballast.withRoom(() => writeTrustedTime(disk, directory.path, retentionClock.nowMs()))
   }
 
-  /** Those that are added meanwhile have their turn as well. */
+  /** Includes the replicas that are added during the iteration. */
   *#retainDeletable(): Generator<void, void> {
     for (const replica of this.#deletable) {
       this.#deletable.delete(replica)
@@ -121,7 +120,7 @@ export class Housekeeping {
     }
   }
 
-  /** The partitions that are there when their turn comes; those of a stalled disk have none. */
+  /** Iterates over a directory's current replicas, and stops if its disk stalls. */
   *#each(directory: LogDirectory, work: (replica: Replica) => Generator<void, void> | void): Generator<void, void> {
     const { partitions, isStalled } = this.#options
     for (const replica of partitions.in(directory)) {
@@ -135,13 +134,13 @@ export class Housekeeping {
       const steps = work()
       if (steps !== undefined) yield* steps
     } catch (error) {
-      // No room for this one: the next may give some.
+      // Continue, because work on the next replica may free space.
       this.#failed(error)
     }
     yield
   }
 
-  /** A full disk must not end a broker that can still serve its readers; any other disk error must. */
+  /** A full disk is not fatal, because the broker can still serve consumers. Any other disk error is. */
   #failed(error: unknown): void {
     if (!(error instanceof DiskError) || !isShortage(error)) throw error
     this.#options.onShortage(error)

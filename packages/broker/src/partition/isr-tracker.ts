@@ -1,48 +1,48 @@
-// Which replicas of a partition count, and up to where all of them have its records on their disks.
+// Tracks a partition's ISR on its leader, and the offset up to which all its members have fsynced.
 import { assert, type Clock } from '@streambus/base'
 import { effectiveMinInSync, type MinInSyncSetting } from '../metadata/min-in-sync.ts'
 import type { ReplicationProbe } from './replication-probe.ts'
 
-/** What the metadata says of a partition's replicas. */
+/** A partition's replica assignment and ISR, from the metadata. */
 export interface ReplicaRoles {
   /** −1: none. */
   readonly leader: number
   readonly leaderEpoch: number
-  /** Grows with every change of this. */
+  /** Increases with every change of the partition's state. */
   readonly partitionEpoch: number
   readonly replicas: readonly number[]
   readonly isr: readonly number[]
   /** Eligible leader replicas (KIP-966): nothing is committed until the controller has released them. */
   readonly eligible?: readonly number[]
-  /** Replicas that are new, while the partition moves. */
+  /** The replicas that a reassignment is adding. */
   readonly adding?: readonly number[]
 }
 
-/** Another broker, as its leader hears of it: the same object for all partitions that it follows. */
+/** A follower broker as the leader sees it. All partitions that it follows share one object. */
 export interface FollowerContact {
   readonly brokerId: number
-  /** Of its registration, so that one that was restarted is told apart from itself. */
+  /** Distinguishes a restarted broker from its previous process. */
   readonly brokerEpoch: number
   /** Monotonic time of its last request. */
   readonly heardMs: number
 }
 
-/** What a leader wants the in-sync set to be. */
+/** An ISR change that a leader requests (AlterPartition). */
 export interface IsrProposal {
   readonly topicId: string
   readonly index: number
   readonly leaderEpoch: number
-  /** Of the state that it builds on. */
+  /** The epoch of the state that the proposal is based on. */
   readonly partitionEpoch: number
   /** `brokerEpoch` −1: the leader does not know it. */
   readonly isr: readonly { readonly brokerId: number; readonly brokerEpoch: number }[]
 }
 
 /**
- * What the controller said: the new state; `refused`: the proposal was not and will not be applied; `superseded`:
- * somebody else has changed the partition, and the metadata will tell how.
+ * The controller's response. `accepted`: the new state. `refused`: the proposal was not and will not be applied.
+ * `superseded`: the partition has changed otherwise, and the metadata will show how.
  */
-export type IsrAnswer =
+export type IsrResponse =
   | {
       readonly kind: 'accepted'
       readonly partitionEpoch: number
@@ -53,35 +53,35 @@ export type IsrAnswer =
   | { readonly kind: 'superseded' }
 
 /** What leaders need of the rest of the cluster. */
-export interface InSyncHost {
+export interface IsrHost {
   readonly nodeId: number
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly probe: Pick<ReplicationProbe, 'isrShrunk' | 'isrExpanded' | 'isrUpdateFailed'>
-  /** A follower that has been behind for longer does not count any more [replica.lag.time.max.ms]. */
+  /** A follower that lags for longer is removed from the ISR [replica.lag.time.max.ms]. */
   readonly lagMsMax: (brokerId: number) => number
-  /** Nor does a broker that has not asked for so long, whatever it has. */
-  readonly silentMsMax: () => number
-  /** Since when this broker has not stood still itself: before that, silence means nothing. */
-  readonly awakeSinceMs: () => number
-  /** The controller would take this broker into a set: it is registered with this epoch, not fenced, not stopping. */
+  /** So is a follower that has not fetched for this long, even if it is caught up. */
+  readonly sessionTimeoutMs: () => number
+  /** The end of this process's last pause. Missed fetches before it do not count. */
+  readonly lastPauseEndMs: () => number
+  /** Whether the controller would accept the broker into an ISR: registered with this epoch, unfenced, not stopping. */
   readonly isEligible: (brokerId: number, brokerEpoch: number) => boolean
-  /** Rejects when the answer is not known, which includes that the proposal was applied. */
-  readonly alterIsr: (proposal: IsrProposal) => Promise<IsrAnswer>
-  /** Resolves when this broker knows who led what when it was called; false: nobody can say so now. */
+  /** Rejects if the outcome is unknown. The proposal may have been applied. */
+  readonly alterIsr: (proposal: IsrProposal) => Promise<IsrResponse>
+  /** Resolves when this broker has all metadata committed before the call; false: no controller confirms it. */
   readonly isUpToDate: () => Promise<boolean>
 }
 
-export interface InSyncOptions {
-  readonly host: InSyncHost
+export interface IsrTrackerOptions {
+  readonly host: IsrHost
   readonly topicId: string
   readonly index: number
-  /** Where this leader's log ended when it was elected. */
+  /** The leader's log end offset when it was elected. */
   readonly startOffset: number
-  /** Another offset may be acknowledged than before. */
+  /** The high watermark may be able to advance. */
   readonly onChange: () => void
 }
 
-/** How far the leader is. */
+/** The leader's offsets. */
 export interface LeaderEnd {
   /** Default: 0. */
   readonly logStartOffset?: number
@@ -89,23 +89,23 @@ export interface LeaderEnd {
   readonly highWatermark: number
 }
 
-/** How soon the controller is asked again when it did not answer, or refused. */
+/** The backoff after a failed or rejected proposal. */
 const RETRY_MS = 200
 
 class Follower {
   readonly brokerId: number
   /** Null: it has not fetched from this leader yet. */
   contact: FollowerContact | null = null
-  /** It has everything below on its disk; −1: not known. */
+  /** Its fsynced log end offset; −1: unknown. */
   endOffset = -1
   /** Its durable log start, as it last reported it. */
   logStartOffset = 0
-  /** When it last had all there was. */
+  /** When it was last caught up. */
   caughtUpMs: number
-  /** The leader's end at its last fetch, and when that was: who has that much now had all there was then. */
+  /** The leader's log end at the follower's last fetch, and that time. Reaching it means being caught up as of then. */
   seenEndOffset = Number.POSITIVE_INFINITY
   seenMs = 0
-  /** Not in the set yet, but close: the watermark waits for it, or it would run away from it for ever. */
+  /** About to join the ISR. The high watermark already waits for it, or it might never catch up. */
   isJoining = false
 
   constructor(brokerId: number, nowMs: number) {
@@ -115,23 +115,22 @@ class Follower {
 }
 
 /**
- * The other replicas of a partition, as its leader knows them in one epoch. While a change of the in-sync set is not
- * decided, the old and the proposed one count: whichever the controller elects from has everything that was
- * acknowledged (KIP-497).
+ * A partition's followers, as its leader sees them in one epoch. While an ISR change is pending, both the old and the
+ * proposed ISR count, so that whichever the controller elects from has all acknowledged records (KIP-497).
  */
 export class IsrTracker {
-  readonly #options: InSyncOptions
-  readonly #host: InSyncHost
+  readonly #options: IsrTrackerOptions
+  readonly #host: IsrHost
   readonly #sinceMs: number
   #followers: readonly Follower[] = []
   #roles: ReplicaRoles
   #proposed: IsrProposal | null = null
   /** The ELR; until the metadata shows the result of an accepted proposal, also the members that it removed. */
   #maybeEligible: readonly number[]
-  /** A proposal without an answer is sent again then; and after a refusal there is none before. */
+  /** The earliest time to resend a proposal without a response, or to propose again after a rejection. */
   #nextMs = 0
 
-  constructor(roles: ReplicaRoles, options: InSyncOptions) {
+  constructor(roles: ReplicaRoles, options: IsrTrackerOptions) {
     this.#options = options
     this.#host = options.host
     this.#sinceMs = options.host.clock.monotonicMs()
@@ -140,7 +139,7 @@ export class IsrTracker {
     this.#adopt(roles)
   }
 
-  /** Members of the set that the controller has decided. */
+  /** The size of the committed ISR. */
   get size(): number {
     return this.#roles.isr.length
   }
@@ -157,7 +156,7 @@ export class IsrTracker {
     return effectiveMinInSync(setting, this.#roles)
   }
 
-  /** The metadata has the last word, as far as it is newer. */
+  /** Adopts the state from the metadata, if it is newer. */
   update(roles: ReplicaRoles): void {
     if (roles.partitionEpoch >= this.#roles.partitionEpoch) this.#maybeEligible = roles.eligible ?? []
     if (roles.partitionEpoch <= this.#roles.partitionEpoch) return
@@ -165,8 +164,8 @@ export class IsrTracker {
   }
 
   /**
-   * Up to where every replica that counts has the records, when the leader has them up to `ownOffset`; −1: that is not
-   * known, they are fewer than `minInsync`, or a replica outside the ISR is still eligible.
+   * The offset that all members of the maximal ISR have reached, given the leader's `ownOffset`. −1: it is unknown, the
+   * ISR is smaller than `minInsync`, or a replica outside the ISR is still eligible.
    */
   ackedOffset(ownOffset: number, minInsync: MinInSyncSetting): number {
     if (this.size < this.minInSync(minInsync) || this.#hasEligible) return -1
@@ -208,11 +207,11 @@ export class IsrTracker {
     return (this.#roles.eligible?.length ?? 0) > 0
   }
 
-  /** A replica that fetches from `offset` on has everything below on its disk. False: it is none of this partition. */
+  /** Records a fetch from `offset`, which confirms all records below it. False: the broker is not a replica. */
   heard(contact: FollowerContact, offset: number, leader: LeaderEnd, logStartOffset = 0): boolean {
     const follower = this.#followers.find(({ brokerId }) => brokerId === contact.brokerId)
     if (follower === undefined) return false
-    // From before its restart.
+    // A request from before the follower's restart.
     if (contact.brokerEpoch < (follower.contact?.brokerEpoch ?? -1)) return true
     const nowMs = this.#host.clock.monotonicMs()
     if (offset >= leader.logEndOffset) follower.caughtUpMs = nowMs
@@ -222,27 +221,27 @@ export class IsrTracker {
     follower.logStartOffset = logStartOffset
     follower.seenEndOffset = leader.logEndOffset
     follower.seenMs = nowMs
-    this.#judge(follower, nowMs)
+    this.#evaluate(follower, nowMs)
     this.#propose(leader, nowMs)
     return true
   }
 
-  /** To be called a few times a second: who has fallen behind or silent leaves the set. */
+  /** Called a few times a second. Removes lagging and silent followers from the ISR. */
   review(leader: LeaderEnd): void {
     const nowMs = this.#host.clock.monotonicMs()
     for (const follower of this.#followers) {
-      // A replica that has everything is not heard of again until there is more.
+      // A caught-up follower does not name the partition in its fetches until there are new records.
       if (follower.contact !== null && follower.endOffset >= leader.logEndOffset) {
         follower.caughtUpMs = Math.max(follower.caughtUpMs, follower.contact.heardMs)
       }
-      this.#judge(follower, nowMs)
+      this.#evaluate(follower, nowMs)
     }
     if (this.#proposed !== null && nowMs >= this.#nextMs) this.#send(this.#proposed)
     this.#propose(leader, nowMs)
     this.#options.onChange()
   }
 
-  /** Followers that are behind, with by how much: for metrics. */
+  /** Each follower's lag, for metrics. */
   *lags(leader: LeaderEnd): Generator<{ readonly brokerId: number; readonly messages: number; readonly ms: number }> {
     const nowMs = this.#host.clock.monotonicMs()
     for (const { brokerId, endOffset, caughtUpMs } of this.#followers) {
@@ -251,19 +250,19 @@ export class IsrTracker {
     }
   }
 
-  /** The partition is moving to this broker. */
-  isMovingTo(brokerId: number): boolean {
+  /** Whether a reassignment is adding that broker. */
+  isAdding(brokerId: number): boolean {
     return this.#roles.adding?.includes(brokerId) === true
   }
 
-  /** Where an in-sync follower ends, or −1: for whoever looks for a copy to read from. */
+  /** The log end offset of an in-sync follower, or −1. Used to select a preferred read replica. */
   endOf(brokerId: number): number {
     if (!this.#roles.isr.includes(brokerId)) return -1
     return this.#followers.find(follower => follower.brokerId === brokerId)?.endOffset ?? -1
   }
 
   #adopt(roles: ReplicaRoles): void {
-    assert(roles.isr.includes(this.#host.nodeId), 'a leader is in its in-sync set')
+    assert(roles.isr.includes(this.#host.nodeId), 'a leader is in its ISR')
     const nowMs = this.#host.clock.monotonicMs()
     const others = roles.replicas.filter(brokerId => brokerId !== this.#host.nodeId)
     this.#followers = others.map(
@@ -287,7 +286,7 @@ export class IsrTracker {
     return this.#proposed?.isr.some(member => member.brokerId === brokerId) ?? false
   }
 
-  #judge(follower: Follower, nowMs: number): void {
+  #evaluate(follower: Follower, nowMs: number): void {
     const { brokerId, contact } = follower
     follower.isJoining =
       contact !== null &&
@@ -298,14 +297,14 @@ export class IsrTracker {
   }
 
   #isLost({ brokerId, contact, caughtUpMs }: Follower, nowMs: number): boolean {
-    const heardMs = Math.max(contact?.heardMs ?? this.#sinceMs, this.#host.awakeSinceMs())
-    return nowMs - caughtUpMs > this.#host.lagMsMax(brokerId) || nowMs - heardMs > this.#host.silentMsMax()
+    const heardMs = Math.max(contact?.heardMs ?? this.#sinceMs, this.#host.lastPauseEndMs())
+    return nowMs - caughtUpMs > this.#host.lagMsMax(brokerId) || nowMs - heardMs > this.#host.sessionTimeoutMs()
   }
 
   #propose({ logStartOffset = 0, highWatermark }: LeaderEnd, nowMs: number): void {
     if (this.#proposed !== null || nowMs < this.#nextMs) return
     const { isr } = this.#roles
-    // A member that has less than what is committed has lost some of it: nobody may elect it.
+    // A member below the high watermark has lost committed records and must not be elected.
     const isOut = (follower: Follower): boolean =>
       this.#isLost(follower, nowMs) || (follower.endOffset >= 0 && follower.endOffset < highWatermark)
     const leaving = this.#followers.filter(follower => isr.includes(follower.brokerId) && isOut(follower))
@@ -333,18 +332,18 @@ export class IsrTracker {
   #send(proposal: IsrProposal): void {
     this.#nextMs = Number.POSITIVE_INFINITY
     this.#host.alterIsr(proposal).then(
-      answer => this.#answered(proposal, answer),
+      answer => this.#onResponse(proposal, answer),
       () => {
         this.#host.probe.isrUpdateFailed()
-        // It may have been applied: both sets count until somebody says.
+        // The proposal may have been applied, so both ISRs count until the outcome is known.
         if (this.#proposed === proposal) this.#nextMs = this.#host.clock.monotonicMs() + RETRY_MS
       }
     )
   }
 
-  #answered(proposal: IsrProposal, answer: IsrAnswer): void {
+  #onResponse(proposal: IsrProposal, answer: IsrResponse): void {
     if (answer.kind !== 'accepted') this.#host.probe.isrUpdateFailed()
-    // The metadata was faster.
+    // The metadata update arrived first.
     if (this.#proposed !== proposal || answer.kind === 'superseded') return
     // An unchanged epoch: by the controller's settings the ISR is too small to release the eligible replicas.
     if (answer.kind === 'refused' || answer.partitionEpoch === proposal.partitionEpoch) {

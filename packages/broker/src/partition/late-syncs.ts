@@ -1,8 +1,8 @@
-// Waits for what a start after a crash has to sync, side by side instead of log by log.
+// Runs the fsyncs of crash recovery concurrently instead of one log at a time.
 import type { Clock } from '@streambus/base'
 import type { Log } from '@streambus/storage-log'
 
-const LOOK_MS = 2
+const POLL_MS = 2
 
 type SyncedLog = Pick<Log, 'durableEndOffset' | 'logEndOffset' | 'requestSync'>
 
@@ -14,19 +14,19 @@ export class LateSyncs {
     this.#clock = clock
   }
 
-  /** The sync begins, if there is anything to sync. */
+  /** Starts the log's fsync, if it needs one. */
   add(log: SyncedLog): void {
     if (log.durableEndOffset >= log.logEndOffset) return
     log.requestSync()
     this.#logs.add(log)
   }
 
-  /** Resolves when all is durable that the logs had. A sync that fails ends the process. */
+  /** Resolves when all logs are durable. A failed fsync is fatal. */
   async over(): Promise<void> {
     for (;;) {
       for (const log of this.#logs) if (log.durableEndOffset >= log.logEndOffset) this.#logs.delete(log)
       if (this.#logs.size === 0) return
-      await new Promise<void>(resolve => this.#clock.after(LOOK_MS, resolve))
+      await new Promise<void>(resolve => this.#clock.after(POLL_MS, resolve))
     }
   }
 }

@@ -19,17 +19,17 @@ import {
 } from '@streambus/storage-log'
 import { turnKeeper } from '../scheduling/time-slices.ts'
 import { CommitQueue, type CommitWaiter, type NotLed } from './commit-queue.ts'
-import { type FollowerContact, type InSyncHost, IsrTracker, type LeaderEnd, type ReplicaRoles } from './isr-tracker.ts'
+import { type FollowerContact, type IsrHost, IsrTracker, type LeaderEnd, type ReplicaRoles } from './isr-tracker.ts'
 import type { Isolation, Replica } from './replica.ts'
 
-/** Records that are checked in the turn of the event loop that brought them: 10 ms or so. */
+/** Batches up to this size are validated within one turn of the event loop, in about 10 ms. */
 const AT_ONCE_BYTES_MAX = 4 * 1024 * 1024
-/** Of a turn, while larger ones are checked. */
+/** The budget per turn for validating larger batches. */
 const TURN_MS = 5
-/** A batch that is compressed anew, for `compression.type`, is in memory as a whole. */
+/** A batch that is recompressed for `compression.type` must fit in memory. */
 const REBUILT_BYTES_MAX = 64 * 1024 * 1024
 
-/** Of a producer whose coordinator nobody has asked: no marker has this offset. */
+/** For a producer that was not verified with its transaction coordinator. No marker has this offset. */
 const NOT_ADMITTED = -2
 
 export interface Appended {
@@ -40,7 +40,7 @@ export interface Appended {
   readonly logAppendTimeMs: number
 }
 
-/** Told of what followers want to know: not consumers, who see committed records only. */
+/** Observes the log end for followers. Consumers see only committed records. */
 export interface TailWatcher {
   /** The log has grown. */
   grown(): void
@@ -51,14 +51,14 @@ export interface TailWatcher {
   ended(): void
 }
 
-/** Told when more can be read, or when the leadership has ended. */
+/** Notified when more can be read, or when the leadership has ended. */
 export interface FetchWatcher {
   wake(): void
 }
 
 /**
- * One epoch in which this broker leads a partition, and who waits for its watermark to move. Knows batches, not
- * requests. Appends are synchronous from validation to published offset, so nothing can come between.
+ * This broker's leadership of a partition in one epoch, with the requests that wait for its high watermark. It handles
+ * batches, not requests. Appends are synchronous from validation to offset assignment, so they need no lock.
  */
 export class Leadership {
   readonly replica: Replica
@@ -68,7 +68,7 @@ export class Leadership {
   readonly #deletions = new CommitQueue()
   readonly #watchers = new Set<FetchWatcher>()
   readonly #onLatency: (latencyMs: number) => void
-  /** Where the log ended when this began. */
+  /** The log end offset when this epoch began. */
   readonly #startOffset: number
   /** Null as long as there is no other replica. */
   #inSync: IsrTracker | null = null
@@ -76,7 +76,7 @@ export class Leadership {
   #endedBy: NotLed | null = null
   readonly #awaited: Set<Leadership>
 
-  /** `awaited`: gets this one whenever somebody waits for a commit here, so that nobody has to look through all. */
+  /** This leadership adds itself to `awaited` when it has waiters, so that timeouts need not scan all partitions. */
   constructor(replica: Replica, epoch: number, awaited = new Set<Leadership>()) {
     this.#awaited = awaited
     this.replica = replica
@@ -87,21 +87,21 @@ export class Leadership {
     replica.onDurable = () => this.#acknowledge()
   }
 
-  /** What every further request is answered with; null while this broker leads. */
+  /** The error for all further requests; null while this broker leads. */
   get endedBy(): NotLed | null {
     return this.#endedBy
   }
 
   /**
-   * To be asked before a client is refused for what this log does not have: another broker may have led for a while,
-   * and know more. Null: none did when this was called.
+   * Called before telling a client that this log lacks something, because another broker may have taken over and have
+   * it. Null: this broker was still the leader at the time of the call.
    */
-  async whetherEnded(): Promise<NotLed | null> {
+  async confirmLeadership(): Promise<NotLed | null> {
     const isKnown = this.#inSync === null || (await this.#inSync.isUpToDate())
     return this.#endedBy ?? (isKnown ? null : 'NOT_LEADER_OR_FOLLOWER')
   }
 
-  /** In-sync replicas, this one included. */
+  /** The ISR size, including the leader. */
   get inSyncCount(): number {
     return this.#inSync === null ? 1 : this.#inSync.size
   }
@@ -111,32 +111,29 @@ export class Leadership {
     return this.#inSync?.minInSync(this.replica.settings.minInsyncReplicas) ?? 1
   }
 
-  /** What is known of the other replicas; null: there are none. */
+  /** Null: the partition has no other replica. */
   get inSync(): IsrTracker | null {
     return this.#inSync
   }
 
-  /**
-   * Everything that an earlier leader has acknowledged is below the high watermark: where the partition ends can be
-   * said (KIP-207).
-   */
+  /** The high watermark covers all that an earlier leader acknowledged, so the end offset may be reported (KIP-207). */
   get isEndKnown(): boolean {
     return this.replica.highWatermark >= this.#startOffset
   }
 
-  /** Nothing more is committed until more replicas are in sync; what was committed before is known. */
+  /** The ISR is below its minimum, so nothing more is committed, and the high watermark is final until it expands. */
   get isShortOfReplicas(): boolean {
     return this.inSyncCount < this.minInSync && this.isEndKnown
   }
 
-  /** What the metadata says of the replicas; for each change of it, in order. */
-  update(roles: ReplicaRoles, host: InSyncHost): void {
+  /** Called for each change of the partition's metadata, in order. */
+  update(roles: ReplicaRoles, host: IsrHost): void {
     if (this.#inSync !== null) this.#inSync.update(roles)
     else if (roles.replicas.length > 1) {
       const { topicId, index, log } = this.replica
       const onChange = (): void => this.#inSyncChanged()
       this.#inSync = new IsrTracker(roles, { host, topicId, index, startOffset: this.#startOffset, onChange })
-      // Written by an earlier leader, and nobody waits for it here.
+      // An earlier leader wrote the tail, so no request would trigger its fsync.
       log.requestSync()
       this.replica.limitPurgedOffset(Math.max(this.#startOffset, this.replica.highWatermark))
     } else if (this.isEndKnown) return
@@ -145,17 +142,14 @@ export class Leadership {
     this.#inSyncChanged()
   }
 
-  /**
-   * Follower `contact` has everything below `offset`, and its log start, on its disk. False: it has no replica of this
-   * partition.
-   */
+  /** Records that the follower has fsynced everything below `offset`, and its log start. False: it is not a replica. */
   fetched(contact: FollowerContact, offset: number, logStartOffset = 0): boolean {
     if (this.#inSync?.heard(contact, offset, this.#end, logStartOffset) !== true) return false
     this.#acknowledge()
     return true
   }
 
-  /** To be called a few times a second: finds followers that are behind. */
+  /** Called a few times a second to detect lagging followers. */
   reviewFollowers(): void {
     this.#inSync?.review(this.#end)
     if (this.replica.isDamaged && this.#inSync?.size === 1)
@@ -173,7 +167,7 @@ export class Leadership {
     return { logStartOffset, logEndOffset: log.logEndOffset, highWatermark }
   }
 
-  /** Who waits for more replicas than there are need not wait until time is up. */
+  /** Fails waiting producers immediately if the ISR has dropped below its minimum. */
   #inSyncChanged(): void {
     if (this.#endedBy !== null) return
     this.#inSync?.releaseEligible(this.replica.settings.minInsyncReplicas)
@@ -182,8 +176,8 @@ export class Leadership {
   }
 
   /**
-   * Kafka's DeleteRecords: −1 means the high watermark. Returns the new log start. Throws OffsetOutOfRange, DiskError;
-   * the latter also while the disk is stalled, because the new start has to be synced before the answer.
+   * Kafka's DeleteRecords; −1 means the high watermark. Returns the new log start. Throws OffsetOutOfRange or
+   * DiskError, the latter also while the disk is stalled, because the new start must be fsynced before the response.
    */
   deleteRecordsBefore(offset: number): number {
     const { log, highWatermark } = this.replica
@@ -213,9 +207,8 @@ export class Leadership {
   }
 
   /**
-   * For a batch that `appendFromClient` refused with UnpacksTooLarge: its records are checked part by part, with
-   * everything else in between. `batch` must not change until then. An error's name when the leadership has ended
-   * meanwhile.
+   * For a batch that `appendFromClient` rejected with UnpacksTooLarge. Validation is time-sliced, and `batch` must not
+   * change meanwhile. Resolves with an error name if the leadership has ended by then.
    */
   async appendLarge(batch: Buffer, apiVersion: number, admission = NOT_ADMITTED): Promise<Appended | NotLed> {
     const rules = { ...this.#rules(apiVersion), decompressedBytesMax: this.replica.settings.unpackedBytesMax }
@@ -239,7 +232,7 @@ export class Leadership {
     const isDuplicate = result.kind === 'duplicate'
     if (isDuplicate) probe.duplicated()
     else {
-      this.#tellFollowers()
+      this.#notifyFollowers()
       probe.produced(summary.recordCount, batch.length, codec)
       if (bytes !== batch) probe.recompressed()
       this.replica.lastAppendMs = rules.nowMs
@@ -265,7 +258,7 @@ export class Leadership {
     const { log, watermark } = this.replica
     const { firstOffset, producerEpoch } = log.transactionOf(marker.producerId)
     if (marker.endsEpoch === true && firstOffset >= 0 && marker.producerEpoch === producerEpoch) {
-      // A late copy: the open transaction is the next one, which has begun with this epoch.
+      // A late duplicate: the open transaction is the next one, which began with this epoch.
       throw new AppendRefused('INVALID_PRODUCER_EPOCH', `epoch ${producerEpoch} has not ended`)
     }
     const appended = this.appendOwn(buildEndMarker(marker))
@@ -282,13 +275,13 @@ export class Leadership {
       ...(admission !== undefined && { admission })
     }
     const result = log.append(batch, 0, batch.length, summaryOfBuilt(batch), options)
-    this.#tellFollowers()
+    this.#notifyFollowers()
     if (settings.flushPolicy === 'os') this.#onWritten(false)
     const { baseOffset, lastOffset, logAppendTimeMs } = result
     return { isDuplicate: false, baseOffset, lastOffset, logAppendTimeMs }
   }
 
-  /** `waiter` hears of `appended` when it is committed, which may be at once. */
+  /** Notifies `waiter` when `appended` is committed, possibly synchronously. */
   whenCommitted(appended: Appended, timeoutMs: number, waiter: CommitWaiter): void {
     const { log, highWatermark, clock } = this.replica
     if (appended.lastOffset < highWatermark) return waiter.committed()
@@ -299,9 +292,7 @@ export class Leadership {
     log.requestSync()
   }
 
-  /**
-   * Nobody waits for `appended`, but consumers may see it only when it is durable, so a sync must come all the same.
-   */
+  /** For a batch without a waiter. It still needs an fsync, because consumers see only durable records. */
   commitLater(appended: Appended): void {
     const { log, highWatermark, clock } = this.replica
     if (appended.lastOffset < highWatermark || this.#endedBy !== null) return
@@ -316,7 +307,7 @@ export class Leadership {
     return this.replica.log.logEndOffset <= this.replica.highWatermark
   }
 
-  /** `waiter` hears when everything that is written now is committed. Not for a partition where it is already. */
+  /** Notifies `waiter` when the current log end is committed. Must not be called if `isAllCommitted`. */
   whenAllCommitted(timeoutMs: number, waiter: CommitWaiter): void {
     if (this.#endedBy !== null) return waiter.failed(this.#endedBy)
     const { log, clock } = this.replica
@@ -351,17 +342,17 @@ export class Leadership {
     if (!this.#deletions.isEmpty) this.#deletions.expire(nowMs)
   }
 
-  /** Something is not committed yet that somebody has asked for. */
+  /** A batch or deletion is still waiting to be committed. */
   get isAwaited(): boolean {
     return !this.#commits.isEmpty || !this.#deletions.isEmpty
   }
 
-  /** Fetches and batches of producers that wait here. */
+  /** The numbers of waiting fetches and produce batches. */
   get waitCounts(): { readonly fetch: number; readonly produce: number } {
     return { fetch: this.#watchers.size, produce: this.#commits.waiterCount }
   }
 
-  /** Whoever waits is told `error`, and so is whoever comes later. */
+  /** Fails all current and future waiters with `error`. */
   end(error: NotLed): void {
     this.#endedBy = error
     this.replica.onDurable = null
@@ -391,11 +382,11 @@ export class Leadership {
     if (!this.#deletions.isEmpty) this.#deletions.advance(inSync.lowWatermark, 0, this.#onLatency)
   }
 
-  #tellFollowers(): void {
+  #notifyFollowers(): void {
     for (const watcher of this.#tailWatchers) watcher.grown()
   }
 
-  /** Relaxed policy: what is written counts as acknowledged. */
+  /** `flush.policy=os`: a write counts without an fsync. */
   #onWritten(isDuplicate: boolean): void {
     this.#acknowledge()
     if (!isDuplicate) this.replica.probe.committed(0)

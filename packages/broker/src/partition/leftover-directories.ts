@@ -35,7 +35,7 @@ export function* setAsideLeftovers(home: LogDirectory, options: LeftoverOptions)
     else strays.push(setAside(disk, path, id, 'stray'))
     isChanged = true
   }
-  // Before any file is deleted: a power cut must not leave half a log under its old name.
+  // Before any file is deleted: a power loss must not leave half a log under its old name.
   if (isChanged) disk.syncDirectory(home.path)
   for (const stray of strays) onStray(stray)
 }

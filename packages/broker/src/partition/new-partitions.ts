@@ -22,8 +22,9 @@ interface NewPartition {
 }
 
 /**
- * Opening a new partition would wait for the disk several times, on the event loop. A directory gets its name when its
- * files are durable; until then it has one that the next start deletes. What finds no room here is left to the opening.
+ * Creating a partition while opening it would block the event loop on several fsyncs. A directory is built under a
+ * temporary name, which the next start deletes, and renamed when its files are durable. If that fails, opening the
+ * partition creates it.
  */
 export class NewPartitions {
   readonly #options: NewPartitionsOptions
@@ -75,7 +76,7 @@ export class NewPartitions {
     if (created.length > 0 && first !== undefined) await syncedDirectory(disk, first.home.path)
   }
 
-  /** Adds its path to `created`, unless it is there already or cannot be made. */
+  /** Adds the partition's path to `created`, unless it exists already or cannot be created. */
   *#create({ home, topic, partition, topicId }: NewPartition, created: string[]): DiskWork {
     const { disk } = this.#options
     const path = home.partitionPath(topic, partition)

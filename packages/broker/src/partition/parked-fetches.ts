@@ -1,4 +1,4 @@
-// Fetch requests that wait for data, so that a stopping broker can answer them at once.
+// Fetch requests that wait for data, so that a broker can respond to them immediately at shutdown.
 export class ParkedFetches {
   readonly #finishers = new Set<() => void>()
 
@@ -14,7 +14,7 @@ export class ParkedFetches {
     this.#finishers.delete(finish)
   }
 
-  /** Answers them with what there is. */
+  /** Responds with the data that is available. */
   releaseAll(): void {
     for (const finish of this.#finishers) finish()
   }

@@ -8,7 +8,7 @@ const STRAY_SUFFIX = '-stray'
 /** The limit of a file name on common file systems. The longest topic name and partition index use all of it. */
 const NAME_BYTES_MAX = 255
 
-/** A name for the directory under which the next start deletes it. */
+/** A name for the directory that makes the next start delete it. */
 export function hiddenPath(directory: string, topicId: string): string {
   return withSuffix(directory, `.${topicId}${DELETED_SUFFIX}`)
 }
@@ -30,8 +30,8 @@ function strayPath(disk: Disk, directory: string, topicId: string): string {
 }
 
 /**
- * Gives a directory a name under which nobody finds it; its bytes may go later. `why` 'stray' keeps them for a person:
- * data that the metadata does not know is never deleted on our own account. The caller syncs the log directory.
+ * Renames a directory so that it is no longer a partition. A 'stray' is kept for the operator, because data that the
+ * metadata does not know is never deleted automatically. The caller fsyncs the log directory.
  */
 export function setAside(disk: Disk, directory: string, topicId: string, why: 'deleted' | 'stray'): string {
   const aside = why === 'deleted' ? hiddenPath(directory, topicId) : strayPath(disk, directory, topicId)
@@ -41,7 +41,7 @@ export function setAside(disk: Disk, directory: string, topicId: string, why: 'd
   return aside
 }
 
-/** What deletions have left behind that did not come to their end. */
+/** The directories of interrupted deletions. */
 export function findDeleted(disk: Disk, logDirectory: string): { readonly path: string; readonly topicId: string }[] {
   const deleted = disk.list(logDirectory).filter(entry => entry.isDirectory && entry.name.endsWith(DELETED_SUFFIX))
   return deleted.map(({ name }) => ({

@@ -1,10 +1,10 @@
-// Finds the log directory of a partition from the metadata, and refuses to start it anew if its log is missing.
+// Finds a partition's log directory from the metadata. A missing log is never replaced by an empty one.
 import { type Disk, DiskError, parentOf } from '@streambus/base'
 import type { LogDirectory } from '@streambus/storage-log'
 import type { PartitionImage, TopicImage } from '../metadata/image.ts'
 import { readTopicId, setAside } from './partition-files.ts'
 
-/** The log of a partition is not where the metadata says. It stays offline: beginning anew would lose it silently. */
+/** A log is not where the metadata places it. It stays offline, because an empty log would hide the loss. */
 export class PartitionMissing extends Error {
   override readonly name = 'PartitionMissing'
 }
@@ -32,9 +32,9 @@ export function isSameTopic(storedId: string, topicId: string): boolean {
 
 export interface PartitionHome {
   readonly directory: LogDirectory
-  /** False: the partition begins there. */
+  /** False: the partition has to be created there. */
   readonly isThere: boolean
-  /** Its own directory says which topic it belongs to. */
+  /** The partition directory has the correct topic id file. */
   readonly hasTopicId: boolean
 }
 
@@ -55,7 +55,7 @@ export interface Deletions {
   onDeleted(path: string, topicId: string): void
 }
 
-/** Finds the log directory of a partition; the metadata has the last word (KIP-858). */
+/** The metadata's directory assignment takes precedence (KIP-858). */
 export class PartitionHomes {
   readonly #options: PartitionHomesOptions
   readonly #deletions: Deletions | null
@@ -66,8 +66,8 @@ export class PartitionHomes {
   }
 
   /**
-   * `directoryId`: where the metadata has it; '' when that is still open, undefined when it was written before that was
-   * recorded. Null: nowhere yet, it may begin in any directory. Throws PartitionMissing, DiskError.
+   * `directoryId`: the assigned directory; '' if there is none yet, undefined in metadata from before assignments.
+   * Null: the partition may be created in any directory. Throws PartitionMissing or DiskError.
    */
   find(topic: TopicImage, index: number, directoryId: string | undefined): PartitionHome | null {
     const { directories, idOf, lostIds } = this.#options
@@ -88,13 +88,13 @@ export class PartitionHomes {
       const both = `${paths} both hold ${topic.name}-${index}, and the metadata names neither`
       throw new PartitionMissing(`${both}: move one of them out of log.dirs and restart`)
     }
-    // Somebody has moved it while the broker was down.
+    // An operator has moved it while the broker was down.
     if (holder !== undefined) return holder
     if (directoryId === undefined) {
       const nowhere = `no log directory holds ${topic.name}-${index}`
-      throw new PartitionMissing(`${nowhere}: bring the one that does back and restart, or delete the topic`)
+      throw new PartitionMissing(`${nowhere}: restore that log directory and restart, or delete the topic`)
     }
-    // Created, and then a crash came before its first file.
+    // The partition was assigned, but the broker crashed before creating it.
     return named === undefined ? null : { directory: named, isThere: false, hasTopicId: false }
   }
 
@@ -132,8 +132,8 @@ export class PartitionHomes {
     const { directories, idOf } = this.#options
     const present = directories.map(directory => `${directory.path} (${idOf(directory)})`).join(', ')
     const what = `${topic.name}-${index} is in the log directory with id ${directoryId}, log.dirs has ${present}`
-    const wayOut = `if it is lost for good, set log.dirs.lost=${directoryId}, and its partitions start again, empty`
-    return new PartitionMissing(`${what}: mount it again or add it to log.dirs, and restart; ${wayOut}`)
+    const remedy = `if it is permanently lost, set log.dirs.lost=${directoryId} to recreate its partitions empty`
+    return new PartitionMissing(`${what}: mount it again or add it to log.dirs, and restart; ${remedy}`)
   }
 }
 

@@ -3,33 +3,33 @@ import type { CodecName } from '@streambus/protocol/records'
 
 /** What the partitions of one topic report, once per batch, or per request and partition. */
 export interface TopicProbe {
-  /** A batch from a producer was accepted (duplicates are not); size and codec as it came. */
+  /** A produced batch was appended, with its original size and codec. Not called for duplicates. */
   produced(records: number, bytes: number, codec: CodecName): void
-  /** It was there already, and is answered without being written again. */
+  /** A duplicate batch was acknowledged without being written again. */
   duplicated(): void
-  /** It was rebuilt in the codec of its topic. */
+  /** A batch was recompressed with its topic's codec. */
   recompressed(): void
-  /** It was not accepted; `error` is Kafka's name. */
+  /** A batch was rejected with this Kafka error. */
   rejected(error: string, bytes: number): void
-  /** Batches went to a consumer; `ageMs`: now minus the first one's largest timestamp, −1 without timestamps. */
+  /** Batches were sent to a consumer. `ageMs`: the age of the first batch's maximum timestamp, or −1 without one. */
   consumed(records: number, bytes: number, ageMs: number): void
   /** Leader append → high watermark passed the batch. */
   committed(latencyMs: number): void
-  /** This topic's partition in a produce request was answered; `errorCode` 0: it was accepted. */
-  produceAnswered(errorCode: number): void
-  /** This topic's partition in a fetch request was answered, with records or without. */
-  fetchAnswered(errorCode: number): void
-  /** The topic was deleted. What its partitions still report is not about a topic with its name. */
+  /** A Produce response includes a partition of this topic; `errorCode` 0 means success. */
+  produceResponded(errorCode: number): void
+  /** A Fetch response includes a partition of this topic, with or without records. */
+  fetchResponded(errorCode: number): void
+  /** The topic was deleted. Later reports must not count for a new topic with the same name. */
   gone(): void
 }
 
 /** What the data path reports. */
 export interface PartitionProbe {
-  /** Asked once for each topic. */
+  /** Called once for each topic. */
   forTopic(name: string): TopicProbe
-  /** A produce request was answered, or would have been. */
+  /** A Produce request has completed, even if it has no response (acks=0). */
   produceHandled(acks: number): void
-  /** A fetch request of a consumer was answered; empty: without records. */
+  /** A consumer's Fetch request has completed; `isEmpty`: without records. */
   fetchHandled(isEmpty: boolean): void
 }
 
@@ -40,8 +40,8 @@ const SILENT_TOPIC_PROBE: TopicProbe = {
   rejected() {},
   consumed() {},
   committed() {},
-  produceAnswered() {},
-  fetchAnswered() {},
+  produceResponded() {},
+  fetchResponded() {},
   gone() {}
 }
 

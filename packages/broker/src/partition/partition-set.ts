@@ -33,29 +33,28 @@ export interface PartitionSetOptions extends ReplicaOpenerOptions {
   readonly replication?: ReplicationHost
 }
 
-/** A partition whose log is damaged here, and what is to be done about it. */
+/** A partition whose local log is corrupt, with its next repair step. */
 export interface DamagedPartition {
   readonly topicId: string
   readonly image: PartitionImage
-  /** Null: nothing of its log can be used. */
+  /** Null: the log cannot be opened. */
   readonly replica: Replica | null
   readonly step: DamageStep
 }
 
-/** The partitions of this broker, kept equal to the metadata image. */
 export class PartitionSet {
-  /** Of the logs that were opened after a crash. */
+  /** The fsyncs of logs that were recovered after a crash. */
   readonly lateSyncs: LateSyncs
   readonly #options: PartitionSetOptions
   readonly #byName = new Map<string, TopicEntry>()
   readonly #byId = new Map<string, TopicEntry>()
-  /** Ids of topics with partitions that could not be opened for want of room. */
+  /** Ids of topics with partitions that could not be opened for lack of disk space. */
   readonly #waiting = new Set<string>()
-  /** Partitions whose logs are damaged, by topic id and index. */
+  /** Partitions with corrupt logs, by topic id and index. */
   readonly #damaged = new Map<string, { readonly topicId: string; readonly index: number; report?: LogReport }>()
-  /** Where somebody waits for a commit, or has until a moment ago. */
+  /** Leaderships that have, or recently had, waiters. */
   readonly #awaited = new Set<Leadership>()
-  /** Those with a `flush.ms`. */
+  /** Topics that set `flush.ms`. */
   readonly #flushedInTime = new Set<TopicEntry>()
   readonly #new: NewPartitions
   readonly #opener: ReplicaOpener
@@ -79,8 +78,8 @@ export class PartitionSet {
   }
 
   /**
-   * Who serves a partition to clients, or why that is not this broker now. `epoch` is the one that the client knows
-   * (KIP-320); −1: it does not check.
+   * The partition's leadership, or the error if this broker is not its leader. `epoch`: the leader epoch that the
+   * client knows (KIP-320); −1 skips the check.
    */
   leader(topic: string, index: number, epoch = -1): Leadership | NotLed {
     const entry = this.#byName.get(topic)
@@ -96,7 +95,7 @@ export class PartitionSet {
     return this.#byId.get(topicId)?.name
   }
 
-  /** What is here of a partition that another broker leads, for consumers that want the nearest replica. */
+  /** The local follower of a partition, for consumers that fetch from the nearest replica. */
   copy(topic: string, index: number, epoch = -1): FollowerReader | NotLed {
     const held = this.#byName.get(topic)?.partitions[index]
     if (held == null || held.followedEpoch < 0) return 'NOT_LEADER_OR_FOLLOWER'
@@ -117,14 +116,13 @@ export class PartitionSet {
     }
   }
 
-  /** Of the partitions that this broker leads. */
   *leaderships(): IterableIterator<Leadership> {
     for (const { partitions } of this.#byName.values()) {
       for (const held of partitions) if (held != null && held.leadership !== null) yield held.leadership
     }
   }
 
-  /** To be called a few times a second: tells those who wait for a commit that their time is up. */
+  /** Called a few times a second. Fails the waiters that have timed out. */
   expireWaits(nowMs: number): void {
     for (const leadership of this.#awaited) {
       leadership.expireWaits(nowMs)
@@ -132,7 +130,7 @@ export class PartitionSet {
     }
   }
 
-  /** To be called a few times a second: syncs what nobody waits for when `flush.ms` says so. */
+  /** Called a few times a second. Fsyncs the logs whose `flush.ms` has passed. */
   flushIfDue(): void {
     for (const { partitions } of this.#flushedInTime) {
       for (const held of partitions) if (held != null) held.replica.log.flushIfDue()
@@ -146,7 +144,7 @@ export class PartitionSet {
     }
   }
 
-  /** Partitions with other replicas whose log is damaged here. */
+  /** Replicated partitions whose local log is corrupt. */
   *damaged(): IterableIterator<DamagedPartition> {
     for (const [key, { topicId, index }] of this.#damaged) {
       const entry = this.#byId.get(topicId)
@@ -177,7 +175,7 @@ export class PartitionSet {
     }
   }
 
-  /** Lets damaged replicas begin anew that nobody can elect any more. The metadata may have said so long ago. */
+  /** Resets the corrupt replicas that can no longer be elected, without waiting for another metadata change. */
   replaceDamaged(): void {
     for (const { topicId, image, step } of this.damaged()) {
       if (step === 'replace') this.#replace(this.#byId.get(topicId) as TopicEntry, image)
@@ -188,43 +186,40 @@ export class PartitionSet {
     return this.#opener.in(directory)
   }
 
-  /** A log directory takes no records for lack of room. */
-  get isOutOfRoom(): boolean {
+  /** A log directory rejects writes for lack of disk space. */
+  get isOutOfSpace(): boolean {
     const { directories, stateOf } = this.#options
-    return directories.some(directory => stateOf(directory).isOutOfRoom)
+    return directories.some(directory => stateOf(directory).isOutOfSpace)
   }
 
-  /** Of deleted topics, what has files here still. */
+  /** Deleted topics and replicas that still have files on this broker. */
   get pendingDeletion(): { readonly topics: number; readonly replicas: number } {
     return this.#remover.pending
   }
 
-  /** How long the longest sync under way in `directory` has taken; 0 when none is. */
+  /** The duration of the oldest pending fsync in `directory`; 0 if there is none. */
   syncRunningMs(directory: LogDirectory, nowMs: number): number {
     let longestMs = 0
     for (const { log } of this.in(directory)) longestMs = Math.max(longestMs, log.syncRunningMs(nowMs))
     return longestMs
   }
 
-  /**
-   * `applySteps` in turns of `clock`, after the files of new partitions have been made. Null when all of it is done,
-   * else resolves when it is.
-   */
+  /** Creates the files of new partitions, then runs `applySteps` time-sliced. Null if it completed synchronously. */
   follow(image: MetadataImage, topics: ReadonlySet<string>, clock = this.#options.clock): Promise<void> | null {
     const created = this.#new.create(image, topics, (topic, index) => this.#isAssigned(topic, index))
     const apply = (): Promise<void> | null => runSliced(clock, this.applySteps(image, topics))
     return created === null ? apply() : created.then(apply).then(() => {})
   }
 
-  /** Opens, retires and reconfigures what `topics` names so that it equals `image`. */
+  /** Opens, deletes and reconfigures the replicas of `topics` to match `image`. */
   apply(image: MetadataImage, topics: Iterable<string>): void {
     const steps = this.applySteps(image, topics)
     while (steps.next().done !== true);
   }
 
   /**
-   * The same, a partition per step, for whoever has other things to do in between. The next call must wait for the end
-   * of this one; `close` ends it. Partitions that are not open yet are unknown to `find`.
+   * `apply`, one partition per step. Calls must not overlap, and `close` ends the steps. `find` does not return
+   * partitions that are not open yet.
    */
   *applySteps(image: MetadataImage, topics: Iterable<string>): Generator<void, void> {
     this.#image = image
@@ -244,13 +239,13 @@ export class PartitionSet {
     return this.#opener.placement()
   }
 
-  /** Tries partitions again that could not be opened for want of room; those whose log is damaged stay offline. */
+  /** Reopens the partitions that failed for lack of disk space. Corrupt ones stay offline. */
   retryOffline(): void {
     const waiting = [...this.#waiting]
     this.#waiting.clear()
     for (const entry of waiting.map(id => this.#byId.get(id))) {
       if (entry === undefined) continue
-      // As it is by now: another broker may have been elected since.
+      // Use the latest image, because another broker may have been elected since.
       const { image: topic } = entry
       const settings = this.#options.settingsOf(topic)
       for (const partition of topic.partitions) {
@@ -261,20 +256,20 @@ export class PartitionSet {
   }
 
   /**
-   * Moves out of the way what no topic knows: a deletion that a crash cut short, or data whose metadata was lost. And
-   * goes on with deletions that did not come to their end. Once, at start, after `apply`.
+   * Deletes or quarantines directories that belong to no topic, and resumes interrupted deletions. Called once at
+   * startup, after `apply`.
    */
   setAsideStrays(image: MetadataImage): void {
     const steps = this.straySteps(image)
     while (steps.next().done !== true);
   }
 
-  /** The same, a partition per step. */
+  /** `setAsideStrays`, one partition per step. */
   straySteps(image: MetadataImage): Generator<void, void> {
     return this.#remover.straySteps(image, (topic, index) => this.#isAssigned(topic, index))
   }
 
-  /** Syncs and closes every log; `clean` also writes what makes the next start quick. Returns the first error. */
+  /** Closes every log; see `closeLogs`. Returns the first error. */
   close(clean: boolean): unknown {
     this.#isClosed = true
     this.#remover.stop()
@@ -330,7 +325,7 @@ export class PartitionSet {
       applyRole(held, image, this.#options, this.#awaited)
       return held
     } catch (error) {
-      // Damage, a missing disk, or no room for another file: this partition cannot be served, the others can.
+      // Corruption, a missing disk or a full one takes only this partition offline.
       if (!(error instanceof LogCorrupt || error instanceof PartitionMissing || error instanceof DiskError)) throw error
       if (error instanceof DiskError) this.#waiting.add(entry.id)
       if (error instanceof LogCorrupt || error instanceof ReplicaLost) markDamaged()

@@ -91,7 +91,7 @@ export class ReplicaOpener {
       openFiles: this.#options.openFiles,
       journal: home.journal,
       lowerRecoveryPoint: offset => home.lowerCheckpoints(topic.name, index, offset),
-      makeRoom: () => this.#options.stateOf(home).giveRoom(),
+      makeRoom: () => this.#options.stateOf(home).releaseBallast(),
       onFatal
     })
     this.lateSyncs.add(log)

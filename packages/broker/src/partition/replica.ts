@@ -1,4 +1,4 @@
-// One partition's log on this broker, with its settings and high watermark, whoever leads the partition.
+// One partition's log on this broker, with its settings and high watermark, as leader or follower.
 import type { Clock, DiskWork } from '@streambus/base'
 import {
   HEADER_BYTES,
@@ -36,20 +36,20 @@ export interface ReplicaOptions {
   readonly settings: TopicSettings
   readonly clock: Clock
   readonly probe: TopicProbe
-  /** Of its log directory. */
+  /** The state of its log directory. */
   readonly directory: DirectoryState
-  /** Everything below is known to be committed. Default: the log end, as is right where there is no other replica. */
+  /** The initial high watermark. Default: the log end, which is correct for a sole replica. */
   readonly committedOffset?: number
-  /** Retention may have something to delete that it had not a moment ago. Default: it finds out in time. */
+  /** Retention may have new segments to delete. Default: the next retention check finds them. */
   readonly onDeletable?: () => void
-  /** Its log has been found damaged; again each time. Default: nobody can do anything about it. */
+  /** Called each time that corruption is found. Default: it is not repaired. */
   readonly onDamaged?: () => void
 }
 
-/** `committed`: only records of transactions that were committed, and none behind one that is open. */
+/** `committed` is Kafka's read_committed: no aborted records, and none beyond the last stable offset. */
 export type Isolation = 'uncommitted' | 'committed'
 
-/** What lives as long as the log. Clients are served by the Leadership over it. */
+/** Lives as long as its log. A Leadership on top of it serves the clients. */
 export class Replica {
   readonly topic: string
   readonly topicId: string
@@ -59,44 +59,44 @@ export class Replica {
   readonly probe: TopicProbe
   readonly directory: DirectoryState
   readonly watermark: Watermark
-  /** Wall time of the last batch of a producer since the start; 0: there was none. */
+  /** The wall time of the last produced batch since startup; 0: none. */
   lastAppendMs = 0
-  /** Where the last batch of a producer ended since the start; 0: there was none. Only markers follow. */
+  /** The end of the last produced batch since startup; 0: none. Only markers follow it. */
   dataEndOffset = 0
   /** The log start before the latest DeleteRecords, and the monotonic time of that request. */
   lastDeletion: { readonly startOffset: number; readonly atMs: number } | null = null
-  /** True once the topic was deleted, or the partition moved to other brokers. */
+  /** The topic was deleted, or the partition was reassigned to other brokers. */
   isGone = false
   /** No other broker has a replica. */
   isAlone = true
-  /** The partition is moving here. */
+  /** A reassignment is adding this replica. */
   isMoving = false
   /** Another replica is in the ISR, so a corrupt log can resync from it. */
   isBackedUp = false
   /** This process has had the replica in the ISR, so the log has every record that it has confirmed. */
   wasInIsr = false
-  /** What was found wrong with the log; see `isDamaged`. */
+  /** The last corruption that was found; see `isDamaged`. */
   damage: Error | null = null
   standing: Standing = 'silent'
-  /** Committed records of earlier leader epochs were given up: see PartitionImage. −1: none were. */
+  /** The epoch of the last unclean election; −1: none. See PartitionImage. */
   uncleanEpoch = -1
   /** Every replica, in sync or not, has the committed records below. The leader computes it; 0: not known. */
   replicatedOffset = 0
   /** Lets a compaction round notice that the log was truncated or reset. */
   truncationCount = 0
-  /** For who leads: the log's durable end has moved. */
+  /** For the Leadership or Following: the log's durable end has moved. */
   onDurable: (() => void) | null = null
-  /** For who reads here while another broker leads: more is known to be committed. */
+  /** For a FollowerReader: the high watermark has advanced. */
   onCommitted: (() => void) | null = null
   readonly #onDeletable: () => void
   readonly #onDamaged: () => void
-  /** Retention will have deleted the damage when the log begins here. */
+  /** The corruption is gone once the log start reaches this offset. */
   #damagedUntil = -1
   /** The lost ranges that begin here or later are on no other replica either. */
   #abandonedFrom = Number.POSITIVE_INFINITY
   #settings: TopicSettings
   #sawTransactions = false
-  /** Null: nobody has asked. */
+  /** Null until the first count. */
   #counts: RecordCounts | null = null
 
   constructor(options: ReplicaOptions) {
@@ -164,12 +164,12 @@ export class Replica {
     return { epoch: end.epoch, endOffset: whereReadable(() => gapEnd(this.log, end.endOffset)) ?? end.endOffset }
   }
 
-  /** Some of its records are not what was written, as far as anybody has looked. */
+  /** Corruption was found in the retained part of the log. */
   get isDamaged(): boolean {
     return this.log.logStartOffset < this.#damagedUntil
   }
 
-  /** What the metadata says of the partition's replicas; this one is on broker `nodeId`. */
+  /** Applies the partition's metadata to this replica on broker `nodeId`. */
   updateRoles(roles: PartitionImage, nodeId: number): void {
     this.isAlone = roles.replicas.length === 1
     this.isMoving = roles.adding?.includes(nodeId) === true
@@ -196,7 +196,7 @@ export class Replica {
     })
   }
 
-  /** Something before `endOffset` is not what was written. */
+  /** Records corruption below `endOffset`. */
   damaged(error: Error, endOffset: number): void {
     this.damage = error
     this.#damagedUntil = Math.max(this.#damagedUntil, endOffset)
@@ -246,7 +246,7 @@ export class Replica {
     return Math.min(logStartOffset, this.#repairableRanges[0]?.fromOffset ?? logStartOffset)
   }
 
-  /** Where a reader has to stop. */
+  /** The offset at which a consumer's read ends. */
   endFor(isolation: Isolation): number {
     return isolation === 'committed' ? this.lastStableOffset : this.highWatermark
   }
@@ -278,11 +278,11 @@ export class Replica {
     const isInside = baseOffset < logEndOffset && logEndOffset <= readLastOffset(records, 0)
     const isFiller = readRecordCount(records, 0) === 0 && readProducerId(records, 0) < 0
     if (!isInside || isFiller || gapEnd(log, baseOffset) < logEndOffset) return false
-    this.cutTo(baseOffset)
+    this.truncateTo(baseOffset)
     return true
   }
 
-  /** The leader's log may start inside a batch. It comes as a whole, and the log start follows. */
+  /** The leader's log may start inside a batch. The whole batch is appended, and the log start is moved afterwards. */
   #beginBelow(batches: Buffer): void {
     const { sizeBytes, logStartOffset, logEndOffset } = this.log
     const isNew = sizeBytes === 0 && logStartOffset === logEndOffset
@@ -291,14 +291,14 @@ export class Replica {
     if (baseOffset < logEndOffset) this.restartAt(baseOffset)
   }
 
-  /** Everything below `offset` is committed, as the leader says; the log may end earlier. */
+  /** Adopts the leader's high watermark, up to the local log end. */
   commitFollowed(offset: number): void {
     const { logEndOffset } = this.log
     if (this.watermark.advance(Math.min(offset, logEndOffset), logEndOffset)) this.onCommitted?.()
   }
 
-  /** Cuts off what the leader does not have. Durable when it returns. Throws DiskError. */
-  cutTo(offset: number): void {
+  /** Truncates the log. Durable when it returns. Throws DiskError. */
+  truncateTo(offset: number): void {
     this.truncationCount++
     this.log.truncateTo(offset)
     this.watermark.truncated(this.log.logEndOffset)
@@ -312,12 +312,12 @@ export class Replica {
     this.watermark.advance(offset, offset)
   }
 
-  /** Off the event loop, what `moveLogStart(offset)` would wait for there. */
+  /** Does the disk work of `moveLogStart(offset)` in advance, off the event loop. */
   *prepareLogStart(offset: number): DiskWork {
     if (!this.directory.isStalled) yield* this.log.prepareDeletion(offset)
   }
 
-  /** Throws DiskError; also while the disk is stalled, because the new start has to be synced. */
+  /** Throws DiskError, also while the disk is stalled, because the new start must be fsynced. */
   moveLogStart(offset: number): void {
     if (offset <= this.log.logStartOffset) return
     this.directory.checkSyncs()
@@ -329,8 +329,8 @@ export class Replica {
   }
 
   /**
-   * Deletes what retention no longer wants, a segment a step, and begins a new one when it is time. Stops on a stalled
-   * disk. `nowMs` is that of the retention clock, not of the wall clock. Throws DiskError.
+   * Deletes expired segments, one per step, and rolls the active one if it is due. Stops on a stalled disk. `nowMs` is
+   * the retention clock's time. Throws DiskError.
    */
   *retain(nowMs: number): Generator<void, void> {
     while (!this.directory.isStalled && this.#retainStep(nowMs)) yield
@@ -351,8 +351,8 @@ export class Replica {
   }
 
   /**
-   * The first record in [fromOffset, high watermark) that a consumer can be handed; `earlier` itself when that still
-   * holds. Null when the records cannot be read now.
+   * The first record in [fromOffset, high watermark) that a consumer would receive; `earlier` if that is still valid.
+   * Null if the records cannot be read now.
    */
   findUnread(fromOffset: number, earlier: Unread | null): Unread | null {
     const { highWatermark: untilOffset, lastStableOffset } = this
@@ -361,15 +361,15 @@ export class Replica {
     return found
   }
 
-  /** False: each offset is a record, as far as is known, and there is nothing to count. */
+  /** False: as far as is known, every offset is a record, so nothing needs counting. */
   get hasTransactions(): boolean {
     this.#sawTransactions ||= this.log.hasTransactions
     return this.#sawTransactions
   }
 
   /**
-   * How many records in [fromOffset, untilOffset) a consumer can be handed, as far as one step gets. `untilOffset`: a
-   * high watermark, of now or earlier. Null when they cannot be read now.
+   * Takes one step of counting the records in [fromOffset, untilOffset) that a consumer would receive. `untilOffset` is
+   * a current or earlier high watermark. Null if they cannot be read now.
    */
   countRecords(fromOffset: number, untilOffset: number): RecordCount | null {
     const lastStableOffset = Math.min(this.lastStableOffset, untilOffset)
@@ -378,7 +378,7 @@ export class Replica {
   }
 }
 
-/** Null: damage, or a disk that fails. */
+/** Null: corruption or a disk error. */
 function whereReadable<T>(look: () => T): T | null {
   try {
     return look()
@@ -389,8 +389,8 @@ function whereReadable<T>(look: () => T): T | null {
 }
 
 /**
- * Recovery has synced what it accepted, so with one replica all of it is committed. Where it is not, transactions that
- * ended behind count as open until their markers are.
+ * Recovery has fsynced the log, so all of a sole replica's log is committed. Otherwise, transactions with markers above
+ * the high watermark count as open until those are committed.
  */
 function watermarkOf({ log, committedOffset = log.logEndOffset }: ReplicaOptions): Watermark {
   const { logStartOffset, logEndOffset } = log
@@ -401,7 +401,7 @@ function watermarkOf({ log, committedOffset = log.logEndOffset }: ReplicaOptions
   return watermark
 }
 
-/** −1, no limit, is the most. */
+/** −1 means no limit. */
 function keepsLess(settings: TopicSettings['log'], than: TopicSettings['log']): boolean {
   const isLess = (limit: number, before: number): boolean => limit >= 0 && (before < 0 || limit < before)
   return isLess(settings.retentionMs, than.retentionMs) || isLess(settings.retentionBytes, than.retentionBytes)

@@ -3,51 +3,51 @@
 /** Reports the messages between quorum members. */
 export interface QuorumTrafficProbe {
   /** A follower responded to this leader's heartbeat. */
-  peerAnswered(peer: number, roundTripMs: number): void
+  peerResponded(peer: number, roundTripMs: number): void
   /** A follower had not responded when the next heartbeat was sent. */
   peerSilent(peer: number): void
   message(type: string, direction: 'in' | 'out'): void
 }
 
-/** What replication reports: of partitions led here, and of those that follow another broker. */
+/** Reports the replication of both leaders and followers on this broker. */
 export interface ReplicationProbe {
   /** Leader append → the fetch position of a replica has passed the batch. */
   replicated(latencyMs: number): void
   isrShrunk(): void
   isrExpanded(): void
-  /** The controller did not take over a change of in-sync replicas. */
+  /** An AlterPartition request failed or was rejected. */
   isrUpdateFailed(): void
   /** A fetch from the leader on broker `peer` failed. */
   fetchFailed(peer: number, error: string): void
-  /** `isMoving`: for a replica that is not in the set its partition had before it is reassigned. */
+  /** `isMoving`: the traffic is for a replica that a reassignment is adding. */
   bytesIn(count: number, isMoving: boolean): void
   bytesOut(count: number, isMoving: boolean): void
-  /** The log of a follower was cut back to where it agrees with its leader. */
+  /** A follower truncated its log to the point where it diverged from the leader's. */
   truncated(): void
   readonly quorum: QuorumTrafficProbe
 }
 
-/** Another broker, at one moment. */
+/** The replication lag of a follower broker. */
 export interface PeerState {
   readonly peer: number
-  /** By how much its slowest replica of a partition led here is behind. */
+  /** The lag of its slowest replica among the partitions that this broker leads. */
   readonly lagMessages: number
   readonly lagMs: number
 }
 
-/** Another member of the quorum, as its leader knows it. */
+/** Another quorum member, as the leader sees it. */
 export interface MemberState {
   readonly peer: number
   readonly lagEntries: number
-  /** Null: nothing was heard of it since this broker has started. */
+  /** Null: no contact since this broker started. */
   readonly sinceContactMs: number | null
 }
 
 export interface ReplicationState {
   readonly peers: readonly PeerState[]
-  /** Empty unless this broker leads the metadata. */
+  /** Empty unless this broker is the quorum leader. */
   readonly members: readonly MemberState[]
-  /** Partitions led here whose replicas are being moved. */
+  /** Partitions that this broker leads and that are being reassigned. */
   readonly reassigning: number
 }
 
@@ -62,7 +62,7 @@ export const SILENT_REPLICATION_PROBE: ReplicationProbe = {
   bytesOut: nothing,
   truncated: nothing,
   quorum: {
-    peerAnswered: nothing,
+    peerResponded: nothing,
     peerSilent: nothing,
     message: nothing
   }

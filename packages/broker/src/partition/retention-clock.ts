@@ -1,23 +1,23 @@
 // The clock that retention uses: it ignores forward jumps of the wall clock until they have lasted.
 import type { Clock } from '@streambus/base'
 
-/** A step is believed this share of the patience late at most. */
+/** A jump is accepted at most `patienceMs / PARTS` late. */
 const PARTS = 64
 
 export interface RetentionClockLimits {
-  /** A larger step forward is believed only when it has lasted. */
+  /** A larger forward jump is accepted only after it has lasted. */
   readonly jumpMs: number
-  /** How long it must last; 0: the wall clock is always believed. */
+  /** How long a jump must last; 0: the wall clock is always trusted. */
   readonly patienceMs: number
 }
 
-/** `off`: forward between two runs of the broker, which has been off for so long, or finds a wrong clock. */
+/** `off`: a forward jump between two runs, caused by downtime or by a wrong clock. */
 export type ClockStep = 'forward' | 'backward' | 'off'
 
 export interface RetentionClockProbe {
-  /** Once per step of more than `jumpMs`: what the wall clock says, and what it should say. */
+  /** Called once per jump of more than `jumpMs`, with the actual and the expected wall time. */
   stepped(direction: ClockStep, wallMs: number, expectedMs: number): void
-  /** A step forward has lasted, or was taken back: the wall clock is believed again. */
+  /** A forward jump has lasted or was reverted, so the wall clock is trusted again. */
   believed(wallMs: number): void
   /** How far this clock is behind the wall clock, at every reading. */
   behind(behindMs: number): void
@@ -25,10 +25,10 @@ export interface RetentionClockProbe {
 
 export interface RetentionClockOptions {
   readonly clock: Clock
-  /** What brokers agree on when the wall clock here says `wallMs`. Default: just that. */
+  /** Maps the local wall time to the cluster's. Default: the identity. */
   readonly agreedMs?: ((wallMs: number) => number) | undefined
   readonly limits: () => RetentionClockLimits
-  /** What this clock said last in an earlier run of the broker; null when that is unknown. */
+  /** This clock's last value in the broker's previous run; null if unknown. */
   readonly lastTrustedMs: number | null
   readonly probe: RetentionClockProbe
 }
@@ -40,37 +40,37 @@ interface Floor {
 }
 
 /**
- * The time by which records age. A wall clock that jumps ahead (a wrong RTC, a mistyped date, a virtual machine that
- * was frozen) would make every segment look old, and what retention deleted is gone when the clock is set right. So a
- * step forward is believed when it has lasted, measured by the monotonic clock; a step backward only keeps records
- * longer and is believed at once.
+ * The time by which records age. A wall clock that jumps ahead (a wrong RTC, a mistyped date, a frozen VM) would make
+ * every segment look old, and correcting the clock does not restore what retention deleted. So a forward jump is
+ * accepted only after it has lasted, by the monotonic clock. A backward jump only keeps records longer and is accepted
+ * at once.
  *
- * Many small steps are one large one: the time is compared with the slowest that the wall clock was while it lasted.
+ * Many small jumps count as one large one: the time is compared with the lowest clock offset during that period.
  */
 export class RetentionClock {
   readonly #options: RetentionClockOptions
-  /** Both members ascend; the first one is what is trusted. At most as many as PARTS, and two. */
+  /** Sorted by both fields; the first entry is the trusted one. At most PARTS + 2 entries. */
   readonly #floors: Floor[] = []
   #isAhead = false
-  /** What was believed at the last reading, as wall − monotonic; null: nothing was yet. */
+  /** The trusted wall − monotonic offset at the last reading; null: none yet. */
   #believedOffsetMs: number | null = null
-  /** Of the last reading; null: there was none in this run. */
+  /** The actual offset at the last reading; null: none in this run. */
   #readOffsetMs: number | null = null
-  /** It is ahead by what passed between two runs, and by nothing else. */
+  /** The wall clock is ahead only by the time between two runs. */
   #isAheadSinceOff = false
 
   constructor(options: RetentionClockOptions) {
     this.#options = options
     const { clock, agreedMs, lastTrustedMs } = options
-    // Time that passed while the broker was off cannot be told from a jump meanwhile, but from one in this run.
+    // Downtime cannot be distinguished from a jump during it, but can be from a jump in this run.
     const beganMs = lastTrustedMs ?? (agreedMs === undefined ? clock.wallMs() : null)
-    // What the others say is known later.
+    // The cluster's time is not known yet.
     if (beganMs !== null) this.#begin(beganMs - clock.monotonicMs())
   }
 
   /**
-   * Milliseconds since the Unix epoch, whole. To be read at least every few minutes: a step lasts from its first
-   * reading on.
+   * Whole milliseconds since the Unix epoch. Must be read at least every few minutes, because a jump's duration counts
+   * from its first reading.
    */
   nowMs(): number {
     const { clock, limits, probe, agreedMs = ms => ms } = this.#options
@@ -116,7 +116,7 @@ export class RetentionClock {
       floors.pop()
     }
     const last = floors.at(-1)
-    // A higher floor soon after the last one only costs memory: the last one stands for it a little longer.
+    // A higher floor soon after the last one is skipped to save memory. The last one then applies a little longer.
     if (last === undefined || sinceMs < atMs || atMs - last.sinceMs >= patienceMs / PARTS) {
       floors.push({ sinceMs, offsetMs })
     }

@@ -8,13 +8,10 @@ interface Ending {
   readonly markerOffset: number
 }
 
-/**
- * The high watermark and the last stable offset of one partition: the only place where they move.
- * Consumers see offsets below the high watermark; acks=all is answered when it has passed the batch.
- */
+/** Consumers see offsets below the high watermark. An acks=all request completes when it has passed the batch. */
 export class Watermark {
   #highWatermark: number
-  /** Transactions whose markers are written, and not committed: nobody may see yet how they ended. */
+  /** Transactions whose markers are written but not committed. Their outcome must not be visible yet. */
   #ending: readonly Ending[] = []
 
   constructor(highWatermark: number) {
@@ -25,7 +22,9 @@ export class Watermark {
     return this.#highWatermark
   }
 
-  /** Readers of committed records stop here. `firstUndecidedOffset`: of the transactions without a marker; −1: none. */
+  /**
+   * The limit for read_committed consumers. `firstUndecidedOffset`: the start of the oldest open transaction, or −1.
+   */
   lastStableOffset(firstUndecidedOffset: number): number {
     let offset = this.#highWatermark
     if (firstUndecidedOffset >= 0 && firstUndecidedOffset < offset) offset = firstUndecidedOffset
@@ -38,7 +37,7 @@ export class Watermark {
     if (markerOffset >= this.#highWatermark) this.#ending = [...this.#ending, { firstOffset, markerOffset }]
   }
 
-  /** The log was cut at `logEndOffset`: transactions whose markers are gone are open again. */
+  /** The log was truncated to `logEndOffset`. Transactions whose markers were removed are open again. */
   truncated(logEndOffset: number): void {
     this.#ending = this.#ending.filter(({ markerOffset }) => markerOffset < logEndOffset)
     this.#highWatermark = Math.min(this.#highWatermark, logEndOffset)

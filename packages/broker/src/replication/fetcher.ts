@@ -2,68 +2,66 @@
 import type { Clock, Timer } from '@streambus/base'
 import { Errors, errorByCode, type FetchRequest, type FetchResponse, type Input } from '@streambus/protocol'
 import { isUnreadable } from '@streambus/storage-log'
-import type { Following, FollowStep, LeaderAnswer } from './following.ts'
-import type { MoveThrottle } from './move-throttle.ts'
+import type { Following, FollowStep, LeaderResponse } from './following.ts'
 import { PartitionMap } from './partition-map.ts'
+import type { ReassignmentThrottle } from './reassignment-throttle.ts'
 
-/** How long the leader may keep a request when there is nothing new. */
+/** How long the leader may delay a response when it has no new records. */
 const WAIT_MS_MAX = 500
-/** One that waits, and one that says what has become durable meanwhile. */
+/** One request waits at the leader, and a second one reports what was fsynced meanwhile. */
 const IN_FLIGHT_MAX = 2
-/** A sync that takes longer must not keep the other partitions from their leader. */
+/** A slower fsync must not delay the fetches of other partitions. */
 const SYNC_MS = 5
-/** Beyond that, a leader that does not answer is taken for gone: its machine may be. */
-const SILENT_MS_MAX = 1_500
-/** After a time without a processor the watchdog comes before what has arrived meanwhile is read. */
-const LOOK_AGAIN_MS = 20
-/** Between two attempts: after the first failure, and at most. */
+/** A leader whose response is this much overdue counts as failed: its machine may be down. */
+const RESPONSE_TIMEOUT_MS = 1_500
+/** After a process pause, the watchdog fires before pending responses are read, so it checks once more. */
+const RECHECK_MS = 20
+/** The bounds of the retry backoff. */
 const PAUSE_MS_MIN = 20
 const PAUSE_MS_MAX = 1_000
 
 /** A connection to the leader's broker. */
 export interface LeaderLink {
   /**
-   * Requests are answered in their order. The records of an answer are used before the next one is handed out. Rejects
-   * when the connection could not be made or has ended; the next call makes another one.
+   * Responses arrive in request order, and each one's records must be used before the next arrives. Rejects if the
+   * connection fails; the next call reconnects.
    */
   fetch(request: Input<FetchRequest>): Promise<FetchResponse>
-  /** Nothing is fetched over it any more. */
   close(): void
 }
 
 export interface FetcherOptions {
   readonly clock: Clock
-  /** A new one after a leader was silent for too long. */
+  /** Creates a link; called again after a timeout. */
   readonly link: () => LeaderLink
   readonly nodeId: number
   readonly brokerEpoch: () => number
-  /** [replica.fetch.response.max.bytes] and [replica.fetch.max.bytes], of one partition. */
+  /** [replica.fetch.response.max.bytes], and [replica.fetch.max.bytes] per partition. */
   readonly bytesMax: () => number
   readonly partitionBytesMax: () => number
-  /** Of the broker, whoever leads. */
-  readonly throttle: MoveThrottle
-  /** With the name of an error of the protocol, or DISCONNECTED or TIMED_OUT. */
+  /** Shared by all fetchers of this broker. */
+  readonly throttle: ReassignmentThrottle
+  /** Called with a Kafka error name, DISCONNECTED or TIMED_OUT. */
   readonly onFailed: (error: string) => void
   readonly onRecords: (following: Following, byteCount: number) => void
 }
 
 /**
- * Asks for what is new, in a fetch session (KIP-227): a request names only the partitions that ask for another offset
- * than before, and its answer only those that have something to say. So idle partitions cost nothing, and one whose
- * disk is slow holds up no other.
+ * Uses an incremental fetch session (KIP-227): a request lists only partitions whose fetch offset has changed, and a
+ * response only those with news. So idle partitions cost nothing, and a slow disk delays only its own partitions.
  */
 export class Fetcher {
   readonly #options: FetcherOptions
   #link: LeaderLink
   readonly #followed = new PartitionMap<Following>()
-  /** To be named in the next request. */
+  /** Partitions to include in the next request. */
   readonly #due = new Set<Following>()
-  /** What they have fetched is on its way to the disk. */
+  /** Partitions that are waiting for their fsync. */
   readonly #syncing = new Set<Following>()
   #forgotten: Following[] = []
   #sessionId = 0
   #sessionEpoch = 0
-  /** Counts sessions: answers of an earlier one mean nothing. */
+  /** Counts sessions, so that responses of an earlier one are ignored. */
   #session = 0
   #requestCount = 0
   #inFlight = 0
@@ -99,7 +97,7 @@ export class Fetcher {
     this.#pump()
   }
 
-  /** What `following` has fetched is on the disk. */
+  /** Called when the fetched records of `following` are fsynced. */
   durable(following: Following): void {
     if (this.#syncing.delete(following)) this.#name(following)
   }
@@ -117,7 +115,7 @@ export class Fetcher {
     this.#pump()
   }
 
-  /** Names it in the next request, or later if it moves here faster than it may. */
+  /** Includes the partition in the next request, or later if its reassignment is throttled. */
   #ask(following: Following): void {
     const waitMs = following.replica.isMoving ? this.#options.throttle.waitMs : 0
     if (waitMs > 0) this.#nameAfter(following, waitMs)
@@ -127,7 +125,7 @@ export class Fetcher {
   #pump(): void {
     if (this.#isClosed || this.#isPaused || this.#followed.size === 0) return
     const hasNews = this.#due.size > 0 || this.#forgotten.length > 0
-    // The answer to the first request of a session says which one it is.
+    // The session id is not known before the first response.
     const mayOverlap = this.#sessionId !== 0 && this.#inFlight < IN_FLIGHT_MAX
     if (hasNews ? this.#inFlight === 0 || mayOverlap : this.#inFlight === 0 && this.#syncing.size === 0) this.#send()
     else if (this.#inFlight === 0) this.#after(SYNC_MS, () => this.#poll())
@@ -141,12 +139,12 @@ export class Fetcher {
     const session = this.#session
     const number = ++this.#requestCount
     if (this.#inFlight === 0) this.#heardMs = this.#options.clock.monotonicMs()
-    this.#watchdog ??= this.#options.clock.after(WAIT_MS_MAX + SILENT_MS_MAX, () => this.#watch())
+    this.#watchdog ??= this.#options.clock.after(WAIT_MS_MAX + RESPONSE_TIMEOUT_MS, () => this.#watch())
     const request = this.#request(number)
     this.#inFlight++
     this.#link.fetch(request).then(
       response => {
-        if (session === this.#session) this.#answered(response, number)
+        if (session === this.#session) this.#onResponse(response, number)
       },
       () => {
         if (session === this.#session) this.#failed('DISCONNECTED')
@@ -155,13 +153,13 @@ export class Fetcher {
   }
 
   /** One timer for many requests. */
-  #watch(hasLooked = false): void {
+  #watch(hasRechecked = false): void {
     this.#watchdog = null
     if (this.#inFlight === 0) return
     const { clock, link } = this.#options
-    const leftMs = this.#heardMs + WAIT_MS_MAX + SILENT_MS_MAX - clock.monotonicMs()
-    if (leftMs > 0 || !hasLooked) {
-      this.#watchdog = clock.after(Math.max(leftMs, LOOK_AGAIN_MS), () => this.#watch(leftMs <= 0))
+    const leftMs = this.#heardMs + WAIT_MS_MAX + RESPONSE_TIMEOUT_MS - clock.monotonicMs()
+    if (leftMs > 0 || !hasRechecked) {
+      this.#watchdog = clock.after(Math.max(leftMs, RECHECK_MS), () => this.#watch(leftMs <= 0))
       return
     }
     this.#link.close()
@@ -187,7 +185,7 @@ export class Fetcher {
     const isFirst = this.#sessionId === 0
     return {
       replicaState: { replicaId: nodeId, replicaEpoch: brokerEpoch() },
-      // Nothing can be asked before this answer, also not for what follows a moment later.
+      // No other request can be sent before this response, so the leader must not delay it.
       maxWaitMs: isFirst ? 0 : WAIT_MS_MAX,
       minBytes: 1,
       maxBytes: bytesMax(),
@@ -200,7 +198,7 @@ export class Fetcher {
     }
   }
 
-  #answered(response: FetchResponse, number: number): void {
+  #onResponse(response: FetchResponse, number: number): void {
     if (response.errorCode !== Errors.NONE.code) return this.#failed(errorByCode(response.errorCode).name)
     this.#inFlight--
     this.#heardMs = this.#options.clock.monotonicMs()
@@ -209,9 +207,9 @@ export class Fetcher {
     for (const { topicId, partitions } of response.responses) {
       for (const answer of partitions) {
         const following = this.#followed.get(topicId, answer.partitionIndex)
-        // It follows in another epoch by now, or no more.
+        // The response is for a partition that was removed, or for an earlier leader epoch.
         if (following === undefined || following.askedIn > number) continue
-        // A pause from before the session may have ended meanwhile: what comes next depends on this answer alone.
+        // A backoff from before this session may have expired meanwhile. Only this response determines the next step.
         this.#due.delete(following)
         const byteCount = answer.records?.length ?? 0
         if (byteCount > 0) this.#options.onRecords(following, byteCount)
@@ -238,7 +236,7 @@ export class Fetcher {
     })
   }
 
-  /** The leader's broker is gone, or has forgotten the session: everything is named again after a while. */
+  /** The leader is unreachable or has lost the session. After a backoff, a new session lists all partitions. */
   #failed(error: string): void {
     this.#session++
     this.#sessionId = 0
@@ -268,8 +266,8 @@ export class Fetcher {
   }
 }
 
-/** What stands in the way of a cut may be gone the next time. */
-function accept(following: Following, answer: LeaderAnswer): FollowStep {
+/** A read error during truncation may be transient. */
+function accept(following: Following, answer: LeaderResponse): FollowStep {
   try {
     return following.accept(answer)
   } catch (error) {

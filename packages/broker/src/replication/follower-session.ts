@@ -1,4 +1,4 @@
-// What one follower broker is told: the leader's side of a fetch session between brokers.
+// The leader's side of one follower broker's fetch session.
 import type { ByteSource, Clock, Timer } from '@streambus/base'
 import { type ErrorName, Errors, type FetchRequest, type FetchResponse, type Input } from '@streambus/protocol'
 import { isUnreadable, type ReadResult } from '@streambus/storage-log'
@@ -11,57 +11,57 @@ import type { ReplicationProbe } from '../partition/replication-probe.ts'
 import type { FollowedPartition } from './following.ts'
 import { PartitionMap } from './partition-map.ts'
 
-/** A high watermark alone is worth an answer, but not one for each batch. */
+/** A new high watermark alone justifies a response, but not one per batch. */
 const COMMITTED_MS = 10
 const WAIT_MS_MAX = 30_000
 const EMPTY = Buffer.alloc(0)
 
 type Answer = Input<FetchResponse>
-type PartitionAnswer = Answer['responses'][number]['partitions'][number]
+type PartitionResponse = Answer['responses'][number]['partitions'][number]
 
 export interface SessionHost {
   readonly clock: Clock
   readonly partitions: Pick<PartitionSet, 'leaderById'>
   readonly probe: Pick<ReplicationProbe, 'bytesOut' | 'replicated'>
-  /** Its records cannot be read here. */
+  /** The leader cannot read the replica's log. */
   readonly onStorageError: (replica: Replica, error: Error) => void
 }
 
-/** What its request says of how to answer it. */
-export interface AnswerRoom {
-  /** Of the records, how much may be read into memory now. */
+/** The part of the request context that building a response needs. */
+export interface ResponseContext {
+  /** How many bytes of records may be read into memory now. */
   readonly bytesAtOnce: number
-  /** `run` is called when the answer's bytes have left. */
+  /** `run` is called when the response has been written to the socket. */
   afterWrite(run: () => void): void
-  /** A request that waited on purpose goes on. */
+  /** A delayed request resumes. */
   unpark(): void
 }
 
 interface Parked {
   readonly request: FetchRequest
-  readonly room: AnswerRoom
+  readonly room: ResponseContext
   readonly timer: Timer
   readonly resolve: (answer: Answer) => void
 }
 
 /**
- * Partitions are looked at only when something happened to them. One that was sent records says nothing more until its
- * follower has asked for the next ones: that is how it says that it has these on its disk.
+ * Partitions are examined only when they change. After a partition has sent records, it is omitted until the follower
+ * requests the next offset, which confirms that it has fsynced them.
  */
 export class FollowerSession implements FollowerContact {
   readonly id: number
   readonly brokerId: number
   readonly brokerEpoch: number
   heardMs: number
-  /** Of the request that comes next. */
+  /** The session epoch of the next request. */
   nextEpoch = 1
   readonly #host: SessionHost
   readonly #partitions = new PartitionMap<SentPartition>()
-  /** Those with something to say, the one first that has waited longest. */
+  /** Partitions with something to send, longest waiting first. */
   readonly #ready = new Set<SentPartition>()
   #parked: Parked | null = null
-  #isAnswering = false
-  /** Those of which the follower does not know the high watermark, or the log start. */
+  #isResponding = false
+  /** Partitions whose follower does not know the current high watermark or log start. */
   readonly #behind = new Set<SentPartition>()
   #behindTimer: Timer | null = null
 
@@ -76,9 +76,9 @@ export class FollowerSession implements FollowerContact {
     this.heardMs = host.clock.monotonicMs()
   }
 
-  request(request: FetchRequest, room: AnswerRoom): Answer | Promise<Answer> {
+  request(request: FetchRequest, room: ResponseContext): Answer | Promise<Answer> {
     this.heardMs = this.#host.clock.monotonicMs()
-    this.#answerParked()
+    this.#respondToParked()
     for (const { topicId, partitions } of request.forgottenTopicsData) {
       for (const index of partitions) this.#forget(topicId, index)
     }
@@ -88,30 +88,30 @@ export class FollowerSession implements FollowerContact {
     if (this.#ready.size > 0 || request.maxWaitMs <= 0) return this.#answer(request, room)
     return new Promise(resolve => {
       const waitMs = Math.min(request.maxWaitMs, WAIT_MS_MAX)
-      const timer = this.#host.clock.after(waitMs, () => this.#answerParked())
+      const timer = this.#host.clock.after(waitMs, () => this.#respondToParked())
       this.#parked = { request, room, timer, resolve }
     })
   }
 
-  /** The follower has begun another one, or this broker stops. */
+  /** The follower has started a new session, or this broker is shutting down. */
   close(): void {
     this.#behindTimer?.cancel()
     for (const partition of this.#partitions.values()) partition.end()
-    this.#answerParked()
+    this.#respondToParked()
   }
 
-  /** Answers in this turn of the event loop, when whatever goes on now is over: more may come with it. */
+  /** Responds in a microtask, so that other changes of the same turn share the response. */
   ready(partition: SentPartition): void {
     this.#ready.add(partition)
-    if (this.#parked === null || this.#isAnswering) return
-    this.#isAnswering = true
+    if (this.#parked === null || this.#isResponding) return
+    this.#isResponding = true
     void Promise.resolve().then(() => {
-      this.#isAnswering = false
-      this.#answerParked()
+      this.#isResponding = false
+      this.#respondToParked()
     })
   }
 
-  /** The follower hears of a new high watermark with the next records, or soon. */
+  /** Sends the new high watermark with the next records, or after COMMITTED_MS. */
   committed(partition: SentPartition): void {
     this.#behind.add(partition)
     this.#behindTimer ??= this.#host.clock.after(COMMITTED_MS, () => {
@@ -150,7 +150,7 @@ export class FollowerSession implements FollowerContact {
     this.#partitions.delete(topicId, index)
   }
 
-  #answerParked(): void {
+  #respondToParked(): void {
     const parked = this.#parked
     if (parked === null) return
     this.#parked = null
@@ -159,12 +159,12 @@ export class FollowerSession implements FollowerContact {
     parked.resolve(this.#answer(parked.request, parked.room))
   }
 
-  #answer(request: FetchRequest, room: AnswerRoom): Answer {
+  #answer(request: FetchRequest, room: ResponseContext): Answer {
     const reads: ReadResult[] = []
-    const byTopic = new Map<string, PartitionAnswer[]>()
+    const byTopic = new Map<string, PartitionResponse[]>()
     let leftBytes = request.maxBytes
     for (const partition of this.#ready) {
-      // The others have their turn with the next answer.
+      // The remaining partitions go first in the next response.
       if (reads.length > 0 && leftBytes <= 0) break
       const bytesAtOnce = Math.max(0, room.bytesAtOnce - request.maxBytes + leftBytes)
       const told = this.#tell(partition, { bytesMax: leftBytes, minOneBatch: reads.length === 0, bytesAtOnce })
@@ -173,7 +173,7 @@ export class FollowerSession implements FollowerContact {
       if (told.read !== null) {
         reads.push(told.read)
         leftBytes -= told.read.bytes
-        this.#host.probe.bytesOut(told.read.bytes, partition.leadership?.inSync?.isMovingTo(this.brokerId) === true)
+        this.#host.probe.bytesOut(told.read.bytes, partition.leadership?.inSync?.isAdding(this.brokerId) === true)
       }
       const answers = byTopic.get(partition.topicId)
       if (answers === undefined) byTopic.set(partition.topicId, [told.answer])
@@ -184,7 +184,7 @@ export class FollowerSession implements FollowerContact {
     return { errorCode: Errors.NONE.code, sessionId: this.id, responses }
   }
 
-  #tell(partition: SentPartition, limits: ReadLimits): Told | null {
+  #tell(partition: SentPartition, limits: ReadLimits): PartitionResult | null {
     try {
       return partition.tell(limits)
     } catch (error) {
@@ -196,8 +196,8 @@ export class FollowerSession implements FollowerContact {
   }
 }
 
-interface Told {
-  readonly answer: PartitionAnswer
+interface PartitionResult {
+  readonly answer: PartitionResponse
   readonly read: ReadResult | null
 }
 
@@ -218,13 +218,13 @@ function purgeStateOf({
   settings,
   replicatedOffset,
   purgedOffset
-}: Replica): Pick<PartitionAnswer, 'compaction'> | null {
+}: Replica): Pick<PartitionResponse, 'compaction'> | null {
   return settings.isCompacted || purgedOffset > 0
     ? { compaction: { purgeLimit: replicatedOffset, purgedOffset } }
     : null
 }
 
-/** A partition as one follower has asked for it last. */
+/** One partition of a fetch session, with the follower's latest request for it. */
 class SentPartition implements TailWatcher {
   readonly topicId: string
   readonly index: number
@@ -233,11 +233,11 @@ class SentPartition implements TailWatcher {
   readonly #session: FollowerSession
   #asked: FollowedPartition | null = null
   #error: ErrorName = 'NONE'
-  /** The follower has asked, and was given no records since. */
+  /** The follower has requested this partition and has not received records since. */
   #isAwaited = false
-  #toldHighWatermark = -1
-  #toldLogStart = -1
-  /** When the log grew beyond what the follower had, and where that batch ended; −1: it has everything. */
+  #sentHighWatermark = -1
+  #sentLogStart = -1
+  /** When the log grew beyond the follower's offset, and where that batch ended; −1: the follower is caught up. */
   #grownMs = -1
   #grownOffset = 0
 
@@ -247,26 +247,26 @@ class SentPartition implements TailWatcher {
     this.index = index
   }
 
-  /** True when there is something to say at once. */
+  /** True if there is something to send immediately. */
   ask(asked: FollowedPartition, leader: Leadership | ErrorName): boolean {
     this.#asked = asked
     this.#isAwaited = true
-    this.#toldHighWatermark = asked.highWatermark
-    this.#toldLogStart = asked.logStartOffset
+    this.#sentHighWatermark = asked.highWatermark
+    this.#sentLogStart = asked.logStartOffset
     const leadership = typeof leader === 'string' ? null : leader
     if (leadership !== this.leadership) {
       this.end()
       this.leadership = leadership
       leadership?.watchTail(this)
     }
-    this.#error = typeof leader === 'string' ? leader : this.#judge(leader, asked)
+    this.#error = typeof leader === 'string' ? leader : this.#evaluate(leader, asked)
     return this.#error !== 'NONE' || this.#hasRecords || this.#divergence() !== null
   }
 
   get hasNews(): boolean {
     if (!this.#isAwaited || this.leadership === null) return false
     const { highWatermark, sharedLogStart } = this.leadership.replica
-    return highWatermark > this.#toldHighWatermark || sharedLogStart > this.#toldLogStart
+    return highWatermark > this.#sentHighWatermark || sharedLogStart > this.#sentLogStart
   }
 
   grown(): void {
@@ -284,7 +284,7 @@ class SentPartition implements TailWatcher {
   /** A follower of an older release, or one whose disk was stalled, reports its log start only in a new request. */
   review(): void {
     const logStartOffset = this.leadership?.replica.sharedLogStart ?? 0
-    if (!this.#isAwaited || this.#error !== 'NONE' || this.#toldLogStart < logStartOffset) return
+    if (!this.#isAwaited || this.#error !== 'NONE' || this.#sentLogStart < logStartOffset) return
     if (this.#asked === null || this.#asked.logStartOffset >= logStartOffset) return
     this.#error = 'OFFSET_NOT_AVAILABLE'
     this.#session.ready(this)
@@ -300,8 +300,8 @@ class SentPartition implements TailWatcher {
     this.leadership = null
   }
 
-  /** Null: there are records, and no room for them in this answer. Throws what reading throws. */
-  tell(limits: ReadLimits): Told | null {
+  /** Null: there are records, but no space for them in this response. Rethrows read errors. */
+  tell(limits: ReadLimits): PartitionResult | null {
     const { leadership } = this
     const asked = this.#asked
     if (leadership === null || asked === null || this.#error !== 'NONE') {
@@ -316,7 +316,7 @@ class SentPartition implements TailWatcher {
     const purge = purgeStateOf(leadership.replica)
     if (!this.#hasRecords) return { answer: { ...this.#answer('NONE', EMPTY), ...purge }, read: null }
     const { replica } = leadership
-    // Deleted while they waited for room in an answer.
+    // The records were deleted while they waited for space in a response.
     if (asked.fetchOffset < replica.sharedLogStart) return { answer: this.refuse('OFFSET_OUT_OF_RANGE'), read: null }
     const bytesMax = Math.min(limits.bytesMax, asked.partitionMaxBytes)
     const read = replica.read({
@@ -330,7 +330,7 @@ class SentPartition implements TailWatcher {
     return { answer: { ...this.#answer('NONE', read.late ?? read.buffer), ...purge }, read }
   }
 
-  refuse(error: ErrorName): PartitionAnswer {
+  refuse(error: ErrorName): PartitionResponse {
     this.#isAwaited = false
     return this.#answer(error, EMPTY)
   }
@@ -339,8 +339,8 @@ class SentPartition implements TailWatcher {
     return this.#asked !== null && (this.leadership?.replica.log.logEndOffset ?? 0) > this.#asked.fetchOffset
   }
 
-  /** What the follower has counts only when its log is a part of this one. */
-  #judge(leader: Leadership, asked: FollowedPartition): ErrorName {
+  /** The follower's offset counts only if its log is a prefix of the leader's. */
+  #evaluate(leader: Leadership, asked: FollowedPartition): ErrorName {
     const { fetchOffset } = asked
     if (this.#divergence() !== null) return 'NONE'
     const { sharedLogStart, log } = leader.replica
@@ -353,7 +353,9 @@ class SentPartition implements TailWatcher {
     return 'NONE'
   }
 
-  /** Where our log left the epoch of the follower's last batch, if that is before what it asks for (KIP-279). */
+  /**
+   * The end of the follower's last epoch in the leader's log, if the logs diverge before the fetch offset (KIP-279).
+   */
   #divergence(): { readonly epoch: number; readonly endOffset: number } | null {
     const asked = this.#asked
     if (this.leadership === null || asked === null || asked.lastFetchedEpoch < 0) return null
@@ -361,16 +363,16 @@ class SentPartition implements TailWatcher {
     return epoch < asked.lastFetchedEpoch || endOffset < asked.fetchOffset ? { epoch, endOffset } : null
   }
 
-  #answer(error: ErrorName, records: Buffer | ByteSource): PartitionAnswer {
+  #answer(error: ErrorName, records: Buffer | ByteSource): PartitionResponse {
     const replica = this.leadership?.replica
-    this.#toldHighWatermark = replica?.highWatermark ?? -1
-    this.#toldLogStart = replica?.sharedLogStart ?? -1
+    this.#sentHighWatermark = replica?.highWatermark ?? -1
+    this.#sentLogStart = replica?.sharedLogStart ?? -1
     return {
       partitionIndex: this.index,
       errorCode: Errors[error].code,
-      highWatermark: this.#toldHighWatermark,
+      highWatermark: this.#sentHighWatermark,
       lastStableOffset: replica?.lastStableOffset ?? -1,
-      logStartOffset: this.#toldLogStart,
+      logStartOffset: this.#sentLogStart,
       abortedTransactions: null,
       records
     }

@@ -1,35 +1,35 @@
-// The fetches of follower brokers: finds the session that each belongs to.
+// Dispatches the Fetch requests of follower brokers to their sessions.
 import { Errors, type FetchRequest, type FetchResponse, type Input } from '@streambus/protocol'
-import { type AnswerRoom, FollowerSession, type SessionHost } from './follower-session.ts'
+import { FollowerSession, type ResponseContext, type SessionHost } from './follower-session.ts'
 
 const SESSION_ID_MAX = 2 ** 31 - 1
 
-/** One session for each follower. Whoever asks must have been found to be that broker before. */
+/** One session per follower. The caller must have verified the follower's identity. */
 export class FollowerSessions {
   readonly #host: SessionHost
   readonly #byBroker = new Map<number, FollowerSession>()
   #nextId: number
 
-  /** `firstId`: another one after each start, or a follower could go on in a session that is none of its own. */
+  /** `firstId` must differ after each start, or a follower could continue in a session that is not its own. */
   constructor(host: SessionHost, firstId: number) {
     this.#host = host
     this.#nextId = firstId
   }
 
-  fetch(request: FetchRequest, room: AnswerRoom): Input<FetchResponse> | Promise<Input<FetchResponse>> {
+  fetch(request: FetchRequest, room: ResponseContext): Input<FetchResponse> | Promise<Input<FetchResponse>> {
     const { replicaId: brokerId, replicaEpoch: brokerEpoch } = request.replicaState
     const present = this.#byBroker.get(brokerId)
     if (present !== undefined && brokerEpoch < present.brokerEpoch) return refused('STALE_BROKER_EPOCH')
     if (request.sessionId === 0) return this.#begin(brokerId, brokerEpoch).request(request, room)
     if (present?.id !== request.sessionId) return refused('FETCH_SESSION_ID_NOT_FOUND')
-    // It is registered anew, and would not count as who it was.
+    // The follower has registered again, and needs a session with its new broker epoch.
     if (brokerEpoch !== present.brokerEpoch) return refused('FETCH_SESSION_ID_NOT_FOUND')
     if (present.nextEpoch !== request.sessionEpoch) return refused('INVALID_FETCH_SESSION_EPOCH')
     present.nextEpoch = present.nextEpoch === SESSION_ID_MAX ? 1 : present.nextEpoch + 1
     return present.request(request, room)
   }
 
-  /** Whoever waits is answered. */
+  /** Completes all delayed requests. */
   close(): void {
     for (const session of this.#byBroker.values()) session.close()
     this.#byBroker.clear()

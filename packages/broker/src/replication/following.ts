@@ -1,4 +1,4 @@
-// One replica while it follows a leader: what it asks for next, and what it does with the answer.
+// The follower state of one replica: builds its fetch requests and applies the responses.
 import { assert, DiskError } from '@streambus/base'
 import { Errors, type FetchRequest, type FetchResponse, ZERO_UUID } from '@streambus/protocol'
 import { AppendRefused } from '@streambus/storage-log'
@@ -6,46 +6,46 @@ import { gapEnd } from '../partition/log-gaps.ts'
 import type { Replica } from '../partition/replica.ts'
 
 export type FollowedPartition = FetchRequest['topics'][number]['partitions'][number]
-export type LeaderAnswer = FetchResponse['responses'][number]['partitions'][number]
+export type LeaderResponse = FetchResponse['responses'][number]['partitions'][number]
 
 /**
- * What comes next: `fetch` at once, from another offset; `sync` first; `wait`, since the leader answers the same
- * question when there is more; ask again `later`; or `stop`, because only another leader can help.
+ * The next step: `fetch` from a new offset; `sync` first; `wait` for the leader to send more for the same request;
+ * retry `later`; or `stop` until the leader changes.
  */
 export type FollowStep = 'fetch' | 'sync' | 'wait' | 'later' | 'stop'
 
-/** What a person may want to know of. */
+/** Events for the operator's log. */
 export interface FollowingEvents {
-  /** The log was cut back to where it agrees with its leader. */
+  /** The log was truncated to the point where it diverged from the leader's. */
   truncated(replica: Replica, fromOffset: number, toOffset: number): void
   /** The log was dropped and is copied again, because compaction made it impossible to continue. Default: ignored. */
   resynced?(replica: Replica, logEndOffset: number): void
-  /** The leader's log contradicts records that were committed: nothing is cut, and nothing more is fetched. */
+  /** The leader's log contradicts committed records. The follower keeps them and stops fetching. */
   contradicted(replica: Replica, offset: number): void
-  /** The leader has sent what is no record batch: its disk may be damaged. */
+  /** The leader has sent an invalid record batch, so its disk may be corrupt. */
   refused(replica: Replica, error: AppendRefused): void
 }
 
 /**
- * Follows `leader` in one epoch. The offset that it asks for says that everything below is on its disk, so nothing is
- * asked for before the sync that covers the last answer.
+ * Follows `leader` in one epoch. A fetch offset confirms that all records below it are durable, so the follower fetches
+ * again only after the fsync of the last response.
  */
 export class Following {
   readonly replica: Replica
   readonly leader: number
   readonly leaderEpoch: number
-  /** The request that named it last. What answers an earlier one is not for it. */
+  /** The number of the last request that listed this partition. Responses to earlier requests are ignored. */
   askedIn = Number.POSITIVE_INFINITY
-  /** How long it waited before it asked again after the last error. */
+  /** The backoff after the last error. */
   pauseMs = 0
-  /** Its log is damaged: it says that it has nothing, until the log begins anew. */
+  /** The log is corrupt, so the follower reports an empty log until it is reset. */
   readonly isWithdrawn: boolean
   readonly #events: FollowingEvents
   readonly #onDurable: () => void
   /** The log was empty in this leader epoch, so the leader has kept every tombstone and marker that it needs. */
   #isCopiedFromStart = false
 
-  /** `onDurable` is called when a step `sync` is over. */
+  /** `onDurable` is called when a `sync` step has finished. */
   constructor(
     replica: Replica,
     options: {
@@ -69,7 +69,7 @@ export class Following {
     if (!this.isDurable) replica.log.requestSync()
   }
 
-  /** Nothing that was fetched is missing on the disk, or the topic does not care. */
+  /** All fetched records are fsynced, or the topic has `flush.policy=os`. */
   get isDurable(): boolean {
     const { log, settings } = this.replica
     return settings.flushPolicy === 'os' || log.durableEndOffset >= log.logEndOffset
@@ -81,12 +81,12 @@ export class Following {
   }
 
   request(partitionMaxBytes: number): FollowedPartition {
-    assert(this.isDurable, 'what a follower asks for says that everything below is on its disk')
+    assert(this.isDurable, 'a follower fetches only after its log is fsynced')
     const { log, index, highWatermark } = this.replica
     const { logEndOffset, logStartOffset } = log
     if (this.isWithdrawn) return this.#nothing()
     const lastEpoch = logEndOffset > logStartOffset ? log.epochOf(logEndOffset - 1) : -1
-    // Its leader does not know what to say to that.
+    // The leader could not resolve an epoch above its own.
     if (lastEpoch > this.leaderEpoch) {
       this.replica.damaged(new Error(`its last records are of epoch ${lastEpoch}, which has not begun`), logEndOffset)
     }
@@ -116,8 +116,8 @@ export class Following {
     }
   }
 
-  /** Throws DiskError when the log cannot be cut. */
-  accept(answer: LeaderAnswer): FollowStep {
+  /** Throws DiskError if the log cannot be truncated. */
+  accept(answer: LeaderResponse): FollowStep {
     const { replica } = this
     if (this.isWithdrawn) return this.#withdrawn(answer)
     if (answer.errorCode === Errors.OFFSET_OUT_OF_RANGE.code) return this.#outOfRange(answer)
@@ -137,7 +137,7 @@ export class Following {
    * The leader has deleted everything that this log holds; or this log is empty and begins above the leader's end.
    * Neither reset discards a record that is still valid.
    */
-  #outOfRange({ logStartOffset: leaderStart }: LeaderAnswer): FollowStep {
+  #outOfRange({ logStartOffset: leaderStart }: LeaderResponse): FollowStep {
     const { logStartOffset, logEndOffset } = this.replica.log
     const isEmpty = logStartOffset === logEndOffset
     if (leaderStart < 0 || leaderStart === logEndOffset || (leaderStart < logEndOffset && !isEmpty)) return 'later'
@@ -161,14 +161,14 @@ export class Following {
     return true
   }
 
-  #resync({ logStartOffset }: LeaderAnswer): FollowStep {
+  #resync({ logStartOffset }: LeaderResponse): FollowStep {
     this.#events.resynced?.(this.replica, this.replica.log.logEndOffset)
     this.replica.restartAt(logStartOffset)
     return 'fetch'
   }
 
-  /** The leader has heard it, unless it has deleted what was asked for. */
-  #withdrawn({ errorCode, logStartOffset }: LeaderAnswer): FollowStep {
+  /** A response without an error shows that the leader has registered the withdrawal. */
+  #withdrawn({ errorCode, logStartOffset }: LeaderResponse): FollowStep {
     const { replica } = this
     if (errorCode === Errors.NONE.code && replica.standing === 'withdrawing') replica.standing = 'withdrawn'
     this.#moveLogStart(logStartOffset)
@@ -191,10 +191,10 @@ export class Following {
   }
 
   /**
-   * The leader's last epoch at or before ours ended at `endOffset`: what we have behind was never committed. Only where
-   * both logs know that epoch it is certain; else the leader is asked again (KIP-279).
+   * The leader's last epoch at or before the follower's ended at `endOffset`, so later local records were never
+   * committed. That is final only if both logs have that epoch; otherwise the next fetch repeats the step (KIP-279).
    */
-  #converge(answer: LeaderAnswer): FollowStep {
+  #converge(answer: LeaderResponse): FollowStep {
     const { replica } = this
     const { log, settings } = replica
     const { epoch, endOffset } = answer.divergingEpoch
@@ -214,7 +214,7 @@ export class Following {
       }
     }
     this.#events.truncated(replica, log.logEndOffset, target)
-    replica.cutTo(target)
+    replica.truncateTo(target)
     return 'fetch'
   }
 
@@ -223,7 +223,7 @@ export class Following {
    * Truncating to `target` is harmless if each committed record from there on lies in such a gap of the leader: it
    * was superseded. Null: not known yet.
    */
-  #isExplainedByGaps(target: number, answer: LeaderAnswer): boolean | null {
+  #isExplainedByGaps(target: number, answer: LeaderResponse): boolean | null {
     const { log, highWatermark, settings } = this.replica
     const firstDiscarded = gapEnd(log, target)
     if (firstDiscarded >= highWatermark) return true

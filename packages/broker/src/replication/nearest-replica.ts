@@ -7,8 +7,8 @@ export interface BrokerPlace {
 }
 
 /**
- * The in-sync follower in `rack` that has the most, and has `fetchOffset`; −1: the leader is as near as any. `brokers`
- * is asked each time, and may change.
+ * Selects the in-sync follower in `rack` with the highest log end, if it has `fetchOffset`; −1: use the leader.
+ * `brokers` is read on each call and may change.
  */
 export function nearestReplica(
   brokers: ReadonlyMap<number, BrokerPlace>,

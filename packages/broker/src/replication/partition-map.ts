@@ -1,4 +1,4 @@
-// A map with a partition as its key, without a string for each look-up.
+// A map keyed by partition that builds no string for a lookup.
 
 export class PartitionMap<T> {
   readonly #byTopic = new Map<string, Map<number, T>>()

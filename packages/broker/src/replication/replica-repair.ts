@@ -1,36 +1,36 @@
-// Gets damaged replicas out of the way of those that are sound, and lets them begin anew from these.
+// Removes corrupt replicas from the ISR and resyncs them from intact ones.
 import type { Clock } from '@streambus/base'
-import type { IsrAnswer, IsrProposal } from '../partition/isr-tracker.ts'
+import type { IsrProposal, IsrResponse } from '../partition/isr-tracker.ts'
 import type { DamagedPartition, PartitionSet } from '../partition/partition-set.ts'
 import type { Replica } from '../partition/replica.ts'
 
-/** How soon the controller is asked again. */
+/** The retry interval of a resignation. */
 const RETRY_MS = 1_000
 
 export interface ReplicaRepairOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly nodeId: number
   readonly partitions: Pick<PartitionSet, 'damaged' | 'replaceDamaged'>
-  /** Without `nodeId`: it does not count any more, and does not lead. */
-  readonly alterIsr: (proposal: IsrProposal) => Promise<IsrAnswer>
-  /** It asks its leader anew. */
+  /** Proposes an ISR without `nodeId`, which also ends its leadership. */
+  readonly alterIsr: (proposal: IsrProposal) => Promise<IsrResponse>
+  /** Restarts the replica's fetching. */
   readonly follow: (replica: Replica, leader: number, leaderEpoch: number) => void
-  /** Once for each replica. `isBackedUp`: others have its records. */
+  /** Called once per replica. `isBackedUp`: another ISR member has its records. */
   readonly onFound: (replica: Replica, isBackedUp: boolean) => void
 }
 
-/** See damageStep for what is done when. */
+/** Executes the steps that `damageStep` decides. */
 export class ReplicaRepair {
   readonly #options: ReplicaRepairOptions
   readonly #found = new WeakSet<Replica>()
-  /** When those that have asked the controller may do so again. */
-  readonly #askedMs = new Map<string, number>()
+  /** The earliest time of each partition's next request to the controller. */
+  readonly #retryAtMs = new Map<string, number>()
 
   constructor(options: ReplicaRepairOptions) {
     this.#options = options
   }
 
-  /** To be called a few times a second. */
+  /** Called a few times a second. */
   review(): void {
     const { partitions, follow } = this.#options
     for (const damaged of partitions.damaged()) {
@@ -55,16 +55,16 @@ export class ReplicaRepair {
     const { index, leaderEpoch, partitionEpoch, isr } = image
     const key = `${topicId}/${index}`
     const nowMs = clock.monotonicMs()
-    if (nowMs < (this.#askedMs.get(key) ?? 0)) return
-    this.#askedMs.set(key, nowMs + RETRY_MS)
+    if (nowMs < (this.#retryAtMs.get(key) ?? 0)) return
+    this.#retryAtMs.set(key, nowMs + RETRY_MS)
     const others = isr.filter(id => id !== nodeId).map(brokerId => ({ brokerId, brokerEpoch: -1 }))
     alterIsr({ topicId, index, leaderEpoch, partitionEpoch, isr: others }).then(
       ({ kind }) => {
         if (kind !== 'accepted') return
-        this.#askedMs.delete(key)
+        this.#retryAtMs.delete(key)
         if (replica?.standing === 'withdrawn') replica.standing = 'resigned'
       },
-      // Nobody leads the metadata.
+      // There is no active controller; the next tick retries.
       () => {}
     )
   }

@@ -1,45 +1,45 @@
-// Everything that a broker does for replicas on other brokers, and they for its own.
+// Runs replication on one broker: its followers' fetchers, its leaders' fetch sessions, and replica repair.
 import type { Clock, Timer } from '@streambus/base'
 import type { FetchRequest, FetchResponse, Input } from '@streambus/protocol'
 import type { LogReport } from '../inter-broker/log-report.ts'
-import type { IsrAnswer, IsrProposal } from '../partition/isr-tracker.ts'
+import type { IsrProposal, IsrResponse } from '../partition/isr-tracker.ts'
 import type { PartitionSet, ReplicationHost } from '../partition/partition-set.ts'
 import type { Replica } from '../partition/replica.ts'
 import type { PeerState, ReplicationProbe } from '../partition/replication-probe.ts'
-import { Awake } from './awake.ts'
+import { PauseDetector } from '../scheduling/pause-detector.ts'
+import { type ClusterDisks, DiskFullReporter } from './disk-full-reporter.ts'
 import { Fetcher, type LeaderLink } from './fetcher.ts'
-import type { AnswerRoom } from './follower-session.ts'
+import type { ResponseContext } from './follower-session.ts'
 import { FollowerSessions } from './follower-sessions.ts'
 import { Following, type FollowingEvents } from './following.ts'
-import { MoveThrottle } from './move-throttle.ts'
+import { ReassignmentThrottle } from './reassignment-throttle.ts'
 import { ReplicaRepair } from './replica-repair.ts'
-import { type ClusterRoom, RoomNews } from './room-news.ts'
 import { Scrub } from './scrub.ts'
 
-/** How soon a follower that has fallen silent is noticed, beyond the time that it has. */
-const REVIEW_MS = 250
+/** The resolution of follower timeouts. */
+const TICK_MS = 250
 
-/** A follower whose disk is full, and that is behind for longer, gets nothing more. */
+/** The maximum lag of a follower whose disk is full, which cannot catch up. */
 const FULL_LAG_MS_MAX = 500
 
 /** What replication needs of the cluster. */
 export interface ClusterPort {
-  /** Of this broker's registration; −1 before it. */
+  /** This broker's epoch; −1 before it has registered. */
   brokerEpoch(): number
-  /** A connection for the fetches from broker `brokerId`; made when the first one is sent. */
+  /** A connection for fetching from broker `brokerId`. It connects on the first fetch. */
   link(brokerId: number): LeaderLink
-  /** See InSyncHost. */
+  /** See IsrHost. */
   isEligible(brokerId: number, brokerEpoch: number): boolean
-  alterIsr(proposal: IsrProposal): Promise<IsrAnswer>
+  alterIsr(proposal: IsrProposal): Promise<IsrResponse>
   isUpToDate(): Promise<boolean>
   /** Default: no disk is ever full. */
-  readonly room?: ClusterRoom
+  readonly room?: ClusterDisks
 }
 
 export interface ReplicationEvents extends FollowingEvents {
-  /** A replica that leads cannot read its log: another one should lead. */
+  /** A leader cannot read its log, so another replica should take over. */
   unreadable(replica: Replica, error: Error): void
-  /** Some of its records are not what was written. `isBackedUp`: it gets them from another replica, by itself. */
+  /** The replica is corrupt. `isBackedUp`: it resyncs automatically from another replica. */
   damaged(replica: Replica, isBackedUp: boolean): void
 }
 
@@ -49,7 +49,7 @@ export interface ReplicationOptions {
   readonly cluster: ClusterPort
   readonly probe: ReplicationProbe
   readonly events: ReplicationEvents
-  /** Another one after each start. */
+  /** Must differ after each start. */
   readonly firstSessionId: number
   readonly limits: () => ReplicationLimits
 }
@@ -57,17 +57,17 @@ export interface ReplicationOptions {
 export interface ReplicationLimits {
   /** [replica.lag.time.max.ms] */
   readonly lagMsMax: number
-  /** A follower that has not asked for so long does not count any more. */
-  readonly silentMsMax: number
+  /** A follower that has not fetched for this long is removed from the ISR. */
+  readonly sessionTimeoutMs: number
   /** [replica.fetch.response.max.bytes] */
   readonly responseBytesMax: number
   /** [replica.fetch.max.bytes] */
   readonly partitionBytesMax: number
-  /** Of what is being moved to this broker [follower.replication.throttled.rate]. Default: as much as there is. */
-  readonly movedBytesPerSecond?: number
+  /** The rate limit for reassignments to this broker [follower.replication.throttled.rate]. Default: none. */
+  readonly reassignmentBytesPerSecond?: number
 }
 
-/** To be given to the partition set, and the partition set to `start`. */
+/** Pass this to the PartitionSet's constructor, and then the PartitionSet to `start`. */
 export class Replication implements ReplicationHost {
   readonly nodeId: number
   readonly clock: Clock
@@ -78,8 +78,8 @@ export class Replication implements ReplicationHost {
   /** By broker. */
   readonly #fetchers = new Map<number, Fetcher>()
   readonly #followed = new Map<Replica, Following>()
-  readonly #throttle: MoveThrottle
-  readonly #awake: Awake
+  readonly #throttle: ReassignmentThrottle
+  readonly #pauses: PauseDetector
   #sessions: FollowerSessions | null = null
   #timer: Timer | null = null
 
@@ -88,9 +88,10 @@ export class Replication implements ReplicationHost {
     this.nodeId = options.nodeId
     this.clock = options.clock
     this.probe = options.probe
-    this.#awake = new Awake(options.clock)
-    const movedBytesPerSecond = (): number => options.limits().movedBytesPerSecond ?? Number.POSITIVE_INFINITY
-    this.#throttle = new MoveThrottle(options.clock, movedBytesPerSecond)
+    this.#pauses = new PauseDetector(options.clock)
+    const reassignmentBytesPerSecond = (): number =>
+      options.limits().reassignmentBytesPerSecond ?? Number.POSITIVE_INFINITY
+    this.#throttle = new ReassignmentThrottle(options.clock, reassignmentBytesPerSecond)
     this.#events = {
       ...options.events,
       truncated(replica, fromOffset, toOffset) {
@@ -114,19 +115,20 @@ export class Replication implements ReplicationHost {
       onFound: (...of) => this.#events.damaged(...of)
     })
     const scrub = new Scrub(partitions)
-    const room = cluster.room === undefined ? null : new RoomNews({ clock, nodeId, partitions, cluster: cluster.room })
+    const room =
+      cluster.room === undefined ? null : new DiskFullReporter({ clock, nodeId, partitions, cluster: cluster.room })
     const review = (): void => {
-      this.#awake.look()
+      this.#pauses.tick()
       for (const leadership of partitions.leaderships()) leadership.reviewFollowers()
       damage.review()
       room?.review()
       scrub.step()
-      this.#timer = clock.after(REVIEW_MS, review)
+      this.#timer = clock.after(TICK_MS, review)
     }
-    this.#timer = clock.after(REVIEW_MS, review)
+    this.#timer = clock.after(TICK_MS, review)
   }
 
-  /** Nothing is fetched or answered any more. */
+  /** Stops fetching and serving followers. */
   stop(): void {
     this.#timer?.cancel()
     this.#sessions?.close()
@@ -137,13 +139,13 @@ export class Replication implements ReplicationHost {
     this.#followed.clear()
   }
 
-  /** Answers a follower, which `request` names and which was found to be that broker. Null: this broker is stopping. */
-  answer(request: FetchRequest, room: AnswerRoom): Input<FetchResponse> | Promise<Input<FetchResponse>> | null {
+  /** Serves a follower whose identity the caller has verified. Null: this broker is shutting down. */
+  answer(request: FetchRequest, room: ResponseContext): Input<FetchResponse> | Promise<Input<FetchResponse>> | null {
     return this.#sessions?.fetch(request, room) ?? null
   }
 
   /** Like `answer`, but null unless the request's replica id is `peerId`, the broker that opened the connection. */
-  serveFetch(request: FetchRequest, room: AnswerRoom, peerId?: number | null): ReturnType<Replication['answer']> {
+  serveFetch(request: FetchRequest, room: ResponseContext, peerId?: number | null): ReturnType<Replication['answer']> {
     return peerId === request.replicaState.replicaId ? this.answer(request, room) : null
   }
 
@@ -152,7 +154,7 @@ export class Replication implements ReplicationHost {
     return this.#partitions?.describeLog(topicId, index) ?? null
   }
 
-  /** By how much each follower is behind in the partition where it is worst. */
+  /** Each follower broker's highest lag over its partitions. */
   lags(): PeerState[] {
     const byPeer = new Map<number, { lagMessages: number; lagMs: number }>()
     for (const leadership of this.#partitions?.leaderships() ?? []) {
@@ -167,9 +169,9 @@ export class Replication implements ReplicationHost {
     return [...byPeer].map(([peer, lag]) => ({ peer, ...lag }))
   }
 
-  awakeSinceMs = (): number => this.#awake.sinceMs
+  lastPauseEndMs = (): number => this.#pauses.sinceMs
 
-  /** Producers wait for a follower in sync: not for one that has no room, while there is some here. */
+  /** Producers wait for the ISR, so a follower with a full disk is removed quickly, unless the leader's is full too. */
   lagMsMax = (brokerId: number): number => {
     const { cluster, nodeId, limits } = this.#options
     const { lagMsMax } = limits()
@@ -177,12 +179,12 @@ export class Replication implements ReplicationHost {
     return isStuck ? Math.min(FULL_LAG_MS_MAX, lagMsMax) : lagMsMax
   }
 
-  silentMsMax = (): number => this.#options.limits().silentMsMax
+  sessionTimeoutMs = (): number => this.#options.limits().sessionTimeoutMs
 
   isEligible = (brokerId: number, brokerEpoch: number): boolean =>
     this.#options.cluster.isEligible(brokerId, brokerEpoch)
 
-  alterIsr = (proposal: IsrProposal): Promise<IsrAnswer> => this.#options.cluster.alterIsr(proposal)
+  alterIsr = (proposal: IsrProposal): Promise<IsrResponse> => this.#options.cluster.alterIsr(proposal)
 
   isUpToDate = (): Promise<boolean> => this.#options.cluster.isUpToDate()
 
@@ -190,7 +192,7 @@ export class Replication implements ReplicationHost {
     const present = this.#followed.get(replica)
     const isSame = present?.leader === leader && present.leaderEpoch === leaderEpoch
     if (isSame && present.isWithdrawn === (replica.standing !== 'counted')) return
-    // Before the old one ends: a connection that both can use stays.
+    // Before the old Following ends, so that a connection to the same leader stays open.
     const fetcher = this.#fetcherOf(leader)
     this.#end(present)
     const onDurable = (durable: Following): void => fetcher.durable(durable)

@@ -1,7 +1,7 @@
-// Reads all replicas again and again, slowly, so that damage is found while another replica can still help.
+// Slowly and continuously verifies all replicas, so that corruption is found while another replica can repair it.
 import type { PartitionSet } from '../partition/partition-set.ts'
 
-/** 1 MB/s when it is called four times a second: 90 GB a day, for a tenth of a millisecond each time. */
+/** At four steps a second this is 1 MB/s, or 90 GB a day, for 0.1 ms per step. */
 const STEP_BYTES = 256 * 1024
 
 export class Scrub {
@@ -13,14 +13,14 @@ export class Scrub {
     this.#round = this.#all()
   }
 
-  /** Checks the next part. What is damaged is said by its replica. */
+  /** Verifies the next chunk. The replica reports any corruption. */
   step(): void {
     if (this.#round.next().done === true) this.#round = this.#all()
   }
 
   *#all(): Generator<unknown, void> {
     for (const replica of this.#partitions.all()) {
-      // Nobody could help one that is alone.
+      // A sole replica could not be repaired.
       if (replica.isGone || replica.isAlone) continue
       for (const bytes of replica.log.checkAll(STEP_BYTES)) {
         yield bytes

@@ -11,7 +11,7 @@ export interface SharedResultOptions<T> {
 /** What takes long to compute, for many who ask: one computation at a time, whose result all of them get. */
 export class SharedResult<T> {
   readonly #options: SharedResultOptions<T>
-  #underWay: Promise<T> | null = null
+  #inFlight: Promise<T> | null = null
   #last: { readonly value: T; readonly atMs: number } | null = null
 
   constructor(options: SharedResultOptions<T>) {
@@ -20,11 +20,11 @@ export class SharedResult<T> {
 
   /** Rejects what `compute` rejects; the next call then begins anew. */
   get(): Promise<T> {
-    if (this.#underWay !== null) return this.#underWay
+    if (this.#inFlight !== null) return this.#inFlight
     this.dropOld()
     if (this.#last !== null) return Promise.resolve(this.#last.value)
-    this.#underWay = this.#compute().finally(() => (this.#underWay = null))
-    return this.#underWay
+    this.#inFlight = this.#compute().finally(() => (this.#inFlight = null))
+    return this.#inFlight
   }
 
   /** Results may be large: to be called now and then, so that the last one does not stay in memory. */

@@ -1,21 +1,20 @@
 // Runs background work over thousands of partitions in slices of a few milliseconds, between client requests.
 import type { Clock, Timer } from '@streambus/base'
 
-/** One turn of the event loop is given to background work for so long … */
+/** The maximum length of one slice. */
 const BUDGET_MS = 5
-/** … and then to everything else, so that it never takes more than half of the time. */
+/** The pause between slices, which limits background work to half of the time. */
 const PAUSE_MS = 5
 
 export interface SlicedWorkOptions {
   readonly clock: Clock
-  /** What a step threw; the rest of that work is dropped. Whatever it throws itself ends the process. */
+  /**
+   * Called with the error of a step, after which the rest of that task is dropped. If it throws, the process crashes.
+   */
   readonly onError: (error: unknown) => void
 }
 
-/**
- * Work over thousands of partitions, in slices, so that clients are served in between. A generator is one piece of
- * work, its steps are what is done without a break; pieces are done one after the other.
- */
+/** A queue of tasks that run one at a time. Each task is a generator, and may be suspended at each `yield`. */
 export class SlicedWork {
   readonly #options: SlicedWorkOptions
   readonly #queue = new Map<string, Generator<void, void>>()
@@ -25,14 +24,14 @@ export class SlicedWork {
     this.#options = options
   }
 
-  /** Adds `work` unless its earlier turn, by `key`, is not over. Nothing of it is done before this returns. */
+  /** Queues `work` unless a task with the same `key` is unfinished. No step runs before this returns. */
   add(key: string, work: Generator<void, void>): void {
     if (this.#queue.has(key)) return
     this.#queue.set(key, work)
     if (this.#timer === null) this.#plan(0)
   }
 
-  /** Drops what was not done. */
+  /** Drops the unfinished tasks. */
   stop(): void {
     this.#timer?.cancel()
     this.#timer = null

@@ -1,17 +1,16 @@
 // Splits long work, such as opening thousands of partitions, over several turns of the event loop.
 import type { Clock, DiskWork } from '@streambus/base'
 
-/** Long enough for the usual topic to be there within the turn that began it. */
+/** Long enough to create a typical topic within one turn. */
 const BUDGET_MS = 20
-/** Of a turn, for steps between syncs. */
+/** The budget per turn for the steps between fsyncs. */
 const STEP_MS = 5
-/** So many syncs run side by side: half of the threads stay for producers. */
+/** Concurrent fsyncs. The other half of the thread pool stays available for producers. */
 const SYNCS_MAX = 8
 
 /**
- * Does `work` at once, as far as `budgetMs` go, and the rest in further turns of the event loop with everything else in
- * between. A turn is over with the step that passes the budget. Null when all of it is done; else resolves when it is.
- * Throws and rejects what a step throws.
+ * Runs `work` synchronously for `budgetMs`, and the rest in later turns of the event loop. A turn ends with the step
+ * that exceeds the budget. Returns null if the work is already complete. Throws or rejects with a step's error.
  */
 export function runSliced(clock: Clock, work: Iterator<void, void>, budgetMs = BUDGET_MS): Promise<void> | null {
   if (isDoneInOneTurn(clock, work, budgetMs)) return null
@@ -29,8 +28,8 @@ export function runSliced(clock: Clock, work: Iterator<void, void>, budgetMs = B
 }
 
 /**
- * For work that has its own pace: to be asked between steps. Null while the turn has time left, else a promise for the
- * next one.
+ * For asynchronous work: call the result between steps. It returns null while the turn has time left, and otherwise a
+ * promise for the next turn.
  */
 export function turnKeeper(clock: Clock, budgetMs: number): () => Promise<void> | null {
   let untilMs = clock.monotonicMs() + budgetMs
@@ -46,8 +45,8 @@ export function turnKeeper(clock: Clock, budgetMs: number): () => Promise<void> 
 }
 
 /**
- * All works take a step, in turns of the event loop, and then all wait for the disk, some of them side by side; and so
- * on. Rejects with what a work throws.
+ * Runs all `works` in lockstep: each takes one step (time-sliced), then their disk waits run concurrently, and so on.
+ * Rejects with the error of any of them.
  */
 export async function inStep(clock: Clock, works: Iterable<DiskWork>): Promise<void> {
   const pause = turnKeeper(clock, STEP_MS)
@@ -72,11 +71,11 @@ export async function inStep(clock: Clock, works: Iterable<DiskWork>): Promise<v
 interface Waiting {
   readonly work: DiskWork
   readonly wait: () => Promise<void>
-  /** What the wait ended with; null: all is well. */
+  /** The error of the wait, or null. */
   error: unknown
 }
 
-/** The same for work that has a result. Rejects what a step throws, also in the first turn. */
+/** `runSliced` for work with a result. Never throws synchronously. */
 export async function slicedResult<T>(clock: Clock, work: Generator<void, T>, budgetMs = BUDGET_MS): Promise<T> {
   const results: T[] = []
   function* kept(): Generator<void, void> {
@@ -87,8 +86,8 @@ export async function slicedResult<T>(clock: Clock, work: Generator<void, T>, bu
 }
 
 /**
- * The result at once when this turn is enough, as it nearly always is, else in further turns. Work that does not yield
- * costs no look at the clock.
+ * Returns the result synchronously if one turn suffices, as it usually does, and otherwise a promise. Work that does
+ * not yield never reads the clock.
  */
 export function resultSoon<T>(clock: Clock, work: Generator<void, T>, budgetMs = BUDGET_MS): T | Promise<T> {
   let step = work.next()

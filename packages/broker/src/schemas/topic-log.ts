@@ -74,7 +74,7 @@ export class SchemaTopic implements SchemaLog {
   /** False when another broker may have acknowledged records that this one does not have. */
   async isComplete(): Promise<boolean> {
     const leader = this.#options.leader()
-    if (typeof leader !== 'string') return leader.isEndKnown && (await leader.whetherEnded()) === null
+    if (typeof leader !== 'string') return leader.isEndKnown && (await leader.confirmLeadership()) === null
     // The first registration may have created the topic on other brokers a moment ago.
     return ((await this.#options.catchUp?.()) ?? true) && this.#options.leader() === 'UNKNOWN_TOPIC_OR_PARTITION'
   }

@@ -1,10 +1,10 @@
-// Tells what the cluster knows of users and rights and this broker does not ask for.
+// Finds ACLs and users that the cluster has but this broker does not enforce.
 import type { Config } from '../config/load.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 
 /**
- * In sentences for the operator. Kafka, too, leaves it to each broker whether it has an authorizer and asks for names;
- * where the others do, one that does not is open to everybody by mistake.
+ * Returns warnings for the operator. As in Kafka, each broker configures its own authorizer and authentication, so a
+ * broker that lacks them in a secured cluster is probably open by mistake.
  */
 export function accessGaps(
   { values, protocols }: Pick<Config, 'values' | 'protocols'>,
@@ -13,14 +13,14 @@ export function accessGaps(
   const gaps: string[] = []
   if (acls.size > 0 && values['authorizer.class.name'] === '') {
     gaps.push(
-      'the cluster has access rules, and this broker holds nobody to them: set authorizer.class.name as its other brokers have it, or remove the rules'
+      'the cluster has ACLs, but this broker does not enforce them: set authorizer.class.name as on the other brokers, or delete the ACLs'
     )
   }
-  // Some are there for the admin port alone.
+  // Users may exist only for the admin port.
   const isAsked = protocols.some(protocol => protocol !== 'PLAINTEXT') || values['admin.users'].length > 0
   if (scramUsers.size > 0 && !isAsked) {
     gaps.push(
-      'the cluster has users, and this broker asks no client for a name: start it with --secure, if that was meant, or give it a listener with SASL_SSL'
+      'the cluster has users, but this broker does not authenticate clients: start it with --secure, or add a SASL_SSL listener'
     )
   }
   return gaps

@@ -1,4 +1,4 @@
-// Finds out who a broker is before it starts: by its log directories, or by the cluster that it joins.
+// Determines a broker's node id and cluster id before startup, from its log directories or the cluster that it joins.
 import { hostname, networkInterfaces } from 'node:os'
 import type { Clock, Disk, Prng } from '@streambus/base'
 import type { Sockets } from '@streambus/raft/network'
@@ -9,23 +9,23 @@ import { type MetaProperties, readMetaProperties } from '../controller/meta-prop
 import type { Log } from '../observability/log.ts'
 import { throwIfAborted } from './start-cancelled.ts'
 
-/** A broker that knows its cluster asks the others whether it is theirs, and does not wait for those that are away. */
-const ASK_MS_MAX = 500
+/** A broker with data checks that its seeds belong to its cluster, but does not wait longer for seeds that are down. */
+const HANDSHAKE_TIMEOUT_MS = 500
 
 export interface IdentityOptions {
   readonly disk: Disk
   readonly clock: Clock
   readonly prng: Prng
-  /** Made when there is something to say. */
+  /** The log is created on first use. */
   readonly log: () => Log
   readonly cancelled?: AbortSignal | null
-  /** Between brokers. Default: as the settings say. */
+  /** The inter-broker transport. Default: according to the settings. */
   readonly sockets?: Sockets
 }
 
 /**
- * The same configuration with the `node.id` and the `cluster.id` that the broker has from now on. Nothing is written.
- * Waits for a cluster to join. Rejects with a sentence for the operator, or with StartCancelled.
+ * Returns the configuration with the broker's final `node.id` and `cluster.id`, and writes nothing. Waits until it can
+ * join or create a cluster. Rejects with a message for the operator, or with StartCancelled.
  */
 export async function identified(config: Config, options: IdentityOptions): Promise<Config> {
   const { disk, clock, prng, log, cancelled = null } = options
@@ -49,7 +49,7 @@ export async function identified(config: Config, options: IdentityOptions): Prom
     listen: listener === null || listener.port === 0 ? null : listenText(listener),
     nodeId,
     onWaiting: what => log().info(`waiting for the cluster: ${what}`, { event: 'cluster_awaited' }),
-    goOn: () => throwIfAborted(cancelled)
+    checkCancelled: () => throwIfAborted(cancelled)
   })
   if (found.clusterId !== null && !['', found.clusterId].includes(values['cluster.id'])) {
     const mismatch = `cluster.id is ${values['cluster.id']}, but ${seedSetting} names cluster ${found.clusterId}`
@@ -70,7 +70,7 @@ function withIdentity(config: Config, { nodeId, clusterId = null, isJoining }: F
   return Object.freeze({ ...config, values: Object.freeze({ ...values, ...own }), cluster: { ...cluster, isJoining } })
 }
 
-/** Null for new directories, and for those that the start will refuse. */
+/** Null for new directories, and for those that startup will reject. */
 function identityIn(disk: Disk, directories: readonly string[]): MetaProperties | null {
   for (const directory of directories) {
     try {
@@ -83,7 +83,7 @@ function identityIn(disk: Disk, directories: readonly string[]): MetaProperties 
   return null
 }
 
-/** It has a metadata log, of its own or of the cluster that takes it in, or the copy that restores that log. */
+/** Whether the directories have a metadata log, or the copy from which it is restored. */
 function hasBegun(disk: Disk, directories: readonly string[]): boolean {
   const hasLog = directories.some(directory =>
     ['log', 'log.copy'].some(name => disk.exists(`${directory}/${METADATA_DIRECTORY}/${name}`))
@@ -102,23 +102,23 @@ async function refuseOthers(
 ): Promise<void> {
   const { whoIsAt } = await import('@streambus/raft/network')
   const asked = seeds.map(async seed => ({ seed, ...(await whoIsAt(seed, sockets)) }))
-  const late = new Promise<[]>(resolve => void clock.after(ASK_MS_MAX, () => resolve([])))
+  const late = new Promise<[]>(resolve => void clock.after(HANDSHAKE_TIMEOUT_MS, () => resolve([])))
   const answers = await Promise.race([Promise.allSettled(asked), late])
   for (const answer of answers) {
     if (answer.status === 'rejected' || ['', clusterId].includes(answer.value.cluster)) continue
     const { seed, cluster } = answer.value
-    const wayOut = `to join it, start on an empty log.dirs; to go on with this data, leave out ${seedSetting}`
-    throw new Error(`log.dirs has data of cluster ${clusterId}, and ${seed} belongs to cluster ${cluster}: ${wayOut}`)
+    const remedy = `to join it, start on an empty log.dirs; to keep this data, remove ${seedSetting}`
+    throw new Error(`log.dirs has data of cluster ${clusterId}, and ${seed} belongs to cluster ${cluster}: ${remedy}`)
   }
 }
 
-/** `host:port`; without a host on every interface. */
+/** `host:port`, with an empty host for all interfaces. */
 export function listenText({ host, port }: { readonly host: string; readonly port: number }): string {
   const isEvery = ['', '0.0.0.0', '::'].includes(host)
   return `${isEvery ? '' : host.includes(':') ? `[${host}]` : host}:${port}`
 }
 
-/** The first address of this machine that others may reach, or its name. */
+/** This machine's first external IPv4 address, or its host name. */
 export function machineAddress(): string {
   const addresses = Object.values(networkInterfaces()).flatMap(each => each ?? [])
   return addresses.find(({ internal, family }) => !internal && family === 'IPv4')?.address ?? hostname()

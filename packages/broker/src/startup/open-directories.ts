@@ -1,4 +1,4 @@
-// Opens and locks the broker's log directories; it starts without a broken one if the others suffice.
+// Opens and locks the broker's log directories. The broker starts without a failed one if the others suffice.
 import { resolve } from 'node:path'
 import { type Clock, type Disk, DiskError, type Prng, replaceWhole } from '@streambus/base'
 import { LogDirectory } from '@streambus/storage-log'
@@ -10,22 +10,22 @@ import { repairLostVote } from '../controller/metadata-repair.ts'
 import { randomUuid } from '../metadata/uuid.ts'
 import type { Log } from '../observability/log.ts'
 
-/** The log directories of a broker: locked, and known to be its own. */
+/** The broker's log directories, locked and verified to belong to it. */
 export interface ClaimedDirectories {
   readonly home: MetadataHome
   readonly clusterId: string
   /** By path. */
   readonly directoryIds: ReadonlyMap<string, string>
-  /** What the directory with the metadata was called before; the metadata may still assign partitions to these ids. */
+  /** Former ids of the metadata directory. The metadata may still assign partitions to them. */
   readonly formerIds: readonly string[]
-  /** Paths of those that had no data before. */
+  /** The paths of directories that were empty. */
   readonly begun: ReadonlySet<string>
   readonly failedDirectories: readonly FailedDirectory[]
 }
 
 /**
- * Opens `log.dirs` into `opened`, which the caller releases whatever happens, and claims them for this broker. Throws a
- * sentence for the operator.
+ * Opens `log.dirs` into `opened`, which the caller must release even on failure, and claims them for this broker.
+ * Rejects with a message for the operator.
  */
 export async function claimLogDirs(options: ClaimOptions): Promise<ClaimedDirectories> {
   const { prng, log, cluster } = options
@@ -93,10 +93,10 @@ function claim(options: ClaimOptions): Omit<ClaimedDirectories, 'formerIds'> {
   return { home, clusterId, directoryIds, begun: new Set(begun), failedDirectories }
 }
 
-/** In the log directories of a broker that was taken out of its cluster. */
+/** A marker in the log directories of a decommissioned broker. */
 const LEFT_FILE = 'left-the-cluster'
 
-/** Whoever starts it again, perhaps a service manager, would bring it back into the cluster. */
+/** Prevents a restart, for example by a service manager, from rejoining the cluster. */
 export function markAsLeft(disk: Disk, directories: readonly LogDirectory[]): void {
   for (const { path } of directories) replaceWhole(disk, `${path}/${LEFT_FILE}`, Buffer.alloc(0))
 }
@@ -104,21 +104,21 @@ export function markAsLeft(disk: Disk, directories: readonly LogDirectory[]): vo
 function refuseLeft(disk: Disk, paths: readonly string[]): void {
   const left = paths.map(path => `${path}/${LEFT_FILE}`).find(file => disk.exists(file))
   if (left === undefined) return
-  const wayOut = 'start on an empty log.dirs, or delete this file, and it joins again'
-  throw new Error(`this broker was taken out of its cluster (${left} says so): ${wayOut}`)
+  const remedy = 'start on an empty log.dirs, or delete this file to rejoin'
+  throw new Error(`this broker was removed from its cluster (see ${left}): ${remedy}`)
 }
 
-/** A log directory that this run of the broker does without. */
+/** A log directory that is offline until the next start. */
 export interface FailedDirectory {
   readonly path: string
-  /** What is wrong with it, as a sentence for the operator. */
+  /** A message for the operator. */
   readonly error: string
 }
 
 /**
- * Locks and opens log directories into `opened`. One that cannot be used, on a disk that is read-only or broken, does
- * not stop the others: its partitions are offline until the next start. Throws DiskError: when somebody else holds
- * one, and when none of the others has the metadata, which may be in the one that failed.
+ * Locks and opens log directories into `opened`. The partitions of a read-only or broken directory are offline until
+ * the next start. Throws DiskError if another process has locked a directory, or if one has failed and none of the
+ * others holds the metadata.
  */
 function openDirectories(disk: Disk, paths: readonly string[], opened: LogDirectory[]): readonly FailedDirectory[] {
   const failed: FailedDirectory[] = []
@@ -131,8 +131,8 @@ function openDirectories(disk: Disk, paths: readonly string[], opened: LogDirect
     } catch (error) {
       if (!(error instanceof DiskError) || error.code === 'ELOCKED') throw error
       if (opened.at(-1)?.path === path) opened.pop()?.release()
-      const wayOut = 'repair or mount it and restart, or remove it from log.dirs'
-      const message = `log directory ${path} cannot be used (${error.message}): ${wayOut}`
+      const remedy = 'repair or mount it and restart, or remove it from log.dirs'
+      const message = `log directory ${path} cannot be used (${error.message}): ${remedy}`
       failed.push({ path, error: message })
       firstError ??= new DiskError({ code: error.code, operation: error.operation, path, cause: error, message })
     }

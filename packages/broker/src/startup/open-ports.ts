@@ -22,7 +22,7 @@ export interface PortSources {
   readonly peers: { readonly address: string }
 }
 
-/** Logs the ports, and returns a function that lists them with the dynamic settings of the moment. */
+/** Logs the ports, and returns a function that lists them with the current dynamic settings. */
 export function announcePorts(
   { config, log }: { readonly config: Config; readonly log: Log },
   bound: BoundPorts,

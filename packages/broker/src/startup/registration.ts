@@ -1,4 +1,4 @@
-// What a broker tells the cluster of itself when it starts.
+// Builds the registration that a broker sends to the controller at startup.
 import { hostname } from 'node:os'
 import { parseAddress } from '../config/listeners.ts'
 import type { Config } from '../config/load.ts'

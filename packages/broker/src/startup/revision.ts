@@ -5,8 +5,7 @@ import { type Disk, DiskError, readWhole } from '@streambus/base'
 const COMMIT = /^[0-9a-f]{40}$/
 
 /**
- * The commit of Git that stands in `root`, the directory of a repository: what its files say, without running Git. ''
- * where it is none, or what they say is no commit.
+ * The commit that is checked out in `root`, without running Git. '' if `root` is no repository or has no valid HEAD.
  */
 export function revisionIn(disk: Disk, root: string): string {
   const directory = gitDirectoryOf(disk, root)
@@ -16,7 +15,7 @@ export function revisionIn(disk: Disk, root: string): string {
   return COMMIT.test(commit) ? commit : ''
 }
 
-/** In a work tree beside the first one `.git` is a file that says where. */
+/** In a linked worktree, `.git` is a file that points to the Git directory. */
 function gitDirectoryOf(disk: Disk, root: string): string {
   const git = path.join(root, '.git')
   const elsewhere = /^gitdir: (.+)$/.exec(readText(disk, git))?.[1]

@@ -13,7 +13,7 @@ export interface SeedOptions {
   readonly controller: Commands
 }
 
-/** Rejects with a sentence for the operator. */
+/** Rejects with a message for the operator. */
 export async function seedUsers({ config, disk, log, controller }: SeedOptions): Promise<void> {
   const { 'scram.users.file': path, 'scram.users.merge': isMerged } = config.values
   const { image } = controller

@@ -13,7 +13,7 @@ export function startFailure(error: unknown, config: HttpListeners): string {
   return `the broker cannot start: ${error instanceof DiskError ? error.message : reason(error as SocketError, config)}`
 }
 
-/** The option that has a port, and what stands between it and the address. */
+/** The option that sets `port`, and the separator between that option and the address. */
 function optionOf(
   port: number,
   { adminListener, schemaRegistryListener, cluster }: HttpListeners
@@ -37,7 +37,7 @@ function reason({ code, message, address = '', port }: SocketError, config: Http
     )
   }
   if (code === 'EACCES')
-    return `port ${port} needs the rights of root: take one above 1023, such as ${other(port + 8000)}`
+    return `port ${port} requires root privileges: use one above 1023, such as ${other(port + 8000)}`
   if (code === 'EADDRNOTAVAIL') {
     return `this machine has no address ${address}: ${option} must name one of its own, or none for all of them (:${port})`
   }

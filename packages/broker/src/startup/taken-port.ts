@@ -1,16 +1,16 @@
-// Gets back a port for clients that another broker on this machine has opened for a cluster which it does not have.
+// Reclaims a client port that another broker on this machine has opened as its unused default inter-broker port.
 import type { Clock } from '@streambus/base'
 import { PORT_GIVEN, PORT_WANTED } from '../inter-broker/port-release.ts'
 
-const ANSWER_MS_MAX = 500
+const RESPONSE_TIMEOUT_MS = 500
 
 interface ListenError extends NodeJS.ErrnoException {
   readonly address?: string
   readonly port?: number
 }
 
-/** Like `listen`, which is tried once more when the port was given up. */
-export async function listenInstead<T>(listen: () => Promise<T>, clock: Clock): Promise<T> {
+/** Calls `listen`, and retries once if the port was in use and its holder has released it. */
+export async function listenOrReclaim<T>(listen: () => Promise<T>, clock: Clock): Promise<T> {
   try {
     return await listen()
   } catch (error) {
@@ -27,5 +27,8 @@ async function isGiven({ code, address = '', port }: ListenError, clock: Clock):
     ({ greeting }) => greeting === PORT_GIVEN,
     () => false
   )
-  return Promise.race([asked, new Promise<false>(resolve => void clock.after(ANSWER_MS_MAX, () => resolve(false)))])
+  return Promise.race([
+    asked,
+    new Promise<false>(resolve => void clock.after(RESPONSE_TIMEOUT_MS, () => resolve(false)))
+  ])
 }

@@ -351,7 +351,7 @@ function logViewOf({ log, highWatermark, lastStableOffset, lastAppendMs }: Repli
 
 function observerOf({ quorum, peers }: LocalParts, nodeId: number): Observer {
   const { role, leader } = quorum.status
-  const exited = quorum.members.filter(({ id }) => peers.network?.lastWordOf(id) === 'gone')
+  const exited = quorum.members.filter(({ id }) => peers.network?.lastContactOf(id) === 'gone')
   const exitedWithoutController = leader === null ? new Set(exited.map(({ id }) => Number.parseInt(id, 10))) : null
   return { nodeId, isController: role === 'leader', exitedWithoutController }
 }

@@ -1,4 +1,4 @@
-// Creates the authorizer of a running broker, if its settings ask for one.
+// Creates the authorizer, if one is configured.
 import type { BrokerMetrics } from '@streambus/metrics'
 import type { Config } from '../config/load.ts'
 import type { ConfigValues } from '../config/schema.ts'
@@ -16,11 +16,11 @@ export interface AccessOptions extends AuthorizationReports {
   readonly config: Config
   readonly image: MetadataImage
   readonly metrics: BrokerMetrics
-  /** Hears of every decision as well. */
+  /** Also receives every authorization decision. */
   readonly audit: AccessProbe | null
 }
 
-/** Null: none is on. */
+/** Null: no authorizer is configured. */
 export function authorizerOf(values: ConfigValues, rules: RuleSet): Authorizer | null {
   if (values['authorizer.class.name'] === '') return null
   return new Authorizer({
@@ -30,7 +30,7 @@ export function authorizerOf(values: ConfigValues, rules: RuleSet): Authorizer |
   })
 }
 
-/** What clients may do; null: everybody may do everything. */
+/** Returns the authorization of each session; null: all requests are allowed. */
 export function createAccess(options: AccessOptions): ((session: Session) => Access) | null {
   const { config, image, log } = options
   for (const gap of accessGaps(config, image)) log.warn(gap, { event: 'access_open' })

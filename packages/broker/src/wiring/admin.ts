@@ -22,7 +22,7 @@ import type { SchemaService } from './schemas.ts'
 
 export interface AdminOptions {
   readonly config: Config
-  /** In force now. */
+  /** The effective settings. */
   readonly settings: () => ConfigValues
   readonly disk: Disk
   readonly clock: Clock
@@ -39,11 +39,11 @@ export interface AdminOptions {
   readonly schemas: Pick<SchemaService, 'mounted' | 'recordReader' | 'catalogue'>
   /** Null while the broker starts or stops. */
   readonly running: () => RunningParts | null
-  /** Where Kafka clients should connect instead, for the log: `host:port`. */
+  /** The Kafka listener's `host:port`, for the log line about Kafka clients that connect to the admin port. */
   readonly kafkaAddress: () => string
 }
 
-/** The admin port of a broker. Rejects with a sentence for the operator: about the file of tokens, or a certificate. */
+/** Rejects with a message for the operator if the token file or a certificate is unusable. */
 export async function createAdminServer(address: HttpAddress, options: AdminOptions): Promise<AdminServer> {
   const log = options.log.named('admin')
   const { tokens, users, accessOf } = httpSecurity('ADMIN', options)
@@ -61,6 +61,6 @@ export async function createAdminServer(address: HttpAddress, options: AdminOpti
 
 function warnOfOpenAddress({ host }: Address, tokens: Tokens, log: Log): void {
   const levels = tokens.isConfigured ? '' : ', and change log levels: set admin.tokens'
-  const message = `admin.listener is bound to ${host || 'all addresses'}: whoever reaches it can see topics, groups and metrics${levels}`
+  const message = `admin.listener is bound to ${host || 'all addresses'}: any client that can connect can see topics, groups and metrics${levels}`
   log.warn(message, { event: 'open_listener', host })
 }

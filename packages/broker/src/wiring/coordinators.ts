@@ -19,7 +19,7 @@ export interface CoordinatorSources {
   readonly prng: Prng
   readonly log: Log
   readonly metrics: BrokerMetrics
-  /** In force now. */
+  /** The effective settings. */
   readonly settings: () => ConfigValues
   readonly listener: GroupListener
   readonly timelines: GroupTimelines

@@ -13,11 +13,11 @@ export interface HealthSources {
   readonly metrics: BrokerMetrics
   readonly clock: Clock
   readonly disk: DiskProbe
-  /** For one check, in ms. */
+  /** The timeout of one check. */
   readonly timeLimitMs: () => number
-  /** Given up by the cleaner until the next start. */
+  /** Partitions that the log cleaner skips until the next start. */
   readonly uncleanablePartitions: () => number
-  /** What the cluster knows of users and rights and this broker does not ask for. */
+  /** ACLs and users that this broker does not enforce. */
   readonly accessGaps: () => readonly string[]
 }
 

@@ -31,7 +31,7 @@ export interface HttpAccessOptions {
 
 type HttpSecurity = Required<Pick<AdminServerOptions, 'tokens' | 'users' | 'accessOf'>>
 
-/** Throws a sentence for the operator about the token file. */
+/** Throws a message for the operator if the token file is unusable. */
 export function httpSecurity(listener: 'ADMIN' | 'SCHEMA_REGISTRY', options: HttpAccessOptions): HttpSecurity {
   const { values } = options.config
   const isAdmin = listener === 'ADMIN'

@@ -29,28 +29,28 @@ export interface InstrumentOptions {
   readonly metrics: BrokerMetrics
   readonly view: LocalView
   readonly clock: Clock
-  /** In force now. */
+  /** The effective settings. */
   readonly settings: () => ConfigValues
   readonly listeners: SocketSources['listeners']
-  /** Of frames that arrive, and of answers to fetches. */
+  /** Buffers for incoming frames and for Fetch responses. */
   readonly pools: { readonly input: BufferPool; readonly output: BufferPool }
   readonly openFiles: OpenFiles
 }
 
-/** What the parts of the broker report to. */
+/** The probes of the broker's subsystems. */
 export interface Instruments {
   readonly waits: WaitProbe
   readonly partitions: PartitionProbe
   readonly controller: ControllerProbe
   readonly connections: (listener: string, isInterBroker: boolean) => ConnectionProbe
-  /** What a log reports to, given the one that also writes lines for the operator. */
+  /** Adapts a log probe that also writes log lines. */
   readonly logs: (probe: LogProbe) => LogProbe
   readonly requestClock: RequestClock
 }
 
 /**
- * While metrics are off. What happens seldom reports as ever, because it is logged, too; its cells stay at zero. What
- * happens with each request or batch is not reported at all, and is not timed.
+ * Used while metrics are disabled. Rare events are still reported, because they are also logged, but their metrics stay
+ * at zero. Per-request and per-batch events are neither reported nor timed.
  */
 const SILENT_INSTRUMENTS: Omit<Instruments, 'requestClock'> = {
   waits: SILENT_WAIT_PROBE,
@@ -63,7 +63,7 @@ const SILENT_INSTRUMENTS: Omit<Instruments, 'requestClock'> = {
   }
 }
 
-/** Connects to the metrics what can be looked at before a scrape, and what is there as long as the broker. */
+/** Binds the metrics that are collected before each scrape, and the probes that live as long as the broker. */
 export function connectInstruments(options: InstrumentOptions): Instruments {
   const { metrics, view, clock, settings, listeners, pools, openFiles } = options
   const requestClock = new RequestClock(clock, metrics.isEnabled)

@@ -29,7 +29,7 @@ export class ListenerSecurity {
     this.#options = { ...options, image: () => options.controller.image }
   }
 
-  /** Rejects with a sentence for the operator. For listeners that need neither nothing is loaded. */
+  /** Rejects with a message for the operator. The TLS and SASL code is loaded only if a listener needs it. */
   async open(): Promise<void> {
     const { config, controller, log } = this.#options
     for (const warning of clientAuthWarnings(config, dynamicLayers(config, controller.image))) {
@@ -52,17 +52,17 @@ export class ListenerSecurity {
     return listeners.filter((_, index) => isMeant(protocols[index] ?? 'PLAINTEXT'))
   }
 
-  /** Null: the listener asks nobody for a name. */
+  /** Null: the listener does not use SASL. */
   authenticateOf(listener: string): Authenticate | null {
     return this.#authenticates.get(listener) ?? null
   }
 
-  /** Null: the listener speaks without TLS. */
+  /** Null: the listener does not use TLS. */
   acceptorOf(listener: string): Door | null {
     return this.#certificates.get(listener)?.door ?? null
   }
 
-  /** Takes what has changed in settings, and in files that have changed since they were looked at. */
+  /** Applies changed TLS settings and files. */
   reload(): void {
     for (const certificate of this.#certificates.values()) certificate.reload()
   }

@@ -24,7 +24,7 @@ export interface ListenersOptions {
   readonly repeated: RepeatedLines
   readonly audit: AuditEvents | null
   readonly instruments: Pick<Instruments, 'connections' | 'requestClock'>
-  /** Of frames that arrive. */
+  /** Buffers for incoming frames. */
   readonly pool: BufferPool
   readonly execute: Execute
   readonly security: Pick<ListenerSecurity, 'acceptorOf' | 'authenticateOf'>
@@ -32,7 +32,7 @@ export interface ListenersOptions {
   readonly clusterAddress: string
 }
 
-/** The listener for other brokers: the last one, if there is one. */
+/** The name of the inter-broker listener, which is always the last one. */
 const CLUSTER = 'CLUSTER'
 
 export interface BrokerListener {
@@ -41,7 +41,7 @@ export interface BrokerListener {
   readonly connectionsMax: number
   readonly isEncrypted: boolean
   readonly isInterBroker: boolean
-  /** Clients are told one address, whatever they have reached the broker by. */
+  /** The listener advertises a fixed host, not the address that each client connected to. */
   readonly hasAdvertisedHost: boolean
 }
 
@@ -54,7 +54,7 @@ export function connectionsOf(listeners: readonly BrokerListener[]): Connections
   }
 }
 
-/** The listeners of a broker, as its settings say; not started yet. */
+/** The listeners are not started yet. */
 export function createListeners(options: ListenersOptions): readonly BrokerListener[] {
   const { config, clock, log, repeated, audit, instruments, pool, execute, security } = options
   const clusterAddress = parseAddress(options.clusterAddress)
@@ -105,6 +105,6 @@ export function createListeners(options: ListenersOptions): readonly BrokerListe
 
 function warnOfOpenListener(name: string, host: string, log: Log): void {
   if (isLoopback(host)) return
-  const message = `listener ${name} is bound to ${host || 'all addresses'} WITHOUT AUTHENTICATION: whoever reaches it can read, write and delete everything`
+  const message = `listener ${name} is bound to ${host || 'all addresses'} WITHOUT AUTHENTICATION: any client that can connect can read, write and delete everything`
   log.warn(message, { event: 'open_listener', host })
 }

@@ -1,4 +1,4 @@
-// Starts and stops what the logs of a running broker need from time to time: retention, checkpoints and compaction.
+// Creates the periodic log maintenance: retention, checkpoints and compaction.
 import type { Clock, Disk, DiskError, Prng } from '@streambus/base'
 import type { BrokerMetrics } from '@streambus/metrics'
 import type { LogDirectory } from '@streambus/storage-log'
@@ -24,25 +24,25 @@ export interface LogMaintenanceOptions {
   readonly log: Log
   readonly metrics: BrokerMetrics
   readonly repeated: RepeatedLines
-  /** Settings in force now. */
+  /** The effective settings. */
   readonly settings: () => ConfigValues
   readonly directories: readonly LogDirectory[]
   readonly partitions: PartitionSet
   readonly diskWatch: DiskWatch
   readonly peers: Pick<Peers, 'agedMs'>
-  /** Where compaction runs. Default: a thread, which sees the real disk and no other. */
+  /** Where compaction runs. Default: a worker thread, which can only access the real disk. */
   readonly compaction?: CompactionRunner
   readonly onFatal: (error: DiskError) => void
 }
 
 export interface LogMaintenance {
-  /** By what records age. */
+  /** The clock by which records age. */
   readonly retentionClock: RetentionClock
   readonly housekeeping: Housekeeping
   readonly cleaner: LogCleaner
-  /** Once, when the partitions are open. */
+  /** Called once, when the partitions are open. */
   start(): void
-  /** Resolves when nothing is under way any more. */
+  /** Resolves when the running work has finished. */
   stop(): Promise<void>
 }
 
@@ -56,7 +56,7 @@ export function createLogMaintenance(options: LogMaintenanceOptions): LogMainten
     housekeeping,
     cleaner,
     start() {
-      // A jump is one from here on.
+      // Clock jumps are measured from this first reading.
       retentionClock.nowMs()
       housekeeping.start()
       housekeeping.checkpointRecovered()
@@ -93,7 +93,7 @@ function openHousekeeping(options: LogMaintenanceOptions, retentionClock: Retent
     checkpointMs: () => settings()['log.flush.offset.checkpoint.interval.ms'],
     isStalled: directory => diskWatch.stateOf(directory).isStalled,
     onShortage: error => {
-      const message = 'the disk is too full for background work, which will be tried again'
+      const message = 'the disk is too full for background work, which will be retried'
       const fields = { event: 'disk_full', err: error }
       repeated.remind(`shortage ${error.path}`, { log, level: 'warn', message, fields })
     }

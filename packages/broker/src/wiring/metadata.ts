@@ -1,4 +1,4 @@
-// Puts together what a broker has of its cluster's metadata: the log, the image that follows it, and the controller.
+// Creates the metadata log, the image that it builds, and the controller.
 import { SCHEMAS_TOPIC } from '@streambus/schema-registry/log'
 import type { LogProbe } from '@streambus/storage-log'
 import type { Peers, RoutedCommands } from '../cluster/peers.ts'
@@ -27,7 +27,7 @@ const REPLICATION_FACTOR = 'default.replication.factor'
 type QuorumOptions = Omit<MetadataQuorumOptions, 'probe' | 'directoryId' | 'network' | 'isJoining' | 'lostVoters'>
 
 export interface MetadataOptions
-  extends Pick<ControllerOptions, 'placement' | 'roomProblem' | 'configChanges'>,
+  extends Pick<ControllerOptions, 'placement' | 'spaceProblem' | 'configChanges'>,
     QuorumOptions {
   /** By path. */
   readonly directoryIds: ReadonlyMap<string, string>
@@ -35,9 +35,9 @@ export interface MetadataOptions
   readonly controllerProbe: ControllerProbe
   readonly log: Log
   readonly repeated: RepeatedLines
-  /** In force now. */
+  /** The effective settings. */
   readonly settings: () => ConfigValues
-  /** What somebody has chosen at the start. */
+  /** The names of the settings in the static configuration. */
   readonly given: Pick<ReadonlySet<string>, 'has'>
   readonly peers: Peers
 }
@@ -80,14 +80,14 @@ export function createMetadata(options: MetadataOptions): MetadataParts {
     minInSync,
     configProblem: own => validateTopicConfigs(own)[0]?.message ?? null
   })
-  const { awaitedMs } = new RecentlyUnfencedBrokers(metadata, clock)
+  const { clientBackoffMs } = new RecentlyUnfencedBrokers(metadata, clock)
   const cluster = new ClusterCommands({
     queue,
     image: metadata.image,
     rules: topic => ({
       ...electionRule(topic.configs, settings()),
       minInSync: minInSync.forController(topic),
-      awaitedMs
+      clientBackoffMs
     }),
     ...(peers.survey !== null && {
       replicas: peers.survey,
@@ -107,7 +107,7 @@ export function createMetadata(options: MetadataOptions): MetadataParts {
     },
     onDeposed: () => queue.onDeposed()
   }
-  const rules = { ownTopics: () => internalTopics(controller, settings()), awaitedMs }
+  const rules = { internalTopics: () => internalTopics(controller, settings()), clientBackoffMs }
   return {
     ...peers.connect({ quorum, queue, store: metadata, controller, cluster, rules }),
     quorum,
@@ -117,7 +117,7 @@ export function createMetadata(options: MetadataOptions): MetadataParts {
   }
 }
 
-/** To be called before any dynamic setting is applied. */
+/** Must be called before any dynamic setting is applied. */
 function createQueue(
   options: MetadataOptions,
   stream: MetadataQuorum,

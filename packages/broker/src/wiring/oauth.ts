@@ -20,7 +20,7 @@ export interface OauthOptions {
   readonly repeated: RepeatedLines
 }
 
-/** Rejects with a sentence for the operator. */
+/** Rejects with a message for the operator. */
 export async function createTokenVerifier(
   listener: string,
   settings: ListenerValues,
@@ -42,7 +42,7 @@ export async function createTokenVerifier(
     refreshMs: settings['sasl.oauthbearer.jwks.endpoint.refresh.ms'],
     clock,
     onFailure({ message: reason }) {
-      const message = 'the JWKS cannot be loaded: tokens are verified with the keys from before, if there are any'
+      const message = 'the JWKS cannot be loaded: tokens are verified with the previous keys, if there are any'
       const fields = { event: 'jwks_refresh_failed', listener, reason }
       repeated.remind(`jwks ${listener}`, { log, level: 'warn', message, fields })
     }

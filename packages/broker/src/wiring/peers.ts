@@ -19,8 +19,8 @@ import { listenText, machineAddress } from '../startup/identity.ts'
 /** An idle follower fetches twice a second. With a shorter session timeout, the controller fences one that hangs. */
 const FOLLOWER_SILENCE_MS_MIN = 1_000
 /**
- * [replica.fetch.response.max.bytes] and [replica.fetch.max.bytes]. An answer with all around its records fits a buffer
- * of 8 MiB, which is kept for the next one.
+ * [replica.fetch.response.max.bytes] and [replica.fetch.max.bytes]. A response, including its headers, fits in a
+ * reusable 8 MiB buffer.
  */
 const RESPONSE_BYTES_MAX = 8 * 1024 * 1024 - 64 * 1024
 const PARTITION_BYTES_MAX = 3 * 1024 * 1024
@@ -39,7 +39,7 @@ export interface PeersOptions {
   readonly directoryIds: ReadonlyMap<string, string>
   readonly settings: () => ConfigValues
   readonly onLeft: () => void
-  /** Default: as the settings say. */
+  /** Default: according to the settings. */
   readonly sockets?: Sockets
 }
 
@@ -56,51 +56,52 @@ export async function createPeers(options: PeersOptions): Promise<Peers> {
     readInto,
     listen,
     isPreset: listener.isPreset,
-    // Port 0: the one that it has opened.
+    // Port 0 stands for the bound port.
     advertised: advertised ?? (listen.startsWith(':') ? `${machineAddress()}:0` : undefined),
     nodeId: config.values['node.id'],
     directoryId: directoryIds.get(home.logDirectory) ?? '',
     seeds,
     isJoining,
     onPortTaken: (error, isNeeded) => {
-      const what = isNeeded ? 'another one is open' : 'this broker stays alone until the next start'
-      const message = `the port for other brokers, ${listen}, belongs to another program: ${what}`
+      const what = isNeeded ? 'listening on another port' : 'no other broker can join until the next start'
+      const message = `the inter-broker port ${listen} is in use by another program: ${what}`
       log.info(message, { event: 'cluster_port_taken', ...(error && { err: error }) })
     },
     onWaiting(others) {
-      const needed = 'more than half of the brokers that vote have to be there'
+      const needed = 'a majority of the voters must be running'
       const who = others.map(({ nodeId }) => nodeId).join(', ')
       const lost = others.map(({ directoryId }) => directoryId).join(',')
-      const wayOut = `Start broker ${who}; if the others are lost for good, add --set cluster.voters.lost=${lost} here`
-      const what = `${needed}${others.length === 0 ? '' : `. ${wayOut}`}`
-      log.info(`waiting for the cluster: no broker leads its metadata; ${what}`, { event: 'cluster_awaited' })
+      const remedy = `Start broker ${who}; if the others are permanently lost, add --set cluster.voters.lost=${lost} here`
+      const what = `${needed}${others.length === 0 ? '' : `. ${remedy}`}`
+      log.info(`waiting for the cluster: the metadata quorum has no leader; ${what}`, { event: 'cluster_awaited' })
     },
-    onCutOff() {
-      const message = 'this broker is cut off from the one that leads the metadata: its clients are sent to the others'
+    onQuorumLost() {
+      const message =
+        'this broker has lost contact with the active controller: disconnecting its clients so that they use other brokers'
       log.warn(message, { event: 'cluster_cut_off' })
     },
-    onApart(aheadMs) {
+    onClockSkew(aheadMs) {
       const fields = { event: 'clock_apart', ahead_seconds: Math.round(aheadMs / 1000) }
       if (aheadMs === 0) {
-        log.info('the clock of this broker agrees with those of the others again', fields)
+        log.info('the clock skew between this broker and the cluster is resolved', fields)
         return
       }
       const apart = `${Math.round(Math.abs(aheadMs) / 1000)} s ${aheadMs > 0 ? 'ahead of' : 'behind'}`
-      const message = `the clock of this broker is ${apart} those of others: records age by theirs; check the clocks`
+      const message = `clock skew: this broker's clock is ${apart} the other brokers', whose time is used for retention; check the clocks`
       log.warn(message, fields)
     },
     lostVoters: new Set(config.values['cluster.voters.lost']),
-    silentMsMax: () => settings()['broker.session.timeout.ms'],
+    sessionTimeoutMs: () => settings()['broker.session.timeout.ms'],
     limits: () => ({
       lagMsMax: settings()['replica.lag.time.max.ms'],
-      silentMsMax: Math.max(settings()['broker.session.timeout.ms'], FOLLOWER_SILENCE_MS_MIN),
+      sessionTimeoutMs: Math.max(settings()['broker.session.timeout.ms'], FOLLOWER_SILENCE_MS_MIN),
       responseBytesMax: RESPONSE_BYTES_MAX,
       partitionBytesMax: PARTITION_BYTES_MAX,
-      movedBytesPerSecond: settings()['follower.replication.throttled.rate']
+      reassignmentBytesPerSecond: settings()['follower.replication.throttled.rate']
     }),
     balance: {
-      isBalanced: () => settings()['auto.leader.rebalance.enable'],
-      balanceMs: () => settings()['leader.imbalance.check.interval.seconds'] * 1_000
+      isRebalanceEnabled: () => settings()['auto.leader.rebalance.enable'],
+      rebalanceIntervalMs: () => settings()['leader.imbalance.check.interval.seconds'] * 1_000
     },
     probe: bindReplication(metrics, () => peers.replicationState()),
     events: replicationLines(log.named('replication'), repeated)

@@ -26,7 +26,7 @@ export interface SaslOptions extends AuthenticationReports {
 /** The authentication of a new connection. */
 export type Authenticate = (session: Session) => Authentication
 
-/** Rejects with a sentence for the operator. */
+/** Rejects with a message for the operator. */
 export async function createSasl(listener: string, options: SaslOptions): Promise<Authenticate> {
   const { config, clock, metrics, image } = options
   const layers = dynamicLayers(config, image)
@@ -65,7 +65,7 @@ export async function createSasl(listener: string, options: SaslOptions): Promis
     })
 }
 
-/** An entry without a mechanism prefix may be that of another mechanism. Throws a sentence for the operator. */
+/** An entry without a mechanism prefix may belong to another mechanism. Throws a message for the operator. */
 function listedUsers(listener: string, jaas: string): ReadonlyMap<string, string> {
   const entry = parseJaas(jaas)
   if (jaas.trim() === '' || ('module' in entry && !entry.module.endsWith('.PlainLoginModule'))) return new Map()

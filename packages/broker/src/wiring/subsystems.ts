@@ -45,9 +45,9 @@ export async function createSubsystems(options: SubsystemOptions): Promise<Runni
     logProbe: instruments.logs(bindMetadataLog(metrics, logProbe)),
     controllerProbe: instruments.controller,
     given: config.sources,
-    makeRoom: () => diskWatch.makeRoomIn(claimed.home.directory),
+    makeRoom: () => diskWatch.releaseBallastIn(claimed.home.directory),
     placement: () => partitions.placement(),
-    roomProblem: () => diskWatch.fullFor(quorum.directory) ?? freeSpaceProblem(disk, directories),
+    spaceProblem: () => diskWatch.fullFor(quorum.directory) ?? freeSpaceProblem(disk, directories),
     configChanges: (alteration, current) => configChanges(configs, alteration, current)
   })
   const { quorum, controller, settingsOf } = metadata

@@ -138,7 +138,7 @@ describe('the storage check', () => {
   })
 
   it('is in error while producers are refused or the disk is full, and says why', async () => {
-    const refusal = '/data: a sync has been under way for 31 s'
+    const refusal = '/data: an fsync has been pending for 31 s'
     expect(await storage([directory({ warning: 'slow', refusal })])).toEqual({ state: 'error', message: refusal })
     const space = { device: 'disk-1', totalBytes: 1_000, availableBytes: 9, inodes: null }
     expect(await storage([directory({ space })])).toMatchObject({
@@ -182,7 +182,7 @@ describe('the storage check', () => {
 
   it('writes nothing where a sync is overdue already', async () => {
     const fixture = new Fixture()
-    const warning = '/data: a sync has been under way for 6 s'
+    const warning = '/data: an fsync has been pending for 6 s'
     expect(await storage([directory({ warning, isStalled: true }), gone], fixture)).toEqual({
       state: 'degraded',
       message: `${warning}; /data: EIO`

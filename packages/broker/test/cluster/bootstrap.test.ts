@@ -1,6 +1,6 @@
 import type { Welcome } from '@streambus/raft/network'
 import { expect, test } from 'vitest'
-import { BOOTSTRAP_QUESTION, decodeBallot, encodeBallot, tally } from '../../src/cluster/bootstrap.ts'
+import { BOOTSTRAP_REQUEST, decodeBallot, encodeBallot, tally } from '../../src/cluster/bootstrap.ts'
 
 const newBroker = (id: string, greeting: string): Welcome => {
   return { id, cluster: '', incarnation: id, isNew: true, refusal: null, greeting }
@@ -8,7 +8,7 @@ const newBroker = (id: string, greeting: string): Welcome => {
 
 test('the ballot has a stable wire format, and fits the handshake', () => {
   const ballot = { seeds: ['a:9093'], vote: '1f' }
-  expect([BOOTSTRAP_QUESTION, encodeBallot(ballot)]).toEqual(['bootstrap', '{"seeds":["a:9093"],"vote":"1f"}'])
+  expect([BOOTSTRAP_REQUEST, encodeBallot(ballot)]).toEqual(['bootstrap', '{"seeds":["a:9093"],"vote":"1f"}'])
   expect(decodeBallot(encodeBallot(ballot))).toEqual(ballot)
   for (const text of ['', 'null', '{}', '{"seeds":[1],"vote":null}']) expect(decodeBallot(text)).toBeNull()
   const seeds = Array.from({ length: 500 }, (_, i) => `broker-${i}.example:9093`)

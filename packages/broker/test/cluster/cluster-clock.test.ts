@@ -22,7 +22,7 @@ async function among(others: readonly (number | null)[], ownMs = 0) {
       const aheadMs = aheads.get(id) ?? null
       return aheadMs === null ? null : rightMs() + aheadMs
     },
-    onApart: ms => void apart.push(ms)
+    onClockSkew: ms => void apart.push(ms)
   })
   await clock.start()
   const pass = async (ms: number): Promise<void> => {
@@ -91,7 +91,7 @@ test('a start does not wait for a broker that hangs', async () => {
     clock: machine,
     others: () => [2],
     ask: () => new Promise(() => {}),
-    onApart() {}
+    onClockSkew() {}
   })
   const started = clock.start()
   machine.advance(500)

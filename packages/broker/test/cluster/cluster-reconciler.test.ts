@@ -31,18 +31,18 @@ async function open() {
       changeMembers: change => Promise.resolve(void changes.push(change)),
       handOver: () => Promise.resolve(void changes.push('hand over'))
     },
-    desk: { look() {} },
+    desk: { tick() {} },
     cluster,
     controller,
-    isThere: ({ nodeId }) => !state.away.includes(nodeId),
-    ownTopics: () => new Map([['t', state.wanted]]),
-    isBalanced: () => true,
-    balanceMs: () => 1_000,
-    awaitedMs: () => 0
+    isAlive: ({ nodeId }) => !state.away.includes(nodeId),
+    internalTopics: () => new Map([['t', state.wanted]]),
+    isRebalanceEnabled: () => true,
+    rebalanceIntervalMs: () => 1_000,
+    clientBackoffMs: () => 0
   })
   const looked = async (ms: number) => {
     clock.advance(ms)
-    await care.look()
+    await care.tick()
     return changes.splice(0)
   }
   return { store, controller, cluster, state, looked }

@@ -18,7 +18,7 @@ test.each([2, 3])(
       await original?.start()
       const config = { 'node.id': 1, 'cluster.listener': `127.0.0.1:${await freePort()}` }
       await expect(SpawnedBroker.start({ dataDir: copy, config })).rejects.toThrow(
-        /broker 1 is there already, and log.dirs has a copy of its data/
+        /broker 1 is already running, and log.dirs has a copy of its data/
       )
       const answer = await fetch(`${original?.adminUrl}/api/v1/cluster`)
       const { brokers } = (await answer.json()) as { brokers: { id: number; port: number }[] }

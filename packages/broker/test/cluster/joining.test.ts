@@ -50,7 +50,7 @@ test('two that come at once get ids of their own, and nobody gets one that is ta
   await vi.waitFor(async () => expect((await clusterOf(first)).brokers).toEqual([0, 1, 2]), { timeout: 20_000 })
   const taken = start({ 'node.id': '1', 'cluster.listener': await place(), ...join })
   await expect(taken).rejects.toThrow(
-    'broker 1 is there already, with another log directory: give this one another node.id, or none'
+    'broker 1 is already registered with another log directory: choose another node.id, or leave it unset'
   )
 })
 
@@ -104,13 +104,15 @@ test('a broker with data of another cluster says so', { timeout: LIMIT_MS }, asy
 test('the port for clients is not the one for brokers', { timeout: LIMIT_MS }, async () => {
   const { bootstrap } = await start({})
   const joined = start({ 'cluster.listener': await place(), 'cluster.join': bootstrap })
-  await expect(joined).rejects.toThrow(/^no broker of a cluster answers at .*: the port between brokers is needed/)
+  await expect(joined).rejects.toThrow(
+    /^no broker responds to the inter-broker handshake at .*: use the inter-broker port/
+  )
 })
 
 test('a broker that is told to join itself begins nothing', { timeout: LIMIT_MS }, async () => {
   const own = await place()
   const joined = start({ 'cluster.listener': own, 'cluster.join': own })
-  await expect(joined).rejects.toThrow(`cluster.join names ${own}, which is this broker itself: leave it out`)
+  await expect(joined).rejects.toThrow(`cluster.join names ${own}, which is this broker itself: remove it`)
 })
 
 test('brokers that all have other addresses after a stop find each other again', { timeout: LIMIT_MS }, async () => {

@@ -47,7 +47,7 @@ test('what did not leave is told apart from what nobody knows', async () => {
   const late = expect(ask('wait')).rejects.toMatchObject({ reason: 'unknown' })
   clock.advance(1_000)
   await late
-  const ended = expect(ask('wait')).rejects.toMatchObject({ reason: 'unknown', message: 'broker b has ended' })
+  const ended = expect(ask('wait')).rejects.toMatchObject({ reason: 'unknown', message: 'broker b has exited' })
   peers['a']?.gone('b')
   await ended
   isCut = true

@@ -1,28 +1,28 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { QuorumLossDetector } from '../../src/cluster/quorum-loss-detector.ts'
-import { Awake } from '../../src/replication/awake.ts'
+import { PauseDetector } from '../../src/scheduling/pause-detector.ts'
 
 function watched() {
   const clock = new ManualClock()
-  const heard = { lastWordMs: 0 as number | null, mayHaveOthers: true }
+  const heard = { lastContactMs: 0 as number | null, mayHaveOthers: true }
   const cutOffMs: number[] = []
   const beganMs = clock.monotonicMs()
-  const awake = new Awake(clock)
+  const pauses = new PauseDetector(clock)
   const watch = new QuorumLossDetector({
     clock,
-    awake,
-    silentMsMax: () => 1_500,
-    lastWordMs: () => heard.lastWordMs,
+    pauses,
+    sessionTimeoutMs: () => 1_500,
+    lastContactMs: () => heard.lastContactMs,
     mayHaveOthers: () => heard.mayHaveOthers,
-    onCutOff: () => void cutOffMs.push(clock.monotonicMs() - beganMs)
+    onQuorumLost: () => void cutOffMs.push(clock.monotonicMs() - beganMs)
   })
   const pass = (ms: number, isHeard: boolean) => {
     for (let i = 0; i < ms; i += 100) {
       clock.advance(100)
-      heard.lastWordMs = isHeard ? clock.monotonicMs() : null
-      awake.look()
-      watch.look()
+      heard.lastContactMs = isHeard ? clock.monotonicMs() : null
+      pauses.tick()
+      watch.tick()
     }
   }
   return { clock, heard, cutOffMs, pass }

@@ -20,8 +20,8 @@ function membersOf({ voters, learners = '', away = '', left = '' }: Some) {
   return {
     voters: Array.from(voters),
     learners: Array.from(learners),
-    isThere: isIn(away),
-    belongs: isIn(left),
+    isAlive: isIn(away),
+    isRegistered: isIn(left),
     rackOf: () => null
   }
 }
@@ -61,14 +61,15 @@ test('whoever leaves one after the other, those that stay can always decide, and
         const members = {
           voters,
           learners,
-          isThere: () => true,
-          belongs: (id: string) => !left.includes(id),
+          isAlive: () => true,
+          isRegistered: (id: string) => !left.includes(id),
           rackOf: () => null
         }
         const out = spareVoter(members, id => id === leader)
         const next = nextVoter(members)
         if (out !== null) [voters, learners] = [voters.filter(id => id !== out), [...learners, out]]
-        else if (left.includes(leader) && voters.some(members.belongs)) leader = voters.find(members.belongs) as string
+        else if (left.includes(leader) && voters.some(members.isRegistered))
+          leader = voters.find(members.isRegistered) as string
         else if (next !== null) [voters, learners] = [[...voters, next], learners.filter(id => id !== next)]
         else return
       }
@@ -92,7 +93,7 @@ test('in whatever order brokers join, voters settle, and with three racks the qu
       let learners: number[] = []
       const rackOf = (id: number): string | null => racks[id] ?? null
       const step = (): boolean => {
-        const members = { voters, learners, isThere: () => true, belongs: () => true, rackOf }
+        const members = { voters, learners, isAlive: () => true, isRegistered: () => true, rackOf }
         const out = spareVoter(members, id => id === voters[leaderChoice % voters.length])
         const next = nextVoter(members)
         if (out !== null) [voters, learners] = [voters.filter(id => id !== out), [...learners, out]]

@@ -8,7 +8,7 @@ test('each heartbeat is answered after a time, or not before the next one', () =
   const said: string[] = []
   const traffic = new QuorumTraffic(clock, {
     message: (type, direction) => void said.push(`${type} ${direction}`),
-    peerAnswered: (peer, ms) => void said.push(`${peer} after ${ms}`),
+    peerResponded: (peer, ms) => void said.push(`${peer} after ${ms}`),
     peerSilent: peer => void said.push(`${peer} silent`)
   })
   const beat = (to: string) =>

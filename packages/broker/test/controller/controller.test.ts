@@ -159,7 +159,7 @@ describe('creating topics', () => {
     const alone = { name: 't', partitionCount: 8, assignments: [[3]], validateOnly: false }
     expect(await controller.createPartitions(alone)).toMatchObject({
       errorCode: 39,
-      errorMessage: expect.stringContaining('away')
+      errorMessage: expect.stringContaining('unavailable')
     })
   })
 
@@ -421,7 +421,7 @@ test('only the controller of the broker that leads the metadata decides', async 
   queue.onDeposed()
   const create = () => controller.createTopics([wish('t')], { validateOnly: false })
   expect(codes(await create())).toEqual([Errors.NOT_CONTROLLER.code])
-  await expect(controller.allocateProducerIds()).rejects.toThrow('does not lead the metadata')
+  await expect(controller.allocateProducerIds()).rejects.toThrow('is not the active controller')
   const assign = () => controller.assignDirectories(1, [{ topicId: 'unknown', index: 0, directoryId: 'd' }])
   expect(await assign()).toBe(false)
   queue.onLeading()

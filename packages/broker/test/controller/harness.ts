@@ -105,7 +105,7 @@ export async function openController(options: HarnessOptions = {}) {
     defaults: () => ({ partitionCount: 2, replicationFactor: options.replicationFactor ?? 1 }),
     placement: () => nodeId => `directory-${nodeId}`,
     minInSync,
-    roomProblem: () => null,
+    spaceProblem: () => null,
     configChanges: options.configChanges ?? plainChanges,
     configProblem: options.configProblem ?? (configs => (configs.has('bad') ? 'bad is not a setting' : null))
   })

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { alterInSync } from '../../src/controller/alter-partition.ts'
 import { elect } from '../../src/controller/election.ts'
-import { alterInSync } from '../../src/controller/in-sync.ts'
 import { electByLogs, type LogElection } from '../../src/controller/log-election.ts'
 import type { LogCondition, LogReport } from '../../src/inter-broker/log-report.ts'
 import type { PartitionImage } from '../../src/metadata/image.ts'

@@ -61,7 +61,7 @@ test.each([
   const disk = new MemoryDisk()
   disk.makeDirectory('/a')
   replaceWhole(disk, '/a/meta.properties', Buffer.from(text))
-  expect(() => readMetaProperties(disk, '/a')).toThrow('/a/meta.properties is damaged or of another version')
+  expect(() => readMetaProperties(disk, '/a')).toThrow('/a/meta.properties is corrupt or has an unknown version')
 })
 
 test('the file of Kafka itself is read, comments and all', () => {

@@ -70,8 +70,8 @@ test('a log directory of Apache Kafka is refused by name, one of ours never', ()
     put(`/zookeeper/${file}`)
     put(`/ours/${file}`)
   }
-  expect(() => refuseKafkaData(disk, ['/ours', '/kraft'])).toThrow('/kraft holds the data of an Apache Kafka')
-  expect(() => refuseKafkaData(disk, ['/new', '/zookeeper'])).toThrow('/zookeeper holds the data of an Apache Kafka')
+  expect(() => refuseKafkaData(disk, ['/ours', '/kraft'])).toThrow('/kraft holds Apache Kafka data')
+  expect(() => refuseKafkaData(disk, ['/new', '/zookeeper'])).toThrow('/zookeeper holds Apache Kafka data')
   refuseKafkaData(disk, ['/new', '/ours'])
 })
 

@@ -88,7 +88,7 @@ describe('a snapshot', () => {
       return null
     })
     store.onSnapshot({ index: 9, records: [topic('kept'), topic('new')] })
-    await store.carriedOut()
+    await store.applied()
     expect(heard).toEqual([['gone', 'kept', 'new']])
     expect(store.appliedIndex).toBe(9)
   })
@@ -105,7 +105,7 @@ test('a listener that has looked before hears what has changed since, though nob
     heard.push([...changed].sort())
     return null
   }, known)
-  await store.carriedOut()
+  await store.applied()
   expect(heard).toEqual([['changed', 'gone', 'new']])
   expect([store.appliedIndex, store.unappliedSinceMs]).toEqual([8, null])
 })
@@ -123,7 +123,7 @@ test('what is committed while listeners are busy is known at once, and carried o
   expect(store.image.topicCount).toBe(3)
   expect([store.appliedIndex, store.unappliedSinceMs]).toEqual([-1, 0])
   gate.resolve()
-  await store.carriedOut()
+  await store.applied()
   expect(heard).toEqual([
     ['a', 'of 1'],
     ['b', 'c', 'of 3']
@@ -138,9 +138,9 @@ test('a listener that fails fails whoever waits for it, and not the next change'
     if (isBroken) throw new Error('no room')
   })
   store.onCommitted({ index: 0, records: [topic('a')] })
-  await expect(store.carriedOut()).rejects.toThrow('no room')
+  await expect(store.applied()).rejects.toThrow('no room')
   isBroken = false
   store.onCommitted({ index: 1, records: [topic('b')] })
-  await store.carriedOut()
+  await store.applied()
   expect(store.appliedIndex).toBe(1)
 })

@@ -5,20 +5,20 @@ import { openController } from './harness.ts'
 
 test('clients wait for a broker that has come back, and another one leads rather than it', async () => {
   const { cluster, store, clock } = await openController({ brokerIds: [1, 2, 3] })
-  const { awaitedMs } = new RecentlyUnfencedBrokers(store, clock)
+  const { clientBackoffMs } = new RecentlyUnfencedBrokers(store, clock)
   const change = (nodeId: number, isFenced: boolean) => cluster.changeBroker({ nodeId, isFenced, isStopping: false })
   await change(3, true)
   clock.advance(12_000)
-  expect([1, 2, 3].map(awaitedMs)).toEqual([0, 0, 12_000])
+  expect([1, 2, 3].map(clientBackoffMs)).toEqual([0, 0, 12_000])
   await change(3, false)
   clock.advance(5_000)
   // As another process, so quickly that nobody has seen it gone.
   await cluster.register({ nodeId: 2, host: 'h', port: 1, rack: null, isClean: true, clusterId: 'cluster' })
   await change(2, false)
-  expect([1, 2, 3].map(awaitedMs)).toEqual([0, 12_000, 7_000])
+  expect([1, 2, 3].map(clientBackoffMs)).toEqual([0, 12_000, 7_000])
 
   const partition = { index: 0, leader: 1, leaderEpoch: 0, partitionEpoch: 0, replicas: [1, 2, 3], isr: [1, 2, 3] }
-  const electorate = { minInSync: 1, awaitedMs, isAvailable: (nodeId: number) => nodeId !== 1 }
+  const electorate = { minInSync: 1, clientBackoffMs, isAvailable: (nodeId: number) => nodeId !== 1 }
   expect(elect(partition, electorate).leader).toBe(3)
   clock.advance(12_000)
   expect(elect(partition, electorate).leader).toBe(2)

@@ -25,10 +25,16 @@ test('the first replica leads again when it was in sync at two looks in a row, a
   const { image, cluster, topic, catchUp, change } = await open(3)
   let isEnabled = false
   let awaitedMsOfOne = 0
-  const awaitedMs = (nodeId: number) => (nodeId === 1 ? awaitedMsOfOne : 0)
-  const balance = new LeaderBalance({ image, cluster, isEnabled: () => isEnabled, intervalMs: () => 1_000, awaitedMs })
+  const clientBackoffMs = (nodeId: number) => (nodeId === 1 ? awaitedMsOfOne : 0)
+  const balance = new LeaderBalance({
+    image,
+    cluster,
+    isEnabled: () => isEnabled,
+    intervalMs: () => 1_000,
+    clientBackoffMs
+  })
   const leaderAfter = async (nowMs: number) => {
-    await balance.look(nowMs)
+    await balance.tick(nowMs)
     return topic().partitions[0]?.leader
   }
   await change(1, true)
@@ -63,7 +69,7 @@ test('a topic of the broker gets as many replicas as a new one would, and keeps 
       ])
   })
   const replicas = async () => {
-    await growth.look()
+    await growth.tick()
     return topic().partitions.map(each => each.replicas.length)
   }
   expect(await replicas()).toEqual([1, 1, 1])
@@ -85,7 +91,7 @@ test('a topic of the broker that somebody has shrunk, as for a broker that leave
   const { image, cluster, topic, catchUp } = await open(1)
   const growth = new ReplicaGrowth({ image, cluster, wanted: () => new Map([['t', 2]]) })
   const replicas = async () => {
-    await growth.look()
+    await growth.tick()
     return topic().partitions[0]?.replicas.length
   }
   expect(await replicas()).toBe(2)

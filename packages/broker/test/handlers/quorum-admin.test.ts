@@ -40,11 +40,11 @@ test('DescribeQuorum tells when a follower was heard of, and when it last had ev
     return answer.topics[0]?.partitions[0]
   }
   state.heardMs = clock.monotonicMs()
-  desk.look()
+  desk.tick()
   const atMs = clock.wallMs()
   clock.advance(100)
   state.lastIndex = 12
-  desk.look()
+  desk.tick()
   clock.advance(100)
   expect(await ask()).toMatchObject({
     leaderId: 1,

@@ -176,7 +176,7 @@ describe('DeleteTopics', () => {
   })
 
   test('a topic that nobody can delete now is not one that does not exist', async () => {
-    const refusal = refuse('NOT_CONTROLLER', 'no broker leads the metadata now')
+    const refusal = refuse('NOT_CONTROLLER', 'there is no active controller')
     admin.controller.deleteTopic = async () => refusal
     const { responses } = await remove([{ name: 't' }])
     expect(responses).toEqual([{ name: 't', topicId: ZERO_UUID, ...refusal }])

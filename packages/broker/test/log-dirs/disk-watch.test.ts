@@ -76,7 +76,7 @@ describe('a sync that does not end', () => {
     expect([events, stateA.isStalled]).toEqual([[], false])
     clock.advance(25_000)
     expect([events, stateA.isStalled, stateA.refusal]).toEqual([['/a stalled'], true, null])
-    expect(stateA.warning).toContain('/a: a sync has been under way for 30 s')
+    expect(stateA.warning).toContain('/a: an fsync has been pending for 30 s')
     clock.advance(1_000)
     expect(stateA.refusal).toMatch(/^\/a: .* for 31 s, longer than log\.dir\.stall\.refuse\.ms \(30000\)/)
     expect([stateB.refusal, stateB.isStalled]).toEqual([null, false])
@@ -97,7 +97,7 @@ describe('a sync that does not end', () => {
     clock.advance(60_000)
     expect(stuck.map(({ code, path }) => [code, path])).toEqual([['ETIMEDOUT', '/b']])
     expect(stuck[0]?.message).toBe(
-      '/b: a sync has been under way for 61 s, longer than log.dir.stall.exit.ms (60000): the disk does not answer'
+      '/b: an fsync has been pending for 61 s, longer than log.dir.stall.exit.ms (60000): the disk is unresponsive'
     )
     expect(clock.timerCount).toBe(0)
   })
@@ -196,7 +196,7 @@ describe('free space', () => {
     stateA.writeFailed()
     clock.advance(1_000)
     expect([events, stateA.refusal]).toEqual([['/a writes fail'], null])
-    expect(stateA.failing).toContain('/a: writes fail for lack of room')
+    expect(stateA.failing).toContain('/a: writes fail for lack of disk space')
     clock.advance(60_000)
     // A quota says no while the filesystem says yes.
     disk.free = GIB
@@ -248,7 +248,7 @@ describe('free space', () => {
 describe('the room that is kept on a full disk', () => {
   function full(isSplit = false) {
     const opened = setup({ warnBytes: 0, refuseBytes: 0 }, isSplit)
-    opened.watch.keepRoom()
+    opened.watch.reserveBallast()
     opened.disk.free = 0
     return { ...opened, has: (path: string) => opened.disk.exists(`${path}/.ballast`) }
   }
@@ -256,8 +256,8 @@ describe('the room that is kept on a full disk', () => {
   test('is not kept before the start is over, nor after the stop', () => {
     const { clock, disk, watch, a, stateA, events } = setup()
     clock.advance(10_000)
-    expect([disk.exists('/a/.ballast'), stateA.refusal, stateA.giveRoom()]).toEqual([false, null, false])
-    watch.keepRoom()
+    expect([disk.exists('/a/.ballast'), stateA.refusal, stateA.releaseBallast()]).toEqual([false, null, false])
+    watch.reserveBallast()
     expect([disk.exists('/a/.ballast'), disk.exists('/b/.ballast')]).toEqual([true, true])
     watch.stop()
     expect([a.ballast.give(), events]).toEqual([true, []])
@@ -265,9 +265,9 @@ describe('the room that is kept on a full disk', () => {
 
   test('refuses producers in the moment in which it is given, and until twice as much is free', () => {
     const { clock, disk, events, stateA, has } = full(true)
-    expect([stateA.giveRoom(), has('/a'), events]).toEqual([true, false, ['/a given']])
+    expect([stateA.releaseBallast(), has('/a'), events]).toEqual([true, false, ['/a given']])
     expect(stateA.refusal).toMatch(/^\/a: the disk is full, .* free 2097152 bytes, delete records/)
-    expect([stateA.isFull, stateA.isStalled, stateA.giveRoom()]).toEqual([true, false, false])
+    expect([stateA.isFull, stateA.isStalled, stateA.releaseBallast()]).toEqual([true, false, false])
     disk.free = 2 * BALLAST_BYTES - 1
     clock.advance(60_000)
     expect([stateA.isFull, has('/a')]).toEqual([true, false])
@@ -278,14 +278,14 @@ describe('the room that is kept on a full disk', () => {
 
   test('counts for all directories of a filesystem, and for no other', () => {
     const split = full(true)
-    split.stateA.giveRoom()
+    split.stateA.releaseBallast()
     expect([split.stateA.isFull, split.stateB.refusal, split.watch.fullFor('/b/x')]).toEqual([true, null, null])
     expect(split.watch.fullFor('/a/x')).toContain('/a: the disk is full')
-    split.stateB.giveRoom()
+    split.stateB.releaseBallast()
     expect(split.watch.fullFor('/elsewhere')).toContain('/a: the disk is full')
     const { clock, disk, stateA, stateB, events, watch } = full()
     expect(watch.fullFor('/a/x')).toBe(null)
-    stateA.giveRoom()
+    stateA.releaseBallast()
     expect([stateB.isFull, events]).toEqual([true, ['/a given', '/b given']])
     disk.free = 2 * BALLAST_BYTES
     clock.advance(1_000)
@@ -295,13 +295,13 @@ describe('the room that is kept on a full disk', () => {
   test('refuses from the start on when there is none', () => {
     const { disk, watch, stateA, stateB, events } = setup({ warnBytes: 0, refuseBytes: 0 })
     disk.free = 2 * BALLAST_BYTES - 1
-    watch.keepRoom()
+    watch.reserveBallast()
     expect([stateA.isFull, stateB.isFull, events]).toEqual([true, true, ['/a given', '/b given']])
   })
 
   test('is asked for every five seconds where a quota or a broken disk refuses what looks free, and not while it is silent', () => {
     const { clock, disk, stateA, began, a, has } = full(true)
-    stateA.giveRoom()
+    stateA.releaseBallast()
     disk.free = 100 * GIB
     for (const code of ['EDQUOT', 'EIO']) {
       disk.failNext('write', { code, path: '/a/.ballast' })

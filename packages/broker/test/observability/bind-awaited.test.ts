@@ -52,7 +52,7 @@ test('replicas by broker, of those that are there', () => {
   probe.bytesIn(3, true)
   probe.bytesOut(20, true)
   probe.truncated()
-  probe.quorum.peerAnswered(2, 4)
+  probe.quorum.peerResponded(2, 4)
   probe.quorum.peerSilent(3)
   probe.quorum.message('vote', 'out')
   metrics.collect()

@@ -111,7 +111,7 @@ test('counters of topics are those of a simple model, whoever comes and goes in 
         const known = topics.get(topic) ?? probe.forTopic(topic)
         topics.set(topic, known)
         known.produced(records, records * 100, 'none')
-        known.produceAnswered(Errors.NONE.code)
+        known.produceResponded(Errors.NONE.code)
         model.count(topic, records)
         const shown = valuesOf(cells.topicMessagesIn)
         // The shared label stays, at whatever it has come to, once it was needed.
@@ -161,9 +161,9 @@ test('errors and refused bytes are counted by topic; what is wrong with batches 
   topic.rejected('KAFKA_STORAGE_ERROR', 30)
   topic.rejected('OUT_OF_ORDER_SEQUENCE_NUMBER', 10)
   topic.rejected('INVALID_PRODUCER_EPOCH', 10)
-  topic.produceAnswered(Errors.CORRUPT_MESSAGE.code)
-  topic.fetchAnswered(Errors.OFFSET_OUT_OF_RANGE.code)
-  topic.fetchAnswered(Errors.NONE.code)
+  topic.produceResponded(Errors.CORRUPT_MESSAGE.code)
+  topic.fetchResponded(Errors.OFFSET_OUT_OF_RANGE.code)
+  topic.fetchResponded(Errors.NONE.code)
   expect(valuesOf(cells.topicBytesRejected)).toMatchObject({ 'a CORRUPT_MESSAGE': 70, 'a KAFKA_STORAGE_ERROR': 30 })
   expect(valuesOf(cells.topicErrors)).toEqual({
     'a Produce CORRUPT_MESSAGE': 1,

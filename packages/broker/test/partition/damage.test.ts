@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { alterInSync } from '../../src/controller/in-sync.ts'
+import { alterInSync } from '../../src/controller/alter-partition.ts'
 import type { PartitionImage } from '../../src/metadata/image.ts'
 import { damageStep, type Standing } from '../../src/partition/damage.ts'
 

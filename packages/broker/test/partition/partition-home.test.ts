@@ -45,7 +45,7 @@ test('of a directory that is missing nothing begins anew, whatever copies others
     const { find, strays } = setUp(copies, { present: ['a', 'c'] })
     expect(() => find('b')).toThrow(PartitionMissing)
     expect(() => find('b')).toThrow(
-      't-0 is in the log directory with id b, log.dirs has /a (a), /c (c): mount it again or add it to log.dirs, and restart; if it is lost for good, set log.dirs.lost=b'
+      't-0 is in the log directory with id b, log.dirs has /a (a), /c (c): mount it again or add it to log.dirs, and restart; if it is permanently lost, set log.dirs.lost=b'
     )
     expect(strays).toEqual([])
   }

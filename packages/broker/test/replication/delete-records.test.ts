@@ -2,7 +2,7 @@
 import { type DeleteRecordsResponse, Errors, ZERO_UUID } from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import { deleteRecordsHandler } from '../../src/handlers/21-delete-records.ts'
-import type { InSyncHost, IsrProposal } from '../../src/partition/isr-tracker.ts'
+import type { IsrHost, IsrProposal } from '../../src/partition/isr-tracker.ts'
 import {
   answerIn,
   ask,
@@ -20,7 +20,7 @@ const END = 3
 const TIMEOUT_MS = 1_000
 
 /** All three records are committed. */
-async function leading(isr: readonly number[], overrides: Partial<InSyncHost> = {}) {
+async function leading(isr: readonly number[], overrides: Partial<IsrHost> = {}) {
   const clock = new ManualClock()
   const leader = new Leadership(newReplica(clock).replica, 1)
   const host = hostOf(clock, overrides)

@@ -1,8 +1,8 @@
 import { Errors, type FetchRequest, type Input } from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import { Fetcher, type LeaderLink } from '../../src/replication/fetcher.ts'
-import { Following, type LeaderAnswer } from '../../src/replication/following.ts'
-import { MoveThrottle } from '../../src/replication/move-throttle.ts'
+import { Following, type LeaderResponse } from '../../src/replication/following.ts'
+import { ReassignmentThrottle } from '../../src/replication/reassignment-throttle.ts'
 import { batchOf, ManualClock, NO_EVENTS, NO_NEWS, newReplica, settle, TOPIC_ID } from './replicas.ts'
 
 function fetcherOver(
@@ -17,7 +17,7 @@ function fetcherOver(
     brokerEpoch: () => 1,
     bytesMax: () => 1_000,
     partitionBytesMax: () => 1_000,
-    throttle: new MoveThrottle(clock, () => Number.POSITIVE_INFINITY),
+    throttle: new ReassignmentThrottle(clock, () => Number.POSITIVE_INFINITY),
     onFailed,
     onRecords() {}
   })
@@ -76,7 +76,7 @@ test('the first answer of a session comes at once, so that a partition that foll
 
 test('a partition whose turn comes again while its answer is on the way waits for the disk first', async () => {
   const clock = new ManualClock()
-  const answers: ((responses: readonly LeaderAnswer[]) => void)[] = []
+  const answers: ((responses: readonly LeaderResponse[]) => void)[] = []
   const failures: (() => void)[] = []
   const link = {
     fetch: () =>

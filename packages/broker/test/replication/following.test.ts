@@ -30,7 +30,7 @@ function batchAt(offset: number, ...values: readonly string[]): Buffer {
 test("a log that ends with a gap inside the leader's batch is truncated to the batch and takes it whole", () => {
   const { log, following } = newFollower()
   following.accept({ ...NO_NEWS, records: Buffer.concat([batchAt(0, 'a'), batchAt(3, 'd')]) })
-  following.replica.cutTo(3)
+  following.replica.truncateTo(3)
   const response = { ...NO_NEWS, records: batchAt(1, 'b', 'c', 'd', 'e') }
   expect([following.accept(response), log.logEndOffset]).toEqual(['fetch', 1])
   following.accept(response)

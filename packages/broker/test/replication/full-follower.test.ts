@@ -10,7 +10,7 @@ test('producers do not wait long for a follower whose disk is full, unless the d
     nodeId: 1,
     clock: new ManualClock(),
     firstSessionId: 1,
-    limits: () => ({ lagMsMax: 30_000, silentMsMax: 1_000, responseBytesMax: 1, partitionBytesMax: 1 }),
+    limits: () => ({ lagMsMax: 30_000, sessionTimeoutMs: 1_000, responseBytesMax: 1, partitionBytesMax: 1 }),
     cluster: {
       brokerEpoch: () => 1,
       link: unused,

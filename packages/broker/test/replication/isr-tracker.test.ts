@@ -1,23 +1,28 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { type FollowerContact, type IsrAnswer, type IsrProposal, IsrTracker } from '../../src/partition/isr-tracker.ts'
+import {
+  type FollowerContact,
+  type IsrProposal,
+  type IsrResponse,
+  IsrTracker
+} from '../../src/partition/isr-tracker.ts'
 import { hostOf, ManualClock, rolesOf, settle, TOPIC_ID } from './replicas.ts'
 
 interface Asked {
   readonly proposal: IsrProposal
-  readonly answer: (answer: IsrAnswer) => void
+  readonly answer: (answer: IsrResponse) => void
   readonly fail: () => void
 }
 
 /** Broker 1 leads, and the test is the controller. */
-function setup(isr: readonly number[] = [1, 2, 3], awakeSinceMs = () => 0) {
+function setup(isr: readonly number[] = [1, 2, 3], lastPauseEndMs = () => 0) {
   const clock = new ManualClock()
   const asked: Asked[] = []
-  const alterIsr = (proposal: IsrProposal): Promise<IsrAnswer> =>
+  const alterIsr = (proposal: IsrProposal): Promise<IsrResponse> =>
     new Promise((resolve, reject) => {
       asked.push({ proposal, answer: resolve, fail: () => reject(new Error('no answer')) })
     })
-  const host = hostOf(clock, { alterIsr, awakeSinceMs })
+  const host = hostOf(clock, { alterIsr, lastPauseEndMs })
   const inSync = new IsrTracker(rolesOf(isr), { host, topicId: TOPIC_ID, index: 0, startOffset: 0, onChange() {} })
   const contacts = new Map<number, FollowerContact & { heardMs: number }>()
   const heard = (brokerId: number, offset: number, leader: { logEndOffset: number; highWatermark: number }): void => {
@@ -57,12 +62,12 @@ test('planted: a follower that has less than what is committed stays in sync', (
 })
 
 test('after this broker has stood still itself, nobody counts as silent', () => {
-  let awakeSinceMs = 0
-  const { clock, asked, inSync, heard } = setup([1, 2, 3], () => awakeSinceMs)
+  let lastPauseEndMs = 0
+  const { clock, asked, inSync, heard } = setup([1, 2, 3], () => lastPauseEndMs)
   const leader = { logEndOffset: 10, highWatermark: 10 }
   for (const brokerId of [2, 3]) heard(brokerId, 10, leader)
   clock.advance(5_000)
-  awakeSinceMs = clock.monotonicMs()
+  lastPauseEndMs = clock.monotonicMs()
   inSync.review(leader)
   expect(asked).toEqual([])
   clock.advance(1_501)

@@ -4,13 +4,13 @@ import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { Log, SILENT_LOG_PROBE } from '@streambus/storage-log'
 import { ManualClock, MemoryDisk } from '@streambus/testkit'
 import { DirectoryState } from '../../src/log-dirs/directory-state.ts'
-import type { InSyncHost, ReplicaRoles } from '../../src/partition/isr-tracker.ts'
+import type { IsrHost, ReplicaRoles } from '../../src/partition/isr-tracker.ts'
 import { Leadership } from '../../src/partition/leadership.ts'
 import { SILENT_PARTITION_PROBE } from '../../src/partition/partition-probe.ts'
 import { Replica } from '../../src/partition/replica.ts'
 import { SILENT_REPLICATION_PROBE } from '../../src/partition/replication-probe.ts'
 import { FollowerSessions } from '../../src/replication/follower-sessions.ts'
-import type { FollowingEvents, LeaderAnswer } from '../../src/replication/following.ts'
+import type { FollowingEvents, LeaderResponse } from '../../src/replication/following.ts'
 import { TOPIC_DEFAULTS } from '../bare-broker.ts'
 
 export const TOPIC_ID = 'topicAAAAAAAAAAAAAAAAA'
@@ -52,14 +52,14 @@ export function reopened(
   })
 }
 
-export function hostOf(clock: ManualClock, overrides: Partial<InSyncHost> = {}): InSyncHost {
+export function hostOf(clock: ManualClock, overrides: Partial<IsrHost> = {}): IsrHost {
   return {
     nodeId: 1,
     clock,
     probe: SILENT_REPLICATION_PROBE,
     lagMsMax: () => 30_000,
-    silentMsMax: () => 1_500,
-    awakeSinceMs: () => 0,
+    sessionTimeoutMs: () => 1_500,
+    lastPauseEndMs: () => 0,
     isEligible: () => true,
     alterIsr: () => new Promise(() => {}),
     isUpToDate: () => Promise.resolve(true),
@@ -132,7 +132,7 @@ export async function ask(
 }
 
 /** Nothing new. */
-export const NO_NEWS: LeaderAnswer = {
+export const NO_NEWS: LeaderResponse = {
   partitionIndex: 0,
   errorCode: 0,
   highWatermark: 0,
@@ -148,11 +148,11 @@ export const NO_NEWS: LeaderAnswer = {
 }
 
 /** What the leader says of the partition, as its follower decodes it. */
-export function answerIn(response: Input<FetchResponse>): LeaderAnswer | undefined {
+export function answerIn(response: Input<FetchResponse>): LeaderResponse | undefined {
   const answer = response.responses[0]?.partitions[0]
   if (answer === undefined) return undefined
   const compaction = { ...NO_NEWS.compaction, ...answer.compaction }
-  return { ...NO_NEWS, ...answer, compaction, records: answer.records as Buffer } as LeaderAnswer
+  return { ...NO_NEWS, ...answer, compaction, records: answer.records as Buffer } as LeaderResponse
 }
 
 export async function settle(): Promise<void> {

@@ -30,6 +30,6 @@ test('a transaction whose marker is cut off is open again', () => {
   const { replica } = newReplica()
   replica.appendFollowed(transaction(), 1)
   replica.commitFollowed(1)
-  replica.cutTo(1)
+  replica.truncateTo(1)
   expect([replica.log.firstUndecidedOffset, replica.lastStableOffset]).toEqual([0, 0])
 })

@@ -30,7 +30,7 @@ test.each([
   ],
   [
     refused('EACCES', '::1', 92),
-    'port 92 needs the rights of root: take one above 1023, such as --listeners PLAINTEXT://[::1]:8092'
+    'port 92 requires root privileges: use one above 1023, such as --listeners PLAINTEXT://[::1]:8092'
   ],
   [
     refused('EADDRNOTAVAIL', '10.9.9.9', 9092),

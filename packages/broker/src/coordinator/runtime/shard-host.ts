@@ -134,7 +134,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
 
   /** Groups and transactions may have gone on elsewhere, unknown to this broker. */
   async #confirm(): Promise<void> {
-    if ((await this.leadership.whetherEnded()) !== null) throw notCoordinator()
+    if ((await this.leadership.confirmLeadership()) !== null) throw notCoordinator()
   }
 
   /**

@@ -12,12 +12,12 @@ import {
 import type { CleanedPartition, CleanerProbe } from './cleaner-probe.ts'
 import type { CompactionRunner } from './runner.ts'
 
-/** What a record needs at least, its share of a batch header left out: bounds the keys that a section can hold. */
+/** The minimum size of a record without its batch header. Bounds the number of keys in the dirty section. */
 const RECORD_BYTES_MIN = 9
-/** Of the key map: 24 bytes an entry, nine tenths of them used. */
+/** Per key in the key map: 24-byte entries at a load factor of 0.9. */
 const KEY_BYTES = 27
 const KEY_MAP_BYTES_MIN = 64 * 1024
-/** A log removes what is said to be cleaned from this one. */
+/** A log discards cleaned segments that are passed with this generation. */
 const NO_GENERATION = -1
 
 export interface CleanerSettings {
@@ -44,9 +44,9 @@ export interface LogCleanerOptions {
   readonly prng: Prng
   readonly partitions: { in(directory: LogDirectory): Iterable<CleanableReplica> }
   readonly directories: readonly LogDirectory[]
-  /** Swapping in would wait for the disk on the event loop. */
+  /** Swapping segments on a stalled disk would block the event loop. */
   readonly isStalled: (directory: LogDirectory) => boolean
-  /** A round would take the room that is there for freeing space. */
+  /** On a full disk, a round would use the space that is reserved for deletions. */
   readonly isFull: (directory: LogDirectory) => boolean
   readonly runner: CompactionRunner
   /** Wall time by which records and tombstones age. */
@@ -63,12 +63,12 @@ interface Candidate {
 }
 
 /**
- * Compacts logs with `cleanup.policy=compact`, one after the other, the dirtiest first. Rounds run in the runner;
- * swapping in what they have cleaned, and the checkpoint of how far, happen here.
+ * Compacts logs with `cleanup.policy=compact`, one at a time, dirtiest first. The runner executes the rounds; this
+ * class swaps in the cleaned segments and writes the cleaner checkpoint.
  */
 export class LogCleaner {
   readonly #options: LogCleanerOptions
-  /** Not tried again: what stopped them would stop them again. */
+  /** Not retried, because the same error would recur. */
   readonly #uncleanable = new Set<CleanableReplica>()
   /** Their last round could not advance, because a marker that it needs is not durable yet. Skipped until a backoff. */
   readonly #blocked = new Set<CleanableReplica>()
@@ -80,7 +80,7 @@ export class LogCleaner {
     this.#options = options
   }
 
-  /** Partitions that are not tried again before a restart. */
+  /** The number of partitions that are not retried before a restart. */
   get uncleanableCount(): number {
     return this.#uncleanable.size
   }
@@ -94,7 +94,7 @@ export class LogCleaner {
     })
   }
 
-  /** Resolves when no round is under way any more. */
+  /** Resolves when the running round has finished. */
   async stop(): Promise<void> {
     this.#isStopped = true
     this.#timer?.cancel()
@@ -111,7 +111,7 @@ export class LogCleaner {
     }
   }
 
-  /** A topic that is deleted takes its trouble with it. */
+  /** Partitions of deleted topics no longer count as uncleanable. */
   #forgetGone(): void {
     const before = this.#uncleanable.size
     for (const partition of this.#uncleanable) if (partition.isGone) this.#uncleanable.delete(partition)
@@ -155,7 +155,7 @@ export class LogCleaner {
     }
   }
 
-  /** False when the cleaner should rest before it goes on. */
+  /** False if the cleaner should back off before the next round. */
   async #clean({ partition, home, round }: Candidate): Promise<boolean> {
     const { runner, probe, settings } = this.#options
     const { log } = partition
@@ -167,11 +167,12 @@ export class LogCleaner {
     const onGroup = (group: CleanedGroup): void => {
       try {
         const isWanted = !this.#isStopped && !partition.isGone && !this.#options.isStalled(home)
-        // After a group that was left out none may come in: it may lack the tombstone or marker of what is still there.
+        // After a skipped group, all later ones are skipped: they may lack the tombstone or marker of a record that
+        // remains.
         isWhole &&= isWanted && !isTruncated() && partition.admitPurge(group.purgedOffset)
         isWhole = isWanted && log.swapIn(group, isWhole ? round.generation : NO_GENERATION)
       } catch (error) {
-        // The log has reported it, and called for the end of the process unless there was just no room.
+        // The log has reported the error, and has called onFatal unless the disk was merely full.
         if (!(error instanceof DiskError)) throw error
         isWhole = false
       }
@@ -209,7 +210,7 @@ export class LogCleaner {
     }
   }
 
-  /** What a round writes is new files: no room for them costs the round. A disk that fails to sync ends the process. */
+  /** A round only writes new files, so a full disk fails only that round. A failed fsync is fatal. */
   #failed(partition: CleanableReplica, error: Error): void {
     if (partition.isGone || this.#isStopped) return
     if (!(error instanceof DiskError)) this.#giveUp(partition, error)
@@ -225,7 +226,7 @@ export class LogCleaner {
   }
 }
 
-/** What a round runs into when truncation or retention removes or shortens the segments that it reads. */
+/** Whether the error can result from truncation or retention of the segments that the round reads. */
 function isMissingInput(error: unknown): boolean {
   return !(error instanceof DiskError) || error.code === 'ENOENT'
 }

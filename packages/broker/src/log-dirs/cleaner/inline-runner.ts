@@ -3,7 +3,7 @@ import { type Clock, type Disk, DiskError } from '@streambus/base'
 import { compactLog } from '@streambus/storage-log/compaction'
 import { CompactionFailed, type CompactionRunner } from './runner.ts'
 
-/** Runs rounds on the event loop: for disks that no other thread can see. Rates are not kept. */
+/** Ignores the I/O rate limit. */
 export function inlineRunner(disk: Disk, clock: Clock): CompactionRunner {
   return {
     async run({ input, onGroup }) {

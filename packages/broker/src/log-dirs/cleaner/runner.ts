@@ -9,15 +9,15 @@ export interface CompactionJob {
   readonly onGroup: (group: CleanedGroup) => void
 }
 
-/** Where compaction rounds run: one at a time. */
+/** Runs compaction rounds, one at a time. */
 export interface CompactionRunner {
-  /** Rejects with what `compactLog` throws, as far as it can cross threads: DiskError, or CompactionFailed. */
+  /** Rejects with DiskError, or with CompactionFailed for any other error of `compactLog`. */
   run(job: CompactionJob): Promise<CompactionResult>
   /** The active round ends soon, as `stopped`. No round may follow. */
   stop(): void
 }
 
-/** A round that cannot succeed before something about the log has changed. */
+/** The round will keep failing until the log changes. */
 export class CompactionFailed extends Error {
   override readonly name = 'CompactionFailed'
 }

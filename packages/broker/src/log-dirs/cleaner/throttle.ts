@@ -1,10 +1,10 @@
 // Limits how many bytes per second compaction reads and writes, by sleeping in between.
 import type { Clock } from '@streambus/base'
 
-/** Shorter sleeps are saved up: the operating system does not keep them. */
+/** Shorter sleeps are accumulated, because the operating system cannot time them precisely. */
 const SLEEP_MIN_MS = 5
 
-/** Keeps a rate by sleeping after what was done too early. Unused time is not saved up for a burst. */
+/** Enforces a rate by sleeping after I/O. Idle time does not accumulate into a burst. */
 export class Throttle {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #bytesPerMs: number

@@ -6,7 +6,7 @@ import type { CleanedGroup, CompactionInput, CompactionResult } from '@streambus
 export interface WorkerJob {
   readonly input: CompactionInput
   readonly bytesPerSecond: number
-  /** One int32; the main thread stores 1 to call the round off, and the thread sleeps on it. */
+  /** One int32. The main thread stores 1 to cancel the round; the worker also waits on it when it is throttled. */
   readonly stop: SharedArrayBuffer
 }
 

@@ -1,4 +1,4 @@
-// Messages between the event loop and the threads that check logs after an unclean stop.
+// Messages between the event loop and the threads that check logs after an unclean shutdown.
 import { DiskError } from '@streambus/base'
 import { type CheckedLog, LogCorrupt, type LogOptions, type LogProbe } from '@streambus/storage-log'
 
@@ -7,7 +7,7 @@ export type LogToCheck = Pick<
   'directory' | 'config' | 'recoveryPoint' | 'logStartOffset' | 'firstDirtyOffset'
 >
 
-/** What every thread is given when it starts. */
+/** The `workerData` of each thread. */
 export interface CheckThreadData {
   /** One int32: the event loop stores 1 when it has lowered a checkpoint, 2 when it could not. */
   readonly lowered: SharedArrayBuffer
@@ -22,9 +22,9 @@ type ProbeCall = {
 
 export type CheckMessage =
   | { readonly kind: 'probe'; readonly call: ProbeCall[keyof LogProbe] }
-  /** The thread waits until the checkpoint of the log promises no more than `offset`. */
+  /** The thread waits until the log's checkpointed recovery point is at most `offset`. */
   | { readonly kind: 'lower'; readonly offset: number }
-  /** So many bytes more are checked. */
+  /** The bytes checked since the last such message. */
   | { readonly kind: 'checked'; readonly bytes: number }
   | { readonly kind: 'ended'; readonly outcome: CheckOutcome }
 
@@ -36,7 +36,7 @@ export type CheckOutcome =
     }
   | { readonly kind: 'disk-error'; readonly error: Pick<DiskError, 'code' | 'operation' | 'path' | 'message'> }
 
-/** Null: a bug, which is thrown where it happened. */
+/** Null: the error is a bug, which the caller rethrows. */
 export function outcomeOfError(error: unknown): CheckOutcome | null {
   if (error instanceof LogCorrupt) {
     const { path, position, reason, quarantined } = error
@@ -47,7 +47,7 @@ export function outcomeOfError(error: unknown): CheckOutcome | null {
   return { kind: 'disk-error', error: { code, operation, path, message } }
 }
 
-/** Throws what the check of the log has thrown. */
+/** Rethrows the check's error. */
 export function checkedOrThrow(outcome: CheckOutcome): CheckedLog {
   if (outcome.kind === 'corrupt') throw new LogCorrupt(outcome.error)
   if (outcome.kind === 'disk-error') throw new DiskError(outcome.error)

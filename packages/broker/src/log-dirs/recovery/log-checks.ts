@@ -1,4 +1,4 @@
-// Decides which logs are checked before they are opened after an unclean stop, and tracks the progress.
+// Decides which logs are checked before they are opened after an unclean shutdown, and tracks the progress.
 import { type Clock, type Disk, DiskError } from '@streambus/base'
 import {
   bytesToRecover,
@@ -12,7 +12,7 @@ import { slicedResult } from '../../scheduling/time-slices.ts'
 import { type CheckOutcome, checkedOrThrow, type LogToCheck } from './check-protocol.ts'
 import type { LogChecker } from './worker-threads.ts'
 
-/** So much is checked on the event loop sooner than a thread has started. */
+/** Checking less than this on the event loop is faster than starting a worker thread. */
 const BYTES_MIN = 32 * 1024 * 1024
 
 export interface LogChecksOptions {
@@ -25,7 +25,7 @@ export interface LogChecksOptions {
   readonly configOf: (topic: TopicImage) => LogConfig
 }
 
-/** How far the check of a log directory is. Of each log the last segment counts: only that one can be torn. */
+/** The progress in one log directory. Only each log's last segment counts, because only that one can be torn. */
 export interface CheckProgress {
   readonly path: string
   readonly segments: number
@@ -41,9 +41,8 @@ interface Planned {
   readonly home: LogDirectory
   readonly topic: TopicImage
   readonly index: number
-  /** To be checked. */
+  /** The bytes to check. */
   readonly bytes: number
-  /** Of `bytes`. */
   checkedBytes: number
 }
 
@@ -62,8 +61,7 @@ export class LogChecks {
   }
 
   /**
-   * Before the logs are opened. Ends early when `cancelled` is aborted; nothing touches a log any more when it
-   * resolves.
+   * Called before the logs are opened. Returns early if `cancelled` is aborted. When it resolves, no worker uses a log.
    */
   async run(image: MetadataImage, cancelled: AbortSignal | null): Promise<void> {
     const { clock, checker } = this.#options
@@ -71,7 +69,7 @@ export class LogChecks {
     const planned = await slicedResult(clock, this.#plan(image))
     if (cancelled?.aborted === true || totalOf(planned) < BYTES_MIN) return
     for (const log of planned) this.#expect(log)
-    // The largest first, or the last one to end would have begun last.
+    // Largest first, so that the longest check does not start last.
     planned.sort((a, b) => b.bytes - a.bytes)
     const stop = (): void => checker.stop()
     cancelled?.addEventListener('abort', stop)
@@ -104,7 +102,7 @@ export class LogChecks {
     )
   }
 
-  /** What is known of the log in `directory`, once. Null: it was not checked. Throws what its check has thrown. */
+  /** Returns and forgets the result for the log in `directory`; null: not checked. Rethrows the check's error. */
   take(directory: string): CheckedLog | null {
     const outcome = this.#outcomes.get(directory)
     this.#outcomes.delete(directory)
@@ -126,7 +124,7 @@ export class LogChecks {
     return totalOf(planned) < BYTES_MIN ? [] : yield* this.#withoutChecked(planned)
   }
 
-  /** Of large logs most was known to be synced, if the crash did not come at once after a great deal was written. */
+  /** Subtracts what lies below each log's recovery point, which is usually most of a large log. */
   *#withoutChecked(planned: readonly Planned[]): Generator<void, Planned[]> {
     const left: Planned[] = []
     for (const log of planned) {
@@ -150,7 +148,7 @@ export class LogChecks {
     try {
       return count()
     } catch (error) {
-      // Whoever opens the log meets the same, and says so.
+      // Opening the log hits the same error and reports it.
       if (error instanceof DiskError) return 0
       throw error
     }
@@ -163,7 +161,7 @@ export class LogChecks {
     this.#progress.set(path, progress)
   }
 
-  /** Never counts more than there is. */
+  /** Progress never exceeds the planned bytes. */
   #advance(log: Planned, bytes: number): Progress {
     const progress = this.#progress.get(log.home.path) as Progress
     const more = Math.min(bytes, log.bytes - log.checkedBytes)

@@ -1,4 +1,4 @@
-// The worker thread that checks logs one after the other after an unclean stop.
+// The worker thread that checks logs one at a time after an unclean shutdown.
 import { parentPort, workerData } from 'node:worker_threads'
 import { assert, DiskError } from '@streambus/base'
 import { nodeClock, nodeDisk } from '@streambus/base/node'
@@ -20,7 +20,7 @@ function tell(message: CheckMessage): void {
   port.postMessage(message)
 }
 
-/** The checkpoints belong to the event loop; they must be lowered before the log is touched. */
+/** The main thread owns the checkpoints. They must be lowered before the log is modified. */
 function lowerRecoveryPoint(path: string, offset: number): void {
   Atomics.store(lowered, 0, 0)
   tell({ kind: 'lower', offset })
@@ -39,16 +39,16 @@ const probe = Object.fromEntries(
   names.map(name => [name, (...args: unknown[]) => tell({ kind: 'probe', call: { name, args } } as CheckMessage)])
 ) as unknown as LogProbe
 
-/** In steps that show a second of work, not each batch. */
+/** Progress is reported in steps of this size, not per batch. */
 const STEP_BYTES = 4 * 1024 * 1024
 
-function tellInSteps(): (bytes: number) => void {
-  let untold = 0
+function progressReporter(): (bytes: number) => void {
+  let unreported = 0
   return bytes => {
-    untold += bytes
-    if (untold < STEP_BYTES) return
-    tell({ kind: 'checked', bytes: Math.floor(untold) })
-    untold = 0
+    unreported += bytes
+    if (unreported < STEP_BYTES) return
+    tell({ kind: 'checked', bytes: Math.floor(unreported) })
+    unreported = 0
   }
 }
 
@@ -58,10 +58,10 @@ function outcomeOf(log: LogToCheck): CheckOutcome {
       ...log,
       disk: nodeDisk,
       clock: nodeClock,
-      // Whoever opens it says so.
+      // The main thread reports this when it opens the log.
       probe: { ...probe, opened() {} },
       cleanStart: false,
-      onChecked: tellInSteps(),
+      onChecked: progressReporter(),
       lowerRecoveryPoint: offset => lowerRecoveryPoint(log.directory, offset),
       onFatal() {}
     })

@@ -1,4 +1,4 @@
-// Starts worker threads that check logs after an unclean stop, so that the event loop stays free.
+// Starts worker threads that check logs after an unclean shutdown, so that the event loop stays responsive.
 import { Worker } from 'node:worker_threads'
 import type { LogProbe } from '@streambus/storage-log'
 import {
@@ -10,26 +10,25 @@ import {
   NOT_LOWERED
 } from './check-protocol.ts'
 
-/** Syncs wait for the disk most of the time: two hold up each other less than one after the other would. */
+/** Checks mostly wait for fsync, so two concurrent ones finish sooner than two sequential ones. */
 const THREADS = 2
 
 export interface CheckHost {
   readonly probe: LogProbe
-  /** Throws when it cannot. */
+  /** Throws if the checkpoint cannot be written. */
   readonly lowerRecoveryPoint: (log: LogToCheck, offset: number) => void
   /** `bytes` more of the last segment are checked. */
   readonly onChecked: (log: LogToCheck, bytes: number) => void
   readonly onOutcome: (log: LogToCheck, outcome: CheckOutcome) => void
 }
 
-/** Where logs are checked. */
 export interface LogChecker {
   /**
-   * Resolves when the check of each log has ended or been given up, and nothing touches a log any more. Whoever opens a
-   * log without an outcome checks it himself.
+   * Resolves when each check has finished or was aborted, and no worker uses a log. A log without an outcome is checked
+   * when it is opened.
    */
   check(logs: readonly LogToCheck[], host: CheckHost): Promise<void>
-  /** Gives up what has not ended. A sync under way must end first. */
+  /** Aborts the unfinished checks. A pending fsync completes first. */
   stop(): void
 }
 
@@ -46,7 +45,7 @@ export class CheckThreads implements LogChecker {
     for (const worker of this.#workers) void worker.terminate()
   }
 
-  /** One thread, which takes the next log when it has done one. */
+  /** Runs one thread, which takes logs from `waiting` until none is left. */
   #run(waiting: Iterator<LogToCheck>, host: CheckHost): Promise<void> {
     const lowered = new Int32Array(new SharedArrayBuffer(4))
     const workerData: CheckThreadData = { lowered: lowered.buffer }
@@ -71,7 +70,7 @@ export class CheckThreads implements LogChecker {
     })
     next()
     return new Promise(resolve => {
-      // What has failed there fails again, with its stack, when the log is opened.
+      // The error recurs, with its stack, when the log is opened.
       worker.on('error', () => {})
       worker.on('exit', () => {
         this.#workers.delete(worker)
@@ -92,7 +91,7 @@ function answer(lowered: Int32Array, lower: () => void): void {
     lower()
     result = LOWERED
   } catch {
-    // The thread gives up the log with an error of its own, and leaves its files as they are.
+    // The thread fails this log with its own error and leaves the files unchanged.
   }
   Atomics.store(lowered, 0, result)
   Atomics.notify(lowered, 0)

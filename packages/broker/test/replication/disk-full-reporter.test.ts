@@ -1,11 +1,11 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { RoomNews } from '../../src/replication/room-news.ts'
+import { DiskFullReporter } from '../../src/replication/disk-full-reporter.ts'
 import { letRun } from '../completed.ts'
 
 test('the cluster is told of a full disk until it knows, and of room again', async () => {
   const clock = new ManualClock()
-  const partitions = { isOutOfRoom: false }
+  const partitions = { isOutOfSpace: false }
   let known = false
   let isHeard = false
   const told: boolean[] = []
@@ -16,7 +16,7 @@ test('the cluster is told of a full disk until it knows, and of room again', asy
       if (isHeard) known = isFull
     }
   }
-  const news = new RoomNews({ clock, nodeId: 1, partitions, cluster })
+  const news = new DiskFullReporter({ clock, nodeId: 1, partitions, cluster })
   const review = async (): Promise<boolean[]> => {
     news.review()
     news.review()
@@ -24,7 +24,7 @@ test('the cluster is told of a full disk until it knows, and of room again', asy
     return told.splice(0)
   }
   expect(await review()).toEqual([])
-  partitions.isOutOfRoom = true
+  partitions.isOutOfSpace = true
   expect(await review()).toEqual([true])
   expect(await review(), 'not at once again').toEqual([])
   clock.advance(1_000)
@@ -33,6 +33,6 @@ test('the cluster is told of a full disk until it knows, and of room again', asy
   expect(await review()).toEqual([])
   known = false
   expect(await review(), 'a start forgets it').toEqual([true])
-  partitions.isOutOfRoom = false
+  partitions.isOutOfSpace = false
   expect(await review()).toEqual([false])
 })

@@ -1,27 +1,27 @@
-// What the controller answers to a leader that wants to change its in-sync set (AlterPartition, KIP-497 and KIP-903).
+// Decides a leader's request to change its ISR (AlterPartition, KIP-497 and KIP-903).
 import type { ErrorName } from '@streambus/protocol'
 import type { PartitionImage } from '../metadata/image.ts'
-import { changed, type Electorate, elect, eligibleAfter, firstAwaited, relieve } from './election.ts'
+import { changed, type Electorate, elect, eligibleAfter, firstReachable, relieve } from './election.ts'
 import { finishReassignment } from './reassignment.ts'
 
-export interface InSyncProposal {
-  /** The broker that asks. */
+export interface IsrChangeRequest {
+  /** The requesting broker. */
   readonly nodeId: number
   readonly leaderEpoch: number
-  /** Of the state that the proposal is based on. */
+  /** The epoch of the state that the proposal is based on. */
   readonly partitionEpoch: number
   readonly isr: readonly number[]
 }
 
-/** The partition with the new set, or the name of the error that refuses it. */
+/** The partition with the new ISR, or the error that rejects the proposal. */
 export function alterInSync(
   partition: PartitionImage,
-  proposal: InSyncProposal,
+  proposal: IsrChangeRequest,
   electorate: Electorate
 ): PartitionImage | ErrorName {
   const { nodeId, leaderEpoch, partitionEpoch, isr } = proposal
   const isAhead = leaderEpoch > partition.leaderEpoch || partitionEpoch > partition.partitionEpoch
-  // Who knows more than this controller has asked one that was deposed.
+  // A broker with newer epochs than this controller's has contacted a deposed controller.
   if (isAhead) return 'NOT_CONTROLLER'
   if (leaderEpoch < partition.leaderEpoch) return 'FENCED_LEADER_EPOCH'
   if (!isr.includes(nodeId)) return resign(partition, proposal, electorate)
@@ -35,12 +35,12 @@ export function alterInSync(
 }
 
 /**
- * A replica whose log is damaged wants a set without itself. It does not count any more, nor as one that has all
- * committed records; if it leads, another one in sync does from now on. The last one in sync stays.
+ * A corrupt replica removes itself from the ISR and the ELR. If it is the leader, another ISR member takes over. The
+ * last ISR member cannot resign.
  */
 function resign(
   partition: PartitionImage,
-  { nodeId, partitionEpoch, isr: wanted }: InSyncProposal,
+  { nodeId, partitionEpoch, isr: wanted }: IsrChangeRequest,
   electorate: Electorate
 ): PartitionImage | ErrorName {
   if (partitionEpoch < partition.partitionEpoch) return 'INVALID_UPDATE_VERSION'
@@ -50,14 +50,14 @@ function resign(
   const available = isr.filter(id => electorate.isAvailable(id))
   const leader = isr.includes(partition.leader)
     ? partition.leader
-    : firstAwaited(partition.replicas, available, electorate)
+    : firstReachable(partition.replicas, available, electorate)
   const without =
     leader === undefined
       ? withEligibleLeader(partition, eligible, electorate)
       : changed(partition, { leader, isr, eligible })
   if (without === partition && leader === undefined) return 'INELIGIBLE_REPLICA'
   const next = relieve(without, electorate)
-  // Also when it did not count: what its leader has asked for before, and is under way, must not bring it back.
+  // Bump the epoch even if the replica was outside the ISR, so that its leader's in-flight proposal cannot add it.
   const { partitionEpoch: lastEpoch } = partition
   return finishReassignment({ ...next, partitionEpoch: lastEpoch + 1 }, electorate)
 }

@@ -1,10 +1,10 @@
-// Limits how fast this broker copies partitions that are being moved to it.
+// Throttles the replication of partitions that are being reassigned to this broker.
 import type { Clock } from '@streambus/base'
 
-export class MoveThrottle {
+export class ReassignmentThrottle {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #bytesPerSecond: () => number
-  /** Until then, what has come is within the limit. */
+  /** The time at which the bytes received so far are within the rate limit. */
   #paidMs = 0
 
   constructor(clock: Pick<Clock, 'monotonicMs'>, bytesPerSecond: () => number) {
@@ -12,13 +12,13 @@ export class MoveThrottle {
     this.#bytesPerSecond = bytesPerSecond
   }
 
-  /** So many bytes have come. */
+  /** Records received bytes. */
   spend(byteCount: number): void {
     const fromMs = Math.max(this.#paidMs, this.#clock.monotonicMs())
     this.#paidMs = fromMs + (byteCount / this.#bytesPerSecond()) * 1_000
   }
 
-  /** How long nothing more should be asked for. Less than a millisecond is nothing. */
+  /** How long to delay the next fetch, rounded down to milliseconds. */
   get waitMs(): number {
     return Math.max(0, Math.floor(this.#paidMs - this.#clock.monotonicMs()))
   }

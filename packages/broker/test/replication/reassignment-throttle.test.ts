@@ -1,11 +1,11 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { MoveThrottle } from '../../src/replication/move-throttle.ts'
+import { ReassignmentThrottle } from '../../src/replication/reassignment-throttle.ts'
 
 test('whoever has taken too much waits until it is within the limit again', () => {
   const clock = new ManualClock()
   let rate = 1_000
-  const throttle = new MoveThrottle(clock, () => rate)
+  const throttle = new ReassignmentThrottle(clock, () => rate)
   expect(throttle.waitMs).toBe(0)
   throttle.spend(500)
   throttle.spend(500)
