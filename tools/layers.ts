@@ -103,6 +103,7 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'data-access',
     'view',
     'admin',
+    'admin-tasks',
     'base/keystore',
     'cluster',
     'config',
@@ -129,6 +130,18 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'security',
     'startup',
     'storage-log'
+  ],
+  // The console's changes become Kafka requests; the previews read the metadata.
+  'admin-tasks': [
+    'config',
+    'console',
+    'controller',
+    'handlers',
+    'metadata',
+    'pipeline',
+    'protocol',
+    'schema-registry/log',
+    'security'
   ],
   startup: [
     'view',

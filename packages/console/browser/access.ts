@@ -1,4 +1,4 @@
-// What somebody sees who may not read records or change things, and where they give their token.
+// Shows an error response, or asks for an admin token when the request needs one.
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { type Refused, token, useToken } from './broker.ts'
@@ -19,10 +19,11 @@ function TokenForm(): VNode {
   const onInput = (event: Event): void => setText((event.currentTarget as HTMLInputElement).value)
   return html`<form class="panel refusal" onSubmit=${onSubmit}>
     <p>
-      ${token.value === '' ? 'Records, access rules and changes need a token of the broker' : 'The broker does not know this token'}:${' '}
-      a line of the file that <code>admin.tokens.file</code> names. This tab keeps it until you close it.
+      ${token.value === '' ? 'Authorization is required.' : 'The broker rejected this token.'} Enter a token from${' '}
+      <code>admin.tokens.file</code>, or log in as a user with the role <code>operate</code> or <code>admin</code>. The
+      token is kept until you close this tab.
     </p>
     <input type="password" aria-label="Token" autocomplete="off" value=${text} onInput=${onInput} />
-    <button type="submit">Use it</button>
+    <button type="submit">Use token</button>
   </form>`
 }

@@ -1,8 +1,8 @@
-// Asks the broker for data, again and again while a page is looked at.
+// Sends requests to the broker, and polls while a page is visible.
 import { signal } from '@preact/signals'
 import { useEffect, useState } from 'preact/hooks'
 
-/** Why the broker gives no answers now, for people; null: it does. Pages keep what they have meanwhile. */
+/** Why the broker is unavailable; null while it responds. Pages keep their last data meanwhile. */
 export const absence = signal<string | null>(null)
 
 const TOKEN = 'streambus-token'
@@ -15,7 +15,7 @@ export function useToken(value: string): void {
   token.value = value
 }
 
-/** The broker has answered, and says no. */
+/** An error response. */
 export class Refused extends Error {
   readonly status: number
 
@@ -25,18 +25,18 @@ export class Refused extends Error {
   }
 }
 
-/** It is there, and will answer later: it is starting, stopping, or has too much to do. */
+/** Status 503: the broker is starting, shutting down or overloaded. */
 class NotNow extends Error {}
 
-const NO_ANSWER = 'The broker does not answer.'
+const NO_ANSWER = 'The broker is unreachable.'
 
-/** What a person is told of a request that has failed. */
+/** The error to show for a failed request. */
 export function refusedBy(error: unknown): Refused {
   if (error instanceof Refused) return error
   return new Refused(503, error instanceof NotNow ? error.message : NO_ANSWER)
 }
 
-/** To be told when a request has failed that is made again. */
+/** Reports the failure of a request that will be retried. */
 export function noteAbsence(error: unknown): void {
   absence.value = error instanceof NotNow ? error.message : NO_ANSWER
 }
@@ -62,7 +62,7 @@ export async function request(path: string, { signal: aborted, body }: Question 
     return answer
   }
   const said = (await answer.json().catch(() => ({}))) as { message?: string }
-  const message = said.message ?? `The broker answered with status ${answer.status}.`
+  const message = said.message ?? `The broker responded with status ${answer.status}.`
   if (answer.status === 503) throw new NotNow(message)
   absence.value = null
   throw new Refused(answer.status, message)
@@ -73,12 +73,19 @@ export async function ask<T>(path: string, question?: Question): Promise<T> {
 }
 
 export interface Polled<T> {
-  /** The last answer; null before the first. */
+  /** The last response; null before the first. */
   readonly data: T | null
   readonly problem: Refused | null
 }
 
-/** What `path` answers, looked at again every `everyMs`. A tab that nobody sees asks nothing. */
+const revision = signal(0)
+
+/** Makes every page poll at once, after a change. */
+export function refresh(): void {
+  revision.value++
+}
+
+/** Polls `path` every `everyMs`, except while the tab is hidden. */
 export function usePolled<T>(path: string, everyMs: number): Polled<T> {
   const [state, setState] = useState<Polled<T>>({ data: null, problem: null })
   useEffect(() => {
@@ -97,7 +104,7 @@ export function usePolled<T>(path: string, everyMs: number): Polled<T> {
       clearTimeout(timer)
       document.removeEventListener('visibilitychange', lookAgain)
     }
-  }, [path, everyMs, token.value])
+  }, [path, everyMs, token.value, revision.value])
   return state
 }
 

@@ -1,9 +1,7 @@
 // The command lines that do what a page does. Pure.
 import type { Produced } from '../src/records/shown.ts'
 import { instant } from './format.ts'
-
-/** Where the commands look for a broker if nobody says anything else. */
-const USUAL = ['127.0.0.1:9092', 'localhost:9092']
+import { program, quoted } from './shell.ts'
 
 /** Prints the records of a page. `query`: of its address; `bootstrap`: of the broker. */
 export function consumeCommand(topic: string, query: URLSearchParams, bootstrap: string): string {
@@ -37,7 +35,7 @@ export function commandLine(words: string, bootstrap: string): string {
   return `${program(bootstrap)} ${words}`
 }
 
-/** Asks whether somebody may do something. `asked`: as the address of the page has it. */
+/** Tests whether the ACLs allow an operation. `asked`: the query of the page's address. */
 export function aclTestCommand(asked: URLSearchParams, bootstrap: string): string {
   const word = (name: string): string => quoted(asked.get(name) ?? '')
   const type = quoted(`--${asked.get('on') ?? ''}`)
@@ -45,13 +43,4 @@ export function aclTestCommand(asked: URLSearchParams, bootstrap: string): strin
   if (type !== '--cluster') words.push(word('name'))
   if (asked.get('from')) words.push('--host', word('from'))
   return commandLine(words.join(' '), bootstrap)
-}
-
-function program(bootstrap: string): string {
-  return USUAL.includes(bootstrap) ? 'streambus' : `streambus -b ${quoted(bootstrap)}`
-}
-
-/** One word for a shell, whatever is in it. */
-function quoted(text: string): string {
-  return /^[\w.@%+=:,/-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`
 }

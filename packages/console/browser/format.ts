@@ -1,4 +1,4 @@
-// Numbers, sizes and times as people read them. Pure.
+// Formats numbers, sizes and times. Pure.
 const WHOLE = new Intl.NumberFormat('en', { maximumFractionDigits: 0 })
 const SHORT = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 3 })
 const TIME = new Intl.DateTimeFormat('en-GB', { hour: '2-digit', minute: '2-digit', second: '2-digit' })
@@ -12,6 +12,19 @@ const UNITS = ['B', 'KB', 'MB', 'GB', 'TB', 'PB']
 /** '1,234,567'. */
 export function whole(value: number): string {
   return WHOLE.format(value)
+}
+
+/** Null is never shown as a number. */
+export function orUnknown(value: number | null, format: (value: number) => string = whole): string {
+  return value === null ? 'unknown' : format(value)
+}
+
+/** A sum over a topic's partitions, which leaves out the `offline` ones. */
+export function partialSum(
+  text: string,
+  { offline, partitions }: Readonly<Record<'offline' | 'partitions', number>>
+): string {
+  return offline === 0 ? text : offline === partitions ? 'unknown' : `≥ ${text}`
 }
 
 /** '987', '1.23M'. */

@@ -1,6 +1,8 @@
-// The console: what stands around the pages, and which page an address shows.
+// The console's entry point: the navigation bar and the router.
+
 import { render, type VNode } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
+import { TaskDialog } from './admin/dialog.ts'
 import { absence } from './broker.ts'
 import { html } from './html.ts'
 import { AccessPage } from './pages/access.ts'
@@ -33,7 +35,7 @@ function App(): VNode {
   const area = parts[0] ?? ''
   useArrival(parts[1] ?? AREAS.find(({ parts: its }) => its[0] === parts[0])?.name ?? '')
   return html`
-    <a class="skip" href="#main" onClick=${skip}>Skip to the content</a>
+    <a class="skip" href="#main" onClick=${skip}>Skip to content</a>
     <header class="bar">
       <a class="brand" href="#/"><img src="/console/icon.svg" alt="" width="26" height="26" />StreamBus</a>
       <nav aria-label="Pages">
@@ -45,13 +47,14 @@ function App(): VNode {
       <button class="search" type="button" onClick=${openPalette}>
         <span>Go to…</span><kbd>Ctrl K</kbd>
       </button>
-      <button class="icon" type="button" onClick=${switchTheme} aria-label=${`Switch to ${other()} colours`}>
+      <button class="icon" type="button" onClick=${switchTheme} aria-label=${`Switch to the ${other()} theme`}>
         ${theme.value === 'dark' ? '☀' : '☾'}
       </button>
     </header>
-    ${absence.value === null ? null : html`<p class="offline" role="alert">${absence.value} Trying again…</p>`}
+    ${absence.value === null ? null : html`<p class="offline" role="alert">${absence.value} Retrying…</p>`}
     <main id="main" tabindex="-1">${pageOf(route.value)}</main>
     <${Palette} />
+    <${TaskDialog} />
   `
 }
 
@@ -67,11 +70,11 @@ function pageOf({ parts: [area, name, tab = ''] }: Route): VNode {
   if (area === 'schemas') return html`<${SchemaPage} key=${name} name=${name} />`
   if (area === 'access') return html`<${AccessPage} />`
   if (area === 'cluster') return html`<${ClusterPage} />`
-  return html`<h1>There is no such page</h1>
-    <p><a href="#/">Home</a> shows what is wrong now.</p>`
+  return html`<h1>Page not found</h1>
+    <p><a href="#/">Go to the home page</a></p>`
 }
 
-/** Tells those who do not see it that the page is another one. */
+/** Announces a navigation to screen readers. */
 function useArrival(name: string): void {
   const isFirst = useRef(true)
   useEffect(() => {

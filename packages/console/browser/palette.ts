@@ -6,6 +6,7 @@ import type { Names } from '../src/names.ts'
 import { ask } from './broker.ts'
 import { html } from './html.ts'
 import { addressOf, go } from './route.ts'
+import { MissingBrokers } from './status.ts'
 import { switchTheme } from './theme.ts'
 
 interface Entry {
@@ -28,7 +29,7 @@ const PAGES: readonly Entry[] = [
   { kind: 'page', name: 'Transactions', run: () => go('#/transactions') },
   { kind: 'page', name: 'Schemas', run: () => go('#/schemas') },
   { kind: 'page', name: 'Cluster', run: () => go('#/cluster') },
-  { kind: 'page', name: 'Access: rules, users, quotas', run: () => go('#/access') },
+  { kind: 'page', name: 'Access: ACLs, users, quotas', run: () => go('#/access') },
   { kind: 'action', name: 'Switch between light and dark', run: switchTheme }
 ]
 
@@ -45,7 +46,7 @@ export function Palette(): VNode | null {
 function Dialog(): VNode {
   const dialog = useRef<HTMLDialogElement>(null)
   const [text, setText] = useState('')
-  const { entries, isSure } = useEntries(text)
+  const { entries, isSure, missingBrokers } = useEntries(text)
   // The entry, not its place: what is found later may come before it. Null: the first, whichever that will be.
   const [chosen, setChosen] = useState<string | null>(null)
   const [isEntered, setEntered] = useState(false)
@@ -103,7 +104,8 @@ function Dialog(): VNode {
         </li>`
       })}
     </ul>
-    ${entries.length === 0 && isSure ? html`<p class="soft">Nothing has such a name.</p>` : null}
+    <${MissingBrokers} ids=${missingBrokers} />
+    ${entries.length === 0 && isSure ? html`<p class="soft">No matches.</p>` : null}
   </dialog>`
 }
 
@@ -115,12 +117,13 @@ interface Entries {
   readonly entries: readonly Entry[]
   /** False while the broker may still name something that comes first. */
   readonly isSure: boolean
+  readonly missingBrokers: readonly number[]
 }
 
 function useEntries(text: string): Entries {
   const [found, setFound] = useState<{ readonly of: string | null; readonly names: Names }>({
     of: null,
-    names: { topics: [], groups: [], transactions: [], subjects: [] }
+    names: { topics: [], groups: [], transactions: [], subjects: [], missingBrokers: [] }
   })
   useEffect(() => {
     const stop = new AbortController()
@@ -136,7 +139,7 @@ function useEntries(text: string): Entries {
   const to = (kind: string, area: string, all: readonly string[]): Entry[] =>
     all.filter(isMatch).map(name => ({ kind, name, run: () => go(addressOf(area, name)) }))
   const pages = PAGES.filter(({ name }) => isMatch(name))
-  const { topics, groups, transactions, subjects } = found.names
+  const { topics, groups, transactions, subjects, missingBrokers } = found.names
   const entries = [
     ...pages,
     ...to('topic', 'topics', topics),
@@ -144,5 +147,5 @@ function useEntries(text: string): Entries {
     ...to('transaction', 'transactions', transactions),
     ...to('schema', 'schemas', subjects)
   ]
-  return { entries, isSure: found.of === text || pages.length > 0 }
+  return { entries, missingBrokers, isSure: found.of === text || pages.length > 0 }
 }

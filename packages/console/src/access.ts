@@ -1,19 +1,12 @@
-// Who may do what: access rules, users and quotas, and whether somebody may do something. No secret passes here.
+// The ACLs, SCRAM users and quotas for the Access page, and the authorizer's decision on a request. No secrets.
+import type { Acl, QuotaEntity } from './admin/changes.ts'
 import { type ConsoleAnswer, json, refused } from './answer.ts'
 import type { BrokerFacts } from './broker-facts.ts'
 import { bootstrapOf } from './cluster.ts'
 import { ROWS_MAX } from './groups.ts'
 import { type ScanHost, turnsOf } from './turns.ts'
 
-export interface AccessRule {
-  /** `topic orders`, `topics that begin with team-`. */
-  readonly resource: string
-  readonly principal: string
-  readonly operation: string
-  /** Null: from anywhere. */
-  readonly host: string | null
-  readonly isAllowed: boolean
-}
+export type AccessRule = Acl
 
 export interface AccessUser {
   readonly name: string
@@ -23,7 +16,8 @@ export interface AccessUser {
 export interface AccessQuota {
   /** `user alice, each client id`. */
   readonly holder: string
-  /** By Kafka's names. */
+  readonly entity: QuotaEntity
+  /** By Kafka's quota keys. */
   readonly limits: Readonly<Record<string, number>>
 }
 
@@ -33,22 +27,22 @@ export interface AccessQuestion {
   readonly operation: string
   readonly type: string
   readonly name: string
-  /** Empty: from an address that no rule names. */
+  /** Empty: from an address that no ACL names. */
   readonly host: string
 }
 
 export interface Verdict {
   readonly isAllowed: boolean
-  /** With the rule that decided. */
+  /** Names the ACL that decided. */
   readonly text: string
 }
 
 /** What the console reads of a broker's access control. */
 export interface AccessFacts {
-  /** False: everybody may do everything. */
+  /** False: there is no authorizer. */
   readonly isOn: boolean
   readonly superUsers: readonly string[]
-  /** Whether everybody may use what no rule is about. */
+  /** `allow.everyone.if.no.acl.found`. */
   readonly allowsUnruled: boolean
   readonly operations: readonly string[]
   rules(): Iterable<AccessRule>
@@ -80,7 +74,7 @@ export interface AccessSources extends ScanHost {
 }
 
 const ROUTE = '/console/api/access'
-const NOT_NOW = 'The broker starts or stops.'
+const NOT_NOW = 'The broker is starting or shutting down.'
 
 export async function accessPage(sources: AccessSources, find: string): Promise<ConsoleAnswer> {
   const access = sources.access()
@@ -92,10 +86,12 @@ export async function accessPage(sources: AccessSources, find: string): Promise<
     allowsUnruled,
     operations,
     bootstrap: bootstrapOf(sources.facts),
-    rules: await partOf(sources, access.rules(), find, ({ resource, principal, operation }) => [
-      resource,
-      principal,
-      operation
+    rules: await partOf(sources, access.rules(), find, rule => [
+      rule.resourceType,
+      rule.resourceName,
+      rule.patternType,
+      rule.principal,
+      rule.operation
     ]),
     users: await partOf(sources, access.users(), find, ({ name }) => [name]),
     quotas: await partOf(sources, access.quotas(), find, ({ holder }) => [holder])
@@ -109,9 +105,12 @@ export function accessVerdict({ access }: AccessSources, query: URLSearchParams)
   const [principal = '', operation = '', type = '', name = '', host = ''] = ['who', 'do', 'on', 'name', 'from'].map(
     each => query.get(each)?.trim()
   )
-  if (principal === '' || (name === '' && type !== 'cluster')) return refused(ROUTE, 400, 'Say who, and on what.')
+  if (principal === '' || (name === '' && type !== 'cluster'))
+    return refused(ROUTE, 400, 'Enter a principal and a resource name.')
   const verdict = facts.decide({ principal, operation, type, name, host })
-  return verdict === null ? refused(ROUTE, 400, 'The broker cannot decide this.') : json(ROUTE, verdict)
+  return verdict === null
+    ? refused(ROUTE, 400, 'The operation or resource type is unknown, or there is no authorizer.')
+    : json(ROUTE, verdict)
 }
 
 /** `textsOf`: what is searched, and the order. There may be very many, so only the first are kept while it looks. */

@@ -1,4 +1,6 @@
 export type { AccessFacts } from './access.ts'
+export { type AdminTasks, ChangeRejected, handleAdminRequest, type Plan } from './admin/admin-api.ts'
+export type { Acl, AdminChange, ChangeOf, Reassignment, ReassignmentList } from './admin/changes.ts'
 export type { ConsoleAnswer, ConsoleRequest, Trust } from './answer.ts'
 export type { CheckFacts, Totals } from './broker-facts.ts'
 export { ConsoleApi, type ConsoleSources } from './console-api.ts'

@@ -1,4 +1,4 @@
-// Lets only those see records and change things who may.
+// Restricts a handler to callers who may read records and make changes.
 import { type ConsoleAnswer, type ConsoleRequest, refused } from './answer.ts'
 
 export type Handler = (request: ConsoleRequest) => ConsoleAnswer | Promise<ConsoleAnswer>
@@ -8,8 +8,9 @@ const ROUTE = '/console/api/'
 export function forTrusted(handler: Handler): Handler {
   return request => {
     if (request.trust === 'trusted') return handler(request)
-    if (request.trust === 'token-needed') return refused(ROUTE, 401, 'This needs a token of the broker.')
-    const way = 'Set admin.tokens.file and start the broker again, or open the console on the broker’s own machine.'
-    return refused(ROUTE, 403, `From another machine this needs a token, and the broker has none. ${way}`)
+    if (request.trust === 'token-needed')
+      return refused(ROUTE, 401, 'This request requires an admin token, or the role operate or admin.')
+    const way = 'Set admin.tokens.file and restart the broker, or open the console on the broker’s host.'
+    return refused(ROUTE, 403, `Remote requests require an admin token, and none is configured. ${way}`)
   }
 }

@@ -1,16 +1,18 @@
-// The page of access rules while there are more of them than it shows.
+// The Access page with more ACLs than it shows.
 import { expect, test } from 'vitest'
 import { type AccessFacts, type AccessPage, accessPage } from '../src/access.ts'
 import type { BrokerFacts } from '../src/broker-facts.ts'
 
-test('of very many rules it shows the first by name, and says how many match', async () => {
+test('lists the first of many ACLs by name, and counts the matches', async () => {
   const names = Array.from({ length: 2_000 }, (_, index) => `topic ${String((index * 7) % 2_000).padStart(4, '0')}`)
-  const rules = names.map(resource => ({
-    resource,
+  const rules = names.map(resourceName => ({
+    resourceType: 'TOPIC',
+    resourceName,
+    patternType: 'LITERAL',
     principal: 'User:Ann',
-    operation: 'read',
-    host: null,
-    isAllowed: true
+    operation: 'READ',
+    host: '*',
+    permission: 'ALLOW'
   }))
   const access: AccessFacts = {
     isOn: true,
@@ -28,6 +30,6 @@ test('of very many rules it shows the first by name, and says how many match', a
     (JSON.parse((await accessPage(sources, find)).text) as AccessPage).rules
   const all = await shown('user:ann')
   expect([all.found, all.total]).toEqual([2_000, 2_000])
-  expect(all.rows.map(({ resource }) => resource)).toEqual(names.toSorted().slice(0, 200))
-  expect(await shown('1234')).toMatchObject({ rows: [{ resource: 'topic 1234' }], found: 1, total: 2_000 })
+  expect(all.rows.map(({ resourceName }) => resourceName)).toEqual(names.toSorted().slice(0, 200))
+  expect(await shown('1234')).toMatchObject({ rows: [{ resourceName: 'topic 1234' }], found: 1, total: 2_000 })
 })

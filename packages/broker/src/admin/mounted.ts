@@ -19,6 +19,10 @@ export interface MountedRequest {
   /** The address that it comes from; empty when the client is gone. */
   readonly client: string
   readonly caller: Caller
+  /** The user, else the token, else the client certificate, else `User:ANONYMOUS`. */
+  readonly principal: string
+  /** False: the caller has logged in with a role below `admin`. */
+  readonly isAdmin: boolean
   /** The caller's ACLs. Missing: there is no authorizer. */
   readonly access?: HttpAccess | undefined
   /** Aborted when the exchange is over: the client has its answer, or is gone. */
@@ -43,25 +47,20 @@ export const READING: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS'])
 /** A foreign web page in somebody's browser cannot send these without asking first, which is refused. */
 const CONTENT_TYPE = /^application\/(octet-stream|([\w.+-]+\+)?json)\b/i
 
+type Given = 'path' | 'query' | 'signal' | 'caller' | 'principal' | 'isAdmin' | 'access'
+
 export async function answerMounted(
   api: MountedApi,
-  {
-    request,
-    path,
-    query,
-    signal,
-    caller,
-    access
-  }: Pick<MountedRequest, 'path' | 'query' | 'signal' | 'caller' | 'access'> & { readonly request: IncomingMessage },
+  { request, ...given }: Pick<MountedRequest, Given> & { readonly request: IncomingMessage },
   tokens: TokenCheck
 ): Promise<AdminResponse> {
   const method = request.method ?? ''
   const { accept, authorization, 'accept-encoding': acceptEncoding } = request.headers
   const client = request.socket.remoteAddress ?? ''
   const trust = trustOf(request, tokens)
-  const asked = { method, path, query, accept, acceptEncoding, signal, client, caller, access, trust }
+  const asked = { ...given, method, accept, acceptEncoding, client, trust }
   if (READING.has(method)) return api.handle({ ...asked, body: '' })
-  const isLookup = method === 'POST' && api.isLookup?.(path) === true
+  const isLookup = method === 'POST' && api.isLookup?.(given.path) === true
   if (!isLookup && tokens.isConfigured && !tokens.accepts(authorization)) {
     return api.refuse(401, 'send Authorization: Bearer TOKEN with a token of admin.tokens or admin.tokens.file')
   }

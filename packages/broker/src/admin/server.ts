@@ -304,7 +304,9 @@ export class AdminServer {
     if (found.kind === 'mounted') {
       exchange.isBeingHandled = true
       this.#connections.began(request.socket)
-      return answerMounted(found.api, { request, path, query, caller, access, signal: untilOver(response) }, entry)
+      const isAdmin = exchange.login === null || exchange.login.result === 'admin'
+      const identity = { caller, access, isAdmin, principal: this.#principalOf(exchange) }
+      return answerMounted(found.api, { request, path, query, ...identity, signal: untilOver(response) }, entry)
     }
     if (found.kind === 'unknown') {
       const paths = [...new Set(this.#router.routes.map(({ path }) => path))]
@@ -354,16 +356,16 @@ export class AdminServer {
     return failure(403, 'forbidden', `the role ${role} is not enough for this; admin.users has the roles`)
   }
 
+  #accessOf(exchange: Exchange): HttpAccess | undefined {
+    const host = exchange.request.socket.remoteAddress ?? ''
+    return this.#options.accessOf?.({ principal: this.#principalOf(exchange), host })
+  }
+
   /** After the login. The principal is the user, else the token, else the client certificate. */
-  #accessOf({ request: { headers, socket }, login }: Exchange): HttpAccess | undefined {
-    const { accessOf = null, tokens } = this.#options
-    if (accessOf === null) return undefined
-    const withoutLogin = (): string =>
-      tokens.accepts(headers.authorization) ? TOKEN_PRINCIPAL : (this.#entrance?.principalOf(socket) ?? ANONYMOUS)
-    return accessOf({
-      principal: login === null ? withoutLogin() : `User:${login.user}`,
-      host: socket.remoteAddress ?? ''
-    })
+  #principalOf({ request: { headers, socket }, login }: Exchange): string {
+    if (login !== null) return `User:${login.user}`
+    if (this.#options.tokens.accepts(headers.authorization)) return TOKEN_PRINCIPAL
+    return this.#entrance?.principalOf(socket) ?? ANONYMOUS
   }
 
   #callerOf({ request, login }: Exchange): Caller {

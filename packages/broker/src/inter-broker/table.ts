@@ -288,6 +288,7 @@ export const RPCS = {
     struct({ brokerEpoch: number, reports: array(nullable(logReport)) }),
     { since: 1 }
   ),
+  replicaSizes: rpc('replicaSizes', [array(struct(partitionName))], array(nullable(number)), { since: 1 }),
   verify: rpc('verify', [string, struct(producer), transactionPartitions], ignored),
   addPartitions: rpc(
     'addPartitions',

@@ -109,6 +109,15 @@ export class Pipeline {
     this.#run(handler as unknown as ErasedHandler, request, context)
   }
 
+  accessOf(session: Session): Access {
+    return this.#accessOf(session)
+  }
+
+  /** Reads the request clock for a frame that did not come from a socket. */
+  arrive(): number {
+    return this.#options.clock.arrive()
+  }
+
   #run(handler: ErasedHandler, request: unknown, context: PipelineContext): void {
     this.#options.probe.started(context, request as object)
     let answer: Answer<object> | Promise<Answer<object>>

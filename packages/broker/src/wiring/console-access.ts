@@ -1,4 +1,4 @@
-// Tells the web console who may do what: rules, users, quotas, and what the authorizer says to a question.
+// Gives the console the ACLs, SCRAM users and quotas, and the authorizer's decision on a hypothetical request.
 import type { AccessFacts } from '@streambus/console'
 import type { ConfigValues } from '../config/schema.ts'
 import { superUsersOf } from '../config/settings/access.ts'
@@ -10,18 +10,18 @@ import {
   RESOURCE_CODES,
   type ResourceType
 } from '../security/acl/terms.ts'
-import { lower, principalOf, resourceText, verdictText } from '../security/acl/words.ts'
+import { lower, principalOf, verdictText } from '../security/acl/words.ts'
 import type { QuotaEntity } from '../security/quota/quota-table.ts'
 import { authorizerOf } from './access.ts'
 
 const OPERATIONS = (Object.keys(OPERATION_CODES) as (Operation | 'ALL')[]).filter(word => word !== 'ALL')
 const TYPES = Object.keys(RESOURCE_CODES) as ResourceType[]
-/** An address that no rule names. */
+/** An address that no ACL names. */
 const ANYWHERE = 'anywhere'
 
 type Image = Pick<MetadataImage, 'acls' | 'scramUsers' | 'quotas'>
 
-/** It decides as the handlers' authorizer does, by the same rules; nobody's refusal is counted. */
+/** Uses the same authorizer as the request handlers, but does not count or log denials. */
 export function consoleAccess(values: ConfigValues, { acls, scramUsers, quotas }: Image): AccessFacts {
   const authorizer = authorizerOf(values, acls)
   return {
@@ -29,24 +29,13 @@ export function consoleAccess(values: ConfigValues, { acls, scramUsers, quotas }
     superUsers: [...superUsersOf(values['super.users'])],
     allowsUnruled: values['allow.everyone.if.no.acl.found'],
     operations: OPERATIONS.map(lower),
-    *rules() {
-      for (const rule of acls.all()) {
-        const { principal, operation, host, permission } = rule
-        yield {
-          resource: resourceText(rule),
-          principal,
-          operation: lower(operation),
-          host: host === '*' ? null : host,
-          isAllowed: permission === 'ALLOW'
-        }
-      }
-    },
+    rules: () => acls.all(),
     *users() {
       for (const name of scramUsers.names()) yield { name, mechanisms: scramUsers.mechanismsOf(name) }
     },
     *quotas() {
       for (const { entity, values: limits } of quotas.all()) {
-        yield { holder: holderOf(entity), limits: Object.fromEntries(limits) }
+        yield { holder: holderOf(entity), entity, limits: Object.fromEntries(limits) }
       }
     },
     decide(question) {
@@ -68,6 +57,6 @@ function holderOf({ user, clientId }: QuotaEntity): string {
     ['client id', clientId]
   ] as const
   return parts
-    .flatMap(([kind, name]) => (name === undefined ? [] : [name === null ? `each ${kind}` : `${kind} ${name}`]))
+    .flatMap(([kind, name]) => (name === undefined ? [] : [name === null ? `default ${kind}` : `${kind} ${name}`]))
     .join(', ')
 }

@@ -1,4 +1,5 @@
 // Connects the web console to the running broker, and keeps the history that its graphs show.
+
 import type { Clock, Timer } from '@streambus/base'
 import type { ConsoleAnswer, ConsoleApi, ConsoleSources, Totals } from '@streambus/console'
 import { GROUPS_SAMPLE_MS, History, quantileBetween, SAMPLE_MS, type Sample } from '@streambus/console/history'
@@ -19,6 +20,7 @@ import type { BrokerView } from '../view/broker-view.ts'
 import { clientListeners } from '../view/client-listeners.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
 import { consoleAccess } from './console-access.ts'
+import { type AdminParts, type ConsoleAdminOptions, handleConsoleAdmin, isConsoleAdminPath } from './console-admin.ts'
 import { ConsoleLogs } from './console-logs.ts'
 import { commitOffsets } from './console-offsets.ts'
 import { restrictedSources } from './console-rights.ts'
@@ -30,13 +32,13 @@ const BODY_BYTES_MAX = 2 * 1024 * 1024
 const CHECKS_MS = 10_000
 
 /** What the pages show and change, beside the view. */
-export interface RunningParts {
+export interface RunningParts extends AdminParts {
   readonly controller: Commands
   readonly partitions: PartitionSet
   readonly coordinators: { readonly groups: Groups; readonly transactions: Transactions }
 }
 
-export interface LiveConsoleOptions {
+export interface LiveConsoleOptions extends ConsoleAdminOptions {
   readonly config: Config
   readonly clock: Clock
   readonly log: Log
@@ -45,7 +47,7 @@ export interface LiveConsoleOptions {
   readonly cluster: ClusterView
   readonly health: Health
   readonly metrics: BrokerMetrics
-  readonly schemas: Pick<SchemaService, 'recordReader' | 'catalogue'>
+  readonly schemas: Pick<SchemaService, 'mounted' | 'recordReader' | 'catalogue'>
   /** Null while the broker starts or stops. */
   readonly running: () => RunningParts | null
 }
@@ -76,7 +78,10 @@ export class LiveConsole {
     this.mounted = {
       bodyBytesMax: BODY_BYTES_MAX,
       owns: path => path.startsWith('/console/'),
-      handle: async request => (await this.#apiFor(request)).handle(request),
+      handle: async request =>
+        isConsoleAdminPath(request.path)
+          ? handleConsoleAdmin(options, request)
+          : (await this.#apiFor(request)).handle(request),
       refuse: (status, message) => {
         const text = JSON.stringify({ message })
         return { status, contentType: 'application/json; charset=utf-8', text, route: '/console/' }

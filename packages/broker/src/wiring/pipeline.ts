@@ -49,6 +49,7 @@ export async function createRequestPipeline(
       log.error('a request handler failed', { event: 'handler_failed', ...request, err: error as Error })
     }
   })
+  running.connector.attach(pipeline)
   return {
     execute: (frame, session, exchange) => pipeline.execute(frame, session, exchange),
     close: how => requests.close(how)

@@ -1,4 +1,5 @@
 // The subsystems that exist while the broker has its log directories open.
+
 import type { LogDirectory } from '@streambus/storage-log'
 import type { Peers } from '../cluster/peers.ts'
 import type { Coordinators } from '../coordinator/coordinators.ts'
@@ -8,6 +9,7 @@ import type { DiskWatch } from '../log-dirs/disk-watch.ts'
 import type { LogChecks } from '../log-dirs/recovery/log-checks.ts'
 import type { ParkedFetches } from '../partition/parked-fetches.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
+import type { LocalConnector } from '../pipeline/local-connection.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
 import type { Lag } from './lag.ts'
 import type { LogMaintenance } from './log-maintenance.ts'
@@ -21,6 +23,8 @@ export interface Running extends MetadataParts {
   readonly diskWatch: DiskWatch
   readonly maintenance: LogMaintenance
   readonly parked: ParkedFetches
+  /** For Kafka requests that originate in this process. */
+  readonly connector: LocalConnector
   readonly coordinators: Coordinators
   readonly lag: Lag
   readonly clusterView: ClusterView

@@ -1,4 +1,5 @@
 // Creates the subsystems that need the log directories, and connects them. Nothing is started or read yet.
+
 import type { LogDirectory, LogProbe } from '@streambus/storage-log'
 import { GroupTimelines } from '../coordinator/group/timeline.ts'
 import type { ConfigCatalogue } from '../handlers/config-catalogue.ts'
@@ -11,7 +12,9 @@ import { bindLog } from '../observability/bind-log.ts'
 import { bindMetadataLog, bindQuorum } from '../observability/bind-metadata.ts'
 import { ParkedFetches } from '../partition/parked-fetches.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
+import { LocalConnector } from '../pipeline/local-connection.ts'
 import type { ClaimedDirectories } from '../startup/open-directories.ts'
+import { replicaSizeServices } from './console-admin.ts'
 import type { BrokerContext } from './context.ts'
 import { createCoordinators } from './coordinators.ts'
 import { createLag, type Lag } from './lag.ts'
@@ -84,12 +87,14 @@ export async function createSubsystems(options: SubsystemOptions): Promise<Runni
   })
   peers.serve(new Map([...coordinators.transactions.services(), ...options.schemas.services()]))
   peers.serve(servicesOf({ ...lag.services, ...options.viewServices }))
+  peers.serve(replicaSizeServices({ controller, partitions }))
   const storage = { directories, logChecks, partitions, diskWatch, maintenance }
   return {
     ...metadata,
     ...storage,
     configs,
     parked: new ParkedFetches(),
+    connector: new LocalConnector(),
     coordinators,
     lag,
     timelines,

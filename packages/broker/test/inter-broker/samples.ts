@@ -105,6 +105,7 @@ export const RPC_SAMPLES: { [Name in RpcName]: [request: RpcRequest<Name>, respo
       reports: [null, { condition: 'verified', lastEpoch: 2, endOffset: 50, highWatermark: 40, epochs: [[2, 10]] }]
     }
   ],
+  replicaSizes: [[[{ topicId: 'T', index: 0 }]], [4_096]],
   verify: [['x', producer, partitions], undefined],
   addPartitions: [['x', producer, { partitions, version: 2 }], undefined],
   verifyOffsets: [['x', producer, 'g'], undefined],

@@ -1,4 +1,4 @@
-// Aborts a transaction, after it was said what that does.
+// Previews and aborts a transaction.
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import type { AbortTarget, WaitingPlace } from '../../src/transactions.ts'
@@ -7,7 +7,7 @@ import { ask, type Refused, refusedBy } from '../broker.ts'
 import { counted } from '../format.ts'
 import { html } from '../html.ts'
 
-/** Where the offsets of groups are: a transaction that has consumed writes there. */
+/** A transaction that commits consumer offsets writes to this topic. */
 const OFFSETS = '__consumer_offsets'
 
 interface AbortProps {
@@ -31,7 +31,7 @@ export function Abort({ target, places }: AbortProps): VNode {
   }
   if (step === 'done') return html`<p role="status"><span class="tag good">aborted</span></p>`
   if (step === 'closed') {
-    return html`<button type="button" class="quiet" onClick=${() => setStep('shown')}>Show what aborting does</button>`
+    return html`<button type="button" class="quiet" onClick=${() => setStep('shown')}>Preview the abort</button>`
   }
   return html`
     <div class="panel plan" role="status">
@@ -44,25 +44,27 @@ export function Abort({ target, places }: AbortProps): VNode {
 
 function Consequences({ target, places }: AbortProps): VNode {
   const written = places.filter(({ topic }) => topic !== OFFSETS)
-  const names = written.map(({ topic, partition }) => `${topic} ${partition}`)
-  const waiting = written.reduce((sum, place) => sum + place.waiting, 0)
+  const names = written.map(({ topic, partition }) => `${topic}-${partition}`)
+  const waiting = written.reduce((sum, place) => sum + (place.waiting ?? 0), 0)
+  const isUnknown = written.some(place => place.waiting === null)
+  const blocked = isUnknown ? 'an unknown number of records' : `up to ${counted(waiting, 'record')}`
   return html`<ul>
     ${
       names.length === 0
         ? null
-        : html`<li>What it has written to <b>${names.join(', ')}</b> is never seen by readers of committed records.</li>`
+        : html`<li>Its records in <b>${names.join(', ')}</b> will never be delivered to read_committed consumers.</li>`
     }
     ${
       written.length === places.length
         ? null
-        : html`<li>The offsets that it would commit are dropped: its input is processed once more.</li>`
+        : html`<li>Its pending offset commits are discarded, so its input is processed again.</li>`
     }
-    ${waiting === 0 ? null : html`<li>Readers go on: ${counted(waiting, 'record')} wait, its own among them.</li>`}
+    ${waiting === 0 && !isUnknown ? null : html`<li>Consumers are unblocked: the last stable offset can advance by ${blocked}.</li>`}
     ${
       target.kind === 'known'
-        ? html`<li>Its producer is locked out and has to start again. If it still works, that is an error there.</li>`
+        ? html`<li>Its producer is fenced. If the producer is still running, it gets an error and must be restarted.</li>`
         : null
     }
-    <li>It cannot be undone.</li>
+    <li>This cannot be undone.</li>
   </ul>`
 }

@@ -1,35 +1,40 @@
-// Who may do what: access rules, users, quotas, and an answer to "may she?" with the rule that decides.
+// ACLs, SCRAM users and quotas, and a test of a request that names the deciding ACL.
+
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
-import type { AccessRule, AccessPage as Page, Part, Verdict } from '../../src/access.ts'
+import type { AccessQuota, AccessRule, AccessUser, AccessPage as Page, Part, Verdict } from '../../src/access.ts'
 import { Refusal } from '../access.ts'
+import {
+  createAcls,
+  deleteAcl,
+  deleteUser,
+  RESOURCE_TYPES,
+  removeQuotas,
+  setPassword,
+  setQuotas
+} from '../admin/access-tasks.ts'
+import { TaskButton } from '../admin/dialog.ts'
 import { usePolled } from '../broker.ts'
-import { aclTestCommand, commandLine } from '../command.ts'
+import { aclTestCommand } from '../command.ts'
 import { decimalBytes, whole } from '../format.ts'
-import { html } from '../html.ts'
+import { type Children, html } from '../html.ts'
 import { amend, route } from '../route.ts'
+import { Pending } from '../status.ts'
 import { Filter, Shown } from './groups.ts'
 import { Command } from './records.ts'
 
 const LIVE_MS = 5_000
 const AUTHORIZER = 'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer'
 
-/** What the question is kept as in the address of the page. */
+/** The query parameters of an ACL test. */
 const QUESTION = ['who', 'do', 'on', 'name', 'from'] as const
 
-const TYPES = [
-  ['topic', 'the topic'],
-  ['group', 'the group'],
-  ['transactional-id', 'the transactional id'],
-  ['cluster', 'the cluster']
-] as const
-
-/** Sizes have the decimal units with which the command line sets them. */
+/** Decimal units, as in the CLI. */
 const LIMITS: Readonly<Record<string, (limit: number) => string>> = {
-  producer_byte_rate: limit => `writes ${decimalBytes(limit)}/s`,
-  consumer_byte_rate: limit => `reads ${decimalBytes(limit)}/s`,
-  request_percentage: limit => `${limit} % of the broker’s time`,
-  controller_mutation_rate: limit => `creates or deletes ${limit} partitions/s`
+  producer_byte_rate: limit => `produce ${decimalBytes(limit)}/s`,
+  consumer_byte_rate: limit => `fetch ${decimalBytes(limit)}/s`,
+  request_percentage: limit => `request time ${limit} %`,
+  controller_mutation_rate: limit => `${limit} partition mutations/s`
 }
 
 export function AccessPage(): VNode {
@@ -39,50 +44,61 @@ export function AccessPage(): VNode {
   return html`
     <div class="head">
       <h1>Access</h1>
-      <${Filter} label="Find a user or a resource" find=${find} />
+      <${Filter} label="Find a principal or resource" find=${find} />
     </div>
-    ${data === null ? html`<p class="soft">Asking the broker…</p>` : html`<${Parts} page=${data} />`}
+    ${data === null ? html`<${Pending} problem=${null} />` : html`<${Parts} page=${data} />`}
   `
 }
 
 function Parts({ page }: { readonly page: Page }): VNode {
-  const { isOn, rules, users, quotas, bootstrap } = page
-  const change = (words: string): VNode =>
-    html`<${Command} label="To change them:" text=${commandLine(words, bootstrap)} />`
+  const { isOn, rules, users, quotas } = page
   return html`
     ${isOn ? html`<${Question} page=${page} />` : html`<${Off} />`}
-    <h2>Rules</h2>
-    ${isOn ? html`<${Others} page=${page} />` : null}
-    <${Rules} rules=${rules} />
-    ${isOn ? change('acl add alice write --topic orders') : null}
-    <h2>Users</h2>
-    <${Users} users=${users} />
-    <p class="soft">
-      Those who have a password in the cluster. Names of certificates, of tokens and of
-      ${' '}<code>sasl.jaas.config</code> are not in this list; rules and quotas hold for them as well.
-    </p>
-    ${change('user add alice')}
-    <h2>Quotas</h2>
-    <${Quotas} quotas=${quotas} />
-    ${change('quota set --user alice --produce 10MB --fetch 50MB')}
+    <${Section} title="ACLs" button=${isOn ? html`<${TaskButton} label="Add ACLs" task=${createAcls} />` : null}>
+      ${isOn ? html`<${Defaults} page=${page} />` : null}
+      <${Rules} rules=${rules} />
+    <//>
+    <${Section} title="SCRAM users" button=${html`<${TaskButton} label="Add user" task=${() => setPassword(null)} />`}>
+      <${Users} users=${users} />
+      <p class="soft">
+        Principals from client certificates, OAuth tokens and <code>sasl.jaas.config</code> are not listed. ACLs and
+        quotas apply to them too.
+      </p>
+    <//>
+    <${Section} title="Quotas" button=${html`<${TaskButton} label="Add quotas" task=${() => setQuotas(null)} />`}>
+      <${Quotas} quotas=${quotas} />
+    <//>
   `
+}
+
+interface SectionProps {
+  readonly title: string
+  readonly button: Children
+  readonly children: Children
+}
+
+function Section({ title, button, children }: SectionProps): VNode {
+  return html`<section aria-label=${title}>
+    <div class="head"><h2>${title}</h2>${button}</div>
+    ${children}
+  </section>`
 }
 
 function Off(): VNode {
   return html`<ul class="findings">
     <li class="warning">
-      <h3>Everybody may do everything</h3>
-      <p>This broker has no authorizer, so no rule holds.</p>
+      <h3>Authorization is disabled</h3>
+      <p>This broker has no authorizer, so every client may perform every operation.</p>
       <p class="next">
-        Put <code>${AUTHORIZER}</code> and <code>super.users=User:admin</code> into its settings, and start it again.
-        Clients have to log in, or all are <code>User:ANONYMOUS</code>. For a new broker${' '}
-        <code>streambus start --secure</code> does all this.
+        Set <code>${AUTHORIZER}</code> and <code>super.users=User:admin</code>, and restart the broker. Clients that do
+        not authenticate are <code>User:ANONYMOUS</code>. For a new broker, <code>streambus start --secure</code> sets
+        all of this up.
       </p>
     </li>
   </ul>`
 }
 
-/** Keeps what was asked in the address, so that the answer has a link. */
+/** Keeps the test in the page's address, so that its result can be linked. */
 function Question({ page: { operations, bootstrap } }: { readonly page: Page }): VNode {
   const { query } = route.value
   const [draft, setDraft] = useState<Readonly<Record<string, string>>>(() => ({
@@ -100,18 +116,18 @@ function Question({ page: { operations, bootstrap } }: { readonly page: Page }):
   }
   const asked = new URLSearchParams(QUESTION.map(name => [name, query.get(name) ?? '']))
   return html`
-    <h2>May somebody do something?</h2>
+    <h2>Test access</h2>
     <form class="tools" onSubmit=${onSubmit}>
-      <input aria-label="Who" placeholder="User:alice" required ...${field('who')} />
+      <input aria-label="Principal to test" placeholder="User:alice" required ...${field('who')} />
       <select aria-label="Operation" ...${field('do')}>
         ${operations.map(name => html`<option value=${name}>${name}</option>`)}
       </select>
-      <select aria-label="Kind of resource" ...${field('on')}>
-        ${TYPES.map(([type, label]) => html`<option value=${type}>${label}</option>`)}
+      <select aria-label="Resource type to test" ...${field('on')}>
+        ${RESOURCE_TYPES.map(([type, label]) => html`<option value=${type.toLowerCase().replace('_', '-')}>${label}</option>`)}
       </select>
-      ${draft['on'] === 'cluster' ? null : html`<input aria-label="Its name" placeholder="orders" required ...${field('name')} />`}
-      <input aria-label="From this address" placeholder="from any address" ...${field('from')} />
-      <button type="submit" class="quiet">Ask</button>
+      ${draft['on'] === 'cluster' ? null : html`<input aria-label="Resource to test" placeholder="orders" required ...${field('name')} />`}
+      <input aria-label="Client address" placeholder="any host" ...${field('from')} />
+      <button type="submit" class="quiet">Test</button>
     </form>
     ${asked.get('who') === '' ? null : html`<${Answer} key=${`${asked}`} asked=${asked} bootstrap=${bootstrap} />`}
   `
@@ -126,7 +142,7 @@ function Answer({ asked, bootstrap }: { readonly asked: URLSearchParams; readonl
         data === null
           ? null
           : html`<li class=${data.isAllowed ? 'fine' : 'error'}>
-              <h3>${data.isAllowed ? 'Yes' : 'No'}</h3>
+              <h3>${data.isAllowed ? 'Allowed' : 'Denied'}</h3>
               <p>${data.text}.</p>
             </li>`
       }
@@ -135,82 +151,82 @@ function Answer({ asked, bootstrap }: { readonly asked: URLSearchParams; readonl
   `
 }
 
-/** For whom, and for what, there need be no rule. */
-function Others({ page: { superUsers, allowsUnruled } }: { readonly page: Page }): VNode {
-  const rest = allowsUnruled ? 'Everybody may use what no rule is about.' : 'What no rule allows is refused.'
-  return html`<p>
-    ${rest}${superUsers.length === 0 ? null : ` Super users may do everything: ${superUsers.join(', ')}.`}
-  </p>`
+function Defaults({ page: { superUsers, allowsUnruled } }: { readonly page: Page }): VNode {
+  const rest = allowsUnruled
+    ? 'Resources without any ACL are open to every principal.'
+    : 'Operations that no ACL allows are denied.'
+  return html`<p class="soft">${rest}${superUsers.length === 0 ? null : ` Super users: ${superUsers.join(', ')}.`}</p>`
 }
 
-function Rules({ rules }: { readonly rules: Part<AccessRule> }): VNode {
-  const { rows, total } = rules
+interface ListProps<Row> {
+  readonly part: Part<Row>
+  /** Plural. */
+  readonly noun: string
+  readonly columns: readonly string[]
+  readonly row: (row: Row) => VNode
+}
+
+function list<Row>({ part, noun, columns, row }: ListProps<Row>): VNode {
+  const { rows, found, total } = part
   if (rows.length === 0)
-    return html`<p class="empty">${total === 0 ? 'There is no rule.' : 'No rule has such a name.'}</p>`
-  const groups = Map.groupBy(rows, ({ resource }) => resource)
+    return html`<p class="empty">${total === 0 ? `There are no ${noun}.` : `No ${noun} match.`}</p>`
   return html`
-    <table class="named">
+    <table class="named listing">
       <thead>
-        <tr><th scope="col">On</th><th scope="col">Who</th><th scope="col">Rule</th></tr>
+        <tr>
+          ${columns.map(name => html`<th scope="col">${name}</th>`)}
+          <th scope="col"><span class="unseen">Actions</span></th>
+        </tr>
       </thead>
-      <tbody>
-        ${[...groups.values()].map(its =>
-          its.map((rule, at) => {
-            return html`<${Rule} key=${JSON.stringify(rule)} rule=${rule} span=${at === 0 ? its.length : 0} />`
-          })
-        )}
-      </tbody>
+      <tbody>${rows.map(row)}</tbody>
     </table>
-    <${Shown} shown=${rows.length} ...${rules} />
+    <${Shown} shown=${rows.length} found=${found} total=${total} />
   `
 }
 
-/** `span`: of how many rules it is the first; 0: the resource stands above. */
-function Rule({ rule, span }: { readonly rule: AccessRule; readonly span: number }): VNode {
-  const { resource, principal, operation, host, isAllowed } = rule
-  return html`<tr>
-    ${span === 0 ? null : html`<th scope="rowgroup" rowspan=${span}>${resource}</th>`}
-    <td>${principal}</td>
-    <td>
-      <span class=${`tag ${isAllowed ? 'good' : 'bad'}`}>${isAllowed ? 'allow' : 'deny'}</span> ${operation}${' '}
-      <span class=${host === null ? 'soft wide' : 'soft'}>from ${host ?? 'anywhere'}</span>
-    </td>
-  </tr>`
+function Rules({ rules }: Pick<Page, 'rules'>): VNode {
+  const row = (rule: AccessRule): VNode => {
+    const { resourceType, resourceName, patternType, principal, operation, host, permission } = rule
+    const type = RESOURCE_TYPES.find(([name]) => name === resourceType)?.[1] ?? resourceType
+    return html`<tr key=${JSON.stringify(rule)}>
+      <th scope="row">
+        <span class="soft">${type}</span> ${resourceType === 'CLUSTER' ? null : resourceName}
+        ${patternType === 'PREFIXED' ? html` <span class="tag calm">prefix</span>` : null}
+      </th>
+      <td>${principal}</td>
+      <td>
+        <span class=${`tag ${permission === 'ALLOW' ? 'good' : 'bad'}`}>${permission}</span> ${operation}
+        ${host === '*' ? null : html` <span class="soft">from ${host}</span>`}
+      </td>
+      <td class="controls"><${TaskButton} label="Delete" kind="link danger" task=${() => deleteAcl(rule)} /></td>
+    </tr>`
+  }
+  return list({ part: rules, noun: 'ACLs', columns: ['Resource', 'Principal', 'Operation'], row })
 }
 
 function Users({ users }: Pick<Page, 'users'>): VNode {
-  const { rows, total } = users
-  if (rows.length === 0)
-    return html`<p class="empty">${total === 0 ? 'There is no user.' : 'No user has such a name.'}</p>`
-  return html`
-    <table class="named">
-      <thead>
-        <tr><th scope="col">User</th><th scope="col">Logs in with</th></tr>
-      </thead>
-      <tbody>
-        ${rows.map(({ name, mechanisms }) => html`<tr key=${name}><th scope="row">${name}</th><td>${mechanisms.join(', ')}</td></tr>`)}
-      </tbody>
-    </table>
-    <${Shown} shown=${rows.length} ...${users} />
-  `
+  const row = ({ name, mechanisms }: AccessUser): VNode => html`<tr key=${name}>
+    <th scope="row">${name}</th>
+    <td>${mechanisms.join(', ')}</td>
+    <td class="controls">
+      <${TaskButton} label="Change password" kind="link" task=${() => setPassword(name)} />
+      <${TaskButton} label="Delete" kind="link danger" task=${() => deleteUser(name)} />
+    </td>
+  </tr>`
+  return list({ part: users, noun: 'SCRAM users', columns: ['User', 'Mechanisms'], row })
 }
 
 function Quotas({ quotas }: Pick<Page, 'quotas'>): VNode {
-  const { rows, total } = quotas
-  if (rows.length === 0)
-    return html`<p class="empty">${total === 0 ? 'There is no quota.' : 'No quota has such a name.'}</p>`
-  return html`
-    <table class="named">
-      <thead>
-        <tr><th scope="col">For</th><th scope="col">At most</th></tr>
-      </thead>
-      <tbody>
-        ${rows.map(({ holder, limits }) => {
-          const texts = Object.entries(limits).map(([key, limit]) => LIMITS[key]?.(limit) ?? `${key} ${whole(limit)}`)
-          return html`<tr key=${holder}><th scope="row">${holder}</th><td>${texts.join(', ')}</td></tr>`
-        })}
-      </tbody>
-    </table>
-    <${Shown} shown=${rows.length} ...${quotas} />
-  `
+  const row = (quota: AccessQuota): VNode => {
+    const texts = Object.entries(quota.limits).map(([key, limit]) => LIMITS[key]?.(limit) ?? `${key} ${whole(limit)}`)
+    return html`<tr key=${JSON.stringify(quota.entity)}>
+      <th scope="row">${quota.holder}</th>
+      <td>${texts.join(', ')}</td>
+      <td class="controls">
+        <${TaskButton} label="Edit" kind="link" task=${() => setQuotas(quota)} />
+        <${TaskButton} label="Remove" kind="link danger" task=${() => removeQuotas(quota)} />
+      </td>
+    </tr>`
+  }
+  return list({ part: quotas, noun: 'quotas', columns: ['Entity', 'Limits per broker'], row })
 }

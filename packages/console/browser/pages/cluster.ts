@@ -1,15 +1,18 @@
-// This broker and the quorum of its metadata: addresses, disks, and who agrees on topics and settings.
+// The brokers, the metadata quorum, the log directories, and this broker's listeners.
+
 import type { VNode } from 'preact'
 import type { ClusterPage as Page } from '../../src/cluster.ts'
+import { Reassignments } from '../admin/reassignments.ts'
 import { usePolled } from '../broker.ts'
-import { bytes, counted, duration, whole } from '../format.ts'
+import { bytes, counted, duration, orUnknown, whole } from '../format.ts'
 import { html } from '../html.ts'
+import { MissingBrokers, Pending } from '../status.ts'
 
 const LIVE_MS = 3_000
 
 export function ClusterPage(): VNode {
-  const { data } = usePolled<Page>('cluster', LIVE_MS)
-  if (data === null) return html`<h1>Cluster</h1><p class="soft">Asking the broker…</p>`
+  const { data, problem } = usePolled<Page>('cluster', LIVE_MS)
+  if (data === null) return html`<h1>Cluster</h1><${Pending} problem=${problem} />`
   const { clusterId, counts, version, revision, upMs, status } = data
   return html`
     <div class="head">
@@ -20,34 +23,46 @@ export function ClusterPage(): VNode {
       Cluster <code>${clusterId}</code>. This is broker ${data.brokerId}, StreamBus ${version}
       ${revision === '' ? '' : ` (${revision.slice(0, 7)})`}, ${status} for ${duration(upMs)}.
     </p>
+    <${MissingBrokers} ids=${data.missingBrokers} />
     <${Brokers} page=${data} />
-    <h2>Who agrees on topics and settings</h2>
+    <h2>Partitions</h2>
+    <${Partitions} page=${data} />
+    <${Reassignments} topic=${null} />
+    <h2>Metadata quorum</h2>
     <${Quorum} page=${data} />
-    <h2>Where clients connect</h2>
+    <h2>Listeners of broker ${data.brokerId}</h2>
     <${Listeners} listeners=${data.listeners} />
-    <h2>Disks</h2>
+    <h2>Log directories</h2>
     <${Disks} directories=${data.directories} />
   `
 }
 
-function Brokers({ page: { brokers, brokerId, controllerId } }: { readonly page: Page }): VNode {
+function Brokers({ page: { brokers, brokerId, controllerId, reports } }: { readonly page: Page }): VNode {
   return html`<table>
     <thead>
       <tr>
         <th scope="col">Broker</th>
-        <th scope="col">Address for clients</th>
+        <th scope="col">Advertised address</th>
         <th scope="col" class="wide">Rack</th>
+        <th scope="col" class="wide">Version</th>
+        <th scope="col" class="number wide">Leaders</th>
+        <th scope="col" class="number wide">Connections</th>
         <th scope="col">State</th>
       </tr>
     </thead>
     <tbody>
       ${brokers.map(({ id, host, port, rack, isFenced }) => {
+        const report = reports.find(each => each.id === id)
+        const [state, kind] = isFenced ? ['fenced', 'bad'] : report ? ['live', 'good'] : ['no response', 'warn']
         return html`<tr key=${id}>
-          <th scope="row">${id} ${id === brokerId ? html`<span class="soft">this one</span>` : null}</th>
+          <th scope="row">${id} ${id === brokerId ? html`<span class="soft">this broker</span>` : null}</th>
           <td>${host}:${port}</td>
           <td class="wide">${rack ?? '–'}</td>
+          <td class="wide">${report?.version ?? 'unknown'}</td>
+          <td class="number wide">${orUnknown(report?.led ?? null)}</td>
+          <td class="number wide">${orUnknown(report?.connections ?? null)}</td>
           <td>
-            ${isFenced ? html`<span class="tag bad">away</span>` : html`<span class="tag good">serves</span>`}
+            <span class=${`tag ${kind}`}>${state}</span>
             ${id === controllerId ? html` <span class="tag calm">controller</span>` : null}
           </td>
         </tr>`
@@ -56,20 +71,34 @@ function Brokers({ page: { brokers, brokerId, controllerId } }: { readonly page:
   </table>`
 }
 
-function Quorum({ page: { quorum, replicas, term } }: { readonly page: Page }): VNode {
+/** Leaders report the ISR counts, so they are lower bounds while a live broker does not respond. */
+function Partitions({ page }: { readonly page: Page }): VNode {
+  const { counts, offline, replicas, brokers, missingBrokers } = page
+  const isPartial = brokers.some(({ id, isFenced }) => !isFenced && missingBrokers.includes(id))
+  const problem = (name: string, count: number, isExact = !isPartial): VNode => {
+    const value = isExact ? whole(count) : count === 0 ? 'unknown' : `≥ ${whole(count)}`
+    return html`<${Fact} name=${name} value=${value} isBad=${count > 0} />`
+  }
+  return html`<dl class="facts">
+    <${Fact} name="Total" value=${whole(counts.partitions)} />
+    ${problem('Offline', offline, true)}
+    ${problem('Under-replicated', replicas.underReplicated)}
+    ${problem('Under min ISR', replicas.underMinIsr)}
+  </dl>`
+}
+
+function Quorum({ page: { quorum, term } }: { readonly page: Page }): VNode {
   const { voters, votersReachable, appliedIndex, entries, sizeBytes, state, lagMs } = quorum
-  const { led, underReplicated } = replicas
-  const applied = lagMs > 0 ? `, the next waits for ${duration(lagMs)}` : ', all in force'
-  const copies = underReplicated === 0 ? 'all copies in sync' : `${whole(underReplicated)} lack a copy`
+  const hasQuorum = votersReachable * 2 > voters
+  const applied = lagMs > 0 ? `, lag ${duration(lagMs)}` : ', no lag'
   return html`
     <dl class="facts">
-      <${Fact} name="Voters" value=${`${votersReachable} of ${voters} answer`} isBad=${votersReachable * 2 <= voters} />
+      <${Fact} name="Voters reachable" value=${`${votersReachable} of ${voters}`} isBad=${!hasQuorum} />
       <${Fact} name="This broker" value=${`${state} in term ${whole(term)}`} />
-      <${Fact} name="Changes" value=${`${whole(appliedIndex + 1)}${applied}`} />
-      <${Fact} name="Log of changes" value=${`${bytes(sizeBytes)} in ${whole(entries)} records`} />
-      <${Fact} name="Partitions led here" value=${`${whole(led)}, ${copies}`} isBad=${underReplicated > 0} />
+      <${Fact} name="Applied entries" value=${`${whole(appliedIndex + 1)}${applied}`} />
+      <${Fact} name="Metadata log" value=${`${bytes(sizeBytes)} in ${whole(entries)} entries`} />
     </dl>
-    ${voters === 1 ? html`<p class="soft">One broker decides alone: there is no other copy of anything.</p>` : null}
+    ${voters === 1 ? html`<p class="soft">The quorum has one voter, so it tolerates no broker failure.</p>` : null}
   `
 }
 
@@ -90,7 +119,7 @@ function Listeners({ listeners }: Pick<Page, 'listeners'>): VNode {
         <th scope="col">Listener</th>
         <th scope="col">Bound to</th>
         <th scope="col" class="number">Connections</th>
-        <th scope="col" class="number wide">At most</th>
+        <th scope="col" class="number wide">Limit</th>
       </tr>
     </thead>
     <tbody>
@@ -111,23 +140,25 @@ function Disks({ directories }: Pick<Page, 'directories'>): VNode {
     <thead>
       <tr>
         <th scope="col">Directory</th>
-        <th scope="col" class="number">Data</th>
+        <th scope="col" class="number">Broker</th>
+        <th scope="col" class="number">Used</th>
         <th scope="col" class="number">Free</th>
-        <th scope="col" class="number wide">Size of the disk</th>
+        <th scope="col" class="number wide">Capacity</th>
       </tr>
     </thead>
     <tbody>
-      ${directories.map(({ path, used, free, size, problem }) => {
-        return html`<tr key=${path}>
+      ${directories.map(({ brokerId, path, used, free, size, problem }) => {
+        return html`<tr key=${`${brokerId} ${path}`}>
           <th scope="row">
             <code>${path}</code> ${problem === null ? null : html`<span class="tag bad">${problem}</span>`}
           </th>
+          <td class="number">${brokerId}</td>
           <td class="number strong">${bytes(used)}</td>
-          <td class="number">${free === null ? '–' : bytes(free)}</td>
-          <td class="number wide">${size === null ? '–' : bytes(size)}</td>
+          <td class="number">${orUnknown(free, bytes)}</td>
+          <td class="number wide">${orUnknown(size, bytes)}</td>
         </tr>`
       })}
     </tbody>
   </table>
-  <p class="soft"><a href="#/topics?sort=size">Which topic takes most?</a></p>`
+  <p class="soft"><a href="#/topics?sort=size">Topics by size</a></p>`
 }

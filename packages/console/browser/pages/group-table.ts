@@ -1,7 +1,7 @@
-// Consumer groups as rows: how far behind, since when, and why.
+// Consumer groups as rows: lag, its history and its cause.
 import type { VNode } from 'preact'
 import type { GroupLine } from '../../src/home.ts'
-import { duration, whole } from '../format.ts'
+import { duration, orUnknown, whole } from '../format.ts'
 import { html } from '../html.ts'
 import { addressOf } from '../route.ts'
 import { type Span, Spark, spanOf } from '../spark.ts'
@@ -10,23 +10,26 @@ interface GroupTableProps {
   readonly groups: readonly GroupLine[]
   /** With those that a search has left out. */
   readonly total: number
+  /** Some coordinators did not respond. */
+  readonly isPartial: boolean
 }
 
-export function GroupTable({ groups, total }: GroupTableProps): VNode {
-  if (groups.length === 0 && total > 0) return html`<p class="empty">No group has such a name.</p>`
+export function GroupTable({ groups, total, isPartial }: GroupTableProps): VNode {
+  if (groups.length === 0 && isPartial) return html`<p class="empty">No groups found on the brokers that responded.</p>`
+  if (groups.length === 0 && total > 0) return html`<p class="empty">No groups match.</p>`
   if (groups.length === 0) {
-    return html`<p class="empty">No group has committed an offset yet. They appear here once consumers read with a <code>group.id</code>.</p>`
+    return html`<p class="empty">There are no consumer groups yet. A group appears when a consumer with a <code>group.id</code> joins it or commits.</p>`
   }
   const span = spanOf(groups.map(({ day }) => day))
   return html`<table>
     <thead>
       <tr>
         <th scope="col">Group</th>
-        <th scope="col" class="number">Behind</th>
+        <th scope="col" class="number">Time lag</th>
         <th scope="col" class="wide">${span.text.replace('l', 'L')}</th>
-        <th scope="col" class="number wide">Records left</th>
-        <th scope="col" class="number wide">Consumers</th>
-        <th scope="col">Why</th>
+        <th scope="col" class="number wide">Offset lag</th>
+        <th scope="col" class="number wide">Members</th>
+        <th scope="col">Status</th>
       </tr>
     </thead>
     <tbody>
@@ -36,20 +39,23 @@ export function GroupTable({ groups, total }: GroupTableProps): VNode {
 }
 
 function Row({ group, span }: { readonly group: GroupLine; readonly span: Span }): VNode {
-  const { id, lag, members, day, reason } = group
-  const highest = Math.max(0, ...day.values.map(value => value ?? 0))
+  const { id, lag, members, day } = group
+  const known = day.values.filter(value => value !== null)
+  const highest = known.length === 0 ? null : Math.max(...known) * 1000
   return html`<tr>
     <th scope="row"><a href=${addressOf('groups', id)}>${id}</a></th>
     <td class="number strong">${behindText(group)}</td>
-    <td class="wide"><${Spark} points=${day} span=${span} title=${`At most ${duration(highest * 1000)} behind`} /></td>
-    <td class="number wide">${whole(lag)}</td>
+    <td class="wide"><${Spark} points=${day} span=${span} title=${`Peak lag: ${orUnknown(highest, duration)}`} /></td>
+    <td class="number wide">${orUnknown(lag)}</td>
     <td class="number wide">${whole(members)}</td>
-    <td><${Why} reason=${reason} /></td>
+    <td><${Why} ...${group} /></td>
   </tr>`
 }
 
-export function Why({ reason }: { readonly reason: GroupLine['reason'] }): VNode {
-  if (reason === null) return html`<span class="tag good">up to date</span>`
+/** Long lists have a reason only for their first groups. */
+export function Why({ reason, lag }: Pick<GroupLine, 'reason' | 'lag'>): VNode {
+  if (reason === null && lag === 0) return html`<span class="tag good">up to date</span>`
+  if (reason === null) return html`<span class="tag calm">${lag === null ? 'lag unknown' : 'lagging'}</span>`
   const isCalm = ['catching-up', 'steady', 'rebalancing', 'waiting'].includes(reason.kind)
   return html`<span class=${`tag ${isCalm ? 'calm' : 'warn'}`} title=${reason.text}>${reason.label}</span>`
 }
@@ -57,5 +63,5 @@ export function Why({ reason }: { readonly reason: GroupLine['reason'] }): VNode
 export function behindText({ lag, lagSeconds }: Pick<GroupLine, 'lag' | 'lagSeconds'>): string {
   if (lag === 0) return '0 s'
   if (lagSeconds !== null && lagSeconds < 1) return '< 1 s'
-  return lagSeconds === null ? 'not known' : duration(lagSeconds * 1000)
+  return lagSeconds === null ? 'unknown' : duration(lagSeconds * 1000)
 }

@@ -1,12 +1,14 @@
-// One consumer group: why it is behind, partition by partition, who reads, and who came and went.
+// One consumer group: its lag and the cause, its partitions, its members and its membership events.
+
 import type { VNode } from 'preact'
 import type { GroupEvent } from '../../src/broker-facts.ts'
 import type { GroupPage as Page } from '../../src/groups.ts'
 import { usePolled } from '../broker.ts'
-import { counted, duration, moment, whole } from '../format.ts'
+import { counted, duration, moment, orUnknown, whole } from '../format.ts'
 import { html } from '../html.ts'
 import { addressOf, recordAddress } from '../route.ts'
 import { Spark, spanOf } from '../spark.ts'
+import { MissingBrokers } from '../status.ts'
 import { behindText, Why } from './group-table.ts'
 import { MoveOffsets } from './move-offsets.ts'
 
@@ -16,21 +18,22 @@ const EVENTS_SHOWN = 50
 export function GroupPage({ id }: { readonly id: string }): VNode {
   const { data, problem } = usePolled<Page>(`group?id=${encodeURIComponent(id)}`, LIVE_MS)
   if (problem !== null) return html`<h1>${id}</h1><p>${problem.message} <a href="#/groups">All groups</a></p>`
-  if (data === null) return html`<h1>${id}</h1><p class="soft">Asking the broker…</p>`
+  if (data === null) return html`<h1>${id}</h1><p class="soft">Loading…</p>`
   return html`
     <p class="trail"><a href="#/groups">Groups</a></p>
     <div class="head">
       <h1>${id}</h1>
-      <${Why} reason=${data.reason} />
+      <${Why} ...${data} />
     </div>
+    <${MissingBrokers} ids=${data.missingBrokers} />
     <${Summary} group=${data} />
     <h2>Partitions</h2>
     <${Offsets} group=${data} />
     <${Uncommitted} places=${data.uncommitted} />
-    <h2>Consumers</h2>
+    <h2>Members</h2>
     <${Consumers} group=${data} />
     <${MoveOffsets} group=${data} />
-    <h2>Who came and went</h2>
+    <h2>Timeline</h2>
     <${Timeline} events=${data.events} />
   `
 }
@@ -43,34 +46,34 @@ function Summary({ group }: { readonly group: Page }): VNode {
   return html`<div class="summary">
     <div>
       <p class="value">${behindText(group)}</p>
-      <p class="soft">behind, ${counted(lag, 'record')} left</p>
+      <p class="soft">${lag === null ? 'lag' : `lag, ${counted(lag, 'record')}`}</p>
     </div>
     <div>
-      <${Spark} points=${day} span=${span} title=${`Seconds behind during the ${span.text}`} />
+      <${Spark} points=${day} span=${span} title=${`Time lag during the ${span.text}`} />
       <p class="soft">${span.text}</p>
     </div>
     <div class="words">
-      <p>${reason?.text ?? 'It has read everything.'}</p>
+      <p>${reason?.text ?? 'The group has no lag.'}</p>
       ${reason === null || reason.next === '' ? null : html`<p class="next">${reason.next}</p>`}
       ${reason?.kind === 'waiting' ? html`<p><a href="#/transactions">Show transactions</a></p>` : null}
-      ${next === null ? null : html`<p><a href=${next}>Look at its next record</a></p>`}
-      <p class="soft">${state}, ${counted(members, 'consumer')}${protocol === '' ? '' : `, assigned by ${protocol}`}</p>
+      ${next === null ? null : html`<p><a href=${next}>Show the next record</a></p>`}
+      <p class="soft">${state}, ${counted(members, 'member')}${protocol === '' ? '' : `, assignor ${protocol}`}</p>
     </div>
   </div>`
 }
 
 function Offsets({ group: { offsets, day } }: { readonly group: Page }): VNode {
-  if (offsets.length === 0) return html`<p class="empty">It has committed no offset.</p>`
+  if (offsets.length === 0) return html`<p class="empty">The group has no committed offsets.</p>`
   const nowMs = day.times.at(-1) ?? Date.now()
   return html`<table>
     <thead>
       <tr>
         <th scope="col">Partition</th>
-        <th scope="col" class="number">Behind</th>
-        <th scope="col" class="number">Records left</th>
-        <th scope="col" class="number wide">Next offset</th>
+        <th scope="col" class="number">Time lag</th>
+        <th scope="col" class="number">Offset lag</th>
+        <th scope="col" class="number wide">Committed offset</th>
         <th scope="col" class="number wide">Last commit</th>
-        <th scope="col" class="wide">Read by</th>
+        <th scope="col" class="wide">Consumer</th>
       </tr>
     </thead>
     <tbody>
@@ -79,13 +82,13 @@ function Offsets({ group: { offsets, day } }: { readonly group: Page }): VNode {
           <th scope="row">${topic} <span class="soft">${partition}</span></th>
           <td class="number strong">${behindText({ lag, lagSeconds })}</td>
           <td class="number">
-            ${whole(lag)}${lost > 0 ? html` <span class="tag bad">${whole(lost)} missed</span>` : null}
+            ${orUnknown(lag)}${lost ? html` <span class="tag bad">${whole(lost)} deleted unread</span>` : null}
           </td>
           <td class="number wide">
             ${lag === 0 ? whole(committed) : html`<a href=${recordAddress(topic, partition, committed)}>${whole(committed)}</a>`}
           </td>
           <td class="number wide">${moment(committedMs, nowMs)}</td>
-          <td class="wide">${consumer ?? html`<span class="soft">nobody</span>`}</td>
+          <td class="wide">${consumer ?? html`<span class="soft">unassigned</span>`}</td>
         </tr>`
       })}
     </tbody>
@@ -95,17 +98,17 @@ function Offsets({ group: { offsets, day } }: { readonly group: Page }): VNode {
 function Uncommitted({ places }: { readonly places: Page['uncommitted'] }): VNode | null {
   if (places.length === 0) return null
   const names = places.map(({ topic, partitions }) => `${topic} ${partitions.join(', ')}`)
-  return html`<p class="soft">Nothing committed yet, so not counted: ${names.join('; ')}.</p>`
+  return html`<p class="soft">Assigned without a committed offset, so not included in the lag: ${names.join('; ')}.</p>`
 }
 
 function Consumers({ group: { consumers } }: { readonly group: Page }): VNode {
-  if (consumers.length === 0) return html`<p class="empty">No consumer is connected.</p>`
+  if (consumers.length === 0) return html`<p class="empty">The group has no members.</p>`
   return html`<table>
     <thead>
       <tr>
-        <th scope="col">Client</th>
-        <th scope="col">Address</th>
-        <th scope="col">Partitions</th>
+        <th scope="col">Client id</th>
+        <th scope="col">Host</th>
+        <th scope="col">Assignment</th>
       </tr>
     </thead>
     <tbody>
@@ -124,7 +127,7 @@ function Consumers({ group: { consumers } }: { readonly group: Page }): VNode {
 
 function Timeline({ events }: { readonly events: Page['events'] }): VNode {
   const newest = events[0]
-  if (newest === undefined) return html`<p class="empty">Nothing since the broker started.</p>`
+  if (newest === undefined) return html`<p class="empty">No events are recorded.</p>`
   return html`<ol class="timeline">
     ${events.slice(0, EVENTS_SHOWN).map(event => {
       return html`<li key=${event.id}><time>${moment(event.timeMs, Date.now())}</time> <span>${textOf(event)}</span></li>`
@@ -135,14 +138,14 @@ function Timeline({ events }: { readonly events: Page['events'] }): VNode {
 const MEMBER_TEXTS = {
   joined: 'joined',
   left: 'left',
-  expired: 'was removed: its heartbeats did not come',
-  fenced: 'was replaced by another consumer with its instance id'
+  expired: 'was removed: its session timed out',
+  fenced: 'was fenced by another member with the same group.instance.id'
 }
 
 function textOf(event: GroupEvent): VNode {
   if (event.kind === 'rebalance-started') {
-    return html`Partitions are handed out anew: <span class="soft">${event.reason.replaceAll('_', ' ')}</span>`
+    return html`Rebalance started: <span class="soft">${event.reason.replaceAll('_', ' ')}</span>`
   }
-  if (event.kind === 'rebalance-ended') return html`Partitions were handed out, in ${duration(event.durationMs)}`
+  if (event.kind === 'rebalance-ended') return html`Rebalance completed in ${duration(event.durationMs)}`
   return html`<b>${event.clientId}</b> ${MEMBER_TEXTS[event.kind]}`
 }

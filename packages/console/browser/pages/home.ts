@@ -1,4 +1,5 @@
-// The first page: what is wrong now, how much flows, and which groups are behind.
+// The home page: current problems, traffic, and the groups with the highest lag.
+
 import type { VNode } from 'preact'
 import { useRef, useState } from 'preact/hooks'
 import type { Totals } from '../../src/broker-facts.ts'
@@ -11,6 +12,7 @@ import { bytes, counted, duration, short, whole } from '../format.ts'
 import { Graph } from '../graph.ts'
 import { type Children, html } from '../html.ts'
 import { addressOf, recordAddress } from '../route.ts'
+import { MissingBrokers, Pending } from '../status.ts'
 import { behindText, GroupTable } from './group-table.ts'
 
 type Graphs = Readonly<Record<SeriesName, Points>>
@@ -22,33 +24,35 @@ const SPANS = [1, 6, 24]
 const BYTE_STEPS = Array.from({ length: 50 }, (_, power) => 2 ** power)
 
 export function HomePage(): VNode {
-  const { data: home } = usePolled<Home>('home', LIVE_MS)
+  const { data: home, problem } = usePolled<Home>('home', LIVE_MS)
   const [hours, setHours] = useState(1)
   const { data: graphs } = usePolled<Graphs>(`graphs?hours=${hours}`, GRAPHS_MS)
   const rates = useRates(home)
-  if (home === null) return html`<p class="soft">Asking the broker…</p>`
+  if (home === null) return html`<${Pending} problem=${problem} />`
+  const isPartial = home.missingBrokers.length > 0
   return html`
+    <${MissingBrokers} ids=${home.missingBrokers} />
     <${Findings} home=${home} />
     <section aria-label="Traffic">
       <div class="head">
         <h2>Traffic</h2>
-        <div class="choice" role="group" aria-label="Time shown">
+        <div class="choice" role="group" aria-label="Time range">
           ${SPANS.map(span => {
             return html`<button type="button" aria-pressed=${span === hours} onClick=${() => setHours(span)}>${span} h</button>`
           })}
         </div>
       </div>
-      ${home.hasMetrics ? null : html`<p class="note">There are no numbers, because <code>metrics.enabled</code> is false.</p>`}
+      ${home.hasMetrics ? null : html`<p class="note">Traffic is not measured, because <code>metrics.enabled</code> is false.</p>`}
       <div class="tiles">
         <${Tiles} home=${home} rates=${rates} graphs=${graphs} />
       </div>
     </section>
     <section aria-label="Groups">
       <div class="head">
-        <h2>Groups furthest behind</h2>
-        <a href="#/groups">All ${counted(home.counts.groups, 'group')}</a>
+        <h2>Groups with the highest lag</h2>
+        <a href="#/groups">${isPartial ? 'All groups' : `All ${counted(home.counts.groups, 'group')}`}</a>
       </div>
-      <${GroupTable} groups=${home.groups} total=${home.counts.groups} />
+      <${GroupTable} groups=${home.groups} total=${home.counts.groups} isPartial=${isPartial} />
     </section>
     <${About} home=${home} />
   `
@@ -65,39 +69,39 @@ function Findings({ home }: { readonly home: Home }): VNode {
   const { findings } = home
   const isAway = absence.value !== null
   if (findings.length === 0 && !isAway) return html`<${Calm} home=${home} />`
-  const count = findings.length === 1 ? 'One thing needs you' : `${findings.length} things need you`
-  const title = isAway ? 'The broker is away' : count
+  const count = `${counted(findings.length, 'problem')} ${findings.length === 1 ? 'needs' : 'need'} attention`
+  const title = isAway ? 'The broker is unavailable' : count
   const isBad = isAway || findings.some(({ severity }) => severity === 'error')
   return html`<section aria-live="polite">
     <h1 class=${isBad ? 'bad' : 'warn'}>${title}</h1>
-    ${isAway ? html`<p class="soft">This is what it said last.</p>` : null}
+    ${isAway ? html`<p class="soft">Showing its last response.</p>` : null}
     <ul class="findings">
       ${findings.map(finding => html`<${Item} key=${finding.title} finding=${finding} />`)}
     </ul>
   </section>`
 }
 
-/** Nothing needs anybody, which is not to say that all groups have read everything. */
+/** There are no findings, but groups may still lag. */
 function Calm({ home: { counts, groups } }: { readonly home: Home }): VNode {
   if (counts.topics === 0) {
     return html`<section class="well" aria-live="polite">
       <h1>All is well</h1>
-      <p>There is no topic yet. <code>streambus topic create orders</code> makes one.</p>
+      <p>There are no topics yet. Create one on the <a href="#/topics">Topics</a> page.</p>
     </section>`
   }
   const furthest = groups.find(({ lagSeconds }) => lagSeconds !== null)
   if (counts.behind === 0 || furthest === undefined) {
     return html`<section class="well" aria-live="polite">
       <h1>All is well</h1>
-      <p>Every check passes, and no group is behind.</p>
+      <p>All health checks pass, and no group is lagging.</p>
     </section>`
   }
   const { id, reason } = furthest
   return html`<section class="well" aria-live="polite">
-    <h1 class="calm">${counts.behind === 1 ? 'One group is behind' : `${whole(counts.behind)} groups are behind`}</h1>
+    <h1 class="calm">${counts.behind === 1 ? '1 group is lagging' : `${whole(counts.behind)} groups are lagging`}</h1>
     <p>
-      Nothing needs you yet: every check passes. Furthest is <a href=${addressOf('groups', id)}>${id}</a>,${' '}
-      ${behindText(furthest)} behind${reason === null ? '' : `: ${reason.label}`}.
+      All health checks pass. <a href=${addressOf('groups', id)}>${id}</a> has the highest lag,${' '}
+      ${behindText(furthest)}${reason === null ? '' : `: ${reason.label}`}.
     </p>
   </section>`
 }
@@ -123,32 +127,36 @@ function Tiles({ home, rates, graphs }: TilesProps): readonly VNode[] {
   const last = (name: SeriesName): number | null => of(name).values.findLast(value => value !== null) ?? null
   const seconds = (value: number): string => duration(value * 1000)
   const rate = (value: number): string => `${short(value)}/s`
-  const disk = home.disks.toSorted((a, b) => a.free - b.free)[0]
+  // A directory whose filesystem did not respond has size 0.
+  const disk = home.disks.filter(({ size }) => size > 0).toSorted((a, b) => a.free - b.free)[0]
   const used = home.disks.reduce((sum, each) => sum + each.used, 0)
   const full = home.fullInMs === null ? '' : `, full in about ${duration(home.fullInMs)}`
-  const free = disk === undefined ? '' : `${bytes(disk.free)} free${full}; `
+  const free =
+    disk === undefined ? '' : `${bytes(disk.free)} free${home.disks.length > 1 ? ' on the fullest' : ''}${full}; `
+  const atLeast = home.missingBrokers.length > 0 ? '≥ ' : ''
+  const unmeasured = home.hasMetrics ? '…' : 'unknown'
   const produce = last('produceP99')
   return [
     html`<${Tile}
-      title="Records" value=${rates === null ? '…' : rate(rates.recordsIn)}
-      text=${rates === null ? '' : `in, ${bytes(rates.bytesIn)}/s; ${rate(rates.recordsOut)} read`}
+      title="Records" value=${rates === null ? unmeasured : atLeast + rate(rates.recordsIn)}
+      text=${rates === null ? '' : `produced, ${bytes(rates.bytesIn)}/s; ${rate(rates.recordsOut)} consumed`}
       lines=${[
-        { label: 'in', color: '--in', points: of('recordsIn') },
-        { label: 'read', color: '--out', points: of('recordsOut') }
+        { label: 'produced', color: '--in', points: of('recordsIn') },
+        { label: 'consumed', color: '--out', points: of('recordsOut') }
       ]}
       format=${rate}
     />`,
     html`<${Tile}
       title="Latency" value=${produce === null ? '–' : seconds(produce)}
-      text=${produce === null ? 'nobody has produced lately' : 'for 99 of 100 writes'}
+      text=${produce === null ? 'no recent produce requests' : 'produce p99'}
       lines=${[
-        { label: 'write', color: '--in', points: of('produceP99') },
-        { label: 'read', color: '--out', points: of('fetchP99') }
+        { label: 'produce p99', color: '--in', points: of('produceP99') },
+        { label: 'fetch p99', color: '--out', points: of('fetchP99') }
       ]}
       format=${seconds}
     />`,
     html`<${Tile}
-      title="Disk" value=${bytes(used)} text=${[free, html`<a href="#/topics?sort=size">by topic</a>`]}
+      title="Disk" value=${atLeast + bytes(used)} text=${[free, html`<a href="#/topics?sort=size">by topic</a>`]}
       lines=${[{ label: 'used', color: '--in', points: of('diskUsed') }]}
       format=${bytes} steps=${BYTE_STEPS}
     />`
@@ -170,25 +178,27 @@ function Tile({ title, value, text, lines, format, steps }: TileProps): VNode {
     <h3>${title}</h3>
     <p class="value">${value}</p>
     <p class="soft">${text}</p>
-    ${hasGraph ? html`<${Graph} title=${title} lines=${lines} format=${format} steps=${steps} />` : html`<p class="graph soft">The graph begins in a few seconds.</p>`}
+    ${hasGraph ? html`<${Graph} title=${title} lines=${lines} format=${format} steps=${steps} />` : html`<p class="graph soft">Waiting for the first samples…</p>`}
   </article>`
 }
 
-/** Per second, between the last two answers. */
+/** Per second, between the last two responses. */
 function useRates(home: Home | null): Totals | null {
   const last = useRef<Home | null>(null)
   const rates = useRef<Totals | null>(null)
   const before = last.current
   if (home !== null && home !== before) {
     last.current = home
-    if (before !== null) rates.current = between(before, home)
+    // Totals over different sets of brokers cannot be compared.
+    const isComparable = home.hasMetrics && before?.missingBrokers.join() === home.missingBrokers.join()
+    rates.current = before !== null && isComparable ? between(before, home) : null
   }
   return rates.current
 }
 
 function between(before: Home, now: Home): Totals {
   const seconds = Math.max(0.001, (now.nowMs - before.nowMs) / 1000)
-  // A broker that has started again counts from zero.
+  // A restart resets the counters.
   const rate = (name: keyof Totals): number => Math.max(0, now.totals[name] - before.totals[name]) / seconds
   return {
     recordsIn: rate('recordsIn'),

@@ -1,6 +1,9 @@
-// One subject: two of its versions side by side, and who can read whose records.
+// One subject: a diff of two versions, and their compatibility.
+
 import type { VNode } from 'preact'
 import type { SchemaVersionFacts, SubjectPage } from '../../src/schemas.ts'
+import { TaskButton } from '../admin/dialog.ts'
+import { deleteSchema, registerSchema, setCompatibility } from '../admin/schema-tasks.ts'
 import { usePolled } from '../broker.ts'
 import { counted, moment } from '../format.ts'
 import { html } from '../html.ts'
@@ -18,19 +21,25 @@ export function SchemaPage({ name }: { readonly name: string }): VNode {
   }
   const { data, problem } = usePolled<SubjectPage>(`subject?${chosen}`, LIVE_MS)
   if (problem !== null) return html`<h1>${name}</h1><p>${problem.message} <a href="#/schemas">All schemas</a></p>`
-  if (data === null) return html`<h1>${name}</h1><p class="soft">Asking the broker…</p>`
+  if (data === null) return html`<h1>${name}</h1><p class="soft">Loading…</p>`
   const { type, versions, level, topic, old, fresh, usedBy } = data
+  const newVersion = () => registerSchema({ ...fresh, schema: linesOf(fresh).join('\n') })
   return html`
     <p class="trail"><a href="#/schemas">Schemas</a></p>
     <div class="head">
       <h1>${name}</h1>
       <span class="soft">${kindName(type)}, ${counted(versions, 'version')}, <code>${level}</code></span>
+      <div class="actions">
+        <${TaskButton} label="New version" task=${newVersion} />
+        <${TaskButton} label="Compatibility" task=${() => setCompatibility(data)} />
+        <${TaskButton} label="Delete" kind="quiet danger" task=${() => deleteSchema(data)} />
+      </div>
     </div>
-    ${topic === null ? null : html`<p>Of topic <a href=${addressOf('topics', topic)}>${topic}</a></p>`}
+    ${topic === null ? null : html`<p>Topic: <a href=${addressOf('topics', topic)}>${topic}</a></p>`}
     ${old === null ? null : html`<${Compatibility} page=${data} />`}
     <${Texts} page=${data} />
-    <${Versions} title="Uses" versions=${fresh.references} />
-    <${Versions} title="Used by" versions=${usedBy} />
+    <${Versions} title="References" versions=${fresh.references} />
+    <${Versions} title="Referenced by" versions=${usedBy} />
   `
 }
 
@@ -52,7 +61,7 @@ interface ReadingProps {
 function Reading({ reader, writer, reasons }: ReadingProps): VNode {
   const isWell = reasons.length === 0
   return html`<li class=${isWell ? 'fine' : 'warning'}>
-    <h3>Consumers with version ${reader} ${isWell ? 'read' : 'may fail at'} records of version ${writer}</h3>
+    <h3>Consumers with version ${reader} ${isWell ? 'can read' : 'may fail to read'} records of version ${writer}</h3>
     ${reasons.map(reason => html`<p key=${reason}>${reason}</p>`)}
   </li>`
 }

@@ -1,42 +1,49 @@
 // The subjects of the schema registry.
+
 import type { VNode } from 'preact'
 import type { SubjectList } from '../../src/schemas.ts'
+import { TaskButton } from '../admin/dialog.ts'
+import { FORMATS, registerSchema, setCompatibility } from '../admin/schema-tasks.ts'
 import { usePolled } from '../broker.ts'
 import { moment, whole } from '../format.ts'
 import { html } from '../html.ts'
 import { addressOf, route } from '../route.ts'
+import { Pending } from '../status.ts'
 import { Filter, Shown } from './groups.ts'
 
 const LIVE_MS = 5_000
 
 export function SchemasPage(): VNode {
   const find = route.value.query.get('find') ?? ''
-  const { data } = usePolled<SubjectList>(`subjects?find=${encodeURIComponent(find)}`, LIVE_MS)
+  const { data, problem } = usePolled<SubjectList>(`subjects?find=${encodeURIComponent(find)}`, LIVE_MS)
   return html`
     <div class="head">
       <h1>Schemas</h1>
       <${Filter} label="Find a subject" find=${find} />
+      <div class="actions">
+        <${TaskButton} label="Default compatibility" task=${() => setCompatibility(null)} />
+        <${TaskButton} label="Register schema" kind="quiet main" task=${() => registerSchema(null)} />
+      </div>
     </div>
-    ${data === null ? html`<p class="soft">Asking the broker…</p>` : html`<${Table} ...${data} />`}
+    ${data === null ? html`<${Pending} problem=${problem} />` : html`<${Table} ...${data} />`}
     ${data === null ? null : html`<${Shown} shown=${data.subjects.length} found=${data.found} total=${data.total} />`}
   `
 }
 
 function Table({ subjects, total }: SubjectList): VNode {
   if (subjects.length === 0) {
-    const text =
-      'No schema is registered. Serializers do it by themselves, and streambus schema register does it for you.'
-    return html`<p class="empty">${total === 0 ? text : 'No subject has such a name.'}</p>`
+    const text = 'No schemas are registered. Serializers register theirs on first use.'
+    return html`<p class="empty">${total === 0 ? text : 'No subjects match.'}</p>`
   }
   return html`<table>
     <thead>
       <tr>
         <th scope="col">Subject</th>
-        <th scope="col">Kind</th>
+        <th scope="col">Format</th>
         <th scope="col" class="number">Versions</th>
-        <th scope="col" class="number wide">Newest id</th>
+        <th scope="col" class="number wide">Latest id</th>
         <th scope="col" class="wide">Compatibility</th>
-        <th scope="col" class="number wide">Last change</th>
+        <th scope="col" class="number wide">Last registered</th>
       </tr>
     </thead>
     <tbody>
@@ -55,10 +62,10 @@ function Table({ subjects, total }: SubjectList): VNode {
 }
 
 export function kindName(type: string): string {
-  return { AVRO: 'Avro', JSON: 'JSON Schema', PROTOBUF: 'Protobuf' }[type] ?? type
+  return FORMATS.find(([name]) => name === type)?.[1] ?? type
 }
 
-/** On the page of a topic: what its keys and values are written with. */
+/** Links to the subjects of a topic's keys and values. */
 export function TopicSchemas({ topic }: { readonly topic: string }): VNode | null {
   const { data } = usePolled<SubjectList>(`subjects?topic=${encodeURIComponent(topic)}`, LIVE_MS)
   if (data === null || data.subjects.length === 0) return null

@@ -1,10 +1,15 @@
-// One topic: its records, its partitions, who reads it, and its settings with what they mean.
+// One topic: its records, partitions, consumer groups and configuration.
+
 import type { VNode } from 'preact'
 import type { TopicPage as Page } from '../../src/topics.ts'
+import { TaskButton } from '../admin/dialog.ts'
+import { Reassignments, reassign } from '../admin/reassignments.ts'
+import { addPartitions, deleteTopic, editOverrides, editSetting } from '../admin/topic-tasks.ts'
 import { usePolled } from '../broker.ts'
-import { bytes, counted, meaningOf, moment, whole } from '../format.ts'
+import { bytes, counted, meaningOf, moment, orUnknown, partialSum } from '../format.ts'
 import { html } from '../html.ts'
 import { addressOf } from '../route.ts'
+import { MissingBrokers } from '../status.ts'
 import { Records } from './records.ts'
 import { Redrive } from './redrive.ts'
 import { TopicSchemas } from './schemas.ts'
@@ -16,26 +21,31 @@ const LIVE_MS = 3_000
 const TABS = [
   ['', 'Records'],
   ['partitions', 'Partitions'],
-  ['settings', 'Settings'],
-  ['write', 'Write a record'],
-  ['redrive', 'Send again']
+  ['settings', 'Configuration'],
+  ['write', 'Produce'],
+  ['redrive', 'Redrive']
 ] as const
 
 export function TopicPage({ name, tab }: { readonly name: string; readonly tab: string }): VNode {
   const { data: topic, problem } = usePolled<Page>(`topic?name=${encodeURIComponent(name)}`, LIVE_MS)
   if (problem !== null) return html`<h1>${name}</h1><p>${problem.message} <a href="#/topics">All topics</a></p>`
-  if (topic === null) return html`<h1>${name}</h1><p class="soft">Asking the broker…</p>`
+  if (topic === null) return html`<h1>${name}</h1><p class="soft">Loading…</p>`
   return html`
     <p class="trail"><a href="#/topics">Topics</a></p>
     <div class="head">
       <h1>${name}</h1>
-      <span class="soft">
-        ${bytes(topic.size)} in ${counted(topic.partitions, 'partition')}, ${counted(topic.records, 'record')}
-      </span>
+      <span class="soft">${counted(topic.partitions, 'partition')}, ${extentText(topic)}</span>
+      <div class="actions">
+        <${TaskButton} label="Configure" task=${() => editOverrides(topic)} />
+        <${TaskButton} label="Add partitions" task=${() => addPartitions(topic)} />
+        <${TaskButton} label="Reassign" task=${() => reassign(name)} />
+        <${TaskButton} label="Delete" kind="quiet danger" task=${() => deleteTopic(name)} />
+      </div>
     </div>
-    <p>Read by: <${Readers} groups=${topic.groups} /></p>
+    <${MissingBrokers} ids=${topic.missingBrokers} />
+    <p>Consumer groups: <${Readers} groups=${topic.groups} isPartial=${topic.missingBrokers.length > 0} /></p>
     <${TopicSchemas} topic=${name} />
-    <nav class="tabs" aria-label="Of this topic">
+    <nav class="tabs" aria-label="Topic views">
       ${TABS.map(([its, label]) => {
         const address = its === '' ? addressOf('topics', name) : addressOf('topics', name, its)
         return html`<a href=${address} aria-current=${its === tab ? 'page' : undefined}>${label}</a>`
@@ -45,10 +55,15 @@ export function TopicPage({ name, tab }: { readonly name: string; readonly tab: 
   `
 }
 
+function extentText(topic: Page): string {
+  if (topic.offline === topic.partitions) return 'size unknown'
+  return `${partialSum(bytes(topic.size), topic)}, ${partialSum(counted(topic.records, 'record'), topic)}`
+}
+
 function Content({ topic, tab }: { readonly topic: Page; readonly tab: string }): VNode {
   const { name, partitions, logs, settings, bootstrap } = topic
-  if (tab === 'partitions') return html`<${Logs} logs=${logs} />`
-  if (tab === 'settings') return html`<${Settings} settings=${settings} />`
+  if (tab === 'partitions') return html`<${Reassignments} topic=${name} /><${Logs} logs=${logs} />`
+  if (tab === 'settings') return html`<${Settings} name=${name} settings=${settings} />`
   if (tab === 'write') return html`<${WriteRecord} topic=${name} bootstrap=${bootstrap} />`
   if (tab === 'redrive') return html`<${Redrive} topic=${name} partitions=${partitions} />`
   return html`
@@ -75,25 +90,27 @@ function Logs({ logs }: Pick<Page, 'logs'>): VNode {
       <tr>
         <th scope="col">Partition</th>
         <th scope="col" class="number">Size</th>
-        <th scope="col" class="number">First offset</th>
-        <th scope="col" class="number">Next offset</th>
-        <th scope="col" class="number wide">Last record</th>
+        <th scope="col" class="number">Log start offset</th>
+        <th scope="col" class="number">High watermark</th>
+        <th scope="col" class="number wide">Last append</th>
         <th scope="col" class="number wide">Leader</th>
-        <th scope="col" class="number wide">In sync</th>
+        <th scope="col" class="number wide">Replicas</th>
+        <th scope="col" class="number wide">ISR</th>
       </tr>
     </thead>
     <tbody>
-      ${logs.map(({ partition, leader, replicas, isr, isElsewhere, log }) => {
+      ${logs.map(({ partition, leader, replicas, isr, log }) => {
         const isWhole = isr.length === replicas.length
         return html`<tr key=${partition}>
-          <th scope="row">${partition} <${Absence} isElsewhere=${isElsewhere} log=${log} /></th>
-          <td class="number strong">${log === null ? '–' : bytes(log.size)}</td>
-          <td class="number">${log === null ? '–' : whole(log.start)}</td>
-          <td class="number">${log === null ? '–' : whole(log.end)}</td>
+          <th scope="row">${partition} <${Absence} leader=${leader} log=${log} /></th>
+          <td class="number strong">${orUnknown(log?.size ?? null, bytes)}</td>
+          <td class="number">${orUnknown(log?.start ?? null)}</td>
+          <td class="number">${orUnknown(log?.end ?? null)}</td>
           <td class="number wide">${log === null || log.lastAppendMs === 0 ? '–' : moment(log.lastAppendMs, nowMs)}</td>
-          <td class="number wide">${leader === -1 ? 'none' : `broker ${leader}`}</td>
+          <td class="number wide">${leader === -1 ? 'none' : leader}</td>
+          <td class="number wide">${replicas.join(', ')}</td>
           <td class="number wide">
-            ${isr.length} of ${replicas.length}${isWhole ? null : html` <span class="tag warn">behind</span>`}
+            ${isr.join(', ')}${isWhole ? null : html` <span class="tag warn">under-replicated</span>`}
           </td>
         </tr>`
       })}
@@ -101,22 +118,22 @@ function Logs({ logs }: Pick<Page, 'logs'>): VNode {
   </table>`
 }
 
-function Absence({ isElsewhere, log }: Pick<Page['logs'][number], 'isElsewhere' | 'log'>): VNode | null {
+function Absence({ leader, log }: Pick<Page['logs'][number], 'leader' | 'log'>): VNode | null {
   if (log !== null) return null
-  return isElsewhere ? html`<span class="tag calm">elsewhere</span>` : html`<span class="tag bad">offline</span>`
+  return html`<span class="tag bad">${leader === -1 ? 'offline' : 'unavailable'}</span>`
 }
 
 type Setting = Page['settings'][number]
 
-/** The topic's own first: those are what somebody has chosen. */
-function Settings({ settings }: Pick<Page, 'settings'>): VNode {
+/** Overrides come first. */
+function Settings({ name, settings }: Pick<Page, 'name' | 'settings'>): VNode {
   const idle = settings.filter(({ text, isOwn }) => text.startsWith('No effect') && !isOwn)
   const others = settings.filter(setting => !idle.includes(setting))
   return html`
-    <${SettingTable} settings=${others.toSorted((a, b) => Number(b.isOwn) - Number(a.isOwn))} />
+    <${SettingTable} topic=${name} settings=${others.toSorted((a, b) => Number(b.isOwn) - Number(a.isOwn))} />
     <details class="idle">
-      <summary>${counted(idle.length, 'setting')} of Kafka without an effect here</summary>
-      <${SettingTable} settings=${idle} />
+      <summary>${counted(idle.length, 'Kafka setting')} that StreamBus accepts and ignores</summary>
+      <${SettingTable} topic=${name} settings=${idle} />
     </details>
   `
 }
@@ -126,26 +143,31 @@ function inheritedText(inherited: Setting['inherited']): string {
   return meaningOf(inherited.name, inherited.value) ?? (inherited.value || '–')
 }
 
-function SettingTable({ settings }: { readonly settings: readonly Setting[] }): VNode {
+function SettingTable({ topic, settings }: { readonly topic: string; readonly settings: readonly Setting[] }): VNode {
   return html`<table class="settings">
     <thead>
       <tr>
         <th scope="col">Setting</th>
         <th scope="col">Value</th>
-        <th scope="col" class="wide">What it does</th>
+        <th scope="col" class="wide">Description</th>
+        <th scope="col"><span class="unseen">Actions</span></th>
       </tr>
     </thead>
     <tbody>
-      ${settings.map(({ name, value, isOwn, inherited, text }) => {
+      ${settings.map(setting => {
+        const { name, value, isOwn, inherited, text } = setting
         const meaning = meaningOf(name, value)
         return html`<tr key=${name}>
           <th scope="row"><code>${name}</code></th>
           <td>
             ${meaning === 'no limit' ? null : html`<code class=${isOwn ? 'strong' : ''}>${value || '–'}</code>`}
             ${meaning === null ? null : html` <small class="soft unit">${meaning}</small>`}
-            ${isOwn ? html`<br /><small class="soft unit">otherwise ${inheritedText(inherited)}</small>` : null}
+            ${isOwn ? html`<br /><small class="soft unit">default: ${inheritedText(inherited)}</small>` : null}
           </td>
           <td class="wide soft">${text}</td>
+          <td class="controls">
+            <${TaskButton} label="Edit" name=${`Edit ${name}`} kind="link" task=${() => editSetting(topic, setting)} />
+          </td>
         </tr>`
       })}
     </tbody>

@@ -1,10 +1,14 @@
-// All topics: what arrives, what they hold, and who reads them.
+// All topics with their produce rate, size and consumer groups.
+
 import type { VNode } from 'preact'
 import type { TopicList, TopicOrder, TopicRow } from '../../src/topics.ts'
+import { TaskButton } from '../admin/dialog.ts'
+import { createTopic } from '../admin/topic-tasks.ts'
 import { usePolled } from '../broker.ts'
-import { bytes, short, whole } from '../format.ts'
+import { bytes, partialSum, short, whole } from '../format.ts'
 import { html } from '../html.ts'
 import { addressOf, amend, route } from '../route.ts'
+import { MissingBrokers, Pending } from '../status.ts'
 import { behindText } from './group-table.ts'
 import { Filter, Shown } from './groups.ts'
 
@@ -15,22 +19,25 @@ export function TopicsPage(): VNode {
   const { query } = route.value
   const find = query.get('find') ?? ''
   const sort = query.get('sort') ?? 'name'
-  const { data } = usePolled<TopicList>(`topics?${new URLSearchParams({ find, sort })}`, LIVE_MS)
+  const { data, problem } = usePolled<TopicList>(`topics?${new URLSearchParams({ find, sort })}`, LIVE_MS)
   return html`
     <div class="head">
       <h1>Topics</h1>
       <${Filter} label="Find a topic" find=${find} />
+      <${TaskButton} label="Create topic" kind="quiet main" task=${createTopic} />
     </div>
-    ${data === null ? html`<p class="soft">Asking the broker…</p>` : html`<${TopicTable} list=${data} sort=${sort} />`}
+    <${MissingBrokers} ids=${data?.missingBrokers ?? []} />
+    ${data === null ? html`<${Pending} problem=${problem} />` : html`<${TopicTable} list=${data} sort=${sort} />`}
     ${data === null ? null : html`<${Shown} shown=${data.topics.length} found=${data.found} total=${data.total} />`}
   `
 }
 
 function TopicTable({ list, sort }: { readonly list: TopicList; readonly sort: string }): VNode {
   const { topics, total, size: sizeOfAll } = list
-  if (topics.length === 0 && total > 0) return html`<p class="empty">No topic has such a name.</p>`
+  const isPartial = list.missingBrokers.length > 0
+  if (topics.length === 0 && total > 0) return html`<p class="empty">No topics match.</p>`
   if (topics.length === 0) {
-    return html`<p class="empty">There is no topic yet. <code>streambus topic create orders</code> makes one.</p>`
+    return html`<p class="empty">There are no topics yet.</p>`
   }
   const column = (order: TopicOrder, label: string, kind = ''): VNode => {
     const direction = order === 'name' ? 'ascending' : 'descending'
@@ -41,45 +48,50 @@ function TopicTable({ list, sort }: { readonly list: TopicList; readonly sort: s
   return html`<table>
     <thead>
       <tr>
-        ${column('name', 'Topic')} ${column('rate', 'Arrives', 'number')} ${column('size', 'Size', 'number')}
+        ${column('name', 'Topic')} ${column('rate', 'Produce rate', 'number')} ${column('size', 'Size', 'number')}
         ${column('records', 'Records', 'number wide')}
         <th scope="col" class="number wide">Partitions</th>
-        <th scope="col" class="wide">Read by</th>
+        <th scope="col" class="wide">Consumer groups</th>
       </tr>
     </thead>
     <tbody>
       ${topics.map(topic => {
-        // Where that is the question.
-        const share = sort === 'size' && sizeOfAll > 0 ? topic.size / sizeOfAll : null
-        return html`<${Row} key=${topic.name} topic=${topic} share=${share} />`
+        const share = sort === 'size' && sizeOfAll > 0 && !isPartial ? topic.size / sizeOfAll : null
+        return html`<${Row} key=${topic.name} topic=${topic} share=${share} isPartial=${isPartial} />`
       })}
     </tbody>
   </table>`
 }
 
-function Row({ topic, share }: { readonly topic: TopicRow; readonly share: number | null }): VNode {
+interface RowProps {
+  readonly topic: TopicRow
+  readonly share: number | null
+  readonly isPartial: boolean
+}
+
+function Row({ topic, share, isPartial }: RowProps): VNode {
   const { name, isInternal, rate, growth, size, records, partitions, offline, groups } = topic
   return html`<tr>
     <th scope="row">
       <a href=${addressOf('topics', name)}>${name}</a>
       ${isInternal ? html` <span class="tag calm">internal</span>` : null}
-      ${offline > 0 ? html` <span class="tag bad">${offline} offline</span>` : null}
+      ${offline > 0 ? html` <span class="tag bad">${offline} unavailable</span>` : null}
     </th>
     <td class="number">
-      ${rate === null ? '…' : `${short(rate)}/s`}
+      ${offline > 0 ? 'unknown' : rate === null ? '…' : `${short(rate)}/s`}
       ${growth === null ? null : html` <small class="soft wide growth">${growth === 0 ? '' : `${bytes(growth)}/s`}</small>`}
     </td>
     <td class="number strong">
-      ${bytes(size)}
+      ${partialSum(bytes(size), topic)}
       ${share === null ? null : html`<${Share} share=${share} />`}
     </td>
-    <td class="number wide">${whole(records)}</td>
+    <td class="number wide">${partialSum(whole(records), topic)}</td>
     <td class="number wide">${whole(partitions)}</td>
-    <td class="wide"><${Readers} groups=${groups} /></td>
+    <td class="wide"><${Readers} groups=${groups} isPartial=${isPartial} /></td>
   </tr>`
 }
 
-/** Of all topics. */
+/** The topic's share of the size of all topics. */
 function Share({ share }: { readonly share: number }): VNode {
   const percent = share * 100
   return html`<span class="of-all">
@@ -88,8 +100,8 @@ function Share({ share }: { readonly share: number }): VNode {
   </span>`
 }
 
-export function Readers({ groups }: Pick<TopicRow, 'groups'>): VNode {
-  if (groups.length === 0) return html`<span class="soft">no group</span>`
+export function Readers({ groups, isPartial }: Pick<TopicRow, 'groups'> & Pick<RowProps, 'isPartial'>): VNode {
+  if (groups.length === 0) return html`<span class="soft">${isPartial ? 'unknown' : 'none'}</span>`
   const rest = groups.length - GROUPS_SHOWN
   return html`<span class="readers">
     ${groups.slice(0, GROUPS_SHOWN).map(group => {

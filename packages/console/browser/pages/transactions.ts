@@ -1,53 +1,60 @@
-// Transactions: those that hang, then all transactional ids, the longest open first.
+// Hanging transactions, then all transactional ids, the longest open first.
+
 import type { VNode } from 'preact'
 import type { TransactionList, TransactionRow } from '../../src/transactions.ts'
 import { usePolled } from '../broker.ts'
-import { counted, duration, moment, whole } from '../format.ts'
+import { counted, duration, moment, orUnknown, whole } from '../format.ts'
 import { html } from '../html.ts'
 import { addressOf, recordAddress, route } from '../route.ts'
+import { MissingBrokers, Pending } from '../status.ts'
 import { Abort } from './abort.ts'
 import { Filter, Shown } from './groups.ts'
 
 const LIVE_MS = 2_000
 
-/** Kafka's states, as people say them. */
+/** The label and tag style of each of Kafka's transaction states. */
 const STATES: Readonly<Record<string, readonly [text: string, kind: string]>> = {
   Empty: ['idle', 'calm'],
   Ongoing: ['open', 'warn'],
-  PrepareCommit: ['being committed', 'calm'],
-  PrepareAbort: ['being aborted', 'calm'],
+  PrepareCommit: ['committing', 'calm'],
+  PrepareAbort: ['aborting', 'calm'],
   CompleteCommit: ['committed', 'good'],
   CompleteAbort: ['aborted', 'calm'],
-  PrepareEpochFence: ['being fenced', 'calm'],
+  PrepareEpochFence: ['fencing', 'calm'],
   Dead: ['expired', 'calm']
 }
 
 export function TransactionsPage(): VNode {
   const find = route.value.query.get('find') ?? ''
-  const { data } = usePolled<TransactionList>(`transactions?find=${encodeURIComponent(find)}`, LIVE_MS)
+  const { data, problem } = usePolled<TransactionList>(`transactions?find=${encodeURIComponent(find)}`, LIVE_MS)
   return html`
     <div class="head">
       <h1>Transactions</h1>
       <${Filter} label="Find a transactional id" find=${find} />
     </div>
-    ${data === null ? html`<p class="soft">Asking the broker…</p>` : html`<${Lists} list=${data} />`}
+    ${data === null ? html`<${Pending} problem=${problem} />` : html`<${Lists} list=${data} />`}
   `
 }
 
-function Lists({ list: { hanging, transactions, found, total } }: { readonly list: TransactionList }): VNode {
+function Lists({
+  list: { hanging, transactions, found, total, missingBrokers }
+}: {
+  readonly list: TransactionList
+}): VNode {
   return html`
+    <${MissingBrokers} ids=${missingBrokers} />
     ${hanging.length === 0 ? null : html`<${Hanging} hanging=${hanging} />`}
-    <${Table} transactions=${transactions} total=${total} />
+    <${Table} transactions=${transactions} total=${total} missingBrokers=${missingBrokers} />
     <${Shown} shown=${transactions.length} found=${found} total=${total} />
   `
 }
 
 function Hanging({ hanging }: Pick<TransactionList, 'hanging'>): VNode {
   return html`<section aria-label="Hanging">
-    <h2>${hanging.length === 1 ? 'One hangs' : `${whole(hanging.length)} hang`}</h2>
+    <h2>${counted(hanging.length, 'hanging transaction')}</h2>
     <p>
-      Their coordinator does not know them, so nobody will end them. Readers of committed records wait until somebody
-      aborts them here.
+      The transaction coordinator has no record of a hanging transaction, so it never times out. It blocks
+      read_committed consumers until you abort it.
     </p>
     <ul class="findings">
       ${hanging.map(({ lastTimestampMs, waiting, ...seen }) => {
@@ -55,10 +62,10 @@ function Hanging({ hanging }: Pick<TransactionList, 'hanging'>): VNode {
         const first = recordAddress(topic, partition, firstOffset)
         const places = [{ topic, partition, undecided: firstOffset, waiting }]
         return html`<li class="warning" key=${`${topic} ${partition} ${producerId}`}>
-          <h3>${topic} ${partition}</h3>
+          <h3>${topic}-${partition}</h3>
           <p>
             Open since <a href=${first}>offset ${whole(firstOffset)}</a>, last written to at${' '}
-            ${moment(lastTimestampMs, Date.now())}. Behind it: ${counted(waiting, 'record')}.
+            ${moment(lastTimestampMs, Date.now())}. Blocked records: ${orUnknown(waiting)}.
           </p>
           <${Abort} target=${{ kind: 'hanging', ...seen }} places=${places} />
         </li>`
@@ -67,20 +74,23 @@ function Hanging({ hanging }: Pick<TransactionList, 'hanging'>): VNode {
   </section>`
 }
 
-function Table({ transactions, total }: Pick<TransactionList, 'transactions' | 'total'>): VNode {
+function Table({ transactions, total, missingBrokers }: TransactionList): VNode {
+  if (transactions.length === 0 && missingBrokers.length > 0) {
+    return html`<p class="empty">No transactional ids found on the brokers that responded.</p>`
+  }
   if (transactions.length === 0) {
-    const text = 'No producer has a transactional id. They appear here once one sets transactional.id.'
-    return html`<p class="empty">${total === 0 ? text : 'No transactional id has such a name.'}</p>`
+    const text = 'There are no transactional ids. One appears when a producer sets transactional.id.'
+    return html`<p class="empty">${total === 0 ? text : 'No transactional ids match.'}</p>`
   }
   return html`<table>
     <thead>
       <tr>
         <th scope="col">Transactional id</th>
-        <th scope="col">Now</th>
+        <th scope="col">State</th>
         <th scope="col" class="number">Open for</th>
-        <th scope="col" class="number wide">Aborted after</th>
+        <th scope="col" class="number wide">Timeout</th>
         <th scope="col" class="number wide">Partitions</th>
-        <th scope="col" class="number wide">Last change</th>
+        <th scope="col" class="number wide">Last update</th>
       </tr>
     </thead>
     <tbody>

@@ -1,0 +1,65 @@
+// Collects the sizes of replicas from the brokers that hold them, with one request per broker.
+export interface PartitionId {
+  readonly topicId: string
+  readonly index: number
+}
+
+/** Bytes on one broker, in order; null where it has no open log. Resolves with null if the broker does not respond. */
+export type ReplicaSizeSource = (
+  brokerId: number,
+  partitions: readonly PartitionId[]
+) => Promise<readonly (number | null)[] | null>
+
+export interface ReplicaSizes {
+  /** Null: unknown. */
+  of(partition: PartitionId, brokerId: number): number | null
+  readonly missingBrokers: readonly number[]
+}
+
+/** Skips the broker id −1, which is the leader of an offline partition. */
+export async function collectSizes(
+  source: ReplicaSizeSource,
+  wanted: readonly (PartitionId & { readonly brokers: readonly number[] })[]
+): Promise<ReplicaSizes> {
+  const keyOf = ({ topicId, index }: PartitionId, brokerId: number): string => `${topicId} ${index} ${brokerId}`
+  const replicas = wanted.flatMap(({ topicId, index, brokers }) =>
+    brokers.filter(brokerId => brokerId !== -1).map(brokerId => ({ brokerId, partition: { topicId, index } }))
+  )
+  const sizes = new Map<string, number | null>()
+  const missingBrokers: number[] = []
+  await Promise.all(
+    Array.from(
+      Map.groupBy(replicas, ({ brokerId }) => brokerId),
+      async ([brokerId, held]) => {
+        const partitions = held.map(({ partition }) => partition)
+        const response = await source(brokerId, partitions)
+        if (response === null) missingBrokers.push(brokerId)
+        for (const [at, partition] of partitions.entries())
+          sizes.set(keyOf(partition, brokerId), response?.[at] ?? null)
+      }
+    )
+  )
+  return {
+    of: (partition, brokerId) => sizes.get(keyOf(partition, brokerId)) ?? null,
+    missingBrokers: missingBrokers.sort((a, b) => a - b)
+  }
+}
+
+/** The total of `copies` times each partition's size on its leader. */
+export async function measure(
+  source: ReplicaSizeSource,
+  partitions: readonly (PartitionId & { readonly leader: number; readonly copies: number })[]
+): Promise<{ readonly bytes: number; readonly unknownPartitions: number }> {
+  const needed = partitions.filter(({ copies }) => copies > 0)
+  const sizes = await collectSizes(
+    source,
+    needed.map(partition => ({ ...partition, brokers: [partition.leader] }))
+  )
+  const total = { bytes: 0, unknownPartitions: 0 }
+  for (const partition of needed) {
+    const size = sizes.of(partition, partition.leader)
+    if (size === null) total.unknownPartitions++
+    else total.bytes += size * partition.copies
+  }
+  return total
+}

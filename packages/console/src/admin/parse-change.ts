@@ -1,0 +1,83 @@
+// Checks that JSON from a browser has the shape of a change. The broker validates the values.
+import type { AdminChange, ChangeArguments, ChangeKind } from './changes.ts'
+
+type Check = (value: unknown) => boolean
+
+const INT32_MAX = 2 ** 31 - 1
+
+const text: Check = value => typeof value === 'string' && value.isWellFormed()
+const flag: Check = value => typeof value === 'boolean'
+const positive: Check = value => typeof value === 'number' && value > 0 && value <= Number.MAX_SAFE_INTEGER
+const id: Check = value => Number.isInteger(value) && Number(value) >= 0 && Number(value) <= INT32_MAX
+const count: Check = value => id(value) && value !== 0
+const name: Check = value => text(value) && value !== ''
+
+function orNull(check: Check): Check {
+  return value => value === null || check(value)
+}
+
+function optional(check: Check): Check {
+  return value => value === undefined || check(value)
+}
+
+function list(check: Check): Check {
+  return value => Array.isArray(value) && value.every(check)
+}
+
+function pairs(check: Check): Check {
+  return list(pair => Array.isArray(pair) && pair.length === 2 && name(pair[0]) && check(pair[1]))
+}
+
+function object(fields: Readonly<Record<string, Check>>): Check {
+  return value => isObject(value) && invalidField(value, fields) === undefined
+}
+
+const acl = { resourceType: name, resourceName: text, patternType: name, principal: name, host: name, permission: name }
+
+const FIELDS: { readonly [Kind in ChangeKind]: Readonly<Record<keyof ChangeArguments[Kind], Check>> } = {
+  'create-topic': { topic: text, partitions: orNull(count), replicationFactor: orNull(count), configs: pairs(text) },
+  'alter-topic-configs': { topic: name, configs: pairs(orNull(text)) },
+  'add-partitions': { topic: name, partitions: count },
+  'delete-topic': { topic: name },
+  'create-acls': { ...acl, operations: list(name) },
+  'delete-acl': { ...acl, operation: name },
+  'set-password': { user: name, isNew: flag },
+  'delete-user': { user: name },
+  'set-quotas': {
+    entity: object({ user: optional(orNull(text)), clientId: optional(orNull(text)) }),
+    limits: pairs(positive),
+    removed: optional(list(name))
+  },
+  'register-schema': {
+    subject: name,
+    schemaType: value => value === 'AVRO' || value === 'JSON' || value === 'PROTOBUF',
+    schema: name,
+    references: list(object({ name, subject: name, version: count }))
+  },
+  'set-compatibility': { subject: orNull(name), level: orNull(name) },
+  'delete-schema': { subject: name, version: orNull(count) },
+  reassign: { topics: list(name), replicationFactor: orNull(count), brokers: orNull(list(id)) },
+  'cancel-reassignment': { topics: list(name) },
+  'set-throttle': { bytesPerSecond: orNull(value => positive(value) && Number.isInteger(value)) }
+}
+
+/** The change, or an error message. Unknown fields are errors, so that no argument is silently ignored. */
+export function parseChange(value: unknown): AdminChange | string {
+  if (!isObject(value) || typeof value['kind'] !== 'string' || !Object.hasOwn(FIELDS, value['kind'])) {
+    return 'The request does not name a known kind of change.'
+  }
+  const field = invalidField(value, { kind: name, ...FIELDS[value['kind'] as ChangeKind] })
+  return field === undefined ? (value as unknown as AdminChange) : `The field "${field}" is missing or invalid.`
+}
+
+export function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+}
+
+function invalidField(
+  value: Readonly<Record<string, unknown>>,
+  fields: Readonly<Record<string, Check>>
+): string | undefined {
+  const unknown = Object.keys(value).find(key => !Object.hasOwn(fields, key))
+  return unknown ?? Object.entries(fields).find(([key, check]) => !check(value[key]))?.[0]
+}
