@@ -256,7 +256,7 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   // The log's interface and the read-only view of the broker; never what binds metrics.
   admin: ['view', 'config', 'coordinator', 'metadata', 'metrics', 'net', 'observability', 'security'],
   observability: [
-    'view',
+    'cluster',
     'config',
     'controller',
     'coordinator',
@@ -273,7 +273,8 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'scheduling',
     'schemas',
     'security',
-    'storage-log'
+    'storage-log',
+    'view'
   ]
 }
 

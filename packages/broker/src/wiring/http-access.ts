@@ -1,6 +1,7 @@
 // Creates the authentication and authorization that the admin port and the schema registry's port share.
 import type { Clock, Disk } from '@streambus/base'
 import type { BrokerMetrics } from '@streambus/metrics'
+import { cachedCallerAccess } from '../admin/caller-cache.ts'
 import type { AdminServerOptions } from '../admin/server.ts'
 import { Tokens } from '../admin/tokens.ts'
 import { AdminUsers, type Role } from '../admin/users.ts'
@@ -11,11 +12,9 @@ import type { Commands } from '../controller/controller.ts'
 import type { AuditEvents } from '../observability/audit-events.ts'
 import type { Log } from '../observability/log.ts'
 import type { RepeatedLines } from '../observability/repeated-lines.ts'
-import { CallerAccess, type HttpPolicy } from '../security/acl/http-access.ts'
+import type { HttpPolicy } from '../security/acl/http-access.ts'
 import { checkPassword } from '../security/sasl/credentials.ts'
 import { accessProbe, authorizerOf } from './access.ts'
-
-const CALLERS_MAX = 1_000
 
 export interface HttpAccessOptions {
   readonly config: Config
@@ -62,14 +61,7 @@ function callerAccess(listener: string, options: HttpAccessOptions): HttpSecurit
     superUsers: superUsersOf(values['super.users']),
     requiresAllow: values['admin.acl.required']
   }
-  const callers = new Map<string, CallerAccess>()
-  return caller => {
-    const key = `${caller.host} ${caller.principal}`
-    const access = callers.get(key) ?? new CallerAccess(policy, caller, listener)
-    if (callers.size >= CALLERS_MAX) callers.clear()
-    callers.set(key, access)
-    return access
-  }
+  return cachedCallerAccess(policy, listener)
 }
 
 /** Users have the same passwords as on the SASL listeners. */

@@ -12,6 +12,7 @@ import type { MetadataHome } from '../controller/metadata-home.ts'
 import { readInto } from '../net/adopt.ts'
 import { bindReplication } from '../observability/bind-replication.ts'
 import type { Log } from '../observability/log.ts'
+import { membershipLines } from '../observability/membership-lines.ts'
 import type { RepeatedLines } from '../observability/repeated-lines.ts'
 import { peerLines, replicationLines } from '../observability/replication-lines.ts'
 import { listenText, machineAddress } from '../startup/identity.ts'
@@ -62,34 +63,7 @@ export async function createPeers(options: PeersOptions): Promise<Peers> {
     directoryId: directoryIds.get(home.logDirectory) ?? '',
     seeds,
     isJoining,
-    onPortTaken: (error, isNeeded) => {
-      const what = isNeeded ? 'listening on another port' : 'no other broker can join until the next start'
-      const message = `the inter-broker port ${listen} is in use by another program: ${what}`
-      log.info(message, { event: 'cluster_port_taken', ...(error && { err: error }) })
-    },
-    onWaiting(others) {
-      const needed = 'a majority of the voters must be running'
-      const who = others.map(({ nodeId }) => nodeId).join(', ')
-      const lost = others.map(({ directoryId }) => directoryId).join(',')
-      const remedy = `Start broker ${who}; if the others are permanently lost, add --set cluster.voters.lost=${lost} here`
-      const what = `${needed}${others.length === 0 ? '' : `. ${remedy}`}`
-      log.info(`waiting for the cluster: the metadata quorum has no leader; ${what}`, { event: 'cluster_awaited' })
-    },
-    onQuorumLost() {
-      const message =
-        'this broker has lost contact with the active controller: disconnecting its clients so that they use other brokers'
-      log.warn(message, { event: 'cluster_cut_off' })
-    },
-    onClockSkew(aheadMs) {
-      const fields = { event: 'clock_apart', ahead_seconds: Math.round(aheadMs / 1000) }
-      if (aheadMs === 0) {
-        log.info('the clock skew between this broker and the cluster is resolved', fields)
-        return
-      }
-      const apart = `${Math.round(Math.abs(aheadMs) / 1000)} s ${aheadMs > 0 ? 'ahead of' : 'behind'}`
-      const message = `clock skew: this broker's clock is ${apart} the other brokers', whose time is used for retention; check the clocks`
-      log.warn(message, fields)
-    },
+    ...membershipLines(log, listen),
     lostVoters: new Set(config.values['cluster.voters.lost']),
     sessionTimeoutMs: () => settings()['broker.session.timeout.ms'],
     limits: () => ({

@@ -1,0 +1,39 @@
+// Logs this broker's own problems as a cluster member: its port, a missing quorum, and clock skew.
+import type { NetworkPeersOptions } from '../cluster/network-peers.ts'
+import type { Log } from './log.ts'
+
+type MembershipEvents = Pick<NetworkPeersOptions, 'onPortTaken' | 'onWaiting' | 'onQuorumLost' | 'onClockSkew'>
+
+/** `listen`: the address of the inter-broker listener. */
+export function membershipLines(log: Log, listen: string): MembershipEvents {
+  return {
+    onPortTaken: (error, isNeeded) => {
+      const what = isNeeded ? 'listening on another port' : 'no other broker can join until the next start'
+      const message = `the inter-broker port ${listen} is in use by another program: ${what}`
+      log.info(message, { event: 'cluster_port_taken', ...(error && { err: error }) })
+    },
+    onWaiting(others) {
+      const needed = 'a majority of the voters must be running'
+      const ids = others.map(({ nodeId }) => nodeId).join(', ')
+      const lost = others.map(({ directoryId }) => directoryId).join(',')
+      const remedy = `Start broker ${ids}; if the others are permanently lost, add --set cluster.voters.lost=${lost} here`
+      const what = `${needed}${others.length === 0 ? '' : `. ${remedy}`}`
+      log.info(`waiting for the cluster: the metadata quorum has no leader; ${what}`, { event: 'cluster_awaited' })
+    },
+    onQuorumLost() {
+      const message =
+        'this broker has lost contact with the active controller: disconnecting its clients so that they use other brokers'
+      log.warn(message, { event: 'cluster_cut_off' })
+    },
+    onClockSkew(aheadMs) {
+      const fields = { event: 'clock_apart', ahead_seconds: Math.round(aheadMs / 1000) }
+      if (aheadMs === 0) {
+        log.info('the clock skew between this broker and the cluster is resolved', fields)
+        return
+      }
+      const skew = `${Math.round(Math.abs(aheadMs) / 1000)} s ${aheadMs > 0 ? 'ahead of' : 'behind'}`
+      const message = `clock skew: this broker's clock is ${skew} the other brokers', whose time is used for retention; check the clocks`
+      log.warn(message, fields)
+    }
+  }
+}
