@@ -52,7 +52,7 @@ export async function request(path: string, { signal: aborted, body }: Question 
   const headers = new Headers()
   if (token.value !== '') headers.set('Authorization', `Bearer ${token.value}`)
   if (body !== undefined) headers.set('Content-Type', 'application/json')
-  const answer = await fetch(`/console/api/${path}`, {
+  const answer = await fetch(`console/api/${path}`, {
     headers,
     ...(aborted === undefined ? {} : { signal: aborted }),
     ...(body === undefined ? {} : { method: 'POST', body: JSON.stringify(body) })
@@ -64,6 +64,8 @@ export async function request(path: string, { signal: aborted, body }: Question 
   const said = (await answer.json().catch(() => ({}))) as { message?: string }
   const message = said.message ?? `The broker responded with status ${answer.status}.`
   if (answer.status === 503) throw new NotNow(message)
+  // From a reverse proxy that cannot reach the broker.
+  if (answer.status === 502 || answer.status === 504) throw new NotNow(NO_ANSWER)
   absence.value = null
   throw new Refused(answer.status, message)
 }

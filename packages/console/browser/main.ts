@@ -37,7 +37,7 @@ function App(): VNode {
   return html`
     <a class="skip" href="#main" onClick=${skip}>Skip to content</a>
     <header class="bar">
-      <a class="brand" href="#/"><img src="/console/icon.svg" alt="" width="26" height="26" />StreamBus</a>
+      <a class="brand" href="#/"><img src="console/icon.svg" alt="" width="26" height="26" />StreamBus</a>
       <nav aria-label="Pages">
         ${AREAS.map(({ name, parts: its }) => {
           const isHere = (its[0] ?? '') === area

@@ -1,46 +1,61 @@
-// The records that an answer brings bit by bit, and how far the broker is with it.
+// Follows the streamed response of a browse, search or live tail.
 import { useEffect, useState } from 'preact/hooks'
-import type { Line, ShownRecord } from '../src/records/shown.ts'
-import { noteAbsence, Refused, request, token } from './broker.ts'
+import type { Line, PartitionProblem, ShownRecord } from '../src/records/shown.ts'
+import { noteAbsence, Refused, refusedBy, request, token } from './broker.ts'
 
 export interface Stream {
-  /** In the order in which they are shown. */
+  /** In display order. */
   readonly records: readonly ShownRecord[]
   readonly done: number
   readonly total: number
-  /** Live, and too fast to be shown. */
+  /** Records that a live tail has skipped. */
   readonly skipped: number
   readonly isRunning: boolean
-  /** Where the rest begins; null: there is none. */
+  /** The cursor of the remaining records; null: there are none. */
   readonly rest: string | null
+  readonly unavailable: readonly PartitionProblem[]
+  readonly undecodable: readonly PartitionProblem[]
   readonly problem: Refused | null
 }
 
-/** In the page at a time; live, the oldest go. */
+/** A live tail drops its oldest records beyond this. */
 const RECORDS_MAX = 1_000
-const AGAIN_MS = 1_000
-const NOTHING: Stream = { records: [], done: 0, total: 0, skipped: 0, isRunning: true, rest: null, problem: null }
+const UNDECODABLE_MAX = 20
+const RETRY_MS = 1_000
+/** A longer cursor is sent in the body: nginx limits the request line to 8 KiB. */
+const URL_CURSOR_MAX = 2_000
+const EMPTY: Stream = {
+  records: [],
+  done: 0,
+  total: 0,
+  skipped: 0,
+  isRunning: true,
+  rest: null,
+  unavailable: [],
+  undecodable: [],
+  problem: null
+}
 
 export interface Streaming extends Stream {
   readonly stop: () => void
-  readonly goOn: () => void
+  readonly resume: () => void
 }
 
-/** `query`: of GET records; `from=live` is what arrives from now on. */
+/** `query`: the parameters of GET records; `from=live` is a live tail. */
 export function useRecords(query: URLSearchParams): Streaming {
   const isLive = query.get('from') === 'live'
   const text = query.toString()
-  const [stream, setStream] = useState(NOTHING)
+  const [stream, setStream] = useState(EMPTY)
   const [control, setControl] = useState<AbortController | null>(null)
   const read = (from: string): AbortController => {
     const stop = new AbortController()
     setControl(stop)
-    const change = (next: (before: Stream) => Stream): void => void (stop.signal.aborted || setStream(next))
-    void readOn({ text, from, isLive }, stop.signal, change)
+    const update: Update = next => void (stop.signal.aborted || setStream(next))
+    void follow({ text, from, isLive }, stop.signal, update)
     return stop
   }
   useEffect(() => {
-    setStream(NOTHING)
+    setStream(EMPTY)
     const stop = read(isLive ? 'end' : (query.get('from') ?? ''))
     return () => stop.abort()
   }, [text, token.value])
@@ -51,45 +66,53 @@ export function useRecords(query: URLSearchParams): Streaming {
       control?.abort()
       setStream(before => ({ ...before, isRunning: false }))
     },
-    goOn() {
-      setStream(before => ({ ...before, isRunning: true }))
+    resume() {
+      setStream(before => ({ ...before, isRunning: true, problem: null }))
       read(stream.rest ?? '')
     }
   }
 }
 
-type Change = (next: (before: Stream) => Stream) => void
+type Update = (next: (before: Stream) => Stream) => void
 
-/** Live it begins again where it was when the answer ends, or the broker was away. */
-async function readOn(
-  what: { readonly text: string; readonly from: string; readonly isLive: boolean },
+/** A live tail reconnects with its last cursor. */
+async function follow(
+  scan: { readonly text: string; readonly from: string; readonly isLive: boolean },
   stopped: AbortSignal,
-  change: Change
+  update: Update
 ): Promise<void> {
-  let { from } = what
+  let { from } = scan
   do {
-    const query = new URLSearchParams(what.text)
-    query.set('from', from)
-    if (what.isLive) query.set('live', '1')
     try {
-      for await (const line of linesOf<Line>(await request(`records?${query}`, { signal: stopped }))) {
+      let hasLine = false
+      for await (const line of linesOf<Line>(await requestRecords({ ...scan, from }, stopped))) {
         if ('problem' in line) throw new Refused(409, line.problem)
+        hasLine = true
         from = line.cursor
-        change(before => added(before, line, what.isLive))
+        update(before => withLine(before, line, scan.isLive))
       }
+      if (!hasLine) throw new Error('the response is empty')
     } catch (error) {
       if (stopped.aborted) return
-      if (error instanceof Refused) return change(before => ({ ...before, isRunning: false, problem: error }))
+      if (error instanceof Refused || !scan.isLive)
+        return update(before => ({ ...before, isRunning: false, problem: refusedBy(error) }))
       noteAbsence(error)
-      if (!what.isLive) break
-      await new Promise(resolve => setTimeout(resolve, AGAIN_MS))
+      await new Promise(resolve => setTimeout(resolve, RETRY_MS))
     }
-  } while (what.isLive && !stopped.aborted)
-  change(before => ({ ...before, isRunning: false }))
+  } while (scan.isLive && !stopped.aborted)
+  update(before => ({ ...before, isRunning: false }))
 }
 
-function added(before: Stream, line: Exclude<Line, { problem: string }>, isLive: boolean): Stream {
-  const { done, total, skipped, cursor, isAll } = line
+function requestRecords({ text, from, isLive }: Parameters<typeof follow>[0], signal: AbortSignal): Promise<Response> {
+  const query = new URLSearchParams(text)
+  if (isLive) query.set('live', '1')
+  if (from.length > URL_CURSOR_MAX) return request(`search?${query}`, { signal, body: { from } })
+  query.set('from', from)
+  return request(`records?${query}`, { signal })
+}
+
+function withLine(before: Stream, line: Exclude<Line, { problem: string }>, isLive: boolean): Stream {
+  const { done, total, skipped, cursor, isAll, unavailable, undecodable } = line
   const records = isLive
     ? [...line.records.toSorted((a, b) => b.timeMs - a.timeMs || b.offset - a.offset), ...before.records]
     : [...before.records, ...line.records]
@@ -99,16 +122,18 @@ function added(before: Stream, line: Exclude<Line, { problem: string }>, isLive:
     done,
     total,
     skipped: before.skipped + skipped,
-    rest: isAll ? null : cursor
+    rest: isAll ? null : cursor,
+    unavailable,
+    undecodable: [...before.undecodable, ...undecodable].slice(-UNDECODABLE_MAX)
   }
 }
 
-/** The answer's lines of JSON, as they come. */
-export async function* linesOf<T>(answer: Response): AsyncGenerator<T, void> {
-  if (answer.body === null) return
+/** Parses newline-delimited JSON as it arrives. */
+export async function* linesOf<T>(response: Response): AsyncGenerator<T, void> {
+  if (response.body === null) return
   let rest = ''
-  for await (const piece of answer.body.pipeThrough(new TextDecoderStream())) {
-    const lines = (rest + piece).split('\n')
+  for await (const chunk of response.body.pipeThrough(new TextDecoderStream())) {
+    const lines = (rest + chunk).split('\n')
     rest = lines.pop() ?? ''
     for (const line of lines) yield JSON.parse(line) as T
   }

@@ -52,7 +52,7 @@ export class Assets {
     if (known !== undefined) return known
     const file = this.#fileOf(name)
     if (file === null) return Promise.resolve(null)
-    const asset = load(file)
+    const asset = load(file, name)
     this.#known.set(name, name === PAGE ? asset.then(page => this.#withPreloads(page)) : asset)
     return this.#known.get(name) ?? asset
   }
@@ -66,7 +66,7 @@ export class Assets {
         found.add(new URL(target, `${HOME}${name}`).href.slice(HOME.length))
       }
     }
-    const links = [...found].map(name => `<link rel="modulepreload" href="/console/${name}" />`)
+    const links = [...found].map(name => `<link rel="modulepreload" href="console/${name}" />`)
     const text = page.plain.toString('utf8').replace('<script', `${links.join('\n    ')}\n    <script`)
     const plain = Buffer.from(text)
     return { ...page, plain, gzipped: await compress(plain) }
@@ -100,21 +100,22 @@ function libraryFile(name: string): string | null {
   }
 }
 
-async function load(file: string): Promise<Asset> {
+async function load(file: string, name: string): Promise<Asset> {
   const ending = file.slice(file.lastIndexOf('.') + 1)
   const contentType = TYPES[ending] ?? 'text/javascript; charset=utf-8'
   const isScript = contentType.startsWith('text/javascript')
   const source = readFileSync(file)
-  const plain = isScript ? Buffer.from(forBrowsers(source.toString('utf8'), ending === 'ts')) : source
+  const plain = isScript ? Buffer.from(forBrowsers(source.toString('utf8'), ending === 'ts', name)) : source
   return { contentType, plain, gzipped: await compress(plain) }
 }
 
-/** Without types, and with imports that a browser can follow. */
-function forBrowsers(source: string, isTyped: boolean): string {
+/** Strips types and resolves library imports. URLs are relative, so that a proxy can serve them under any path. */
+function forBrowsers(source: string, isTyped: boolean, servedAs: string): string {
+  const root = '../'.repeat(servedAs.split('/').length - 1) || './'
   const text = isTyped ? stripped(source) : source
   return text.replaceAll(/(\bfrom\s*|\bimport\s*\(?\s*)(['"])([^'".][^'"]*)\2/g, (whole, before, quote, name) => {
     const library = LIBRARIES.get(name as string)
-    return library === undefined ? whole : `${before}${quote}/console/${LIBRARY_PATH}${library}${quote}`
+    return library === undefined ? whole : `${before}${quote}${root}${LIBRARY_PATH}${library}${quote}`
   })
 }
 

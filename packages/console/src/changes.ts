@@ -1,13 +1,20 @@
-// Changes of offsets and transactions that pages ask for. What was changed is kept with who asked for it.
+// The routes that reset offsets and abort transactions. Each change is audited with its caller.
 import { type Caller, type ConsoleAnswer, json, refused } from './answer.ts'
 import type { Journal } from './journal.ts'
-import { type MoveSources, moveOffsets, planMoves, readMoveRequest, readPlanRequest } from './move-offsets.ts'
+import {
+  type MoveSources,
+  type Moves,
+  moveOffsets,
+  planMoves,
+  readMoveRequest,
+  readPlanRequest
+} from './move-offsets.ts'
 import type { Move, MoveRequest } from './offset-moves.ts'
 import { type AbortTarget, readAbortTarget } from './transactions.ts'
 import { forTrusted, type Handler } from './trusted.ts'
 
 export interface ChangeSources extends MoveSources, Journal {
-  /** A sentence when it cannot be done, or no longer; null once it is done. */
+  /** Resolves with an error message, or with null once the transaction is aborted. */
   readonly abortTransaction: (target: AbortTarget) => Promise<string | null>
 }
 
@@ -19,7 +26,8 @@ export function changeHandlers(sources: ChangeSources): readonly (readonly [stri
     offsets('plan-moves', readPlanRequest, request => planMoves(sources, request)),
     offsets('move-offsets', readMoveRequest, async (request, caller) => {
       const moves = await moveOffsets(sources, request)
-      for (const move of moves ?? []) if (move.problem === null) keepMove(sources, caller, request, move)
+      if (moves === null || typeof moves === 'string') return moves
+      for (const move of moves) if (move.problem === null) auditMove(sources, caller, request, move)
       return moves
     }),
     ['POST abort', forTrusted(({ body, caller }) => abort(sources, caller, readAbortTarget(body)))]
@@ -29,19 +37,20 @@ export function changeHandlers(sources: ChangeSources): readonly (readonly [stri
 function offsets<T>(
   name: string,
   read: (body: string) => T | null,
-  run: (request: T, caller: Caller) => Promise<readonly Move[] | null>
+  run: (request: T, caller: Caller) => Promise<Moves>
 ): [string, Handler] {
   const route = `${DATA}${name}`
   const handler: Handler = async ({ body, caller }) => {
     const request = read(body)
-    if (request === null) return refused(route, 400, 'The page has not said where to move the offsets.')
+    if (request === null) return refused(route, 400, 'The request body is not a valid offset reset.')
     const moves = await run(request, caller)
+    if (typeof moves === 'string') return refused(route, 503, moves)
     return moves === null ? refused(route, 404, 'There is no such group.') : json(route, moves)
   }
   return [`POST ${name}`, forTrusted(handler)]
 }
 
-function keepMove({ changed }: Journal, caller: Caller, { id }: MoveRequest, move: Move): void {
+function auditMove({ changed }: Journal, caller: Caller, { id }: MoveRequest, move: Move): void {
   const { topic, partition, from, to } = move
   changed('offset moved', caller, { group: id, topic, partition, from, to })
 }
@@ -52,7 +61,7 @@ async function abort(
   target: AbortTarget | null
 ): Promise<ConsoleAnswer> {
   const route = `${DATA}abort`
-  if (target === null) return refused(route, 400, 'The page has not said which transaction to abort.')
+  if (target === null) return refused(route, 400, 'The request body does not identify a transaction.')
   const problem = await abortTransaction(target)
   if (problem !== null) return refused(route, 409, problem)
   const { producerId: producer_id } = target

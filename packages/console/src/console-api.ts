@@ -89,6 +89,7 @@ export class ConsoleApi {
       ['GET access', forTrusted(({ query }) => accessPage(sources, query.get('find') ?? ''))],
       ['GET verdict', forTrusted(({ query }) => accessVerdict(sources, query))],
       ['GET records', forTrusted(request => records.search(request))],
+      ['POST search', forTrusted(request => records.search(request))],
       ['POST records', forTrusted(request => records.produce(request))],
       ['POST redrive', forTrusted(request => records.redrive(request))],
       ...changeHandlers(sources)
@@ -102,6 +103,9 @@ export class ConsoleApi {
 
   async handle(request: ConsoleRequest): Promise<ConsoleAnswer> {
     const { path, acceptEncoding } = request
+    // The page's URLs are relative to the root.
+    if (path === `${FILES}index.html`)
+      return { ...refused(FILES, 302, 'The console is at /.'), headers: { Location: '../' } }
     if (!path.startsWith(DATA)) return this.#file(path.slice(FILES.length), acceptEncoding)
     // Half of a broker would look like one that has lost its topics.
     const status = this.#status()

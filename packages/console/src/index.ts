@@ -4,5 +4,6 @@ export type { Acl, AdminChange, ChangeOf, Reassignment, ReassignmentList } from 
 export type { ConsoleAnswer, ConsoleRequest, Trust } from './answer.ts'
 export type { CheckFacts, Totals } from './broker-facts.ts'
 export { ConsoleApi, type ConsoleSources } from './console-api.ts'
-export type { LogSource, NewRecord, PartitionLog } from './records/log-source.ts'
+export type { LogSource, PartitionLog } from './records/log-source.ts'
+export type { NewRecord, RecordStore } from './records/record-store.ts'
 export type { AbortTarget } from './transactions.ts'

@@ -1,83 +1,111 @@
-// Moves the committed offsets of a group: first what would change, then just that change.
-import type { BrokerFacts, PartitionLagFacts } from './broker-facts.ts'
+// Resets the committed offsets of a group: first a preview, then exactly the previewed change.
+import type { BrokerFacts } from './broker-facts.ts'
 import type { Move, MoveRequest, PlanRequest, Target } from './offset-moves.ts'
-import type { LogSource } from './records/log-source.ts'
+import { type LogSource, recordStoreOf } from './records/log-source.ts'
+import type { PartitionOffsets, RecordStore } from './records/record-store.ts'
+
+interface GroupOffset {
+  readonly topic: string
+  readonly partition: number
+  readonly offset: number
+}
 
 export interface MoveSources {
   readonly facts: BrokerFacts
-  readonly logs: LogSource
-  /** Writes offsets of a group without members. A sentence, or null, for each. */
+  readonly logs: RecordStore | LogSource
+  /** From the group's coordinator. Null: there is no such group. A string is an error. Default: from `facts`. */
+  readonly committedOffsets?: (groupId: string) => Promise<readonly GroupOffset[] | string | null>
+  /** Commits each offset that is still `from`, in a group without members. An error message, or null, for each. */
   readonly commitOffsets: (
     groupId: string,
-    offsets: readonly { readonly topic: string; readonly partition: number; readonly offset: number }[]
+    offsets: readonly (GroupOffset & { readonly from: number })[]
   ) => Promise<readonly (string | null)[]>
 }
 
-/** Null: there is no such group. */
-export async function planMoves(
-  { facts, logs }: MoveSources,
-  { id, partition: only, target }: PlanRequest
-): Promise<readonly Move[] | null> {
-  const group = await facts.group(id)
-  if (group === null) return null
-  const wanted = group.lag.partitions.filter(
-    ({ topic, partition }) => only === null || (topic === only.topic && partition === only.partition)
+/** Null: there is no such group. A string is an error message. */
+export type Moves = readonly Move[] | string | null
+
+export async function planMoves(sources: MoveSources, { id, partition: only, target }: PlanRequest): Promise<Moves> {
+  const committed = await committedOffsets(sources, id)
+  if (committed === null || typeof committed === 'string') return committed
+  const wanted = committed
+    .filter(({ topic, partition }) => only === null || (topic === only.topic && partition === only.partition))
+    .toSorted((a, b) => a.topic.localeCompare(b.topic) || a.partition - b.partition)
+  const store = recordStoreOf(sources.logs)
+  const timeMs = target.kind === 'time' ? target.value : null
+  const planned = Array.from(
+    Map.groupBy(wanted, ({ topic }) => topic),
+    async ([topic, offsets]) => {
+      const partitions = offsets.map(({ partition }) => partition)
+      const logs = await store.offsets(topic, partitions, { timeMs }).catch((error: Error) => error)
+      return offsets.map((each, at) => moveOf(each, target, logs instanceof Error ? logs : (logs[at] ?? '')))
+    }
   )
-  return wanted.map(partition => moveOf(partition, target, logs))
+  return (await Promise.all(planned)).flat()
 }
 
-/** Null: there is no such group. An offset that is no longer where the person saw it stays where it is. */
-export async function moveOffsets(
-  { facts, commitOffsets }: MoveSources,
-  { id, moves }: MoveRequest
-): Promise<readonly Move[] | null> {
-  const group = await facts.group(id)
-  if (group === null) return null
+/** An offset that has changed since the preview is not reset. */
+export async function moveOffsets(sources: MoveSources, { id, moves }: MoveRequest): Promise<Moves> {
+  const committed = await committedOffsets(sources, id)
+  if (committed === null || typeof committed === 'string') return committed
+  const current = new Map(committed.map(({ topic, partition, offset }) => [`${partition} ${topic}`, offset]))
   const problemOf = ({ topic, partition, from }: MoveRequest['moves'][number]): string | null => {
-    const now = group.lag.partitions.find(each => each.topic === topic && each.partition === partition)
-    if (now === undefined) return 'The group has no such offset any more.'
-    return now.committedOffset === from ? null : `It is at ${now.committedOffset} meanwhile: look again.`
+    const offset = current.get(`${partition} ${topic}`)
+    if (offset === undefined) return 'The group no longer has an offset for this partition.'
+    return offset === from ? null : `The committed offset is now ${offset}: preview the reset again.`
   }
   const checked = moves.map(move => ({ ...move, problem: problemOf(move) }))
   const possible = checked.filter(({ problem }) => problem === null)
   if (possible.length === 0) return checked
-  const problems = await commitOffsets(
+  const problems = await sources.commitOffsets(
     id,
-    possible.map(({ topic, partition, to }) => ({ topic, partition, offset: to }))
+    possible.map(({ topic, partition, from, to }) => ({ topic, partition, from, offset: to }))
   )
   const results = new Map(possible.map((move, index) => [move, problems[index] ?? null]))
   return checked.map(move => ({ ...move, problem: results.get(move) ?? move.problem }))
 }
 
-function moveOf({ topic, partition, committedOffset }: PartitionLagFacts, target: Target, logs: LogSource): Move {
-  const move = { topic, partition, from: committedOffset }
-  const log = logs.partition(topic, partition)
-  if (typeof log === 'string') return { ...move, to: committedOffset, problem: log }
-  const { startOffset, endOffset } = log
-  const asked = {
-    oldest: () => startOffset,
-    newest: () => endOffset,
-    skip: () => committedOffset + 1,
-    offset: () => ('value' in target ? target.value : 0),
-    time: () => log.offsetAt('value' in target ? target.value : 0) ?? endOffset
-  }[target.kind]()
-  return { ...move, to: Math.min(endOffset, Math.max(startOffset, asked)), problem: null }
+async function committedOffsets(sources: MoveSources, id: string): Promise<readonly GroupOffset[] | string | null> {
+  if (sources.committedOffsets !== undefined) return sources.committedOffsets(id)
+  const partitions = (await sources.facts.group(id))?.lag.partitions
+  return (
+    partitions?.map(({ topic, partition, committedOffset }) => ({ topic, partition, offset: committedOffset })) ?? null
+  )
 }
 
-/** What a page has sent; null when it is nothing of that kind. */
+function moveOf(
+  { topic, partition, offset }: GroupOffset,
+  target: Target,
+  log: PartitionOffsets | string | Error
+): Move {
+  const move = { topic, partition, from: offset }
+  if (log instanceof Error) return { ...move, to: offset, problem: log.message }
+  if (typeof log === 'string') return { ...move, to: offset, problem: `The partition is unavailable: ${log}.` }
+  const { logStartOffset, highWatermark, timestampOffset } = log
+  const wanted = {
+    oldest: logStartOffset,
+    newest: highWatermark,
+    skip: offset + 1,
+    offset: 'value' in target ? target.value : 0,
+    time: timestampOffset ?? highWatermark
+  }[target.kind]
+  return { ...move, to: Math.min(highWatermark, Math.max(logStartOffset, wanted)), problem: null }
+}
+
+/** Null: the body is invalid. */
 export function readPlanRequest(text: string): PlanRequest | null {
   const { id, partition = null, target } = objectOf<PlanRequest>(text)
   if (typeof id !== 'string' || !isTarget(target)) return null
   return partition === null || isPartition(partition) ? { id, partition, target } : null
 }
 
-/** What a page has sent; null when it is nothing of that kind. */
+/** Null: the body is invalid. */
 export function readMoveRequest(text: string): MoveRequest | null {
   const { id, moves } = objectOf<MoveRequest>(text)
   if (typeof id !== 'string' || !Array.isArray(moves)) return null
   const all = moves as readonly (Partial<Move> | null)[]
-  const areSound = all.every(move => isPartition(move) && isOffset(move?.from) && isOffset(move?.to))
-  return areSound ? { id, moves } : null
+  const areValid = all.every(move => isPartition(move) && isOffset(move?.from) && isOffset(move?.to))
+  return areValid ? { id, moves } : null
 }
 
 function objectOf<T>(text: string): Partial<T> {

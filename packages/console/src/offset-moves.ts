@@ -1,21 +1,21 @@
-// Where offsets of a group are moved, as a page asks for it and is told.
+// The requests and responses of an offset reset.
 export type Target =
   | { readonly kind: 'oldest' | 'newest' }
-  /** Passes over the next record, which the consumer cannot process. */
+  /** Skips the next record, which the consumer cannot process. */
   | { readonly kind: 'skip' }
   | { readonly kind: 'offset'; readonly value: number }
   /** Milliseconds since 1970. */
   | { readonly kind: 'time'; readonly value: number }
 
-/** What would change? */
+/** Requests a preview. */
 export interface PlanRequest {
   readonly id: string
-  /** Null: all partitions of which it has an offset. */
+  /** Null: all partitions with a committed offset. */
   readonly partition: { readonly topic: string; readonly partition: number } | null
   readonly target: Target
 }
 
-/** Change what was shown, and nothing else. */
+/** Applies a preview. */
 export interface MoveRequest {
   readonly id: string
   readonly moves: readonly Omit<Move, 'problem'>[]
@@ -26,6 +26,6 @@ export interface Move {
   readonly partition: number
   readonly from: number
   readonly to: number
-  /** Why it was not moved, or cannot be; null: all is well. */
+  /** Why the offset was not or cannot be reset; null: no error. */
   readonly problem: string | null
 }

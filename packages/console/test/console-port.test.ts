@@ -213,7 +213,7 @@ describe('moving the offsets of a group', () => {
   })
 
   test('changes only what was shown: a second click does not pass over a second record', async () => {
-    expect(await move(1, 2)).toMatchObject([{ problem: 'It is at 2 meanwhile: look again.' }])
+    expect(await move(1, 2)).toMatchObject([{ problem: 'The committed offset is now 2: preview the reset again.' }])
     expect(await committed()).toEqual([2])
   })
 
@@ -221,7 +221,7 @@ describe('moving the offsets of a group', () => {
     expect(await post('plan-moves', { id: 'nobody', target: { kind: 'skip' } })).toEqual({
       message: 'There is no such group.'
     })
-    const unclear = { message: 'The page has not said where to move the offsets.' }
+    const unclear = { message: 'The request body is not a valid offset reset.' }
     for (const target of [null, { kind: 'far' }, { kind: 'offset', value: -1 }, { kind: 'time' }]) {
       expect(await plan(target)).toEqual(unclear)
     }

@@ -94,9 +94,9 @@ describe.skipIf(chromium === null)('pages (needs Chromium: install it, or set ST
   test('a group is moved past a record, once it was shown what that does', async () => {
     await open(`#/groups/${encodeURIComponent(MARKUP)}`)
     await page.getByRole('button', { name: 'Show what would change' }).click()
-    await sees('0 → 1, passes over 1 record')
-    await page.getByRole('button', { name: 'Move 1 offset' }).click()
-    await page.getByText('moved', { exact: true }).waitFor()
+    await sees('0 → 1, skips 1 record')
+    await page.getByRole('button', { name: 'Reset 1 offset' }).click()
+    await page.getByText('reset', { exact: true }).waitFor()
   })
 
   test('an open transaction is found, and aborted once it was shown what that does', async () => {
@@ -117,7 +117,7 @@ describe.skipIf(chromium === null)('pages (needs Chromium: install it, or set ST
     await producer.send({ topic: 'refunds.dlq', messages })
     await producer.disconnect()
     await open('#/topics/refunds.dlq/redrive?find=timeout')
-    await page.getByRole('button', { name: 'Count them' }).click()
+    await page.getByRole('button', { name: 'Count records' }).click()
     await sees('2 records would go to refunds.')
     await page.getByRole('button', { name: 'Send 2 records' }).click()
     await sees('2 records sent to refunds.')
@@ -231,7 +231,7 @@ describe.skipIf(chromium === null)('pages (needs Chromium: install it, or set ST
     // Never answered.
     await page.route('**/redrive?*find=timeout*', () => {})
     await open('#/topics/refunds.dlq/redrive?find=timeout')
-    await page.getByRole('button', { name: 'Count them' }).click()
+    await page.getByRole('button', { name: 'Count records' }).click()
     await sees('0 records would go to refunds.')
     const stopped = page.waitForEvent('requestfailed')
     await page.getByLabel('Find a text').fill('nothing like it')

@@ -59,7 +59,7 @@ test('a later transaction of the same id is not aborted in place of the one that
   const page = await get<TransactionPage>('transaction?id=again')
   await first.end(true)
   await begin('again', [0])
-  expect(await abort(seen(page))).toEqual({ status: 409, message: 'It has ended meanwhile.' })
+  expect(await abort(seen(page))).toEqual({ status: 409, message: 'The transaction has already ended.' })
   expect(await get('transaction?id=again')).toMatchObject({ state: 'Ongoing' })
 })
 
@@ -86,7 +86,7 @@ test.each([null, {}, { kind: 'known', id: 'billing' }, { kind: 'hanging', produc
   async target => {
     expect(await abort(target)).toEqual({
       status: 400,
-      message: 'The page has not said which transaction to abort.'
+      message: 'The request body does not identify a transaction.'
     })
   }
 )

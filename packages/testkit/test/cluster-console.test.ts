@@ -13,7 +13,7 @@ interface Page {
   readonly logs: readonly { readonly isElsewhere: boolean; readonly log: object | null }[]
 }
 
-test('the console of each broker shows all records that it has a copy of, and says what is elsewhere', async () => {
+test('the console of each broker shows the records and offsets of all partitions', async () => {
   const kafka = new Kafka({ brokers: cluster.bootstrap.split(','), logLevel: logLevel.NOTHING })
   const admin = kafka.admin()
   await admin.createTopics({ topics: [{ topic: 'single', numPartitions: 1, replicationFactor: 1 }] })
@@ -30,12 +30,11 @@ test('the console of each broker shows all records that it has a copy of, and sa
       const text = await (await fetch(`${adminUrl}/console/api/records?topic=orders`)).text()
       return [...new Set(text.match(/in \d/g))].toSorted()
     }
-    // Followers hear a little later what is committed.
-    await expect.poll(found, { timeout: 30_000 }).toEqual(messages.map(({ value }) => value))
+    expect(await found()).toEqual(messages.map(({ value }) => value))
     pages.push((await (await fetch(`${adminUrl}/console/api/topic?name=single`)).json()) as Page)
   }
   expect(pages.map(({ offline }) => offline)).toEqual([0, 0, 0])
   const logs = pages.flatMap(page => page.logs)
   expect(logs.filter(({ isElsewhere }) => isElsewhere)).toHaveLength(2)
-  expect(logs.every(({ isElsewhere, log }) => isElsewhere === (log === null))).toBe(true)
+  expect(logs.every(({ log }) => log !== null)).toBe(true)
 })

@@ -339,7 +339,9 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     } catch (error) {
       if (!(error instanceof PeerCallFailed)) throw error
       const isLost = error.reason === 'unreachable' || error.reason === 'unknown'
-      throw new CoordinatorError(isLost ? 'COORDINATOR_NOT_AVAILABLE' : error.reason, error.message)
+      const failure = new CoordinatorError(isLost ? 'COORDINATOR_NOT_AVAILABLE' : error.reason, error.message)
+      // The cause shows whether the request was sent.
+      throw Object.assign(failure, { cause: error })
     }
   }
 

@@ -23,6 +23,7 @@ import {
 import { AppendRefused } from '@streambus/storage-log'
 import type { SchemaRules } from '../config/topic.ts'
 import { CoordinatorError } from '../coordinator/runtime/coordinator-error.ts'
+import type { ProduceResult } from '../data-access/local-writer.ts'
 import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
 import type { NotLed } from '../partition/commit-queue.ts'
 import type { Appended, Leadership } from '../partition/leadership.ts'
@@ -30,6 +31,7 @@ import type { PartitionProbe } from '../partition/partition-probe.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
 import type { Replica } from '../partition/replica.ts'
 import { slicedResult } from '../scheduling/time-slices.ts'
+import { OPEN_ACCESS } from '../security/access.ts'
 import { isMoved, type LeaderName, type TellLeaders, whenHeard } from './current-leaders.ts'
 import { type Answer, type Handler, type RequestContext, Unanswered } from './handler.ts'
 import { beginsTransaction, type StartedTransactions, TransactionStart } from './transaction-start.ts'
@@ -80,6 +82,27 @@ export function produceHandler(dependencies: ProduceDependencies): Handler<Produ
   }
 }
 
+/** Appends a batch of the broker's own PartitionWriter as a request with acks=all would. The caller checks the ACLs. */
+export async function produceBatch(
+  dependencies: Omit<ProduceDependencies, 'tellLeaders'>,
+  topic: string,
+  index: number,
+  records: Buffer,
+  timeoutMs: number
+): Promise<ProduceResult> {
+  const context = { apiVersion: ABORTABLE_SINCE, access: OPEN_ACCESS, waitResult: null, holdBack() {} }
+  const call = new ProduceCall(dependencies, { acks: -1, timeoutMs, transactionalId: null }, context)
+  const response = await call.run([{ name: topic, topicId: '', partitionData: [{ index, records }] }])
+  const result = (response as Input<ProduceResponse>).responses[0]?.partitionResponses[0] as PartitionResponse
+  const { errorCode, errorMessage = null, baseOffset, logStartOffset = -1 } = result
+  // Only an appended batch gets a log start offset.
+  return { errorCode, errorMessage, baseOffset, isAppended: logStartOffset >= 0 }
+}
+
+type ProduceHeader = Pick<ProduceRequest, 'acks' | 'timeoutMs' | 'transactionalId'>
+type ProduceContext = Pick<RequestContext, 'apiVersion' | 'access' | 'waitResult' | 'holdBack'> &
+  Partial<Pick<RequestContext, 'session'>>
+
 /** One Produce request: appends every partition's batch at once, then waits for those that must be committed. */
 class ProduceCall {
   readonly #dependencies: ProduceDependencies
@@ -87,7 +110,7 @@ class ProduceCall {
   readonly #acks: number
   readonly #timeoutMs: number
   readonly #transactionalId: string | null
-  readonly #context: RequestContext
+  readonly #context: ProduceContext
   readonly #seen = new Set<string>()
   readonly #postponed: (() => void)[] = []
   #start: TransactionStart | null = null
@@ -99,7 +122,7 @@ class ProduceCall {
   #finish: (() => void) | null = null
   #fail: ((error: unknown) => void) | null = null
 
-  constructor(dependencies: ProduceDependencies, request: ProduceRequest, context: RequestContext) {
+  constructor(dependencies: ProduceDependencies, request: ProduceHeader, context: ProduceContext) {
     this.#dependencies = dependencies
     this.#acks = request.acks
     this.#timeoutMs = Math.min(Math.max(request.timeoutMs, 0), TIMEOUT_MS_MAX)
@@ -143,7 +166,9 @@ class ProduceCall {
     probe.produceHandled(this.#acks)
     if (this.#acks === 0) return new Unanswered({ responses }, this.#failedCount > 0)
     const hasMoved = responses.some(({ partitionResponses }) => partitionResponses.some(isMoved))
-    if (!hasMoved || tellLeaders === undefined || this.#context.apiVersion < LEADERS_SINCE) return { responses }
+    const { session, apiVersion } = this.#context
+    if (!hasMoved || tellLeaders === undefined || session === undefined || apiVersion < LEADERS_SINCE)
+      return { responses }
     const topics = responses.map(({ name = '', topicId = '', partitionResponses }) => ({
       name,
       topicId,
@@ -152,7 +177,7 @@ class ProduceCall {
         tell: (leader: LeaderName) => void Object.assign(answer, { currentLeader: leader })
       }))
     }))
-    const nodeEndpoints = tellLeaders(topics, this.#context.session)
+    const nodeEndpoints = tellLeaders(topics, session)
     return whenHeard({ responses, nodeEndpoints }, this.#dependencies.clock)
   }
 

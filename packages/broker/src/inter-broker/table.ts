@@ -206,6 +206,26 @@ const logReport = struct({
   epochs: array(tuple(number, number))
 })
 
+const topicPartition = { topic: string, partition: number }
+const logOffsets = { logStartOffset: number, highWatermark: number, lastStableOffset: number }
+const partitionBatches = struct({
+  ...logOffsets,
+  topicId: string,
+  leaderEpoch: number,
+  batches: bytes,
+  nextOffset: number,
+  uncommitted: array(struct({ producerId: number, firstOffset: number, abortedAt: nullable(number) }))
+})
+const SINCE_1 = { since: 1 }
+
+/** A value or an error, for one partition. */
+function result<T>(value: Shape<T>) {
+  return struct({
+    value: optional(value),
+    error: optional(struct({ name: string, message: string, isUncertain: boolean }))
+  })
+}
+
 /** RPCs by the name of the method that serves them. */
 export const RPCS = {
   // Served by the active controller.
@@ -279,6 +299,48 @@ export const RPCS = {
     OPTIONAL
   ),
   describeBroker: rpc('describeBroker', [boolean], nullable(view.brokerReport), OPTIONAL),
+
+  // Served by a partition's leader.
+  partitionOffsets: rpc(
+    'partitionOffsets',
+    [struct({ topic: string, partitions: ids, timestamp: nullable(number) })],
+    array(result(struct({ ...logOffsets, timestampOffset: nullable(number) }))),
+    SINCE_1
+  ),
+  readPartition: rpc(
+    'readPartition',
+    [struct({ ...topicPartition, fromOffset: number, isReadCommitted: boolean })],
+    partitionBatches,
+    SINCE_1
+  ),
+  appendPartition: rpc('appendPartition', [struct({ ...topicPartition, batch: bytes })], result(number), SINCE_1),
+  producerPositions: rpc(
+    'producerPositions',
+    [struct({ topic: string, partitions: ids, producerId: number })],
+    array(result(nullable(struct({ lastSequence: number, lastOffset: number })))),
+    SINCE_1
+  ),
+  abortHanging: rpc(
+    'abortHanging',
+    [struct({ ...topicPartition, producerId: number, firstOffset: number })],
+    boolean,
+    SINCE_1
+  ),
+
+  // Served by a coordinator.
+  committedOffsets: rpc(
+    'committedOffsets',
+    [string],
+    nullable(array(struct({ ...topicPartition, offset: number }))),
+    SINCE_1
+  ),
+  resetOffsets: rpc(
+    'resetOffsets',
+    [string, array(struct({ ...topicPartition, from: number, offset: number }))],
+    array(struct({ previous: nullable(number), error: string })),
+    SINCE_1
+  ),
+  abortTransaction: rpc('abortTransaction', [string, struct(producer)], boolean, SINCE_1),
 
   // Served by any broker.
   wallClock: rpc('wallClock', [], number),

@@ -1,21 +1,26 @@
-// The topic `_schemas` wherever it is led, for checks and views that need schemas on every broker.
+// The topic `_schemas` on any broker, for record validation and the console. Only its leader appends.
 import type { Clock } from '@streambus/base'
 import {
   type LogPosition,
   type NewRecord,
+  SCHEMAS_TOPIC,
   type SchemaLog,
   SchemaLogError,
   type StoredRecord
 } from '@streambus/schema-registry/log'
-import type { SchemaPage, SchemaTopic } from './topic-log.ts'
+import { asOutcome, DataAccessError } from '../data-access/access-error.ts'
+import type { PartitionReader } from '../data-access/partition-reader.ts'
+import { incarnationOf, readBatches, type SchemaPage, type SchemaTopic } from './topic-log.ts'
 
-/** So long a schema that was deleted may still count on brokers that do not lead the topic. */
+/** A deleted schema stays valid for this long on the brokers that do not lead the topic. */
 const FRESH_MS = 1_000
+/** Producers wait for these reads. */
+const READ_TIMEOUT_MS = 5_000
 
-/** `here`: also while there is no topic. `nobody`: it has no leader now. A number: another broker leads it. */
+/** The leader of `_schemas`. `here`: this broker, or the topic does not exist. `nobody`: it has no leader. */
 export type SchemaPlace = 'here' | 'nobody' | number
 
-/** Has another broker answer. Null: it does not lead the topic any more, or is not there. */
+/** Sends an RPC to another broker. Null: that broker is unreachable or no longer leads the topic. */
 export type AskSchemas = (
   brokerId: number,
   name: 'schemaRequest' | 'schemaPage',
@@ -24,15 +29,18 @@ export type AskSchemas = (
 
 export interface AnywhereLogOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
-  /** Of this broker. */
+  /** The topic as its leader sees it. */
   readonly own: SchemaTopic
   readonly place: () => SchemaPlace
+  /** Throws SchemaLogError if the broker is not running, or if the topic's configuration makes it unusable. */
+  readonly reader: () => Pick<PartitionReader, 'read'>
+  /** For a leader of a release without the PartitionReader's RPCs. */
   readonly ask: AskSchemas
 }
 
 export class AnywhereLog implements SchemaLog {
   readonly #options: AnywhereLogOptions
-  /** As its leader has said last. */
+  /** From the leader's last response. */
   #seen = { incarnation: '', endOffset: 0 }
   #seenMs = Number.NEGATIVE_INFINITY
 
@@ -40,7 +48,7 @@ export class AnywhereLog implements SchemaLog {
     this.#options = options
   }
 
-  /** This broker leads the topic, or there is none. */
+  /** This broker leads the topic, or the topic does not exist. */
   get isHere(): boolean {
     return this.#options.place() === 'here'
   }
@@ -53,13 +61,13 @@ export class AnywhereLog implements SchemaLog {
     return this.isHere ? this.#options.own.endOffset : this.#seen.endOffset
   }
 
-  /** Nothing of importance can be missing. */
+  /** `endOffset` is recent enough to validate records. */
   get isFresh(): boolean {
     return this.isHere ? this.#options.own.isEndKnown : this.#options.clock.monotonicMs() - this.#seenMs < FRESH_MS
   }
 
-  /** Asks how far the topic is, if another broker leads it. Rejects with SchemaLogError when nobody says so. */
-  async look(): Promise<void> {
+  /** Updates `endOffset`. Rejects with SchemaLogError if the leader is unavailable. */
+  async refresh(): Promise<void> {
     if (this.isHere) await this.#options.own.awaitEnd()
     if (!this.isHere) await this.#page(Number.MAX_SAFE_INTEGER)
   }
@@ -80,12 +88,27 @@ export class AnywhereLog implements SchemaLog {
   }
 
   async #page(fromOffset: number): Promise<SchemaPage> {
-    const { place, ask, clock } = this.#options
+    const page = await this.#fetch(fromOffset)
+    this.#seen = { incarnation: page.incarnation, endOffset: page.endOffset }
+    this.#seenMs = this.#options.clock.monotonicMs()
+    return page
+  }
+
+  async #fetch(fromOffset: number): Promise<SchemaPage> {
+    const { reader, place, ask } = this.#options
+    const request = { topic: SCHEMAS_TOPIC, partition: 0, fromOffset, isReadCommitted: false }
+    const read = await reader().read(request, { timeoutMs: READ_TIMEOUT_MS }).catch(asOutcome)
+    if (!(read instanceof DataAccessError)) {
+      const { batches, topicId, leaderEpoch, highWatermark: endOffset, nextOffset } = read
+      const records: StoredRecord[] = []
+      const buffer = Buffer.from(batches.buffer, batches.byteOffset, batches.length)
+      readBatches(buffer, Math.max(fromOffset, read.logStartOffset), record => void records.push(record))
+      return { incarnation: incarnationOf(topicId, leaderEpoch), endOffset, records, nextOffset }
+    }
+    if (read.errorName !== 'UNSUPPORTED_VERSION') throw new SchemaLogError(read.message)
     const at = place()
     const page = typeof at === 'number' ? ((await ask(at, 'schemaPage', [fromOffset])) as SchemaPage | null) : null
-    if (page === null) throw new SchemaLogError('its leader does not answer')
-    this.#seen = page
-    this.#seenMs = clock.monotonicMs()
+    if (page === null) throw new SchemaLogError('its leader does not respond')
     return page
   }
 }

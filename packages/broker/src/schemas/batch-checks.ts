@@ -1,4 +1,4 @@
-// Refuses batches whose records do not name a schema of their subject, or do not fit it.
+// Rejects batches whose records lack a schema id of their subject, or do not match that schema.
 import { assert, type Clock } from '@streambus/base'
 import { Errors } from '@streambus/protocol'
 import {
@@ -14,14 +14,14 @@ import type { RecordCheck, SchemaTask } from '@streambus/schema-registry'
 import type { SchemaRules } from '../config/topic.ts'
 import { turnKeeper } from '../scheduling/time-slices.ts'
 
-/** Larger ones are checked with everything else in between. */
+/** Larger batches are validated in time slices. */
 const AT_ONCE_BYTES_MAX = 64 * 1024
-/** A batch that takes longer is checked again in turns. */
+/** A batch that takes longer is validated again in time slices. */
 const AT_ONCE_MS_MAX = 20
-const UNPACKED_BYTES_MAX = 16 * 1024 * 1024
-/** Of a turn. */
+const DECOMPRESSED_BYTES_MAX = 16 * 1024 * 1024
+/** The length of a time slice. */
 const TURN_MS = 5
-/** So many are named: an answer is not to be larger than its request. */
+/** Record errors in one response, which should not be larger than its request. */
 const ERRORS_MAX = 1000
 
 export interface BatchChecksOptions {
@@ -100,7 +100,7 @@ export class BatchChecks {
     this.#options.probe.batchChecked(topic, first === undefined)
     if (first === undefined) return
     const count = errors.length === ERRORS_MAX ? `${ERRORS_MAX} or more` : String(errors.length)
-    const message = `${count} of its records do not have the schema that the topic asks for; record ${first.index}: ${first.message}`
+    const message = `${count} of its records do not have the schema that the topic requires; record ${first.index}: ${first.message}`
     throw new BatchRefused(Errors.INVALID_RECORD, message, errors)
   }
 }
@@ -132,13 +132,13 @@ function* fieldsOf({ topic, rules, batch }: CheckedBatch): Generator<BatchField,
   }
 }
 
-/** None of a batch that the log will refuse anyway, with a better reason. */
+/** Empty for a malformed batch, which the log rejects with a more precise error. */
 function recordsOf(batch: Buffer): readonly BatchRecord[] {
   if (readCrc(batch, 0) !== computeCrc(batch, 0, batch.length)) return []
   try {
-    return readRecords(batch, { decompressedBytesMax: UNPACKED_BYTES_MAX })
+    return readRecords(batch, { decompressedBytesMax: DECOMPRESSED_BYTES_MAX })
   } catch (error) {
-    // Producers send it again in parts.
+    // Producers split the batch and retry.
     if (error instanceof DecompressedTooLarge) throw new BatchRefused(Errors.MESSAGE_TOO_LARGE, error.message)
     return []
   }

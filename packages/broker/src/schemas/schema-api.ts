@@ -15,13 +15,13 @@ import type {
 import { loadRegistry } from '@streambus/schema-registry/log'
 import type { AnywhereLog } from './anywhere-log.ts'
 
-/** The first segments of the registry's paths: an admin port has others beside them. */
+/** The first segments of the registry's paths: the admin port serves other paths too. */
 const PATHS = /^\/(schemas|subjects|compatibility|config|mode|contexts|v1)(\/|$)/
 
 /** What the registry reports. */
 export interface SchemaProbe extends RegistryProbe {
   answered(route: string, status: number, durationMs: number): void
-  /** A record of the topic cannot be read, and is left out. */
+  /** A record of the topic cannot be read, and is skipped. */
   damaged(offset: number, error: Error): void
   conflict(conflict: IdConflict): void
   bug(error: Error): void
@@ -35,14 +35,14 @@ export interface SchemaApiOptions {
   readonly monotonicMs: () => number
   readonly clusterId: () => string
   readonly version: string
-  /** Answers the requests that may parse schemas off the event loop. */
+  /** Handles the requests that may parse schemas off the event loop. */
   readonly worker?: {
     handle(request: RegistryRequest): Promise<RegistryResponse>
     run(task: SchemaTask): Promise<readonly string[]>
   } | null
   /** Resolves in the next turn of the event loop. With it, the registry's code is loaded over several turns. */
   readonly nextTurn?: (() => Promise<void>) | null
-  /** Null while the registry can be asked; else why not. */
+  /** Why the registry is unavailable; null if it is available. */
   readonly notReady: () => string | null
 }
 
@@ -70,12 +70,12 @@ export class SchemaApi {
     const problem = notReady()
     if (problem !== null) return refusal(503, problem)
     const api = worker && !isPlainRead(request) ? worker : (await this.#load()).api
-    const answer = await api.handle(request)
-    probe.answered(answer.route, answer.status, monotonicMs() - startedMs)
-    return answer
+    const response = await api.handle(request)
+    probe.answered(response.route, response.status, monotonicMs() - startedMs)
+    return response
   }
 
-  /** Null while it cannot be known, and where another broker counts. Without schemas the registry stays unloaded. */
+  /** Null if unknown, and on brokers that do not lead the topic. Without schemas the registry stays unloaded. */
   async count(): Promise<SchemaCounts | null> {
     const { topic, notReady, probe } = this.#options
     if (notReady() !== null || !topic.isHere) return null
@@ -89,9 +89,9 @@ export class SchemaApi {
     }
   }
 
-  /** For records that are written with schemas. Rejects while the registry cannot be used. */
+  /** For record validation. Rejects while the registry cannot be used. */
   async recordCheck(): Promise<RecordCheck> {
-    await this.#options.topic.look()
+    await this.#options.topic.refresh()
     return (await this.#load()).registry.recordCheck()
   }
 
@@ -100,19 +100,19 @@ export class SchemaApi {
     return this.#ifThere(registry => registry.recordReader())
   }
 
-  /** The same. */
+  /** Null while there are no schemas, or none can be read. */
   catalogue(): Promise<Catalogue | null> {
     const { worker } = this.#options
     return this.#ifThere(registry => registry.catalogue(worker ? task => worker.run(task) : null))
   }
 
-  async #ifThere<T>(look: (registry: Registry) => Promise<T>): Promise<T | null> {
+  async #ifThere<T>(read: (registry: Registry) => Promise<T>): Promise<T | null> {
     const { topic, notReady } = this.#options
     try {
       if (notReady() !== null) return null
-      await topic.look()
+      await topic.refresh()
       if (topic.endOffset === 0) return null
-      return await look((await this.#load()).registry)
+      return await read((await this.#load()).registry)
     } catch {
       return null
     }
@@ -143,12 +143,12 @@ export class SchemaApi {
   }
 }
 
-/** Such a request is answered from stored text. */
+/** Such a request is served from stored text. */
 function isPlainRead({ method, query }: RegistryRequest): boolean {
   return (method === 'GET' || method === 'HEAD') && !query.has('format')
 }
 
-/** In the form in which clients of the registry know errors. */
+/** An error in the registry's JSON format. */
 export function refusal(status: number, message: string): RegistryResponse {
   const text = JSON.stringify({ error_code: status, message })
   return { status, contentType: 'application/vnd.schemaregistry.v1+json', text, route: 'unmatched' }

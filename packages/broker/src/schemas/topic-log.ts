@@ -19,18 +19,18 @@ const READ_BYTES = 256 * 1024
 
 export interface SchemaTopicOptions {
   readonly clock: Clock
-  /** Who serves its partition, or why nobody does. */
+  /** This broker's leadership of the partition, or why it has none. */
   readonly leader: () => Leadership | NotLed
   /** 0 when there is no topic. */
   readonly partitionCount: () => number
-  /** Makes the topic if there is none. Null, or why it is not there. */
+  /** Creates the topic if necessary. Resolves with null, or with why that failed. */
   readonly ensure: () => Promise<string | null>
   readonly commitTimeoutMs: () => number
-  /** Catches up with the cluster's metadata; false when the controller does not answer. Default: a single broker. */
+  /** Catches up with the cluster's metadata; false when the controller does not respond. Default: a single broker. */
   readonly catchUp?: () => Promise<boolean>
 }
 
-/** What another broker is told of the topic at once. */
+/** The response to the RPC `schemaPage`, which brokers of earlier releases send. */
 export interface SchemaPage {
   readonly incarnation: string
   readonly endOffset: number
@@ -48,7 +48,7 @@ export class SchemaTopic implements SchemaLog {
 
   get incarnation(): string {
     const leader = this.#found()
-    return leader === null ? '' : incarnationOf(leader)
+    return leader === null ? '' : incarnationOf(leader.replica.topicId, leader.epoch)
   }
 
   get endOffset(): number {
@@ -104,7 +104,7 @@ export class SchemaTopic implements SchemaLog {
   page(fromOffset: number): SchemaPage {
     const leader = this.#leader()
     const { replica } = leader
-    const [endOffset, incarnation] = [replica.highWatermark, incarnationOf(leader)]
+    const [endOffset, incarnation] = [replica.highWatermark, incarnationOf(replica.topicId, leader.epoch)]
     const offset = Math.max(fromOffset, replica.sharedLogStart)
     const records: StoredRecord[] = []
     if (offset >= endOffset) return { incarnation, endOffset, records, nextOffset: offset }
@@ -144,10 +144,9 @@ export class SchemaTopic implements SchemaLog {
     await this.#commit(leader, this.#builder.build())
   }
 
-  /** Null when there is no topic. One that cannot be read must not look like one without schemas. */
+  /** Null when there is no topic. An unreadable topic must not look like an empty one. */
   #found(): Leadership | null {
-    const partitionCount = this.#options.partitionCount()
-    if (partitionCount > 1) throw new SchemaLogError(`it has ${partitionCount} partitions; it must have one`)
+    checkPartitionCount(this.#options.partitionCount())
     const leader = this.#options.leader()
     if (leader === 'UNKNOWN_TOPIC_OR_PARTITION') return null
     if (typeof leader === 'string') throw new SchemaLogError(`its partition cannot be used (${leader})`)
@@ -157,8 +156,7 @@ export class SchemaTopic implements SchemaLog {
   #leader(): Leadership {
     const leader = this.#found()
     if (leader === null) throw new SchemaLogError('it was deleted')
-    // Retention would delete schemas whose records are still there.
-    if (!leader.replica.settings.isCompacted) throw new SchemaLogError('it must have cleanup.policy=compact')
+    checkCompacted(leader.replica.settings)
     return leader
   }
 
@@ -180,13 +178,22 @@ export class SchemaTopic implements SchemaLog {
   }
 }
 
-/** With the leader epoch: after an unclean election the same offsets may hold other records. */
-function incarnationOf({ replica, epoch }: Leadership): string {
-  return `${replica.topicId}:${epoch}`
+export function checkPartitionCount(count: number): void {
+  if (count > 1) throw new SchemaLogError(`it has ${count} partitions; it must have one`)
 }
 
-function endsAt(leader: Leadership, { incarnation, endOffset }: LogPosition): boolean {
-  return incarnationOf(leader) === incarnation && leader.replica.log.logEndOffset === endOffset
+/** Retention would delete schemas that records still refer to. */
+export function checkCompacted({ isCompacted }: { readonly isCompacted: boolean }): void {
+  if (!isCompacted) throw new SchemaLogError('it must have cleanup.policy=compact')
+}
+
+/** With the leader epoch: after an unclean election the same offsets may hold other records. */
+export function incarnationOf(topicId: string, leaderEpoch: number): string {
+  return `${topicId}:${leaderEpoch}`
+}
+
+function endsAt({ replica, epoch }: Leadership, { incarnation, endOffset }: LogPosition): boolean {
+  return incarnationOf(replica.topicId, epoch) === incarnation && replica.log.logEndOffset === endOffset
 }
 
 function committed(problem: string, wait: (waiter: CommitWaiter) => void): Promise<void> {
@@ -210,7 +217,7 @@ function* readSteps(
   }
 }
 
-function readBatches(buffer: Buffer, fromOffset: number, onRecord: (record: StoredRecord) => void): void {
+export function readBatches(buffer: Buffer, fromOffset: number, onRecord: (record: StoredRecord) => void): void {
   walkBatches(buffer, (at, sizeBytes) => {
     if (sizeBytes <= HEADER_BYTES || isControl(buffer, at)) return
     forEachRecord(buffer.subarray(at, at + sizeBytes), {}, ({ key, value, offset, timestamp }) => {

@@ -1,4 +1,4 @@
-// The thread that answers registry requests which parse or compare schemas. It has its own copy of the registry state.
+// The thread that handles registry requests which parse or compare schemas. It has its own copy of the registry state.
 import { parentPort } from 'node:worker_threads'
 import { assert } from '@streambus/base'
 import { Registry, RegistryApi, SchemaTasks } from '@streambus/schema-registry'
@@ -62,7 +62,7 @@ const api = new RegistryApi(
       compatibilityChecked: report('compatibilityChecked'),
       schemaLookedUp: report('schemaLookedUp')
     },
-    // The event loop answers the routes that show these.
+    // The event loop serves the routes that show these.
     clusterId: () => '',
     version: ''
   },

@@ -1,97 +1,129 @@
-// Reads the records of the partitions that have a replica here, and writes to those led here, for the web console.
-import { type Clock, DiskError } from '@streambus/base'
-import type { LogSource, NewRecord, PartitionLog } from '@streambus/console'
-import { BatchRefused, RecordBatchBuilder } from '@streambus/protocol/records'
-import { AppendRefused } from '@streambus/storage-log'
+// The console's RecordStore: reads and writes records anywhere in the cluster, with the ACLs of one caller.
+import type { Clock } from '@streambus/base'
+import type { NewRecord, RecordStore } from '@streambus/console'
+import { RecordBatchBuilder } from '@streambus/protocol/records'
+import type { ConfigValues } from '../config/schema.ts'
 import type { Commands } from '../controller/controller.ts'
-import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
-import type { ReplicaReader } from '../partition/follower-reader.ts'
-import type { Leadership } from '../partition/leadership.ts'
-import type { PartitionSet } from '../partition/partition-set.ts'
+import { ProposalRefused } from '../controller/metadata-stream.ts'
+import { asOutcome, DataAccessError, type Outcome } from '../data-access/access-error.ts'
+import type { HttpAccess } from '../security/acl/http-access.ts'
+import { type CoordinatorParts, NOT_RUNNING } from './console-offsets.ts'
 
-/** As a producer of today writes. */
-const PRODUCE_VERSION = 11
-const COMMIT_MS = 30_000
+/** A new block of producer ids needs the metadata quorum. */
+const PRODUCER_ID_TIMEOUT_MS = 5_000
+
+/** Errors that are caused by the records of a batch, so that other records may succeed. */
+const RECORD_ERRORS: ReadonlySet<string> = new Set([
+  'INVALID_RECORD',
+  'MESSAGE_TOO_LARGE',
+  'RECORD_LIST_TOO_LARGE',
+  'CORRUPT_MESSAGE'
+])
+
+type Parts = CoordinatorParts & { readonly controller: Pick<Commands, 'image'> }
+type Method<Name extends keyof RecordStore> = RecordStore[Name]
 
 export interface ConsoleLogsOptions {
   readonly clock: Clock
+  readonly settings: () => ConfigValues
   /** Null while the broker starts or stops. */
-  readonly running: () => { readonly controller: Commands; readonly partitions: PartitionSet } | null
+  readonly running: () => Parts | null
 }
 
-export class ConsoleLogs implements LogSource {
+export class ConsoleLogs implements RecordStore {
   readonly #options: ConsoleLogsOptions
+  readonly #access: HttpAccess | undefined
 
-  constructor(options: ConsoleLogsOptions) {
+  /** Without `access` there is no authorizer. */
+  constructor(options: ConsoleLogsOptions, access?: HttpAccess) {
     this.#options = options
+    this.#access = access
   }
 
   partitionCount(topic: string): number | null {
     return this.#options.running()?.controller.image.topicByName(topic)?.partitions.length ?? null
   }
 
-  partition(topic: string, index: number): PartitionLog | string {
-    const leader = this.#leader(topic, index)
-    if (typeof leader !== 'string') return logOf(leader)
-    const copy = this.#options.running()?.partitions.copy(topic, index)
-    return copy === undefined || typeof copy === 'string' ? leader : logOf(copy)
+  producerExpirationMs(): number {
+    return this.#options.settings()['producer.id.expiration.ms']
   }
 
-  async append(topic: string, index: number, record: NewRecord): Promise<number> {
-    if (INTERNAL_TOPICS.has(topic)) throw new Error('Only the broker writes to this topic.')
-    const leader = this.#leader(topic, index)
-    if (typeof leader === 'string') throw new Error(leader)
-    const { refusal } = leader.replica.directory
-    if (refusal !== null) throw new Error(refusal)
-    const batch = new RecordBatchBuilder().append({ ...record, timestamp: this.#options.clock.wallMs() }).build()
-    const { promise, resolve, reject } = Promise.withResolvers<void>()
+  readonly offsets: Method<'offsets'> = async (topic, partitions, { timeMs = null, timeoutMs } = {}) => {
+    const { reader } = this.#authorized('READ', topic).data
+    const options = { allowsFollower: true, ...(timeoutMs !== undefined && { timeoutMs }) }
+    return (await reader.offsets({ topic, partitions, timestamp: timeMs }, options)).map(orMessage)
+  }
+
+  readonly read: Method<'read'> = async ({ timeoutMs, ...request }) => {
+    const { reader } = this.#authorized('READ', request.topic).data
+    const options = { allowsFollower: true, ...(timeoutMs !== undefined && { timeoutMs }) }
+    return orMessage(await reader.read(request, options).catch(asOutcome))
+  }
+
+  async newProducerId(): Promise<number | null> {
+    const { producerIds } = this.#running().coordinators.transactions
+    const expired = Promise.withResolvers<null>()
+    const timer = this.#options.clock.after(PRODUCER_ID_TIMEOUT_MS, () => expired.resolve(null))
     try {
-      const appended = leader.appendFromClient(batch, PRODUCE_VERSION)
-      leader.whenCommitted(appended, COMMIT_MS, {
-        committed: resolve,
-        failed: error => reject(new Error(`It was not acknowledged in time (${error}), and may be there all the same.`))
-      })
-      await promise
-      return appended.baseOffset
+      return await Promise.race([producerIds.take(), expired.promise])
     } catch (error) {
-      const isKnown = [BatchRefused, AppendRefused, DiskError].some(kind => error instanceof kind)
-      throw isKnown ? new Error(`The broker refuses it: ${(error as Error).message}`) : error
+      if (error instanceof ProposalRefused) return null
+      throw error
+    } finally {
+      timer.cancel()
     }
   }
 
-  #leader(topic: string, index: number): Leadership | string {
+  readonly append: Method<'append'> = async ({ topic, partition, records, producer }) => {
+    const { writer } = this.#authorized('WRITE', topic).data
+    const batch = this.#build(records).build(producer === null ? {} : { ...producer, producerEpoch: 0 })
+    const outcome = await writer.append({ topic, partition, batch }).catch(asOutcome)
+    if (!(outcome instanceof DataAccessError)) return { kind: 'written', baseOffset: outcome }
+    const { errorName, isUncertain } = outcome
+    const reason = `${outcome.message.replace(/\.$/, '')} (${errorName})`
+    if (errorName === 'OUT_OF_ORDER_SEQUENCE_NUMBER') return { kind: 'out-of-sequence', reason }
+    if (isUncertain) return { kind: 'unconfirmed', reason }
+    return { kind: RECORD_ERRORS.has(errorName) ? 'invalid' : 'failed', reason }
+  }
+
+  readonly producerPositions: Method<'producerPositions'> = async (topic, partitions, producerId) => {
+    const { writer } = this.#authorized('WRITE', topic).data
+    return (await writer.producerPositions({ topic, partitions, producerId })).map(orMessage)
+  }
+
+  /** Needs WRITE only: the redrive reads its own last record back, and returns none of it. */
+  readonly readBack: Method<'readBack'> = async (topic, partition, fromOffset) => {
+    const { reader } = this.#authorized('WRITE', topic).data
+    return orMessage(await reader.read({ topic, partition, fromOffset, isReadCommitted: false }).catch(asOutcome))
+  }
+
+  #build(records: readonly NewRecord[]): RecordBatchBuilder {
+    const timestamp = this.#options.clock.wallMs()
+    const builder = new RecordBatchBuilder()
+    for (const record of records) builder.append({ ...record, timestamp })
+    return builder
+  }
+
+  /** Checked for every operation, so that a new DENY also ends a live tail or a redrive. */
+  #authorized(operation: 'READ' | 'WRITE', topic: string): Parts {
+    const access = this.#access
+    // `isAllowed` counts and audits the denial.
+    if (
+      access === undefined ||
+      access.wouldAllow(operation, 'TOPIC', topic) ||
+      access.isAllowed(operation, 'TOPIC', topic)
+    )
+      return this.#running()
+    throw new Error(`The ACLs do not allow you to ${operation.toLowerCase()} topic ${topic}.`)
+  }
+
+  #running(): Parts {
     const running = this.#options.running()
-    if (running === null) return 'The broker starts or stops: try again.'
-    const leader = running.partitions.leader(topic, index)
-    return typeof leader === 'string' ? `Partition ${index} cannot be used here (${leader}).` : leader
+    if (running === null) throw new Error(NOT_RUNNING)
+    return running
   }
 }
 
-function logOf(reader: ReplicaReader): PartitionLog {
-  const { replica } = reader
-  return {
-    get startOffset() {
-      return replica.log.logStartOffset
-    },
-    get endOffset() {
-      return replica.highWatermark
-    },
-    get stableOffset() {
-      return replica.lastStableOffset
-    },
-    uncommitted(fromOffset, untilOffset) {
-      const { log } = replica
-      const aborted = log
-        .abortedTransactions(fromOffset, untilOffset)
-        .map(({ producerId, firstOffset, lastOffset }) => {
-          return { producerId, firstOffset, abortedAt: lastOffset }
-        })
-      const open = Array.from(log.openTransactions(), ({ producerId, txnFirstOffset: firstOffset }) => {
-        return { producerId, firstOffset, abortedAt: null }
-      })
-      return [...aborted, ...open]
-    },
-    offsetAt: timeMs => replica.log.offsetForTimestamp(timeMs)?.offset ?? null,
-    read: (fromOffset, bytesMax) => reader.read({ fromOffset, bytesMax, minOneBatch: true }, 'uncommitted')
-  }
+function orMessage<T>(outcome: Outcome<T>): T | string {
+  return outcome instanceof DataAccessError ? outcome.message : outcome
 }

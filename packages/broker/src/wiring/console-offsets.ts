@@ -1,41 +1,97 @@
-// Commits offsets of a group that nobody reads with at the moment, for the web console.
-import type { ErrorName } from '@streambus/protocol'
-import type { Commands } from '../controller/controller.ts'
-import { errorNameOf } from '../coordinator/group/group-coordinator.ts'
-import type { Groups } from '../coordinator/group/groups.ts'
+// Connects the console's offset resets to the group's coordinator, on any broker.
+import type { ConsoleSources } from '@streambus/console'
+import type { Coordinators } from '../coordinator/coordinators.ts'
+import { asOutcome, DataAccessError, type Outcome } from '../data-access/access-error.ts'
+import { WRITE_LEADERLESS_MS, WRITE_TIMEOUT_MS } from '../data-access/cluster-access.ts'
+import type { PeerCall } from '../data-access/peer-access.ts'
+import type { RpcResponse } from '../inter-broker/table.ts'
+import type { HttpAccess } from '../security/acl/http-access.ts'
+import type { DataAccess } from './data-access.ts'
 
-export interface NewOffset {
-  readonly topic: string
-  readonly partition: number
-  readonly offset: number
+export const NOT_RUNNING = 'The broker is starting or shutting down: try again.'
+
+const HAS_MEMBERS: ReadonlySet<string> = new Set(['UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION', 'STALE_MEMBER_EPOCH'])
+const STOP_CONSUMERS = 'The group has active members: stop the consumers of the group first.'
+
+export interface CoordinatorParts {
+  readonly coordinators: Pick<Coordinators, 'groups' | 'transactions'>
+  readonly data: DataAccess
 }
 
-/** Not as a member: refused as long as there are any. */
-const NOBODY = { memberId: '', instanceId: null, epoch: -1, apiVersion: 9 }
-const HAS_MEMBERS: ReadonlySet<ErrorName> = new Set(['UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION', 'STALE_MEMBER_EPOCH'])
+export interface Routed<T> {
+  readonly outcome: Outcome<T>
+  /** An attempt, possibly an earlier one, may have taken effect without a response. */
+  readonly wasUncertain: boolean
+}
 
-/** A sentence for each that was not committed, else null. */
-export async function commitOffsets(
-  running: { readonly controller: Commands; readonly coordinators: { readonly groups: Groups } } | null,
-  groupId: string,
-  offsets: readonly NewOffset[]
-): Promise<readonly (string | null)[]> {
-  if (running === null) return offsets.map(() => 'The broker starts or stops: try again.')
-  const { controller, coordinators } = running
-  const commits = offsets.map(each => {
-    const topicId = controller.image.topicByName(each.topic)?.id ?? ''
-    return { ...each, topicId, leaderEpoch: -1, metadata: null }
-  })
-  try {
-    const errors = await coordinators.groups.coordinator.commitOffsets(groupId, NOBODY, { commits, retentionMs: -1 })
-    return errors.map(textOf)
-  } catch (error) {
-    return offsets.map(() => textOf(errorNameOf(error)))
+type NewOffsets = Parameters<ConsoleSources['commitOffsets']>[1]
+type GroupOffsets = Awaited<ReturnType<NonNullable<ConsoleSources['committedOffsets']>>>
+
+/** Sends a request to the broker that `locate` returns, across a failover. */
+export async function onBroker<T>(
+  { router, broker }: DataAccess,
+  locate: () => Outcome<number>,
+  send: (call: PeerCall) => Promise<T>
+): Promise<Routed<T>> {
+  let wasUncertain = false
+  const attempt = (brokerId: number): Promise<T> =>
+    send(broker(brokerId)).catch((error: unknown) => {
+      wasUncertain ||= asOutcome(error).isUncertain
+      throw error
+    })
+  const route = { locate, timeoutMs: WRITE_TIMEOUT_MS, leaderlessMs: WRITE_LEADERLESS_MS }
+  const outcome = await router.one(route, attempt).catch(asOutcome)
+  return { outcome, wasUncertain: wasUncertain || (outcome instanceof DataAccessError && outcome.isUncertain) }
+}
+
+export function coordinatorOf(topic: Coordinators['groups']['topic'], key: string): () => Outcome<number> {
+  return () => {
+    const brokerId = topic.coordinatorOf(key)
+    if (brokerId >= 0) return brokerId
+    return new DataAccessError('LEADER_NOT_AVAILABLE', `its partition of ${topic.name} has no leader`)
   }
 }
 
-function textOf(error: ErrorName): string | null {
+/** As on the Kafka port, groups and topics that the caller may not describe look absent. */
+export async function committedOffsets(
+  running: CoordinatorParts | null,
+  groupId: string,
+  access: HttpAccess | undefined
+): Promise<GroupOffsets> {
+  if (running === null) return NOT_RUNNING
+  const { topic } = running.coordinators.groups
+  if (topic.partitionCount === 0 || access?.wouldAllow('DESCRIBE', 'GROUP', groupId) === false) return null
+  const { outcome } = await onBroker(running.data, coordinatorOf(topic, groupId), call =>
+    call('committedOffsets', [groupId])
+  )
+  if (outcome instanceof DataAccessError) return `The group's coordinator is unavailable: ${outcome.message}.`
+  return outcome?.filter(each => access?.wouldAllow('DESCRIBE', 'TOPIC', each.topic) ?? true) ?? null
+}
+
+/** Resolves with an error message, or null, for each offset. */
+export async function commitOffsets(
+  running: CoordinatorParts | null,
+  groupId: string,
+  offsets: NewOffsets
+): Promise<readonly (string | null)[]> {
+  if (running === null) return offsets.map(() => NOT_RUNNING)
+  const locate = coordinatorOf(running.coordinators.groups.topic, groupId)
+  const { outcome, wasUncertain } = await onBroker(running.data, locate, call =>
+    call('resetOffsets', [groupId, offsets])
+  )
+  if (!(outcome instanceof DataAccessError))
+    return offsets.map((reset, at) => problemOf(reset, outcome[at] as Result, wasUncertain))
+  if (HAS_MEMBERS.has(outcome.errorName)) return offsets.map(() => STOP_CONSUMERS)
+  const result = wasUncertain ? 'The reset is not confirmed and may have taken effect' : 'The offset was not reset'
+  return offsets.map(() => `${result}: ${outcome.message}.`)
+}
+
+type Result = RpcResponse<'resetOffsets'>[number]
+
+function problemOf({ from, offset }: NewOffsets[number], { previous, error }: Result, isRetry: boolean): string | null {
+  if (previous === null) return 'The group no longer has an offset for this partition.'
+  if (previous !== from)
+    return isRetry && previous === offset ? null : `The committed offset is now ${previous}: preview the reset again.`
   if (error === 'NONE') return null
-  if (HAS_MEMBERS.has(error)) return 'A consumer is connected: stop the consumers of the group first.'
-  return `The broker refuses it (${error}).`
+  return HAS_MEMBERS.has(error) ? STOP_CONSUMERS : `The coordinator rejected the offset (${error}).`
 }

@@ -1,5 +1,5 @@
 // Restricts the data sources of the console to what the ACLs allow one caller, with the operations of the Kafka APIs.
-import type { ConsoleSources, LogSource } from '@streambus/console'
+import type { ConsoleSources } from '@streambus/console'
 import type { HttpAccess } from '../security/acl/http-access.ts'
 import { CLUSTER_NAME, type Operation, type ResourceType } from '../security/acl/terms.ts'
 import { lower } from '../security/acl/words.ts'
@@ -24,7 +24,6 @@ export function restrictedSources(
     ...sources,
     facts: visibleTo(view, access),
     cluster: visibleCluster(cluster, access),
-    logs: restrictedLogs(sources.logs, access, refusal),
     topicRefusal: (operation, topic) => refusal(operation, 'TOPIC', topic),
     clusterRefusal: () => refusal('DESCRIBE', 'CLUSTER', CLUSTER_NAME),
     topicSettings: (own, topic) =>
@@ -45,30 +44,6 @@ export function restrictedSources(
           ? refusal('WRITE', 'TRANSACTIONAL_ID', target.id)
           : (refusal('ALTER', 'CLUSTER', CLUSTER_NAME) ?? refusal('WRITE', 'TOPIC', target.topic))
       return refused ?? sources.abortTransaction(target)
-    }
-  }
-}
-
-/** Checks every read and write, so that a new DENY also ends a live view or a redrive. */
-function restrictedLogs(logs: LogSource, access: HttpAccess, refusal: Refusal): LogSource {
-  const check = (operation: Operation, topic: string): void => {
-    if (!access.wouldAllow(operation, 'TOPIC', topic)) throw new Error(refusal(operation, 'TOPIC', topic) ?? '')
-  }
-  return {
-    partitionCount: topic => logs.partitionCount(topic),
-    partition(topic, index) {
-      const log = refusal('READ', 'TOPIC', topic) ?? logs.partition(topic, index)
-      if (typeof log === 'string') return log
-      const read: typeof log.read = (fromOffset, bytesMax) => {
-        check('READ', topic)
-        return log.read(fromOffset, bytesMax)
-      }
-      // The offsets of `log` are getters, which a copy would freeze.
-      return Object.assign(Object.create(log) as typeof log, { read })
-    },
-    async append(topic, index, record) {
-      check('WRITE', topic)
-      return logs.append(topic, index, record)
     }
   }
 }

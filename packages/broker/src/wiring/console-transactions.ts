@@ -1,58 +1,37 @@
-// Aborts a transaction that somebody has seen in the web console, and no later one of the same producer.
-import { type Clock, DiskError } from '@streambus/base'
+// Connects the console's transaction aborts to the transaction's coordinator or the partition's leader, on any broker.
 import type { AbortTarget } from '@streambus/console'
-import { AppendRefused } from '@streambus/storage-log'
-import { CoordinatorError } from '../coordinator/runtime/coordinator-error.ts'
-import type { HangingTransaction } from '../coordinator/transaction/hanging.ts'
-import type { Transactions } from '../coordinator/transaction/transactions.ts'
+import type { Commands } from '../controller/controller.ts'
+import { DataAccessError } from '../data-access/access-error.ts'
+import { leaderOf } from '../data-access/cluster-access.ts'
+import { type CoordinatorParts, coordinatorOf, NOT_RUNNING, onBroker, type Routed } from './console-offsets.ts'
 
-export interface AbortOptions {
-  readonly clock: Clock
-  /** Null while the broker starts or stops. */
-  readonly running: () => { readonly coordinators: { readonly transactions: Transactions } } | null
-}
+const ENDED = 'The transaction has already ended.'
 
-const GONE = 'It has ended meanwhile.'
+type Parts = CoordinatorParts & { readonly controller: Pick<Commands, 'image'> }
 
-/** A sentence when nothing was aborted; null once the end is decided. */
-export async function abortTransaction({ clock, running }: AbortOptions, target: AbortTarget): Promise<string | null> {
-  const transactions = running()?.coordinators.transactions
-  if (transactions === undefined) return 'The broker starts or stops: try again.'
-  try {
-    if (target.kind === 'known') return await fence(transactions, target)
-    return await end({ markers: transactions.markers, hanging: transactions.hanging() }, target, clock.wallMs())
-  } catch (error) {
-    const isKnown = [AppendRefused, CoordinatorError, DiskError].some(kind => error instanceof kind)
-    if (!isKnown) throw error
-    return `The broker refuses it: ${(error as Error).message}.`
+/** Resolves with an error message, or with null once the abort is decided. */
+export async function abortTransaction(running: Parts | null, target: AbortTarget): Promise<string | null> {
+  if (running === null) return NOT_RUNNING
+  if (target.kind === 'known' && running.coordinators.transactions.topic.partitionCount === 0) return ENDED
+  const { outcome, wasUncertain } = await send(running, target)
+  if (outcome === true) return null
+  if (outcome instanceof DataAccessError) {
+    const result = wasUncertain ? 'The abort is not confirmed and may have taken effect' : 'The abort failed'
+    return `${result}: ${outcome.message}.`
   }
+  return wasUncertain ? 'The transaction ended during a failover, either by this abort or by its producer.' : ENDED
 }
 
-/** Like a new producer with this id: the old one cannot go on. */
-async function fence(
-  { coordinator }: Transactions,
-  { id, producerId, producerEpoch }: Extract<AbortTarget, { kind: 'known' }>
-): Promise<string | null> {
-  const found = await coordinator.describe(id)
-  const isSame = found?.producerId === producerId && found.producerEpoch === producerEpoch
-  if (!isSame || found.state !== 'Ongoing') return GONE
-  await coordinator.init(id, { timeoutMs: found.timeoutMs, current: null })
-  return null
-}
-
-async function end(
-  { hanging, markers }: Pick<Transactions, 'markers'> & { readonly hanging: readonly HangingTransaction[] },
-  target: Extract<AbortTarget, { kind: 'hanging' }>,
-  timestamp: number
-): Promise<string | null> {
-  const found = hanging.find(
-    each => each.topic === target.topic && each.partition === target.partition && each.producerId === target.producerId
+function send({ data, coordinators, controller }: Parts, target: AbortTarget): Promise<Routed<boolean>> {
+  const { producerId, producerEpoch } = target
+  if (target.kind === 'known') {
+    const locate = coordinatorOf(coordinators.transactions.topic, target.id)
+    return onBroker(data, locate, call => call('abortTransaction', [target.id, { producerId, producerEpoch }]))
+  }
+  const { topic, partition, firstOffset } = target
+  return onBroker(
+    data,
+    () => leaderOf(controller.image, topic, partition),
+    call => call('abortHanging', [{ topic, partition, producerId, firstOffset }])
   )
-  if (found?.firstOffset !== target.firstOffset) return GONE
-  const { producerId, producerEpoch } = found
-  // A partition that has had no marker of this producer has −1.
-  const coordinatorEpoch = Math.max(0, found.coordinatorEpoch)
-  const marker = { producerId, producerEpoch, coordinatorEpoch, endsEpoch: false, isCommit: false, timestamp }
-  await markers.end({ topic: found.topic, index: found.partition }, marker)
-  return null
 }

@@ -7,6 +7,7 @@ import type { BrokerMetrics, Histogram } from '@streambus/metrics'
 import type { CheckReport, Health } from '../admin/health.ts'
 import type { MountedApi, MountedRequest } from '../admin/mounted.ts'
 import type { Config } from '../config/load.ts'
+import type { ConfigValues } from '../config/schema.ts'
 import type { Commands } from '../controller/controller.ts'
 import type { Groups } from '../coordinator/group/groups.ts'
 import type { Transactions } from '../coordinator/transaction/transactions.ts'
@@ -22,9 +23,10 @@ import type { ClusterView } from '../view/cluster-view.ts'
 import { consoleAccess } from './console-access.ts'
 import { type AdminParts, type ConsoleAdminOptions, handleConsoleAdmin, isConsoleAdminPath } from './console-admin.ts'
 import { ConsoleLogs } from './console-logs.ts'
-import { commitOffsets } from './console-offsets.ts'
+import { commitOffsets, committedOffsets } from './console-offsets.ts'
 import { restrictedSources } from './console-rights.ts'
 import { abortTransaction } from './console-transactions.ts'
+import type { DataAccess } from './data-access.ts'
 import type { SchemaService } from './schemas.ts'
 
 const BODY_BYTES_MAX = 2 * 1024 * 1024
@@ -33,12 +35,14 @@ const CHECKS_MS = 10_000
 
 /** What the pages show and change, beside the view. */
 export interface RunningParts extends AdminParts {
+  readonly data: DataAccess
   readonly controller: Commands
   readonly partitions: PartitionSet
   readonly coordinators: { readonly groups: Groups; readonly transactions: Transactions }
 }
 
 export interface LiveConsoleOptions extends ConsoleAdminOptions {
+  readonly settings: () => ConfigValues
   readonly config: Config
   readonly clock: Clock
   readonly log: Log
@@ -110,7 +114,8 @@ export class LiveConsole {
   async #apiFor({ access, path }: MountedRequest): Promise<ConsoleApi> {
     if (access === undefined || !path.startsWith('/console/api/')) return this.#load()
     const api =
-      this.#restricted.get(access) ?? (await this.#create(restrictedSources(this.#sources(), this.#options, access)))
+      this.#restricted.get(access) ??
+      (await this.#create(restrictedSources(this.#sources(access), this.#options, access)))
     this.#restricted.set(access, api)
     return api
   }
@@ -120,7 +125,7 @@ export class LiveConsole {
     return new Api(sources)
   }
 
-  #sources(): ConsoleSources {
+  #sources(access?: HttpAccess): ConsoleSources {
     const { view, metrics, clock } = this.#options
     const log = this.#options.log.named('admin.console')
     return {
@@ -133,11 +138,12 @@ export class LiveConsole {
       wallMs: () => clock.wallMs(),
       monotonicMs: () => clock.monotonicMs(),
       pause: ms => new Promise(resolve => void clock.after(ms, resolve)),
-      logs: new ConsoleLogs(this.#options),
+      logs: new ConsoleLogs(this.#options, access),
       schemas: () => this.#options.schemas.recordReader(),
       catalogue: () => this.#options.schemas.catalogue(),
+      committedOffsets: groupId => committedOffsets(this.#options.running(), groupId, access),
       commitOffsets: (groupId, offsets) => commitOffsets(this.#options.running(), groupId, offsets),
-      abortTransaction: target => abortTransaction(this.#options, target),
+      abortTransaction: target => abortTransaction(this.#options.running(), target),
       changed: (what, caller, details) => {
         const texts = Object.entries(details).map(([name, value]) => [
           name,

@@ -11,6 +11,7 @@ import type { ParkedFetches } from '../partition/parked-fetches.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
 import type { LocalConnector } from '../pipeline/local-connection.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
+import type { DataAccess } from './data-access.ts'
 import type { Lag } from './lag.ts'
 import type { LogMaintenance } from './log-maintenance.ts'
 import type { MetadataParts } from './metadata.ts'
@@ -30,4 +31,5 @@ export interface Running extends MetadataParts {
   readonly clusterView: ClusterView
   readonly timelines: GroupTimelines
   readonly peers: Peers
+  readonly data: DataAccess
 }

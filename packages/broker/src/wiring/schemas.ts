@@ -2,7 +2,7 @@
 import type { Clock, Disk, Prng } from '@streambus/base'
 import type { BrokerMetrics } from '@streambus/metrics'
 import { errorByCode } from '@streambus/protocol'
-import { SCHEMAS_TOPIC } from '@streambus/schema-registry/log'
+import { SCHEMAS_TOPIC, SchemaLogError } from '@streambus/schema-registry/log'
 import { httpsOf } from '../admin/https.ts'
 import type { MountedApi } from '../admin/mounted.ts'
 import { AdminServer, type BoundHttp } from '../admin/server.ts'
@@ -10,8 +10,10 @@ import type { Peers } from '../cluster/peers.ts'
 import { isLoopback } from '../config/listeners.ts'
 import type { Config } from '../config/load.ts'
 import type { ConfigValues } from '../config/schema.ts'
+import { topicSettings } from '../config/topic.ts'
 import type { Commands } from '../controller/controller.ts'
 import { CoordinatorError } from '../coordinator/runtime/coordinator-error.ts'
+import type { PartitionReader } from '../data-access/partition-reader.ts'
 import type { Services } from '../inter-broker/other-brokers.ts'
 import type { RpcName } from '../inter-broker/table.ts'
 import type { AuditEvents } from '../observability/audit-events.ts'
@@ -21,21 +23,22 @@ import type { RepeatedLines } from '../observability/repeated-lines.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
 import { AnywhereLog, type AskSchemas, type SchemaPlace } from '../schemas/anywhere-log.ts'
 import { BatchChecks } from '../schemas/batch-checks.ts'
-import { handleAsLeader } from '../schemas/leader-answer.ts'
+import { handleAsLeader } from '../schemas/leader-response.ts'
 import { refusal, SchemaApi } from '../schemas/schema-api.ts'
 import { SchemaRoute } from '../schemas/schema-route.ts'
-import { SchemaTopic } from '../schemas/topic-log.ts'
+import { checkCompacted, checkPartitionCount, SchemaTopic } from '../schemas/topic-log.ts'
 import { RegistryWorker } from '../schemas/worker-host.ts'
 import { httpSecurity } from './http-access.ts'
 
+const NOT_RUNNING = 'the broker is starting or shutting down: try again'
 const BODY_BYTES_MAX = 2 * 1024 * 1024
-/** A POST there finds the id of a schema, or tests its compatibility. */
+/** A POST to these paths looks up the id of a schema, or tests its compatibility. */
 const LOOKUP_PATH = /^(\/contexts\/[^/]+)?\/(subjects\/[^/]+\/?|compatibility\/.+)$/
 
 export interface SchemaServiceOptions {
   readonly hasSchemaThread?: boolean
   readonly config: Config
-  /** In force now. */
+  /** The effective settings. */
   readonly settings: () => ConfigValues
   readonly disk: Disk
   readonly clock: Clock
@@ -52,17 +55,18 @@ export interface SchemaServiceOptions {
     readonly controller: Commands
     readonly partitions: PartitionSet
     readonly peers: Peers
+    readonly data: { readonly reader: PartitionReader }
   } | null
 }
 
 export class SchemaService {
   /** For the admin port, beside its own routes. */
   readonly mounted: MountedApi
-  /** Answers requests without HTTP. */
+  /** Handles requests without HTTP. */
   readonly route: SchemaRoute
   /** For topics whose records need a schema. */
   readonly checks: BatchChecks
-  /** For people who look at records. */
+  /** Decodes records for the console. */
   readonly recordReader: SchemaApi['recordReader']
   readonly catalogue: SchemaApi['catalogue']
   readonly #options: SchemaServiceOptions
@@ -79,19 +83,19 @@ export class SchemaService {
     const { clock, metrics, version, running, repeated } = options
     const probe = bindSchemas(metrics, this.#log, repeated)
     const place = (): SchemaPlace => this.#place()
-    const ask: AskSchemas = (...question) => this.#ask(...question)
+    const ask: AskSchemas = (...rpc) => this.#ask(...rpc)
     this.#own = this.#topic()
     this.#worker = options.hasSchemaThread === true ? new RegistryWorker(this.#own, probe, clock) : null
     this.#validator = this.#worker === null ? null : new RegistryWorker(this.#own, probe, clock)
     const api = new SchemaApi({
       worker: this.#worker,
       nextTurn: this.#worker === null ? null : () => new Promise(resolve => void clock.after(0, resolve)),
-      topic: new AnywhereLog({ clock, own: this.#own, place, ask }),
+      topic: new AnywhereLog({ clock, own: this.#own, place, reader: () => this.#reader(), ask }),
       probe,
       monotonicMs: () => clock.monotonicMs(),
       clusterId: () => running()?.controller.image.clusterId ?? '',
       version,
-      notReady: () => (running() === null ? 'the broker starts or stops: try again' : null)
+      notReady: () => (running() === null ? NOT_RUNNING : null)
     })
     observeSchemas(metrics, api)
     this.checks = new BatchChecks({
@@ -112,7 +116,7 @@ export class SchemaService {
         this.route.handle({ method, path, query, accept, body, rights: access?.registryRights() }),
       isLookup: path => LOOKUP_PATH.test(path),
       refuse: refusal,
-      // The others that are sent with POST ask whether a schema is there, or would fit.
+      // The other POST routes are lookups and compatibility tests.
       isChange: (method, route) => method !== 'POST' || route === '/subjects/:subject/versions'
     }
   }
@@ -124,19 +128,19 @@ export class SchemaService {
       return this.#place() === 'here' ? this.#own.page(fromOffset) : null
     }
     return new Map<RpcName, (...args: never[]) => Promise<unknown>>([
-      ['schemaRequest', this.route.answer.bind(this.route)],
+      ['schemaRequest', this.route.handleForwarded.bind(this.route)],
       ['schemaPage', page]
     ])
   }
 
-  /** The port that it opened. Rejects with the system's error when one that was asked for is taken. */
+  /** Opens the registry's own listener. Rejects with the system's error if a configured port is in use. */
   async start(): Promise<BoundHttp | null> {
     const { config } = this.#options
     const address = config.schemaRegistryListener
     if (address === null) return null
     const security = httpSecurity('SCHEMA_REGISTRY', this.#options)
     const mounted: MountedApi = { ...this.mounted, owns: () => true }
-    // Whatever it serves may be secret: nothing is answered without TLS.
+    // Schemas may be confidential, so no route is served without TLS.
     const tls = address.isTls ? await httpsOf('SCHEMA_REGISTRY', { ...this.#options, isOpen: () => false }) : null
     this.#server = new AdminServer({
       ...this.#options,
@@ -154,7 +158,7 @@ export class SchemaService {
       return bound
     } catch (error) {
       if (!address.isPreset) throw error
-      const message = `the schema registry has no port of its own: ${address.host}:${address.port} cannot be taken`
+      const message = `the schema registry has no port of its own: ${address.host}:${address.port} is not available`
       this.#log.info(message, { event: 'schema_registry_port_taken', err: error as Error })
       return null
     }
@@ -174,7 +178,7 @@ export class SchemaService {
   }
 
   #warnOfOpenAddress(host: string): void {
-    const message = `schema.registry.listener is bound to ${host || 'all addresses'} WITHOUT AUTHENTICATION: whoever reaches it can read, write and delete schemas`
+    const message = `schema.registry.listener is bound to ${host || 'all addresses'} WITHOUT AUTHENTICATION: any client that reaches it can read, write and delete schemas`
     this.#log.warn(message, { event: 'open_listener', host })
   }
 
@@ -186,9 +190,19 @@ export class SchemaService {
     return peers.leaderOf(SCHEMAS_TOPIC, 0) ?? 'nobody'
   }
 
-  async #ask(...question: Parameters<AskSchemas>): Promise<unknown> {
+  #reader(): PartitionReader {
+    const running = this.#options.running()
+    if (running === null) throw new SchemaLogError(NOT_RUNNING)
+    const topic = running.controller.image.topicByName(SCHEMAS_TOPIC)
+    if (topic === undefined) throw new SchemaLogError('it was deleted')
+    checkPartitionCount(topic.partitions.length)
+    checkCompacted(topicSettings(topic.configs, this.#options.settings()))
+    return running.data.reader
+  }
+
+  async #ask(...rpc: Parameters<AskSchemas>): Promise<unknown> {
     try {
-      return await this.#options.running()?.peers.ask(...question)
+      return await this.#options.running()?.peers.ask(...rpc)
     } catch (error) {
       if (!(error instanceof CoordinatorError)) throw error
       return null
@@ -207,10 +221,10 @@ export class SchemaService {
     })
   }
 
-  /** Null when the topic is there; else why not. */
+  /** Resolves with null, or with why the topic cannot be created. */
   async #ensureTopic(): Promise<string | null> {
     const running = this.#options.running()
-    if (running === null) return 'the broker stops'
+    if (running === null) return NOT_RUNNING
     const { controller } = running
     if (controller.image.topicByName(SCHEMAS_TOPIC) !== undefined) return null
     const configs = new Map([

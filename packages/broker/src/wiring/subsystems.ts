@@ -17,6 +17,7 @@ import type { ClaimedDirectories } from '../startup/open-directories.ts'
 import { replicaSizeServices } from './console-admin.ts'
 import type { BrokerContext } from './context.ts'
 import { createCoordinators } from './coordinators.ts'
+import { createDataAccess } from './data-access.ts'
 import { createLag, type Lag } from './lag.ts'
 import { createDiskWatch, createLogChecks } from './log-dirs.ts'
 import { createLogMaintenance, type LogMaintenance } from './log-maintenance.ts'
@@ -88,7 +89,8 @@ export async function createSubsystems(options: SubsystemOptions): Promise<Runni
   peers.serve(new Map([...coordinators.transactions.services(), ...options.schemas.services()]))
   peers.serve(servicesOf({ ...lag.services, ...options.viewServices }))
   peers.serve(replicaSizeServices({ controller, partitions }))
-  const storage = { directories, logChecks, partitions, diskWatch, maintenance }
+  const data = createDataAccess({ ...options, controller, partitions, coordinators, peers })
+  const storage = { data, directories, logChecks, partitions, diskWatch, maintenance }
   return {
     ...metadata,
     ...storage,

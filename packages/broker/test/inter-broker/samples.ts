@@ -119,6 +119,35 @@ export const RPC_SAMPLES: { [Name in RpcName]: [request: RpcRequest<Name>, respo
   ],
   ...VIEW_SAMPLES,
   transactionPlaces: [[[7]], { shards: [0], places: ['t/0/7'] }],
+  partitionOffsets: [
+    [{ topic: 't', partitions: [0, 1], timestamp: 1_800_000_000_000 }],
+    [
+      { value: { logStartOffset: 1, highWatermark: 9, lastStableOffset: 8, timestampOffset: 5 } },
+      { error: { name: 'NOT_LEADER_OR_FOLLOWER', message: 'why', isUncertain: false } }
+    ]
+  ],
+  readPartition: [
+    [{ topic: 't', partition: 2, fromOffset: 3, isReadCommitted: true }],
+    {
+      logStartOffset: 1,
+      highWatermark: 9,
+      lastStableOffset: 8,
+      topicId: 'T',
+      leaderEpoch: 3,
+      batches: Buffer.from('b'),
+      nextOffset: 7,
+      uncommitted: [{ producerId: 7, firstOffset: 4, abortedAt: 6 }]
+    }
+  ],
+  appendPartition: [[{ topic: 't', partition: 2, batch: Buffer.from('b') }], { value: 9 }],
+  producerPositions: [
+    [{ topic: 't', partitions: [0, 1], producerId: 7 }],
+    [{ value: { lastSequence: 4, lastOffset: 8 } }, { value: null }]
+  ],
+  abortHanging: [[{ topic: 't', partition: 2, producerId: 7, firstOffset: 4 }], true],
+  committedOffsets: [['g'], [{ topic: 't', partition: 2, offset: 5 }]],
+  resetOffsets: [['g', [{ topic: 't', partition: 2, from: 5, offset: 0 }]], [{ previous: 5, error: 'NONE' }]],
+  abortTransaction: [['x', producer], true],
   schemaRequest: [
     [{ method: 'GET', path: '/subjects', accept: 'application/json', body: '' }, 'deleted=true'],
     { status: 200, contentType: 'application/json', text: '[]', route: '/subjects' }

@@ -23,7 +23,7 @@ async function start(schemaType: string, ...schemas: unknown[]): Promise<{ api: 
     get endOffset() {
       return records.length
     },
-    async look() {},
+    async refresh() {},
     async read(fromOffset: number, onRecord: (record: StoredRecord) => void) {
       for (const record of records.slice(fromOffset)) onRecord(record)
       return records.length

@@ -45,8 +45,8 @@ test('a request is answered where the topic is led', async () => {
   expect((await settled(route.handle(request()))).text).toBe('there')
   const { query: _, ...rest } = request()
   expect(asked).toEqual([[2, 'schemaRequest', [rest, 'deleted=true']]])
-  expect(await route.answer(rest, 'deleted=true')).toBeNull()
-  expect((await rig(['here'], {}).route.answer(rest, 'deleted=true'))?.text).toBe('here true')
+  expect(await route.handleForwarded(rest, 'deleted=true')).toBeNull()
+  expect((await rig(['here'], {}).route.handleForwarded(rest, 'deleted=true'))?.text).toBe('here true')
 })
 
 test('a request waits while nobody leads, and goes on where the topic was made or has moved', async () => {

@@ -16,7 +16,13 @@ test('a topic that cannot be read does not look like one without schemas', async
     ensure: async () => null,
     commitTimeoutMs: () => 1_000
   })
-  const topic = new AnywhereLog({ clock: nodeClock, own, place: () => 'here', ask: async () => null })
+  const topic = new AnywhereLog({
+    clock: nodeClock,
+    own,
+    place: () => 'here',
+    reader: () => expect.fail(),
+    ask: async () => null
+  })
   const uncounted: string[] = []
   const api = new SchemaApi({
     topic,

@@ -1,4 +1,4 @@
-// Chooses records: from where on, of which partition, and with which text.
+// The form that selects records by start position, partition and text.
 import type { VNode } from 'preact'
 import { html } from '../html.ts'
 import { amend, route } from '../route.ts'
@@ -13,21 +13,21 @@ const KINDS = [
 ] as const
 
 export interface ChoiceProps {
-  /** Whether records of transactions can be left out. */
+  /** Whether the form offers the isolation level. */
   readonly hasKinds?: boolean
   readonly partitions: number
-  /** Where one can begin: what the address has, and what people read. */
+  /** The start positions: their value in the URL, and their label. */
   readonly starts: readonly (readonly [string, string])[]
 }
 
-/** What the broker is asked for a page with this address. */
-export function questionOf(topic: string, address: URLSearchParams): URLSearchParams {
+/** The request parameters for a page with this URL query. */
+export function queryOf(topic: string, address: URLSearchParams): URLSearchParams {
   const query = new URLSearchParams({ topic })
   for (const name of NAMES) if (address.has(name)) query.set(name, address.get(name) ?? '')
   return query
 }
 
-/** Keeps what was chosen in the address of the page. */
+/** Keeps the selection in the URL. */
 export function Choice({ partitions, starts, hasKinds = false }: ChoiceProps): VNode {
   const { query } = route.value
   const [kind = '', value = ''] = (query.get('from') ?? '').split(':')
@@ -78,10 +78,10 @@ export function Choice({ partitions, starts, hasKinds = false }: ChoiceProps): V
   </form>`
 }
 
-/** As the input wants it: in the person's own time zone. */
+/** The value of a datetime-local input, in the user's time zone. */
 function localTime(ms: number): string {
   const date = new Date(ms)
-  // The address of the page may say anything.
+  // The URL may contain any number.
   if (Number.isNaN(date.getTime())) return ''
   return new Date(ms - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 19)
 }

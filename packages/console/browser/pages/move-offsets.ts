@@ -1,4 +1,4 @@
-// Moves the offsets of a group: shows what would change before anything does.
+// Resets the offsets of a group after a preview.
 import type { VNode } from 'preact'
 import { useRef, useState } from 'preact/hooks'
 import type { GroupPage } from '../../src/groups.ts'
@@ -18,7 +18,7 @@ const TARGETS: readonly (readonly [Target['kind'], string])[] = [
 
 interface Shown {
   readonly moves: readonly Move[]
-  /** They have been carried out. */
+  /** The reset has been applied. */
   readonly isDone: boolean
 }
 
@@ -31,17 +31,17 @@ export function MoveOffsets({ group }: { readonly group: GroupPage }): VNode | n
   const [kind, setKind] = useState<Target['kind']>('skip')
   const [shown, setShown] = useState<Shown | null>(null)
   const [problem, setProblem] = useState<Refused | null>(null)
-  const question = useRef(0)
+  const latest = useRef(0)
   if (group.offsets.length === 0) return null
-  /** What was asked before is no longer of interest. */
+  /** Discards the responses to earlier requests. */
   const begin = (): number => {
     setShown(null)
     setProblem(null)
-    return ++question.current
+    return ++latest.current
   }
   const send = (path: string, body: PlanRequest | MoveRequest, isDone: boolean): void => {
     const own = begin()
-    const isWanted = (): boolean => own === question.current
+    const isWanted = (): boolean => own === latest.current
     void ask<Move[]>(path, { body }).then(
       moves => isWanted() && setShown({ moves, isDone }),
       (error: unknown) => isWanted() && setProblem(refusedBy(error))
@@ -51,18 +51,19 @@ export function MoveOffsets({ group }: { readonly group: GroupPage }): VNode | n
     event.preventDefault()
     const target = targetOf(kind, new FormData(event.currentTarget as HTMLFormElement))
     const partition = group.offsets.find(each => idOf(each) === chosen)
-    if (partition === undefined && chosen !== ALL) return setProblem(new Refused(404, `It has no offset of ${chosen}.`))
+    if (partition === undefined && chosen !== ALL)
+      return setProblem(new Refused(404, `The group has no offset for ${chosen}.`))
     const only = partition === undefined ? null : { topic: partition.topic, partition: partition.partition }
     send('plan-moves', { id: group.id, partition: only, target }, false)
   }
   const set = (change: (value: string) => void) => (event: Event) =>
     change((event.currentTarget as HTMLSelectElement).value)
   return html`
-    <h2>Move its offsets</h2>
+    <h2>Reset offsets</h2>
     <form class="tools" onSubmit=${onSubmit} onInput=${begin}>
       <select aria-label="Partition" value=${chosen} onChange=${set(setChosen)}>
         ${group.offsets.map(of => html`<option key=${idOf(of)} value=${idOf(of)}>${of.topic} ${of.partition}</option>`)}
-        <option key=${ALL} value=${ALL}>All its partitions</option>
+        <option key=${ALL} value=${ALL}>All partitions</option>
       </select>
       <select aria-label="Where to" value=${kind} onChange=${set(value => setKind(value as Target['kind']))}>
         ${TARGETS.map(([value, label]) => html`<option value=${value}>${label}</option>`)}
@@ -99,22 +100,21 @@ interface MovesProps {
 }
 
 function Moves({ shown: { moves, isDone }, members, move }: MovesProps): VNode {
-  const changed = moves.filter(({ from, to }) => from !== to)
+  const changed = moves.filter(({ from, to, problem }) => from !== to || problem !== null)
   const possible = changed.filter(({ problem }) => problem === null)
   const end =
     members > 0
-      ? html`<p>Stop its ${counted(members, 'consumer')} first.</p>`
-      : html`<button type="button" class="main" onClick=${() => move(possible)}>Move ${counted(possible.length, 'offset')}</button>`
+      ? html`<p>Stop the group's ${counted(members, 'consumer')} first.</p>`
+      : html`<button type="button" class="main" onClick=${() => move(possible)}>Reset ${counted(possible.length, 'offset')}</button>`
   return html`<div class="panel plan" role="status">
     ${changed.length === 0 ? html`<p>Nothing would change.</p>` : null}
     <ul>
       ${changed.map(({ topic, partition, from, to, problem }) => {
-        const what =
-          to > from ? `passes over ${counted(to - from, 'record')}` : `reads ${counted(from - to, 'record')} again`
+        const what = to > from ? `skips ${counted(to - from, 'record')}` : `reads ${counted(from - to, 'record')} again`
         return html`<li>
-          <b>${topic} ${partition}</b>: ${whole(from)} → ${whole(to)}, ${what}
+          <b>${topic} ${partition}</b>: ${whole(from)}${from === to ? '' : ` → ${whole(to)}, ${what}`}
           ${problem === null ? null : html` <span class="tag bad">${problem}</span>`}
-          ${isDone && problem === null ? html` <span class="tag good">moved</span>` : null}
+          ${isDone && problem === null ? html` <span class="tag good">reset</span>` : null}
         </li>`
       })}
     </ul>

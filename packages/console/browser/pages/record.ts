@@ -1,8 +1,8 @@
-// One record with all its parts.
+// The details of one record: value, key and headers.
 import type { VNode } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import type { Field, Line, ShownRecord } from '../../src/records/shown.ts'
-import { request } from '../broker.ts'
+import { Refused, refusedBy, request } from '../broker.ts'
 import { bytes, instant } from '../format.ts'
 import { html } from '../html.ts'
 import { linesOf } from '../record-stream.ts'
@@ -30,7 +30,7 @@ interface RecordProps {
 }
 
 export function RecordDetails({ topic, record: listed }: RecordProps): VNode {
-  const record = useWhole(topic, listed)
+  const { record, problem } = useWhole(topic, listed)
   const { partition, offset, timeMs, key, value, headers } = record
   const query = new URLSearchParams({ partition: `${partition}`, offset: `${offset}` })
   const edit = `${addressOf('topics', topic, 'write')}?${query}`
@@ -40,6 +40,7 @@ export function RecordDetails({ topic, record: listed }: RecordProps): VNode {
       <a href=${recordAddress(topic, partition, offset)}>Link to this record</a>
       ${isText(record) ? html` · <a href=${edit}>Edit and send</a>` : null}
     </p>
+    ${problem === null ? null : html`<p role="alert">The full record cannot be loaded. ${problem}</p>`}
     <${Part} name="Value" field=${value} />
     <${Part} name="Key" field=${key} />
     ${headers.map(header => html`<${Part} name=${`Header ${header.name}`} field=${header.value} />`)}
@@ -51,7 +52,7 @@ function Part({ name, field }: { readonly name: string; readonly field: Field | 
   const { kind, text, schema, isCut } = field
   const fault = kind === 'json' && !isCut ? faultOf(text) : null
   const of = schema === undefined ? '' : `, schema ${schema}`
-  const cut = isCut ? ', the beginning' : ''
+  const cut = isCut ? ', truncated' : ''
   return html`
     <h4>${name} <small class="soft">${KIND_TEXTS[kind]}${of}, ${bytes(field.bytes)}${cut}</small></h4>
     ${fault === null ? null : html`<p><span class="tag bad">not valid JSON</span> ${fault}</p>`}
@@ -59,18 +60,18 @@ function Part({ name, field }: { readonly name: string; readonly field: Field | 
   `
 }
 
-/** What a consumer stumbles over that expects JSON; null: it is well formed. */
+/** The JSON syntax error; null: there is none. */
 function faultOf(json: string): string | null {
   try {
     JSON.parse(json)
     return null
   } catch (error) {
-    // The page says the rest.
+    // The tag beside the message has this part.
     return (error as Error).message.replace(/ is not valid JSON$/, '')
   }
 }
 
-/** As it is when it is no JSON after all. Long numbers would change if it were parsed, so only the spaces do. */
+/** Changes only whitespace, because parsing would round large numbers. Invalid JSON is returned unchanged. */
 function indented(text: string): string {
   if (faultOf(text) !== null) return text
   let depth = 0
@@ -97,29 +98,31 @@ function isText({ fate, key, value, headers }: ShownRecord): boolean {
   return fields.every(field => field === null || (/text|json/.test(field.kind) && !field.isCut && !field.schema))
 }
 
-/** Lists have the beginning of long values only. */
-function useWhole(topic: string, listed: ShownRecord): ShownRecord {
-  const [whole, setWhole] = useState(listed)
+/** Lists truncate long values. */
+function useWhole(topic: string, listed: ShownRecord): { record: ShownRecord; problem: string | null } {
+  const [whole, setWhole] = useState<ReturnType<typeof useWhole>>({ record: listed, problem: null })
   const isCut = [listed.key, listed.value, ...listed.headers.map(({ value }) => value)].some(field => field?.isCut)
   useEffect(() => {
     if (!isCut) return
     const { partition, offset } = listed
-    // If it cannot be had, its beginning stays.
     void fetchWhole(topic, partition, offset).then(
-      found => found && setWhole(found),
-      () => {}
+      found => setWhole({ record: found ?? listed, problem: found === null ? 'It has been deleted.' : null }),
+      (error: unknown) => setWhole({ record: listed, problem: refusedBy(error).message })
     )
   }, [])
   return whole
 }
 
-/** With up to a megabyte of each part; null when it is not there. Rejects as `request` does. */
+/** With up to 1 MiB of each field; null if the record does not exist. Rejects as `request` does. */
 export async function fetchWhole(topic: string, partition: number, offset: number): Promise<ShownRecord | null> {
   const from = `offset:${offset}`
   const query = new URLSearchParams({ topic, partition: `${partition}`, from, limit: '1', whole: '1' })
   for await (const line of linesOf<Line>(await request(`records?${query}`))) {
-    const found = 'records' in line ? line.records.find(each => each.offset === offset) : undefined
+    if ('problem' in line) throw new Refused(409, line.problem)
+    const found = line.records.find(each => each.offset === offset)
     if (found !== undefined) return found
+    const [failure] = [...line.unavailable, ...line.undecodable]
+    if (failure !== undefined) throw new Refused(409, `Partition ${partition} cannot be read: ${failure.reason}.`)
   }
   return null
 }

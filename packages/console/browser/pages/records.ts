@@ -1,7 +1,7 @@
-// The records of a topic: newest first, live, from a time or an offset, and all that contain a text.
+// The records page of a topic: browse, search and live tail.
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
-import type { Fate, ShownRecord } from '../../src/records/shown.ts'
+import type { Fate, PartitionProblem, ShownRecord } from '../../src/records/shown.ts'
 import { Refusal } from '../access.ts'
 import { consumeCommand } from '../command.ts'
 import { counted, moment, whole } from '../format.ts'
@@ -9,7 +9,7 @@ import { html } from '../html.ts'
 import { isNarrow } from '../narrow.ts'
 import { type Streaming, useRecords } from '../record-stream.ts'
 import { route } from '../route.ts'
-import { Choice, questionOf } from './choice.ts'
+import { Choice, queryOf } from './choice.ts'
 import { FieldText, RecordDetails } from './record.ts'
 
 const STARTS = [
@@ -22,53 +22,69 @@ const STARTS = [
 interface RecordsProps {
   readonly topic: string
   readonly partitions: number
-  /** Of the broker, for whoever copies the command. */
+  /** The bootstrap address for the equivalent command. */
   readonly bootstrap: string
 }
 
 export function Records({ topic, partitions, bootstrap }: RecordsProps): VNode {
   const address = route.value.query
-  const query = questionOf(topic, address)
+  const query = queryOf(topic, address)
   const stream = useRecords(query)
   return html`
     <${Choice} partitions=${partitions} starts=${STARTS} hasKinds />
-    <${Standing} stream=${stream} />
+    <${Status} stream=${stream} />
+    <${PartitionProblems} stream=${stream} />
     <${Refusal} problem=${stream.problem} />
     <${RecordTable} topic=${topic} stream=${stream} />
     ${
       stream.rest !== null && !stream.isRunning && address.get('from') !== 'live'
-        ? html`<p class="more"><button type="button" onClick=${stream.goOn}>Go on</button></p>`
+        ? html`<p class="more"><button type="button" onClick=${stream.resume}>Continue</button></p>`
         : null
     }
     ${query.get('show') === 'committed' ? null : html`<${Command} text=${consumeCommand(topic, query, bootstrap)} />`}
   `
 }
 
-function Standing({ stream }: { readonly stream: Streaming }): VNode {
+function Status({ stream }: { readonly stream: Streaming }): VNode {
   const { records, done, total, skipped, isRunning, rest, stop } = stream
   const isLive = route.value.query.get('from') === 'live'
   const share = total === 0 ? 1 : done / total
   const found = counted(records.length, 'record')
-  const more = skipped > 0 ? `, and ${whole(skipped)} too fast to be shown` : ''
+  const more = skipped > 0 ? `, and ${whole(skipped)} skipped because they arrived too fast` : ''
   const isSearch = (route.value.query.get('find') ?? '') !== ''
-  const looked = isSearch ? `, ${Math.floor(share * 100)} % of ${whole(total)} looked at` : ` of ${whole(total)}`
+  const scanned = isSearch ? `, ${Math.floor(share * 100)} % of ${whole(total)} scanned` : ` of ${whole(total)}`
   return html`<div class="standing" role="status">
     ${
       isLive
         ? html`<span class=${isRunning ? 'pulse' : ''}>${isRunning ? 'Live' : 'Stopped'}: ${found}${more}</span>`
-        : html`<span>${found}${rest === null ? '' : looked}</span>`
+        : html`<span>${found}${rest === null ? '' : scanned}</span>`
     }
-    ${isRunning && !isLive ? html`<progress value=${share} aria-label="Looked at" />` : null}
+    ${isRunning && !isLive ? html`<progress value=${share} aria-label="Scanned" />` : null}
     ${isRunning ? html`<button type="button" onClick=${stop}>Stop</button>` : null}
+  </div>`
+}
+
+function PartitionProblems({ stream: { unavailable, undecodable } }: { readonly stream: Streaming }): VNode | null {
+  if (unavailable.length + undecodable.length === 0) return null
+  const byReason = Map.groupBy(unavailable, ({ reason }) => reason)
+  const named = (group: readonly PartitionProblem[]): string =>
+    `${group.length === 1 ? 'Partition' : 'Each of the partitions'} ${group.map(each => each.partition).join(', ')}`
+  return html`<div class="panel refusal" role="alert">
+    <p>These results are incomplete.</p>
+    <ul>
+      ${Array.from(byReason, ([reason, group]) => html`<li>${named(group)} is unavailable: ${reason}.</li>`)}
+      ${undecodable.map(({ partition, reason }) => html`<li>In partition ${partition}, ${reason}.</li>`)}
+    </ul>
   </div>`
 }
 
 function RecordTable({ topic, stream }: { readonly topic: string; readonly stream: Streaming }): VNode | null {
   const [open, setOpen] = useState(route.value.query.get('open') ?? '')
-  const { records, isRunning, problem } = stream
-  if (problem !== null) return null
+  const { records, isRunning, rest, problem } = stream
   if (records.length === 0) {
-    return html`<p class="empty">${isRunning ? 'Nothing so far…' : 'There is no such record.'}</p>`
+    if (problem !== null) return null
+    const none = rest === null ? 'There is no such record.' : 'No record was found in what could be read so far.'
+    return html`<p class="empty">${isRunning ? 'Nothing so far…' : none}</p>`
   }
   return html`<table class="records">
     <thead>
@@ -98,11 +114,11 @@ interface RowProps {
   readonly toggle: () => void
 }
 
-/** Why readers of committed records do not see it. */
+/** Why read_committed consumers do not see a record. */
 const FATES: Record<Fate, readonly [label: string, kind: string, title: string]> = {
-  open: ['open', 'warn', 'Its transaction is open: readers of committed records wait for its end.'],
-  aborted: ['aborted', 'bad', 'Its transaction was aborted: readers of committed records never see it.'],
-  marker: ['marker', 'calm', 'Says how a transaction has ended. Consumers do not get it.']
+  open: ['open', 'warn', 'Its transaction is open: read_committed consumers wait until it ends.'],
+  aborted: ['aborted', 'bad', 'Its transaction was aborted: read_committed consumers never see it.'],
+  marker: ['marker', 'calm', 'A control record that commits or aborts a transaction. Consumers do not receive it.']
 }
 
 function FateTag({ fate }: { readonly fate: Fate }): VNode {
@@ -112,7 +128,7 @@ function FateTag({ fate }: { readonly fate: Fate }): VNode {
 
 function Row({ topic, record, isOpen, toggle }: RowProps): VNode {
   const { partition, offset, timeMs, fate, key, value } = record
-  // More than there are would take their room from the others.
+  // A colspan above the column count would shrink the other columns.
   const columns = isNarrow.value ? 3 : 5
   return html`
     <tr class=${isOpen ? 'open' : ''} onClick=${toggle}>

@@ -1,15 +1,15 @@
-// Sends records of a topic to another once more: chosen, counted, and at a rate.
+// The redrive page: selects and counts the records of a topic, then copies them to another topic at a limited rate.
 import type { VNode } from 'preact'
-import { useEffect, useState } from 'preact/hooks'
-import type { RedriveLine } from '../../src/records/shown.ts'
+import { useEffect, useRef, useState } from 'preact/hooks'
+import type { RecordPlace } from '../../src/records/shown.ts'
 import { Refusal } from '../access.ts'
-import { Refused, refusedBy, request } from '../broker.ts'
+import { token } from '../broker.ts'
 import { counted } from '../format.ts'
 import { html } from '../html.ts'
-import { linesOf } from '../record-stream.ts'
-import { route } from '../route.ts'
+import { countRecords, forgetRun, newRun, type Run, type RunControl, savedRun, sendRecords } from '../redrive-run.ts'
+import { recordAddress, route } from '../route.ts'
 import { homeTopicOf } from '../topic-names.ts'
-import { Choice, questionOf } from './choice.ts'
+import { Choice, queryOf } from './choice.ts'
 
 const STARTS = [
   ['', 'All records'],
@@ -18,107 +18,116 @@ const STARTS = [
 ] as const
 const RATES = [10, 100, 1000]
 
-interface Run {
-  /** What was asked for. */
-  readonly asked: string
-  readonly isDryRun: boolean
-  readonly isRunning: boolean
-  readonly sent: number
-  readonly share: number
-  readonly problem: Refused | null
-}
-
 export function Redrive({ topic, partitions }: { readonly topic: string; readonly partitions: number }): VNode {
   const [to, setTo] = useState(homeTopicOf(topic))
   const [rate, setRate] = useState('100')
   const [last, setRun] = useState<Run | null>(null)
-  const [control, setControl] = useState<AbortController | null>(null)
-  const query = questionOf(topic, route.value.query)
-  const asked = `${query} ${to}`
-  // What was counted is true for what was asked then.
-  const run = last?.asked === asked ? last : null
-  // Whoever asks for something else, or leaves the page, stops it.
-  useEffect(() => () => control?.abort(), [control, asked])
-  const begin = (isDryRun: boolean): void => {
-    const stop = new AbortController()
-    setControl(stop)
-    const sending = new URLSearchParams(query)
-    for (const [name, value] of Object.entries({ to, rate, dry: isDryRun ? '1' : '0' })) sending.set(name, value)
-    // Shown at once: a second click must not send everything twice.
-    const begun = { asked, isDryRun, isRunning: true, sent: 0, share: 0, problem: null }
-    setRun(begun)
-    void follow(sending, begun, stop.signal, setRun)
+  const current = useRef({ abort: new AbortController(), isStopping: false })
+  const parameters = `${queryOf(topic, route.value.query)}&${new URLSearchParams({ to })}`
+  // A count is valid only for its selection. A started redrive stays until it is done or discarded.
+  const run = last !== null && (isUnfinished(last) || last.parameters === parameters) ? last : null
+  const control = (): RunControl => {
+    current.current.abort.abort()
+    const own = { abort: new AbortController(), isStopping: false }
+    current.current = own
+    const { signal } = own.abort
+    return { signal, isStopping: () => own.isStopping, show: next => void (signal.aborted || setRun(next)) }
   }
+  useEffect(() => {
+    const saved = savedRun(topic)
+    setRun(saved)
+    if (saved !== null) void countRecords(saved, control())
+    return () => current.current.abort.abort()
+  }, [topic, token.value])
+  useEffect(() => {
+    if (last === null || run !== null) return
+    current.current.abort.abort()
+    setRun(null)
+  }, [parameters])
   const set = (change: (value: string) => void) => (event: Event) =>
     change((event.currentTarget as HTMLInputElement).value.trim())
   const onSubmit = (event: Event): void => {
     event.preventDefault()
-    begin(true)
+    void countRecords(newRun(parameters), control())
   }
-  const stop = (): void => {
-    control?.abort()
-    setRun(run && { ...run, isRunning: false })
+  const actions: Actions = {
+    send: skip => void (run && sendRecords(run, { rate, skip }, control())),
+    stop() {
+      current.current.isStopping = true
+    },
+    discard() {
+      forgetRun(topic)
+      setRun(null)
+    }
   }
+  const isLocked = run !== null && isUnfinished(run)
   return html`
-    <p>Sends records to a topic once more, as they are, with a header that says where they come from.</p>
-    <fieldset disabled=${run !== null && run.isRunning && !run.isDryRun}>
-      <${Choice} partitions=${partitions} starts=${STARTS} />
-      <form class="tools second" onSubmit=${onSubmit}>
-        <label>to <input name="to" aria-label="Topic" required value=${to} onInput=${set(setTo)} /></label>
-        <select aria-label="Rate" value=${rate} onChange=${set(setRate)}>
-          ${RATES.map(each => html`<option value=${each}>${each} records a second</option>`)}
-        </select>
-        <button type="submit" class="quiet">Count them</button>
-      </form>
-    </fieldset>
-    ${run === null ? null : html`<${Progress} run=${run} to=${to} send=${() => begin(false)} stop=${stop} />`}
+    <p>Copies committed records to a topic, unchanged except for a header with their origin.</p>
+    <fieldset disabled=${isLocked}><${Choice} partitions=${partitions} starts=${STARTS} /></fieldset>
+    <form class="tools second" onSubmit=${onSubmit}>
+      <label>to <input name="to" aria-label="Topic" required disabled=${isLocked} value=${to} onInput=${set(setTo)} /></label>
+      <select aria-label="Rate" disabled=${run?.phase === 'sending'} value=${rate} onChange=${set(setRate)}>
+        ${RATES.map(each => html`<option value=${each}>${each} records per second</option>`)}
+      </select>
+      <button type="submit" class="quiet" disabled=${isLocked}>Count records</button>
+    </form>
+    ${run === null ? null : html`<${Progress} run=${run} topic=${topic} actions=${actions} />`}
   `
+}
+
+function isUnfinished({ isStarted, phase }: Run): boolean {
+  return isStarted && phase !== 'done'
+}
+
+interface Actions {
+  readonly send: (skip: RecordPlace | null) => void
+  readonly stop: () => void
+  readonly discard: () => void
 }
 
 interface ProgressProps {
   readonly run: Run
-  readonly to: string
-  readonly send: () => void
-  readonly stop: () => void
+  readonly topic: string
+  readonly actions: Actions
 }
 
-function Progress({ run, to, send, stop }: ProgressProps): VNode {
-  const { isDryRun, isRunning, sent, share, problem } = run
-  const records = counted(sent, 'record')
-  const canSend = isDryRun && !isRunning && sent > 0 && problem === null
+function Progress({ run, topic, actions }: ProgressProps): VNode {
+  const { phase, isStarted, remaining, progress, problem } = run
+  const isRunning = phase === 'counting' || phase === 'sending'
+  const share = progress === null ? 0 : progress.done / Math.max(1, progress.total)
+  const canResume = isUnfinished(run) && !isRunning
+  const rejected = canResume ? (progress?.rejected ?? null) : null
+  const button = (label: string, onClick: () => void, kind = ''): VNode =>
+    html`<button type="button" class=${kind} onClick=${onClick}>${label}</button>${' '}`
+  const send = (): void => actions.send(null)
   return html`
     <div class="panel plan" role="status">
-      <p>${isDryRun ? `${records} would go to ${to}.` : `${records} sent to ${to}${isRunning ? '…' : '.'}`}</p>
-      ${isRunning ? html`<progress value=${share} /> <button type="button" onClick=${stop}>Stop</button>` : null}
-      ${canSend ? html`<button type="button" class="main" onClick=${send}>Send ${records}</button>` : null}
+      ${summaryOf(run).map(sentence => html`<p>${sentence}</p>`)}
+      ${rejected && html`<p><a href=${recordAddress(topic, rejected.partition, rejected.offset)}>Show the rejected record</a></p>`}
+      ${isRunning ? html`<progress value=${share} /> ${button('Stop', actions.stop)}` : null}
+      ${phase === 'counted' && !isStarted && remaining > 0 ? button(`Send ${counted(remaining, 'record')}`, send, 'main') : null}
+      ${canResume ? button('Resume', send, 'main') : null}
+      ${rejected && button('Skip it and resume', () => actions.send(rejected))}
+      ${canResume ? button('Discard', actions.discard) : null}
     </div>
     <${Refusal} problem=${problem} />
   `
 }
 
-/** The broker ends a long answer; then the next one begins where it was. */
-async function follow(
-  query: URLSearchParams,
-  begun: Run,
-  stopped: AbortSignal,
-  show: (run: Run) => void
-): Promise<void> {
-  let run = begun
-  let isAll = false
-  try {
-    while (!isAll) {
-      const before = run.sent
-      for await (const line of linesOf<RedriveLine>(await request(`redrive?${query}`, { signal: stopped, body: {} }))) {
-        if ('problem' in line) throw new Refused(409, line.problem)
-        isAll = line.isAll
-        query.set('from', line.cursor)
-        run = { ...run, sent: before + line.sent, share: line.total === 0 ? 1 : line.done / line.total }
-        if (!stopped.aborted) show(run)
-      }
-    }
-    if (!stopped.aborted) show({ ...run, isRunning: false })
-  } catch (error) {
-    if (stopped.aborted) return
-    show({ ...run, isRunning: false, problem: refusedBy(error) })
-  }
+function summaryOf({ parameters, phase, isStarted, isInterrupted, remaining, progress }: Run): string[] {
+  const to = new URLSearchParams(parameters).get('to')
+  if (!isStarted)
+    return [phase === 'stopped' ? 'The count is incomplete.' : `${counted(remaining, 'record')} would go to ${to}.`]
+  if (progress === null) return [`A redrive to ${to} is unfinished.`]
+  const { sentTotal, unconfirmed, expired, skipped } = progress
+  const notes = [
+    `${counted(sentTotal, 'record')} sent to ${to}${phase === 'sending' ? '…' : '.'}`,
+    phase === 'counted' && `The redrive is unfinished: ${counted(remaining, 'record')} left to send.`,
+    phase === 'stopped' && 'The redrive is unfinished. Resuming it creates no duplicates.',
+    unconfirmed > 0 && `${counted(unconfirmed, 'more record')} may have been written.`,
+    isInterrupted && 'The connection was lost, so more records may have been written.',
+    expired > 0 && `Retention deleted ${counted(expired, 'offset')} of the source before the redrive read them.`,
+    skipped > 0 && `${counted(skipped, 'rejected record')} skipped.`
+  ]
+  return notes.filter(note => note !== false)
 }

@@ -1,4 +1,4 @@
-// Writes one record: a new one, or one that was there, edited.
+// The form that produces one record: a new one, or an edited copy.
 import type { VNode } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import type { ShownRecord } from '../../src/records/shown.ts'
@@ -14,7 +14,7 @@ import { Command } from './records.ts'
 
 interface WriteProps {
   readonly topic: string
-  /** Of the broker, for whoever copies the command. */
+  /** The bootstrap address for the equivalent command. */
   readonly bootstrap: string
 }
 
@@ -28,7 +28,7 @@ interface Written {
 export function WriteRecord({ topic, bootstrap }: WriteProps): VNode {
   const { query } = route.value
   const isEdit = query.has('offset')
-  // Undefined until the broker has answered: a form that is filled in later would take away what was typed meanwhile.
+  // Undefined until the broker responds: filling in the form later would overwrite the user's input.
   const [record, setRecord] = useState<ShownRecord | null | undefined>(isEdit ? undefined : null)
   const [problem, setProblem] = useState<Refused | null>(null)
   useEffect(() => {
@@ -38,8 +38,8 @@ export function WriteRecord({ topic, bootstrap }: WriteProps): VNode {
     void found.then(setRecord, (error: unknown) => setProblem(refusedBy(error)))
   }, [token.value])
   if (problem !== null) return html`<${Refusal} problem=${problem} />`
-  if (record === undefined) return html`<p class="soft">Asking the broker…</p>`
-  if (isEdit && record === null) return html`<p class="empty">This record cannot be read, or not any more.</p>`
+  if (record === undefined) return html`<p class="soft">Loading…</p>`
+  if (isEdit && record === null) return html`<p class="empty">This record does not exist, or has been deleted.</p>`
   return html`<${Form} record=${record} topic=${isEdit ? homeTopicOf(topic) : topic} bootstrap=${bootstrap} />`
 }
 
@@ -80,7 +80,7 @@ function Form({ record, topic, bootstrap }: WriteProps & { readonly record: Show
         <textarea name="value" rows="10" spellcheck=${false} defaultValue=${shown?.value ?? ''}></textarea>
       </label>
       <label class="row">
-        Headers, one on each line
+        Headers, one per line
         <textarea name="headers" rows="3" placeholder="source: console" defaultValue=${shown?.headers ?? ''}></textarea>
       </label>
       <button type="submit" class="main" disabled=${isBusy}>Write the record</button>

@@ -1,8 +1,8 @@
-// What the bytes of a key, a value or a header most likely are, as text for people.
+// Detects the most likely encoding of a key, value or header, and renders it as text.
 import { isUtf8 } from 'node:buffer'
 import type { Field } from './shown.ts'
 
-/** How bytes are read that are no text. */
+/** Decoders for binary formats. */
 export interface Readers {
   /** MessagePack. Throws. */
   readonly unpack: (bytes: Uint8Array) => unknown
@@ -10,17 +10,17 @@ export interface Readers {
   readonly withSchema: (id: number, bytes: Uint8Array) => string | null
 }
 
-/** Marks the id of a schema before the data, as Confluent's serializers write it. */
+/** The magic byte and schema id that Confluent's serializers put before the data. */
 const SCHEMA_BYTES = 5
 const LONG_BYTES = 8
 const BINARY_SHOWN = 64
 const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'))
 const MSGPACK_CONTAINER = /^(8|9|dc|dd|de|df)/
 
-/** So many bytes are read with a schema, or as MessagePack, also where only the beginning of the result is shown. */
+/** Up to this size a value is decoded with a schema or as MessagePack, even if the result is truncated. */
 const DECODED_BYTES_MAX = 64 * 1024
 
-/** `bytesMax`: of longer text only the beginning is shown. Null for null. */
+/** Text is truncated to `bytesMax`. */
 export function decodeField(bytes: Buffer | null, bytesMax: number, readers: Readers): Field | null {
   if (bytes === null) return null
   const isCut = bytes.length > bytesMax
@@ -45,16 +45,16 @@ export function decodeField(bytes: Buffer | null, bytesMax: number, readers: Rea
   }
   const unpacked = isWhole ? asMsgpack(bytes, readers.unpack) : null
   if (unpacked !== null) return { kind: 'msgpack', ...beginning(unpacked) }
-  // Ids are often that long.
+  // Probably a 64-bit id.
   if (bytes.length === LONG_BYTES) return { kind: 'number', text: String(bytes.readBigInt64BE(0)), ...size }
   return { kind: 'binary', text: dump(bytes), ...size }
 }
 
-/** Text has no control characters but those of lines and columns. */
+/** Text has no control characters except tabs and line breaks. */
 function asText(bytes: Buffer): string | null {
   if (!isUtf8(bytes)) return null
   const text = bytes.toString('utf8')
-  // oxlint-disable-next-line no-control-regex -- those are what it looks for
+  // oxlint-disable-next-line no-control-regex -- it detects control characters
   return /[\0-\x08\x0b\x0c\x0e-\x1f\x7f]/.test(text) ? null : text
 }
 
@@ -62,7 +62,7 @@ function isJson(text: string): boolean {
   return /^\s*[[{]/.test(text)
 }
 
-/** Java writes numbers as 4 or 8 bytes, the highest first. Null also for 8 that are neither a small nor a usual one. */
+/** Java's serializers write 4 or 8 bytes, big-endian. Null for 8 bytes that are no safe integer or plausible double. */
 function asNumber(bytes: Buffer): string | null {
   if (bytes.length === 4) return String(bytes.readInt32BE(0))
   if (bytes.length !== LONG_BYTES) return null
@@ -95,7 +95,7 @@ function dump(bytes: Buffer): string {
   return bytes.length > BINARY_SHOWN ? `${shown} …` : shown
 }
 
-/** At most `bytesMax`, without the beginning of a character whose end is cut off. */
+/** At most `bytesMax`, without splitting a UTF-8 character. */
 function wholeCharacters(bytes: Buffer, bytesMax: number): number {
   let end = bytesMax
   while (end > bytesMax - 4 && ((bytes[end] ?? 0) & 0xc0) === 0x80) end--

@@ -1,44 +1,98 @@
-// What the console needs of the broker to read and write records.
+// The released, synchronous interface to local logs, and its adapter to RecordStore.
+import type {
+  AppendRequest,
+  AppendResult,
+  Batches,
+  NewRecord,
+  ProducerPosition,
+  ReadRequest,
+  RecordStore,
+  UncommittedTransaction
+} from './record-store.ts'
+
+const READ_BYTES = 256 * 1024
+
 export interface ReadBatches {
-  /** Whole batches, the first of which contains the offset asked for; null: there is nothing to read. */
+  /** Whole batches, the first of which contains the requested offset; null: there is nothing to read. */
   readonly buffer: Buffer | null
   readonly nextOffset: number
   release(): void
 }
 
-/** A transaction whose records readers of committed ones do not see. */
-export interface UncommittedTransaction {
-  readonly producerId: number
-  readonly firstOffset: number
-  /** Null: it is open. */
-  readonly abortedAt: number | null
-}
-
 /** One partition. Its methods throw when the log cannot be read. */
 export interface PartitionLog {
   readonly startOffset: number
-  /** Of the next record that consumers will see. */
+  /** The high watermark. */
   readonly endOffset: number
-  /** The same for those that read committed records only. */
+  /** The last stable offset. */
   readonly stableOffset: number
-  /** Those with records in [fromOffset, untilOffset). */
+  /** The aborted and open transactions with records in [fromOffset, untilOffset). */
   uncommitted(fromOffset: number, untilOffset: number): readonly UncommittedTransaction[]
   /** The first offset at or after a time; null: there is none. */
   offsetAt(timeMs: number): number | null
   read(fromOffset: number, bytesMax: number): ReadBatches
 }
 
-export interface NewRecord {
-  readonly key: Buffer | null
-  readonly value: Buffer | null
-  readonly headers: readonly { readonly key: string; readonly value: Buffer | null }[]
+export interface LogSource {
+  /** Null: there is no such topic. */
+  partitionCount(topic: string): number | null
+  /** A string is the reason why the partition is unavailable. */
+  partition(topic: string, index: number): PartitionLog | string
+  /** Resolves with the offset once the record is committed. */
+  append(topic: string, index: number, record: NewRecord): Promise<number>
 }
 
-export interface LogSource {
-  /** How many partitions a topic has; null: there is no such topic. */
-  partitionCount(topic: string): number | null
-  /** A sentence when nobody serves it here. */
-  partition(topic: string, index: number): PartitionLog | string
-  /** Resolves with the offset once the record is committed. Rejects with a sentence for the person. */
-  append(topic: string, index: number, record: NewRecord): Promise<number>
+/** A LogSource has no producer state, so the adapter keeps it: a redrive can resume only in the same process. */
+export function recordStoreOf(source: LogSource | RecordStore): RecordStore {
+  if ('offsets' in source) return source
+  const positions = new Map<string, ProducerPosition>()
+  let lastProducerId = 0
+  return {
+    partitionCount: topic => source.partitionCount(topic),
+    offsets: async (topic, partitions, { timeMs = null } = {}) =>
+      partitions.map(index => {
+        const log = source.partition(topic, index)
+        if (typeof log === 'string') return log
+        const timestampOffset = timeMs === null ? null : log.offsetAt(timeMs)
+        const { startOffset: logStartOffset, endOffset: highWatermark, stableOffset: lastStableOffset } = log
+        return { logStartOffset, highWatermark, lastStableOffset, timestampOffset }
+      }),
+    read: async request => read(source, request),
+    readBack: async (topic, partition, fromOffset) => read(source, { topic, partition, fromOffset }),
+    newProducerId: async () => ++lastProducerId,
+    append: request => append(source, request, positions),
+    producerPositions: async (topic, partitions, producerId) =>
+      partitions.map(index => positions.get(`${producerId} ${topic} ${index}`) ?? null),
+    producerExpirationMs: () => Number.POSITIVE_INFINITY
+  }
+}
+
+function read(source: LogSource, request: Omit<ReadRequest, 'isReadCommitted'>): Batches | string {
+  const log = source.partition(request.topic, request.partition)
+  if (typeof log === 'string') return log
+  const fromOffset = Math.max(request.fromOffset, log.startOffset)
+  const result = log.read(fromOffset, READ_BYTES)
+  const { nextOffset } = result
+  const batches = Buffer.from(result.buffer ?? [])
+  result.release()
+  return { batches, nextOffset, logStartOffset: log.startOffset, uncommitted: log.uncommitted(fromOffset, nextOffset) }
+}
+
+async function append(
+  source: LogSource,
+  { topic, partition, records, producer }: AppendRequest,
+  positions: Map<string, ProducerPosition>
+): Promise<AppendResult> {
+  let lastOffset = -1
+  try {
+    for (const [at, record] of records.entries()) {
+      lastOffset = await source.append(topic, partition, record)
+      if (producer === null) continue
+      const position = { lastSequence: producer.baseSequence + at, lastOffset }
+      positions.set(`${producer.producerId} ${topic} ${partition}`, position)
+    }
+  } catch (error) {
+    return { kind: 'unconfirmed', reason: (error as Error).message }
+  }
+  return { kind: 'written', baseOffset: lastOffset - records.length + 1 }
 }

@@ -1,6 +1,6 @@
-// Finds text in records, whatever they are encoded as: text is the same bytes in JSON, MessagePack and Avro.
+// Matches text in records of any encoding: a string has the same bytes in JSON, MessagePack and Avro.
 import type { RecordView } from '@streambus/protocol/records'
-import type { Place } from './question.ts'
+import type { Place } from './query.ts'
 
 export type Match = (record: RecordView) => boolean
 
@@ -17,7 +17,7 @@ export function matcher(find: string, place: Place): Match {
   return record => inValue(record) || inKey(record) || inHeaders(record)
 }
 
-/** False when no record of a batch can match: a look at all of its bytes is faster than one at each record. */
+/** False when no record of a batch can match. Searching its bytes is faster than decoding each record. */
 export function canMatch(batch: Buffer, isCompressed: boolean, find: string): boolean {
   return find === '' || isCompressed || batch.includes(find)
 }

@@ -1,52 +1,57 @@
-// What the pages ask of records: a stream of those that match, one with all its bytes, and a new one.
+// The record routes: browse, search and live tail as a stream, produce, and redrive.
 import { partitionForKey, type RecordView } from '@streambus/protocol/records'
 import { Unpackr } from 'msgpackr/unpack'
 import { type Caller, type ConsoleAnswer, type ConsoleRequest, json, refused } from '../answer.ts'
 import type { BrokerFacts } from '../broker-facts.ts'
 import type { Journal } from '../journal.ts'
-import type { ScanHost } from '../turns.ts'
 import { decodeField, type Readers } from './decode.ts'
-import type { LogSource } from './log-source.ts'
-import { readQuestion } from './question.ts'
-import { redrive } from './redrive.ts'
-import { scan } from './scan.ts'
-import type { Fate, Field, Found, Produced, Redriven, ShownRecord } from './shown.ts'
+import { type LogSource, recordStoreOf } from './log-source.ts'
+import { readQuery } from './query.ts'
+import type { RecordStore } from './record-store.ts'
+import { type OnFinished, type RedriveRequest, redrive } from './redrive.ts'
+import { CURSOR_PREFIX, isWhole, readCursor } from './redrive-cursor.ts'
+import { type ScanSources, scan } from './scan.ts'
+import type { Fate, Field, Found, Produced, RedriveBody, Redriven, ShownRecord } from './shown.ts'
 
 const ROUTE = '/console/api/records'
 const LISTED_BYTES = 4 * 1024
 const WHOLE_BYTES = 1024 * 1024
-/** An answer that goes on for longer would be cut off by the server; the page asks again from where it was. */
-const ANSWER_MS_MAX = 240_000
+/** Below the admin port's limit for a stream. The page continues with the last cursor. */
+const RESPONSE_MS_MAX = 240_000
+/** By default nginx buffers a response, which would hold back a live tail. */
+const STREAM_HEADERS = { 'X-Accel-Buffering': 'no' }
 
 const unpackr = new Unpackr({ useRecords: false })
 
-export interface RecordsSources extends ScanHost, Journal {
+export interface RecordsSources extends ScanSources, Journal {
   readonly facts: BrokerFacts
-  readonly logs: LogSource
-  /** Why the caller's ACLs forbid it; null when they do not. Default: there are no ACLs. */
+  readonly logs: RecordStore | LogSource
+  /** Why the caller's ACLs deny the operation; null if they allow it. Default: there are no ACLs. */
   readonly topicRefusal?: (operation: 'READ' | 'WRITE', topic: string) => string | null
   /** For the audit log. */
   readonly recordsRead?: (caller: Caller, topic: string) => void
-  /** Reads data that was written with a schema; null: there are no schemas. */
+  /** Decodes data that was written with a schema; null: there are no schemas. */
   readonly schemas: () => Promise<{ jsonOf(id: number, bytes: Uint8Array): string | null } | null>
 }
 
 export class RecordsApi {
-  readonly #source: LogSource
+  readonly #store: RecordStore
   readonly #host: RecordsSources
 
   constructor(sources: RecordsSources) {
-    this.#source = sources.logs
+    this.#store = recordStoreOf(sources.logs)
     this.#host = sources
   }
 
-  async search({ query, signal, caller }: ConsoleRequest): Promise<ConsoleAnswer> {
-    const question = readQuestion(query)
-    if (typeof question === 'string') return refused(ROUTE, 400, question)
-    const forbidden = this.#forbidden('READ', question.topic)
+  /** A POST has `from` in its body, because the cursor of many partitions is too long for a URL. */
+  async search({ query: parameters, body, signal, caller }: ConsoleRequest): Promise<ConsoleAnswer> {
+    const { from } = objectOf<{ from: unknown }>(body)
+    const query = readQuery(typeof from === 'string' ? withFrom(parameters, from) : parameters)
+    if (typeof query === 'string') return refused(ROUTE, 400, query)
+    const forbidden = this.#forbidden('READ', query.topic)
     if (forbidden !== null) return forbidden
-    this.#host.recordsRead?.(caller, question.topic)
-    const bytesMax = query.get('whole') === '1' ? WHOLE_BYTES : LISTED_BYTES
+    this.#host.recordsRead?.(caller, query.topic)
+    const bytesMax = parameters.get('whole') === '1' ? WHOLE_BYTES : LISTED_BYTES
     const schemas = await this.#host.schemas()
     const readers: Readers = {
       unpack: bytes => unpackr.unpack(bytes) as unknown,
@@ -55,26 +60,51 @@ export class RecordsApi {
     const field = (bytes: Buffer | null): Field | null => decodeField(bytes, bytesMax, readers)
     const keep = (record: RecordView, partition: number, fate: Fate | null): ShownRecord =>
       fate === 'marker' ? marker(record, partition) : { ...shown(record, partition, field), fate }
-    return this.#lines(() => scan(question, this.#source, this.#host, keep), signal)
+    return this.#stream(() => scan(query, this.#store, this.#host, keep), signal)
   }
 
-  /** The question is that of the page's address; `to`, `rate` and `dry` say the rest. */
-  redrive({ query, signal, caller }: ConsoleRequest): ConsoleAnswer {
-    const question = readQuestion(query)
-    if (typeof question === 'string') return refused(ROUTE, 400, question)
-    const perSecond = Number(query.get('rate') ?? 100)
-    if (!(perSecond >= 1 && perSecond <= 1_000)) return refused(ROUTE, 400, 'The rate is 1 to 1,000 records a second.')
-    // What readers never saw must not come back to life.
-    const committed = { ...question, kind: 'committed' } as const
-    const request = { question: committed, to: query.get('to') ?? '', perSecond, isDryRun: query.get('dry') !== '0' }
-    const forbidden = this.#forbidden('READ', question.topic) ?? this.#forbidden('WRITE', request.to)
+  redrive({ query, body, signal, caller }: ConsoleRequest): ConsoleAnswer {
+    const request = readRedrive(query, objectOf<RedriveBody>(body))
+    if (typeof request === 'string') return refused(ROUTE, 400, request)
+    const { topic } = request.query
+    const forbidden = this.#forbidden('READ', topic) ?? this.#forbidden('WRITE', request.to)
     if (forbidden !== null) return forbidden
-    this.#host.recordsRead?.(caller, question.topic)
-    const keep = (records: number): void => {
-      this.#host.changed('records sent again', caller, { from: question.topic, to: request.to, records })
+    this.#host.recordsRead?.(caller, topic)
+    const audit: OnFinished = (records, unconfirmed) => {
+      const details = { from: topic, to: request.to, records, ...(unconfirmed > 0 && { unconfirmed }) }
+      if (records + unconfirmed > 0) this.#host.changed('records sent again', caller, details)
     }
-    const run = (): AsyncGenerator<Redriven, void> => redrive(request, this.#source, this.#host)
-    return this.#lines(() => (request.isDryRun ? run() : counted(run(), keep)), signal)
+    return this.#stream(() => redrive(request, this.#store, this.#host, audit), signal)
+  }
+
+  async produce({ body, caller }: ConsoleRequest): Promise<ConsoleAnswer> {
+    const produced = readProduced(body)
+    if (produced === null) return refused(ROUTE, 400, 'The request body is not a valid record.')
+    const { topic } = produced
+    const forbidden = this.#forbidden('WRITE', topic)
+    if (forbidden !== null) return forbidden
+    const count = this.#store.partitionCount(topic)
+    if (count === null) return refused(ROUTE, 404, `The topic ${topic} does not exist.`)
+    const bytesOf = (text: string | null): Buffer | null => (text === null ? null : Buffer.from(text))
+    const key = bytesOf(produced.key)
+    const headers = produced.headers.map(({ name, value }) => ({ key: name, value: bytesOf(value) }))
+    const records = [{ key, value: bytesOf(produced.value), headers }]
+    const partition = produced.partition ?? (key === null ? 0 : partitionForKey(key, count))
+    try {
+      const producerId = await this.#store.newProducerId()
+      const producer = producerId === null ? null : { producerId, baseSequence: 0 }
+      const result = await this.#store.append({ topic, partition, records, producer })
+      if (result.kind === 'written') {
+        this.#host.changed('record written', caller, { topic, partition, offset: result.baseOffset })
+        return json(ROUTE, { partition, offset: result.baseOffset })
+      }
+      const write = `The write to partition ${partition} of ${topic}`
+      if (result.kind !== 'unconfirmed') return refused(ROUTE, 409, `${write} failed: ${result.reason}.`)
+      this.#host.changed('record write not confirmed', caller, { topic, partition })
+      return refused(ROUTE, 409, `${write} is not confirmed: ${result.reason}. Look for the record before you retry.`)
+    } catch (error) {
+      return refused(ROUTE, 409, (error as Error).message)
+    }
   }
 
   #forbidden(operation: 'READ' | 'WRITE', topic: string): ConsoleAnswer | null {
@@ -82,10 +112,10 @@ export class RecordsApi {
     return reason === null ? null : refused(ROUTE, 403, reason)
   }
 
-  /** One line of JSON after the other; a problem is the last one. */
-  #lines(begin: () => AsyncIterable<Found<ShownRecord> | Redriven>, signal: AbortSignal): ConsoleAnswer {
+  /** Newline-delimited JSON; an error is the last line. */
+  #stream(begin: () => AsyncIterable<Found<ShownRecord> | Redriven>, signal: AbortSignal): ConsoleAnswer {
     const host = this.#host
-    const untilMs = host.monotonicMs() + ANSWER_MS_MAX
+    const untilMs = host.monotonicMs() + RESPONSE_MS_MAX
     async function* lines(): AsyncGenerator<string, void> {
       try {
         for await (const part of begin()) {
@@ -93,48 +123,43 @@ export class RecordsApi {
           if (signal.aborted || host.monotonicMs() > untilMs) return
         }
       } catch (error) {
-        // Its logs are closed. The page goes on where it was once the broker is back.
+        // After a shutdown the page continues with its last cursor.
         if (host.facts.status() !== 'running') return
         yield `${JSON.stringify({ problem: (error as Error).message })}\n`
       }
     }
-    return { status: 200, contentType: 'application/x-ndjson', text: '', stream: lines(), route: ROUTE }
-  }
-
-  async produce({ body, caller }: ConsoleRequest): Promise<ConsoleAnswer> {
-    const record = readProduced(body)
-    if (record === null) return refused(ROUTE, 400, 'The page has sent no record.')
-    const { topic, key, value, headers } = record
-    const forbidden = this.#forbidden('WRITE', topic)
-    if (forbidden !== null) return forbidden
-    const count = this.#source.partitionCount(topic)
-    if (count === null) return refused(ROUTE, 404, 'There is no such topic.')
-    const bytes = key === null ? null : Buffer.from(key)
-    const partition = record.partition ?? (bytes === null ? 0 : partitionForKey(bytes, count))
-    try {
-      const offset = await this.#source.append(topic, partition, {
-        key: bytes,
-        value: value === null ? null : Buffer.from(value),
-        headers: headers.map(({ name, value: its }) => ({ key: name, value: its === null ? null : Buffer.from(its) }))
-      })
-      this.#host.changed('record written', caller, { topic, partition, offset })
-      return json(ROUTE, { partition, offset })
-    } catch (error) {
-      return refused(ROUTE, 409, (error as Error).message)
-    }
+    const contentType = 'application/x-ndjson'
+    return { status: 200, contentType, text: '', stream: lines(), headers: STREAM_HEADERS, route: ROUTE }
   }
 }
 
-/** Tells in the end how many were sent, also when nobody waits for the rest any more. */
-async function* counted(run: AsyncIterable<Redriven>, keep: (records: number) => void): AsyncGenerator<Redriven, void> {
-  let sent = 0
+/** The cursor is in the body or in `from`. A string is an error message. */
+function readRedrive(parameters: URLSearchParams, body: Partial<RedriveBody>): RedriveRequest | string {
+  const from = parameters.get('from') ?? ''
+  const { cursor = from.startsWith(CURSOR_PREFIX) ? from : undefined, skip = null, durationMs = RESPONSE_MS_MAX } = body
+  const query = readQuery(cursor === undefined ? parameters : withFrom(parameters, ''))
+  if (typeof query === 'string') return query
+  const perSecond = Number(parameters.get('rate') ?? 100)
+  if (!(perSecond >= 1 && perSecond <= 1_000)) return 'The rate must be 1 to 1,000 records per second.'
+  const resume = typeof cursor === 'string' ? readCursor(cursor) : null
+  if (cursor !== undefined && resume === null) return 'The cursor is invalid.'
+  if (skip !== null && !(isWhole(skip.partition) && isWhole(skip.offset))) return 'The record to skip is invalid.'
+  if (!isWhole(durationMs)) return 'The duration must be a non-negative integer.'
+  const to = parameters.get('to') ?? ''
+  return { query, to, perSecond, isDryRun: parameters.get('dry') !== '0', resume, skip, durationMs }
+}
+
+function withFrom(parameters: URLSearchParams, from: string): URLSearchParams {
+  const copy = new URLSearchParams(parameters)
+  copy.set('from', from)
+  return copy
+}
+
+function objectOf<T>(text: string): Partial<T> {
   try {
-    for await (const line of run) {
-      sent = line.sent
-      yield line
-    }
-  } finally {
-    if (sent > 0) keep(sent)
+    return (JSON.parse(text) as Partial<T> | null) ?? {}
+  } catch {
+    return {}
   }
 }
 
@@ -153,7 +178,7 @@ function shown(
   }
 }
 
-/** Its key has a version and a type, two bytes each: 0 is an abort, 1 a commit. */
+/** The key of a control record is an int16 version and an int16 type: 0 is an abort, 1 a commit. */
 function marker({ key, offset, timestamp, valueBytes }: RecordView, partition: number): ShownRecord {
   const type = key !== null && key.length >= 4 ? key.readInt16BE(2) : -1
   const text = ['A transaction was aborted', 'A transaction was committed'][type] ?? `A marker of type ${type}`
@@ -162,20 +187,14 @@ function marker({ key, offset, timestamp, valueBytes }: RecordView, partition: n
 }
 
 function readProduced(text: string): Produced | null {
-  let body: Partial<Produced>
-  try {
-    body = JSON.parse(text) as Partial<Produced>
-  } catch {
-    return null
-  }
-  const { topic, partition = null, key = null, value = null, headers = [] } = body ?? {}
+  const { topic, partition = null, key = null, value = null, headers = [] } = objectOf<Produced>(text)
   const isText = (each: unknown): boolean => each === null || typeof each === 'string'
-  const isSound =
+  const isValid =
     typeof topic === 'string' &&
-    (partition === null || (Number.isInteger(partition) && partition >= 0)) &&
+    (partition === null || isWhole(partition)) &&
     isText(key) &&
     isText(value) &&
     Array.isArray(headers) &&
-    headers.every(({ name, value: its }) => typeof name === 'string' && isText(its))
-  return isSound ? { topic, partition, key, value, headers } : null
+    headers.every(header => typeof header?.name === 'string' && isText(header.value))
+  return isValid ? { topic, partition, key, value, headers } : null
 }

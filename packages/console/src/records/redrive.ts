@@ -1,88 +1,305 @@
-// Sends records of one topic to another once more, byte for byte, at a rate that the other side can take.
+// Copies the selected records of one topic to another, unchanged, at a limited rate, and exactly once.
 import { partitionForKey, type RecordView } from '@streambus/protocol/records'
-import type { ScanHost } from '../turns.ts'
-import type { LogSource, NewRecord } from './log-source.ts'
-import type { Question, Start } from './question.ts'
-import { scan } from './scan.ts'
-import type { Redriven } from './shown.ts'
+import { turnsOf } from '../turns.ts'
+import { visitBatches } from './batches.ts'
+import { matcher } from './match.ts'
+import { type Position, partitionsOf, type RecordQuery } from './query.ts'
+import type { PartitionOffsets, RecordStore } from './record-store.ts'
+import { type Checkpoint, cursorText, type Range } from './redrive-cursor.ts'
+import {
+  type Copy,
+  ORIGIN_HEADER,
+  RedriveTarget,
+  throwIfUnavailable,
+  unavailableText,
+  type WriteFailure
+} from './redrive-target.ts'
+import type { ScanSources } from './scan.ts'
+import { offsetAt, timeOf } from './scanner.ts'
+import type { RecordPlace, Redriven } from './shown.ts'
+
+/** One step writes the records of this much time. */
+const STEP_MS = 100
+/** The interval of progress lines while nothing is written. */
+const REPORT_MS = 250
+/** Copies in memory: a compressed batch can hold many more. */
+const COPIES_MAX = 5_000
+const COPY_BYTES_MAX = 4 * 1024 * 1024
+/** How often one response yields to another request that runs the same redrive. */
+const CONFLICTS_MAX = 3
 
 export interface RedriveRequest {
-  /** The records; what arrives later is not among them. */
-  readonly question: Question
+  /** Only committed records are sent, up to the last stable offsets at the start of the redrive. */
+  readonly query: RecordQuery
   readonly to: string
   readonly perSecond: number
-  /** Only counts. */
+  /** Only counts. The cursor of its first line sends the counted records. */
   readonly isDryRun: boolean
+  /** Null: a new redrive. */
+  readonly resume: Checkpoint | null
+  readonly skip: RecordPlace | null
+  /** The response ends at the first checkpoint after this time. */
+  readonly durationMs: number
 }
 
-/** Names where a record comes from, so that whoever reads it can tell, and can count its rounds. */
-export const ORIGIN_HEADER = 'streambus.redriven.from'
+/** Called once at the end, however the response ends, with the writes of this response. */
+export type OnFinished = (written: number, unconfirmed: number) => void
 
-/** Sent at a time, in their order. */
-const STEP_MS = 100
-const STEP_RECORDS_MAX = 100
-/** Counted at a time. */
-const COUNTED = 1_000
-
-interface Copy {
-  readonly partition: number
-  readonly record: NewRecord
-}
-
-/** Throws a sentence for the person. Stops with whoever takes its answers. */
+/** The first line precedes every write. An error for the user is thrown after a line with the exact counts. */
 export async function* redrive(
-  { question, to, perSecond, isDryRun }: RedriveRequest,
-  source: LogSource,
-  host: ScanHost
+  request: RedriveRequest,
+  store: RecordStore,
+  host: ScanSources,
+  onFinished: OnFinished = () => {}
 ): AsyncGenerator<Redriven, void> {
-  const count = source.partitionCount(to)
-  if (count === null) throw new Error(`There is no topic ${to}.`)
-  const until = endsOf(question.topic, source)
-  const limit = isDryRun ? COUNTED : Math.max(1, Math.min(STEP_RECORDS_MAX, Math.round((perSecond * STEP_MS) / 1000)))
-  // In their order, so from the oldest on unless somebody has named a beginning.
-  const isNamed = question.start.kind === 'offset' || question.start.kind === 'time' || question.start.kind === 'cursor'
-  const start: Start = isNamed ? question.start : { kind: 'oldest' }
-  let asked: Question = { ...question, start, limit, isLive: false, until }
-  let sent = 0
-  while (true) {
-    const beganMs = host.monotonicMs()
-    for await (const { records, done, total, cursor, isAll } of scan(asked, source, host, copyFor(question.topic))) {
-      if (!isDryRun) await Promise.all(records.map(copy => source.append(to, partitionOf(copy, count), copy.record)))
-      sent += records.length
-      yield { sent, done, total, cursor, isAll }
-      if (isAll) return
-      asked = { ...asked, start: { kind: 'cursor', at: offsetsIn(cursor) } }
+  const start =
+    request.resume === null ? await plan(request, store, host) : checked(request, request.resume, store, host)
+  const { skip } = request
+  const isNewSkip = skip !== null && !isSkipped(start, skip)
+  const skipped = isNewSkip ? [...start.skipped, [skip.partition, skip.offset] as const] : start.skipped
+  const run = new RedriveRun(request, { ...start, skipped }, store, host)
+  try {
+    yield* run.lines()
+  } finally {
+    onFinished(run.written, run.unconfirmed)
+  }
+}
+
+class RedriveRun {
+  readonly #request: RedriveRequest
+  readonly #store: RecordStore
+  readonly #host: ScanSources
+  readonly #sentBefore: number
+  readonly #startedMs: number
+  #checkpoint: Checkpoint
+  #target: RedriveTarget
+  #writtenEarlier = 0
+  #counted = 0
+  #rejected: RecordPlace | null = null
+  #conflicts = 0
+  #steppedMs: number
+  unconfirmed = 0
+
+  constructor(request: RedriveRequest, checkpoint: Checkpoint, store: RecordStore, host: ScanSources) {
+    this.#request = request
+    this.#store = store
+    this.#host = host
+    this.#checkpoint = checkpoint
+    this.#sentBefore = checkpoint.sent
+    this.#target = new RedriveTarget(store, request.to, checkpoint)
+    this.#startedMs = host.monotonicMs()
+    this.#steppedMs = this.#startedMs
+  }
+
+  get written(): number {
+    return this.#writtenEarlier + this.#target.written
+  }
+
+  async *lines(): AsyncGenerator<Redriven, void> {
+    const host = this.#host
+    await this.#target.recover(this.#checkpoint.targetCount)
+    yield this.#line()
+    let reportedMs = host.monotonicMs()
+    try {
+      for await (const hasWritten of this.#steps()) {
+        const isLast =
+          this.#checkpoint.ranges.length === 0 || host.monotonicMs() - this.#startedMs >= this.#request.durationMs
+        if (!hasWritten && !isLast && host.monotonicMs() - reportedMs < REPORT_MS) continue
+        yield this.#line()
+        if (isLast) return
+        reportedMs = host.monotonicMs()
+      }
+    } catch (error) {
+      yield this.#line()
+      throw error
     }
-    if (!isDryRun) await host.pause((limit / perSecond) * 1000 - (host.monotonicMs() - beganMs))
   }
-}
 
-function endsOf(topic: string, source: LogSource): ReadonlyMap<number, number> {
-  const indexes = Array.from({ length: source.partitionCount(topic) ?? 0 }, (_, index) => index)
-  return new Map(
-    indexes.flatMap(index => {
-      const log = source.partition(topic, index)
-      return typeof log === 'string' ? [] : [[index, log.endOffset]]
+  /** Yields at each checkpoint whether records were written since the previous one. */
+  async *#steps(): AsyncGenerator<boolean, void> {
+    const { isDryRun, perSecond } = this.#request
+    const rest = turnsOf(this.#host)
+    const stepRecords = isDryRun ? COPIES_MAX : Math.max(1, Math.round((perSecond * STEP_MS) / 1000))
+    for (let range = this.#checkpoint.ranges[0]; range !== undefined; range = this.#checkpoint.ranges[0]) {
+      const { copies, nextOffset } = await this.#read(range)
+      let at = 0
+      do {
+        const step = copies.slice(at, at + stepRecords)
+        at += stepRecords
+        if (isDryRun) this.#counted += step.length
+        else if (step.length > 0 && !(await this.#write(step))) break
+        this.#advance(copies[at]?.offset ?? nextOffset)
+        yield !isDryRun && step.length > 0
+      } while (at < copies.length)
+      await rest()
+    }
+  }
+
+  /** The copies of one read that the target does not have yet. */
+  async #read([partition, next, end]: Range): Promise<{ readonly copies: Copy[]; readonly nextOffset: number }> {
+    const { topic, find, place } = this.#request.query
+    const unreadable = (reason: string): never => {
+      throw new Error(unavailableText(topic, [{ partition, reason }]))
+    }
+    const read = await this.#store.read({ topic, partition, fromOffset: next, isReadCommitted: true })
+    if (typeof read === 'string') return unreadable(read)
+    const matches = matcher(find, place)
+    const copies: Copy[] = []
+    let bytes = 0
+    const onRecord = (record: RecordView): boolean => {
+      if (!matches(record) || isSkipped(this.#checkpoint, { partition, offset: record.offset })) return true
+      const copy = copyOf(record, { topic, partition }, this.#checkpoint.targetCount)
+      if (this.#target.has(copy)) return true
+      bytes += copy.bytes
+      return copies.push(copy) < COPIES_MAX && bytes < COPY_BYTES_MAX
+    }
+    const range = { fromOffset: next, untilOffset: end, find, kind: 'committed' } as const
+    const nextOffset = visitBatches(read, { ...range, onRecord, onUndecodable: unreadable })
+    if (typeof nextOffset === 'string') return unreadable(nextOffset)
+    const first = Math.min(end, read.logStartOffset)
+    if (first > next) {
+      const { ranges, expired } = this.#checkpoint
+      this.#checkpoint = {
+        ...this.#checkpoint,
+        ranges: ranges.with(0, [partition, first, end]),
+        expired: expired + first - next
+      }
+    }
+    return { copies, nextOffset }
+  }
+
+  /** False: another request has written meanwhile, so the source must be read again from the checkpoint. */
+  async #write(copies: readonly Copy[]): Promise<boolean> {
+    const host = this.#host
+    // Before the write, so that a series of short responses keeps the rate too.
+    await host.pause(
+      Math.max(0, (copies.length / this.#request.perSecond) * 1000 - (host.monotonicMs() - this.#steppedMs))
+    )
+    this.#steppedMs = host.monotonicMs()
+    const failures = await this.#target.write(copies)
+    if (failures.length === 0) return true
+    if (failures.some(({ kind }) => kind !== 'out-of-sequence') || ++this.#conflicts > CONFLICTS_MAX)
+      this.#fail(failures)
+    const target = new RedriveTarget(this.#store, this.#request.to, this.#checkpoint)
+    await target.recover(this.#checkpoint.targetCount)
+    this.#writtenEarlier = this.written
+    this.#target = target
+    return false
+  }
+
+  #fail(failures: readonly WriteFailure[]): never {
+    const { to, query } = this.#request
+    const sentences = failures.map(({ kind, reason, copies: [first, ...others] }) => {
+      const target = `partition ${first.target} of ${to}`
+      if (kind === 'out-of-sequence') return 'Another request is running this redrive.'
+      if (kind === 'failed') return `The write to ${target} failed: ${reason}.`
+      if (kind === 'unconfirmed') {
+        this.unconfirmed += 1 + others.length
+        return `The write to ${target} is not confirmed: ${reason}.`
+      }
+      this.#rejected ??= { partition: first.partition, offset: first.offset }
+      return `${to} rejected the record at partition ${first.partition}, offset ${first.offset} of ${query.topic}: ${reason}.`
     })
-  )
-}
+    throw new Error([...new Set(sentences)].join(' '))
+  }
 
-/** The bytes of a record are valid only while it is looked at. */
-function copyFor(topic: string): (record: RecordView, partition: number) => Copy {
-  const own = (bytes: Buffer | null): Buffer | null => bytes && Buffer.from(bytes)
-  return ({ key, value, headers, offset }, partition) => {
-    const origin = { key: ORIGIN_HEADER, value: Buffer.from(`${topic}-${partition}@${offset}`) }
-    const copied = headers.map(header => ({ key: header.key, value: own(header.value) }))
-    return { partition, record: { key: own(key), value: own(value), headers: [...copied, origin] } }
+  /** Moves the checkpoint within the first range. */
+  #advance(offset: number): void {
+    const [[partition, , end], ...others] = this.#checkpoint.ranges as readonly [Range, ...Range[]]
+    const ranges: readonly Range[] = offset < end ? [[partition, offset, end], ...others] : others
+    this.#checkpoint = { ...this.#checkpoint, ranges }
+    if (this.#request.isDryRun) return
+    const { sequences, isCurrent } = this.#target.sequencesAt({ partition, offset })
+    const atMs = isCurrent ? Math.floor(this.#host.wallMs()) : this.#checkpoint.atMs
+    this.#checkpoint = { ...this.#checkpoint, sequences, atMs }
+  }
+
+  #line(): Redriven {
+    const { ranges, total, expired, skipped } = this.#checkpoint
+    const { sentTotal } = this.#target
+    const { isDryRun } = this.#request
+    return {
+      sent: isDryRun ? this.#counted : sentTotal - this.#sentBefore,
+      sentTotal,
+      unconfirmed: this.unconfirmed,
+      expired,
+      skipped: skipped.length,
+      rejected: this.#rejected,
+      done: total - sizeOf(ranges),
+      total,
+      cursor: cursorText(isDryRun ? this.#checkpoint : { ...this.#checkpoint, sent: sentTotal }),
+      isAll: ranges.length === 0
+    }
   }
 }
 
-/** As a producer would choose; a record without a key stays in the partition of its number, if there is one. */
-function partitionOf({ partition, record: { key } }: Copy, count: number): number {
-  return key === null ? partition % count : partitionForKey(key, count)
+/** Fixes the source ranges. All selected partitions must be available: a redrive has no partial result. */
+async function plan(request: RedriveRequest, store: RecordStore, host: ScanSources): Promise<Checkpoint> {
+  const { query, to } = request
+  const { topic, start } = query
+  const targetCount = targetCountOf(to, store)
+  const partitions = partitionsOf(query, store.partitionCount(topic))
+  const named = start.kind === 'cursor' ? start.others : start
+  const isFromOldest = named.kind === 'newest' || (named.kind === 'end' && start.kind !== 'cursor')
+  const position: Position = isFromOldest ? { kind: 'oldest' } : (named as Position)
+  const found = await store.offsets(topic, partitions, { timeMs: timeOf(position) })
+  throwIfUnavailable(topic, partitions, found)
+  const ranges = partitions.flatMap((partition, at): Range[] => {
+    const offsets = found[at] as PartitionOffsets
+    const wanted = (start.kind === 'cursor' ? start.at.get(partition) : undefined) ?? offsetAt(position, offsets)
+    const next = Math.max(offsets.logStartOffset, wanted)
+    const end = Math.min(offsets.highWatermark, offsets.lastStableOffset)
+    return next < end ? [[partition, next, end]] : []
+  })
+  const producerId = await store.newProducerId()
+  if (producerId === null) throw new Error('A redrive needs a producer id, and the metadata quorum is unavailable.')
+  const empty = { sequences: [], sent: 0, expired: 0, skipped: [] }
+  const atMs = Math.floor(host.wallMs())
+  return { selection: selectionOf(request), producerId, targetCount, ranges, total: sizeOf(ranges), atMs, ...empty }
 }
 
-function offsetsIn(cursor: string): ReadonlyMap<number, number> {
-  const pairs = cursor.matchAll(/(\d+)=(\d+)/g)
-  return new Map([...pairs].map(([, index, offset]) => [Number(index), Number(offset)]))
+function checked(request: RedriveRequest, checkpoint: Checkpoint, store: RecordStore, host: ScanSources): Checkpoint {
+  const { to } = request
+  if (checkpoint.selection !== selectionOf(request))
+    throw new Error('The cursor belongs to a redrive with another source, target or filter.')
+  if (targetCountOf(to, store) < checkpoint.targetCount)
+    throw new Error(`${to} has been recreated with fewer partitions. Start a new redrive.`)
+  // The target may have forgotten writes that were made after the checkpoint.
+  if (checkpoint.ranges.length > 0 && host.wallMs() - checkpoint.atMs >= store.producerExpirationMs())
+    throw new Error(
+      'The redrive is older than producer.id.expiration.ms, so it cannot resume without the risk of duplicates.'
+    )
+  return checkpoint
+}
+
+function targetCountOf(topic: string, store: RecordStore): number {
+  const count = store.partitionCount(topic)
+  if (count === null) throw new Error(`The topic ${topic} does not exist.`)
+  return count
+}
+
+function selectionOf({ query: { topic, place, find }, to }: RedriveRequest): string {
+  return JSON.stringify([topic, to, place, find])
+}
+
+function sizeOf(ranges: readonly Range[]): number {
+  return ranges.reduce((sum, [, next, end]) => sum + end - next, 0)
+}
+
+function isSkipped({ skipped }: Checkpoint, place: RecordPlace): boolean {
+  return skipped.some(([partition, offset]) => partition === place.partition && offset === place.offset)
+}
+
+/** The key selects the target partition, as in a producer. A record without a key keeps its partition number. */
+function copyOf(record: RecordView, source: { topic: string; partition: number }, targetCount: number): Copy {
+  const { topic, partition } = source
+  const { offset } = record
+  const own = (bytes: Buffer | null): Buffer | null => bytes && Buffer.from(bytes)
+  const [key, value] = [own(record.key), own(record.value)]
+  const origin = { key: ORIGIN_HEADER, value: Buffer.from(`${topic}-${partition}@${offset}`) }
+  const headers = [...record.headers.map(header => ({ key: header.key, value: own(header.value) })), origin]
+  const headerBytes = headers.reduce((sum, header) => sum + header.key.length + (header.value?.length ?? 0), 0)
+  const bytes = (key?.length ?? 0) + (value?.length ?? 0) + headerBytes
+  const target = key === null ? partition % targetCount : partitionForKey(key, targetCount)
+  return { partition, offset, target, record: { key, value, headers }, bytes }
 }

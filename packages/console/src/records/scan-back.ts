@@ -1,116 +1,105 @@
-// Reads records from the newest back, because what somebody looks for has mostly happened just now.
-
-import { type ScanHost, turnsOf } from '../turns.ts'
-import { matcher } from './match.ts'
-import { type Keep, type Part, REPORT_MS, readSome } from './parts.ts'
-import type { Question } from './question.ts'
+// Scans from the newest records backwards, merging the partitions by timestamp.
+import { type Keep, READS_MAX, type Scanner, type Span } from './scanner.ts'
 import type { Found } from './shown.ts'
 
-/** Offsets of a partition that are searched in one go. */
+/** Offsets of a partition that one round of a search covers. */
 const SEARCHED = 50_000
 /** Records in memory at a time, over all partitions. */
 const CANDIDATES_MAX = 5_000
 
 interface Candidate<T> {
   readonly offset: number
-  /** Its own, or that of a later one if that is older: what is taken of a partition is always its end. */
+  /** At most the timestamp of the next candidate, so that a round always takes a suffix of its partition. */
   timeMs: number
   readonly kept: T
 }
 
-interface Standing extends Part {
+interface Progress {
+  readonly partition: number
   readonly from: number
   readonly to: number
-  /** Everything from here to `to` was answered. */
+  /** The records from here to `to` have been sent. */
   upper: number
 }
 
+/** One partition in one round. */
+interface Window<T> extends Span {
+  readonly progress: Progress
+  /** In offset order. */
+  readonly candidates: Candidate<T>[]
+  /** All matches from this offset on are among the candidates. */
+  low: number
+}
+
 export async function* scanBack<T>(
-  what: {
-    readonly question: Question
-    readonly parts: readonly Part[]
-    readonly before: ReadonlyMap<number, number>
-  },
-  host: ScanHost,
+  scanner: Scanner,
+  partitions: readonly number[],
+  before: ReadonlyMap<number, number>,
   keep: Keep<T>
 ): AsyncGenerator<Found<T>, void> {
-  const { find, place, kind, limit } = what.question
-  const parts = what.parts.map((part): Standing => {
-    const to = Math.max(part.log.startOffset, what.before.get(part.index) ?? part.log.endOffset)
-    return { ...part, from: part.log.startOffset, to, upper: to }
+  const { find, limit } = scanner.query
+  const all = Array.from(await scanner.offsets(partitions), ([partition, offsets]): Progress => {
+    const end = scanner.endOf(offsets)
+    const to = Math.max(offsets.logStartOffset, Math.min(end, before.get(partition) ?? end))
+    return { partition, from: offsets.logStartOffset, to, upper: to }
   })
-  const matches = matcher(find, place)
-  const rest = turnsOf(host)
-  const each = Math.min(limit, Math.max(1, Math.floor(CANDIDATES_MAX / Math.max(1, parts.length))))
-  const span = find === '' ? each : SEARCHED
+  const report = (records: readonly T[]): Found<T> => scanner.report({ records, skipped: 0, ...totals(all, before) })
+  const isOpen = ({ partition, upper, from }: Progress): boolean => upper > from && scanner.isAvailable(partition)
+  const isUnread = ({ partition, next, end }: Span): boolean => next < end && scanner.isAvailable(partition)
+  const perPartition = Math.min(limit, Math.max(1, Math.floor(CANDIDATES_MAX / Math.max(1, all.length))))
   let left = limit
-  let reportMs = host.monotonicMs()
-  while (left > 0 && parts.some(({ upper, from }) => upper > from)) {
-    const rounds: Round<T>[] = []
-    for (const part of parts) {
-      const low = Math.max(part.from, part.upper - span)
-      const candidates: Candidate<T>[] = []
-      let next = low
-      let isCut = false
-      while (next < part.upper) {
-        const range = { fromOffset: next, untilOffset: part.upper, find, kind }
-        next = readSome(part.log, range, (record, fate) => {
-          if (!matches(record)) return true
-          candidates.push({ offset: record.offset, timeMs: record.timestamp, kept: keep(record, part.index, fate) })
-          if (candidates.length <= each) return true
-          candidates.shift()
-          isCut = true
-          return true
-        })
-        await rest()
-        if (host.monotonicMs() - reportMs >= REPORT_MS) {
-          yield { records: [], skipped: 0, ...standing(parts) }
-          reportMs = host.monotonicMs()
-        }
-      }
-      rounds.push({ part, candidates, low: isCut ? (candidates[0]?.offset ?? low) : low })
+  do {
+    const windows = all.filter(isOpen).map((progress): Window<T> => {
+      const low = Math.max(progress.from, progress.upper - (find === '' ? perPartition : SEARCHED))
+      return { progress, partition: progress.partition, next: low, end: progress.upper, low, candidates: [] }
+    })
+    while (left > 0 && windows.some(isUnread)) {
+      await scanner.read(windows.filter(isUnread).slice(0, READS_MAX), (window, record, fate) => {
+        const { candidates, partition } = window
+        candidates.push({ offset: record.offset, timeMs: record.timestamp, kept: keep(record, partition, fate) })
+        if (candidates.length > perPartition) window.low = (candidates.shift() as Candidate<T>).offset + 1
+        return true
+      })
+      if (scanner.isReportDue && windows.some(isUnread)) yield report([])
     }
-    const records = takeNewest(rounds, left)
+    // A window that failed midway lacks its newest records, so its partition stays where it was.
+    const complete = windows.filter(({ next, end }) => next >= end)
+    const records = takeNewest(complete, left)
     left -= records.length
-    yield { records, skipped: 0, ...standing(parts) }
-  }
-  if (limit === 0 || parts.every(({ from, to }) => from === to)) yield { records: [], skipped: 0, ...standing(parts) }
+    yield report(records)
+  } while (left > 0 && all.some(isOpen))
 }
 
-interface Round<T> {
-  readonly part: Standing
-  /** In the order of their offsets. */
-  readonly candidates: readonly Candidate<T>[]
-  /** Everything from here on was looked at. */
-  readonly low: number
-}
-
-/** At most `count`, the newest first; moves each partition to where its rest begins. */
-function takeNewest<T>(rounds: readonly Round<T>[], count: number): readonly T[] {
-  for (const { candidates } of rounds) {
+/** At most `count` records, the newest first. Moves each partition to where its remainder ends. */
+function takeNewest<T>(windows: readonly Window<T>[], count: number): readonly T[] {
+  for (const { candidates } of windows) {
     let laterMs = Number.POSITIVE_INFINITY
     for (const candidate of candidates.toReversed()) {
       laterMs = Math.min(laterMs, candidate.timeMs)
       candidate.timeMs = laterMs
     }
   }
-  const all = rounds.flatMap(round => round.candidates.toReversed().map(candidate => ({ round, candidate })))
+  const all = windows.flatMap(window => window.candidates.toReversed().map(candidate => ({ window, candidate })))
   const taken = all.toSorted((a, b) => b.candidate.timeMs - a.candidate.timeMs).slice(0, count)
-  const lowest = new Map(taken.map(({ round, candidate }) => [round, candidate.offset]))
-  const counts = Map.groupBy(taken, ({ round }) => round)
-  for (const round of rounds) {
-    const isWhole = (counts.get(round)?.length ?? 0) === round.candidates.length
-    if (isWhole) round.part.upper = round.low
-    else round.part.upper = lowest.get(round) ?? round.part.upper
+  const lowest = new Map(taken.map(({ window, candidate }) => [window, candidate.offset]))
+  const counts = Map.groupBy(taken, ({ window }) => window)
+  for (const window of windows) {
+    const isWhole = (counts.get(window)?.length ?? 0) === window.candidates.length
+    window.progress.upper = isWhole ? window.low : (lowest.get(window) ?? window.progress.upper)
   }
   return taken.map(({ candidate }) => candidate.kept)
 }
 
-function standing(parts: readonly Standing[]): Pick<Found<never>, 'done' | 'total' | 'cursor' | 'isAll'> {
+/** An unavailable partition keeps the offset that it had in the request's cursor. */
+function totals(
+  all: readonly Progress[],
+  before: ReadonlyMap<number, number>
+): Pick<Found<never>, 'done' | 'total' | 'cursor' | 'isAll'> {
+  const offsets = new Map([...before, ...all.map(({ partition, upper }) => [partition, upper] as const)])
   return {
-    done: parts.reduce((sum, { to, upper }) => sum + to - upper, 0),
-    total: parts.reduce((sum, { to, from }) => sum + to - from, 0),
-    cursor: `newest:${parts.map(({ index, upper }) => `${index}=${upper}`).join(',')}`,
-    isAll: parts.every(({ upper, from }) => upper <= from)
+    done: all.reduce((sum, { to, upper }) => sum + to - upper, 0),
+    total: all.reduce((sum, { to, from }) => sum + to - from, 0),
+    cursor: `newest:${Array.from(offsets, ([partition, upper]) => `${partition}=${upper}`).join(',')}`,
+    isAll: all.every(({ upper, from }) => upper <= from)
   }
 }

@@ -1,124 +1,156 @@
-// Reads the records that somebody asks for, and says how far it is. What nobody takes is not read: memory is bounded.
-
-import { type ScanHost, turnsOf } from '../turns.ts'
-import type { LogSource, PartitionLog } from './log-source.ts'
-import { matcher } from './match.ts'
-import { type Keep, type Part, partsOf, REPORT_MS, readSome } from './parts.ts'
-import type { Question, Start } from './question.ts'
+// Streams the records that a query selects, with its progress. It reads only as fast as the client consumes.
+import type { ScanHost } from '../turns.ts'
+import { type Position, partitionsOf, positionText, type RecordQuery } from './query.ts'
+import type { RecordStore } from './record-store.ts'
 import { scanBack } from './scan-back.ts'
+import { type Keep, offsetAt, READS_MAX, Scanner, type Span, timeOf } from './scanner.ts'
 import type { Found } from './shown.ts'
 
 const LIVE_POLL_MS = 200
-/** Of each partition at a time: nobody can read more. */
+/** One unresponsive leader delays the other partitions by this much at most; the next poll retries it. */
+const LIVE_TIMEOUT_MS = 2_000
+/** Per partition and poll. */
 const LIVE_RECORDS_MAX = 200
-/** A silent connection would be closed. */
-const LIVE_SILENCE_MS = 15_000
+/** Below the idle timeouts of proxies; nginx's is 60 s. */
+const LIVE_HEARTBEAT_MS = 15_000
 
-interface Progress extends Part {
+export interface ScanSources extends ScanHost {
+  readonly wallMs: () => number
+}
+
+interface Progress extends Span {
   readonly first: number
-  next: number
-  /** Where this answer ends, unless it is live. */
-  end: number
 }
 
-/** Throws a sentence for the person, and what the logs throw. `keep` is called while a record's bytes are valid. */
+/** Throws errors for the user. An unavailable partition is named in each line, and the cursor retries it. */
 export function scan<T>(
-  question: Question,
-  source: LogSource,
-  host: ScanHost,
+  query: RecordQuery,
+  store: RecordStore,
+  host: ScanSources,
   keep: Keep<T>
 ): AsyncGenerator<Found<T>, void> {
-  const parts = partsOf(question, source)
-  const { start } = question
-  if (start.kind === 'newest' && !question.isLive)
-    return scanBack({ question, parts, before: start.before }, host, keep)
-  return scanForward(question, parts, host, keep)
+  const partitions = partitionsOf(query, store.partitionCount(query.topic))
+  const scanner = new Scanner(query, store, host)
+  const { start } = query
+  if (start.kind === 'newest' && !query.isLive) return scanBack(scanner, partitions, start.before, keep)
+  return new ForwardScan(scanner, keep).run(partitions, store, host)
 }
 
-async function* scanForward<T>(
-  question: Question,
-  found: readonly Part[],
-  host: ScanHost,
-  keep: Keep<T>
-): AsyncGenerator<Found<T>, void> {
-  const parts = found.map(part => progressOf(part, question))
-  const { find, kind, isLive } = question
-  const matches = matcher(find, question.place)
-  const rest = turnsOf(host)
-  let records: T[] = []
-  let left = question.limit
-  const report = (skipped = 0): Found<T> => {
-    const taken = records
-    records = []
-    return { records: taken, skipped, ...standing(parts) }
+class ForwardScan<T> {
+  readonly #scanner: Scanner
+  readonly #keep: Keep<T>
+  readonly #spans = new Map<number, Progress>()
+  /** The next offsets from the request's cursor. */
+  readonly #cursor: ReadonlyMap<number, number>
+  /** Where the partitions without a span and without a cursor offset start. */
+  #others: Position
+  #records: T[] = []
+
+  constructor(scanner: Scanner, keep: Keep<T>) {
+    const { start } = scanner.query
+    this.#scanner = scanner
+    this.#keep = keep
+    this.#cursor = start.kind === 'cursor' ? start.at : new Map()
+    if (start.kind === 'cursor') this.#others = start.others
+    else this.#others = start.kind === 'newest' ? { kind: 'end' } : start
   }
-  const readOn = (part: Progress): void => {
-    const range = { fromOffset: part.next, untilOffset: part.end, find, kind }
-    part.next = readSome(part.log, range, (record, fate) => {
-      if (!matches(record)) return true
-      records.push(keep(record, part.index, fate))
-      return --left > 0 || isLive
+
+  async *run(partitions: readonly number[], store: RecordStore, host: ScanSources): AsyncGenerator<Found<T>, void> {
+    const scanner = this.#scanner
+    const { query } = scanner
+    const startedMs = host.wallMs()
+    await this.#refresh(partitions)
+    // A partition that comes back, or is added, shows the records since the tail began.
+    if (query.isLive && this.#others.kind === 'end') this.#others = { kind: 'time', timeMs: startedMs }
+    let left = query.limit
+    const count = (): boolean => --left > 0
+    // Round robin, so that the first results come from all partitions.
+    while (left > 0 && this.#behind().length > 0) yield* this.#readRound(count, () => left > 0)
+    yield this.#report(0)
+    while (query.isLive) {
+      await host.pause(LIVE_POLL_MS)
+      const before = JSON.stringify(scanner.unavailable)
+      await this.#refresh(partitionsOf(query, store.partitionCount(query.topic)), LIVE_TIMEOUT_MS)
+      const skipped = query.find === '' ? this.#skipBacklog() : 0
+      const hasNews = this.#behind().length > 0 || JSON.stringify(scanner.unavailable) !== before
+      yield* this.#readRound(always, always, LIVE_TIMEOUT_MS)
+      if (hasNews || skipped > 0 || scanner.msSinceReport >= LIVE_HEARTBEAT_MS) yield this.#report(skipped)
+    }
+  }
+
+  /** Opens the spans that are missing, and moves the end of the others to the end of their log. */
+  async #refresh(partitions: readonly number[], timeoutMs?: number): Promise<void> {
+    const scanner = this.#scanner
+    const isPlaced = (partition: number): boolean => this.#spans.has(partition) || this.#cursor.has(partition)
+    const unplaced = partitions.filter(partition => !isPlaced(partition))
+    const found = await Promise.all([
+      scanner.offsets(partitions.filter(isPlaced), { timeoutMs }),
+      scanner.offsets(unplaced, { timeMs: timeOf(this.#others), timeoutMs })
+    ])
+    for (const [partition, offsets] of found.flatMap(each => [...each])) {
+      const end = scanner.endOf(offsets)
+      const span = this.#spans.get(partition)
+      if (span !== undefined) {
+        span.end = Math.max(span.next, end)
+        continue
+      }
+      const wanted = this.#cursor.get(partition) ?? offsetAt(this.#others, offsets)
+      const first = Math.min(end, Math.max(offsets.logStartOffset, wanted))
+      this.#spans.set(partition, { partition, first, next: first, end })
+    }
+  }
+
+  async *#readRound(
+    afterMatch: () => boolean,
+    wantsMore: () => boolean,
+    timeoutMs?: number
+  ): AsyncGenerator<Found<T>, void> {
+    const behind = this.#behind()
+    for (let at = 0; at < behind.length && wantsMore(); at += READS_MAX) {
+      await this.#scanner.read(
+        behind.slice(at, at + READS_MAX),
+        ({ partition }, record, fate) => {
+          this.#records.push(this.#keep(record, partition, fate))
+          return afterMatch()
+        },
+        timeoutMs
+      )
+      if (this.#scanner.isReportDue && this.#behind().length > 0) yield this.#report(0)
+    }
+  }
+
+  #behind(): Progress[] {
+    return [...this.#spans.values()].filter(span => span.next < span.end && this.#scanner.isAvailable(span.partition))
+  }
+
+  /** Returns how many offsets are skipped because records arrive faster than a user can read them. */
+  #skipBacklog(): number {
+    let skipped = 0
+    for (const span of this.#behind()) {
+      const count = Math.max(0, span.end - LIVE_RECORDS_MAX - span.next)
+      span.next += count
+      skipped += count
+    }
+    return skipped
+  }
+
+  #report(skipped: number): Found<T> {
+    const spans = [...this.#spans.values()]
+    const offsets = new Map([...this.#cursor, ...spans.map(({ partition, next }) => [partition, next] as const)])
+    const others = this.#others.kind === 'end' ? '' : `;${positionText(this.#others)}`
+    const records = this.#records
+    this.#records = []
+    return this.#scanner.report({
+      records,
+      skipped,
+      done: spans.reduce((sum, { first, next }) => sum + next - first, 0),
+      total: spans.reduce((sum, { first, end }) => sum + end - first, 0),
+      cursor: `cursor:${Array.from(offsets, ([partition, next]) => `${partition}=${next}`).join(',')}${others}`,
+      isAll: spans.every(({ next, end }) => next >= end)
     })
   }
-  let reportMs = host.monotonicMs()
-  // In turns, so that what is found first comes from all partitions.
-  while (left > 0 && parts.some(({ next, end }) => next < end)) {
-    for (const part of parts) {
-      if (left > 0 && part.next < part.end) readOn(part)
-      await rest()
-    }
-    if (host.monotonicMs() - reportMs < REPORT_MS) continue
-    yield report()
-    reportMs = host.monotonicMs()
-  }
-  yield report()
-  while (isLive) {
-    await host.pause(LIVE_POLL_MS)
-    const skipped = parts.reduce((sum, part) => sum + catchUp(part, find === ''), 0)
-    const behind = parts.filter(({ next, end }) => next < end)
-    for (const part of behind) readOn(part)
-    if (behind.length === 0 && host.monotonicMs() - reportMs < LIVE_SILENCE_MS) continue
-    yield report(skipped)
-    reportMs = host.monotonicMs()
-  }
 }
 
-/** Looks where the log ends now. Returns how many records are passed over because more came than anybody reads. */
-function catchUp(part: Progress, maySkip: boolean): number {
-  part.end = part.log.endOffset
-  const skipped = maySkip ? Math.max(0, part.end - LIVE_RECORDS_MAX - part.next) : 0
-  part.next += skipped
-  return skipped
-}
-
-function standing(parts: readonly Progress[]): Pick<Found<never>, 'done' | 'total' | 'cursor' | 'isAll'> {
-  return {
-    done: parts.reduce((sum, { first, next }) => sum + next - first, 0),
-    total: parts.reduce((sum, { first, end }) => sum + end - first, 0),
-    cursor: `cursor:${parts.map(({ index, next }) => `${index}=${next}`).join(',')}`,
-    isAll: parts.every(({ next, end }) => next >= end)
-  }
-}
-
-function progressOf(part: Part, { start, until }: Question): Progress {
-  const { log, index } = part
-  const end = Math.min(log.endOffset, until?.get(index) ?? log.endOffset)
-  const first = Math.min(end, Math.max(log.startOffset, firstOf(start, log, index)))
-  return { ...part, first, next: first, end }
-}
-
-function firstOf(start: Start, log: PartitionLog, index: number): number {
-  switch (start.kind) {
-    case 'oldest':
-      return log.startOffset
-    case 'newest':
-    case 'end':
-      return log.endOffset
-    case 'offset':
-      return start.offset
-    case 'time':
-      return log.offsetAt(start.timeMs) ?? log.endOffset
-    case 'cursor':
-      return start.at.get(index) ?? log.endOffset
-  }
+function always(): boolean {
+  return true
 }

@@ -1,65 +1,98 @@
-// Records as the pages get them.
+// The JSON that the record routes exchange with the pages.
 export type FieldKind = 'text' | 'json' | 'number' | 'msgpack' | 'binary'
 
 export interface Field {
   readonly kind: FieldKind
   readonly text: string
-  /** Of all of it; the text may be the beginning only. */
+  /** The full size; `text` may be truncated. */
   readonly bytes: number
   readonly isCut: boolean
-  /** Of the schema registry, where the bytes name one. */
+  /** The schema id, if the bytes begin with one. */
   readonly schema?: number
 }
 
-/**
- * What a transaction has to do with a record. 'open' and 'aborted': readers of committed records do not see it, yet or
- * ever. 'marker': it is none, but says that a transaction ends here.
- */
+/** `open` and `aborted`: the state of the record's transaction. `marker`: a control record that ends a transaction. */
 export type Fate = 'open' | 'aborted' | 'marker'
+
+export interface PartitionProblem {
+  readonly partition: number
+  /** A clause without a full stop. */
+  readonly reason: string
+}
 
 export interface Found<T> {
   readonly records: readonly T[]
-  /** Of the offsets between the start and the end, how many were looked at. */
+  /** Offsets scanned, and offsets to scan, in the partitions whose offsets are known. */
   readonly done: number
   readonly total: number
-  /** Records that came too fast to be shown live. */
+  /** Records that a live tail has skipped because they arrived too fast. */
   readonly skipped: number
-  /** Where to go on, as the `from` of a question. */
+  /** The `from` of the request that continues this one. */
   readonly cursor: string
-  /** Nothing is left, at present. */
+  /** Every selected partition has been read to its current end. */
   readonly isAll: boolean
+  /** The partitions that cannot be read now. */
+  readonly unavailable: readonly PartitionProblem[]
+  /** The batches that were skipped since the previous line. */
+  readonly undecodable: readonly PartitionProblem[]
 }
 
 export interface ShownRecord {
   readonly partition: number
   readonly offset: number
   readonly timeMs: number
-  /** Null: readers see it. */
+  /** Null: all consumers see it. */
   readonly fate: Fate | null
   readonly key: Field | null
   readonly value: Field | null
   readonly headers: readonly { readonly name: string; readonly value: Field | null }[]
 }
 
-/** A line of the answer; the last one may be a problem. */
+/** A line of the response; the last one may be an error. */
 export type Line = Found<ShownRecord> | { readonly problem: string }
 
 export interface Produced {
   readonly topic: string
-  /** Null: by the key, or any. */
+  /** Null: by the key; without a key, partition 0. */
   readonly partition: number | null
   readonly key: string | null
   readonly value: string | null
   readonly headers: readonly { readonly name: string; readonly value: string | null }[]
 }
 
-/** How far a redrive is. */
+export interface RecordPlace {
+  readonly partition: number
+  readonly offset: number
+}
+
+/** The progress of a redrive. */
 export interface Redriven {
+  /** Records written since the request's cursor. In a dry run: records that this response has counted. */
   readonly sent: number
+  /** Records that the whole redrive has written. */
+  readonly sentTotal: number
+  /** Records beyond `sentTotal` whose write was not acknowledged. Resuming finds out whether they were written. */
+  readonly unconfirmed: number
+  /** Source offsets that retention deleted before the redrive reached them. */
+  readonly expired: number
+  /** Source records that the user has chosen to skip. */
+  readonly skipped: number
+  /** The source record that the target has rejected; it stops the redrive. */
+  readonly rejected: RecordPlace | null
+  /** Source offsets scanned, and offsets to scan. */
   readonly done: number
   readonly total: number
+  /** Resumes the redrive on any broker. Every cursor of a redrive stays valid, and none causes duplicates. */
   readonly cursor: string
   readonly isAll: boolean
 }
 
 export type RedriveLine = Redriven | { readonly problem: string }
+
+/** The body of a redrive request. */
+export interface RedriveBody {
+  readonly cursor?: string
+  readonly skip?: RecordPlace
+  /** The response ends at the first checkpoint after this time. */
+  readonly durationMs?: number
+}

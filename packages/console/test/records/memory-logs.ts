@@ -1,6 +1,7 @@
 // Partitions in memory, in batches as a log has them.
 import { RecordBatchBuilder, stampOffsetAndEpoch } from '@streambus/protocol/records'
-import type { LogSource, PartitionLog } from '../../src/records/log-source.ts'
+import { type PartitionLog, recordStoreOf } from '../../src/records/log-source.ts'
+import type { RecordStore } from '../../src/records/record-store.ts'
 
 export interface TestRecord {
   readonly timeMs: number
@@ -8,18 +9,30 @@ export interface TestRecord {
   readonly value: string
 }
 
-/** `batchSize`: records in a batch. Every second batch is compressed. */
-export function memoryLogs(partitions: readonly (readonly TestRecord[])[], batchSize: number): LogSource {
-  const logs = partitions.map(records => logOf(records, batchSize))
+/** The topic `orders`, which follows changes of `partitions`. Every second batch is compressed. */
+export function memoryLogs(partitions: readonly (readonly TestRecord[])[], batchSize: number): RecordStore {
+  return recordStoreOf({
+    partitionCount: topic => (topic === 'orders' ? partitions.length : null),
+    partition: (_, index) => logOf(partitions[index] ?? [], batchSize),
+    append: () => Promise.reject(new Error('it is read-only'))
+  })
+}
+
+/** `isDown` decides for each partition of each request. */
+export function withOutages(store: RecordStore, isDown: (partition: number) => boolean): RecordStore {
+  const reason = 'it has no leader'
   return {
-    partitionCount: topic => (topic === 'orders' ? logs.length : null),
-    partition: (_, index) => logs[index] ?? 'there is none',
-    append: () => Promise.reject(new Error('not here'))
+    ...store,
+    offsets: async (topic, partitions, options) =>
+      (await store.offsets(topic, partitions, options)).map((each, at) =>
+        isDown(partitions[at] ?? 0) ? reason : each
+      ),
+    read: async request => (isDown(request.partition) ? reason : store.read(request))
   }
 }
 
 function logOf(records: readonly TestRecord[], batchSize: number): PartitionLog {
-  // Only what is read is made: a test may ask for many logs.
+  // Built on demand, because a property creates many logs.
   const batchAt = (index: number): Buffer => {
     const from = index * batchSize
     const builder = new RecordBatchBuilder()

@@ -1,10 +1,10 @@
-// Every match is found once, wherever an answer stops and goes on: against a plain filter over all records.
+// A scan finds every match once, wherever a response ends and the next one continues. The model is a plain filter.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { type Question, readQuestion } from '../../src/records/question.ts'
+import { type RecordQuery, readQuery } from '../../src/records/query.ts'
 import { scan } from '../../src/records/scan.ts'
 import type { Found } from '../../src/records/shown.ts'
-import { memoryLogs, type TestRecord } from './memory-logs.ts'
+import { memoryLogs, type TestRecord, withOutages } from './memory-logs.ts'
 
 const record = fc.record({
   timeMs: fc.integer({ min: 1, max: 50 }),
@@ -14,16 +14,16 @@ const record = fc.record({
 const partitions = fc.array(fc.array(record, { maxLength: 25 }), { minLength: 1, maxLength: 4 })
 
 let nowMs = 0
-const host = { monotonicMs: () => (nowMs += 3), pause: () => Promise.resolve() }
+const host = { wallMs: () => 2, monotonicMs: () => (nowMs += 3), pause: () => Promise.resolve() }
 
-/** Asks until nothing is left; returns 'partition@offset' of all that was found, in order. */
+/** Follows the cursor to the end; returns 'partition@offset' of each record found, in order. */
 async function all(source: ReturnType<typeof memoryLogs>, query: Record<string, string>): Promise<string[]> {
   const found: string[] = []
   let from = query['from'] ?? ''
-  for (let answers = 0; answers < 200; answers++) {
-    const question = readQuestion(new URLSearchParams({ topic: 'orders', ...query, from })) as Question
+  for (let responses = 0; responses < 200; responses++) {
+    const selected = readQuery(new URLSearchParams({ topic: 'orders', ...query, from })) as RecordQuery
     let last: Found<string> | null = null
-    for await (const part of scan(question, source, host, (each, index) => `${index}@${each.offset}`)) {
+    for await (const part of scan(selected, source, host, (each, index) => `${index}@${each.offset}`)) {
       found.push(...part.records)
       last = part
     }
@@ -31,6 +31,12 @@ async function all(source: ReturnType<typeof memoryLogs>, query: Record<string, 
     from = last.cursor
   }
   throw new Error('it does not end')
+}
+
+async function collect<T>(lines: AsyncIterable<T>): Promise<T[]> {
+  const collected: T[] = []
+  for await (const line of lines) collected.push(line)
+  return collected
 }
 
 function expected(data: readonly (readonly TestRecord[])[], isWanted: (record: TestRecord) => boolean): string[] {
@@ -57,9 +63,9 @@ test('the newest are those with the latest times, over all partitions', async ()
   const ascending = partitions.map(data => data.map(records => records.toSorted((a, b) => a.timeMs - b.timeMs)))
   await fc.assert(
     fc.asyncProperty(ascending, fc.integer({ min: 1, max: 9 }), async (data, limit) => {
-      const question = readQuestion(new URLSearchParams({ topic: 'orders', limit: String(limit) })) as Question
+      const selected = readQuery(new URLSearchParams({ topic: 'orders', limit: String(limit) })) as RecordQuery
       const times: number[] = []
-      for await (const { records } of scan(question, memoryLogs(data, 3), host, each => each.timestamp)) {
+      for await (const { records } of scan(selected, memoryLogs(data, 3), host, each => each.timestamp)) {
         times.push(...records)
       }
       const latest = data.flat().map(({ timeMs }) => timeMs)
@@ -84,42 +90,70 @@ test('a time, an offset and a place to look in', async () => {
   expect(await all(source, { from: 'oldest', find: 'ab', in: 'value' })).toEqual(['0@1', '0@2'])
 })
 
-test('live: what arrives, and how much was passed over when nobody could read it', async () => {
-  const data: TestRecord[] = [{ timeMs: 1, key: null, value: 'old' }]
-  const source = { ...memoryLogs([data], 10), partition: () => memoryLogs([data], 10).partition('orders', 0) }
-  const log = source.partition()
-  if (typeof log === 'string') throw new Error(log)
-  const growing = {
-    ...source,
-    partition: () => ({
-      startOffset: 0,
-      get endOffset() {
-        return data.length
-      },
-      stableOffset: 0,
-      uncommitted: () => [],
-      offsetAt: () => null,
-      read: (from: number, bytes: number) => {
-        const now = memoryLogs([data], 10).partition('orders', 0)
-        if (typeof now === 'string') throw new Error(now)
-        return now.read(from, bytes)
-      }
+test.each(['newest', 'oldest', 'time:20', 'offset:3'])('from %s, outages lose and repeat no record', async from => {
+  const outages = fc.array(fc.boolean(), { maxLength: 30 })
+  await fc.assert(
+    fc.asyncProperty(partitions, outages, fc.integer({ min: 1, max: 9 }), async (data, script, count) => {
+      const query = { from, limit: String(count) }
+      const left = [...script]
+      const found = await all(
+        withOutages(memoryLogs(data, 3), () => left.pop() === true),
+        query
+      )
+      expect(found.toSorted()).toEqual((await all(memoryLogs(data, 3), query)).toSorted())
     })
+  )
+})
+
+test.each(['newest', 'oldest'])('from %s, an unavailable partition is named and the others are shown', async from => {
+  const data = [0, 1, 2].map(() => [{ timeMs: 1, key: null, value: 'a' }])
+  const store = withOutages(memoryLogs(data, 1), partition => partition === 1)
+  const query = readQuery(new URLSearchParams({ topic: 'orders', from })) as RecordQuery
+  const lines = await collect(scan(query, store, host, (_, partition) => partition))
+  expect(lines.flatMap(line => line.records).toSorted()).toEqual([0, 2])
+  expect(lines.at(-1)).toMatchObject({ isAll: false, unavailable: [{ partition: 1, reason: 'it has no leader' }] })
+})
+
+test('a batch that cannot be decoded is named and skipped', async () => {
+  const store = memoryLogs([['a', 'b', 'c'].map(value => ({ timeMs: 1, key: null, value }))], 1)
+  const read: typeof store.read = async request => {
+    const result = await store.read(request)
+    // The end of the second batch, which is compressed.
+    if (typeof result !== 'string' && request.fromOffset === 0) result.batches.fill(255, result.batches.length - 12)
+    return result
   }
-  const question = readQuestion(new URLSearchParams({ topic: 'orders', from: 'end', live: '1' })) as Question
-  const answers = scan(question, growing, host, each => each.offset)
-  expect((await answers.next()).value).toMatchObject({ records: [] })
-  data.push({ timeMs: 2, key: null, value: 'new' })
-  expect((await answers.next()).value).toMatchObject({ records: [1], skipped: 0 })
-  for (let index = 0; index < 1000; index++) data.push({ timeMs: 3, key: null, value: 'flood' })
-  expect((await answers.next()).value).toMatchObject({ skipped: 800 })
-  await answers.return()
+  const query = readQuery(new URLSearchParams({ topic: 'orders', from: 'oldest' })) as RecordQuery
+  const lines = await collect(scan(query, { ...store, read }, host, each => each.offset))
+  expect(lines.flatMap(line => line.records)).toEqual([0, 2])
+  expect(lines.flatMap(line => line.undecodable)).toEqual([
+    { partition: 0, reason: expect.stringContaining('offsets 1 to 1 cannot be decoded') }
+  ])
+})
+
+test('a live tail shows new records, skips a flood, and follows partitions that return or are added', async () => {
+  const record = (timeMs: number): TestRecord => ({ timeMs, key: null, value: 'v' })
+  const data = [[record(1)], [record(1)]]
+  let isDown = true
+  const store = withOutages(memoryLogs(data, 10), partition => isDown && partition === 1)
+  const query = readQuery(new URLSearchParams({ topic: 'orders', from: 'end', live: '1' })) as RecordQuery
+  const lines = scan(query, store, host, (each, partition) => `${partition}@${each.offset}`)
+  const next = async (): Promise<unknown> => (await lines.next()).value
+  expect(await next()).toMatchObject({ records: [], unavailable: [{ partition: 1 }] })
+  data[0]?.push(record(2))
+  expect(await next()).toMatchObject({ records: ['0@1'], skipped: 0 })
+  data[1]?.push(record(2))
+  data.push([record(3)])
+  isDown = false
+  expect(await next()).toMatchObject({ records: ['1@1', '2@0'], unavailable: [] })
+  for (let index = 0; index < 1000; index++) data[0]?.push(record(3))
+  expect(await next()).toMatchObject({ skipped: 800 })
+  await lines.return()
 })
 
 test.each([
-  [{ partition: 'x' }, 'A partition is a whole number.'],
-  [{ from: 'offset:-1' }, 'An offset is a whole number.'],
-  [{ from: 'time:soon' }, 'That is no time.']
-])('%j is refused in words', (query, problem) => {
-  expect(readQuestion(new URLSearchParams({ topic: 'orders', ...query }))).toBe(problem)
+  [{ partition: 'x' }, 'The partition must be a non-negative integer.'],
+  [{ from: 'offset:-1' }, 'The offset must be a non-negative integer.'],
+  [{ from: 'time:soon' }, 'The time is invalid.']
+])('%j is rejected with a message', (query, problem) => {
+  expect(readQuery(new URLSearchParams({ topic: 'orders', ...query }))).toBe(problem)
 })

@@ -1,0 +1,45 @@
+// Reads and resets the committed offsets of a group on its coordinator, for an administrator on any broker.
+import type { ErrorName } from '@streambus/protocol'
+import type { RpcHandlers } from '../../inter-broker/table.ts'
+import type { MetadataImage } from '../../metadata/image.ts'
+import type { Groups } from './groups.ts'
+
+/** Commits without a member id are rejected while the group has members. */
+const ADMINISTRATOR = { memberId: '', instanceId: null, epoch: -1, apiVersion: 9 }
+
+export function offsetResetHandlers(
+  { runtime }: Pick<Groups, 'runtime'>,
+  image: Pick<MetadataImage, 'topicByName'>
+): RpcHandlers<'committedOffsets' | 'resetOffsets'> {
+  return {
+    committedOffsets: groupId =>
+      runtime.decide(groupId, shard => {
+        const offsets = [...shard.offsetsOf(groupId, ADMINISTRATOR)].flatMap(([topic, partitions]) =>
+          Array.from(partitions, ([partition, { offset }]) => ({ topic, partition, offset }))
+        )
+        return { records: [], answer: shard.find(groupId) === undefined ? null : offsets, isLatest: true as const }
+      }),
+    // A compare-and-set in one decision: neither a repeated request nor a concurrent commit is overwritten.
+    resetOffsets: (groupId, resets) =>
+      runtime.decide(groupId, (shard, nowMs) => {
+        const committed = shard.offsetsOf(groupId, ADMINISTRATOR)
+        const found = resets.map(({ topic, partition }) => committed.get(topic)?.get(partition)?.offset ?? null)
+        const commits = resets
+          .filter(({ from }, at) => found[at] === from)
+          .map(({ topic, partition, offset }) => {
+            const topicId = image.topicByName(topic)?.id ?? ''
+            return { topic, topicId, partition, offset, leaderEpoch: -1, metadata: null }
+          })
+        const decision =
+          commits.length === 0
+            ? { records: [], answer: [] as readonly ErrorName[], isLatest: true as const }
+            : shard.commitOffsets(groupId, ADMINISTRATOR, { commits, retentionMs: -1, nowMs })
+        const errors = decision.answer.values()
+        const answer = resets.map(({ from }, at) => {
+          const previous = found[at] ?? null
+          return { previous, error: previous === from ? (errors.next().value ?? 'NONE') : 'NONE' }
+        })
+        return { ...decision, answer }
+      })
+  }
+}

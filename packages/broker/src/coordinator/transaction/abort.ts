@@ -1,0 +1,47 @@
+// Aborts the transaction that an administrator has seen, and never a later one of the same producer.
+import { type Clock, DiskError } from '@streambus/base'
+import { AppendRefused } from '@streambus/storage-log'
+import type { RpcHandlers } from '../../inter-broker/table.ts'
+import type { PartitionSet } from '../../partition/partition-set.ts'
+import { CoordinatorError } from '../runtime/coordinator-error.ts'
+import type { Transactions } from './transactions.ts'
+
+/** Both resolve with false if the transaction is no longer open, and reject with CoordinatorError. */
+export function abortHandlers(
+  transactions: Pick<Transactions, 'coordinator' | 'markers' | 'hanging'>,
+  partitions: Pick<PartitionSet, 'leader'>,
+  clock: Pick<Clock, 'wallMs'>
+): RpcHandlers<'abortTransaction' | 'abortHanging'> {
+  const { coordinator, markers } = transactions
+  return {
+    // On the coordinator: fences the producer, as InitProducerId does.
+    async abortTransaction(transactionalId, { producerId, producerEpoch }) {
+      const found = await coordinator.describe(transactionalId)
+      const isSame = found?.producerId === producerId && found.producerEpoch === producerEpoch
+      if (!isSame || found.state !== 'Ongoing') return false
+      await coordinator.init(transactionalId, { timeoutMs: found.timeoutMs, current: null })
+      return true
+    },
+    // On the partition's leader: writes the abort marker that no coordinator will write.
+    async abortHanging({ topic, partition, producerId, firstOffset }) {
+      const leader = partitions.leader(topic, partition)
+      if (typeof leader === 'string') throw new CoordinatorError(leader, 'the leader of its partition is changing')
+      if (leader.replica.log.transactionOf(producerId).firstOffset !== firstOffset) return false
+      const found = transactions
+        .hanging()
+        .find(each => each.topic === topic && each.partition === partition && each.producerId === producerId)
+      if (found === undefined)
+        throw new CoordinatorError('INVALID_TXN_STATE', 'the transaction is open, but not known to be hanging')
+      // The epoch is −1 in a partition that has had no marker of this producer.
+      const coordinatorEpoch = Math.max(0, found.coordinatorEpoch)
+      const marker = { producerId, producerEpoch: found.producerEpoch, coordinatorEpoch, timestamp: clock.wallMs() }
+      try {
+        await markers.end({ topic, index: partition }, { ...marker, endsEpoch: false, isCommit: false })
+      } catch (error) {
+        if (error instanceof AppendRefused) throw new CoordinatorError(error.errorName, error.message)
+        throw error instanceof DiskError ? new CoordinatorError('KAFKA_STORAGE_ERROR', error.message) : error
+      }
+      return true
+    }
+  }
+}

@@ -1,0 +1,123 @@
+// Runs a redrive as a series of short requests, and keeps its cursor in the browser so that it survives a reload.
+import type { RecordPlace, RedriveBody, RedriveLine, Redriven } from '../src/records/shown.ts'
+import { Refused, refusedBy, request } from './broker.ts'
+import { linesOf } from './record-stream.ts'
+
+/** Stop takes effect between two requests, so that the count is exact. */
+const REQUEST_MS = 2_000
+
+export interface Run {
+  /** The query parameters of its requests, with `to`. */
+  readonly parameters: string
+  /** `counting` and `counted` belong to a dry run, which also finds out what an interrupted redrive has written. */
+  readonly phase: 'counting' | 'counted' | 'sending' | 'stopped' | 'done'
+  /** Null until the broker has planned the redrive. */
+  readonly cursor: string | null
+  /** A write request has been sent. */
+  readonly isStarted: boolean
+  /** Records that the last dry run found still to be sent. */
+  readonly remaining: number
+  readonly progress: Redriven | null
+  /** The connection ended during a write request, so more records may have been written than `progress` has. */
+  readonly isInterrupted: boolean
+  readonly problem: Refused | null
+}
+
+export interface RunControl {
+  readonly signal: AbortSignal
+  readonly isStopping: () => boolean
+  readonly show: (run: Run) => void
+}
+
+export function newRun(parameters: string, cursor: string | null = null): Run {
+  const isStarted = cursor !== null
+  return {
+    parameters,
+    cursor,
+    isStarted,
+    phase: 'counting',
+    remaining: 0,
+    progress: null,
+    isInterrupted: false,
+    problem: null
+  }
+}
+
+/** The unfinished redrive of a topic in this browser. */
+export function savedRun(topic: string): Run | null {
+  const saved = JSON.parse(localStorage.getItem(storageKey(topic)) ?? 'null') as Pick<
+    Run,
+    'parameters' | 'cursor'
+  > | null
+  return saved === null ? null : newRun(saved.parameters, saved.cursor)
+}
+
+export function forgetRun(topic: string): void {
+  localStorage.removeItem(storageKey(topic))
+}
+
+export async function countRecords(begun: Run, { signal, isStopping, show }: RunControl): Promise<void> {
+  let run: Run = { ...begun, phase: 'counting', remaining: 0, isInterrupted: false, problem: null }
+  let { cursor } = run
+  show(run)
+  try {
+    for (let isAll = false; !isAll; ) {
+      if (isStopping()) return show({ ...run, phase: 'stopped' })
+      const before = run.remaining
+      const body = { durationMs: REQUEST_MS, ...(cursor !== null && { cursor }) }
+      for await (const line of progressOf(`${run.parameters}&dry=1`, body, signal)) {
+        ;({ cursor, isAll } = line)
+        // The first cursor is the start of the counted records.
+        run = { ...run, cursor: run.cursor ?? cursor, remaining: before + line.sent, progress: line }
+        show(run)
+      }
+    }
+    show({ ...run, phase: 'counted' })
+  } catch (error) {
+    show({ ...run, phase: 'stopped', problem: refusedBy(error) })
+  }
+}
+
+export async function sendRecords(
+  begun: Run,
+  { rate, skip }: { readonly rate: string; readonly skip: RecordPlace | null },
+  { signal, isStopping, show }: RunControl
+): Promise<void> {
+  const { parameters } = begun
+  const topic = new URLSearchParams(parameters).get('topic') ?? ''
+  let run: Run = { ...begun, phase: 'sending', isStarted: true, isInterrupted: false, problem: null }
+  const save = (): void => localStorage.setItem(storageKey(topic), JSON.stringify({ parameters, cursor: run.cursor }))
+  show(run)
+  try {
+    save()
+    for (let isAll = false; !isAll; ) {
+      if (isStopping()) return show({ ...run, phase: 'stopped' })
+      const body = { cursor: run.cursor ?? '', durationMs: REQUEST_MS, ...(skip !== null && { skip }) }
+      for await (const line of progressOf(`${parameters}&rate=${rate}&dry=0`, body, signal)) {
+        isAll = line.isAll
+        run = { ...run, cursor: line.cursor, progress: line }
+        save()
+        show(run)
+      }
+    }
+    forgetRun(topic)
+    show({ ...run, phase: 'done' })
+  } catch (error) {
+    show({ ...run, phase: 'stopped', isInterrupted: !(error instanceof Refused), problem: refusedBy(error) })
+  }
+}
+
+async function* progressOf(parameters: string, body: RedriveBody, signal: AbortSignal): AsyncGenerator<Redriven, void> {
+  let hasLine = false
+  for await (const line of linesOf<RedriveLine>(await request(`redrive?${parameters}`, { signal, body }))) {
+    if ('problem' in line) throw new Refused(409, line.problem)
+    hasLine = true
+    yield line
+  }
+  if (!hasLine) throw new Error('the response is empty')
+}
+
+/** One origin may serve several clusters under different paths. */
+function storageKey(topic: string): string {
+  return `streambus-redrive ${location.pathname} ${topic}`
+}

@@ -1,0 +1,90 @@
+// Visits the records in the batches of one read, with the state of their transactions.
+import {
+  CorruptCompressedData,
+  DecompressedTooLarge,
+  forEachRecord,
+  isControl,
+  isTransactional,
+  MalformedRecords,
+  type RecordView,
+  readBaseOffset,
+  readCodec,
+  readLastOffset,
+  readProducerId,
+  walkBatches
+} from '@streambus/protocol/records'
+import { canMatch } from './match.ts'
+import type { Kind } from './query.ts'
+import type { Batches, UncommittedTransaction } from './record-store.ts'
+import type { Fate } from './shown.ts'
+
+const DECOMPRESSED_BYTES_MAX = 64 * 1024 * 1024
+const DECODE_ERRORS = [MalformedRecords, CorruptCompressedData, DecompressedTooLarge]
+
+export interface Visit {
+  readonly fromOffset: number
+  readonly untilOffset: number
+  /** Batches without this text are skipped. */
+  readonly find: string
+  readonly kind: Kind
+  /** The record's bytes are valid only during the call. False: stop after this record. */
+  readonly onRecord: (record: RecordView, fate: Fate | null) => boolean
+  /** The scan continues with the next batch unless this throws. */
+  readonly onUndecodable: (problem: string) => void
+}
+
+/** Returns the offset of the next read, at most `untilOffset`; or why the read has made no progress. */
+export function visitBatches(read: Batches, visit: Visit): number | string {
+  const { fromOffset, untilOffset, find, kind } = visit
+  if (read.nextOffset <= fromOffset) return `its leader has no committed record at offset ${fromOffset}`
+  const buffer = Buffer.from(read.batches.buffer, read.batches.byteOffset, read.batches.length)
+  // Retention may have moved the log start into a batch.
+  const firstOffset = Math.max(fromOffset, read.logStartOffset)
+  let stoppedAt: number | null = null
+  walkBatches(buffer, (at, sizeBytes) => {
+    const batch = buffer.subarray(at, at + sizeBytes)
+    if (readBaseOffset(batch, 0) >= untilOffset) return false
+    if (!canMatch(batch, readCodec(batch, 0) !== 'none', find)) return true
+    const fate = fateOf(batch, read.uncommitted)
+    if (!isShown(fate, kind)) return true
+    decode(batch, visit.onUndecodable, record => {
+      if (record.offset < firstOffset) return true
+      if (record.offset >= untilOffset) return false
+      if (!visit.onRecord(record, fate)) stoppedAt = record.offset + 1
+      return stoppedAt === null
+    })
+    return stoppedAt === null
+  })
+  return stoppedAt ?? Math.min(untilOffset, read.nextOffset)
+}
+
+/** A batch belongs to one transaction at most. */
+function fateOf(batch: Buffer, uncommitted: readonly UncommittedTransaction[]): Fate | null {
+  if (isControl(batch, 0)) return 'marker'
+  if (!isTransactional(batch, 0)) return null
+  const producerId = readProducerId(batch, 0)
+  const offset = readBaseOffset(batch, 0)
+  const found = uncommitted.find(
+    each =>
+      each.producerId === producerId &&
+      each.firstOffset <= offset &&
+      (each.abortedAt === null || offset < each.abortedAt)
+  )
+  if (found === undefined) return null
+  return found.abortedAt === null ? 'open' : 'aborted'
+}
+
+function isShown(fate: Fate | null, kind: Kind): boolean {
+  if (fate === null) return true
+  return fate === 'marker' ? kind === 'markers' : kind !== 'committed'
+}
+
+function decode(batch: Buffer, onUndecodable: Visit['onUndecodable'], visit: (record: RecordView) => boolean): void {
+  try {
+    forEachRecord(batch, { decompressedBytesMax: DECOMPRESSED_BYTES_MAX }, visit)
+  } catch (error) {
+    if (!DECODE_ERRORS.some(kind => error instanceof kind)) throw error
+    const offsets = `${readBaseOffset(batch, 0)} to ${readLastOffset(batch, 0)}`
+    onUndecodable(`the batch at offsets ${offsets} cannot be decoded (${(error as Error).message})`)
+  }
+}

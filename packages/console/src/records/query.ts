@@ -1,0 +1,93 @@
+// Parses the query parameters that select records.
+export const PLACES = ['anywhere', 'key', 'value', 'headers'] as const
+export type Place = (typeof PLACES)[number]
+
+/** `all`: read_uncommitted. `committed`: read_committed. `markers`: all records and the transaction markers. */
+export const KINDS = ['all', 'committed', 'markers'] as const
+export type Kind = (typeof KINDS)[number]
+
+export type Position =
+  | { readonly kind: 'oldest' | 'end' }
+  | { readonly kind: 'offset'; readonly offset: number }
+  | { readonly kind: 'time'; readonly timeMs: number }
+
+export type Start =
+  | Position
+  /** Newest first. `before` has the offsets by partition at which an earlier response stopped. */
+  | { readonly kind: 'newest'; readonly before: ReadonlyMap<number, number> }
+  /** Continues a forward scan: the next offset by partition, and where the partitions without one start. */
+  | { readonly kind: 'cursor'; readonly at: ReadonlyMap<number, number>; readonly others: Position }
+
+export interface RecordQuery {
+  readonly topic: string
+  /** Null: all. */
+  readonly partition: number | null
+  readonly start: Start
+  /** Case-sensitive. Empty: every record. */
+  readonly find: string
+  readonly place: Place
+  readonly kind: Kind
+  /** The response ends after this many records. */
+  readonly limit: number
+  /** Live tail: continue with new records. */
+  readonly isLive: boolean
+}
+
+const LIMIT_MAX = 1_000
+
+/** A string is an error message. */
+export function readQuery(parameters: URLSearchParams): RecordQuery | string {
+  const text = (name: string): string => parameters.get(name) ?? ''
+  const partition = text('partition') === '' ? null : wholeOf(text('partition'))
+  if (partition === undefined) return 'The partition must be a non-negative integer.'
+  const limit = Math.min(LIMIT_MAX, wholeOf(text('limit')) ?? 100)
+  const start = startOf(text('from'))
+  if (typeof start === 'string') return start
+  const place = PLACES.find(each => each === text('in')) ?? 'anywhere'
+  const kind = KINDS.find(each => each === text('show')) ?? 'all'
+  const isLive = text('live') === '1'
+  return { topic: text('topic'), partition, start, find: text('find'), place, kind, limit, isLive }
+}
+
+/** The partitions that a query selects. Throws an error for the user. */
+export function partitionsOf({ topic, partition }: RecordQuery, count: number | null): number[] {
+  if (count === null) throw new Error(`The topic ${topic} does not exist.`)
+  if (partition !== null && partition >= count) throw new Error(`${topic} has the partitions 0 to ${count - 1}.`)
+  return partition === null ? Array.from({ length: count }, (_, index) => index) : [partition]
+}
+
+/** The inverse of `from=` for a position. */
+export function positionText(position: Position): string {
+  if (position.kind === 'offset') return `offset:${position.offset}`
+  return position.kind === 'time' ? `time:${position.timeMs}` : position.kind
+}
+
+/** 'newest', 'newest:0=12,1=40', 'cursor:0=12,1=40', 'cursor:0=12;oldest', or a position. */
+function startOf(text: string): Start | string {
+  const [first = '', rest = 'end'] = text.split(';')
+  const [kind = '', value = ''] = first.split(':')
+  if (kind === '' || kind === 'newest') return { kind: 'newest', before: offsetsOf(value) }
+  if (kind !== 'cursor') return positionOf(first)
+  const others = positionOf(rest)
+  return typeof others === 'string' ? others : { kind, at: offsetsOf(value), others }
+}
+
+/** 'oldest', 'end', 'offset:12', 'time:1700000000000'. */
+function positionOf(text: string): Position | string {
+  const [kind = '', value = ''] = text.split(':')
+  if (kind === 'oldest' || kind === 'end') return { kind }
+  const number = wholeOf(value)
+  if (number === undefined)
+    return kind === 'time' ? 'The time is invalid.' : 'The offset must be a non-negative integer.'
+  return kind === 'time' ? { kind, timeMs: number } : { kind: 'offset', offset: number }
+}
+
+function offsetsOf(text: string): ReadonlyMap<number, number> {
+  const offsets = new Map<number, number>()
+  for (const [, index, offset] of text.matchAll(/(\d{1,9})=(\d{1,15})/g)) offsets.set(Number(index), Number(offset))
+  return offsets
+}
+
+function wholeOf(text: string): number | undefined {
+  return /^\d{1,15}$/.test(text) ? Number(text) : undefined
+}

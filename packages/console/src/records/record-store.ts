@@ -1,0 +1,90 @@
+// What the console needs of the cluster to read and write records. An unavailable partition is a result, not an
+// exception: its reason is a string that continues "Partition 3 cannot be read: ". A denial by the ACLs is thrown.
+
+export interface NewRecord {
+  readonly key: Buffer | null
+  readonly value: Buffer | null
+  readonly headers: readonly { readonly key: string; readonly value: Buffer | null }[]
+}
+
+/** A transaction whose records read_committed consumers do not see. */
+export interface UncommittedTransaction {
+  readonly producerId: number
+  readonly firstOffset: number
+  /** The offset of its abort marker; null: it is open. */
+  readonly abortedAt: number | null
+}
+
+export interface PartitionOffsets {
+  readonly logStartOffset: number
+  readonly highWatermark: number
+  readonly lastStableOffset: number
+  /** The first offset at or after `timeMs`. Null: there is none, or no time was requested. */
+  readonly timestampOffset: number | null
+}
+
+export interface ReadRequest {
+  readonly topic: string
+  readonly partition: number
+  readonly fromOffset: number
+  readonly isReadCommitted: boolean
+  /** How long to retry across a failover. */
+  readonly timeoutMs?: number | undefined
+}
+
+export interface Batches {
+  /** Whole batches from `fromOffset`, or from the log start if that is higher. The first one may begin earlier. */
+  readonly batches: Uint8Array
+  readonly nextOffset: number
+  readonly logStartOffset: number
+  readonly uncommitted: readonly UncommittedTransaction[]
+}
+
+export interface AppendRequest {
+  readonly topic: string
+  readonly partition: number
+  /** Written as one batch. */
+  readonly records: readonly NewRecord[]
+  /** Null: the write is not idempotent, so it is not retried once it may have arrived. */
+  readonly producer: { readonly producerId: number; readonly baseSequence: number } | null
+}
+
+export type AppendResult =
+  | { readonly kind: 'written'; readonly baseOffset: number }
+  /**
+   * `invalid`: rejected because of its records. `failed`: rejected for another reason. `unconfirmed`: it may have been
+   * written. `out-of-sequence`: another request has written with the same producer id.
+   */
+  | { readonly kind: 'invalid' | 'failed' | 'unconfirmed' | 'out-of-sequence'; readonly reason: string }
+
+/** The last committed record of a producer in a partition. */
+export interface ProducerPosition {
+  readonly lastSequence: number
+  readonly lastOffset: number
+}
+
+export interface RecordStore {
+  /** Null: there is no such topic. */
+  partitionCount(topic: string): number | null
+  /** One result for each partition, in order. */
+  offsets(
+    topic: string,
+    partitions: readonly number[],
+    options?: { readonly timeMs?: number | null; readonly timeoutMs?: number | undefined }
+  ): Promise<readonly (PartitionOffsets | string)[]>
+  read(request: ReadRequest): Promise<Batches | string>
+  /** Null: the metadata quorum is unavailable. */
+  newProducerId(): Promise<number | null>
+  /** With acks=all. */
+  append(request: AppendRequest): Promise<AppendResult>
+  /** One result for each partition, in order. Null: the partition does not know the producer. */
+  producerPositions(
+    topic: string,
+    partitions: readonly number[],
+    producerId: number
+  ): Promise<readonly (ProducerPosition | null | string)[]>
+  /** Reads what the caller has written, with the permission to write. */
+  readBack(topic: string, partition: number, fromOffset: number): Promise<Batches | string>
+  /** How long partitions remember an idle producer. */
+  producerExpirationMs(): number
+}

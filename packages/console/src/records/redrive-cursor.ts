@@ -1,0 +1,65 @@
+// The checkpoint of a redrive, and its text form. Brokers keep no state of a redrive but their producer state.
+import type { RecordPlace } from './shown.ts'
+
+export const CURSOR_PREFIX = 'redrive:'
+
+export type Range = readonly [partition: number, next: number, end: number]
+
+export interface Checkpoint {
+  /** The source, the target and the filter: the cursor is valid for no others. */
+  readonly selection: string
+  readonly producerId: number
+  /** The target's partition count at the start, so that a record always maps to the same partition. */
+  readonly targetCount: number
+  /** The source offsets that remain, by ascending partition. */
+  readonly ranges: readonly Range[]
+  /** The next sequence of each target partition that has records of this redrive. */
+  readonly sequences: readonly (readonly [partition: number, next: number])[]
+  /** Wall time. Every write that `sequences` lacks is later. */
+  readonly atMs: number
+  /** The size of all ranges at the start. */
+  readonly total: number
+  /** The records that had been reported as written. */
+  readonly sent: number
+  readonly expired: number
+  readonly skipped: readonly (readonly [partition: number, offset: number])[]
+}
+
+export function cursorText(checkpoint: Checkpoint): string {
+  return CURSOR_PREFIX + Buffer.from(JSON.stringify(checkpoint)).toString('base64url')
+}
+
+/** Null: `text` is no cursor. */
+export function readCursor(text: string): Checkpoint | null {
+  let found: Partial<Record<keyof Checkpoint, unknown>> | null
+  try {
+    found = JSON.parse(Buffer.from(text.slice(CURSOR_PREFIX.length), 'base64url').toString()) as typeof found
+  } catch {
+    return null
+  }
+  const { selection, producerId, targetCount, ranges, sequences, atMs, total, sent, expired, skipped } = found ?? {}
+  const isValid =
+    text.startsWith(CURSOR_PREFIX) &&
+    typeof selection === 'string' &&
+    [producerId, targetCount, atMs, total, sent, expired].every(isWhole) &&
+    targetCount !== 0 &&
+    isTable(ranges, 3) &&
+    ranges.every(([partition = 0], at) => partition > (ranges[at - 1]?.[0] ?? -1)) &&
+    isTable(sequences, 2) &&
+    sequences.every(([, next = 0]) => next < 2 ** 31) &&
+    isTable(skipped, 2)
+  return isValid ? (found as Checkpoint) : null
+}
+
+/** The order in which a redrive sends records. */
+export function isAfter(a: RecordPlace, b: RecordPlace): boolean {
+  return a.partition === b.partition ? a.offset > b.offset : a.partition > b.partition
+}
+
+export function isWhole(value: unknown): value is number {
+  return Number.isSafeInteger(value) && Number(value) >= 0
+}
+
+function isTable(value: unknown, columns: number): value is readonly (readonly number[])[] {
+  return Array.isArray(value) && value.every(row => Array.isArray(row) && row.length === columns && row.every(isWhole))
+}

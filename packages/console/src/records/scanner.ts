@@ -1,0 +1,135 @@
+// What forward and backward scans share: concurrent reads, time slicing, and the problems of their partitions.
+import type { RecordView } from '@streambus/protocol/records'
+import { type ScanHost, turnsOf } from '../turns.ts'
+import { visitBatches } from './batches.ts'
+import { type Match, matcher } from './match.ts'
+import type { Position, RecordQuery } from './query.ts'
+import type { PartitionOffsets, RecordStore } from './record-store.ts'
+import type { Fate, Found, PartitionProblem } from './shown.ts'
+
+/** Copies what is needed of a record, whose bytes are valid only during the call. */
+export type Keep<T> = (record: RecordView, partition: number, fate: Fate | null) => T
+
+/** Partitions that are read concurrently. */
+export const READS_MAX = 8
+/** The interval of progress lines. */
+const REPORT_MS = 250
+/** In one line. */
+const UNDECODABLE_MAX = 20
+
+/** The part of a partition that is still to be read. */
+export interface Span {
+  readonly partition: number
+  next: number
+  end: number
+}
+
+export class Scanner {
+  readonly query: RecordQuery
+  readonly #store: RecordStore
+  readonly #host: ScanHost
+  readonly #matches: Match
+  readonly #rest: ReturnType<typeof turnsOf>
+  readonly #unavailable = new Map<number, string>()
+  #undecodable: PartitionProblem[] = []
+  #reportedMs: number
+
+  constructor(query: RecordQuery, store: RecordStore, host: ScanHost) {
+    this.query = query
+    this.#store = store
+    this.#host = host
+    this.#matches = matcher(query.find, query.place)
+    this.#rest = turnsOf(host)
+    this.#reportedMs = host.monotonicMs()
+  }
+
+  get msSinceReport(): number {
+    return this.#host.monotonicMs() - this.#reportedMs
+  }
+
+  get isReportDue(): boolean {
+    return this.msSinceReport >= REPORT_MS
+  }
+
+  get unavailable(): PartitionProblem[] {
+    const problems = Array.from(this.#unavailable, ([partition, reason]) => ({ partition, reason }))
+    return problems.sort((a, b) => a.partition - b.partition)
+  }
+
+  isAvailable(partition: number): boolean {
+    return !this.#unavailable.has(partition)
+  }
+
+  /** The offsets of the available partitions. The others count as unavailable until a later call succeeds. */
+  async offsets(
+    partitions: readonly number[],
+    options: Parameters<RecordStore['offsets']>[2] = {}
+  ): Promise<Map<number, PartitionOffsets>> {
+    const results = partitions.length === 0 ? [] : await this.#store.offsets(this.query.topic, partitions, options)
+    const found = new Map<number, PartitionOffsets>()
+    for (const [at, partition] of partitions.entries()) {
+      const result = results[at] as PartitionOffsets | string
+      if (typeof result === 'string') this.#unavailable.set(partition, result)
+      else {
+        this.#unavailable.delete(partition)
+        found.set(partition, result)
+      }
+    }
+    return found
+  }
+
+  endOf({ highWatermark, lastStableOffset }: PartitionOffsets): number {
+    return this.query.kind === 'committed' ? Math.min(highWatermark, lastStableOffset) : highWatermark
+  }
+
+  /** Reads once from each span and advances it. When `onMatch` returns false, the other spans stay where they are. */
+  async read<S extends Span>(
+    spans: readonly S[],
+    onMatch: (span: S, record: RecordView, fate: Fate | null) => boolean,
+    timeoutMs?: number
+  ): Promise<void> {
+    const { topic, find, kind } = this.query
+    const request = { topic, isReadCommitted: kind === 'committed', timeoutMs }
+    const reads = await Promise.all(
+      spans.map(({ partition, next }) => this.#store.read({ ...request, partition, fromOffset: next }))
+    )
+    let wantsMore = true
+    for (const [at, read] of reads.entries()) {
+      if (!wantsMore) return
+      const span = spans[at] as S
+      const { partition } = span
+      const onRecord = (record: RecordView, fate: Fate | null): boolean => {
+        if (this.#matches(record)) wantsMore = onMatch(span, record, fate)
+        return wantsMore
+      }
+      const onUndecodable = (reason: string): void => {
+        if (this.#undecodable.length < UNDECODABLE_MAX) this.#undecodable.push({ partition, reason })
+      }
+      const visit = { fromOffset: span.next, untilOffset: span.end, find, kind, onRecord, onUndecodable }
+      const next = typeof read === 'string' ? read : visitBatches(read, visit)
+      if (typeof next === 'string') this.#unavailable.set(partition, next)
+      else span.next = next
+      await this.#rest()
+    }
+  }
+
+  /** Completes a line with the problems since the previous one. */
+  report<T>(line: Omit<Found<T>, 'unavailable' | 'undecodable'>): Found<T> {
+    const { unavailable } = this
+    const undecodable = this.#undecodable
+    this.#undecodable = []
+    this.#reportedMs = this.#host.monotonicMs()
+    return { ...line, isAll: line.isAll && unavailable.length === 0, unavailable, undecodable }
+  }
+}
+
+/** The offset of a position, before it is clamped to the log. `offsets` must have been requested with its time. */
+export function offsetAt(position: Position, offsets: PartitionOffsets): number {
+  if (position.kind === 'offset') return position.offset
+  if (position.kind === 'time') return offsets.timestampOffset ?? offsets.highWatermark
+  return position.kind === 'oldest' ? offsets.logStartOffset : offsets.highWatermark
+}
+
+export function timeOf(position: Position): number | null {
+  return position.kind === 'time' ? position.timeMs : null
+}
