@@ -1,87 +1,98 @@
-# Alerts of StreamBus for Prometheus 2.42 or newer. Load this file together with streambus-recording.yml, from which the
-# last group but one (streambus-slo) takes its numbers.
+# StreamBus alerting rules for Prometheus 2.42 or later. Load streambus-recording.yml too: the SLO alerts and
+# InsecureConnections read its series.
 #
-# The rules of the first group never change and have no links. Every rule of the other groups has
-#   severity    critical: a person is needed now; warning: on the next working day; info: worth knowing
-#   component   which part of the broker it is about; Alertmanager's inhibitions use it
-#   runbook_url the same text as docs/runbooks/<name of the alert>.md: what it means, where to look, what to do
-#   dashboard_url its metrics on a dashboard, for the broker, group and topic that it is about. Where your Grafana is:
-#               sed -i 's|http://localhost:3000/d/|https://grafana.example/d/|' alerts/*.yml
-# Thresholds are where most installations want them. Change them here, in one line each, and run
-#   promtool test rules alerts/tests/*.yml
+#   severity       critical: page now. warning: handle on the next working day. info: no action required.
+#   component      the affected part, used by Alertmanager's inhibit rules. The first group has none.
+#   description    the symptom and the first step.
+#   runbook_url    docs/runbooks/<alert>.md, which every broker serves on its admin port.
+#   dashboard_url  the matching Grafana dashboard.
 #
-# Rules marked "silent" ask for numbers that are zero in this version, because the part of the broker that will feed
-# them (replication and the quorum) is not there yet.
-# They are here so that they are not forgotten on the day it is.
+# The links point to localhost. Set your own base URLs, without a trailing slash, in prometheus.yml:
 #
-# A counter with labels begins to exist with its first event, and increase() does not see that one. Where a single event
-# matters, "or (x unless x offset …)" adds the series that were not there before.
+#   global:
+#     external_labels:
+#       streambus_runbook_url: https://streambus.example.com/runbooks
+#       streambus_grafana_url: https://grafana.example.com
+#
+# After changing a threshold, run: promtool test rules alerts/tests/*.yml
+#
+# Two patterns recur:
+# * A labeled counter appears with its first event, which increase() misses. Where one event matters,
+#   `or (x unless x offset ...)` adds the new series.
+# * Per-group gauges move between brokers with the group coordinator. `max without (instance, pod)` keeps the alert's
+#   identity and counts overlapping series once; `or ... last_over_time(x[2m])` bridges the gap during failover.
 
 groups:
   - name: streambus
     interval: 30s
     rules:
-      # High produce latency
       - alert: HighProduceLatency
         expr: histogram_quantile(0.99, rate(streambus_produce_latency_seconds_bucket[5m])) > 0.1
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "High produce latency detected"
-          description: "P99 produce latency is {{ $value }}s"
+          summary: "Produce p99 latency is above 100 ms"
+          description: "Produce p99 latency on broker {{ $labels.instance }} is {{ $value | humanizeDuration }}. First step: open the dashboard and find the slow request phase."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/HighProduceLatency"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-performance?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
-      # High authentication failure rate
       - alert: HighAuthFailureRate
         expr: rate(streambus_authentication_failures_total[5m]) / rate(streambus_authentication_attempts_total[5m]) > 0.1
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "High authentication failure rate"
-          description: "{{ $value | humanizePercentage }} of authentications failing"
+          summary: "More than 10 % of authentications fail"
+          description: "Broker {{ $labels.instance }} rejects {{ $value | humanizePercentage }} of authentication attempts. First step: search its log for authentication_failed to find the user and address."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/HighAuthFailureRate"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-security?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
-      # Broker down
       - alert: BrokerDown
         expr: up{job="streambus"} == 0
         for: 1m
         labels:
           severity: critical
         annotations:
-          summary: "StreamBus broker is down"
-          description: "Broker {{ $labels.instance }} is unreachable"
+          summary: "Prometheus cannot scrape a broker"
+          description: "Scrapes of broker {{ $labels.instance }} have failed for a minute. First step: check that its process is running, and run `streambus cluster status` against another broker."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/BrokerDown"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-overview?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
-      # High storage usage
       - alert: HighStorageUsage
         expr: (streambus_storage_used_bytes / (streambus_storage_used_bytes + streambus_storage_available_bytes)) * 100 > 80
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: "High storage usage"
-          description: "Storage is {{ $value }}% full"
+          summary: "Log directories are more than 80 % full"
+          description: "Broker {{ $labels.instance }} uses {{ $value | printf `%.0f` }} % of the disk space available to it. First step: find the largest topics with `streambus cluster log-dirs`."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/HighStorageUsage"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
-      # Consumer group lag
       - alert: HighConsumerLag
-        expr: streambus_consumer_group_lag > 10000
+        expr: (max without (instance, pod) (streambus_consumer_group_lag) or max without (instance, pod) (last_over_time(streambus_consumer_group_lag[2m]))) > 10000
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "High consumer group lag"
-          description: "Consumer group {{ $labels.group }} has {{ $value }} messages lag"
+          summary: "Consumer lag is above 10,000 records"
+          description: "Group '{{ $labels.group }}' is {{ $value | printf `%.0f` }} records behind. First step: run `streambus group lag` for the group to find the partitions and their consumers."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/HighConsumerLag"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-group={{ $labels.group | urlquery }}"
 
-      # Network errors
       - alert: HighNetworkErrors
         expr: rate(streambus_network_errors_total[5m]) > 10
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "High network error rate"
-          description: "{{ $value }} network errors per second"
+          summary: "More than 10 network errors per second"
+          description: "Broker {{ $labels.instance }} sees {{ $value | humanize }} network errors per second. First step: search its log for connection_closed to find the reason and the client."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/HighNetworkErrors"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-overview?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
-  # Is every broker there, and does it serve?
+  # Broker availability.
   - name: streambus-broker
     interval: 30s
     rules:
@@ -92,22 +103,22 @@ groups:
           severity: critical
           component: broker
         annotations:
-          summary: "Prometheus knows no StreamBus broker"
-          description: "No target has the job {{ $labels.job }}, so no other alert about brokers can fire. Service discovery or the scrape configuration is broken"
-          runbook_url: https://docs.streambus.io/runbooks/StreamBusTargetsAbsent
-          dashboard_url: "http://localhost:3000/d/streambus-overview?var-job={{ $labels.job | urlquery }}"
+          summary: "Prometheus has no broker targets"
+          description: "No scrape target has job={{ $labels.job }}, so no broker alert can fire. First step: check service discovery and the job name on the Prometheus targets page."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/StreamBusTargetsAbsent"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-overview?var-job={{ $labels.job | urlquery }}"
 
       - alert: BrokersMissing
-        expr: max by (job, cluster) (streambus_cluster_size) - count by (job, cluster) (up{job="streambus"} == 1) > 0
+        expr: max by (job, cluster, namespace) (streambus_cluster_size) - count by (job, cluster, namespace) (up{job="streambus"} == 1) > 0
         for: 2m
         labels:
           severity: critical
           component: broker
         annotations:
-          summary: "Brokers of the cluster are not scraped"
-          description: "{{ $value }} of the registered brokers of cluster '{{ $labels.cluster }}' do not answer Prometheus, or it does not scrape them"
-          runbook_url: https://docs.streambus.io/runbooks/BrokersMissing
-          dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job={{ $labels.job | urlquery }}"
+          summary: "Registered brokers are not scraped"
+          description: "{{ $value }} registered brokers are down or missing from the scrape configuration. First step: compare `streambus cluster status` with the Prometheus targets page."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/BrokersMissing"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}"
 
       - alert: BrokerFlapping
         expr: changes(streambus_start_timestamp_seconds[15m]) > 2
@@ -116,10 +127,10 @@ groups:
           severity: warning
           component: broker
         annotations:
-          summary: "Broker starts again and again"
-          description: "Broker {{ $labels.instance }} has started {{ $value }} times within 15 minutes"
-          runbook_url: https://docs.streambus.io/runbooks/BrokerFlapping
-          dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "A broker restarts repeatedly"
+          description: "Broker {{ $labels.instance }} restarted {{ $value }} times in 15 minutes. First step: check its last exit code and search its log for event=fatal."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/BrokerFlapping"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: BrokerNotReady
         expr: streambus_ready == 0
@@ -128,10 +139,10 @@ groups:
           severity: warning
           component: broker
         annotations:
-          summary: "Broker answers, but does not serve clients"
-          description: "Broker {{ $labels.instance }} has not been ready for 5 minutes: it is starting, stopping, or cannot serve any client"
-          runbook_url: https://docs.streambus.io/runbooks/BrokerNotReady
-          dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "A broker is running but not ready"
+          description: "Broker {{ $labels.instance }} has not been ready for 5 minutes. First step: read the reason at /health/ready on its admin port."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/BrokerNotReady"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: HealthCheckFailing
         expr: streambus_health_check_status == 0
@@ -140,24 +151,32 @@ groups:
           severity: critical
           component: broker
         annotations:
-          summary: "A health check fails"
-          description: "Check '{{ $labels.check }}' of broker {{ $labels.instance }} has been failing for 2 minutes; /health answers 503"
-          runbook_url: https://docs.streambus.io/runbooks/HealthCheckFailing
-          dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "A health check is failing"
+          description: "The {{ $labels.check }} check of broker {{ $labels.instance }} has failed for 2 minutes. First step: read the cause at /health?verbose=1 on its admin port."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/HealthCheckFailing"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
+      # Which brokers count a leaderless partition changes with the controller, so this takes the maximum. Without a
+      # controller the count may be incomplete; the second operand keeps the alert active until a controller reports.
       - alert: OfflinePartitions
-        expr: streambus_offline_partitions > 0
+        expr: >-
+          max without (instance, pod) (streambus_offline_partitions) > 0
+          or (
+            max without (instance, pod, alertname, alertstate, severity, component) (ALERTS{alertname="OfflinePartitions"})
+            and on (job, cluster, namespace) up{job="streambus"}
+            unless on (job, cluster, namespace) streambus_active_controller == 1
+          )
         for: 1m
         labels:
           severity: critical
           component: storage
         annotations:
           summary: "Partitions are offline"
-          description: "{{ $value }} partitions can be neither written nor read, says broker {{ $labels.instance }}: their log is damaged or missing, or no broker with all their records is there"
-          runbook_url: https://docs.streambus.io/runbooks/OfflinePartitions
-          dashboard_url: "http://localhost:3000/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          description: "At least {{ $value }} partitions have no leader or an unusable log. First step: run `streambus cluster status` and restart the brokers that are down."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/OfflinePartitions"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}"
 
-  # Do requests succeed, in time? See streambus-slo at the end for the same question over days.
+  # Request errors and latency. The group streambus-slo covers longer windows.
   - name: streambus-requests
     interval: 30s
     rules:
@@ -168,12 +187,12 @@ groups:
           severity: critical
           component: requests
         annotations:
-          summary: "Produce latency is critical"
-          description: "P99 of produce requests to broker {{ $labels.instance }} is {{ $value | humanizeDuration }}; the limit is 500 ms"
-          runbook_url: https://docs.streambus.io/runbooks/ProduceLatencyCritical
-          dashboard_url: "http://localhost:3000/d/streambus-performance?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "Produce p99 latency is above 500 ms"
+          description: "Produce p99 latency on broker {{ $labels.instance }} is {{ $value | humanizeDuration }}. First step: check its fsync latency and stop other load on its disk."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ProduceLatencyCritical"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-performance?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
-      # One in 100 is P99: the broker itself compares each request, less its waits on purpose, with slow.request.ms (1 s).
+      # More than 1 % of slow requests means that p99 exceeds slow.request.ms. The broker excludes long polls.
       - alert: RequestLatencyHigh
         expr: rate(streambus_slow_requests_total[5m]) / rate(streambus_request_duration_seconds_count[5m]) > 0.01
         for: 5m
@@ -181,12 +200,12 @@ groups:
           severity: warning
           component: requests
         annotations:
-          summary: "Requests are slow"
-          description: "{{ $value | humanizePercentage }} of {{ $labels.api }} requests to broker {{ $labels.instance }} take longer than slow.request.ms, not counting waits on purpose"
-          runbook_url: https://docs.streambus.io/runbooks/RequestLatencyHigh
-          dashboard_url: "http://localhost:3000/d/streambus-performance?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "More than 1 % of requests are slow"
+          description: "{{ $value | humanizePercentage }} of {{ $labels.api }} requests on broker {{ $labels.instance }} exceed slow.request.ms, excluding long polls. First step: search its log for slow_request to find the slow phase."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/RequestLatencyHigh"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-performance?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
-      # Parts of answers on both sides: one bad partition of ten in every answer is 10 %.
+      # Both sides count per-partition results: one failed partition of ten in every response is 10 %.
       - alert: RequestErrorRateHigh
         expr: sum without (outcome) (rate(streambus_request_results_total{outcome="bad"}[5m])) / sum without (outcome) (rate(streambus_request_results_total[5m])) > 0.01
         for: 5m
@@ -194,10 +213,10 @@ groups:
           severity: warning
           component: requests
         annotations:
-          summary: "Requests fail through the broker's fault"
-          description: "{{ $value | humanizePercentage }} of the topics, partitions and groups in {{ $labels.api }} requests to broker {{ $labels.instance }} fail through its fault"
-          runbook_url: https://docs.streambus.io/runbooks/RequestErrorRateHigh
-          dashboard_url: "http://localhost:3000/d/streambus-performance?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "Server error rate is above 1 %"
+          description: "{{ $value | humanizePercentage }} of the results in {{ $labels.api }} responses of broker {{ $labels.instance }} are server errors. First step: search its log for request_failed to find the error code."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/RequestErrorRateHigh"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-performance?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: RequestErrorRateHigh
         expr: sum without (outcome) (rate(streambus_request_results_total{outcome="bad"}[5m])) / sum without (outcome) (rate(streambus_request_results_total[5m])) > 0.05
@@ -206,10 +225,10 @@ groups:
           severity: critical
           component: requests
         annotations:
-          summary: "Many requests fail through the broker's fault"
-          description: "{{ $value | humanizePercentage }} of the topics, partitions and groups in {{ $labels.api }} requests to broker {{ $labels.instance }} fail through its fault"
-          runbook_url: https://docs.streambus.io/runbooks/RequestErrorRateHigh
-          dashboard_url: "http://localhost:3000/d/streambus-performance?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "Server error rate is above 5 %"
+          description: "{{ $value | humanizePercentage }} of the results in {{ $labels.api }} responses of broker {{ $labels.instance }} are server errors. First step: search its log for request_failed to find the error code."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/RequestErrorRateHigh"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-performance?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: RequestHandlerFailed
         expr: increase(streambus_request_failures_total[5m]) > 0
@@ -218,10 +237,10 @@ groups:
           severity: warning
           component: requests
         annotations:
-          summary: "A bug made requests fail"
-          description: "{{ $value | printf `%.0f` }} {{ $labels.api }} requests to broker {{ $labels.instance }} failed within 5 minutes, and their connections were closed. This is a bug of the broker"
-          runbook_url: https://docs.streambus.io/runbooks/RequestHandlerFailed
-          dashboard_url: "http://localhost:3000/d/streambus-performance?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "A request handler failed"
+          description: "A broker bug failed {{ $value | printf `%.0f` }} {{ $labels.api }} requests on {{ $labels.instance }} in 5 minutes and closed their connections. First step: save the handler_failed log line with its stack trace and report it."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/RequestHandlerFailed"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-performance?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: ConnectionsNearLimit
         expr: streambus_connections_active / streambus_connections_limit > 0.9
@@ -230,10 +249,10 @@ groups:
           severity: warning
           component: network
         annotations:
-          summary: "Connections are near their limit"
-          description: "{{ $value | humanizePercentage }} of the connections that listener {{ $labels.listener }} of broker {{ $labels.instance }} accepts are in use"
-          runbook_url: https://docs.streambus.io/runbooks/ConnectionsNearLimit
-          dashboard_url: "http://localhost:3000/d/streambus-performance?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "A listener is near its connection limit"
+          description: "Listener {{ $labels.listener }} of broker {{ $labels.instance }} is at {{ $value | humanizePercentage }} of its connection limit. First step: find the client that holds the connections, or raise max.connections."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ConnectionsNearLimit"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-performance?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: ConnectionChurnHigh
         expr: rate(streambus_connections_created_total[5m]) > 50
@@ -242,10 +261,10 @@ groups:
           severity: warning
           component: network
         annotations:
-          summary: "Clients connect again and again"
-          description: "{{ $value | humanize }} new connections per second on listener {{ $labels.listener }} of broker {{ $labels.instance }}"
-          runbook_url: https://docs.streambus.io/runbooks/ConnectionChurnHigh
-          dashboard_url: "http://localhost:3000/d/streambus-performance?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "Connection churn is high"
+          description: "Listener {{ $labels.listener }} of broker {{ $labels.instance }} accepts {{ $value | humanize }} new connections per second. First step: look for a client that is crash-looping or connects once per record."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ConnectionChurnHigh"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-performance?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: ConnectionsRejected
         expr: rate(streambus_connections_rejected_total[5m]) > 1
@@ -254,10 +273,10 @@ groups:
           severity: warning
           component: network
         annotations:
-          summary: "Connections are refused"
-          description: "{{ $value | humanize }} connections per second to listener {{ $labels.listener }} of broker {{ $labels.instance }} are refused: {{ $labels.reason }}"
-          runbook_url: https://docs.streambus.io/runbooks/ConnectionsRejected
-          dashboard_url: "http://localhost:3000/d/streambus-security?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "Connections are rejected"
+          description: "Listener {{ $labels.listener }} of broker {{ $labels.instance }} rejects {{ $value | humanize }} connections per second ({{ $labels.reason }}). First step: search its log for connection_refused to find the client address."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ConnectionsRejected"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-security?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: ProducersOutOfOrder
         expr: rate(streambus_producer_out_of_order_total[5m]) > 1
@@ -266,10 +285,10 @@ groups:
           severity: warning
           component: requests
         annotations:
-          summary: "Idempotent producers have gaps"
-          description: "{{ $value | humanize }} batches per second to broker {{ $labels.instance }} are refused because an earlier one is missing"
-          runbook_url: https://docs.streambus.io/runbooks/ProducersOutOfOrder
-          dashboard_url: "http://localhost:3000/d/streambus-transactions?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "Idempotent producers have sequence gaps"
+          description: "Broker {{ $labels.instance }} rejects {{ $value | humanize }} batches per second with OUT_OF_ORDER_SEQUENCE_NUMBER. First step: find the topic on the Topics dashboard and check the logs of its producers."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ProducersOutOfOrder"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-transactions?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: ProducersFenced
         expr: rate(streambus_producer_fenced_total[5m]) > 1
@@ -278,10 +297,10 @@ groups:
           severity: warning
           component: requests
         annotations:
-          summary: "Replaced producers go on sending"
-          description: "{{ $value | humanize }} batches per second to broker {{ $labels.instance }} come from producers that a newer instance has replaced"
-          runbook_url: https://docs.streambus.io/runbooks/ProducersFenced
-          dashboard_url: "http://localhost:3000/d/streambus-transactions?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "Fenced producers keep sending"
+          description: "Broker {{ $labels.instance }} rejects {{ $value | humanize }} batches per second from producers with a stale epoch. First step: look for two application instances with the same transactional.id."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ProducersFenced"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-transactions?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
   - name: streambus-storage
     interval: 30s
@@ -293,12 +312,12 @@ groups:
           severity: critical
           component: storage
         annotations:
-          summary: "Little disk space is left"
-          description: "{{ $value | humanizePercentage }} of the filesystem of {{ $labels.log_dir }} on broker {{ $labels.instance }} are free"
-          runbook_url: https://docs.streambus.io/runbooks/StorageCritical
-          dashboard_url: "http://localhost:3000/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "Less than 10 % of disk space is free"
+          description: "The filesystem of {{ $labels.log_dir }} on broker {{ $labels.instance }} has {{ $value | humanizePercentage }} free. First step: run `streambus cluster log-dirs`, then shorten the retention of the largest topic."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/StorageCritical"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
-      # Both need an hour of history: two points are a line, too, and a start is steep.
+      # Both forecasts need an hour of history, because the growth right after a start is not representative.
       - alert: DiskFullIn24h
         expr: predict_linear(streambus_log_dir_free_bytes[6h], 86400) < 0 and streambus_log_dir_free_bytes offset 1h
         for: 30m
@@ -306,10 +325,10 @@ groups:
           severity: warning
           component: storage
         annotations:
-          summary: "The disk will be full within a day"
-          description: "At the rate of the last 6 hours {{ $labels.log_dir }} on broker {{ $labels.instance }} is full within 24 hours (free space then: {{ $value | humanize1024 }}B)"
-          runbook_url: https://docs.streambus.io/runbooks/DiskFullIn24h
-          dashboard_url: "http://localhost:3000/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "A disk will be full within 24 hours"
+          description: "At the growth rate of the last 6 hours, {{ $labels.log_dir }} on broker {{ $labels.instance }} fills up within 24 hours. First step: find the growing topic on the Topics dashboard."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/DiskFullIn24h"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: DiskFullIn4h
         expr: predict_linear(streambus_log_dir_free_bytes[6h], 14400) < 0 and streambus_log_dir_free_bytes offset 1h
@@ -318,10 +337,10 @@ groups:
           severity: critical
           component: storage
         annotations:
-          summary: "The disk will be full within hours"
-          description: "At the rate of the last 6 hours {{ $labels.log_dir }} on broker {{ $labels.instance }} is full within 4 hours (free space then: {{ $value | humanize1024 }}B)"
-          runbook_url: https://docs.streambus.io/runbooks/DiskFullIn4h
-          dashboard_url: "http://localhost:3000/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "A disk will be full within 4 hours"
+          description: "At the growth rate of the last 6 hours, {{ $labels.log_dir }} on broker {{ $labels.instance }} fills up within 4 hours. First step: run `streambus cluster log-dirs`, then shorten the retention of the largest topic."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/DiskFullIn4h"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: WritesRefused
         expr: streambus_log_dir_writes_refused == 1
@@ -330,10 +349,10 @@ groups:
           severity: critical
           component: storage
         annotations:
-          summary: "Producers are refused"
-          description: "Broker {{ $labels.instance }} refuses records for {{ $labels.log_dir }}: {{ $labels.reason }} (stall: a sync does not finish; space: little space is free; full: the disk is full)"
-          runbook_url: https://docs.streambus.io/runbooks/WritesRefused
-          dashboard_url: "http://localhost:3000/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "A log directory rejects writes"
+          description: "Broker {{ $labels.instance }} rejects writes to {{ $labels.log_dir }} ({{ $labels.reason }}). First step: for 'space' or 'full', free disk space; for 'stall', check the device with dmesg."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/WritesRefused"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: LogDirOffline
         expr: streambus_log_dir_offline == 1
@@ -342,10 +361,10 @@ groups:
           severity: critical
           component: storage
         annotations:
-          summary: "A log directory is out of service"
-          description: "Broker {{ $labels.instance }} runs without {{ $labels.log_dir }}; its partitions can be neither written nor read"
-          runbook_url: https://docs.streambus.io/runbooks/LogDirOffline
-          dashboard_url: "http://localhost:3000/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "A log directory is offline"
+          description: "Broker {{ $labels.instance }} cannot use {{ $labels.log_dir }}, and the replicas in it are offline. First step: check its mount and permissions; the log_dir_offline log line has the cause."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/LogDirOffline"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: StorageErrors
         expr: increase(streambus_storage_errors_total[5m]) > 0 or (streambus_storage_errors_total unless streambus_storage_errors_total offset 5m) > 0
@@ -354,10 +373,10 @@ groups:
           severity: critical
           component: storage
         annotations:
-          summary: "The disk reports errors"
-          description: "{{ $value | printf `%.0f` }} times within 5 minutes '{{ $labels.op }}' failed with {{ $labels.code }} on broker {{ $labels.instance }}"
-          runbook_url: https://docs.streambus.io/runbooks/StorageErrors
-          dashboard_url: "http://localhost:3000/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "A disk operation failed"
+          description: "{{ $labels.op }} failed with {{ $labels.code }} {{ $value | printf `%.0f` }} times in 5 minutes on broker {{ $labels.instance }}. First step: check dmesg and the free space on its host."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/StorageErrors"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: LogCorruption
         expr: increase(streambus_log_corruptions_total[5m]) > 0 or (streambus_log_corruptions_total unless streambus_log_corruptions_total offset 5m) > 0
@@ -366,10 +385,10 @@ groups:
           severity: critical
           component: storage
         annotations:
-          summary: "Damage was found in files"
-          description: "Broker {{ $labels.instance }} has found damage {{ $value | printf `%.0f` }} times within 5 minutes, of kind '{{ $labels.reason }}'"
-          runbook_url: https://docs.streambus.io/runbooks/LogCorruption
-          dashboard_url: "http://localhost:3000/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "Corrupt data was detected"
+          description: "Broker {{ $labels.instance }} detected corruption ({{ $labels.reason }}) {{ $value | printf `%.0f` }} times in 5 minutes. First step: run `streambus cluster status` to see whether the replica is being repaired from another broker."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/LogCorruption"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: FlushSlow
         expr: histogram_quantile(0.99, rate(streambus_log_flush_seconds_bucket[5m])) > 0.25
@@ -378,10 +397,10 @@ groups:
           severity: warning
           component: storage
         annotations:
-          summary: "Syncs are slow"
-          description: "P99 of one sync on broker {{ $labels.instance }} is {{ $value | humanizeDuration }}; producers with acks=all wait for it"
-          runbook_url: https://docs.streambus.io/runbooks/FlushSlow
-          dashboard_url: "http://localhost:3000/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "Fsync p99 latency is above 250 ms"
+          description: "Fsync p99 latency on broker {{ $labels.instance }} is {{ $value | humanizeDuration }}, which delays writes with acks=all. First step: check for other load on its disk and for volume IOPS limits."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/FlushSlow"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: UnflushedDataOld
         expr: streambus_log_unflushed_oldest_seconds > 60
@@ -390,10 +409,10 @@ groups:
           severity: warning
           component: storage
         annotations:
-          summary: "Records wait long for a sync"
-          description: "The oldest record that a power cut would take from broker {{ $labels.instance }} has been waiting for {{ $value | humanizeDuration }}"
-          runbook_url: https://docs.streambus.io/runbooks/UnflushedDataOld
-          dashboard_url: "http://localhost:3000/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "Records have awaited fsync for over a minute"
+          description: "The oldest unflushed record on broker {{ $labels.instance }} is {{ $value | humanizeDuration }} old. First step: check whether flush.policy=os is set; if not, look for disk_stalled in its log."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/UnflushedDataOld"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: InodesLow
         expr: streambus_log_dir_free_inodes / streambus_log_dir_total_inodes < 0.05
@@ -402,10 +421,10 @@ groups:
           severity: warning
           component: storage
         annotations:
-          summary: "Few inodes are left"
-          description: "{{ $value | humanizePercentage }} of the inodes of the filesystem of {{ $labels.log_dir }} on broker {{ $labels.instance }} are free; every segment is several files"
-          runbook_url: https://docs.streambus.io/runbooks/InodesLow
-          dashboard_url: "http://localhost:3000/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "Less than 5 % of inodes are free"
+          description: "The filesystem of {{ $labels.log_dir }} on broker {{ $labels.instance }} has {{ $value | humanizePercentage }} of its inodes free. First step: look for topics with a small segment.bytes or segment.ms."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/InodesLow"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: FilesNearLimit
         expr: process_open_fds{job="streambus"} / process_max_fds{job="streambus"} > 0.85
@@ -415,9 +434,9 @@ groups:
           component: runtime
         annotations:
           summary: "File descriptors are near their limit"
-          description: "Broker {{ $labels.instance }} has {{ $value | humanizePercentage }} of its file descriptors open"
-          runbook_url: https://docs.streambus.io/runbooks/FilesNearLimit
-          dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          description: "Broker {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptor limit. First step: compare its connection and open segment counts, then raise the nofile limit."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/FilesNearLimit"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: CompactionStalled
         expr: time() - streambus_compaction_last_success_timestamp_seconds > 21600 and streambus_compaction_backlog_bytes > 0
@@ -426,10 +445,10 @@ groups:
           severity: warning
           component: storage
         annotations:
-          summary: "Compaction does not do its work"
-          description: "The last round of compaction on broker {{ $labels.instance }} succeeded {{ $value | humanizeDuration }} ago, and logs are waiting for it"
-          runbook_url: https://docs.streambus.io/runbooks/CompactionStalled
-          dashboard_url: "http://localhost:3000/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "Log compaction makes no progress"
+          description: "Broker {{ $labels.instance }} has a compaction backlog, and its last successful round was {{ $value | humanizeDuration }} ago. First step: search its log for compaction_failed."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/CompactionStalled"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: CompactionFailing
         expr: streambus_compaction_uncleanable_partitions > 0
@@ -438,10 +457,10 @@ groups:
           severity: warning
           component: storage
         annotations:
-          summary: "Compaction has given up partitions"
-          description: "{{ $value }} partitions of broker {{ $labels.instance }} are not compacted until its next start"
-          runbook_url: https://docs.streambus.io/runbooks/CompactionFailing
-          dashboard_url: "http://localhost:3000/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "Partitions are uncleanable"
+          description: "Broker {{ $labels.instance }} will not compact {{ $value }} partitions until it restarts. First step: search its log for compaction_failed."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/CompactionFailing"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: RetentionClockBehind
         expr: streambus_retention_clock_behind_seconds > 0
@@ -450,110 +469,124 @@ groups:
           severity: warning
           component: storage
         annotations:
-          summary: "The wall clock is ahead, or has jumped"
-          description: "The clock of broker {{ $labels.instance }} is {{ $value | humanizeDuration }} ahead of the time by which records age: it has jumped, or other brokers have another time"
-          runbook_url: https://docs.streambus.io/runbooks/RetentionClockBehind
-          dashboard_url: "http://localhost:3000/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "The wall clock is ahead of the retention clock"
+          description: "A clock jump or clock skew put broker {{ $labels.instance }} {{ $value | humanizeDuration }} ahead of its retention clock. First step: check NTP on its host, and correct a wrong clock within an hour."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/RetentionClockBehind"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
   - name: streambus-groups
     interval: 30s
     rules:
       - alert: ConsumerLagSecondsHigh
-        expr: streambus_consumer_group_lag_seconds > 300
+        expr: (max without (instance, pod) (streambus_consumer_group_lag_seconds) or max without (instance, pod) (last_over_time(streambus_consumer_group_lag_seconds[2m]))) > 300
         for: 10m
         labels:
           severity: warning
           component: groups
         annotations:
-          summary: "A consumer group is minutes behind"
-          description: "The oldest record that group '{{ $labels.group }}' has not read is {{ $value | humanizeDuration }} old"
-          runbook_url: https://docs.streambus.io/runbooks/ConsumerLagSecondsHigh
-          dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}&var-group={{ $labels.group | urlquery }}"
+          summary: "Consumer lag is above 5 minutes"
+          description: "The oldest unconsumed record of group '{{ $labels.group }}' is {{ $value | humanizeDuration }} old. First step: run `streambus group lag` for the group to find the partitions and their consumers."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ConsumerLagSecondsHigh"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-group={{ $labels.group | urlquery }}"
 
       - alert: ConsumerLagSecondsHigh
-        expr: streambus_consumer_group_lag_seconds > 1800
+        expr: (max without (instance, pod) (streambus_consumer_group_lag_seconds) or max without (instance, pod) (last_over_time(streambus_consumer_group_lag_seconds[2m]))) > 1800
         for: 10m
         labels:
           severity: critical
           component: groups
         annotations:
-          summary: "A consumer group is far behind"
-          description: "The oldest record that group '{{ $labels.group }}' has not read is {{ $value | humanizeDuration }} old"
-          runbook_url: https://docs.streambus.io/runbooks/ConsumerLagSecondsHigh
-          dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}&var-group={{ $labels.group | urlquery }}"
+          summary: "Consumer lag is above 30 minutes"
+          description: "The oldest unconsumed record of group '{{ $labels.group }}' is {{ $value | humanizeDuration }} old. First step: run `streambus group lag` for the group to find the partitions and their consumers."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ConsumerLagSecondsHigh"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-group={{ $labels.group | urlquery }}"
 
-      # By a tenth in an hour: half of all lags that only go up and down go up at any moment.
+      # Requires growth of 10 % per hour, because a merely fluctuating lag is rising half of the time.
       - alert: ConsumerLagGrowing
-        expr: deriv(streambus_consumer_group_lag[15m]) * 3600 > 0.1 * streambus_consumer_group_lag and streambus_consumer_group_lag > 1000
+        expr: deriv(max without (instance, pod) (streambus_consumer_group_lag)[15m:1m]) * 3600 > 0.1 * ((max without (instance, pod) (streambus_consumer_group_lag) or max without (instance, pod) (last_over_time(streambus_consumer_group_lag[2m]))) > 1000)
         for: 30m
         labels:
           severity: warning
           component: groups
         annotations:
-          summary: "A consumer group falls behind"
-          description: "The lag of group '{{ $labels.group }}' has been growing for half an hour, now by {{ $value | humanize }} records per hour"
-          runbook_url: https://docs.streambus.io/runbooks/ConsumerLagGrowing
-          dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}&var-group={{ $labels.group | urlquery }}"
+          summary: "Consumer lag keeps growing"
+          description: "The lag of group '{{ $labels.group }}' has grown for 30 minutes, now by {{ $value | humanize }} records per hour. First step: run `streambus group lag` for the group to find the partitions and their consumers."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ConsumerLagGrowing"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-group={{ $labels.group | urlquery }}"
 
-      - alert: ConsumerGroupStalled
-        expr: streambus_consumer_group_status{status=~"STALL|STOP"} == 1
-        for: 5m
+      - alert: ConsumerLagUnknown
+        expr: (max without (instance, pod) (streambus_consumer_group_lag_unknown_partitions) or max without (instance, pod) (last_over_time(streambus_consumer_group_lag_unknown_partitions[2m]))) > 0
+        for: 3m
         labels:
           severity: warning
           component: groups
         annotations:
-          summary: "A consumer group has stopped"
-          description: "Group '{{ $labels.group }}' is in state {{ $labels.status }} (STALL: it commits the same offsets; STOP: it commits nothing) and has unread records"
-          runbook_url: https://docs.streambus.io/runbooks/ConsumerGroupStalled
-          dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}&var-group={{ $labels.group | urlquery }}"
+          summary: "Consumer lag is unknown"
+          description: "The lag of group '{{ $labels.group }}' is unknown on {{ $value }} partitions, so its lag alerts cannot fire. First step: run `streambus cluster status` to find offline partitions and unreachable brokers."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ConsumerLagUnknown"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-group={{ $labels.group | urlquery }}"
+
+      # A new coordinator needs a minute or more of commits before it can report a stall again.
+      - alert: ConsumerGroupStalled
+        expr: (max without (instance, pod) (streambus_consumer_group_status{status=~"STALL|STOP"}) or max without (instance, pod) (last_over_time(streambus_consumer_group_status{status=~"STALL|STOP"}[2m]))) == 1
+        for: 5m
+        keep_firing_for: 3m
+        labels:
+          severity: warning
+          component: groups
+        annotations:
+          summary: "A consumer group makes no progress"
+          description: "Group '{{ $labels.group }}' has lag and status {{ $labels.status }} (STALL: the committed offset does not advance; STOP: no commits). First step: run `streambus group lag` for the group to find the partitions and their consumers."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ConsumerGroupStalled"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-group={{ $labels.group | urlquery }}"
 
       - alert: ConsumerDataLossRisk
-        expr: streambus_consumer_group_retention_headroom_seconds < 3600
+        expr: (min without (instance, pod) (streambus_consumer_group_retention_headroom_seconds) or min without (instance, pod) (last_over_time(streambus_consumer_group_retention_headroom_seconds[2m]))) < 3600
         for: 10m
         labels:
           severity: critical
           component: groups
         annotations:
-          summary: "Retention is about to delete unread records"
-          description: "In {{ $value | humanizeDuration }} retention may delete records of topic '{{ $labels.topic }}' that group '{{ $labels.group }}' has not read"
-          runbook_url: https://docs.streambus.io/runbooks/ConsumerDataLossRisk
-          dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}&var-group={{ $labels.group | urlquery }}&var-topic={{ $labels.topic | urlquery }}"
+          summary: "Retention is about to delete unconsumed records"
+          description: "In {{ $value | humanizeDuration }}, retention may delete records of topic '{{ $labels.topic }}' that group '{{ $labels.group }}' has not consumed. First step: raise retention.ms of the topic if the disk has space."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ConsumerDataLossRisk"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-group={{ $labels.group | urlquery }}&var-topic={{ $labels.topic | urlquery }}"
 
       - alert: ConsumerRecordsLost
-        expr: streambus_consumer_group_lost_records > 0
+        expr: (max without (instance, pod) (streambus_consumer_group_lost_records) or max without (instance, pod) (last_over_time(streambus_consumer_group_lost_records[2m]))) > 0
         for: 1m
         labels:
           severity: warning
           component: groups
         annotations:
-          summary: "Records were deleted before a group had read them"
-          description: "Group '{{ $labels.group }}' will never see {{ $value | humanize }} records of topic '{{ $labels.topic }}'"
-          runbook_url: https://docs.streambus.io/runbooks/ConsumerRecordsLost
-          dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}&var-group={{ $labels.group | urlquery }}&var-topic={{ $labels.topic | urlquery }}"
+          summary: "Records were deleted before they were consumed"
+          description: "{{ $value | humanize }} records of topic '{{ $labels.topic }}' were deleted before group '{{ $labels.group }}' consumed them. First step: raise retention.ms of the topic to protect the remaining records."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ConsumerRecordsLost"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-group={{ $labels.group | urlquery }}&var-topic={{ $labels.topic | urlquery }}"
 
       - alert: ConsumerGroupEmptyWithLag
-        expr: streambus_consumer_group_lag > 0 and streambus_consumer_group_members == 0
+        expr: (max without (instance, pod) (streambus_consumer_group_lag) or max without (instance, pod) (last_over_time(streambus_consumer_group_lag[2m]))) > 0 and (max without (instance, pod) (streambus_consumer_group_members) or max without (instance, pod) (last_over_time(streambus_consumer_group_members[2m]))) == 0
         for: 15m
         labels:
           severity: warning
           component: groups
         annotations:
           summary: "A consumer group has lag and no members"
-          description: "Group '{{ $labels.group }}' has no members and {{ $value | humanize }} unread records"
-          runbook_url: https://docs.streambus.io/runbooks/ConsumerGroupEmptyWithLag
-          dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}&var-group={{ $labels.group | urlquery }}"
+          description: "Group '{{ $labels.group }}' has no members and is {{ $value | humanize }} records behind. First step: start its consumers, or delete the group if it is unused."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ConsumerGroupEmptyWithLag"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-group={{ $labels.group | urlquery }}"
 
       - alert: RebalanceStorm
-        expr: sum without (reason) (increase(streambus_consumer_group_rebalances_total[10m])) > 5
+        expr: sum without (instance, pod, reason) (increase(streambus_consumer_group_rebalances_total[10m])) > 5
         for: 5m
         labels:
           severity: warning
           component: groups
         annotations:
-          summary: "A consumer group rebalances again and again"
-          description: "Group '{{ $labels.group }}' has begun {{ $value | printf `%.0f` }} rebalances within 10 minutes"
-          runbook_url: https://docs.streambus.io/runbooks/RebalanceStorm
-          dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}&var-group={{ $labels.group | urlquery }}"
+          summary: "A consumer group rebalances repeatedly"
+          description: "Group '{{ $labels.group }}' started {{ $value | printf `%.0f` }} rebalances in 10 minutes. First step: search the coordinator's log for rebalance_started to find the reason."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/RebalanceStorm"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-group={{ $labels.group | urlquery }}"
 
   - name: streambus-transactions
     interval: 30s
@@ -565,10 +598,10 @@ groups:
           severity: warning
           component: transactions
         annotations:
-          summary: "Many transactions are aborted"
-          description: "{{ $value | humanizePercentage }} of the transactions that broker {{ $labels.instance }} coordinates are aborted"
-          runbook_url: https://docs.streambus.io/runbooks/TransactionAbortRateHigh
-          dashboard_url: "http://localhost:3000/d/streambus-transactions?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "More than 10 % of transactions abort"
+          description: "{{ $value | humanizePercentage }} of the transactions coordinated by broker {{ $labels.instance }} abort. First step: check the abort reasons on the dashboard."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/TransactionAbortRateHigh"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-transactions?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: LongRunningTransaction
         expr: streambus_transaction_oldest_open_seconds > sum without (key) (streambus_config_value{key="transaction.max.timeout.ms"}) / 1000
@@ -577,10 +610,10 @@ groups:
           severity: warning
           component: transactions
         annotations:
-          summary: "A transaction is open for too long"
-          description: "The oldest transaction of broker {{ $labels.instance }} has been open for {{ $value | humanizeDuration }}, longer than transaction.max.timeout.ms; readers of committed records wait behind it"
-          runbook_url: https://docs.streambus.io/runbooks/LongRunningTransaction
-          dashboard_url: "http://localhost:3000/d/streambus-transactions?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "A transaction has outlived its timeout"
+          description: "A transaction on broker {{ $labels.instance }} has been open for {{ $value | humanizeDuration }}, beyond transaction.max.timeout.ms, and blocks read_committed consumers. First step: run `streambus txn list --open`."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/LongRunningTransaction"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-transactions?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: HangingTransaction
         expr: streambus_transactions_hanging > 0
@@ -589,12 +622,12 @@ groups:
           severity: warning
           component: transactions
         annotations:
-          summary: "Transactions hang"
-          description: "{{ $value }} transactions are open in partitions of broker {{ $labels.instance }} but unknown to their coordinator; they never end by themselves"
-          runbook_url: https://docs.streambus.io/runbooks/HangingTransaction
-          dashboard_url: "http://localhost:3000/d/streambus-transactions?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "Transactions are hanging"
+          description: "{{ $value }} transactions are open in partitions of broker {{ $labels.instance }} but unknown to their coordinator. First step: run `streambus txn find-hanging`."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/HangingTransaction"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-transactions?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
-  # Silent with one broker.
+  # These alerts need more than one broker.
   - name: streambus-replication
     interval: 30s
     rules:
@@ -605,47 +638,47 @@ groups:
           severity: critical
           component: replication
         annotations:
-          summary: "Partitions have fewer copies than producers ask for"
-          description: "{{ $value }} partitions led by broker {{ $labels.instance }} have fewer in-sync replicas than min.insync.replicas and refuse producers with acks=all"
-          runbook_url: https://docs.streambus.io/runbooks/PartitionsUnderMinIsr
-          dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "Partitions are under min ISR"
+          description: "{{ $value }} partitions led by broker {{ $labels.instance }} are below min.insync.replicas and reject writes with acks=all. First step: run `streambus cluster status` and restart the brokers that are down."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/PartitionsUnderMinIsr"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: UnderReplicatedPartitions
-        expr: streambus_under_replicated_partitions > 0 unless on (job, cluster) max by (job, cluster) (streambus_reassigning_partitions) > 0
+        expr: streambus_under_replicated_partitions > 0 unless on (job, cluster, namespace) max by (job, cluster, namespace) (streambus_reassigning_partitions) > 0
         for: 5m
         labels:
           severity: warning
           component: replication
         annotations:
-          summary: "Partitions lack copies"
-          description: "{{ $value }} partitions led by broker {{ $labels.instance }} have replicas that are not in sync"
-          runbook_url: https://docs.streambus.io/runbooks/UnderReplicatedPartitions
-          dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "Partitions are under-replicated"
+          description: "{{ $value }} partitions led by broker {{ $labels.instance }} have replicas outside the ISR. First step: run `streambus cluster status` to find the follower that is down or behind."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/UnderReplicatedPartitions"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: UnderReplicatedPartitions
-        expr: streambus_under_replicated_partitions > 0 unless on (job, cluster) max by (job, cluster) (streambus_reassigning_partitions) > 0
+        expr: streambus_under_replicated_partitions > 0 unless on (job, cluster, namespace) max by (job, cluster, namespace) (streambus_reassigning_partitions) > 0
         for: 30m
         labels:
           severity: critical
           component: replication
         annotations:
-          summary: "Partitions have lacked copies for half an hour"
-          description: "{{ $value }} partitions led by broker {{ $labels.instance }} have had replicas that are not in sync for 30 minutes"
-          runbook_url: https://docs.streambus.io/runbooks/UnderReplicatedPartitions
-          dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "Partitions have been under-replicated for 30 minutes"
+          description: "{{ $value }} partitions led by broker {{ $labels.instance }} have replicas outside the ISR. First step: run `streambus cluster status` to find the follower that is down or behind."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/UnderReplicatedPartitions"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: IsrFlapping
-        # A broker that restarts once takes a replica from each partition: that is no flapping, however many there are.
+        # One restart shrinks the ISR of every partition once, so the threshold scales with the partition count.
         expr: increase(streambus_isr_shrinks_total[15m]) > 10 and increase(streambus_isr_shrinks_total[15m]) > 3 * streambus_leader_partitions
         for: 5m
         labels:
           severity: warning
           component: replication
         annotations:
-          summary: "Replicas fall out of sync again and again"
-          description: "{{ $value | printf `%.0f` }} times within 15 minutes a replica of a partition led by broker {{ $labels.instance }} fell out of sync"
-          runbook_url: https://docs.streambus.io/runbooks/IsrFlapping
-          dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "The ISR shrinks repeatedly"
+          description: "Partitions led by broker {{ $labels.instance }} had {{ $value | printf `%.0f` }} ISR shrinks in 15 minutes. First step: find the lagging follower on the dashboard and check its disk and event loop."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/IsrFlapping"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: UncleanLeaderElection
         expr: increase(streambus_leader_elections_total{type="unclean"}[15m]) > 0 or (streambus_leader_elections_total{type="unclean"} unless streambus_leader_elections_total{type="unclean"} offset 15m) > 0
@@ -654,10 +687,10 @@ groups:
           severity: critical
           component: replication
         annotations:
-          summary: "A leader was elected that lacks records"
-          description: "{{ $value | printf `%.0f` }} times within 15 minutes broker {{ $labels.instance }} made a replica leader that was not in sync: acknowledged records are lost"
-          runbook_url: https://docs.streambus.io/runbooks/UncleanLeaderElection
-          dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "An unclean leader election occurred"
+          description: "Controller {{ $labels.instance }} elected an out-of-sync replica {{ $value | printf `%.0f` }} times in 15 minutes, so acknowledged records may be lost. First step: copy the old leader's log directory before that broker restarts."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/UncleanLeaderElection"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: ReplicaLagHigh
         expr: streambus_replica_max_lag_seconds > 30
@@ -666,10 +699,10 @@ groups:
           severity: warning
           component: replication
         annotations:
-          summary: "A replica is behind"
-          description: "Broker {{ $labels.peer }} has been {{ $value | humanizeDuration }} behind its leader {{ $labels.instance }}"
-          runbook_url: https://docs.streambus.io/runbooks/ReplicaLagHigh
-          dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "A follower is more than 30 seconds behind"
+          description: "Follower {{ $labels.peer }} is {{ $value | humanizeDuration }} behind leader {{ $labels.instance }}. First step: check the follower's disk, CPU and network."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ReplicaLagHigh"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: ReplicaLagHigh
         expr: streambus_replica_max_lag_seconds > 120
@@ -678,10 +711,10 @@ groups:
           severity: critical
           component: replication
         annotations:
-          summary: "A replica is far behind"
-          description: "Broker {{ $labels.peer }} has been {{ $value | humanizeDuration }} behind its leader {{ $labels.instance }}"
-          runbook_url: https://docs.streambus.io/runbooks/ReplicaLagHigh
-          dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "A follower is more than 2 minutes behind"
+          description: "Follower {{ $labels.peer }} is {{ $value | humanizeDuration }} behind leader {{ $labels.instance }}. First step: check the follower's disk, CPU and network."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ReplicaLagHigh"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: ReplicaFetchFailing
         expr: sum without (error) (rate(streambus_replica_fetch_failures_total[5m])) > 0.1
@@ -690,10 +723,10 @@ groups:
           severity: warning
           component: replication
         annotations:
-          summary: "A replica cannot fetch from its leader"
-          description: "{{ $value | humanize }} fetches per second of broker {{ $labels.instance }} from broker {{ $labels.peer }} fail"
-          runbook_url: https://docs.streambus.io/runbooks/ReplicaFetchFailing
-          dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "Replica fetches are failing"
+          description: "{{ $value | humanize }} fetches per second from follower {{ $labels.instance }} to leader {{ $labels.peer }} fail. First step: check that the follower can reach the leader's inter-broker port."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ReplicaFetchFailing"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: PreferredLeaderImbalance
         expr: streambus_preferred_leader_imbalance_ratio > 0.1
@@ -702,65 +735,63 @@ groups:
           severity: info
           component: replication
         annotations:
-          summary: "Leaders are not where they should be"
-          description: "{{ $value | humanizePercentage }} of the partitions that broker {{ $labels.instance }} should lead are led by others"
-          runbook_url: https://docs.streambus.io/runbooks/PreferredLeaderImbalance
-          dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "Preferred leaders are not leading"
+          description: "Broker {{ $labels.instance }} does not lead {{ $value | humanizePercentage }} of the partitions for which it is the preferred leader. First step: run `streambus cluster elect`."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/PreferredLeaderImbalance"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
-  # The controller and the log of the metadata. One broker is a quorum of one: what is about its log and its disk works
-  # there; elections, voters and fenced brokers are silent until there are more.
+  # The controller and the metadata log. A single broker is a quorum of one, so the disk alerts apply to it too.
   - name: streambus-metadata
     interval: 30s
     rules:
       - alert: NoActiveController
-        expr: sum by (job, cluster) (streambus_active_controller) == 0
+        expr: sum by (job, cluster, namespace) (streambus_active_controller) == 0
         for: 1m
         labels:
           severity: critical
           component: controller
         annotations:
-          summary: "No broker is the controller"
-          description: "No broker of cluster '{{ $labels.cluster }}' is the active controller: no topic can be created, no leader elected"
-          runbook_url: https://docs.streambus.io/runbooks/NoActiveController
-          dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job={{ $labels.job | urlquery }}"
+          summary: "The cluster has no active controller"
+          description: "No scraped broker is the active controller, so metadata changes and leader elections are blocked. First step: start enough voters to restore a majority."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/NoActiveController"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}"
 
       - alert: MultipleControllers
-        expr: sum by (job, cluster) (streambus_active_controller) > 1
+        expr: sum by (job, cluster, namespace) (streambus_active_controller) > 1
         for: 1m
         labels:
           severity: critical
           component: controller
         annotations:
-          summary: "Several brokers are the controller"
-          description: "{{ $value }} brokers of cluster '{{ $labels.cluster }}' say that they are the active controller; or several clusters share one value of the label cluster"
-          runbook_url: https://docs.streambus.io/runbooks/MultipleControllers
-          dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job={{ $labels.job | urlquery }}"
+          summary: "Several brokers report being the controller"
+          description: "{{ $value }} brokers report being the active controller. First step: check whether several clusters share one cluster label."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/MultipleControllers"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}"
 
       - alert: BrokerFenced
-        expr: max by (job, cluster) (streambus_brokers{state="fenced"}) > 0
+        expr: max by (job, cluster, namespace) (streambus_brokers{state="fenced"}) > 0
         for: 2m
         labels:
           severity: warning
           component: controller
         annotations:
           summary: "A broker is fenced"
-          description: "{{ $value }} registered brokers of cluster '{{ $labels.cluster }}' do not report to the controller and lead nothing"
-          runbook_url: https://docs.streambus.io/runbooks/BrokerFenced
-          dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job={{ $labels.job | urlquery }}"
+          description: "The controller has fenced {{ $value }} brokers, which lead no partitions. First step: run `streambus cluster status` to identify them."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/BrokerFenced"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}"
 
-      # Asked of the leader, whose word counts; of everybody where none leads: then it is lost already.
-      # A quorum of one has nothing to lose.
+      # Uses the leader's view, or every voter's view if there is no leader. It never fires for a quorum of one.
       - alert: RaftQuorumAtRisk
-        expr: (streambus_raft_voters_reachable < streambus_raft_voters and streambus_raft_voters_reachable <= floor(streambus_raft_voters / 2) + 1) and on (job, instance, group) streambus_raft_state{state="leader"} == 1 or (streambus_raft_voters_reachable < streambus_raft_voters and streambus_raft_voters_reachable <= floor(streambus_raft_voters / 2) + 1) unless on (job, cluster, group) streambus_raft_state{state="leader"} == 1
+        expr: (streambus_raft_voters_reachable < streambus_raft_voters and streambus_raft_voters_reachable <= floor(streambus_raft_voters / 2) + 1) and on (job, cluster, namespace, instance, group) streambus_raft_state{state="leader"} == 1 or (streambus_raft_voters_reachable < streambus_raft_voters and streambus_raft_voters_reachable <= floor(streambus_raft_voters / 2) + 1) unless on (job, cluster, namespace, group) streambus_raft_state{state="leader"} == 1
         for: 2m
         labels:
           severity: critical
           component: controller
         annotations:
-          summary: "The quorum is lost, or will be with the next voter"
-          description: "Broker {{ $labels.instance }} reaches {{ $value }} voters of quorum '{{ $labels.group }}', itself included: no more than a majority"
-          runbook_url: https://docs.streambus.io/runbooks/RaftQuorumAtRisk
-          dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "The metadata quorum is lost or one failure from it"
+          description: "Broker {{ $labels.instance }} reaches only {{ $value }} voters of quorum '{{ $labels.group }}', including itself. First step: pause restarts and upgrades, and bring back the missing voter."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/RaftQuorumAtRisk"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: RaftLeaderChurn
         expr: increase(streambus_raft_leader_changes_total[15m]) >= 4
@@ -769,10 +800,10 @@ groups:
           severity: warning
           component: controller
         annotations:
-          summary: "The quorum changes its leader again and again"
-          description: "Broker {{ $labels.instance }} has seen {{ $value | printf `%.0f` }} changes of the leader of quorum '{{ $labels.group }}' within 15 minutes"
-          runbook_url: https://docs.streambus.io/runbooks/RaftLeaderChurn
-          dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "The controller changes repeatedly"
+          description: "Broker {{ $labels.instance }} saw {{ $value | printf `%.0f` }} leader changes in quorum '{{ $labels.group }}' in 15 minutes. First step: check fsync latency and event loop delay on the voters."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/RaftLeaderChurn"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: RaftFsyncSlow
         expr: histogram_quantile(0.99, rate(streambus_raft_fsync_seconds_bucket[5m])) > 0.25
@@ -781,10 +812,10 @@ groups:
           severity: warning
           component: metadata
         annotations:
-          summary: "Syncs of the metadata log are slow"
-          description: "P99 of one sync of the log of quorum '{{ $labels.group }}' on broker {{ $labels.instance }} is {{ $value | humanizeDuration }}"
-          runbook_url: https://docs.streambus.io/runbooks/RaftFsyncSlow
-          dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "Metadata fsync p99 latency is above 250 ms"
+          description: "Fsync p99 latency of the {{ $labels.group }} log on broker {{ $labels.instance }} is {{ $value | humanizeDuration }}. First step: check for other load on the disk that holds __cluster_metadata."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/RaftFsyncSlow"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: RaftFsyncSlow
         expr: histogram_quantile(0.99, rate(streambus_raft_fsync_seconds_bucket[5m])) > 1
@@ -793,10 +824,10 @@ groups:
           severity: critical
           component: metadata
         annotations:
-          summary: "Syncs of the metadata log are very slow"
-          description: "P99 of one sync of the log of quorum '{{ $labels.group }}' on broker {{ $labels.instance }} is {{ $value | humanizeDuration }}"
-          runbook_url: https://docs.streambus.io/runbooks/RaftFsyncSlow
-          dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "Metadata fsync p99 latency is above 1 s"
+          description: "Fsync p99 latency of the {{ $labels.group }} log on broker {{ $labels.instance }} is {{ $value | humanizeDuration }}. First step: check for other load on the disk that holds __cluster_metadata."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/RaftFsyncSlow"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: RaftCommitSlow
         expr: histogram_quantile(0.99, rate(streambus_raft_commit_seconds_bucket[5m])) > 0.25
@@ -805,10 +836,10 @@ groups:
           severity: warning
           component: metadata
         annotations:
-          summary: "Metadata changes take long"
-          description: "P99 from written to committed in quorum '{{ $labels.group }}' on broker {{ $labels.instance }} is {{ $value | humanizeDuration }}"
-          runbook_url: https://docs.streambus.io/runbooks/RaftCommitSlow
-          dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "Metadata commit p99 latency is above 250 ms"
+          description: "Commit p99 latency of quorum '{{ $labels.group }}' on broker {{ $labels.instance }} is {{ $value | humanizeDuration }}. First step: compare fsync latency and voter round-trip time on the dashboard."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/RaftCommitSlow"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: RaftApplyBacklog
         expr: streambus_raft_unapplied_entries > 1000
@@ -817,10 +848,10 @@ groups:
           severity: warning
           component: metadata
         annotations:
-          summary: "Committed metadata is not applied"
-          description: "{{ $value | humanize }} entries of quorum '{{ $labels.group }}' are committed and not applied on broker {{ $labels.instance }}"
-          runbook_url: https://docs.streambus.io/runbooks/RaftApplyBacklog
-          dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "Committed metadata is not being applied"
+          description: "Broker {{ $labels.instance }} has {{ $value | humanize }} committed but unapplied entries of quorum '{{ $labels.group }}'. First step: check its event loop delay."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/RaftApplyBacklog"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: RaftProposalsFailing
         expr: sum without (result) (rate(streambus_raft_proposals_total{result!="committed"}[5m])) > 0
@@ -829,10 +860,10 @@ groups:
           severity: warning
           component: metadata
         annotations:
-          summary: "Metadata changes fail"
-          description: "{{ $value | humanize }} changes per second proposed to quorum '{{ $labels.group }}' by broker {{ $labels.instance }} are not committed"
-          runbook_url: https://docs.streambus.io/runbooks/RaftProposalsFailing
-          dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "Metadata proposals are failing"
+          description: "{{ $value | humanize }} proposals per second from broker {{ $labels.instance }} to quorum '{{ $labels.group }}' do not commit. First step: run `streambus cluster status` to check the quorum and the disks."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/RaftProposalsFailing"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: MetadataErrors
         expr: increase(streambus_metadata_errors_total[5m]) > 0
@@ -841,10 +872,10 @@ groups:
           severity: critical
           component: metadata
         annotations:
-          summary: "The controller could not write"
-          description: "{{ $value | printf `%.0f` }} commands of the controller on broker {{ $labels.instance }} have failed within 5 minutes because their records were not written"
-          runbook_url: https://docs.streambus.io/runbooks/MetadataErrors
-          dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "The controller failed to write metadata"
+          description: "{{ $value | printf `%.0f` }} commands of controller {{ $labels.instance }} failed in 5 minutes because their records were not written. First step: check its free disk space and search its log for disk_full."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/MetadataErrors"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: MetadataLagHigh
         expr: streambus_metadata_lag_records > 0
@@ -853,12 +884,12 @@ groups:
           severity: warning
           component: metadata
         annotations:
-          summary: "A broker does not keep up with the metadata"
-          description: "Broker {{ $labels.instance }} has not applied {{ $value | humanize }} committed metadata records, and has not caught up for 5 minutes"
-          runbook_url: https://docs.streambus.io/runbooks/MetadataLagHigh
-          dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "A broker lags behind the metadata log"
+          description: "Broker {{ $labels.instance }} has been behind for 5 minutes, now by {{ $value | humanize }} metadata records. First step: check its event loop delay and its connection to the controller."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/MetadataLagHigh"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
-  # Silent without authentication, access rules and an audit log, and while all connections may be insecure.
+  # These alerts need the feature in question: SASL, ACLs, TLS, the audit log or the schema registry.
   - name: streambus-security
     interval: 30s
     rules:
@@ -869,10 +900,10 @@ groups:
           severity: warning
           component: security
         annotations:
-          summary: "Many authentications fail"
-          description: "{{ $value | printf `%.0f` }} authentications failed on broker {{ $labels.instance }} within 10 minutes: a wrong password that is tried again and again, or an attack"
-          runbook_url: https://docs.streambus.io/runbooks/AuthFailureBurst
-          dashboard_url: "http://localhost:3000/d/streambus-security?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "A burst of authentication failures"
+          description: "{{ $value | printf `%.0f` }} authentications failed on broker {{ $labels.instance }} in 10 minutes. First step: search its log for authentication_failed to find the user and address."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/AuthFailureBurst"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-security?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: AuthorizationDenialsHigh
         expr: rate(streambus_authorization_denials_total[5m]) > 5
@@ -881,12 +912,12 @@ groups:
           severity: warning
           component: security
         annotations:
-          summary: "Many requests are denied"
-          description: "{{ $value | humanize }} authorizations per second are denied on broker {{ $labels.instance }}"
-          runbook_url: https://docs.streambus.io/runbooks/AuthorizationDenialsHigh
-          dashboard_url: "http://localhost:3000/d/streambus-security?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "ACLs deny many requests"
+          description: "Broker {{ $labels.instance }} denies {{ $value | humanize }} authorizations per second. First step: search its log for access_denied to find the principal and resource."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/AuthorizationDenialsHigh"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-security?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
-      # Silent until streambus-recording.yml says that clients must not come without encryption.
+      # Inactive until the policy in streambus-recording.yml forbids plaintext connections.
       - alert: InsecureConnections
         expr: streambus_insecure_connections > 0 and on () policy:streambus_insecure_connections:allowed == 0
         for: 15m
@@ -894,10 +925,10 @@ groups:
           severity: info
           component: security
         annotations:
-          summary: "Clients are connected without encryption"
-          description: "{{ $value | humanize }} connections to listener {{ $labels.listener }} of broker {{ $labels.instance }} are not secure ({{ $labels.reason }}), but the rules allow none"
-          runbook_url: https://docs.streambus.io/runbooks/InsecureConnections
-          dashboard_url: "http://localhost:3000/d/streambus-security?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "Clients connect without TLS"
+          description: "Listener {{ $labels.listener }} of broker {{ $labels.instance }} has {{ $value | humanize }} insecure connections ({{ $labels.reason }}), which your policy forbids. First step: move these clients to a TLS listener."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/InsecureConnections"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-security?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: TlsCertificateExpiring
         expr: streambus_tls_certificate_expiry_timestamp_seconds > 0 and streambus_tls_certificate_expiry_timestamp_seconds - time() < 30 * 86400
@@ -906,10 +937,10 @@ groups:
           severity: warning
           component: security
         annotations:
-          summary: "A TLS certificate runs out"
-          description: "A certificate of listener {{ $labels.listener }} ({{ $labels.role }}) of broker {{ $labels.instance }} runs out within 30 days: clients cannot connect after that"
-          runbook_url: https://docs.streambus.io/runbooks/TlsCertificateExpiring
-          dashboard_url: "http://localhost:3000/d/streambus-security?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "A TLS certificate expires within 30 days"
+          description: "The {{ $labels.role }} certificate of listener {{ $labels.listener }} on broker {{ $labels.instance }} expires within 30 days. First step: replace the certificate file; the broker reloads it without a restart."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/TlsCertificateExpiring"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-security?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: AuditEventsDropped
         expr: increase(streambus_audit_dropped_total[5m]) > 0 or (streambus_audit_dropped_total unless streambus_audit_dropped_total offset 5m) > 0
@@ -918,10 +949,10 @@ groups:
           severity: critical
           component: security
         annotations:
-          summary: "Audit events are lost"
-          description: "{{ $value | printf `%.0f` }} audit events of broker {{ $labels.instance }} did not reach sink '{{ $labels.sink }}' within 5 minutes"
-          runbook_url: https://docs.streambus.io/runbooks/AuditEventsDropped
-          dashboard_url: "http://localhost:3000/d/streambus-security?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "Audit events were dropped"
+          description: "Broker {{ $labels.instance }} dropped {{ $value | printf `%.0f` }} audit events for sink '{{ $labels.sink }}' in 5 minutes. First step: check the disk of audit.log.path and search the broker's log for audit_failed."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/AuditEventsDropped"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-security?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: SchemaRegistryErrors
         expr: sum without (route, status) (rate(streambus_schema_requests_total{status=~"5.."}[5m])) / sum without (route, status) (rate(streambus_schema_requests_total[5m])) > 0.01
@@ -930,10 +961,10 @@ groups:
           severity: warning
           component: schema-registry
         annotations:
-          summary: "The schema registry cannot answer"
-          description: "{{ $value | humanizePercentage }} of the requests to the schema registry of broker {{ $labels.instance }} fail"
-          runbook_url: https://docs.streambus.io/runbooks/SchemaRegistryErrors
-          dashboard_url: "http://localhost:3000/d/streambus-topics?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "The schema registry returns server errors"
+          description: "{{ $value | humanizePercentage }} of schema registry requests on broker {{ $labels.instance }} return 5xx. First step: run `streambus cluster status` and check that the _schemas topic is online."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/SchemaRegistryErrors"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-topics?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: SchemaValidationErrorsHigh
         expr: rate(streambus_schema_validation_errors_total[5m]) / rate(streambus_schema_validations_total[5m]) > 0.05
@@ -942,12 +973,12 @@ groups:
           severity: warning
           component: schema-registry
         annotations:
-          summary: "Many schema checks fail"
-          description: "{{ $value | humanizePercentage }} of the schema checks on broker {{ $labels.instance }} fail"
-          runbook_url: https://docs.streambus.io/runbooks/SchemaValidationErrorsHigh
-          dashboard_url: "http://localhost:3000/d/streambus-topics?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "More than 5 % of schema checks fail"
+          description: "{{ $value | humanizePercentage }} of schema compatibility and id checks on broker {{ $labels.instance }} fail. First step: find the producer whose schema changed."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/SchemaValidationErrorsHigh"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-topics?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
-  # The process: names that other Node programs have, too, hence the job.
+  # Other Node.js programs export the same metric names, so these rules filter by job.
   - name: streambus-runtime
     interval: 30s
     rules:
@@ -958,10 +989,10 @@ groups:
           severity: warning
           component: runtime
         annotations:
-          summary: "Memory is near its limit"
-          description: "Broker {{ $labels.instance }} uses {{ $value | humanizePercentage }} of the memory that it can have"
-          runbook_url: https://docs.streambus.io/runbooks/HighMemoryUsage
-          dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "Memory usage is above 90 % of the limit"
+          description: "Broker {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory limit. First step: compare heap and buffer usage on the dashboard."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/HighMemoryUsage"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: HeapNearLimit
         expr: nodejs_heap_size_used_bytes{job="streambus"} / nodejs_heap_limit_bytes{job="streambus"} > 0.9
@@ -970,10 +1001,10 @@ groups:
           severity: critical
           component: runtime
         annotations:
-          summary: "The heap is near its limit"
-          description: "Broker {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its heap; at 100 % the process ends"
-          runbook_url: https://docs.streambus.io/runbooks/HeapNearLimit
-          dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "The V8 heap is above 90 % of its limit"
+          description: "Broker {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its heap limit and will crash at 100 %. First step: raise --max-old-space-size in NODE_OPTIONS and restart it."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/HeapNearLimit"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: HighCPUUsage
         expr: rate(process_cpu_seconds_total{job="streambus"}[5m]) / streambus_cpu_limit_cores > 0.8
@@ -982,10 +1013,10 @@ groups:
           severity: warning
           component: runtime
         annotations:
-          summary: "Processors are busy"
-          description: "Broker {{ $labels.instance }} uses {{ $value | humanizePercentage }} of the processor time that it can have"
-          runbook_url: https://docs.streambus.io/runbooks/HighCPUUsage
-          dashboard_url: "http://localhost:3000/d/streambus-capacity?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "CPU usage is above 80 % of the limit"
+          description: "Broker {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its CPU limit. First step: find the busiest APIs on the Performance dashboard."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/HighCPUUsage"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-capacity?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: CpuThrottled
         expr: rate(streambus_cpu_throttled_seconds_total[5m]) > 0.25
@@ -994,10 +1025,10 @@ groups:
           severity: warning
           component: runtime
         annotations:
-          summary: "The broker is stopped by its processor quota"
-          description: "Broker {{ $labels.instance }} is stopped for {{ $value | humanizePercentage }} of the time because the quota of its control group is used up"
-          runbook_url: https://docs.streambus.io/runbooks/CpuThrottled
-          dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "A broker is CPU-throttled"
+          description: "Its cgroup CPU quota throttles broker {{ $labels.instance }} {{ $value | humanizePercentage }} of the time. First step: raise or remove the container's CPU limit."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/CpuThrottled"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: EventLoopBlocked
         expr: histogram_quantile(0.99, rate(nodejs_eventloop_delay_seconds_bucket{job="streambus"}[5m])) > 0.1
@@ -1006,10 +1037,10 @@ groups:
           severity: warning
           component: runtime
         annotations:
-          summary: "The event loop is blocked"
-          description: "One in 100 turns of the event loop of broker {{ $labels.instance }} comes {{ $value | humanizeDuration }} late; every request waits that long"
-          runbook_url: https://docs.streambus.io/runbooks/EventLoopBlocked
-          dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "Event loop p99 delay is above 100 ms"
+          description: "Event loop p99 delay on broker {{ $labels.instance }} is {{ $value | humanizeDuration }}, which delays every request. First step: check GC pauses, CPU throttling and disk latency."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/EventLoopBlocked"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: EventLoopBlocked
         expr: histogram_quantile(0.99, rate(nodejs_eventloop_delay_seconds_bucket{job="streambus"}[5m])) > 0.5
@@ -1018,10 +1049,10 @@ groups:
           severity: critical
           component: runtime
         annotations:
-          summary: "The event loop is blocked for long"
-          description: "One in 100 turns of the event loop of broker {{ $labels.instance }} comes {{ $value | humanizeDuration }} late; every request waits that long"
-          runbook_url: https://docs.streambus.io/runbooks/EventLoopBlocked
-          dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "Event loop p99 delay is above 500 ms"
+          description: "Event loop p99 delay on broker {{ $labels.instance }} is {{ $value | humanizeDuration }}, which delays every request. First step: check GC pauses, CPU throttling and disk latency."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/EventLoopBlocked"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: EventLoopSaturated
         expr: sum without (state) (rate(nodejs_eventloop_time_seconds_total{job="streambus",state="active"}[5m])) / sum without (state) (rate(nodejs_eventloop_time_seconds_total{job="streambus"}[5m])) > 0.9
@@ -1030,10 +1061,10 @@ groups:
           severity: warning
           component: runtime
         annotations:
-          summary: "The event loop is busy"
-          description: "The event loop of broker {{ $labels.instance }} works for {{ $value | humanizePercentage }} of the time; there is little room for more load"
-          runbook_url: https://docs.streambus.io/runbooks/EventLoopSaturated
-          dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "Event loop utilization is above 90 %"
+          description: "The event loop of broker {{ $labels.instance }} is busy {{ $value | humanizePercentage }} of the time. First step: check the batch sizes on the Performance dashboard; small batches cost the most."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/EventLoopSaturated"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: GcPressure
         expr: sum without (kind) (rate(nodejs_gc_duration_seconds_sum{job="streambus"}[5m])) > 0.1
@@ -1042,10 +1073,10 @@ groups:
           severity: warning
           component: runtime
         annotations:
-          summary: "Garbage collection takes much time"
-          description: "Broker {{ $labels.instance }} spends {{ $value | humanizePercentage }} of its time on garbage collection"
-          runbook_url: https://docs.streambus.io/runbooks/GcPressure
-          dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "GC takes more than 10 % of the time"
+          description: "Broker {{ $labels.instance }} spends {{ $value | humanizePercentage }} of its time in garbage collection. First step: check how close its heap is to the limit."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/GcPressure"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: ErrorLogBurst
         expr: sum without (level) (rate(streambus_log_messages_total{level=~"error|fatal"}[5m])) > 1
@@ -1054,14 +1085,14 @@ groups:
           severity: warning
           component: broker
         annotations:
-          summary: "The broker logs many errors"
-          description: "Broker {{ $labels.instance }} writes {{ $value | humanize }} lines of level error or fatal per second"
-          runbook_url: https://docs.streambus.io/runbooks/ErrorLogBurst
-          dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "A broker logs many errors"
+          description: "Broker {{ $labels.instance }} logs {{ $value | humanize }} error or fatal lines per second. First step: group its error lines by their event field."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ErrorLogBurst"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
-  # Error budgets, from streambus-recording.yml, where the objectives stand. A burn of 1 uses up the budget in exactly
-  # 30 days. Each rule needs a long window (is it worth waking somebody?) and a short one (is it still going on?), and
-  # traffic of one event per second: two failures out of three at night are no outage.
+  # Multiwindow burn-rate alerts on the SLOs in streambus-recording.yml. Burn rate 1 exhausts the budget in 30 days. The
+  # long window shows significance, the short one that the burn continues. Traffic below one event per second is
+  # ignored.
   - name: streambus-slo
     interval: 30s
     rules:
@@ -1073,10 +1104,10 @@ groups:
           component: slo
           window: 1h
         annotations:
-          summary: "An error budget is gone within 50 hours at this rate"
-          description: "Service level {{ $labels.sli }} of {{ $labels.job }} uses up its error budget {{ $value | humanize }} times too fast; an hour at 14.4 times costs 2 % of the budget for 30 days"
-          runbook_url: https://docs.streambus.io/runbooks/ErrorBudgetBurnFast
-          dashboard_url: "http://localhost:3000/d/streambus-slo?var-job={{ $labels.job | urlquery }}"
+          summary: "The error budget lasts under 50 hours at this burn rate"
+          description: "SLI {{ $labels.sli }} burns its 30-day error budget at {{ $value | humanize }} times the sustainable rate. First step: roll back the latest deployment or configuration change."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ErrorBudgetBurnFast"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-slo?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}"
 
       - alert: ErrorBudgetBurnFast
         expr: job_sli:slo_burn:ratio_rate6h > 6 and job_sli:slo_burn:ratio_rate30m > 6 unless job_sli:streambus_sli_events:rate6h < 1
@@ -1086,10 +1117,10 @@ groups:
           component: slo
           window: 6h
         annotations:
-          summary: "An error budget is gone within five days at this rate"
-          description: "Service level {{ $labels.sli }} of {{ $labels.job }} uses up its error budget {{ $value | humanize }} times too fast; six hours at 6 times cost 5 % of the budget for 30 days"
-          runbook_url: https://docs.streambus.io/runbooks/ErrorBudgetBurnFast
-          dashboard_url: "http://localhost:3000/d/streambus-slo?var-job={{ $labels.job | urlquery }}"
+          summary: "The error budget lasts under 5 days at this burn rate"
+          description: "SLI {{ $labels.sli }} burns its 30-day error budget at {{ $value | humanize }} times the sustainable rate. First step: roll back the latest deployment or configuration change."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ErrorBudgetBurnFast"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-slo?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}"
 
       - alert: ErrorBudgetBurnSlow
         expr: job_sli:slo_burn:ratio_rate1d > 3 and job_sli:slo_burn:ratio_rate2h > 3 unless job_sli:streambus_sli_events:rate1d < 1
@@ -1099,10 +1130,10 @@ groups:
           component: slo
           window: 1d
         annotations:
-          summary: "An error budget is gone within ten days at this rate"
-          description: "Service level {{ $labels.sli }} of {{ $labels.job }} uses up its error budget {{ $value | humanize }} times too fast; a day at 3 times costs 10 % of the budget for 30 days"
-          runbook_url: https://docs.streambus.io/runbooks/ErrorBudgetBurnSlow
-          dashboard_url: "http://localhost:3000/d/streambus-slo?var-job={{ $labels.job | urlquery }}"
+          summary: "The error budget lasts under 10 days at this burn rate"
+          description: "SLI {{ $labels.sli }} burns its 30-day error budget at {{ $value | humanize }} times the sustainable rate. First step: find on the dashboard when the burn began."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ErrorBudgetBurnSlow"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-slo?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}"
 
       - alert: ErrorBudgetBurnSlow
         expr: job_sli:slo_burn:ratio_rate3d > 1 and job_sli:slo_burn:ratio_rate6h > 1 unless job_sli:streambus_sli_events:rate3d < 1
@@ -1112,16 +1143,16 @@ groups:
           component: slo
           window: 3d
         annotations:
-          summary: "An error budget will not last"
-          description: "Service level {{ $labels.sli }} of {{ $labels.job }} uses up its error budget {{ $value | humanize }} times too fast; three days at the allowed rate cost 10 % of the budget for 30 days"
-          runbook_url: https://docs.streambus.io/runbooks/ErrorBudgetBurnSlow
-          dashboard_url: "http://localhost:3000/d/streambus-slo?var-job={{ $labels.job | urlquery }}"
+          summary: "The error budget will not last 30 days at this burn rate"
+          description: "SLI {{ $labels.sli }} burns its 30-day error budget at {{ $value | humanize }} times the sustainable rate. First step: find on the dashboard when the burn began."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ErrorBudgetBurnSlow"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-slo?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}"
 
-  # The monitoring itself.
+  # The monitoring stack.
   - name: streambus-monitoring
     interval: 30s
     rules:
-      # Always fires. Send it to something that calls when it stops: then this whole chain is broken.
+      # Always fires. Route it to a dead man's switch.
       - alert: Watchdog
         expr: vector(1)
         for: 0m
@@ -1129,10 +1160,10 @@ groups:
           severity: info
           component: monitoring
         annotations:
-          summary: "Alerting works"
-          description: "This alert always fires. If it does not arrive, Prometheus or Alertmanager does not work"
-          runbook_url: https://docs.streambus.io/runbooks/Watchdog
-          dashboard_url: "http://localhost:3000/d/streambus-monitoring"
+          summary: "The alerting pipeline works"
+          description: "This alert always fires. First step: if it stops arriving, check Prometheus and Alertmanager."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/Watchdog"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-monitoring"
 
       - alert: MonitoringTargetDown
         expr: up{job!="streambus"} == 0
@@ -1141,10 +1172,10 @@ groups:
           severity: warning
           component: monitoring
         annotations:
-          summary: "A part of the monitoring is down"
-          description: "{{ $labels.job }} at {{ $labels.instance }} does not answer Prometheus"
-          runbook_url: https://docs.streambus.io/runbooks/MonitoringTargetDown
-          dashboard_url: "http://localhost:3000/d/streambus-monitoring?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "A monitoring component is down"
+          description: "Prometheus cannot scrape {{ $labels.job }} at {{ $labels.instance }}. First step: restart it, or remove it from the scrape configuration."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/MonitoringTargetDown"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-monitoring?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: ScrapeSlow
         expr: scrape_duration_seconds{job="streambus"} > 5
@@ -1153,10 +1184,10 @@ groups:
           severity: warning
           component: monitoring
         annotations:
-          summary: "Scrapes take long"
-          description: "A scrape of broker {{ $labels.instance }} takes {{ $value | humanizeDuration }}; at 10 s it fails"
-          runbook_url: https://docs.streambus.io/runbooks/ScrapeSlow
-          dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "Scrapes take more than 5 seconds"
+          description: "A scrape of broker {{ $labels.instance }} takes {{ $value | humanizeDuration }}; the default timeout is 10 s. First step: check its series count and event loop delay."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ScrapeSlow"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: MetricsSeriesDropped
         expr: increase(streambus_metrics_series_dropped_total[10m]) > 0
@@ -1165,10 +1196,10 @@ groups:
           severity: info
           component: monitoring
         annotations:
-          summary: "A metric has too many label values"
-          description: "Broker {{ $labels.instance }} has no series of their own for new label values of {{ $labels.family }}; they are added up under __other__"
-          runbook_url: https://docs.streambus.io/runbooks/MetricsSeriesDropped
-          dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "A metric has reached its series limit"
+          description: "Broker {{ $labels.instance }} aggregates new label values of {{ $labels.family }} under __other__. First step: look for generated topic or group names, or raise the metrics limits."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/MetricsSeriesDropped"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: TelemetryExportFailing
         expr: sum without (result) (rate(streambus_otel_spans_total{result=~"failed|dropped"}[5m])) > 0
@@ -1177,7 +1208,7 @@ groups:
           severity: warning
           component: monitoring
         annotations:
-          summary: "Traces do not arrive"
-          description: "{{ $value | humanize }} spans per second of broker {{ $labels.instance }} do not reach the receiver at tracing.otlp.endpoint"
-          runbook_url: https://docs.streambus.io/runbooks/TelemetryExportFailing
-          dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          summary: "Trace export is failing"
+          description: "Broker {{ $labels.instance }} fails to export {{ $value | humanize }} spans per second. First step: check the collector at tracing.otlp.endpoint."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/TelemetryExportFailing"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"

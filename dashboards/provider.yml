@@ -1,6 +1,5 @@
-# Makes Grafana load the dashboards of this folder when it is mounted at /etc/grafana/provisioning/dashboards, as
-# docker/compose.yaml and the compose file of the monitoring guide do. Who edits one in Grafana saves a copy; the file
-# stays what it is.
+# Provisions the dashboards when this folder is mounted at /etc/grafana/provisioning/dashboards. They are read-only in
+# Grafana; save a copy to edit one.
 
 apiVersion: 1
 

@@ -1,8 +1,8 @@
-# One broker and everything that looks at it: metrics, alerts, dashboards, logs, traces.
+# One broker with a full observability stack: metrics, alerts, dashboards, logs and traces.
 #
 #   docker compose -f docker/compose.yaml up --build --wait
-#   docker compose -f docker/compose.yaml --profile host up --wait    # with the machine's own metrics, too
-#   docker compose -f docker/compose.yaml down                        # --volumes forgets the data as well
+#   docker compose -f docker/compose.yaml --profile host up --wait    # adds host metrics
+#   docker compose -f docker/compose.yaml down                        # --volumes also deletes the data
 #
 #   Kafka clients    localhost:9092 (from other containers: streambus:29092)
 #   metrics, health  http://localhost:8080
@@ -13,15 +13,15 @@
 #   Jaeger           http://localhost:16686
 #   Loki             http://localhost:3100, Alloy http://localhost:12345
 #
-# Versions were looked up on 2026-11-21. docs/DEPLOY.md says what to change for more than a look.
+# See docs/DEPLOY.md before you use this stack in production.
 
 x-service: &service
   restart: unless-stopped
-  # 30 MiB of log per container at most; Alloy has read the lines long before they are rotated away.
+  # At most 30 MiB of log per container. Alloy reads the lines long before they are rotated.
   logging:
     driver: json-file
     options: { max-size: 10m, max-file: '3' }
-  # What Alloy collects.
+  # Alloy collects the logs of containers with this label.
   labels:
     streambus.logs: 'true'
 
@@ -32,33 +32,35 @@ services:
       context: ..
       dockerfile: docker/Dockerfile
     image: streambus:latest
+    # The image is not published; never pull this name from a registry.
+    pull_policy: build
     ports:
       - '${STREAMBUS_BIND:-127.0.0.1}:9092:9092'
       - '${STREAMBUS_BIND:-127.0.0.1}:8080:8080'
       - '${STREAMBUS_BIND:-127.0.0.1}:8081:8081'
     environment:
-      # Clients are told the address of the listener they came through: this machine's, or that of this network.
+      # A client receives the advertised address of the listener that it connected to.
       STREAMBUS_LISTENERS: PLAINTEXT://:9092,INTERNAL://:29092
       STREAMBUS_ADVERTISED_LISTENERS: PLAINTEXT://localhost:9092,INTERNAL://streambus:29092
       STREAMBUS_LISTENER_SECURITY_PROTOCOL_MAP: PLAINTEXT:PLAINTEXT,INTERNAL:PLAINTEXT
-      # Slow and failed requests, and one in a thousand of the others (tracing.sample.ratio), as traces.
+      # Traces slow and failed requests, and one in a thousand of the rest (tracing.sample.ratio).
       STREAMBUS_TRACING_OTLP_ENDPOINT: http://jaeger:4318
     volumes:
       - streambus-data:/data
-    # The image gives bind mounts to this user when it starts as root; a volume belongs to it already.
+    # The named volume already belongs to this user, so the container need not start as root.
     user: '1000:1000'
     read_only: true
     tmpfs:
       - /tmp
     cap_drop: [ALL]
     security_opt: ['no-new-privileges:true']
-    # A descriptor for each connection and for each open segment.
+    # Each connection and each open segment needs a file descriptor.
     ulimits:
       nofile: { soft: 65536, hard: 65536 }
     mem_limit: 1g
-    # Longer than shutdown.grace.ms and the last syncs.
+    # Must exceed shutdown.grace.ms plus the final fsyncs.
     stop_grace_period: 1m
-    # Readiness, so that who depends on it waits until clients are served. The image's own check is liveness.
+    # Readiness, so that dependent services wait until clients are served. The image's own check is liveness.
     healthcheck:
       test: [CMD, node, /opt/streambus/dist/cli/src/container.js, ready]
       interval: 10s
@@ -68,13 +70,13 @@ services:
 
   prometheus:
     <<: *service
-    # The line with long-term support.
+    # The LTS release.
     image: prom/prometheus:v3.13.5
     command:
       - --config.file=/etc/prometheus/prometheus.yml
       - --storage.tsdb.path=/prometheus
       - --storage.tsdb.retention.time=30d
-      # Dots on the latency panels that lead to traces.
+      # Exemplars link latency panels to traces.
       - --enable-feature=exemplar-storage
     ports:
       - '${STREAMBUS_BIND:-127.0.0.1}:9090:9090'
@@ -92,7 +94,7 @@ services:
     command:
       - --config.file=/etc/alertmanager/alertmanager.yml
       - --storage.path=/alertmanager
-      # One of it: no gossip.
+      # A single instance needs no gossip.
       - --cluster.listen-address=
     ports:
       - '${STREAMBUS_BIND:-127.0.0.1}:9093:9093'
@@ -107,7 +109,7 @@ services:
       GF_SECURITY_ADMIN_PASSWORD: ${GRAFANA_ADMIN_PASSWORD:-admin}
       GF_USERS_ALLOW_SIGN_UP: 'false'
       GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /etc/grafana/provisioning/dashboards/provisioned/streambus-overview.json
-      # From 13.2 on Grafana would fetch newer data source plugins at each start: pinned means pinned.
+      # Otherwise Grafana 13.2 and later updates its data source plugins at each start.
       GF_PLUGINS_PREINSTALL_AUTO_UPDATE: 'false'
       GF_ANALYTICS_REPORTING_ENABLED: 'false'
       GF_ANALYTICS_CHECK_FOR_UPDATES: 'false'
@@ -142,7 +144,7 @@ services:
       - '${STREAMBUS_BIND:-127.0.0.1}:12345:12345'
     volumes:
       - ./alloy/config.alloy:/etc/alloy/config.alloy:ro
-      # Read-only says little for a socket: whoever has it may do with Docker as root would.
+      # `ro` does not restrict a socket: access to it is equivalent to root on the host.
       - /var/run/docker.sock:/var/run/docker.sock:ro
       - alloy-data:/var/lib/alloy/data
     depends_on: [loki]
@@ -156,7 +158,7 @@ services:
       - '${STREAMBUS_BIND:-127.0.0.1}:4317:4317'
       - '${STREAMBUS_BIND:-127.0.0.1}:4318:4318'
 
-  # The machine below: disks, memory, network. Linux only, hence in a profile of its own.
+  # Host metrics. Linux only, so it has its own profile.
   node-exporter:
     <<: *service
     profiles: [host]

@@ -1,8 +1,8 @@
-# What a container is started with unless a mounted file, a variable or a flag says otherwise.
+# Default settings of the image. A mounted file, a variable or a flag overrides them.
 
 listeners: PLAINTEXT://:9092
-# What clients on the host reach when the port is published as it is. Who connects from elsewhere needs another name here,
-# or a second listener: docs/DEPLOY.md, "Listeners".
+# Correct for clients on the Docker host. Other clients need another address or a second listener: see docs/DEPLOY.md,
+# "Listeners".
 advertised.listeners: PLAINTEXT://localhost:9092
 admin.listener: ':8080'
 schema.registry.listener: ':8081'

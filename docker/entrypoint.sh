@@ -1,10 +1,9 @@
 #!/bin/sh
-# Starts what it is given, never as root.
+# Runs the given command as a non-root user.
 #
-# Docker creates the directory of a bind mount as root's, where the broker could not write. So, when the container is
-# started as root, what lies in the log directories is given to the user `node` first, and the rights of root are then
-# given up for good. A container that is started as somebody else (`docker run --user`, runAsUser) gets there directly;
-# its directories have to be writable already.
+# Docker creates a missing bind mount directory owned by root. When started as root, this script therefore chowns the
+# log directories to `node` and drops all privileges. Under any other user (`docker run --user`, runAsUser) it runs the
+# command directly, and the directories must already be writable.
 set -eu
 
 if [ "$(id -u)" != 0 ]; then
@@ -13,13 +12,13 @@ fi
 
 export HOME=/home/node
 
-# One a line; their names may hold spaces and stars.
+# One directory per line; names may contain spaces and glob characters.
 set -f
 IFS='
 '
 for directory in $(node /opt/streambus/dist/cli/src/container.js directories "$@"); do
   mkdir -p "$directory"
-  # Only what is not node's yet: on every start but the first that is a look at each file's owner.
+  # Changes only files with another owner, so later starts just scan the directory.
   find "$directory" ! -user node -exec chown -h node:node {} +
 done
 unset IFS

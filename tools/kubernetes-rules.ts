@@ -14,7 +14,7 @@ export function kubernetesRules(repository = REPOSITORY): string {
     const file = `alerts/${name}.yml`
     return prometheusRule(name, file, fs.readFileSync(path.join(repository, file), 'utf8'))
   })
-  const head = `# Made of alerts/*.yml: npm run kubernetes:rules. Change those, not this.\n`
+  const head = `# Generated from alerts/*.yml by "npm run kubernetes:rules". Do not edit.\n`
   return head + documents.join('---\n')
 }
 

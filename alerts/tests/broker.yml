@@ -1,5 +1,5 @@
 # Unit tests of the alerts in group streambus-broker: promtool test rules alerts/tests/*.yml
-# Each alert: silent before its time or just below its threshold, then firing for b1 only.
+# Each alert is inactive before its `for` and just below its threshold, then fires for b1 only.
 rule_files:
   - ../streambus-alerts.yml
 
@@ -23,9 +23,9 @@ tests:
               severity: critical
               component: broker
             exp_annotations:
-              summary: "Prometheus knows no StreamBus broker"
-              description: "No target has the job streambus, so no other alert about brokers can fire. Service discovery or the scrape configuration is broken"
-              runbook_url: "https://docs.streambus.io/runbooks/StreamBusTargetsAbsent"
+              summary: "Prometheus has no broker targets"
+              description: "No scrape target has job=streambus, so no broker alert can fire. First step: check service discovery and the job name on the Prometheus targets page."
+              runbook_url: "http://localhost:8080/runbooks/StreamBusTargetsAbsent"
               dashboard_url: "http://localhost:3000/d/streambus-overview?var-job=streambus"
 
   # BrokersMissing
@@ -53,10 +53,10 @@ tests:
               severity: critical
               component: broker
             exp_annotations:
-              summary: "Brokers of the cluster are not scraped"
-              description: "1 of the registered brokers of cluster '' do not answer Prometheus, or it does not scrape them"
-              runbook_url: "https://docs.streambus.io/runbooks/BrokersMissing"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus"
+              summary: "Registered brokers are not scraped"
+              description: "1 registered brokers are down or missing from the scrape configuration. First step: compare `streambus cluster status` with the Prometheus targets page."
+              runbook_url: "http://localhost:8080/runbooks/BrokersMissing"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster="
 
   # BrokerFlapping
   - interval: 1m
@@ -78,10 +78,10 @@ tests:
               severity: warning
               component: broker
             exp_annotations:
-              summary: "Broker starts again and again"
-              description: "Broker b1:8080 has started 3 times within 15 minutes"
-              runbook_url: "https://docs.streambus.io/runbooks/BrokerFlapping"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-instance=b1%3A8080"
+              summary: "A broker restarts repeatedly"
+              description: "Broker b1:8080 restarted 3 times in 15 minutes. First step: check its last exit code and search its log for event=fatal."
+              runbook_url: "http://localhost:8080/runbooks/BrokerFlapping"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # BrokerNotReady
   - interval: 1m
@@ -103,10 +103,10 @@ tests:
               severity: warning
               component: broker
             exp_annotations:
-              summary: "Broker answers, but does not serve clients"
-              description: "Broker b1:8080 has not been ready for 5 minutes: it is starting, stopping, or cannot serve any client"
-              runbook_url: "https://docs.streambus.io/runbooks/BrokerNotReady"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-instance=b1%3A8080"
+              summary: "A broker is running but not ready"
+              description: "Broker b1:8080 has not been ready for 5 minutes. First step: read the reason at /health/ready on its admin port."
+              runbook_url: "http://localhost:8080/runbooks/BrokerNotReady"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # HealthCheckFailing
   - interval: 1m
@@ -129,10 +129,10 @@ tests:
               severity: critical
               component: broker
             exp_annotations:
-              summary: "A health check fails"
-              description: "Check 'storage' of broker b1:8080 has been failing for 2 minutes; /health answers 503"
-              runbook_url: "https://docs.streambus.io/runbooks/HealthCheckFailing"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-instance=b1%3A8080"
+              summary: "A health check is failing"
+              description: "The storage check of broker b1:8080 has failed for 2 minutes. First step: read the cause at /health?verbose=1 on its admin port."
+              runbook_url: "http://localhost:8080/runbooks/HealthCheckFailing"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # OfflinePartitions
   - interval: 1m
@@ -150,11 +150,10 @@ tests:
         exp_alerts:
           - exp_labels:
               job: streambus
-              instance: "b1:8080"
               severity: critical
               component: storage
             exp_annotations:
               summary: "Partitions are offline"
-              description: "2 partitions can be neither written nor read, says broker b1:8080: their log is damaged or missing, or no broker with all their records is there"
-              runbook_url: "https://docs.streambus.io/runbooks/OfflinePartitions"
-              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-instance=b1%3A8080"
+              description: "At least 2 partitions have no leader or an unusable log. First step: run `streambus cluster status` and restart the brokers that are down."
+              runbook_url: "http://localhost:8080/runbooks/OfflinePartitions"
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster="

@@ -1,5 +1,5 @@
 # Unit tests of the alerts in group streambus-groups: promtool test rules alerts/tests/*.yml
-# Each alert: silent before its time or just below its threshold, then firing for b1 only.
+# Each alert is inactive before its `for` and just below its threshold, then fires for b1 only.
 rule_files:
   - ../streambus-alerts.yml
 
@@ -22,15 +22,14 @@ tests:
         exp_alerts:
           - exp_labels:
               job: streambus
-              instance: "b1:8080"
               group: orders
               severity: warning
               component: groups
             exp_annotations:
-              summary: "A consumer group is minutes behind"
-              description: "The oldest record that group 'orders' has not read is 5m 1s old"
-              runbook_url: "https://docs.streambus.io/runbooks/ConsumerLagSecondsHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-instance=b1%3A8080&var-group=orders"
+              summary: "Consumer lag is above 5 minutes"
+              description: "The oldest unconsumed record of group 'orders' is 5m 1s old. First step: run `streambus group lag` for the group to find the partitions and their consumers."
+              runbook_url: "http://localhost:8080/runbooks/ConsumerLagSecondsHigh"
+              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-cluster=&var-group=orders"
 
   # ConsumerLagSecondsHigh
   - interval: 1m
@@ -48,37 +47,34 @@ tests:
         exp_alerts:
           - exp_labels:
               job: streambus
-              instance: "b1:8080"
               group: orders
               severity: warning
               component: groups
             exp_annotations:
-              summary: "A consumer group is minutes behind"
-              description: "The oldest record that group 'orders' has not read is 30m 1s old"
-              runbook_url: "https://docs.streambus.io/runbooks/ConsumerLagSecondsHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-instance=b1%3A8080&var-group=orders"
+              summary: "Consumer lag is above 5 minutes"
+              description: "The oldest unconsumed record of group 'orders' is 30m 1s old. First step: run `streambus group lag` for the group to find the partitions and their consumers."
+              runbook_url: "http://localhost:8080/runbooks/ConsumerLagSecondsHigh"
+              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-cluster=&var-group=orders"
           - exp_labels:
               job: streambus
-              instance: "b1:8080"
               group: audit
               severity: warning
               component: groups
             exp_annotations:
-              summary: "A consumer group is minutes behind"
-              description: "The oldest record that group 'audit' has not read is 30m 0s old"
-              runbook_url: "https://docs.streambus.io/runbooks/ConsumerLagSecondsHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-instance=b1%3A8080&var-group=audit"
+              summary: "Consumer lag is above 5 minutes"
+              description: "The oldest unconsumed record of group 'audit' is 30m 0s old. First step: run `streambus group lag` for the group to find the partitions and their consumers."
+              runbook_url: "http://localhost:8080/runbooks/ConsumerLagSecondsHigh"
+              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-cluster=&var-group=audit"
           - exp_labels:
               job: streambus
-              instance: "b1:8080"
               group: orders
               severity: critical
               component: groups
             exp_annotations:
-              summary: "A consumer group is far behind"
-              description: "The oldest record that group 'orders' has not read is 30m 1s old"
-              runbook_url: "https://docs.streambus.io/runbooks/ConsumerLagSecondsHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-instance=b1%3A8080&var-group=orders"
+              summary: "Consumer lag is above 30 minutes"
+              description: "The oldest unconsumed record of group 'orders' is 30m 1s old. First step: run `streambus group lag` for the group to find the partitions and their consumers."
+              runbook_url: "http://localhost:8080/runbooks/ConsumerLagSecondsHigh"
+              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-cluster=&var-group=orders"
 
   # ConsumerLagGrowing: slow grows, but by a twentieth in an hour
   - interval: 1m
@@ -100,15 +96,14 @@ tests:
         exp_alerts:
           - exp_labels:
               job: streambus
-              instance: "b1:8080"
               group: orders
               severity: warning
               component: groups
             exp_annotations:
-              summary: "A consumer group falls behind"
-              description: "The lag of group 'orders' has been growing for half an hour, now by 3.6k records per hour"
-              runbook_url: "https://docs.streambus.io/runbooks/ConsumerLagGrowing"
-              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-instance=b1%3A8080&var-group=orders"
+              summary: "Consumer lag keeps growing"
+              description: "The lag of group 'orders' has grown for 30 minutes, now by 3.6k records per hour. First step: run `streambus group lag` for the group to find the partitions and their consumers."
+              runbook_url: "http://localhost:8080/runbooks/ConsumerLagGrowing"
+              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-cluster=&var-group=orders"
 
   # ConsumerGroupStalled
   - interval: 1m
@@ -128,16 +123,15 @@ tests:
         exp_alerts:
           - exp_labels:
               job: streambus
-              instance: "b1:8080"
               group: orders
               status: STALL
               severity: warning
               component: groups
             exp_annotations:
-              summary: "A consumer group has stopped"
-              description: "Group 'orders' is in state STALL (STALL: it commits the same offsets; STOP: it commits nothing) and has unread records"
-              runbook_url: "https://docs.streambus.io/runbooks/ConsumerGroupStalled"
-              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-instance=b1%3A8080&var-group=orders"
+              summary: "A consumer group makes no progress"
+              description: "Group 'orders' has lag and status STALL (STALL: the committed offset does not advance; STOP: no commits). First step: run `streambus group lag` for the group to find the partitions and their consumers."
+              runbook_url: "http://localhost:8080/runbooks/ConsumerGroupStalled"
+              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-cluster=&var-group=orders"
 
   # ConsumerDataLossRisk
   - interval: 1m
@@ -157,16 +151,15 @@ tests:
         exp_alerts:
           - exp_labels:
               job: streambus
-              instance: "b1:8080"
               group: orders
               topic: clicks
               severity: critical
               component: groups
             exp_annotations:
-              summary: "Retention is about to delete unread records"
-              description: "In 50m 0s retention may delete records of topic 'clicks' that group 'orders' has not read"
-              runbook_url: "https://docs.streambus.io/runbooks/ConsumerDataLossRisk"
-              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-instance=b1%3A8080&var-group=orders&var-topic=clicks"
+              summary: "Retention is about to delete unconsumed records"
+              description: "In 50m 0s, retention may delete records of topic 'clicks' that group 'orders' has not consumed. First step: raise retention.ms of the topic if the disk has space."
+              runbook_url: "http://localhost:8080/runbooks/ConsumerDataLossRisk"
+              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-cluster=&var-group=orders&var-topic=clicks"
 
   # ConsumerRecordsLost: ends by itself
   - interval: 1m
@@ -184,16 +177,15 @@ tests:
         exp_alerts:
           - exp_labels:
               job: streambus
-              instance: "b1:8080"
               group: orders
               topic: clicks
               severity: warning
               component: groups
             exp_annotations:
-              summary: "Records were deleted before a group had read them"
-              description: "Group 'orders' will never see 250 records of topic 'clicks'"
-              runbook_url: "https://docs.streambus.io/runbooks/ConsumerRecordsLost"
-              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-instance=b1%3A8080&var-group=orders&var-topic=clicks"
+              summary: "Records were deleted before they were consumed"
+              description: "250 records of topic 'clicks' were deleted before group 'orders' consumed them. First step: raise retention.ms of the topic to protect the remaining records."
+              runbook_url: "http://localhost:8080/runbooks/ConsumerRecordsLost"
+              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-cluster=&var-group=orders&var-topic=clicks"
       - eval_time: 8m
         alertname: ConsumerRecordsLost
         exp_alerts: []
@@ -222,15 +214,14 @@ tests:
         exp_alerts:
           - exp_labels:
               job: streambus
-              instance: "b1:8080"
               group: orders
               severity: warning
               component: groups
             exp_annotations:
               summary: "A consumer group has lag and no members"
-              description: "Group 'orders' has no members and 5 unread records"
-              runbook_url: "https://docs.streambus.io/runbooks/ConsumerGroupEmptyWithLag"
-              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-instance=b1%3A8080&var-group=orders"
+              description: "Group 'orders' has no members and is 5 records behind. First step: start its consumers, or delete the group if it is unused."
+              runbook_url: "http://localhost:8080/runbooks/ConsumerGroupEmptyWithLag"
+              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-cluster=&var-group=orders"
 
   # RebalanceStorm
   - interval: 1m
@@ -250,12 +241,11 @@ tests:
         exp_alerts:
           - exp_labels:
               job: streambus
-              instance: "b1:8080"
               group: orders
               severity: warning
               component: groups
             exp_annotations:
-              summary: "A consumer group rebalances again and again"
-              description: "Group 'orders' has begun 8 rebalances within 10 minutes"
-              runbook_url: "https://docs.streambus.io/runbooks/RebalanceStorm"
-              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-instance=b1%3A8080&var-group=orders"
+              summary: "A consumer group rebalances repeatedly"
+              description: "Group 'orders' started 8 rebalances in 10 minutes. First step: search the coordinator's log for rebalance_started to find the reason."
+              runbook_url: "http://localhost:8080/runbooks/RebalanceStorm"
+              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-cluster=&var-group=orders"

@@ -1,5 +1,5 @@
 # Unit tests of the alerts in group streambus-metadata: promtool test rules alerts/tests/*.yml
-# Each alert: silent before its time or just below its threshold, then firing for b1 only.
+# Each alert is inactive before its `for` and just below its threshold, then fires for b1 only.
 rule_files:
   - ../streambus-alerts.yml
 
@@ -28,10 +28,10 @@ tests:
               severity: critical
               component: controller
             exp_annotations:
-              summary: "No broker is the controller"
-              description: "No broker of cluster 'a' is the active controller: no topic can be created, no leader elected"
-              runbook_url: "https://docs.streambus.io/runbooks/NoActiveController"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus"
+              summary: "The cluster has no active controller"
+              description: "No scraped broker is the active controller, so metadata changes and leader elections are blocked. First step: start enough voters to restore a majority."
+              runbook_url: "http://localhost:8080/runbooks/NoActiveController"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=a"
 
   # MultipleControllers
   - interval: 1m
@@ -55,10 +55,10 @@ tests:
               severity: critical
               component: controller
             exp_annotations:
-              summary: "Several brokers are the controller"
-              description: "2 brokers of cluster 'a' say that they are the active controller; or several clusters share one value of the label cluster"
-              runbook_url: "https://docs.streambus.io/runbooks/MultipleControllers"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus"
+              summary: "Several brokers report being the controller"
+              description: "2 brokers report being the active controller. First step: check whether several clusters share one cluster label."
+              runbook_url: "http://localhost:8080/runbooks/MultipleControllers"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=a"
 
   # BrokerFenced
   - interval: 1m
@@ -83,12 +83,12 @@ tests:
               component: controller
             exp_annotations:
               summary: "A broker is fenced"
-              description: "1 registered brokers of cluster 'a' do not report to the controller and lead nothing"
-              runbook_url: "https://docs.streambus.io/runbooks/BrokerFenced"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus"
+              description: "The controller has fenced 1 brokers, which lead no partitions. First step: run `streambus cluster status` to identify them."
+              runbook_url: "http://localhost:8080/runbooks/BrokerFenced"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=a"
 
   # RaftQuorumAtRisk: b2 is no leader, single is a quorum of one, five can lose one more; the leader of lost reaches
-  # nobody else, and in gone nobody leads any more
+  # no other voter, and gone has no leader
   - interval: 1m
     input_series:
       - series: 'streambus_raft_voters_reachable{job="streambus",instance="b1:8080",group="metadata"}'
@@ -143,10 +143,10 @@ tests:
               severity: critical
               component: controller
             exp_annotations:
-              summary: "The quorum is lost, or will be with the next voter"
-              description: "Broker b1:8080 reaches 2 voters of quorum 'metadata', itself included: no more than a majority"
-              runbook_url: "https://docs.streambus.io/runbooks/RaftQuorumAtRisk"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-instance=b1%3A8080"
+              summary: "The metadata quorum is lost or one failure from it"
+              description: "Broker b1:8080 reaches only 2 voters of quorum 'metadata', including itself. First step: pause restarts and upgrades, and bring back the missing voter."
+              runbook_url: "http://localhost:8080/runbooks/RaftQuorumAtRisk"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
           - exp_labels:
               job: streambus
               instance: "lost:8080"
@@ -154,10 +154,10 @@ tests:
               severity: critical
               component: controller
             exp_annotations:
-              summary: "The quorum is lost, or will be with the next voter"
-              description: "Broker lost:8080 reaches 1 voters of quorum 'metadata', itself included: no more than a majority"
-              runbook_url: "https://docs.streambus.io/runbooks/RaftQuorumAtRisk"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-instance=lost%3A8080"
+              summary: "The metadata quorum is lost or one failure from it"
+              description: "Broker lost:8080 reaches only 1 voters of quorum 'metadata', including itself. First step: pause restarts and upgrades, and bring back the missing voter."
+              runbook_url: "http://localhost:8080/runbooks/RaftQuorumAtRisk"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=lost%3A8080"
           - exp_labels:
               job: cluster2
               instance: "gone:8080"
@@ -165,10 +165,10 @@ tests:
               severity: critical
               component: controller
             exp_annotations:
-              summary: "The quorum is lost, or will be with the next voter"
-              description: "Broker gone:8080 reaches 1 voters of quorum 'metadata', itself included: no more than a majority"
-              runbook_url: "https://docs.streambus.io/runbooks/RaftQuorumAtRisk"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=cluster2&var-instance=gone%3A8080"
+              summary: "The metadata quorum is lost or one failure from it"
+              description: "Broker gone:8080 reaches only 1 voters of quorum 'metadata', including itself. First step: pause restarts and upgrades, and bring back the missing voter."
+              runbook_url: "http://localhost:8080/runbooks/RaftQuorumAtRisk"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=cluster2&var-cluster=&var-instance=gone%3A8080"
 
   # RaftLeaderChurn
   - interval: 1m
@@ -191,10 +191,10 @@ tests:
               severity: warning
               component: controller
             exp_annotations:
-              summary: "The quorum changes its leader again and again"
-              description: "Broker b1:8080 has seen 6 changes of the leader of quorum 'metadata' within 15 minutes"
-              runbook_url: "https://docs.streambus.io/runbooks/RaftLeaderChurn"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-instance=b1%3A8080"
+              summary: "The controller changes repeatedly"
+              description: "Broker b1:8080 saw 6 leader changes in quorum 'metadata' in 15 minutes. First step: check fsync latency and event loop delay on the voters."
+              runbook_url: "http://localhost:8080/runbooks/RaftLeaderChurn"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # RaftFsyncSlow
   - interval: 1m
@@ -225,10 +225,10 @@ tests:
               severity: warning
               component: metadata
             exp_annotations:
-              summary: "Syncs of the metadata log are slow"
-              description: "P99 of one sync of the log of quorum 'metadata' on broker b1:8080 is 497.5ms"
-              runbook_url: "https://docs.streambus.io/runbooks/RaftFsyncSlow"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Metadata fsync p99 latency is above 250 ms"
+              description: "Fsync p99 latency of the metadata log on broker b1:8080 is 497.5ms. First step: check for other load on the disk that holds __cluster_metadata."
+              runbook_url: "http://localhost:8080/runbooks/RaftFsyncSlow"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # RaftFsyncSlow
   - interval: 1m
@@ -259,10 +259,10 @@ tests:
               severity: warning
               component: metadata
             exp_annotations:
-              summary: "Syncs of the metadata log are slow"
-              description: "P99 of one sync of the log of quorum 'metadata' on broker b1:8080 is 2.485s"
-              runbook_url: "https://docs.streambus.io/runbooks/RaftFsyncSlow"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Metadata fsync p99 latency is above 250 ms"
+              description: "Fsync p99 latency of the metadata log on broker b1:8080 is 2.485s. First step: check for other load on the disk that holds __cluster_metadata."
+              runbook_url: "http://localhost:8080/runbooks/RaftFsyncSlow"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
           - exp_labels:
               job: streambus
               instance: "b2:8080"
@@ -270,10 +270,10 @@ tests:
               severity: warning
               component: metadata
             exp_annotations:
-              summary: "Syncs of the metadata log are slow"
-              description: "P99 of one sync of the log of quorum 'metadata' on broker b2:8080 is 995ms"
-              runbook_url: "https://docs.streambus.io/runbooks/RaftFsyncSlow"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-instance=b2%3A8080"
+              summary: "Metadata fsync p99 latency is above 250 ms"
+              description: "Fsync p99 latency of the metadata log on broker b2:8080 is 995ms. First step: check for other load on the disk that holds __cluster_metadata."
+              runbook_url: "http://localhost:8080/runbooks/RaftFsyncSlow"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b2%3A8080"
           - exp_labels:
               job: streambus
               instance: "b1:8080"
@@ -281,10 +281,10 @@ tests:
               severity: critical
               component: metadata
             exp_annotations:
-              summary: "Syncs of the metadata log are very slow"
-              description: "P99 of one sync of the log of quorum 'metadata' on broker b1:8080 is 2.485s"
-              runbook_url: "https://docs.streambus.io/runbooks/RaftFsyncSlow"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Metadata fsync p99 latency is above 1 s"
+              description: "Fsync p99 latency of the metadata log on broker b1:8080 is 2.485s. First step: check for other load on the disk that holds __cluster_metadata."
+              runbook_url: "http://localhost:8080/runbooks/RaftFsyncSlow"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # RaftCommitSlow
   - interval: 1m
@@ -315,10 +315,10 @@ tests:
               severity: warning
               component: metadata
             exp_annotations:
-              summary: "Metadata changes take long"
-              description: "P99 from written to committed in quorum 'metadata' on broker b1:8080 is 497.5ms"
-              runbook_url: "https://docs.streambus.io/runbooks/RaftCommitSlow"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Metadata commit p99 latency is above 250 ms"
+              description: "Commit p99 latency of quorum 'metadata' on broker b1:8080 is 497.5ms. First step: compare fsync latency and voter round-trip time on the dashboard."
+              runbook_url: "http://localhost:8080/runbooks/RaftCommitSlow"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # RaftApplyBacklog
   - interval: 1m
@@ -341,10 +341,10 @@ tests:
               severity: warning
               component: metadata
             exp_annotations:
-              summary: "Committed metadata is not applied"
-              description: "1.001k entries of quorum 'metadata' are committed and not applied on broker b1:8080"
-              runbook_url: "https://docs.streambus.io/runbooks/RaftApplyBacklog"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Committed metadata is not being applied"
+              description: "Broker b1:8080 has 1.001k committed but unapplied entries of quorum 'metadata'. First step: check its event loop delay."
+              runbook_url: "http://localhost:8080/runbooks/RaftApplyBacklog"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # RaftProposalsFailing
   - interval: 1m
@@ -369,10 +369,10 @@ tests:
               severity: warning
               component: metadata
             exp_annotations:
-              summary: "Metadata changes fail"
-              description: "100m changes per second proposed to quorum 'metadata' by broker b1:8080 are not committed"
-              runbook_url: "https://docs.streambus.io/runbooks/RaftProposalsFailing"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Metadata proposals are failing"
+              description: "100m proposals per second from broker b1:8080 to quorum 'metadata' do not commit. First step: run `streambus cluster status` to check the quorum and the disks."
+              runbook_url: "http://localhost:8080/runbooks/RaftProposalsFailing"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # MetadataErrors: those of b2 are old
   - interval: 1m
@@ -394,10 +394,10 @@ tests:
               severity: critical
               component: metadata
             exp_annotations:
-              summary: "The controller could not write"
-              description: "1 commands of the controller on broker b1:8080 have failed within 5 minutes because their records were not written"
-              runbook_url: "https://docs.streambus.io/runbooks/MetadataErrors"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-instance=b1%3A8080"
+              summary: "The controller failed to write metadata"
+              description: "1 commands of controller b1:8080 failed in 5 minutes because their records were not written. First step: check its free disk space and search its log for disk_full."
+              runbook_url: "http://localhost:8080/runbooks/MetadataErrors"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # MetadataLagHigh: b2 catches up in between
   - interval: 1m
@@ -419,7 +419,7 @@ tests:
               severity: warning
               component: metadata
             exp_annotations:
-              summary: "A broker does not keep up with the metadata"
-              description: "Broker b1:8080 has not applied 4 committed metadata records, and has not caught up for 5 minutes"
-              runbook_url: "https://docs.streambus.io/runbooks/MetadataLagHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-instance=b1%3A8080"
+              summary: "A broker lags behind the metadata log"
+              description: "Broker b1:8080 has been behind for 5 minutes, now by 4 metadata records. First step: check its event loop delay and its connection to the controller."
+              runbook_url: "http://localhost:8080/runbooks/MetadataLagHigh"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"

@@ -1,5 +1,5 @@
 # Unit tests of the alerts in group streambus-monitoring: promtool test rules alerts/tests/*.yml
-# Each alert: silent before its time or just below its threshold, then firing for b1 only.
+# Each alert is inactive before its `for` and just below its threshold, then fires for b1 only.
 rule_files:
   - ../streambus-alerts.yml
 
@@ -16,9 +16,9 @@ tests:
               severity: info
               component: monitoring
             exp_annotations:
-              summary: "Alerting works"
-              description: "This alert always fires. If it does not arrive, Prometheus or Alertmanager does not work"
-              runbook_url: "https://docs.streambus.io/runbooks/Watchdog"
+              summary: "The alerting pipeline works"
+              description: "This alert always fires. First step: if it stops arriving, check Prometheus and Alertmanager."
+              runbook_url: "http://localhost:8080/runbooks/Watchdog"
               dashboard_url: "http://localhost:3000/d/streambus-monitoring"
 
   # MonitoringTargetDown
@@ -41,10 +41,10 @@ tests:
               severity: warning
               component: monitoring
             exp_annotations:
-              summary: "A part of the monitoring is down"
-              description: "grafana at g:3000 does not answer Prometheus"
-              runbook_url: "https://docs.streambus.io/runbooks/MonitoringTargetDown"
-              dashboard_url: "http://localhost:3000/d/streambus-monitoring?var-job=grafana&var-instance=g%3A3000"
+              summary: "A monitoring component is down"
+              description: "Prometheus cannot scrape grafana at g:3000. First step: restart it, or remove it from the scrape configuration."
+              runbook_url: "http://localhost:8080/runbooks/MonitoringTargetDown"
+              dashboard_url: "http://localhost:3000/d/streambus-monitoring?var-job=grafana&var-cluster=&var-instance=g%3A3000"
 
   # ScrapeSlow
   - interval: 1m
@@ -68,10 +68,10 @@ tests:
               severity: warning
               component: monitoring
             exp_annotations:
-              summary: "Scrapes take long"
-              description: "A scrape of broker b1:8080 takes 6s; at 10 s it fails"
-              runbook_url: "https://docs.streambus.io/runbooks/ScrapeSlow"
-              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Scrapes take more than 5 seconds"
+              description: "A scrape of broker b1:8080 takes 6s; the default timeout is 10 s. First step: check its series count and event loop delay."
+              runbook_url: "http://localhost:8080/runbooks/ScrapeSlow"
+              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # MetricsSeriesDropped
   - interval: 1m
@@ -94,10 +94,10 @@ tests:
               severity: info
               component: monitoring
             exp_annotations:
-              summary: "A metric has too many label values"
-              description: "Broker b1:8080 has no series of their own for new label values of streambus_topic_bytes_in_total; they are added up under __other__"
-              runbook_url: "https://docs.streambus.io/runbooks/MetricsSeriesDropped"
-              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-instance=b1%3A8080"
+              summary: "A metric has reached its series limit"
+              description: "Broker b1:8080 aggregates new label values of streambus_topic_bytes_in_total under __other__. First step: look for generated topic or group names, or raise the metrics limits."
+              runbook_url: "http://localhost:8080/runbooks/MetricsSeriesDropped"
+              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # TelemetryExportFailing: all of b2's arrive, b3 lost some once
   - interval: 1m
@@ -125,7 +125,7 @@ tests:
               severity: warning
               component: monitoring
             exp_annotations:
-              summary: "Traces do not arrive"
-              description: "1.5 spans per second of broker b1:8080 do not reach the receiver at tracing.otlp.endpoint"
-              runbook_url: "https://docs.streambus.io/runbooks/TelemetryExportFailing"
-              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Trace export is failing"
+              description: "Broker b1:8080 fails to export 1.5 spans per second. First step: check the collector at tracing.otlp.endpoint."
+              runbook_url: "http://localhost:8080/runbooks/TelemetryExportFailing"
+              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-instance=b1%3A8080"

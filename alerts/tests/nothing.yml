@@ -1,4 +1,4 @@
-# Nothing is scraped: every alert stays silent but the two that are there for just that. promtool test rules alerts/tests/*.yml
+# Nothing is scraped: only Watchdog and StreamBusTargetsAbsent fire. promtool test rules alerts/tests/*.yml
 rule_files:
   - ../streambus-recording.yml
   - ../streambus-alerts.yml
@@ -34,9 +34,9 @@ tests:
               severity: critical
               component: broker
             exp_annotations:
-              summary: "Prometheus knows no StreamBus broker"
-              description: "No target has the job streambus, so no other alert about brokers can fire. Service discovery or the scrape configuration is broken"
-              runbook_url: https://docs.streambus.io/runbooks/StreamBusTargetsAbsent
+              summary: "Prometheus has no broker targets"
+              description: "No scrape target has job=streambus, so no broker alert can fire. First step: check service discovery and the job name on the Prometheus targets page."
+              runbook_url: "http://localhost:8080/runbooks/StreamBusTargetsAbsent"
               dashboard_url: "http://localhost:3000/d/streambus-overview?var-job=streambus"
       - eval_time: 2h
         alertname: BrokersMissing
@@ -258,9 +258,9 @@ tests:
               severity: info
               component: monitoring
             exp_annotations:
-              summary: "Alerting works"
-              description: "This alert always fires. If it does not arrive, Prometheus or Alertmanager does not work"
-              runbook_url: https://docs.streambus.io/runbooks/Watchdog
+              summary: "The alerting pipeline works"
+              description: "This alert always fires. First step: if it stops arriving, check Prometheus and Alertmanager."
+              runbook_url: "http://localhost:8080/runbooks/Watchdog"
               dashboard_url: "http://localhost:3000/d/streambus-monitoring"
       - eval_time: 2h
         alertname: MonitoringTargetDown

@@ -1,5 +1,5 @@
 # Unit tests of the alerts in group streambus-replication: promtool test rules alerts/tests/*.yml
-# Each alert: silent before its time or just below its threshold, then firing for b1 only.
+# Each alert is inactive before its `for` and just below its threshold, then fires for b1 only.
 rule_files:
   - ../streambus-alerts.yml
 
@@ -26,10 +26,10 @@ tests:
               severity: critical
               component: replication
             exp_annotations:
-              summary: "Partitions have fewer copies than producers ask for"
-              description: "3 partitions led by broker b1:8080 have fewer in-sync replicas than min.insync.replicas and refuse producers with acks=all"
-              runbook_url: "https://docs.streambus.io/runbooks/PartitionsUnderMinIsr"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Partitions are under min ISR"
+              description: "3 partitions led by broker b1:8080 are below min.insync.replicas and reject writes with acks=all. First step: run `streambus cluster status` and restart the brokers that are down."
+              runbook_url: "http://localhost:8080/runbooks/PartitionsUnderMinIsr"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # UnderReplicatedPartitions: in cluster b replicas are being moved
   - interval: 1m
@@ -58,10 +58,10 @@ tests:
               severity: warning
               component: replication
             exp_annotations:
-              summary: "Partitions lack copies"
-              description: "3 partitions led by broker b1:8080 have replicas that are not in sync"
-              runbook_url: "https://docs.streambus.io/runbooks/UnderReplicatedPartitions"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Partitions are under-replicated"
+              description: "3 partitions led by broker b1:8080 have replicas outside the ISR. First step: run `streambus cluster status` to find the follower that is down or behind."
+              runbook_url: "http://localhost:8080/runbooks/UnderReplicatedPartitions"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=a&var-instance=b1%3A8080"
 
   # UnderReplicatedPartitions
   - interval: 1m
@@ -80,10 +80,10 @@ tests:
               severity: warning
               component: replication
             exp_annotations:
-              summary: "Partitions lack copies"
-              description: "3 partitions led by broker b1:8080 have replicas that are not in sync"
-              runbook_url: "https://docs.streambus.io/runbooks/UnderReplicatedPartitions"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Partitions are under-replicated"
+              description: "3 partitions led by broker b1:8080 have replicas outside the ISR. First step: run `streambus cluster status` to find the follower that is down or behind."
+              runbook_url: "http://localhost:8080/runbooks/UnderReplicatedPartitions"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
       - eval_time: 31m
         alertname: UnderReplicatedPartitions
         exp_alerts:
@@ -93,20 +93,20 @@ tests:
               severity: warning
               component: replication
             exp_annotations:
-              summary: "Partitions lack copies"
-              description: "3 partitions led by broker b1:8080 have replicas that are not in sync"
-              runbook_url: "https://docs.streambus.io/runbooks/UnderReplicatedPartitions"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Partitions are under-replicated"
+              description: "3 partitions led by broker b1:8080 have replicas outside the ISR. First step: run `streambus cluster status` to find the follower that is down or behind."
+              runbook_url: "http://localhost:8080/runbooks/UnderReplicatedPartitions"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
           - exp_labels:
               job: streambus
               instance: "b1:8080"
               severity: critical
               component: replication
             exp_annotations:
-              summary: "Partitions have lacked copies for half an hour"
-              description: "3 partitions led by broker b1:8080 have had replicas that are not in sync for 30 minutes"
-              runbook_url: "https://docs.streambus.io/runbooks/UnderReplicatedPartitions"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Partitions have been under-replicated for 30 minutes"
+              description: "3 partitions led by broker b1:8080 have replicas outside the ISR. First step: run `streambus cluster status` to find the follower that is down or behind."
+              runbook_url: "http://localhost:8080/runbooks/UnderReplicatedPartitions"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # IsrFlapping
   - interval: 1m
@@ -136,10 +136,10 @@ tests:
               severity: warning
               component: replication
             exp_annotations:
-              summary: "Replicas fall out of sync again and again"
-              description: "15 times within 15 minutes a replica of a partition led by broker b1:8080 fell out of sync"
-              runbook_url: "https://docs.streambus.io/runbooks/IsrFlapping"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-instance=b1%3A8080"
+              summary: "The ISR shrinks repeatedly"
+              description: "Partitions led by broker b1:8080 had 15 ISR shrinks in 15 minutes. First step: find the lagging follower on the dashboard and check its disk and event loop."
+              runbook_url: "http://localhost:8080/runbooks/IsrFlapping"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # UncleanLeaderElection
   - interval: 1m
@@ -162,10 +162,10 @@ tests:
               severity: critical
               component: replication
             exp_annotations:
-              summary: "A leader was elected that lacks records"
-              description: "1 times within 15 minutes broker b1:8080 made a replica leader that was not in sync: acknowledged records are lost"
-              runbook_url: "https://docs.streambus.io/runbooks/UncleanLeaderElection"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-instance=b1%3A8080"
+              summary: "An unclean leader election occurred"
+              description: "Controller b1:8080 elected an out-of-sync replica 1 times in 15 minutes, so acknowledged records may be lost. First step: copy the old leader's log directory before that broker restarts."
+              runbook_url: "http://localhost:8080/runbooks/UncleanLeaderElection"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # ReplicaLagHigh
   - interval: 1m
@@ -188,10 +188,10 @@ tests:
               severity: warning
               component: replication
             exp_annotations:
-              summary: "A replica is behind"
-              description: "Broker 2 has been 31s behind its leader b1:8080"
-              runbook_url: "https://docs.streambus.io/runbooks/ReplicaLagHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-instance=b1%3A8080"
+              summary: "A follower is more than 30 seconds behind"
+              description: "Follower 2 is 31s behind leader b1:8080. First step: check the follower's disk, CPU and network."
+              runbook_url: "http://localhost:8080/runbooks/ReplicaLagHigh"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # ReplicaLagHigh
   - interval: 1m
@@ -214,10 +214,10 @@ tests:
               severity: warning
               component: replication
             exp_annotations:
-              summary: "A replica is behind"
-              description: "Broker 2 has been 2m 1s behind its leader b1:8080"
-              runbook_url: "https://docs.streambus.io/runbooks/ReplicaLagHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-instance=b1%3A8080"
+              summary: "A follower is more than 30 seconds behind"
+              description: "Follower 2 is 2m 1s behind leader b1:8080. First step: check the follower's disk, CPU and network."
+              runbook_url: "http://localhost:8080/runbooks/ReplicaLagHigh"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
           - exp_labels:
               job: streambus
               instance: "b1:8080"
@@ -225,10 +225,10 @@ tests:
               severity: warning
               component: replication
             exp_annotations:
-              summary: "A replica is behind"
-              description: "Broker 3 has been 2m 0s behind its leader b1:8080"
-              runbook_url: "https://docs.streambus.io/runbooks/ReplicaLagHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-instance=b1%3A8080"
+              summary: "A follower is more than 30 seconds behind"
+              description: "Follower 3 is 2m 0s behind leader b1:8080. First step: check the follower's disk, CPU and network."
+              runbook_url: "http://localhost:8080/runbooks/ReplicaLagHigh"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
           - exp_labels:
               job: streambus
               instance: "b1:8080"
@@ -236,10 +236,10 @@ tests:
               severity: critical
               component: replication
             exp_annotations:
-              summary: "A replica is far behind"
-              description: "Broker 2 has been 2m 1s behind its leader b1:8080"
-              runbook_url: "https://docs.streambus.io/runbooks/ReplicaLagHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-instance=b1%3A8080"
+              summary: "A follower is more than 2 minutes behind"
+              description: "Follower 2 is 2m 1s behind leader b1:8080. First step: check the follower's disk, CPU and network."
+              runbook_url: "http://localhost:8080/runbooks/ReplicaLagHigh"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # ReplicaFetchFailing
   - interval: 1m
@@ -264,10 +264,10 @@ tests:
               severity: warning
               component: replication
             exp_annotations:
-              summary: "A replica cannot fetch from its leader"
-              description: "200m fetches per second of broker b1:8080 from broker 2 fail"
-              runbook_url: "https://docs.streambus.io/runbooks/ReplicaFetchFailing"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Replica fetches are failing"
+              description: "200m fetches per second from follower b1:8080 to leader 2 fail. First step: check that the follower can reach the leader's inter-broker port."
+              runbook_url: "http://localhost:8080/runbooks/ReplicaFetchFailing"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # PreferredLeaderImbalance
   - interval: 1m
@@ -289,7 +289,7 @@ tests:
               severity: info
               component: replication
             exp_annotations:
-              summary: "Leaders are not where they should be"
-              description: "25% of the partitions that broker b1:8080 should lead are led by others"
-              runbook_url: "https://docs.streambus.io/runbooks/PreferredLeaderImbalance"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Preferred leaders are not leading"
+              description: "Broker b1:8080 does not lead 25% of the partitions for which it is the preferred leader. First step: run `streambus cluster elect`."
+              runbook_url: "http://localhost:8080/runbooks/PreferredLeaderImbalance"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"

@@ -1,5 +1,5 @@
 # Unit tests of the alerts in group streambus-requests: promtool test rules alerts/tests/*.yml
-# Each alert: silent before its time or just below its threshold, then firing for b1 only.
+# Each alert is inactive before its `for` and just below its threshold, then fires for b1 only.
 rule_files:
   - ../streambus-alerts.yml
 
@@ -34,10 +34,10 @@ tests:
               severity: critical
               component: requests
             exp_annotations:
-              summary: "Produce latency is critical"
-              description: "P99 of produce requests to broker b1:8080 is 995ms; the limit is 500 ms"
-              runbook_url: "https://docs.streambus.io/runbooks/ProduceLatencyCritical"
-              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Produce p99 latency is above 500 ms"
+              description: "Produce p99 latency on broker b1:8080 is 995ms. First step: check its fsync latency and stop other load on its disk."
+              runbook_url: "http://localhost:8080/runbooks/ProduceLatencyCritical"
+              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # RequestLatencyHigh: two phases of 0.6 s are a slow request; b2 is at exactly 1 %, idle has no requests
   - interval: 1m
@@ -68,10 +68,10 @@ tests:
               severity: warning
               component: requests
             exp_annotations:
-              summary: "Requests are slow"
-              description: "3% of Produce requests to broker b1:8080 take longer than slow.request.ms, not counting waits on purpose"
-              runbook_url: "https://docs.streambus.io/runbooks/RequestLatencyHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-instance=b1%3A8080"
+              summary: "More than 1 % of requests are slow"
+              description: "3% of Produce requests on broker b1:8080 exceed slow.request.ms, excluding long polls. First step: search its log for slow_request to find the slow phase."
+              runbook_url: "http://localhost:8080/runbooks/RequestLatencyHigh"
+              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # RequestErrorRateHigh: b2 is at exactly 1 %, idle has no requests
   - interval: 1m
@@ -102,12 +102,12 @@ tests:
               severity: warning
               component: requests
             exp_annotations:
-              summary: "Requests fail through the broker's fault"
-              description: "2% of the topics, partitions and groups in Produce requests to broker b1:8080 fail through its fault"
-              runbook_url: "https://docs.streambus.io/runbooks/RequestErrorRateHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Server error rate is above 1 %"
+              description: "2% of the results in Produce responses of broker b1:8080 are server errors. First step: search its log for request_failed to find the error code."
+              runbook_url: "http://localhost:8080/runbooks/RequestErrorRateHigh"
+              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
-  # RequestErrorRateHigh: b1 fails in one partition of sixteen in each of its answers, b2 is at exactly 5 %
+  # RequestErrorRateHigh: b1 fails in one partition of sixteen in every response, b2 is at exactly 5 %
   - interval: 1m
     input_series:
       - series: 'streambus_request_results_total{job="streambus",instance="b1:8080",api="FetchConsumer",outcome="good"}'
@@ -132,10 +132,10 @@ tests:
               severity: warning
               component: requests
             exp_annotations:
-              summary: "Requests fail through the broker's fault"
-              description: "6.25% of the topics, partitions and groups in FetchConsumer requests to broker b1:8080 fail through its fault"
-              runbook_url: "https://docs.streambus.io/runbooks/RequestErrorRateHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Server error rate is above 1 %"
+              description: "6.25% of the results in FetchConsumer responses of broker b1:8080 are server errors. First step: search its log for request_failed to find the error code."
+              runbook_url: "http://localhost:8080/runbooks/RequestErrorRateHigh"
+              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
           - exp_labels:
               job: streambus
               instance: "b2:8080"
@@ -143,10 +143,10 @@ tests:
               severity: warning
               component: requests
             exp_annotations:
-              summary: "Requests fail through the broker's fault"
-              description: "5% of the topics, partitions and groups in FetchConsumer requests to broker b2:8080 fail through its fault"
-              runbook_url: "https://docs.streambus.io/runbooks/RequestErrorRateHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-instance=b2%3A8080"
+              summary: "Server error rate is above 1 %"
+              description: "5% of the results in FetchConsumer responses of broker b2:8080 are server errors. First step: search its log for request_failed to find the error code."
+              runbook_url: "http://localhost:8080/runbooks/RequestErrorRateHigh"
+              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-cluster=&var-instance=b2%3A8080"
           - exp_labels:
               job: streambus
               instance: "b1:8080"
@@ -154,10 +154,10 @@ tests:
               severity: critical
               component: requests
             exp_annotations:
-              summary: "Many requests fail through the broker's fault"
-              description: "6.25% of the topics, partitions and groups in FetchConsumer requests to broker b1:8080 fail through its fault"
-              runbook_url: "https://docs.streambus.io/runbooks/RequestErrorRateHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Server error rate is above 5 %"
+              description: "6.25% of the results in FetchConsumer responses of broker b1:8080 are server errors. First step: search its log for request_failed to find the error code."
+              runbook_url: "http://localhost:8080/runbooks/RequestErrorRateHigh"
+              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # RequestHandlerFailed: those of b2 are old
   - interval: 1m
@@ -180,10 +180,10 @@ tests:
               severity: warning
               component: requests
             exp_annotations:
-              summary: "A bug made requests fail"
-              description: "1 Fetch requests to broker b1:8080 failed within 5 minutes, and their connections were closed. This is a bug of the broker"
-              runbook_url: "https://docs.streambus.io/runbooks/RequestHandlerFailed"
-              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-instance=b1%3A8080"
+              summary: "A request handler failed"
+              description: "A broker bug failed 1 Fetch requests on b1:8080 in 5 minutes and closed their connections. First step: save the handler_failed log line with its stack trace and report it."
+              runbook_url: "http://localhost:8080/runbooks/RequestHandlerFailed"
+              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # ConnectionsNearLimit
   - interval: 1m
@@ -210,10 +210,10 @@ tests:
               severity: warning
               component: network
             exp_annotations:
-              summary: "Connections are near their limit"
-              description: "95% of the connections that listener PLAINTEXT of broker b1:8080 accepts are in use"
-              runbook_url: "https://docs.streambus.io/runbooks/ConnectionsNearLimit"
-              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-instance=b1%3A8080"
+              summary: "A listener is near its connection limit"
+              description: "Listener PLAINTEXT of broker b1:8080 is at 95% of its connection limit. First step: find the client that holds the connections, or raise max.connections."
+              runbook_url: "http://localhost:8080/runbooks/ConnectionsNearLimit"
+              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # ConnectionChurnHigh
   - interval: 1m
@@ -236,10 +236,10 @@ tests:
               severity: warning
               component: network
             exp_annotations:
-              summary: "Clients connect again and again"
-              description: "60 new connections per second on listener PLAINTEXT of broker b1:8080"
-              runbook_url: "https://docs.streambus.io/runbooks/ConnectionChurnHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Connection churn is high"
+              description: "Listener PLAINTEXT of broker b1:8080 accepts 60 new connections per second. First step: look for a client that is crash-looping or connects once per record."
+              runbook_url: "http://localhost:8080/runbooks/ConnectionChurnHigh"
+              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # ConnectionsRejected
   - interval: 1m
@@ -263,10 +263,10 @@ tests:
               severity: warning
               component: network
             exp_annotations:
-              summary: "Connections are refused"
-              description: "2 connections per second to listener PLAINTEXT of broker b1:8080 are refused: max_connections"
-              runbook_url: "https://docs.streambus.io/runbooks/ConnectionsRejected"
-              dashboard_url: "http://localhost:3000/d/streambus-security?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Connections are rejected"
+              description: "Listener PLAINTEXT of broker b1:8080 rejects 2 connections per second (max_connections). First step: search its log for connection_refused to find the client address."
+              runbook_url: "http://localhost:8080/runbooks/ConnectionsRejected"
+              dashboard_url: "http://localhost:3000/d/streambus-security?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # ProducersOutOfOrder
   - interval: 1m
@@ -288,10 +288,10 @@ tests:
               severity: warning
               component: requests
             exp_annotations:
-              summary: "Idempotent producers have gaps"
-              description: "2 batches per second to broker b1:8080 are refused because an earlier one is missing"
-              runbook_url: "https://docs.streambus.io/runbooks/ProducersOutOfOrder"
-              dashboard_url: "http://localhost:3000/d/streambus-transactions?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Idempotent producers have sequence gaps"
+              description: "Broker b1:8080 rejects 2 batches per second with OUT_OF_ORDER_SEQUENCE_NUMBER. First step: find the topic on the Topics dashboard and check the logs of its producers."
+              runbook_url: "http://localhost:8080/runbooks/ProducersOutOfOrder"
+              dashboard_url: "http://localhost:3000/d/streambus-transactions?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # ProducersFenced
   - interval: 1m
@@ -313,7 +313,7 @@ tests:
               severity: warning
               component: requests
             exp_annotations:
-              summary: "Replaced producers go on sending"
-              description: "2 batches per second to broker b1:8080 come from producers that a newer instance has replaced"
-              runbook_url: "https://docs.streambus.io/runbooks/ProducersFenced"
-              dashboard_url: "http://localhost:3000/d/streambus-transactions?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Fenced producers keep sending"
+              description: "Broker b1:8080 rejects 2 batches per second from producers with a stale epoch. First step: look for two application instances with the same transactional.id."
+              runbook_url: "http://localhost:8080/runbooks/ProducersFenced"
+              dashboard_url: "http://localhost:3000/d/streambus-transactions?var-job=streambus&var-cluster=&var-instance=b1%3A8080"

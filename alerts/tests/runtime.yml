@@ -1,5 +1,5 @@
 # Unit tests of the alerts in group streambus-runtime: promtool test rules alerts/tests/*.yml
-# Each alert: silent before its time or just below its threshold, then firing for b1 only.
+# Each alert is inactive before its `for` and just below its threshold, then fires for b1 only.
 rule_files:
   - ../streambus-alerts.yml
 
@@ -30,10 +30,10 @@ tests:
               severity: warning
               component: runtime
             exp_annotations:
-              summary: "Memory is near its limit"
-              description: "Broker b1:8080 uses 91% of the memory that it can have"
-              runbook_url: "https://docs.streambus.io/runbooks/HighMemoryUsage"
-              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Memory usage is above 90 % of the limit"
+              description: "Broker b1:8080 uses 91% of its memory limit. First step: compare heap and buffer usage on the dashboard."
+              runbook_url: "http://localhost:8080/runbooks/HighMemoryUsage"
+              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # HeapNearLimit
   - interval: 1m
@@ -63,10 +63,10 @@ tests:
               severity: critical
               component: runtime
             exp_annotations:
-              summary: "The heap is near its limit"
-              description: "Broker b1:8080 uses 91% of its heap; at 100 % the process ends"
-              runbook_url: "https://docs.streambus.io/runbooks/HeapNearLimit"
-              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-instance=b1%3A8080"
+              summary: "The V8 heap is above 90 % of its limit"
+              description: "Broker b1:8080 uses 91% of its heap limit and will crash at 100 %. First step: raise --max-old-space-size in NODE_OPTIONS and restart it."
+              runbook_url: "http://localhost:8080/runbooks/HeapNearLimit"
+              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # HighCPUUsage
   - interval: 1m
@@ -92,10 +92,10 @@ tests:
               severity: warning
               component: runtime
             exp_annotations:
-              summary: "Processors are busy"
-              description: "Broker b1:8080 uses 90% of the processor time that it can have"
-              runbook_url: "https://docs.streambus.io/runbooks/HighCPUUsage"
-              dashboard_url: "http://localhost:3000/d/streambus-capacity?var-job=streambus&var-instance=b1%3A8080"
+              summary: "CPU usage is above 80 % of the limit"
+              description: "Broker b1:8080 uses 90% of its CPU limit. First step: find the busiest APIs on the Performance dashboard."
+              runbook_url: "http://localhost:8080/runbooks/HighCPUUsage"
+              dashboard_url: "http://localhost:3000/d/streambus-capacity?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # CpuThrottled
   - interval: 1m
@@ -117,10 +117,10 @@ tests:
               severity: warning
               component: runtime
             exp_annotations:
-              summary: "The broker is stopped by its processor quota"
-              description: "Broker b1:8080 is stopped for 50% of the time because the quota of its control group is used up"
-              runbook_url: "https://docs.streambus.io/runbooks/CpuThrottled"
-              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-instance=b1%3A8080"
+              summary: "A broker is CPU-throttled"
+              description: "Its cgroup CPU quota throttles broker b1:8080 50% of the time. First step: raise or remove the container's CPU limit."
+              runbook_url: "http://localhost:8080/runbooks/CpuThrottled"
+              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # EventLoopBlocked
   - interval: 1m
@@ -156,10 +156,10 @@ tests:
               severity: warning
               component: runtime
             exp_annotations:
-              summary: "The event loop is blocked"
-              description: "One in 100 turns of the event loop of broker b1:8080 comes 248.5ms late; every request waits that long"
-              runbook_url: "https://docs.streambus.io/runbooks/EventLoopBlocked"
-              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Event loop p99 delay is above 100 ms"
+              description: "Event loop p99 delay on broker b1:8080 is 248.5ms, which delays every request. First step: check GC pauses, CPU throttling and disk latency."
+              runbook_url: "http://localhost:8080/runbooks/EventLoopBlocked"
+              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # EventLoopBlocked
   - interval: 1m
@@ -189,30 +189,30 @@ tests:
               severity: warning
               component: runtime
             exp_annotations:
-              summary: "The event loop is blocked"
-              description: "One in 100 turns of the event loop of broker b1:8080 comes 995ms late; every request waits that long"
-              runbook_url: "https://docs.streambus.io/runbooks/EventLoopBlocked"
-              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Event loop p99 delay is above 100 ms"
+              description: "Event loop p99 delay on broker b1:8080 is 995ms, which delays every request. First step: check GC pauses, CPU throttling and disk latency."
+              runbook_url: "http://localhost:8080/runbooks/EventLoopBlocked"
+              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
           - exp_labels:
               job: streambus
               instance: "b2:8080"
               severity: warning
               component: runtime
             exp_annotations:
-              summary: "The event loop is blocked"
-              description: "One in 100 turns of the event loop of broker b2:8080 comes 497.5ms late; every request waits that long"
-              runbook_url: "https://docs.streambus.io/runbooks/EventLoopBlocked"
-              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-instance=b2%3A8080"
+              summary: "Event loop p99 delay is above 100 ms"
+              description: "Event loop p99 delay on broker b2:8080 is 497.5ms, which delays every request. First step: check GC pauses, CPU throttling and disk latency."
+              runbook_url: "http://localhost:8080/runbooks/EventLoopBlocked"
+              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-instance=b2%3A8080"
           - exp_labels:
               job: streambus
               instance: "b1:8080"
               severity: critical
               component: runtime
             exp_annotations:
-              summary: "The event loop is blocked for long"
-              description: "One in 100 turns of the event loop of broker b1:8080 comes 995ms late; every request waits that long"
-              runbook_url: "https://docs.streambus.io/runbooks/EventLoopBlocked"
-              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Event loop p99 delay is above 500 ms"
+              description: "Event loop p99 delay on broker b1:8080 is 995ms, which delays every request. First step: check GC pauses, CPU throttling and disk latency."
+              runbook_url: "http://localhost:8080/runbooks/EventLoopBlocked"
+              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # EventLoopSaturated
   - interval: 1m
@@ -238,10 +238,10 @@ tests:
               severity: warning
               component: runtime
             exp_annotations:
-              summary: "The event loop is busy"
-              description: "The event loop of broker b1:8080 works for 95% of the time; there is little room for more load"
-              runbook_url: "https://docs.streambus.io/runbooks/EventLoopSaturated"
-              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Event loop utilization is above 90 %"
+              description: "The event loop of broker b1:8080 is busy 95% of the time. First step: check the batch sizes on the Performance dashboard; small batches cost the most."
+              runbook_url: "http://localhost:8080/runbooks/EventLoopSaturated"
+              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # GcPressure
   - interval: 1m
@@ -265,10 +265,10 @@ tests:
               severity: warning
               component: runtime
             exp_annotations:
-              summary: "Garbage collection takes much time"
-              description: "Broker b1:8080 spends 20% of its time on garbage collection"
-              runbook_url: "https://docs.streambus.io/runbooks/GcPressure"
-              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-instance=b1%3A8080"
+              summary: "GC takes more than 10 % of the time"
+              description: "Broker b1:8080 spends 20% of its time in garbage collection. First step: check how close its heap is to the limit."
+              runbook_url: "http://localhost:8080/runbooks/GcPressure"
+              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # ErrorLogBurst
   - interval: 1m
@@ -294,7 +294,7 @@ tests:
               severity: warning
               component: broker
             exp_annotations:
-              summary: "The broker logs many errors"
-              description: "Broker b1:8080 writes 2 lines of level error or fatal per second"
-              runbook_url: "https://docs.streambus.io/runbooks/ErrorLogBurst"
-              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-instance=b1%3A8080"
+              summary: "A broker logs many errors"
+              description: "Broker b1:8080 logs 2 error or fatal lines per second. First step: group its error lines by their event field."
+              runbook_url: "http://localhost:8080/runbooks/ErrorLogBurst"
+              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-instance=b1%3A8080"

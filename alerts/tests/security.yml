@@ -1,12 +1,12 @@
 # Unit tests of the alerts in group streambus-security: promtool test rules alerts/tests/*.yml
-# Each alert: silent before its time or just below its threshold, then firing for b1 only.
+# Each alert is inactive before its `for` and just below its threshold, then fires for b1 only.
 rule_files:
   - ../streambus-alerts.yml
 
 evaluation_interval: 1m
 
 tests:
-  # AuthFailureBurst: ten wrong passwords within a scrape of b1, among good ones; b2 has nine. It ends when nobody goes on
+  # AuthFailureBurst: ten wrong passwords within a scrape of b1, among good ones; b2 has nine. It resolves when they stop
   - interval: 15s
     input_series:
       - series: 'streambus_authentication_failures_total{job="streambus",instance="b1:8080"}'
@@ -26,10 +26,10 @@ tests:
               severity: warning
               component: security
             exp_annotations:
-              summary: "Many authentications fail"
-              description: "10 authentications failed on broker b1:8080 within 10 minutes: a wrong password that is tried again and again, or an attack"
-              runbook_url: "https://docs.streambus.io/runbooks/AuthFailureBurst"
-              dashboard_url: "http://localhost:3000/d/streambus-security?var-job=streambus&var-instance=b1%3A8080"
+              summary: "A burst of authentication failures"
+              description: "10 authentications failed on broker b1:8080 in 10 minutes. First step: search its log for authentication_failed to find the user and address."
+              runbook_url: "http://localhost:8080/runbooks/AuthFailureBurst"
+              dashboard_url: "http://localhost:3000/d/streambus-security?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
       - eval_time: 17m
         alertname: AuthFailureBurst
         exp_alerts: []
@@ -52,10 +52,10 @@ tests:
               severity: warning
               component: security
             exp_annotations:
-              summary: "Many authentications fail"
-              description: "10 authentications failed on broker b1:8080 within 10 minutes: a wrong password that is tried again and again, or an attack"
-              runbook_url: "https://docs.streambus.io/runbooks/AuthFailureBurst"
-              dashboard_url: "http://localhost:3000/d/streambus-security?var-job=streambus&var-instance=b1%3A8080"
+              summary: "A burst of authentication failures"
+              description: "10 authentications failed on broker b1:8080 in 10 minutes. First step: search its log for authentication_failed to find the user and address."
+              runbook_url: "http://localhost:8080/runbooks/AuthFailureBurst"
+              dashboard_url: "http://localhost:3000/d/streambus-security?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # AuthorizationDenialsHigh
   - interval: 1m
@@ -77,10 +77,10 @@ tests:
               severity: warning
               component: security
             exp_annotations:
-              summary: "Many requests are denied"
-              description: "6 authorizations per second are denied on broker b1:8080"
-              runbook_url: "https://docs.streambus.io/runbooks/AuthorizationDenialsHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-security?var-job=streambus&var-instance=b1%3A8080"
+              summary: "ACLs deny many requests"
+              description: "Broker b1:8080 denies 6 authorizations per second. First step: search its log for access_denied to find the principal and resource."
+              runbook_url: "http://localhost:8080/runbooks/AuthorizationDenialsHigh"
+              dashboard_url: "http://localhost:3000/d/streambus-security?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # TlsCertificateExpiring: 30 days are 2592000 s
   - interval: 5m
@@ -104,10 +104,10 @@ tests:
               severity: warning
               component: security
             exp_annotations:
-              summary: "A TLS certificate runs out"
-              description: "A certificate of listener SSL (server) of broker b1:8080 runs out within 30 days: clients cannot connect after that"
-              runbook_url: "https://docs.streambus.io/runbooks/TlsCertificateExpiring"
-              dashboard_url: "http://localhost:3000/d/streambus-security?var-job=streambus&var-instance=b1%3A8080"
+              summary: "A TLS certificate expires within 30 days"
+              description: "The server certificate of listener SSL on broker b1:8080 expires within 30 days. First step: replace the certificate file; the broker reloads it without a restart."
+              runbook_url: "http://localhost:8080/runbooks/TlsCertificateExpiring"
+              dashboard_url: "http://localhost:3000/d/streambus-security?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # AuditEventsDropped
   - interval: 1m
@@ -130,10 +130,10 @@ tests:
               severity: critical
               component: security
             exp_annotations:
-              summary: "Audit events are lost"
-              description: "1 audit events of broker b1:8080 did not reach sink 'file' within 5 minutes"
-              runbook_url: "https://docs.streambus.io/runbooks/AuditEventsDropped"
-              dashboard_url: "http://localhost:3000/d/streambus-security?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Audit events were dropped"
+              description: "Broker b1:8080 dropped 1 audit events for sink 'file' in 5 minutes. First step: check the disk of audit.log.path and search the broker's log for audit_failed."
+              runbook_url: "http://localhost:8080/runbooks/AuditEventsDropped"
+              dashboard_url: "http://localhost:3000/d/streambus-security?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # SchemaRegistryErrors: b2 is at exactly 1 %, and what clients do wrong does not count
   - interval: 1m
@@ -159,10 +159,10 @@ tests:
               severity: warning
               component: schema-registry
             exp_annotations:
-              summary: "The schema registry cannot answer"
-              description: "10% of the requests to the schema registry of broker b1:8080 fail"
-              runbook_url: "https://docs.streambus.io/runbooks/SchemaRegistryErrors"
-              dashboard_url: "http://localhost:3000/d/streambus-topics?var-job=streambus&var-instance=b1%3A8080"
+              summary: "The schema registry returns server errors"
+              description: "10% of schema registry requests on broker b1:8080 return 5xx. First step: run `streambus cluster status` and check that the _schemas topic is online."
+              runbook_url: "http://localhost:8080/runbooks/SchemaRegistryErrors"
+              dashboard_url: "http://localhost:3000/d/streambus-topics?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # SchemaValidationErrorsHigh: b2 is at exactly 5 %; b3 checks nothing
   - interval: 1m
@@ -192,10 +192,10 @@ tests:
               severity: warning
               component: schema-registry
             exp_annotations:
-              summary: "Many schema checks fail"
-              description: "10% of the schema checks on broker b1:8080 fail"
-              runbook_url: "https://docs.streambus.io/runbooks/SchemaValidationErrorsHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-topics?var-job=streambus&var-instance=b1%3A8080"
+              summary: "More than 5 % of schema checks fail"
+              description: "10% of schema compatibility and id checks on broker b1:8080 fail. First step: find the producer whose schema changed."
+              runbook_url: "http://localhost:8080/runbooks/SchemaValidationErrorsHigh"
+              dashboard_url: "http://localhost:3000/d/streambus-topics?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # InsecureConnections: none of b2's, and those of b3 are closed in time
   - interval: 1m
@@ -223,10 +223,10 @@ tests:
               severity: info
               component: security
             exp_annotations:
-              summary: "Clients are connected without encryption"
-              description: "7 connections to listener PLAINTEXT of broker b1:8080 are not secure (plaintext), but the rules allow none"
-              runbook_url: "https://docs.streambus.io/runbooks/InsecureConnections"
-              dashboard_url: "http://localhost:3000/d/streambus-security?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Clients connect without TLS"
+              description: "Listener PLAINTEXT of broker b1:8080 has 7 insecure connections (plaintext), which your policy forbids. First step: move these clients to a TLS listener."
+              runbook_url: "http://localhost:8080/runbooks/InsecureConnections"
+              dashboard_url: "http://localhost:3000/d/streambus-security?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # InsecureConnections, where they are allowed
   - interval: 1m

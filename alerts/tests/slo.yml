@@ -65,10 +65,10 @@ tests:
               severity: critical
               component: slo
             exp_annotations: &fast1hText
-              summary: "An error budget is gone within 50 hours at this rate"
-              description: "Service level produce_availability of streambus uses up its error budget 30 times too fast; an hour at 14.4 times costs 2 % of the budget for 30 days"
-              runbook_url: https://docs.streambus.io/runbooks/ErrorBudgetBurnFast
-              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus"
+              summary: "The error budget lasts under 50 hours at this burn rate"
+              description: "SLI produce_availability burns its 30-day error budget at 30 times the sustainable rate. First step: roll back the latest deployment or configuration change."
+              runbook_url: http://localhost:8080/runbooks/ErrorBudgetBurnFast
+              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus&var-cluster="
       - eval_time: 30m
         alertname: ErrorBudgetBurnFast
         exp_alerts:
@@ -81,10 +81,10 @@ tests:
               severity: critical
               component: slo
             exp_annotations:
-              summary: "An error budget is gone within five days at this rate"
-              description: "Service level produce_availability of streambus uses up its error budget 30 times too fast; six hours at 6 times cost 5 % of the budget for 30 days"
-              runbook_url: https://docs.streambus.io/runbooks/ErrorBudgetBurnFast
-              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus"
+              summary: "The error budget lasts under 5 days at this burn rate"
+              description: "SLI produce_availability burns its 30-day error budget at 30 times the sustainable rate. First step: roll back the latest deployment or configuration change."
+              runbook_url: "http://localhost:8080/runbooks/ErrorBudgetBurnFast"
+              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus&var-cluster="
       - eval_time: 50m
         alertname: ErrorBudgetBurnSlow
         exp_alerts: []
@@ -98,10 +98,10 @@ tests:
               severity: warning
               component: slo
             exp_annotations: &slow1dProduceText
-              summary: "An error budget is gone within ten days at this rate"
-              description: "Service level produce_availability of streambus uses up its error budget 30 times too fast; a day at 3 times costs 10 % of the budget for 30 days"
-              runbook_url: https://docs.streambus.io/runbooks/ErrorBudgetBurnSlow
-              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus"
+              summary: "The error budget lasts under 10 days at this burn rate"
+              description: "SLI produce_availability burns its 30-day error budget at 30 times the sustainable rate. First step: find on the dashboard when the burn began."
+              runbook_url: http://localhost:8080/runbooks/ErrorBudgetBurnSlow
+              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus&var-cluster="
           - exp_labels: &slow1dFetch
               job: streambus
               sli: fetch_latency
@@ -109,10 +109,10 @@ tests:
               severity: warning
               component: slo
             exp_annotations: &slow1dFetchText
-              summary: "An error budget is gone within ten days at this rate"
-              description: "Service level fetch_latency of streambus uses up its error budget 5 times too fast; a day at 3 times costs 10 % of the budget for 30 days"
-              runbook_url: https://docs.streambus.io/runbooks/ErrorBudgetBurnSlow
-              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus"
+              summary: "The error budget lasts under 10 days at this burn rate"
+              description: "SLI fetch_latency burns its 30-day error budget at 5 times the sustainable rate. First step: find on the dashboard when the burn began."
+              runbook_url: http://localhost:8080/runbooks/ErrorBudgetBurnSlow
+              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus&var-cluster="
       - eval_time: 4h
         alertname: ErrorBudgetBurnSlow
         exp_alerts:
@@ -127,10 +127,10 @@ tests:
               severity: warning
               component: slo
             exp_annotations:
-              summary: "An error budget will not last"
-              description: "Service level produce_availability of streambus uses up its error budget 30 times too fast; three days at the allowed rate cost 10 % of the budget for 30 days"
-              runbook_url: https://docs.streambus.io/runbooks/ErrorBudgetBurnSlow
-              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus"
+              summary: "The error budget will not last 30 days at this burn rate"
+              description: "SLI produce_availability burns its 30-day error budget at 30 times the sustainable rate. First step: find on the dashboard when the burn began."
+              runbook_url: "http://localhost:8080/runbooks/ErrorBudgetBurnSlow"
+              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus&var-cluster="
           - exp_labels:
               job: streambus
               sli: fetch_latency
@@ -138,10 +138,10 @@ tests:
               severity: warning
               component: slo
             exp_annotations:
-              summary: "An error budget will not last"
-              description: "Service level fetch_latency of streambus uses up its error budget 5 times too fast; three days at the allowed rate cost 10 % of the budget for 30 days"
-              runbook_url: https://docs.streambus.io/runbooks/ErrorBudgetBurnSlow
-              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus"
+              summary: "The error budget will not last 30 days at this burn rate"
+              description: "SLI fetch_latency burns its 30-day error budget at 5 times the sustainable rate. First step: find on the dashboard when the burn began."
+              runbook_url: "http://localhost:8080/runbooks/ErrorBudgetBurnSlow"
+              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus&var-cluster="
           - exp_labels:
               job: streambus
               sli: produce_latency
@@ -149,10 +149,10 @@ tests:
               severity: warning
               component: slo
             exp_annotations:
-              summary: "An error budget will not last"
-              description: "Service level produce_latency of streambus uses up its error budget 2 times too fast; three days at the allowed rate cost 10 % of the budget for 30 days"
-              runbook_url: https://docs.streambus.io/runbooks/ErrorBudgetBurnSlow
-              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus"
+              summary: "The error budget will not last 30 days at this burn rate"
+              description: "SLI produce_latency burns its 30-day error budget at 2 times the sustainable rate. First step: find on the dashboard when the burn began."
+              runbook_url: "http://localhost:8080/runbooks/ErrorBudgetBurnSlow"
+              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus&var-cluster="
 
   # An outage that is over: the long window is still above its limit, the short one no more.
   - interval: 1m
@@ -178,10 +178,10 @@ tests:
         exp_alerts:
           - exp_labels: *fast1h
             exp_annotations:
-              summary: "An error budget is gone within 50 hours at this rate"
-              description: "Service level produce_availability of streambus uses up its error budget 100 times too fast; an hour at 14.4 times costs 2 % of the budget for 30 days"
-              runbook_url: https://docs.streambus.io/runbooks/ErrorBudgetBurnFast
-              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus"
+              summary: "The error budget lasts under 50 hours at this burn rate"
+              description: "SLI produce_availability burns its 30-day error budget at 100 times the sustainable rate. First step: roll back the latest deployment or configuration change."
+              runbook_url: http://localhost:8080/runbooks/ErrorBudgetBurnFast
+              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus&var-cluster="
           - exp_labels:
               job: streambus
               sli: produce_availability
@@ -189,10 +189,10 @@ tests:
               severity: critical
               component: slo
             exp_annotations:
-              summary: "An error budget is gone within five days at this rate"
-              description: "Service level produce_availability of streambus uses up its error budget 100 times too fast; six hours at 6 times cost 5 % of the budget for 30 days"
-              runbook_url: https://docs.streambus.io/runbooks/ErrorBudgetBurnFast
-              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus"
+              summary: "The error budget lasts under 5 days at this burn rate"
+              description: "SLI produce_availability burns its 30-day error budget at 100 times the sustainable rate. First step: roll back the latest deployment or configuration change."
+              runbook_url: "http://localhost:8080/runbooks/ErrorBudgetBurnFast"
+              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus&var-cluster="
       - eval_time: 55m
         alertname: ErrorBudgetBurnFast
         exp_alerts: []
@@ -208,7 +208,7 @@ tests:
         values: '60+0x60'
       - series: 'streambus_consumer_group_members{job="streambus",instance="b2:8080",group="audit"}'
         values: '2+0x60'
-      # Left behind by somebody who tried something out.
+      # An abandoned group.
       - series: 'streambus_consumer_group_lag_seconds{job="streambus",instance="b2:8080",group="test"}'
         values: '90000+60x60'
       - series: 'streambus_consumer_group_members{job="streambus",instance="b2:8080",group="test"}'
@@ -232,12 +232,12 @@ tests:
               severity: critical
               component: slo
             exp_annotations:
-              summary: "An error budget is gone within 50 hours at this rate"
-              description: "Service level delivery_freshness of streambus uses up its error budget 50 times too fast; an hour at 14.4 times costs 2 % of the budget for 30 days"
-              runbook_url: https://docs.streambus.io/runbooks/ErrorBudgetBurnFast
-              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus"
+              summary: "The error budget lasts under 50 hours at this burn rate"
+              description: "SLI delivery_freshness burns its 30-day error budget at 50 times the sustainable rate. First step: roll back the latest deployment or configuration change."
+              runbook_url: "http://localhost:8080/runbooks/ErrorBudgetBurnFast"
+              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus&var-cluster="
 
-  # A group that nobody reads for any more is nobody's bad service, and what it was before counts for its minutes only.
+  # A group without members does not count; its earlier minutes do.
   - interval: 1m
     input_series:
       - series: 'streambus_consumer_group_lag_seconds{job="streambus",instance="b1:8080",group="orders"}'

@@ -1,5 +1,5 @@
 # Unit tests of the alerts in group streambus-storage: promtool test rules alerts/tests/*.yml
-# Each alert: silent before its time or just below its threshold, then firing for b1 only.
+# Each alert is inactive before its `for` and just below its threshold, then fires for b1 only.
 rule_files:
   - ../streambus-alerts.yml
 
@@ -31,10 +31,10 @@ tests:
               severity: critical
               component: storage
             exp_annotations:
-              summary: "Little disk space is left"
-              description: "9% of the filesystem of /data on broker b1:8080 are free"
-              runbook_url: "https://docs.streambus.io/runbooks/StorageCritical"
-              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Less than 10 % of disk space is free"
+              description: "The filesystem of /data on broker b1:8080 has 9% free. First step: run `streambus cluster log-dirs`, then shorten the retention of the largest topic."
+              runbook_url: "http://localhost:8080/runbooks/StorageCritical"
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # DiskFullIn24h: b1 loses 1 GB a minute and has 1,400 minutes left of 1,440; b2 has 1,600
   - interval: 1m
@@ -57,10 +57,10 @@ tests:
               severity: warning
               component: storage
             exp_annotations:
-              summary: "The disk will be full within a day"
-              description: "At the rate of the last 6 hours /data on broker b1:8080 is full within 24 hours (free space then: -37.25GiB)"
-              runbook_url: "https://docs.streambus.io/runbooks/DiskFullIn24h"
-              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-instance=b1%3A8080"
+              summary: "A disk will be full within 24 hours"
+              description: "At the growth rate of the last 6 hours, /data on broker b1:8080 fills up within 24 hours. First step: find the growing topic on the Topics dashboard."
+              runbook_url: "http://localhost:8080/runbooks/DiskFullIn24h"
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # DiskFullIn4h: b1 has 220 minutes left of 240, b2 320
   - interval: 1m
@@ -83,10 +83,10 @@ tests:
               severity: critical
               component: storage
             exp_annotations:
-              summary: "The disk will be full within hours"
-              description: "At the rate of the last 6 hours /data on broker b1:8080 is full within 4 hours (free space then: -18.63GiB)"
-              runbook_url: "https://docs.streambus.io/runbooks/DiskFullIn4h"
-              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-instance=b1%3A8080"
+              summary: "A disk will be full within 4 hours"
+              description: "At the growth rate of the last 6 hours, /data on broker b1:8080 fills up within 4 hours. First step: run `streambus cluster log-dirs`, then shorten the retention of the largest topic."
+              runbook_url: "http://localhost:8080/runbooks/DiskFullIn4h"
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # WritesRefused
   - interval: 1m
@@ -112,10 +112,10 @@ tests:
               severity: critical
               component: storage
             exp_annotations:
-              summary: "Producers are refused"
-              description: "Broker b1:8080 refuses records for /data: space (stall: a sync does not finish; space: little space is free; full: the disk is full)"
-              runbook_url: "https://docs.streambus.io/runbooks/WritesRefused"
-              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-instance=b1%3A8080"
+              summary: "A log directory rejects writes"
+              description: "Broker b1:8080 rejects writes to /data (space). First step: for 'space' or 'full', free disk space; for 'stall', check the device with dmesg."
+              runbook_url: "http://localhost:8080/runbooks/WritesRefused"
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # LogDirOffline
   - interval: 1m
@@ -138,12 +138,12 @@ tests:
               severity: critical
               component: storage
             exp_annotations:
-              summary: "A log directory is out of service"
-              description: "Broker b1:8080 runs without /data; its partitions can be neither written nor read"
-              runbook_url: "https://docs.streambus.io/runbooks/LogDirOffline"
-              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-instance=b1%3A8080"
+              summary: "A log directory is offline"
+              description: "Broker b1:8080 cannot use /data, and the replicas in it are offline. First step: check its mount and permissions; the log_dir_offline log line has the cause."
+              runbook_url: "http://localhost:8080/runbooks/LogDirOffline"
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
-  # StorageErrors: the first error makes the series; those of b2 are old: after 5 minutes with Prometheus they are no news
+  # StorageErrors: the first error makes the series; those of b2 are old: they stop counting 5 minutes after the first scrape
   - interval: 1m
     input_series:
       - series: 'streambus_storage_errors_total{job="streambus",instance="b1:8080",op="sync",code="EIO"}'
@@ -165,10 +165,10 @@ tests:
               severity: critical
               component: storage
             exp_annotations:
-              summary: "The disk reports errors"
-              description: "1 times within 5 minutes 'sync' failed with EIO on broker b1:8080"
-              runbook_url: "https://docs.streambus.io/runbooks/StorageErrors"
-              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-instance=b1%3A8080"
+              summary: "A disk operation failed"
+              description: "sync failed with EIO 1 times in 5 minutes on broker b1:8080. First step: check dmesg and the free space on its host."
+              runbook_url: "http://localhost:8080/runbooks/StorageErrors"
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # StorageErrors: a series that was there before
   - interval: 1m
@@ -190,10 +190,10 @@ tests:
               severity: critical
               component: storage
             exp_annotations:
-              summary: "The disk reports errors"
-              description: "4 times within 5 minutes 'write' failed with ENOSPC on broker b1:8080"
-              runbook_url: "https://docs.streambus.io/runbooks/StorageErrors"
-              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-instance=b1%3A8080"
+              summary: "A disk operation failed"
+              description: "write failed with ENOSPC 4 times in 5 minutes on broker b1:8080. First step: check dmesg and the free space on its host."
+              runbook_url: "http://localhost:8080/runbooks/StorageErrors"
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # LogCorruption: those of b2 are old
   - interval: 1m
@@ -216,10 +216,10 @@ tests:
               severity: critical
               component: storage
             exp_annotations:
-              summary: "Damage was found in files"
-              description: "Broker b1:8080 has found damage 1 times within 5 minutes, of kind 'range'"
-              runbook_url: "https://docs.streambus.io/runbooks/LogCorruption"
-              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Corrupt data was detected"
+              description: "Broker b1:8080 detected corruption (range) 1 times in 5 minutes. First step: run `streambus cluster status` to see whether the replica is being repaired from another broker."
+              runbook_url: "http://localhost:8080/runbooks/LogCorruption"
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # LogCorruption: the first one makes the series
   - interval: 1m
@@ -240,10 +240,10 @@ tests:
               severity: critical
               component: storage
             exp_annotations:
-              summary: "Damage was found in files"
-              description: "Broker b1:8080 has found damage 2 times within 5 minutes, of kind 'hole'"
-              runbook_url: "https://docs.streambus.io/runbooks/LogCorruption"
-              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Corrupt data was detected"
+              description: "Broker b1:8080 detected corruption (hole) 2 times in 5 minutes. First step: run `streambus cluster status` to see whether the replica is being repaired from another broker."
+              runbook_url: "http://localhost:8080/runbooks/LogCorruption"
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # FlushSlow
   - interval: 1m
@@ -273,10 +273,10 @@ tests:
               severity: warning
               component: storage
             exp_annotations:
-              summary: "Syncs are slow"
-              description: "P99 of one sync on broker b1:8080 is 497.5ms; producers with acks=all wait for it"
-              runbook_url: "https://docs.streambus.io/runbooks/FlushSlow"
-              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Fsync p99 latency is above 250 ms"
+              description: "Fsync p99 latency on broker b1:8080 is 497.5ms, which delays writes with acks=all. First step: check for other load on its disk and for volume IOPS limits."
+              runbook_url: "http://localhost:8080/runbooks/FlushSlow"
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # UnflushedDataOld
   - interval: 1m
@@ -298,10 +298,10 @@ tests:
               severity: warning
               component: storage
             exp_annotations:
-              summary: "Records wait long for a sync"
-              description: "The oldest record that a power cut would take from broker b1:8080 has been waiting for 1m 30s"
-              runbook_url: "https://docs.streambus.io/runbooks/UnflushedDataOld"
-              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Records have awaited fsync for over a minute"
+              description: "The oldest unflushed record on broker b1:8080 is 1m 30s old. First step: check whether flush.policy=os is set; if not, look for disk_stalled in its log."
+              runbook_url: "http://localhost:8080/runbooks/UnflushedDataOld"
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # InodesLow: the filesystem of b2 makes inodes as needed
   - interval: 1m
@@ -328,10 +328,10 @@ tests:
               severity: warning
               component: storage
             exp_annotations:
-              summary: "Few inodes are left"
-              description: "4% of the inodes of the filesystem of /data on broker b1:8080 are free; every segment is several files"
-              runbook_url: "https://docs.streambus.io/runbooks/InodesLow"
-              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Less than 5 % of inodes are free"
+              description: "The filesystem of /data on broker b1:8080 has 4% of its inodes free. First step: look for topics with a small segment.bytes or segment.ms."
+              runbook_url: "http://localhost:8080/runbooks/InodesLow"
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # FilesNearLimit
   - interval: 1m
@@ -362,9 +362,9 @@ tests:
               component: runtime
             exp_annotations:
               summary: "File descriptors are near their limit"
-              description: "Broker b1:8080 has 86% of its file descriptors open"
-              runbook_url: "https://docs.streambus.io/runbooks/FilesNearLimit"
-              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-instance=b1%3A8080"
+              description: "Broker b1:8080 uses 86% of its file descriptor limit. First step: compare its connection and open segment counts, then raise the nofile limit."
+              runbook_url: "http://localhost:8080/runbooks/FilesNearLimit"
+              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # CompactionStalled: time begins at 0; b2 has nothing to compact
   - interval: 1m
@@ -390,10 +390,10 @@ tests:
               severity: warning
               component: storage
             exp_annotations:
-              summary: "Compaction does not do its work"
-              description: "The last round of compaction on broker b1:8080 succeeded 6h 16m 0s ago, and logs are waiting for it"
-              runbook_url: "https://docs.streambus.io/runbooks/CompactionStalled"
-              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Log compaction makes no progress"
+              description: "Broker b1:8080 has a compaction backlog, and its last successful round was 6h 16m 0s ago. First step: search its log for compaction_failed."
+              runbook_url: "http://localhost:8080/runbooks/CompactionStalled"
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # CompactionFailing
   - interval: 1m
@@ -415,10 +415,10 @@ tests:
               severity: warning
               component: storage
             exp_annotations:
-              summary: "Compaction has given up partitions"
-              description: "1 partitions of broker b1:8080 are not compacted until its next start"
-              runbook_url: "https://docs.streambus.io/runbooks/CompactionFailing"
-              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Partitions are uncleanable"
+              description: "Broker b1:8080 will not compact 1 partitions until it restarts. First step: search its log for compaction_failed."
+              runbook_url: "http://localhost:8080/runbooks/CompactionFailing"
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # RetentionClockBehind
   - interval: 1m
@@ -440,7 +440,7 @@ tests:
               severity: warning
               component: storage
             exp_annotations:
-              summary: "The wall clock is ahead, or has jumped"
-              description: "The clock of broker b1:8080 is 2h 0m 0s ahead of the time by which records age: it has jumped, or other brokers have another time"
-              runbook_url: "https://docs.streambus.io/runbooks/RetentionClockBehind"
-              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-instance=b1%3A8080"
+              summary: "The wall clock is ahead of the retention clock"
+              description: "A clock jump or clock skew put broker b1:8080 2h 0m 0s ahead of its retention clock. First step: check NTP on its host, and correct a wrong clock within an hour."
+              runbook_url: "http://localhost:8080/runbooks/RetentionClockBehind"
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-instance=b1%3A8080"

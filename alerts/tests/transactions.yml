@@ -1,12 +1,12 @@
 # Unit tests of the alerts in group streambus-transactions: promtool test rules alerts/tests/*.yml
-# Each alert: silent before its time or just below its threshold, then firing for b1 only.
+# Each alert is inactive before its `for` and just below its threshold, then fires for b1 only.
 rule_files:
   - ../streambus-alerts.yml
 
 evaluation_interval: 1m
 
 tests:
-  # TransactionAbortRateHigh: b2 is at exactly 10 %; b3 has none, as every broker today
+  # TransactionAbortRateHigh: b2 is at exactly 10 %; b3 has none
   - interval: 1m
     input_series:
       - series: 'streambus_transactions_aborted_total{job="streambus",instance="b1:8080"}'
@@ -34,10 +34,10 @@ tests:
               severity: warning
               component: transactions
             exp_annotations:
-              summary: "Many transactions are aborted"
-              description: "20% of the transactions that broker b1:8080 coordinates are aborted"
-              runbook_url: "https://docs.streambus.io/runbooks/TransactionAbortRateHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-transactions?var-job=streambus&var-instance=b1%3A8080"
+              summary: "More than 10 % of transactions abort"
+              description: "20% of the transactions coordinated by broker b1:8080 abort. First step: check the abort reasons on the dashboard."
+              runbook_url: "http://localhost:8080/runbooks/TransactionAbortRateHigh"
+              dashboard_url: "http://localhost:3000/d/streambus-transactions?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # LongRunningTransaction
   - interval: 1m
@@ -63,10 +63,10 @@ tests:
               severity: warning
               component: transactions
             exp_annotations:
-              summary: "A transaction is open for too long"
-              description: "The oldest transaction of broker b1:8080 has been open for 16m 40s, longer than transaction.max.timeout.ms; readers of committed records wait behind it"
-              runbook_url: "https://docs.streambus.io/runbooks/LongRunningTransaction"
-              dashboard_url: "http://localhost:3000/d/streambus-transactions?var-job=streambus&var-instance=b1%3A8080"
+              summary: "A transaction has outlived its timeout"
+              description: "A transaction on broker b1:8080 has been open for 16m 40s, beyond transaction.max.timeout.ms, and blocks read_committed consumers. First step: run `streambus txn list --open`."
+              runbook_url: "http://localhost:8080/runbooks/LongRunningTransaction"
+              dashboard_url: "http://localhost:3000/d/streambus-transactions?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # HangingTransaction
   - interval: 1m
@@ -88,7 +88,7 @@ tests:
               severity: warning
               component: transactions
             exp_annotations:
-              summary: "Transactions hang"
-              description: "1 transactions are open in partitions of broker b1:8080 but unknown to their coordinator; they never end by themselves"
-              runbook_url: "https://docs.streambus.io/runbooks/HangingTransaction"
-              dashboard_url: "http://localhost:3000/d/streambus-transactions?var-job=streambus&var-instance=b1%3A8080"
+              summary: "Transactions are hanging"
+              description: "1 transactions are open in partitions of broker b1:8080 but unknown to their coordinator. First step: run `streambus txn find-hanging`."
+              runbook_url: "http://localhost:8080/runbooks/HangingTransaction"
+              dashboard_url: "http://localhost:3000/d/streambus-transactions?var-job=streambus&var-cluster=&var-instance=b1%3A8080"

@@ -2,7 +2,7 @@
 import type { Variable } from './grafana/model.ts'
 import type { Section } from './layout.ts'
 
-/** The dashboards by their stable uids, in the order in which links name them: `/d/<uid>` and `<uid>.json`. */
+/** Dashboard titles by uid, in navigation order. The uid gives the URL `/d/<uid>` and the file name. */
 export const BOARDS = {
   'streambus-overview': 'StreamBus Overview',
   'streambus-performance': 'StreamBus Performance',
@@ -20,11 +20,11 @@ export const BOARDS = {
 } as const
 export type BoardUid = keyof typeof BOARDS
 
-/** What makes a dashboard: the rest is the same for all of them. */
+/** The parts that differ between dashboards. */
 export interface Board {
   readonly uid: BoardUid
   readonly description: string
-  /** Besides the data source, job and instance. */
+  /** Variables in addition to the data source, job, cluster and instance. */
   readonly variables: readonly Variable[]
   readonly sections: readonly Section[]
 }

@@ -6,10 +6,10 @@ import { type Annotation, type Dashboard, type DataSourceRef, SCHEMA_VERSION, ty
 import { layOut } from './layout.ts'
 import { navigation } from './links.ts'
 import { PROMETHEUS } from './panel.ts'
-import { instance, job, sourceVariable } from './variables.ts'
+import { cluster, instance, job, sourceVariable } from './variables.ts'
 
 const SOURCES: Readonly<Record<'prometheus' | 'loki', readonly Variable[]>> = {
-  prometheus: [sourceVariable('datasource', 'prometheus'), job, instance],
+  prometheus: [sourceVariable('datasource', 'prometheus'), job, cluster, instance],
   loki: [sourceVariable('loki_datasource', 'loki')]
 }
 
@@ -39,7 +39,7 @@ export function dashboardOf({ uid, description, variables, sections }: Board): D
   }
 }
 
-/** Whoever marks something by hand finds it on all dashboards. */
+/** Grafana's built-in query for manual annotations. */
 const GRAFANAS_OWN: Annotation = {
   builtIn: 1,
   name: 'Annotations & Alerts',
@@ -50,7 +50,7 @@ const GRAFANAS_OWN: Annotation = {
   iconColor: 'rgba(0, 211, 255, 1)'
 }
 
-/** A range of its own: annotations know no $__rate_interval. */
+/** Annotations do not support $__rate_interval. */
 const MOMENT = '2m'
 
 const EVENTS: readonly Annotation[] = [
@@ -64,7 +64,7 @@ const EVENTS: readonly Annotation[] = [
     name: 'Controller changed',
     expr: `${sum(rate(m.raftLeaderChanges, { range: MOMENT })).text} > 0`,
     color: 'purple',
-    text: 'the quorum has another leader'
+    text: 'a new controller was elected'
   })
 ]
 

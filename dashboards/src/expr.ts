@@ -2,17 +2,17 @@
 import type { Definition, MetricType } from '@streambus/metrics'
 import type { UnitId } from './grafana/model.ts'
 
-/** On each series from the scrape. */
+/** Labels that Prometheus adds when it scrapes. */
 export type TargetLabel = 'job' | 'instance'
 
 export type LabelOf<D> = D extends Definition<MetricType, infer Labels> ? Labels[number] : never
 
-/** An expression of PromQL with what dashboards need to know of it; `Label` are the labels that are left. */
+/** A PromQL expression with its metrics and unit. `Label` is the union of its result labels. */
 export interface Expr<Label extends string = string> {
   readonly text: string
   readonly labels: readonly Label[]
   readonly metrics: readonly Definition[]
-  /** Null: a number of things. */
+  /** Null for a plain count. */
   readonly unit: UnitId | null
 }
 
@@ -23,8 +23,10 @@ export type Where<D> = { readonly [Label in LabelOf<D>]?: Match }
 
 type Labelled<D> = LabelOf<D> | TargetLabel
 
-/** Every query keeps to the brokers that are chosen at the top of the dashboard. */
-const TARGETS = 'job=~"$job",instance=~"$instance"'
+/** Selects the whole cluster. An empty variable matches series without the label. */
+export const CLUSTER = 'job=~"$job",cluster="$cluster"'
+/** Applies the dashboard's cluster and broker selection. */
+export const TARGETS = `${CLUSTER},instance=~"$instance"`
 /** At least four scrapes, whatever the width of the panel. */
 export const RATE_INTERVAL = '$__rate_interval'
 
@@ -36,9 +38,9 @@ function matcher(label: string, match: Match): string {
   return 'not' in match ? `${label}!="${match.not}"` : `${label}!~"${match.notRe}"`
 }
 
-function selector(name: string, where: Readonly<Record<string, Match | undefined>> = {}): string {
+function selector(name: string, where: Readonly<Record<string, Match | undefined>> = {}, targets = TARGETS): string {
   const own = Object.entries(where).flatMap(([label, match]) => (match === undefined ? [] : [matcher(label, match)]))
-  return `${name}{${[TARGETS, ...own].join(',')}}`
+  return `${name}{${[targets, ...own].join(',')}}`
 }
 
 function labelsOf<D extends Definition>(metric: D): readonly Labelled<D>[] {
@@ -46,10 +48,10 @@ function labelsOf<D extends Definition>(metric: D): readonly Labelled<D>[] {
 }
 
 const UNITS = { seconds: 's', bytes: 'bytes' } as const
-/** Seconds per second are a share. */
+/** Seconds per second are a ratio. */
 const RATE_UNITS = { seconds: 'percentunit', bytes: 'binBps' } as const
 
-/** Names of metrics say bytes where OpenMetrics wants to see it, at the end, or not at all. */
+/** Some byte metrics declare no unit, because OpenMetrics requires the unit to be the name's suffix. */
 function dimensionOf({ unit, name }: Definition): 'seconds' | 'bytes' | null {
   return unit ?? (/_bytes_/.test(name) ? 'bytes' : null)
 }
@@ -64,19 +66,19 @@ function rateUnitOf(metric: Definition): UnitId {
   return dimension === null ? 'cps' : RATE_UNITS[dimension]
 }
 
-/** The values of a gauge as they are. */
+/** Selects a gauge. */
 export function gauge<D extends Definition<'gauge'>>(metric: D, where?: Where<D>): Expr<Labelled<D>> {
   return { text: selector(metric.name, where), labels: labelsOf(metric), metrics: [metric], unit: unitOf(metric) }
 }
 
-/** Per second. */
+/** The per-second rate of a counter. */
 export function rate<D extends Definition<'counter'>>(metric: D, options: Options<D> = {}): Expr<Labelled<D>> {
   const { where, range = RATE_INTERVAL } = options
   const text = `rate(${selector(metric.name, where)}[${range}])`
   return { text, labels: labelsOf(metric), metrics: [metric], unit: rateUnitOf(metric) }
 }
 
-/** Over a range: a count, in the metric's own unit. */
+/** The increase of a counter, in the metric's own unit. */
 export function increase<D extends Definition<'counter'>>(
   metric: D,
   options: { readonly where?: Where<D>; readonly range: string }
@@ -90,7 +92,7 @@ export function countRate<D extends Definition<'histogram'>>(metric: D, options:
   return partRate(metric, '_count', { ...options, unit: 'cps' })
 }
 
-/** What a histogram has summed up, per second. */
+/** The per-second rate of a histogram's sum. */
 export function sumRate<D extends Definition<'histogram'>>(metric: D, options: Options<D> = {}): Expr<Labelled<D>> {
   return partRate(metric, '_sum', { ...options, unit: rateUnitOf(metric) })
 }
@@ -108,7 +110,7 @@ interface ByOptions<D, By extends string> extends Options<D> {
   readonly by?: readonly By[]
 }
 
-/** A quantile over all brokers that are chosen, or one for each value of `by`. */
+/** A quantile over all selected brokers, or one for each value of `by`. */
 export function quantile<D extends Definition<'histogram'>, By extends Labelled<D> = never>(
   q: number,
   metric: D,
@@ -161,7 +163,7 @@ export const avg = aggregation('avg')
 export const count = aggregation('count')
 export const stddev = aggregation('stddev')
 
-/** One number for all brokers, as the metric's scope says: what each of them tells of the cluster is not added up. */
+/** Aggregates over brokers by the metric's scope: cluster-wide values take the maximum, others the sum. */
 export function total<D extends Definition<'gauge'>, By extends Labelled<D> = never>(
   metric: D,
   { where, by = [] }: { readonly where?: Where<D>; readonly by?: readonly By[] } = {}
@@ -170,11 +172,20 @@ export function total<D extends Definition<'gauge'>, By extends Labelled<D> = ne
   return metric.scope === 'cluster' ? max(values, by) : sum(values, by)
 }
 
+/**
+ * A per-group gauge from whichever broker coordinates the group. It ignores the broker selection, so that a line
+ * continues across coordinator failover, and takes one value while the old and the new coordinator both export it.
+ */
+export function perGroup<D extends Definition<'gauge'>>(metric: D, where?: Where<D>, merge = max): Expr<LabelOf<D>> {
+  const values = { ...gauge(metric, where), text: selector(metric.name, where, CLUSTER) }
+  return merge(values, metric.labels as readonly LabelOf<D>[])
+}
+
 export function topk<Label extends string>(k: number, expr: Expr<Label>): Expr<Label> {
   return { ...expr, text: `topk(${k}, ${expr.text})` }
 }
 
-/** A share, 0 to 1, unless `unit` says otherwise. Both sides must have the same labels. */
+/** A ratio from 0 to 1, unless `unit` is given. Both sides must have the same labels. */
 export function ratio<Label extends string>(
   part: Expr<Label>,
   whole: Expr<NoInfer<Label>>,
@@ -184,9 +195,8 @@ export function ratio<Label extends string>(
 }
 
 /**
- * Only what is not zero, so that thirty idle APIs do not fill a legend; and a line "none" at zero, so that a panel on
- * what should not happen is empty only when there is no such metric. `always`: what there are series of from the start
- * on, where `expr` chooses among labels that come with events.
+ * Drops zero series, so that idle APIs do not fill the legend, and adds a zero series named "none", so that the panel
+ * is empty only if the metric is missing. `always` is an expression that has series before the first event.
  */
 export function nonZero<Label extends string>(expr: Expr<Label>, always: Expr = expr): Expr<Label> {
   const [label] = expr.labels
@@ -194,12 +204,12 @@ export function nonZero<Label extends string>(expr: Expr<Label>, always: Expr = 
   return { ...expr, text }
 }
 
-/** Only where something was observed: the quantile or the mean of nothing is NaN, which is not above 0. */
+/** Drops NaN, which is the quantile or mean of no observations. */
 export function observed<Label extends string>(expr: Expr<Label>): Expr<Label> {
   return { ...expr, text: `${bracketed(expr.text)} > 0` }
 }
 
-/** As `ratio`, and 0 where the whole is 0: no attempts are no failures. */
+/** Like `ratio`, but 0 where the denominator is 0. */
 export function share<Label extends string>(
   part: Expr<Label>,
   whole: Expr<NoInfer<Label>>,
@@ -208,17 +218,14 @@ export function share<Label extends string>(
   return { ...promql(part)`${part} / (${whole} > 0) or ${whole} * 0`, unit }
 }
 
-/** `deriv`: what a gauge gains per second. */
+/** The per-second derivative of a gauge. */
 export function growth<D extends Definition<'gauge'>>(metric: D, options: Options<D> = {}): Expr<Labelled<D>> {
   const { where, range = RATE_INTERVAL } = options
   const text = `deriv(${selector(metric.name, where)}[${range}])`
   return { text, labels: labelsOf(metric), metrics: [metric], unit: rateUnitOf(metric) }
 }
 
-/**
- * PromQL by hand: what is put in brings its metrics along; labels and unit are those of `like`. The brackets that
- * precedence may need are written around each part.
- */
+/** A PromQL template. The result has the labels and unit of `like`; operands are parenthesized as needed. */
 export function promql<Label extends string>(
   like: Expr<Label>
 ): (strings: TemplateStringsArray, ...parts: readonly (Expr | number | string)[]) => Expr<Label> {
@@ -229,14 +236,14 @@ export function promql<Label extends string>(
   }
 }
 
-/** A call, an aggregation or a selector binds stronger than any operator: nothing stands outside of its brackets. */
+/** Parenthesizes an expression unless it is a single call, aggregation or selector. */
 function bracketed(text: string): string {
   const bare = text.replaceAll(/"[^"]*"/g, '""').replace(/^([\w:]+) by \([\w, ]*\) /, '$1')
   const rest = withoutBrackets(bare)
   return /^[\w:.]+(\(\)|\{\})?$/.test(rest) ? text : `(${text})`
 }
 
-/** What is inside of brackets left out: `a(b) / c{d}` becomes `a() / c{}`. */
+/** Removes the content of brackets: `a(b) / c{d}` becomes `a() / c{}`. */
 function withoutBrackets(text: string): string {
   let depth = 0
   let rest = ''
@@ -252,18 +259,15 @@ export function inUnit<Label extends string>(unit: UnitId, expr: Expr<Label>): E
   return { ...expr, unit }
 }
 
-/**
- * What the rules of alerts/streambus-recording.yml have summed up over all brokers of a job: the choice of brokers at
- * the top means nothing there.
- */
+/** Selects a recorded series. It is aggregated over the cluster, so the broker selection does not apply. */
 export function recorded<Label extends string = never>(
   name: `${string}:${string}:${string}`,
   { labels = [], unit = 'percentunit' }: { readonly labels?: readonly Label[]; readonly unit?: UnitId } = {}
 ): Expr<Label | 'job'> {
-  return { text: `${name}{job=~"$job"}`, labels: [...labels, 'job'], metrics: [], unit }
+  return { text: `${name}{${CLUSTER}}`, labels: [...labels, 'job'], metrics: [], unit }
 }
 
-/** What is written about Prometheus' own series (`up`, `ALERTS`), which no catalogue has. */
+/** An expression on Prometheus' own series, such as `up` and `ALERTS`, which are not in the catalogue. */
 export function ofPrometheus<Label extends string = never>(
   text: string,
   { labels = [], unit = null }: { readonly labels?: readonly Label[]; readonly unit?: UnitId | null } = {}

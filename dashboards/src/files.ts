@@ -5,10 +5,10 @@ import { dashboardOf } from './dashboard.ts'
 import type { Dashboard } from './grafana/model.ts'
 import { printJson } from './print.ts'
 
-/** Where the committed files are, and all that provider.yml points at. */
+/** The folder of the committed files, which provider.yml points at. */
 export const PROVISIONED = fileURLToPath(new URL('../provisioned', import.meta.url))
 
-/** Every dashboard by the name of its file, as `form` makes it: as it is, or for the import dialog. */
+/** The JSON text of every dashboard by file name, after `form` has transformed it. */
 export function dashboardFiles(form: (dashboard: Dashboard) => object = dashboard => dashboard): Map<string, string> {
   return new Map(boards.map(dashboardOf).map(dashboard => [`${dashboard.uid}.json`, `${printJson(form(dashboard))}\n`]))
 }

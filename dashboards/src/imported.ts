@@ -1,4 +1,4 @@
-// Prepares a dashboard for Grafana's import dialog, which asks the user for the data source.
+// Prepares a dashboard for Grafana's import dialog, which mode the user for the data source.
 import type { Dashboard, ImportedDashboard, Input, Panel, Row } from './grafana/model.ts'
 
 const INPUTS: Readonly<Record<string, Input>> = {
@@ -21,15 +21,15 @@ const INPUTS: Readonly<Record<string, Input>> = {
 }
 
 /**
- * A dashboard for Grafana's import dialog: it asks for the data source, and puts what was chosen in the place of
- * `${DS_…}`, which stands in the first variable only. Provisioning asks nobody and would leave it there.
+ * The import dialog replaces `${DS_…}` with the selected data source. Provisioning does not, so provisioned files
+ * cannot use this form.
  */
 export function importedOf(dashboard: Dashboard): ImportedDashboard {
   const [source, ...variables] = dashboard.templating.list
   const input = typeof source?.query === 'string' ? INPUTS[source.query] : undefined
   if (source === undefined || input === undefined) throw new Error(`${dashboard.uid} begins with no data source`)
-  const chosen = `\${${input.name}}`
-  const current = { selected: false, text: chosen, value: chosen }
+  const selected = `\${${input.name}}`
+  const current = { selected: false, text: selected, value: selected }
   return {
     __inputs: [input],
     __requires: [

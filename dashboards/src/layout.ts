@@ -7,7 +7,7 @@ export const COLUMNS = 24
 export interface Section {
   /** Null: no heading. */
   readonly title: string | null
-  /** A collapsed row asks nothing until it is opened. */
+  /** A collapsed row runs no queries until it is opened. */
   readonly collapsed: boolean
   readonly panels: readonly PanelDraft[]
 }
@@ -25,7 +25,7 @@ interface Cursor {
   id: number
 }
 
-/** Panels get their places from left to right and their ids from top to bottom, so that both are the same each time. */
+/** Assigns positions and ids deterministically, left to right and top to bottom. */
 export function layOut(sections: readonly Section[]): readonly (Panel | Row)[] {
   const cursor = { y: 0, id: 1 }
   return sections.flatMap(one => layOutSection(one, cursor))
@@ -42,7 +42,7 @@ function layOutSection({ title, collapsed: isCollapsed, panels }: Section, curso
     panels: []
   } as const
   if (!isCollapsed) return [heading, ...place(panels, cursor)]
-  // Those of a collapsed row lie where they come when it is opened, and take no room before.
+  // Panels of a collapsed row have their expanded positions but take no space.
   const inside = { y: cursor.y, id: cursor.id }
   const placed = place(panels, inside)
   cursor.id = inside.id

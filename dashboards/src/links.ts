@@ -2,16 +2,17 @@
 import { BOARDS, type BoardUid } from './board.ts'
 import type { DashboardLink, Link } from './grafana/model.ts'
 
-/** Time range and choice of brokers go along. */
-const KEPT = '${__url_time_range}&${datasource:queryparam}&${job:queryparam}&${instance:queryparam}'
+/** Links keep the time range, the cluster and the broker selection. */
+const KEPT =
+  '${__url_time_range}&${datasource:queryparam}&${job:queryparam}&${cluster:queryparam}&${instance:queryparam}'
 
-/** From a panel to where its subject has a dashboard of its own. */
+/** A panel link to another dashboard. */
 export function to(uid: BoardUid, variables = ''): readonly Link[] {
   const more = variables === '' ? '' : `&${variables}`
   return [{ title: BOARDS[uid], url: `/d/${uid}?${KEPT}${more}`, targetBlank: false }]
 }
 
-/** At the top of each dashboard: a link for each of the others, without the product's name, which all of them have. */
+/** The links at the top of a dashboard to all other dashboards. */
 export function navigation(from: BoardUid): readonly DashboardLink[] {
   const others = Object.entries(BOARDS).filter(([uid]) => uid !== from)
   return others.map(([uid, title]) => ({

@@ -6,17 +6,17 @@ import { stepsOf } from './thresholds.ts'
 
 export const LOKI: DataSourceRef = { type: 'loki', uid: '${loki_datasource}' }
 
-/** Labels of streams are few; everything else is in the line, where `| json` finds it. */
+/** Streams have few labels; `| json` extracts the other fields. */
 export const STREAMS = '{service="streambus",cluster=~"$cluster_id",broker_id=~"$broker_id"}'
 
 interface LogOptions {
-  readonly says: string
+  readonly description: string
   readonly width: number
   readonly height?: number
 }
 
-function common(title: string, { says, width, height = 8 }: LogOptions) {
-  return { title, description: says, datasource: LOKI, width, height }
+function common(title: string, { description, width, height = 8 }: LogOptions) {
+  return { title, description: description, datasource: LOKI, width, height }
 }
 
 function target(refId: string, expr: string, queryType: 'range' | 'instant'): Target {
@@ -24,7 +24,7 @@ function target(refId: string, expr: string, queryType: 'range' | 'instant'): Ta
   return { refId, datasource: LOKI, editorMode: 'code', expr, queryType, range: isRange, instant: !isRange }
 }
 
-/** Lines over time, counted. */
+/** A graph of line counts. */
 export function logSeries(
   title: string,
   options: LogOptions & { readonly queries: readonly { expr: string; legend: string }[]; readonly unit?: UnitId }
@@ -53,7 +53,7 @@ export function logSeries(
   }
 }
 
-/** The lines themselves. */
+/** A list of log lines. */
 export function logLines(title: string, options: LogOptions & { readonly expr: string }): PanelDraft {
   return {
     ...common(title, options),
@@ -73,7 +73,7 @@ export function logLines(title: string, options: LogOptions & { readonly expr: s
   }
 }
 
-/** What there was most of in the chosen time. */
+/** The most frequent values in the time range. */
 export function logTop(
   title: string,
   options: LogOptions & { readonly expr: string; readonly legend: string }

@@ -1,6 +1,6 @@
 /**
- * `npm run dashboards`: writes the dashboards from their TypeScript and the catalogue of metrics. With
- * `-- --import FOLDER` it writes them there instead, in the form that asks for the data source when it is imported.
+ * `npm run dashboards` generates the provisioned dashboards. With `-- --import FOLDER` it writes them to FOLDER
+ * instead, in the form that prompts for a data source on import.
  */
 import fs from 'node:fs'
 import path from 'node:path'

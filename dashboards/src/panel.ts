@@ -2,7 +2,7 @@
 import type { Expr } from './expr.ts'
 import type { DataSourceRef, FieldOverride, Link, Panel, Target, Transformation, UnitId } from './grafana/model.ts'
 
-/** A panel without its place. */
+/** A panel without its position. */
 export type PanelDraft = Omit<Panel, 'id' | 'gridPos'> & {
   readonly width: number
   readonly height: number
@@ -10,15 +10,15 @@ export type PanelDraft = Omit<Panel, 'id' | 'gridPos'> & {
 
 export interface Query {
   readonly expr: Expr
-  /** Grafana's template, `{{api}}`; left out: the labels that are left. */
+  /** A Grafana legend template such as `{{api}}`. Default: the result labels. */
   readonly legend?: string
 }
 
 export interface PanelOptions {
-  /** What to look for, in front of what the metrics say of themselves. */
-  readonly says?: string
+  /** Guidance, shown before the help texts of the metrics. */
+  readonly description?: string
   readonly queries: readonly Query[]
-  /** Left out: the unit of the queries, which comes from the catalogue. */
+  /** Default: the unit of the queries, from the catalogue. */
   readonly unit?: UnitId
   /** Columns of 24. */
   readonly width?: number
@@ -27,17 +27,17 @@ export interface PanelOptions {
   readonly decimals?: number
   readonly noValue?: string
   readonly links?: readonly Link[]
-  /** From a single series: what it is named by goes along. */
+  /** Links from a single series, which can pass on its labels. */
   readonly dataLinks?: readonly Link[]
   readonly overrides?: readonly FieldOverride[]
   readonly transformations?: readonly Transformation[]
-  /** Another time range than the dashboard's: '30d'. */
+  /** Overrides the dashboard's time range, for example '30d'. */
   readonly timeFrom?: string
 }
 
 export const PROMETHEUS: DataSourceRef = { type: 'prometheus', uid: '${datasource}' }
 
-/** Throws when the queries have no unit in common, which would be a panel that misleads. */
+/** Throws if the queries have different units. */
 export function unitOf(title: string, { unit, queries }: PanelOptions): UnitId {
   if (unit !== undefined) return unit
   const units = new Set(queries.map(({ expr }) => expr.unit ?? 'short'))
@@ -50,35 +50,35 @@ export function unitOf(title: string, { unit, queries }: PanelOptions): UnitId {
 function descriptionOf(options: PanelOptions): string {
   const metrics = new Set(options.queries.flatMap(({ expr }) => expr.metrics))
   const helps = [...metrics].map(({ name, help }) => `- \`${name}\`: ${help}`)
-  return [...(options.says === undefined ? [] : [options.says]), helps.join('\n')]
+  return [...(options.description === undefined ? [] : [options.description]), helps.join('\n')]
     .filter(part => part !== '')
     .join('\n\n')
 }
 
-/** Brokers are told apart by `instance` alone unless the legend says otherwise. */
+/** The legend template of a query. The default omits `job`. */
 export function legendOf({ expr, legend }: Query): string {
   if (legend !== undefined) return legend
   const labels = expr.labels.filter(label => label !== 'job')
   return labels.map(label => `{{${label}}}`).join(' ')
 }
 
-type Asks = Pick<Target, 'range' | 'instant'> & Partial<Pick<Target, 'format' | 'exemplar'>>
+type QueryMode = Pick<Target, 'range' | 'instant'> & Partial<Pick<Target, 'format' | 'exemplar'>>
 
-export const RANGE: Asks = { range: true, instant: false }
-export const INSTANT: Asks = { range: false, instant: true }
+export const RANGE: QueryMode = { range: true, instant: false }
+export const INSTANT: QueryMode = { range: false, instant: true }
 
-export function targetsOf({ queries }: PanelOptions, asks: Asks): readonly Target[] {
+export function targetsOf({ queries }: PanelOptions, mode: QueryMode): readonly Target[] {
   return queries.map((query, index) => ({
     refId: String.fromCodePoint(65 + index),
     datasource: PROMETHEUS,
     editorMode: 'code',
     expr: query.expr.text,
     legendFormat: legendOf(query),
-    ...asks
+    ...mode
   }))
 }
 
-/** What all kinds of panels have in common. */
+/** The fields that all panel types share. */
 export function common(
   title: string,
   options: PanelOptions,

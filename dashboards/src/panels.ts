@@ -16,14 +16,14 @@ import { type Limits, NO_LIMITS, stepsOf } from './thresholds.ts'
 
 export interface TimeseriesOptions extends PanelOptions {
   readonly stack?: boolean
-  /** Default: 0, because a line that begins elsewhere exaggerates. 'auto' for what may be negative or far from 0. */
+  /** Default: 0, because a truncated axis exaggerates changes. Use 'auto' for negative values or offsets. */
   readonly min?: number | 'auto'
   readonly max?: number
-  /** Lines to keep below. */
+  /** Threshold lines. */
   readonly limits?: Limits
   readonly legend?: 'list' | 'table'
   readonly isLogarithmic?: boolean
-  /** Dots that lead to traces; for quantiles of histograms that have them. */
+  /** Shows exemplars, which link to traces. */
   readonly exemplars?: boolean
 }
 
@@ -64,13 +64,13 @@ export interface StatOptions extends PanelOptions {
   readonly mappings?: readonly ValueMapping[]
   readonly min?: number
   readonly max?: number
-  /** With the way there as a line below. */
+  /** Draws the history behind the value. */
   readonly sparkline?: boolean
   /** The colour fills the panel. */
   readonly isFilled?: boolean
 }
 
-/** The present number, large. */
+/** The current value as a large number. */
 export function stat(title: string, options: StatOptions): PanelDraft {
   const { sparkline = false, isFilled = false } = options
   return {
@@ -86,7 +86,7 @@ export function stat(title: string, options: StatOptions): PanelDraft {
   }
 }
 
-/** The present number on a scale. */
+/** The current value on a dial. */
 export function gaugePanel(title: string, options: StatOptions & { readonly max: number }): PanelDraft {
   return {
     ...common(title, options, { width: 4, height: 5 }),
@@ -97,7 +97,7 @@ export function gaugePanel(title: string, options: StatOptions & { readonly max:
   }
 }
 
-/** One bar for each series, at present. */
+/** One bar for the current value of each series. */
 export function bars(title: string, options: StatOptions): PanelDraft {
   return {
     ...common(title, options, { width: 8, height: 8 }),
@@ -109,13 +109,13 @@ export function bars(title: string, options: StatOptions): PanelDraft {
 }
 
 export interface TableOptions extends PanelOptions {
-  /** Column → its heading, from left to right; the others are left out. 'Value #A' is the number of the first query. */
+  /** Headings by column, in order; other columns are hidden. 'Value #A' is the result of the first query. */
   readonly columns: Readonly<Record<string, string>>
   /** Heading of the column to sort by, largest first. */
   readonly sortBy?: string
 }
 
-/** Present numbers, a row for each set of labels; several queries are joined by their labels. */
+/** Current values, one row per label set. Several queries are joined on their labels. */
 export function table(title: string, options: TableOptions): PanelDraft {
   const { columns, sortBy } = options
   const names = Object.keys(columns)
@@ -144,7 +144,7 @@ export function table(title: string, options: TableOptions): PanelDraft {
   }
 }
 
-/** How often each bucket of a histogram was hit, over time. */
+/** The bucket rates of a histogram over time. */
 export function heatmap(title: string, options: PanelOptions): PanelDraft {
   const unit = unitOf(title, options)
   return {

@@ -1,7 +1,7 @@
 // Formats JSON compactly, with short objects and lists on one line.
 const COLUMNS = 120
 
-/** JSON with what fits on one line on one line: a tenth of the lines, and changes that can be read. */
+/** Prints JSON with short values on one line, which keeps diffs readable. */
 export function printJson(value: unknown, indent = ''): string {
   const flat = printFlat(value)
   if (indent.length + flat.length <= COLUMNS || typeof value !== 'object' || value === null) return flat

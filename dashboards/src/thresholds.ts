@@ -1,11 +1,11 @@
 // Sets the colours of panel values by their limits, and maps numbers to words.
 import type { Threshold, ValueMapping } from './grafana/model.ts'
 
-/** Values from which on a number is worth a look, and from which on it is bad. */
+/** The warning and critical thresholds of a value. */
 export interface Limits {
   readonly warn?: number
   readonly bad?: number
-  /** True: bad is below. */
+  /** True if low values are bad. */
   readonly isFloor?: boolean
 }
 
@@ -32,7 +32,7 @@ export function stepsOf(limits: Limits | 'plain' | undefined): readonly Threshol
     })
 }
 
-/** Words for numbers, by number. */
+/** Maps values to a text and a color. */
 export function mapping(words: Readonly<Record<number, readonly [text: string, color: string]>>): ValueMapping {
   const entries = Object.entries(words).map(([value, [text, color]], index) => [value, { text, color, index }] as const)
   return { type: 'value', options: Object.fromEntries(entries) }

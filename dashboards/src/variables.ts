@@ -1,17 +1,18 @@
 // The selection menus at the top of a dashboard, such as broker, topic and consumer group.
 import { type Definition, catalogue as m } from '@streambus/metrics'
+import { CLUSTER, TARGETS } from './expr.ts'
 import type { DataSourceRef, Variable } from './grafana/model.ts'
 import { LOKI } from './log-panels.ts'
 import { PROMETHEUS } from './panel.ts'
 
 const ALL = { selected: true, text: ['All'], value: ['$__all'] } as const
 
-/** The data source to ask. Nothing is chosen: Grafana takes the default one, or the first of the kind. */
+/** The data source selector. It has no saved value, so Grafana picks the default or the first of its type. */
 export function sourceVariable(name: string, kind: 'prometheus' | 'loki'): Variable {
   return {
     name,
     label: kind === 'prometheus' ? 'Data source' : 'Loki data source',
-    description: kind === 'prometheus' ? 'Prometheus that scrapes the brokers.' : 'Loki that has their logs.',
+    description: kind === 'prometheus' ? 'Prometheus that scrapes the brokers.' : 'Loki that stores the broker logs.',
     type: 'datasource',
     query: kind,
     current: {},
@@ -29,7 +30,7 @@ interface QueryVariable {
   readonly name: string
   readonly description: string
   readonly query: string
-  /** What "All" stands for. Left out: everything that can be chosen, and nothing else. */
+  /** The regular expression for "All". Default: the union of the options. */
   readonly allValue?: string
 }
 
@@ -51,7 +52,7 @@ function queryVariable(
     includeAll: true,
     multi: true,
     options: [],
-    // When the time range changes: what is gone is not offered any more.
+    // Refreshes on a time range change, so that stale values disappear.
     refresh: 2,
     regex: '',
     skipUrlSync: false,
@@ -60,7 +61,6 @@ function queryVariable(
 }
 
 const JOB = 'job=~"$job"'
-const BROKERS = `${JOB},instance=~"$instance"`
 
 /** `label` is checked against the metric's own by the compiler. */
 function labelValues<Labels extends readonly string[]>(
@@ -74,45 +74,57 @@ function labelValues<Labels extends readonly string[]>(
 const EVERYTHING = { allValue: '.+' } as const
 
 /**
- * All of them are not all jobs: `up` and the metrics of processes are everybody's, Prometheus' own, too. Asked of `up`,
- * because a broker that is down has nothing else; by name, because `up` says nothing else of who it is about.
+ * "All" must not match other jobs, which also have `up` and process metrics. The options come from `up`, the only
+ * series of a broker that is down.
  */
 export const job = queryVariable({
   name: 'job',
-  description: 'Jobs of Prometheus that scrape brokers: streambus, and those whose names begin so.',
+  description: 'Prometheus jobs whose name starts with streambus.',
   query: 'label_values(up{job=~"streambus.*"}, job)'
 })
+
+/** Single-valued: cluster-wide gauges and groups of the same name cannot be aggregated over several clusters. */
+export const cluster: Variable = {
+  ...queryVariable({
+    name: 'cluster',
+    description: 'The cluster label of the scrape targets. Empty if they have none.',
+    query: `label_values(up{${JOB}}, cluster)`
+  }),
+  current: {},
+  includeAll: false,
+  multi: false
+}
 
 export const instance = queryVariable({
   ...EVERYTHING,
   name: 'instance',
-  description: 'Brokers, by the address at which they are scraped.',
-  query: `label_values(up{${JOB}}, instance)`
+  description: 'Brokers, by scrape target. Per-group panels ignore this selection.',
+  query: `label_values(up{${CLUSTER}}, instance)`
 })
 
 export const group = queryVariable({
   ...EVERYTHING,
   name: 'group',
   description: 'Consumer groups.',
-  query: labelValues(m.consumerGroupInfo, 'group', BROKERS)
+  query: labelValues(m.consumerGroupInfo, 'group', CLUSTER)
 })
 
-/** Of topics that groups have offsets for. */
+/** The topics for which the selected groups have offsets. */
 export const groupTopic = queryVariable({
   ...EVERYTHING,
   name: 'topic',
-  description: 'Topics that the chosen groups read.',
-  query: labelValues(m.consumerGroupTopicLag, 'topic', `${BROKERS},group=~"$group"`)
+  description: 'Topics that the selected groups consume.',
+  query: labelValues(m.consumerGroupTopicLag, 'topic', `${CLUSTER},group=~"$group"`)
 })
 
 export const topic = queryVariable({
   ...EVERYTHING,
   name: 'topic',
-  description: 'Topics that have series of their own; the others are in __other__.',
-  query: labelValues(m.topicPartitions, 'topic', BROKERS)
+  description: 'Topics within the series limit; the rest are aggregated under __other__.',
+  query: labelValues(m.topicPartitions, 'topic', TARGETS)
 })
 
-/** Chosen from a list that does not change. */
+/** A variable with fixed options. */
 export function customVariable(name: string, description: string, values: readonly string[]): Variable {
   const [first = ''] = values
   return {
@@ -151,7 +163,7 @@ export function lokiLabel(name: string, label: string, description: string): Var
     ...queryVariable({ name, description, query: '' }, LOKI),
     definition: '',
     query: { label, refId: `variable-${name}`, stream, type: 1 },
-    // Streams without the label count, too.
+    // Also matches streams without the label.
     allValue: '.*'
   }
 }

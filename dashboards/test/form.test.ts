@@ -38,7 +38,7 @@ test.each(dashboards.map(dashboard => [dashboard.title, dashboard] as const))(
   }
 )
 
-test('the panels of the monitoring guide, and the golden signals, are on the first screen of the overview', () => {
+test('the summary panels and the golden signals are on the first screen of the overview', () => {
   expect(firstScreen(overview)).toEqual(
     expect.arrayContaining([
       'Message Throughput',
@@ -58,7 +58,7 @@ test('the panels of the monitoring guide, and the golden signals, are on the fir
   expect([types.get('P99 Produce Latency'), types.get('P99 Consume Latency')]).toEqual(['gauge', 'gauge'])
 })
 
-test('the security dashboard has the panels of the monitoring guide', () => {
+test('the security dashboard shows authentication failures and authorization denials', () => {
   const security = dashboards.find(({ title }) => title === 'StreamBus Security')
   const titles = security === undefined ? [] : panelsOf(security).map(({ title }) => title)
   expect(titles).toEqual(expect.arrayContaining(['Authentication Failures', 'Authorization Denials']))
@@ -87,7 +87,7 @@ describe.each(dashboards.map(dashboard => [dashboard.title, dashboard] as const)
   })
 })
 
-test('all jobs are those of the brokers, all of anything else is everything', () => {
+test('"All" means the broker jobs, is not offered for clusters, and matches everything elsewhere', () => {
   const variables = dashboards.flatMap(({ templating }) => templating.list).filter(({ type }) => type === 'query')
   const ofJob = variables.filter(({ name }) => name === 'job')
   expect(ofJob.length).toBe(dashboards.length - 1)
@@ -98,7 +98,10 @@ test('all jobs are those of the brokers, all of anything else is everything', ()
       definition: 'label_values(up{job=~"streambus.*"}, job)'
     })
   }
-  for (const { name, allValue } of variables) if (name !== 'job') expect(allValue).toMatch(/^\.[+*]$/)
+  for (const { name, allValue, includeAll, multi } of variables) {
+    if (name === 'cluster') expect({ includeAll, multi }).toEqual({ includeAll: false, multi: false })
+    else if (name !== 'job') expect(allValue).toMatch(/^\.[+*]$/)
+  }
 })
 
 describe('each rule can fail', () => {

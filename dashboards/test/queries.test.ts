@@ -74,6 +74,9 @@ describe('each rule can fail', () => {
     [`sum by (topic) (streambus_broker_connections${where})`, '', 'sum groups by topic, which is no label'],
     ['streambus_broker_connections', '', 'streambus_broker_connections is not narrowed by instance=~$instance'],
     [`sum(streambus_broker_connections${where})`, '{{topic}}', 'A has no label topic'],
+    [`streambus_topics${where}`, '', 'streambus_topics is not narrowed by cluster=$cluster'],
+    [`max(streambus_consumer_group_lag${where})`, '', 'disappears when its coordinator changes'],
+    [`sum(streambus_consumer_group_lag${where})`, '', 'counts twice during failover'],
     ['sum(', '', 'syntax error at position 4']
   ])('%s', (expr, legend, problem) => {
     expect(problemsOf(expr, legend).join('\n')).toContain(problem)

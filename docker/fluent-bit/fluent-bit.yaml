@@ -1,31 +1,30 @@
-# An example for those who keep logs in Elasticsearch (or OpenSearch) instead of Loki: Fluent Bit reads the broker's log and
-# sends it there. Written from the manuals of Fluent Bit 4.2 and Elasticsearch 8; it has not been run.
+# An untested example that ships broker logs to Elasticsearch 8 or OpenSearch with Fluent Bit 4.2.
 #
 #   docker run -d --name fluent-bit -p 127.0.0.1:24224:24224 \
 #     -e ELASTIC_HOST=elastic.example.com -e ELASTIC_USER=streambus-logs -e ELASTIC_PASSWORD=… \
 #     -v ./docker/fluent-bit/fluent-bit.yaml:/fluent-bit/etc/fluent-bit.yaml:ro \
 #     fluent/fluent-bit:4.2.8 -c /fluent-bit/etc/fluent-bit.yaml
-#   docker run … --log-driver fluentd --log-opt tag=streambus --log-opt fluentd-async=true streambus:latest
+#   docker run --pull=never … --log-driver fluentd --log-opt tag=streambus --log-opt fluentd-async=true streambus:latest
 #
-# A broker that runs on the machine itself writes into a file (`npm start 2>> /var/log/streambus.log`): use the input
-# `tail` with `path: /var/log/streambus.log`, `tag: streambus` and `parser: streambus`, without the filter.
+# For a broker that logs to a file (`npm start 2>> /var/log/streambus.log`), use the `tail` input with `path:
+# /var/log/streambus.log`, `tag: streambus` and `parser: streambus`, and remove the filter.
 
 service:
   flush: 1
   log_level: info
 
 parsers:
-  # One JSON object a line. A line that is none (the one that says that the broker is ready) stays as it is.
+  # One JSON object per line. The plain-text ready line passes through unparsed.
   - name: streambus
     format: json
     time_key: timestamp
     time_format: '%Y-%m-%dT%H:%M:%S.%LZ'
-    # Searched for in Elasticsearch as well.
+    # Keeps the field searchable in Elasticsearch.
     time_keep: on
 
 pipeline:
   inputs:
-    # What Docker's log driver `fluentd` sends: the line is in `log`, beside the container's name and id.
+    # Receives from Docker's `fluentd` log driver, which puts the line in the `log` field.
     - name: forward
       listen: 0.0.0.0
       port: 24224
@@ -46,11 +45,11 @@ pipeline:
       # Not http_api_key: fluent/fluent-bit#10885.
       http_user: ${ELASTIC_USER}
       http_passwd: ${ELASTIC_PASSWORD}
-      # An index a day: streambus-2026.11.21. Delete old ones by a lifecycle policy.
+      # One index per day, such as streambus-2026.11.21. Delete old ones with a lifecycle policy.
       logstash_format: on
       logstash_prefix: streambus
       time_key_nanos: on
-      # A line that is sent twice is stored once.
+      # Deduplicates retried lines.
       generate_id: on
-      # Elasticsearch 8 knows no types.
+      # Elasticsearch 8 has no mapping types.
       suppress_type_name: on

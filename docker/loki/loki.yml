@@ -1,4 +1,4 @@
-# Loki 3, one process, everything below /loki. Kept for 31 days.
+# Single-process Loki 3 with its data in /loki and 31 days of retention.
 
 auth_enabled: false
 
@@ -31,10 +31,10 @@ schema_config:
 
 limits_config:
   retention_period: 744h
-  # Longer than Loki's default, so that the history of a broker that was away from Loki for days is still taken.
+  # Accepts log lines that were delayed by up to a week.
   reject_old_samples_max_age: 168h
 
-# Retention is the compactor's work; without `retention_enabled` the period above would mean nothing.
+# retention_period has no effect unless the compactor enforces it.
 compactor:
   working_directory: /loki/compactor
   retention_enabled: true

@@ -1,4 +1,4 @@
-# Prometheus for several brokers. Every broker is a target: what one of them knows, no other one tells.
+# Prometheus configuration for a cluster. Scrape every broker: each exports only its own metrics.
 
 global:
   scrape_interval: 15s
@@ -26,7 +26,7 @@ scrape_configs:
           environment: prod
           region: eu-west-1
     relabel_configs:
-      # up{job="streambus"} is what BrokerDown looks for; without this line it would never fire.
+      # BrokerDown and other alerts select job="streambus".
       - target_label: job
         replacement: streambus
 

@@ -1,5 +1,4 @@
-# Prometheus of docker/compose.yaml.
-# The broker's job is called `streambus` wherever it is scraped from: alerts such as BrokerDown look for that name.
+# Prometheus configuration for docker/compose.yaml. The broker job must be named `streambus`, which alerts select.
 
 global:
   scrape_interval: 15s
@@ -18,7 +17,7 @@ scrape_configs:
   - job_name: streambus
     metrics_path: /metrics
     static_configs:
-      # The name of the service: `localhost` in here would be Prometheus itself.
+      # The service name; localhost would be the Prometheus container.
       - targets: ['streambus:8080']
         labels:
           cluster: local
@@ -49,7 +48,7 @@ scrape_configs:
     static_configs:
       - targets: ['jaeger:8888']
 
-  # By name, because it is in a profile: what is not started has no address, is no target and raises no alert.
+  # DNS discovery, so that there is no target and no alert unless the `host` profile is running.
   - job_name: node
     dns_sd_configs:
       - names: [node-exporter]

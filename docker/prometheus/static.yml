@@ -1,4 +1,5 @@
-# Prometheus on the machine of the broker, or of `npm start`.
+# Prometheus configuration for a broker on the same machine. Alertmanager uses port 9095, because its default, 9093, is
+# the inter-broker port.
 
 global:
   scrape_interval: 15s

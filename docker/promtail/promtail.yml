@@ -1,5 +1,5 @@
-# For stacks that still run Promtail, which ended in March 2026; docker/alloy/config.alloy does the same with Alloy.
-# Mount it at /etc/promtail/promtail.yml and Docker's socket at /var/run/docker.sock.
+# For stacks that still run Promtail, which reached end of life in March 2026. docker/alloy/config.alloy is the
+# equivalent for Alloy. Mount this file at /etc/promtail/promtail.yml and Docker's socket at /var/run/docker.sock.
 
 server:
   http_listen_port: 9080

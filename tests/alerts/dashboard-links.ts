@@ -10,8 +10,7 @@ import {
   type SeriesTable
 } from '../../tools/promql/index.ts'
 
-/** Grafana of docker/compose.yaml; docs/runbooks/README.md says how to put another one in its place. */
-const GRAFANA = 'http://localhost:3000/d/'
+const GRAFANA = '{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/'
 
 export interface ShownBoard {
   /** Names of the series that its panels ask for, and of those that recorded ones are made of. */

@@ -12,9 +12,9 @@ import {
 import { type LinkSurroundings, linkProblems } from './dashboard-links.ts'
 
 const SEVERITIES: readonly (string | undefined)[] = ['critical', 'warning', 'info']
-const RUNBOOKS = 'https://docs.streambus.io/runbooks/'
-/** The monitoring guide's, to the letter: they have no labels and links but their own. */
-const GUIDE_GROUP = 'streambus'
+const RUNBOOKS = '{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/'
+/** These alerts have no `component` label; adding one would change their identity. */
+const CORE_GROUP = 'streambus'
 /** Names of other exporters, which have counters of their own. */
 const COMPAT = /^kafka_/
 
@@ -32,14 +32,14 @@ export interface Context extends LinkSurroundings {
 export function alertProblems(rule: AlertRule, context: Context): string[] {
   const found = [
     ...checkPromql(rule.expr, { known: context.known }),
-    ...(rule.group === GUIDE_GROUP ? [] : formProblems(rule)),
+    ...formProblems(rule),
     ...testProblems(rule, context)
   ]
   if (!context.runbooks.has(rule.alert)) found.push(`there is no docs/runbooks/${rule.alert}.md`)
   // Labels of an expression that cannot be read are not known.
   if (found.length === 0) {
     found.push(...templateProblems(rule, context.known))
-    if (rule.group !== GUIDE_GROUP) found.push(...linkProblems(rule, context))
+    found.push(...linkProblems(rule, context), ...identityProblems(rule, context.known))
   }
   return found.map(problem => `${rule.alert}: ${problem}`)
 }
@@ -52,15 +52,23 @@ export function recordProblems({ record, expr }: RecordingRule, { known, asked }
   return found.map(problem => `${record}: ${problem}`)
 }
 
-function formProblems({ alert, expr, for: waits, labels, annotations }: AlertRule): string[] {
+function formProblems({ alert, group, expr, for: waits, labels, annotations }: AlertRule): string[] {
   const found: string[] = []
   if (!SEVERITIES.includes(labels['severity'])) found.push('severity is critical, warning or info')
-  if (labels['component'] === undefined) found.push('no component')
+  if (labels['component'] === undefined && group !== CORE_GROUP) found.push('no component')
   if (waits === null || (waits !== '0m' && parseDuration(waits) === 0)) found.push('no for (0m where one event counts)')
   for (const text of ['summary', 'description']) if (annotations[text] === undefined) found.push(`no ${text}`)
+  if (annotations['description']?.includes('. First step: ') === false) found.push('no first step')
   if (annotations['runbook_url'] !== RUNBOOKS + alert) found.push(`runbook_url is ${RUNBOOKS}${alert}`)
   if (!isCondition(expr)) found.push('compares nothing: it fires for every series')
   return found
+}
+
+/** A consumer group moves with its coordinator, so a broker label would restart the alert at each failover. */
+function identityProblems({ expr }: AlertRule, known: SeriesTable): string[] {
+  if (!expr.includes('streambus_consumer_group_')) return []
+  const labels = resultLabels(parsePromql(expr), known)
+  return ['instance', 'pod'].filter(label => labels.has(label)).map(label => `${label} is part of its identity`)
 }
 
 function isCondition(expr: string): boolean {

@@ -1,10 +1,10 @@
-import fs from 'node:fs'
-import path from 'node:path'
 import { buckets, catalogue } from '@streambus/metrics'
 import { describe, expect, test } from 'vitest'
 import { type AlertRule, seriesOf, withRecorded } from '../../tools/promql/index.ts'
 import { alertProblems, recordProblems } from './rule-problems.ts'
-import { context, root, rules } from './shipped.ts'
+import { context, rules } from './shipped.ts'
+
+const GRAFANA = '{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/'
 
 test('every alert asks for what there is, says what it must, has a runbook and unit tests', () => {
   expect(rules.alerts.flatMap(rule => alertProblems(rule, context))).toEqual([])
@@ -12,12 +12,6 @@ test('every alert asks for what there is, says what it must, has a runbook and u
 
 test('every recording rule asks for what there is and is tested', () => {
   expect(rules.records.flatMap(rule => recordProblems(rule, context))).toEqual([])
-})
-
-test("the guide's alerts are there to the letter", () => {
-  const guide = fs.readFileSync(new URL('guide-alerts.yml', import.meta.url), 'utf8')
-  const shipped = fs.readFileSync(path.join(root, 'alerts/streambus-alerts.yml'), 'utf8')
-  expect(shipped.split('\n\ngroups:')[1]?.slice(0, guide.length - 'groups:'.length)).toBe(guide.slice('groups:'.length))
 })
 
 test('every runbook belongs to an alert', () => {
@@ -58,21 +52,17 @@ describe('the check fails', () => {
   })
 
   test.each<[what: string, url: string, problem: string]>([
-    [
-      'leads nowhere',
-      'http://localhost:3000/d/streambus-none',
-      'dashboard_url is http://localhost:3000/d/ and the uid'
-    ],
-    ['is not there', '', 'dashboard_url is http://localhost:3000/d/ and the uid'],
-    ['shows something else', 'http://localhost:3000/d/streambus-consumers', 'shows its metrics'],
+    ['leads nowhere', `${GRAFANA}streambus-none`, `dashboard_url is ${GRAFANA} and the uid`],
+    ['is not there', '', `dashboard_url is ${GRAFANA} and the uid`],
+    ['shows something else', `${GRAFANA}streambus-consumers`, 'shows its metrics'],
     [
       'is not about this broker',
-      'http://localhost:3000/d/streambus-performance?var-job={{ $labels.job | urlquery }}',
-      'dashboard_url ends with ?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}'
+      `${GRAFANA}streambus-performance?var-job={{ $labels.job | urlquery }}`,
+      'dashboard_url ends with ?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}&var-cluster='
     ],
     [
       'says what the dashboard cannot be asked for',
-      'http://localhost:3000/d/streambus-performance?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}&var-listener={{ $labels.listener | urlquery }}',
+      `${GRAFANA}streambus-performance?var-job={{ $labels.job | urlquery }}&var-instance={{ $labels.instance | urlquery }}&var-listener={{ $labels.listener | urlquery }}`,
       'dashboard_url ends with ?var-job='
     ]
   ])('when the link to its dashboard %s', (_, url, problem) => {
@@ -87,10 +77,18 @@ describe('the check fails', () => {
     ['the component', { labels: { severity: 'warning' } }, 'no component'],
     ['for', { for: null }, 'no for (0m where one event counts)'],
     ['the text', { annotations: {} }, 'no description'],
+    ['a first step', { annotations: { description: 'Something is wrong.' } }, 'no first step'],
     ['the condition', { expr: 'streambus_connections_active' }, 'compares nothing: it fires for every series'],
     ['the syntax', { expr: 'rate(up' }, 'syntax error at position 7']
   ])('without %s', (_, change, problem) => {
     expect(alert(change).join('\n')).toContain(problem)
+  })
+
+  test('when a lag alert depends on the broker', () => {
+    const rule = rules.alerts.find(({ alert: name }) => name === 'HighConsumerLag') as AlertRule
+    expect(alertProblems({ ...rule, expr: 'streambus_consumer_group_lag > 10000' }, context)).toContain(
+      'HighConsumerLag: instance is part of its identity'
+    )
   })
 
   test('when no unit test asks for a recording rule, or its name says nothing', () => {

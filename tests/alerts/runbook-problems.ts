@@ -2,9 +2,9 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import type { Scenario } from '../../tools/drill/scenario.ts'
-import { type AlertRule, checkPromql, parsePromql, resultLabels, type SeriesTable } from '../../tools/promql/index.ts'
+import { type AlertRule, checkPromql, type SeriesTable } from '../../tools/promql/index.ts'
 
-const SECTIONS = ['Meaning', 'Impact', 'Diagnosis', 'Mitigation', 'Silence']
+const SECTIONS = ['Meaning', 'Impact', 'Diagnosis', 'Mitigation']
 const FENCE = /```(\w+)\n(.*?)\n```/gs
 
 export interface Runbook {
@@ -36,7 +36,7 @@ export function runbookProblems(runbook: Runbook, { known, events, drills, files
   missing('event', /event="(\w+)"/g, events)
   found.push(...drillProblems(text, drills))
   missing('file', /\]\(([\w.]+\.md)/g, files)
-  return [...found, ...silenceProblems(runbook, known)].map(problem => `${name}: ${problem}`)
+  return found.map(problem => `${name}: ${problem}`)
 }
 
 /** Drills that there are not, and drills without the options that they need. */
@@ -62,17 +62,6 @@ function formProblems({ name, text, rules }: Runbook): string[] {
   const sections = [...text.matchAll(/^## (.*)$/gm)].map(([, title]) => title)
   if (sections.join() !== SECTIONS.join()) found.push(`has the sections ${sections.join(', ')}`)
   return found
-}
-
-function silenceProblems({ name, text, rules }: Runbook, known: SeriesTable): string[] {
-  const command = fences(text, 'bash').find(line => line.startsWith('amtool silence add'))
-  if (command === undefined) return ['does not say how to silence it']
-  const matchers = [...command.replaceAll(/--\S+="[^"]*"|--\S+/g, '').matchAll(/(\w+)=(\S+)/g)]
-  const [rule] = rules
-  const labels = rule === undefined ? new Set<string>() : resultLabels(parsePromql(rule.expr), known)
-  return matchers
-    .filter(([, label = '', value]) => (label === 'alertname' ? value !== name : !labels.has(label)))
-    .map(([matcher]) => `silences by ${matcher}, which it does not have`)
 }
 
 /** Names of events that the broker can log: `event: 'x'` somewhere below packages. */

@@ -122,8 +122,8 @@ describe('on a running broker', () => {
 
   test('every setting is one', async () => {
     const known = new Set(FOREIGN_SETTINGS)
-    for (const of of ['broker 0', 'topic orders']) {
-      const { output } = await streambus(`streambus config describe ${of} --all --json`)
+    for (const resource of ['broker 0', 'topic orders']) {
+      const { output } = await streambus(`streambus config describe ${resource} --all --json`)
       for (const { name } of JSON.parse(output) as { name: string }[]) known.add(name)
     }
     const named = runbooks.flatMap(({ text }) =>

@@ -36,13 +36,13 @@ export function whyNoEngine(): string | null {
  */
 export async function checkComposeCluster(): Promise<string> {
   try {
-    await compose('up', '--build', '--wait')
+    await compose('up', '--build', '--wait', ...BROKERS)
     await run(process.execPath, [...CLIENT, 'topic', 'create', TOPIC, '--partitions', '3'])
     const endWriting = beginWriting()
     for (const broker of BROKERS) await compose('up', '--wait', '--force-recreate', broker)
     const count = await endWriting()
     await compose('down')
-    await compose('up', '--wait')
+    await compose('up', '--wait', ...BROKERS)
     // Inside, where other addresses count than for the client that has written.
     const found = new Set((await compose('exec', '-T', 'broker-1', 'streambus', 'consume', TOPIC)).split('\n'))
     const missing = Array.from({ length: count }, (_, i) => String(i)).filter(number => !found.has(number))

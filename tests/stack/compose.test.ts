@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto'
 import fs from 'node:fs'
 import path from 'node:path'
 import { catalogue } from '@streambus/metrics'
@@ -10,6 +9,7 @@ import { readPrometheus } from './scrape-config.ts'
 
 interface ComposeService {
   readonly image: string
+  readonly pull_policy?: string
   readonly build?: { readonly context: string; readonly dockerfile: string }
   readonly ports?: readonly string[]
   readonly volumes?: readonly string[]
@@ -57,16 +57,6 @@ describe('docker/compose.yaml', () => {
     }
     const build = service('streambus').build
     expect(fs.existsSync(path.join(inRepository('docker'), build?.context ?? '', build?.dockerfile ?? ''))).toBe(true)
-  })
-
-  test('mounts only what is there and volumes that are declared', () => {
-    for (const [name, { volumes = [] }] of Object.entries(stack.services)) {
-      for (const volume of volumes) {
-        const [source = ''] = volume.split(':')
-        if (source.startsWith('.')) expect(isThere(source), `${name}: ${volume}`).toBe(true)
-        else if (!source.startsWith('/')) expect(stack.volumes, `${name}: ${volume}`).toHaveProperty(source)
-      }
-    }
   })
 
   test('publishes each port once, and on the loopback interface unless told otherwise', () => {
@@ -150,7 +140,8 @@ describe('docker/compose.yaml', () => {
 })
 
 test('docker/cluster.yaml has three brokers that find each other, for clients on the host and in the network', async () => {
-  const { services, volumes = {} } = readYaml<ComposeFile>('docker/cluster.yaml')
+  const { services: all, volumes = {} } = readYaml<ComposeFile>('docker/cluster.yaml')
+  const services = Object.fromEntries(Object.entries(all).filter(([, { build }]) => build !== undefined))
   const names = Object.keys(services)
   const configs = await Promise.all(
     Object.values(services).map(({ environment }) => imageConfig({ stages }, environment as Record<string, string>))
@@ -164,7 +155,9 @@ test('docker/cluster.yaml has three brokers that find each other, for clients on
     expect(advertised[1]).toEqual({ host: names[i], port: 29_092 })
   }
   expect(Object.values(services).flatMap(({ volumes: used = [] }) => used)).toEqual(
-    Object.keys(volumes).map(volume => `${volume}:/data`)
+    Object.keys(volumes)
+      .slice(0, 3)
+      .map(volume => `${volume}:/data`)
   )
 })
 
@@ -204,7 +197,7 @@ describe('Grafana', () => {
     for (const name of asked) expect(names).toContain(name)
   })
 
-  test('finds the dashboards where both compose files mount them, each uid once', () => {
+  test('finds the dashboards where the stack mounts them, each uid once', () => {
     const { providers } = readYaml<{ providers: { options: { path: string } }[] }>('dashboards/provider.yml')
     // A second one would load everything twice, and Grafana takes neither.
     expect(fs.readdirSync(inRepository('dashboards')).filter(file => /\.ya?ml$/.test(file))).toHaveLength(1)
@@ -214,8 +207,6 @@ describe('Grafana', () => {
     expect(folder.startsWith(`${mounted}/`)).toBe(true)
     const below = folder.replace(mounted, 'dashboards')
     expect(service('grafana').volumes).toContain(`../dashboards:${mounted}:ro`)
-    const guide = readYaml<ComposeFile>('docker/guide/docker-compose.yml')
-    expect(guide.services['grafana']?.volumes).toEqual([`./dashboards:${mounted}`])
     // Grafana looks into folders below, too, and loads none of two with the same uid.
     const files = fs
       .readdirSync(inRepository(below), { recursive: true, encoding: 'utf8' })
@@ -230,33 +221,45 @@ describe('Grafana', () => {
   })
 })
 
-describe('the compose file of the monitoring guide', () => {
-  const text = readText('docker/guide/docker-compose.yml')
-  const guide = readYaml<ComposeFile>('docker/guide/docker-compose.yml')
+test('the image needs no settings and can take over a root-owned bind mount', () => {
   const instructions = lineage(stages, stages.at(-1)?.name ?? '')
+  const textOf = (instruction: string): string[] =>
+    instructions.filter(({ name }) => name === instruction).flatMap(({ text }) => text.split(' '))
+  const minimal = readYaml<ComposeFile>('docker/minimal/compose.yaml').services['streambus'] as ComposeService
+  expect(minimal.environment).toBeUndefined()
+  for (const port of minimal.ports ?? []) expect(textOf('EXPOSE')).toContain(port.split(':').at(-1))
+  expect(minimal.volumes?.map(volume => volume.split(':')[1])).toEqual(textOf('VOLUME'))
+  expect(textOf('USER')).toEqual([])
+})
 
-  test('is the guide’s, to the letter', () => {
-    const hash = createHash('sha256').update(text).digest('hex')
-    expect(hash).toBe('dbbe74c424e84dfed42c472a4e3b6b9291ba8411884d0c132677298e0e7561c4')
+describe.each(['docker/compose.yaml', 'docker/cluster.yaml', 'docker/minimal/compose.yaml'])('%s', file => {
+  const { services, volumes: declared = {} } = readYaml<ComposeFile>(file)
+  const brokers = Object.keys(services).filter(name => services[name]?.build !== undefined)
+  const resolve = (source: string): string => path.join(path.dirname(file), source)
+  const mounts = (name: string): string[][] => services[name]?.volumes?.map(volume => volume.split(':')) ?? []
+  const mountedAt = (name: string, target: string): string =>
+    resolve(mounts(name).find(([, to]) => to?.startsWith(target))?.[0] ?? 'missing')
+
+  test('builds the broker image instead of pulling it, and pins the others to the same versions', () => {
+    for (const [name, { image, pull_policy: policy }] of Object.entries(services)) {
+      if (brokers.includes(name)) expect(policy, name).toBe('build')
+      else expect(image).toBe(service(name).image)
+    }
   })
 
-  test('fits the image: its ports, its volume, no settings needed', () => {
-    const { image, ports = [], volumes = [], environment } = guide.services['streambus'] as ComposeService
-    expect(image).toBe(service('streambus').image)
-    const exposed = instructions.find(({ name }) => name === 'EXPOSE')?.text.split(' ')
-    for (const port of ports) expect(exposed).toContain(port.split(':')[1])
-    expect(volumes.map(volume => volume.split(':')[1])).toEqual(
-      instructions.filter(({ name }) => name === 'VOLUME').map(({ text: volume }) => volume)
-    )
-    expect(environment).toBeUndefined()
-    // ./data becomes root's when Docker makes it: only an image that starts as root can hand it over.
-    expect(instructions.some(({ name }) => name === 'USER')).toBe(false)
+  test('mounts only existing files and declared volumes', () => {
+    for (const [source = ''] of Object.keys(services).flatMap(mounts)) {
+      if (source.startsWith('.')) expect(fs.existsSync(inRepository(resolve(source))), source).toBe(true)
+      else if (!source.startsWith('/')) expect(declared).toHaveProperty(source)
+    }
   })
 
-  test('finds a prometheus.yml beside it that names the service', () => {
-    expect(guide.services['prometheus']?.volumes).toEqual(['./prometheus.yml:/etc/prometheus/prometheus.yml'])
-    const [job] = readPrometheus('docker/guide/prometheus.yml').scrape_configs
-    expect(job).toMatchObject({ job_name: 'streambus', static_configs: [{ targets: ['streambus:8080'] }] })
+  test('scrapes every broker and provisions Grafana', () => {
+    const [job] = readPrometheus(mountedAt('prometheus', '/etc/prometheus/prometheus.yml')).scrape_configs
+    const targets = brokers.map(name => `${name}:8080`)
+    expect(job).toMatchObject({ job_name: 'streambus', static_configs: [{ targets }] })
+    expect(mountedAt('grafana', '/etc/grafana/provisioning/dashboards')).toBe('dashboards')
+    expect(mountedAt('grafana', '/etc/grafana/provisioning/datasources')).toMatch(/^docker.grafana/)
   })
 })
 
@@ -264,9 +267,4 @@ function named(
   jobs: readonly { readonly dns_sd_configs?: readonly { readonly names: readonly string[] }[] }[]
 ): string[] {
   return jobs.flatMap(({ dns_sd_configs: found = [] }) => found.flatMap(({ names }) => names))
-}
-
-/** Relative to docker/. */
-function isThere(source: string): boolean {
-  return fs.existsSync(path.join(inRepository('docker'), source))
 }

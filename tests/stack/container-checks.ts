@@ -34,7 +34,7 @@ function checkContents({ image, report }: ContainerChecks): void {
   report(`contents: ${files.length} files, owned by root, no sources, no development packages`)
 }
 
-/** `-v ./data:/data` where ./data did not exist: Docker makes it as root. The compose file of the monitoring guide. */
+/** `-v ./data:/data` where ./data does not exist, so that Docker creates it owned by root. */
 async function checkBindMount({ image, folder, report }: ContainerChecks): Promise<void> {
   const data = path.join(folder, 'data made by docker')
   fs.mkdirSync(data)

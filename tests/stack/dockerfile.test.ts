@@ -66,7 +66,16 @@ describe('the build context', () => {
         files.some(file => file === word || file.startsWith(`${word}/`)),
         word
       ).toBe(true)
-    const needed = ['packages', 'LICENSE', 'package.json', 'package-lock.json', 'docker', 'tools', 'tsconfig.json']
+    const needed = [
+      'packages',
+      'docs',
+      'LICENSE',
+      'package.json',
+      'package-lock.json',
+      'docker',
+      'tools',
+      'tsconfig.json'
+    ]
     expect(files.filter(file => !needed.includes(file.split('/')[0] ?? ''))).toEqual([])
     expect(files.filter(file => /^packages\/([^/]+\/test|testkit)\//.test(file))).toEqual([])
   })

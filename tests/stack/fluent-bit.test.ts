@@ -30,7 +30,7 @@ test('the example for Fluent Bit holds together, and reads times as the broker w
     .replaceAll('.', '\\.')
     .replaceAll(/%[A-Z]/gi, part => FORMATS[part] ?? 'unknown')
   expect(new Date(0).toISOString()).toMatch(new RegExp(`^${pattern}$`))
-  // The field's name, from the query of the guide that reads the same lines.
+  // The field's name, from the documented query that reads the same lines.
   expect(key).toBe('timestamp')
   expect(readText('docker/alloy/config.alloy')).toContain(`source = "${key}"`)
 })

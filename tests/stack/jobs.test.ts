@@ -30,7 +30,7 @@ describe.skipIf(!hasProgram('prometheus')).concurrent('up{job="streambus"} (need
   test.for([
     ['beside the broker', PROMETHEUS_FILES.static, 1],
     ['in docker/compose.yaml', PROMETHEUS_FILES.compose, 1],
-    ['in the compose file of the guide', PROMETHEUS_FILES.guide, 1],
+    ['in docker/minimal', PROMETHEUS_FILES.minimal, 1],
     ['for several brokers', PROMETHEUS_FILES.multiBroker, 3]
   ] as const)('%s', async ([, file, count], { onTestFinished: later }) => {
     const brokers = await startBrokers(count, later)

@@ -37,7 +37,8 @@ export interface ScrapeConfig {
 /** Every Prometheus configuration that is shipped. */
 export const PROMETHEUS_FILES = {
   compose: 'docker/prometheus/prometheus.yml',
-  guide: 'docker/guide/prometheus.yml',
+  minimal: 'docker/minimal/prometheus.yml',
+  cluster: 'docker/prometheus/cluster.yml',
   static: 'docker/prometheus/static.yml',
   multiBroker: 'docker/prometheus/multi-broker.yml',
   kubernetes: 'deploy/kubernetes/prometheus/prometheus.yml'

@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from 'vitest'
 
 const ROOT = path.resolve(import.meta.dirname, '../..')
 const UNIT = path.join(ROOT, 'deploy/systemd/streambus.service')
-/** Where the guide puts the clone. */
+/** Where docs/DEPLOY.md puts the clone. */
 const INSTALLED = '/opt/streambus'
 const text = fs.readFileSync(UNIT, 'utf8')
 

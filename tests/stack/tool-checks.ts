@@ -16,7 +16,7 @@ export interface ToolCheck {
   whyNot(): string | null
 }
 
-const COMPOSE_FILES = ['docker/compose.yaml', 'docker/cluster.yaml', 'docker/guide/docker-compose.yml']
+const COMPOSE_FILES = ['docker/compose.yaml', 'docker/cluster.yaml', 'docker/minimal/compose.yaml']
 const SCHEMAS = 'STREAMBUS_TEST_SCHEMAS'
 
 /** The files of the stack as the programs that read them see them. */

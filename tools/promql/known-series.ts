@@ -18,7 +18,15 @@ export interface KnownSeries {
 export type SeriesTable = ReadonlyMap<string, KnownSeries>
 
 /** On every series: from the scrape itself, or from the configuration that most users have (cluster, …). */
-export const TARGET_LABELS: readonly string[] = ['job', 'instance', 'cluster', 'environment', 'region']
+export const TARGET_LABELS: readonly string[] = [
+  'job',
+  'instance',
+  'cluster',
+  'environment',
+  'region',
+  'namespace',
+  'pod'
+]
 
 /** All labels that a series can have, those of its target included. */
 export function labelsOf({ labels, isRecorded }: KnownSeries): readonly string[] {

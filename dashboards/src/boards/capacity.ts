@@ -6,32 +6,32 @@ import { section } from '../layout.ts'
 import { to } from '../links.ts'
 import { gaugePanel, stat, timeseries } from '../panels.ts'
 import { customVariable } from '../variables.ts'
-import { connectionShare, cpuShare, diskShare, loopUtilisation, memoryShare, timeToFull, worst } from './shared.ts'
+import { connectionShare, cpuShare, diskShare, loopUtilization, memoryShare, timeToFull, worst } from './shared.ts'
 
-/** Trends need more than the six hours that other panels show. */
+/** Trends need more than the default six hours. */
 const MONTH = { timeFrom: '30d' } as const
 const SHARE = { limits: { warn: 0.7, bad: 0.85 }, max: 1 } as const
 
 const planned = '(1 + $growth / 100)'
 
-const now = section('How much is left', [
+const now = section('Utilization', [
   gaugePanel('Disk', { queries: [{ expr: worst(diskShare) }], ...SHARE, links: to('streambus-storage') }),
-  gaugePanel('Processor', {
-    says: 'Of the processors that the process can have. One broker uses little more than one.',
+  gaugePanel('CPU', {
+    description: 'CPU usage relative to the CPU limit. A broker uses little more than one core.',
     queries: [{ expr: worst(cpuShare) }],
     ...SHARE,
     links: to('streambus-runtime')
   }),
   gaugePanel('Event Loop', {
-    says: 'The limit that counts: a broker is full when its event loop is.',
-    queries: [{ expr: worst(loopUtilisation) }],
+    description: 'Event loop utilization, which limits the throughput of a broker.',
+    queries: [{ expr: worst(loopUtilization) }],
     ...SHARE,
     links: to('streambus-runtime')
   }),
   gaugePanel('Memory', { queries: [{ expr: worst(memoryShare) }], ...SHARE, links: to('streambus-runtime') }),
   gaugePanel('Connections', { queries: [{ expr: worst(connectionShare) }], ...SHARE }),
   stat('Disk Full In', {
-    says: 'If the disk fills as in the last day, with the growth chosen at the top. Shows the broker whose disk is full first.',
+    description: 'Time until the first disk is full, at the growth rate of the last day plus the selected growth.',
     queries: [{ expr: min(timeToFull('1d', planned)) }],
     limits: { warn: 30 * 86_400, bad: 7 * 86_400, isFloor: true },
     width: 4,
@@ -43,7 +43,7 @@ const day = 86_400
 
 const trends = section('Trends over 30 days', [
   timeseries('Storage', {
-    says: 'Used and available space, and the space used in 30 days if it grows as in the last day, with the chosen growth.',
+    description: 'Used space, capacity, and a 30-day forecast from the last day plus the selected growth.',
     queries: [
       { expr: sum(gauge(m.storageUsed)), legend: 'used' },
       {
@@ -55,8 +55,8 @@ const trends = section('Trends over 30 days', [
     ...MONTH,
     width: 12
   }),
-  timeseries('Growth of Storage per Day', {
-    says: 'Below 0, retention deletes more than producers write.',
+  timeseries('Storage Growth per Day', {
+    description: 'Below 0, retention deletes more than producers write.',
     queries: [
       {
         expr: inUnit(
@@ -86,17 +86,17 @@ const trends = section('Trends over 30 days', [
     ...MONTH
   }),
   timeseries('Network', {
-    says: 'Mean of each step of the panel, an hour or so, to compare with what the network card gives.',
+    description: 'Mean throughput per step of about an hour. Compare it with the network bandwidth.',
     queries: [
       { expr: sum(rate(m.networkBytesIn)), legend: 'in' },
       { expr: sum(rate(m.networkBytesOut)), legend: 'out' }
     ],
     ...MONTH
   }),
-  timeseries('Shares of Limits', {
-    says: 'Means of each hour, the fullest broker.',
+  timeseries('Resource Utilization', {
+    description: 'Hourly mean on the most heavily loaded broker.',
     queries: [
-      { expr: max(hourly(cpuShare)), legend: 'processor' },
+      { expr: max(hourly(cpuShare)), legend: 'CPU' },
       { expr: max(hourly(memoryShare)), legend: 'memory' },
       { expr: max(hourly(diskShare)), legend: 'disk' },
       { expr: max(hourly(connectionShare)), legend: 'connections' }
@@ -105,8 +105,8 @@ const trends = section('Trends over 30 days', [
     ...MONTH,
     width: 12
   }),
-  timeseries('Partitions by Broker', {
-    says: 'Memory, open files and the time of a start grow with them.',
+  timeseries('Leader Partitions by Broker', {
+    description: 'Memory, open files and startup time grow with the partition count.',
     queries: [{ expr: sum(gauge(m.leaderPartitions), ['instance']) }],
     ...MONTH,
     width: 6
@@ -134,7 +134,7 @@ function hourly<Label extends string>(share: Expr<Label>): Expr<Label> {
 
 export const capacity: Board = {
   uid: 'streambus-capacity',
-  description: 'How long it lasts: what is left of each limit, and where the trend of 30 days leads.',
+  description: 'Resource utilization and 30-day trends.',
   variables: [
     customVariable('growth', 'Expected growth of traffic in percent.', ['0', '10', '25', '50', '100', '200'])
   ],

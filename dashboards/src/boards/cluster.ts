@@ -5,7 +5,7 @@ import { type Expr, gauge, max, promql, quantile, rate, sum, total } from '../ex
 import { collapsed, section } from '../layout.ts'
 import { stat, stateTimeline, table, timeseries } from '../panels.ts'
 import { mapping } from '../thresholds.ts'
-import { STATUS } from './overview.ts'
+import { brokerStatus, STATUS } from './shared.ts'
 
 const ROLES = ['unattached', 'observer', 'candidate', 'follower', 'leader'] as const
 const ROLE_COLORS = ['red', 'purple', 'orange', 'blue', 'green'] as const
@@ -13,7 +13,7 @@ const ROLE = mapping(
   Object.fromEntries(ROLES.map((role, index) => [index + 1, [role, ROLE_COLORS[index] ?? 'text'] as const]))
 )
 
-/** The number of the one role whose series is 1. */
+/** Encodes the current role as a number for the state timeline. */
 function roleNumber(): Expr<'instance'> {
   const like = max(gauge(m.raftState), ['instance'])
   const numbered = ROLES.map((state, index) => `${gauge(m.raftState, { state }).text} * ${index + 1}`)
@@ -25,23 +25,23 @@ const started = max(gauge(m.startTimestamp), ['instance'])
 const now = section(null, [
   stat('Brokers', { queries: [{ expr: total(m.clusterSize) }], unit: 'none', limits: { bad: 1, isFloor: true } }),
   stat('Active Controllers', {
-    says: 'Exactly one.',
+    description: 'Must be 1.',
     queries: [{ expr: sum(gauge(m.activeController)) }],
     unit: 'none',
     limits: { bad: 1, isFloor: true }
   }),
   stat('Term', { queries: [{ expr: max(gauge(m.raftTerm)) }], unit: 'none', limits: 'plain' }),
   stat('Under-Replicated', { queries: [{ expr: total(m.underReplicated) }], unit: 'none', limits: { warn: 1 } }),
-  stat('Under Minimum', {
-    says: 'Producers with acks=all are refused there.',
+  stat('Under Min ISR', {
+    description: 'These partitions reject writes with acks=all.',
     queries: [{ expr: total(m.underMinIsr) }],
     unit: 'none',
     limits: { bad: 1 }
   }),
-  stat('At Minimum', { queries: [{ expr: total(m.atMinIsr) }], unit: 'none', limits: { warn: 1 } }),
+  stat('At Min ISR', { queries: [{ expr: total(m.atMinIsr) }], unit: 'none', limits: { warn: 1 } }),
   stat('Offline Replicas', { queries: [{ expr: total(m.offlineReplicas) }], unit: 'none', limits: { bad: 1 } }),
-  stat('Metadata Behind', {
-    says: 'Records that the slowest broker has not applied.',
+  stat('Metadata Lag', {
+    description: 'Metadata records that the slowest broker has not applied.',
     queries: [{ expr: max(gauge(m.metadataLagRecords)) }],
     unit: 'none',
     limits: { warn: 100 }
@@ -49,14 +49,14 @@ const now = section(null, [
 ])
 
 const brokers = section('Brokers', [
-  stateTimeline('Status of Brokers', {
-    queries: [{ expr: max(gauge(m.brokerStatus), ['instance']) }],
+  stateTimeline('Broker Status', {
+    queries: [{ expr: brokerStatus }],
     unit: 'none',
     mappings: [STATUS],
     height: 5
   }),
-  stateTimeline('Role in the Quorum', {
-    says: 'There should be one leader; the others follow. If there are candidates for long, there is no majority.',
+  stateTimeline('Quorum Role', {
+    description: 'Expect one leader. Long-lived candidates mean that no majority is reachable.',
     queries: [{ expr: roleNumber() }],
     unit: 'none',
     mappings: [ROLE],
@@ -82,7 +82,7 @@ const brokers = section('Brokers', [
       environment: 'Environment',
       'Value #C': 'Started',
       'Value #D': 'Ready',
-      'Value #E': 'Leads'
+      'Value #E': 'Leader partitions'
     },
     overrides: [
       {
@@ -105,15 +105,15 @@ const brokers = section('Brokers', [
     width: 8,
     height: 7
   }),
-  timeseries('State of Each Broker', {
-    says: '1 for the state that a broker is in. The last state before a gap is the one in which it ended.',
+  timeseries('Broker State', {
+    description: '1 for the current state. The last state before a gap is the one in which the broker exited.',
     queries: [{ expr: max(gauge(m.brokerState), ['instance', 'state']) }],
     unit: 'none',
     max: 1,
     height: 6
   }),
   timeseries('Health Checks', {
-    says: '1 ok, 0.5 degraded, 0 failing.',
+    description: '1 ok, 0.5 degraded, 0 failing.',
     queries: [{ expr: sum(gauge(m.healthCheckStatus), ['instance', 'check']) }],
     unit: 'none',
     max: 1,
@@ -131,18 +131,18 @@ const brokers = section('Brokers', [
 ])
 
 const replication = section('Replication', [
-  timeseries('In-Sync Replicas', {
-    says: 'Shrinking without expanding again: a replica is too slow or gone.',
+  timeseries('ISR Changes', {
+    description: 'Shrinks without expansions mean that a follower is slow or down.',
     queries: [
-      { expr: sum(rate(m.isrShrinks)), legend: 'shrunk' },
-      { expr: sum(rate(m.isrExpands)), legend: 'expanded' },
-      { expr: sum(rate(m.isrUpdateFailures)), legend: 'not taken over' }
+      { expr: sum(rate(m.isrShrinks)), legend: 'shrinks' },
+      { expr: sum(rate(m.isrExpands)), legend: 'expansions' },
+      { expr: sum(rate(m.isrUpdateFailures)), legend: 'failed updates' }
     ],
     unit: 'cps',
     width: 6
   }),
   timeseries('Leader Elections', {
-    says: 'unclean: a leader was chosen that lacks acknowledged records.',
+    description: 'An unclean election may lose acknowledged records.',
     queries: [{ expr: sum(rate(m.leaderElections), ['type']) }],
     unit: 'cps',
     width: 6
@@ -151,7 +151,7 @@ const replication = section('Replication', [
     queries: [{ expr: max(gauge(m.replicaMaxLagMessages), ['peer']), legend: 'broker {{peer}}' }],
     width: 6
   }),
-  timeseries('Replica Lag in Time', {
+  timeseries('Replica Lag in Seconds', {
     queries: [{ expr: max(gauge(m.replicaMaxLagSeconds), ['peer']), legend: 'broker {{peer}}' }],
     width: 6
   }),
@@ -159,13 +159,13 @@ const replication = section('Replication', [
     queries: [
       { expr: sum(rate(m.replicationBytesIn)), legend: 'in' },
       { expr: sum(rate(m.replicationBytesOut)), legend: 'out' },
-      { expr: sum(rate(m.reassignmentBytesIn)), legend: 'moving in' },
-      { expr: sum(rate(m.reassignmentBytesOut)), legend: 'moving out' }
+      { expr: sum(rate(m.reassignmentBytesIn)), legend: 'reassignment in' },
+      { expr: sum(rate(m.reassignmentBytesOut)), legend: 'reassignment out' }
     ],
     width: 6
   }),
   timeseries('Replication Latency', {
-    says: 'Append on the leader until a replica has it.',
+    description: 'Time from the append on the leader until a follower has the batch.',
     queries: [
       { expr: quantile(0.5, m.replicationLatency), legend: 'p50' },
       { expr: quantile(0.99, m.replicationLatency), legend: 'p99' }
@@ -173,7 +173,7 @@ const replication = section('Replication', [
     noValue: 'no replicas',
     width: 6
   }),
-  timeseries('Failed Fetches of Replicas', {
+  timeseries('Replica Fetch Failures', {
     queries: [{ expr: sum(rate(m.replicaFetchFailures), ['peer', 'error']), legend: 'from broker {{peer}} {{error}}' }],
     unit: 'cps',
     width: 6
@@ -181,30 +181,31 @@ const replication = section('Replication', [
   timeseries('Leaders by Broker', {
     queries: [
       { expr: sum(gauge(m.leaderPartitions), ['instance']) },
-      { expr: sum(gauge(m.reassigningPartitions), ['instance']), legend: 'moving {{instance}}' }
+      { expr: sum(gauge(m.reassigningPartitions), ['instance']), legend: 'reassigning {{instance}}' }
     ],
     unit: 'none',
     width: 6
   }),
-  timeseries('Without a Leader', {
-    says: 'How long partitions were, until one was elected.',
+  timeseries('Leader Election Duration', {
+    description: 'Time that partitions spent without a leader.',
     queries: [{ expr: quantile(0.99, m.leaderElectionDuration), legend: 'p99' }],
-    noValue: 'none elected',
+    noValue: 'no election',
     width: 12,
     height: 6
   }),
-  timeseries('Followers Cut Back', {
-    says: 'Logs cut back to where they agree with their leader. After an unclean election this removes acknowledged records.',
-    queries: [{ expr: sum(rate(m.logTruncations), ['instance']), legend: 'cut {{instance}}' }],
+  timeseries('Log Truncations', {
+    description:
+      'Followers truncate where their log diverges from the leader. After an unclean election this can remove acknowledged records.',
+    queries: [{ expr: sum(rate(m.logTruncations), ['instance']), legend: '{{instance}}' }],
     unit: 'cps',
     width: 12,
     height: 6
   })
 ])
 
-const quorum = section('Quorum of the metadata', [
-  timeseries('Indexes', {
-    says: 'All lines together: nothing waits. Apart: written, committed or applied is behind.',
+const quorum = section('Metadata quorum', [
+  timeseries('Raft Indexes', {
+    description: 'A gap between the lines shows entries that are not yet committed or applied.',
     queries: [
       { expr: max(gauge(m.raftLastIndex), ['instance']), legend: 'last {{instance}}' },
       { expr: max(gauge(m.raftCommitIndex), ['instance']), legend: 'committed {{instance}}' },
@@ -214,7 +215,7 @@ const quorum = section('Quorum of the metadata', [
     min: 'auto',
     width: 6
   }),
-  timeseries('Under Way', {
+  timeseries('Pending Entries', {
     queries: [
       { expr: max(gauge(m.raftUncommitted)), legend: 'not committed' },
       { expr: max(gauge(m.raftUnapplied)), legend: 'not applied' },
@@ -224,10 +225,10 @@ const quorum = section('Quorum of the metadata', [
     width: 6
   }),
   timeseries('P99 by Stage', {
-    says: 'The four stages of a change of metadata.',
+    description: 'Latency of each stage of a metadata change.',
     queries: [
       { expr: quantile(0.99, m.raftAppend), legend: 'append' },
-      { expr: quantile(0.99, m.raftFsync), legend: 'sync' },
+      { expr: quantile(0.99, m.raftFsync), legend: 'fsync' },
       { expr: quantile(0.99, m.raftCommit), legend: 'commit' },
       { expr: quantile(0.99, m.raftApply), legend: 'apply' }
     ],
@@ -237,15 +238,15 @@ const quorum = section('Quorum of the metadata', [
   timeseries('Proposals', {
     queries: [
       { expr: sum(rate(m.raftProposals), ['result']) },
-      { expr: sum(rate(m.metadataErrors)), legend: 'commands not carried out' }
+      { expr: sum(rate(m.metadataErrors)), legend: 'controller errors' }
     ],
     unit: 'cps',
     width: 6
   }),
   timeseries('Elections', {
     queries: [
-      { expr: sum(rate(m.raftElections), ['result']), legend: 'stood, {{result}}' },
-      // Each broker has seen the same ones.
+      { expr: sum(rate(m.raftElections), ['result']), legend: 'elections {{result}}' },
+      // Every broker counts the same changes.
       { expr: max(rate(m.raftLeaderChanges)), legend: 'leader changed' }
     ],
     unit: 'cps',
@@ -259,51 +260,51 @@ const quorum = section('Quorum of the metadata', [
     unit: 'none',
     width: 6
   }),
-  timeseries('Voters Behind', {
+  timeseries('Voter Lag', {
     queries: [{ expr: max(gauge(m.raftPeerLag), ['peer']), legend: 'broker {{peer}}' }],
     unit: 'none',
     width: 6
   }),
-  timeseries('Last Heard Of', {
+  timeseries('Time Since Last Contact', {
     queries: [{ expr: max(gauge(m.raftPeerContact), ['peer']), legend: 'broker {{peer}}' }],
     width: 6
   }),
-  timeseries('Without a Leader of the Quorum', {
+  timeseries('Controller Election Duration', {
     queries: [{ expr: quantile(0.99, m.raftElectionDuration), legend: 'p99' }],
     noValue: 'no election',
     width: 6
   }),
-  timeseries('Way to Voters and Back', {
-    says: 'P99, by voter.',
+  timeseries('Voter Round-Trip Time', {
+    description: 'P99, by voter.',
     queries: [{ expr: quantile(0.99, m.raftPeerRoundTrip, { by: ['peer'] }), legend: 'broker {{peer}}' }],
     noValue: 'no voters',
     width: 6
   }),
-  timeseries('Unanswered by Voters', {
-    says: 'Requests of the leader.',
+  timeseries('Heartbeat Failures', {
+    description: 'Requests from the quorum leader that got no response.',
     queries: [{ expr: sum(rate(m.raftHeartbeatFailures), ['peer']), legend: 'broker {{peer}}' }],
     unit: 'cps',
     width: 6
   }),
-  timeseries('Messages of the Quorum', {
+  timeseries('Raft Messages', {
     queries: [{ expr: sum(rate(m.raftMessages), ['type', 'direction']), legend: '{{type}} {{direction}}' }],
     unit: 'cps',
     width: 6
   }),
   timeseries('Snapshots', {
-    says: 'Of the metadata: written, sent to a voter, loaded.',
+    description: 'Metadata snapshots written, sent to a voter, or loaded.',
     queries: [{ expr: sum(rate(m.raftSnapshots), ['op']) }],
     unit: 'cps',
     width: 8,
     height: 6
   }),
-  timeseries('P99 of Snapshots', {
+  timeseries('P99 Snapshot Duration', {
     queries: [{ expr: quantile(0.99, m.raftSnapshotDuration, { by: ['op'] }) }],
     noValue: 'none',
     width: 8,
     height: 6
   }),
-  timeseries('Size of Snapshots', {
+  timeseries('Snapshot Size', {
     queries: [{ expr: max(gauge(m.raftSnapshotSize), ['op']) }],
     width: 8,
     height: 6
@@ -311,25 +312,25 @@ const quorum = section('Quorum of the metadata', [
 ])
 
 const controller = collapsed('Controller', [
-  timeseries('Commands Waiting', {
-    says: 'The controller carries out one at a time.',
+  timeseries('Controller Queue Size', {
+    description: 'The controller executes one command at a time.',
     queries: [{ expr: sum(gauge(m.controllerQueueSize), ['instance']) }],
     unit: 'none',
     width: 6
   }),
-  timeseries('P95 in the Queue', {
+  timeseries('P95 Queue Time', {
     queries: [{ expr: quantile(0.95, m.controllerEventQueue, { by: ['event'] }) }],
     noValue: 'no command',
     width: 6
   }),
-  timeseries('P95 of Commands', {
-    says: 'Decided, committed and applied.',
+  timeseries('P95 Processing Time', {
+    description: 'Time until a command is committed and applied.',
     queries: [{ expr: quantile(0.95, m.controllerEventProcessing, { by: ['event'] }) }],
     noValue: 'no command',
     width: 6
   }),
   timeseries('Pending Deletion', {
-    says: 'Files of deleted topics that are not removed yet.',
+    description: 'Files of deleted topics that are not removed yet.',
     queries: [
       { expr: sum(gauge(m.topicsPendingDeletion)), legend: 'topics' },
       { expr: sum(gauge(m.replicasPendingDeletion)), legend: 'replicas' }
@@ -339,8 +340,8 @@ const controller = collapsed('Controller', [
   })
 ])
 
-const details = collapsed('Details of the metadata', [
-  timeseries('Leader as Each Broker Knows It', {
+const details = collapsed('Metadata details', [
+  timeseries('Quorum Leader ID by Broker', {
     queries: [{ expr: max(gauge(m.raftLeaderId), ['instance']) }],
     unit: 'none',
     min: 'auto',
@@ -352,13 +353,13 @@ const details = collapsed('Details of the metadata', [
     max: 1,
     width: 6
   }),
-  timeseries('Applied Metadata', {
+  timeseries('Applied Metadata Offset', {
     queries: [{ expr: max(gauge(m.metadataOffset), ['instance']) }],
     unit: 'none',
     min: 'auto',
     width: 6
   }),
-  timeseries('Metadata Behind in Time', {
+  timeseries('Metadata Lag in Seconds', {
     queries: [{ expr: max(gauge(m.metadataLagSeconds), ['instance']) }],
     width: 24,
     height: 5
@@ -375,7 +376,7 @@ const details = collapsed('Details of the metadata', [
 
 export const cluster: Board = {
   uid: 'streambus-cluster',
-  description: 'Brokers, replicas and the quorum that keeps the metadata.',
+  description: 'Brokers, replication, the controller and the metadata quorum.',
   variables: [],
   sections: [now, brokers, replication, quorum, controller, details]
 }

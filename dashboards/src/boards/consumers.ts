@@ -4,14 +4,15 @@ import type { Board } from '../board.ts'
 import {
   type Expr,
   gauge,
-  growth,
   increase,
   max,
   min,
   nonZero,
   observed,
+  perGroup,
   promql,
   quantile,
+  RATE_INTERVAL,
   rate,
   sum,
   topk,
@@ -25,83 +26,83 @@ import { mapping } from '../thresholds.ts'
 import { group, groupTopic } from '../variables.ts'
 import { meanInRange } from './shared.ts'
 
-/** The empty one stands for all while there is none, so that a query finds something. */
-const chosen = { group: { re: '$group|' } } as const
-const ofTopic = { ...chosen, topic: { re: '$topic' } } as const
+/** Also matches the placeholder series group="", which a broker exports while it has no groups. */
+const selected = { group: { re: '$group|' } } as const
+const ofTopic = { ...selected, topic: { re: '$topic' } } as const
 
-/** Burrow's states, by how soon somebody should look; their places are the numbers that the timeline shows as words. */
+/** Burrow's states by urgency. */
 const STATES = ['OK', 'REWIND', 'WARN', 'STALL', 'STOP'] as const
 const COLORS = ['green', 'blue', 'yellow', 'orange', 'red'] as const
 const STATUS: ValueMapping = mapping(
   Object.fromEntries(STATES.map((state, index) => [index + 1, [state, COLORS[index] ?? 'text'] as const]))
 )
 
-/** The number of the one state whose series is 1. */
+/** Encodes the current status as a number for the state timeline. */
 function statusNumber(): Expr<'group'> {
-  const like = max(gauge(m.consumerGroupStatus, chosen), ['group'])
+  const like = max(perGroup(m.consumerGroupStatus, selected), ['group'])
   const numbered = STATES.map((status, index) => {
-    const { text } = gauge(m.consumerGroupStatus, { ...chosen, status })
+    const { text } = perGroup(m.consumerGroupStatus, { ...selected, status })
     return `${text} * ${index + 1}`
   })
   return { ...like, text: `max by (group) (${numbered.join(' or ')})` }
 }
 
 const YEAR = 31_536_000
-const headroom = min(gauge(m.consumerGroupRetentionHeadroom, ofTopic), ['group', 'topic'])
-const lag = sum(gauge(m.consumerGroupLag, chosen), ['group'])
+const headroom = perGroup(m.consumerGroupRetentionHeadroom, ofTopic, min)
+const lag = perGroup(m.consumerGroupLag, selected)
 
 const now = section(null, [
   stat('Groups', { queries: [{ expr: total(m.consumerGroups) }], unit: 'none', limits: 'plain', sparkline: true }),
   stat('Members', {
-    queries: [{ expr: sum(gauge(m.consumerGroupMembers)) }],
+    queries: [{ expr: sum(perGroup(m.consumerGroupMembers)) }],
     unit: 'none',
     limits: 'plain',
     sparkline: true
   }),
-  stat('Most Records Behind', {
+  stat('Max Lag', {
     queries: [{ expr: max(lag) }],
     limits: { warn: 10_000 },
     noValue: 'no group',
     sparkline: true
   }),
-  stat('Longest Behind', {
-    says: 'Age of the oldest record that a group has not read.',
-    queries: [{ expr: max(gauge(m.consumerGroupLagSeconds, chosen)) }],
+  stat('Max Lag in Seconds', {
+    description: 'Age of the oldest record that a group has not read.',
+    queries: [{ expr: max(perGroup(m.consumerGroupLagSeconds, selected)) }],
     limits: { warn: 300, bad: 1800 },
     noValue: 'no group',
     sparkline: true
   }),
-  stat('Groups in Trouble', {
-    says: 'Groups that have unread records but do not read them.',
-    queries: [{ expr: sum(gauge(m.consumerGroupStatus, { ...chosen, status: { re: 'STALL|STOP' } })) }],
+  stat('Stalled Groups', {
+    description: 'Groups in state STALL or STOP: they have lag and make no progress.',
+    queries: [{ expr: sum(perGroup(m.consumerGroupStatus, { ...selected, status: { re: 'STALL|STOP' } })) }],
     unit: 'none',
     limits: { bad: 1 },
     noValue: 'no group'
   }),
-  stat('Least Headroom', {
-    says: 'Time until retention deletes records that a group has not read. Act when it is below an hour.',
-    queries: [{ expr: min(gauge(m.consumerGroupRetentionHeadroom, ofTopic)) }],
+  stat('Min Retention Headroom', {
+    description: 'Time until retention deletes records that a group has not read. Act when it is below an hour.',
+    queries: [{ expr: min(headroom) }],
     limits: { warn: 86_400, bad: 3600, isFloor: true },
     noValue: 'no group'
   }),
   stat('Records Lost', {
-    says: 'Deleted before a group had read them, lately.',
-    queries: [{ expr: sum(gauge(m.consumerGroupLostRecords, ofTopic)) }],
+    description: 'Records recently deleted before a group consumed them.',
+    queries: [{ expr: sum(perGroup(m.consumerGroupLostRecords, ofTopic)) }],
     unit: 'none',
     limits: { warn: 1 },
     noValue: '0'
   }),
   stat('Rebalances', {
-    says: 'In the last hour.',
-    queries: [{ expr: sum(increase(m.consumerGroupRebalances, { where: chosen, range: '1h' })) }],
+    description: 'In the last hour.',
+    queries: [{ expr: sum(increase(m.consumerGroupRebalances, { where: selected, range: '1h' })) }],
     unit: 'none',
     decimals: 0,
     limits: { warn: 30 },
     noValue: '0'
   }),
-  stat('Members Lost', {
-    says: 'Heartbeats that did not come, in the last hour.',
-    queries: [{ expr: sum(increase(m.consumerGroupHeartbeatExpirations, { where: chosen, range: '1h' })) }],
+  stat('Session Timeouts', {
+    description: 'Members removed in the last hour because their session expired.',
+    queries: [{ expr: sum(increase(m.consumerGroupHeartbeatExpirations, { where: selected, range: '1h' })) }],
     unit: 'none',
     decimals: 0,
     limits: { warn: 1 },
@@ -109,29 +110,31 @@ const now = section(null, [
   })
 ])
 
-const behind = section('Who is behind', [
+const behind = section('Lag', [
   timeseries('Lag by Group', {
-    says: 'Records. A line that rises for hours is a group that is too small for its topics.',
+    description:
+      'Lag in records. A steady rise means that the group consumes too slowly. A gap means that the lag is unknown.',
     queries: [{ expr: topk(20, lag) }],
     legend: 'table'
   }),
   timeseries('Lag in Seconds by Group', {
-    says: 'The same in time, so that you can compare quiet and busy topics.',
-    queries: [{ expr: topk(20, sum(gauge(m.consumerGroupLagSeconds, chosen), ['group'])) }],
+    description: 'Age of the oldest unconsumed record, comparable across quiet and busy topics.',
+    queries: [{ expr: topk(20, perGroup(m.consumerGroupLagSeconds, selected)) }],
     legend: 'table'
   }),
   stateTimeline('Status', {
-    says: "Burrow's rules, applied by the coordinator: WARN reads but falls behind, STALL commits without moving, STOP commits no more, REWIND went back.",
+    description:
+      "Status by Burrow's rules. WARN: lag grows. STALL: the committed offset does not advance. STOP: no commits. REWIND: the offset moved back.",
     queries: [{ expr: statusNumber() }],
     unit: 'none',
     mappings: [STATUS],
     width: 8
   }),
   table('Groups and Topics', {
-    says: 'Headroom is the time until retention may delete what is unread; empty or +Inf: never.',
+    description: 'Headroom is the time until retention may delete unconsumed records; empty or +Inf means never.',
     queries: [
-      { expr: sum(gauge(m.consumerGroupTopicLag, ofTopic), ['group', 'topic']) },
-      { expr: sum(gauge(m.consumerGroupTopicLagSeconds, ofTopic), ['group', 'topic']) },
+      { expr: perGroup(m.consumerGroupTopicLag, ofTopic) },
+      { expr: perGroup(m.consumerGroupTopicLagSeconds, ofTopic) },
       { expr: headroom }
     ],
     unit: 'short',
@@ -143,64 +146,73 @@ const behind = section('Who is behind', [
       properties: [{ id: 'unit', value: 's' }]
     }))
   }),
-  timeseries('Written and Read', {
-    says: 'Records per second by topic: what producers add, and how far committed offsets move. Reading below writing is lag that grows.',
+  timeseries('Partitions with Unknown Lag', {
+    description: 'Above 0, the other lag panels omit the group.',
+    queries: [{ expr: nonZero(perGroup(m.consumerGroupLagUnknownPartitions, selected)) }],
+    unit: 'none',
+    width: 4
+  }),
+  timeseries('Produce and Consume Rate', {
+    description:
+      'Records produced per second, and the rate at which committed offsets advance. Lag grows while the first is higher.',
     queries: [
       {
         expr: sum(rate(m.topicMessagesIn, { where: { topic: { re: '$topic' } } }), ['topic']),
-        legend: 'written {{topic}}'
+        legend: 'produced {{topic}}'
       },
       {
         expr: clampedGrowth(),
-        legend: 'read {{group}} {{topic}}'
+        legend: 'consumed {{group}} {{topic}}'
       }
     ],
     unit: 'mps',
-    width: 12
+    width: 8
   })
 ])
 
 function clampedGrowth(): Expr<'group' | 'topic'> {
-  const moved = sum(growth(m.consumerGroupCommittedOffset, { where: ofTopic }), ['group', 'topic'])
+  const offsets = perGroup(m.consumerGroupCommittedOffset, ofTopic)
+  const moved = sum(promql(offsets)`deriv(${offsets}[${RATE_INTERVAL}:])`, ['group', 'topic'])
   return promql(moved)`clamp_min(${moved}, 0)`
 }
 
 const partitions = section('By topic and partition', [
   timeseries('Lag by Topic', {
-    queries: [{ expr: topk(20, sum(gauge(m.consumerGroupTopicLag, ofTopic), ['group', 'topic'])) }],
+    queries: [{ expr: topk(20, perGroup(m.consumerGroupTopicLag, ofTopic)) }],
     legend: 'table'
   }),
   bars('Worst Partitions', {
-    says: 'If only one partition is behind, a key is too frequent or a consumer is slow.',
+    description: 'Lag on a single partition points to a hot key or a slow consumer.',
     queries: [
       {
-        expr: topk(15, sum(gauge(m.consumerGroupPartitionLag, ofTopic), ['group', 'topic', 'partition'])),
+        expr: topk(15, perGroup(m.consumerGroupPartitionLag, ofTopic)),
         legend: '{{group}} {{topic}}-{{partition}}'
       }
     ],
     limits: 'plain'
   }),
   timeseries('Retention Headroom', {
-    says: 'When a line reaches 0, records are deleted unread. A year stands for never.',
+    description: 'At 0, retention deletes unconsumed records. One year stands for never.',
     queries: [{ expr: promql(headroom)`clamp_max(${headroom}, ${YEAR})` }],
     isLogarithmic: true
   })
 ])
 
 const membership = section('Membership', [
-  timeseries('Members by Group', { queries: [{ expr: sum(gauge(m.consumerGroupMembers, chosen), ['group']) }] }),
+  timeseries('Members by Group', { queries: [{ expr: perGroup(m.consumerGroupMembers, selected) }] }),
   timeseries('Rebalances by Reason', {
-    says: 'While a group rebalances, its members may not read. Static members and longer sessions make it rarer.',
-    queries: [{ expr: nonZero(sum(rate(m.consumerGroupRebalances, { where: chosen }), ['group', 'reason'])) }],
+    description:
+      'Consumption may pause during a rebalance. Static membership and longer session timeouts make rebalances rarer.',
+    queries: [{ expr: nonZero(sum(rate(m.consumerGroupRebalances, { where: selected }), ['group', 'reason'])) }],
     unit: 'cps'
   }),
   timeseries('Rebalance Duration', {
-    says: 'Over all groups: until all members had their assignment.',
+    description: 'Time until every member has its assignment, over all groups.',
     queries: [
       { expr: quantile(0.5, m.consumerGroupRebalance), legend: 'p50' },
       { expr: observed(quantile(0.95, m.consumerGroupRebalance, { by: ['reason'] })), legend: 'p95 {{reason}}' }
     ],
-    noValue: 'none in this time'
+    noValue: 'no rebalance'
   }),
   timeseries('Groups by State', {
     queries: [{ expr: sum(gauge(m.consumerGroups), ['state', 'type']) }],
@@ -208,16 +220,16 @@ const membership = section('Membership', [
     width: 6
   }),
   timeseries('Commits', {
-    queries: [{ expr: sum(rate(m.consumerGroupOffsetCommits, { where: chosen }), ['group']) }],
+    queries: [{ expr: sum(rate(m.consumerGroupOffsetCommits, { where: selected }), ['group']) }],
     unit: 'cps',
     width: 6
   }),
   timeseries('Missed Heartbeats', {
-    queries: [{ expr: nonZero(sum(rate(m.consumerGroupHeartbeatExpirations, { where: chosen }), ['group'])) }],
+    queries: [{ expr: nonZero(sum(rate(m.consumerGroupHeartbeatExpirations, { where: selected }), ['group'])) }],
     unit: 'cps',
     width: 6
   }),
-  stat('Offsets Kept', {
+  stat('Stored Offsets', {
     queries: [{ expr: total(m.offsetsStored) }],
     limits: 'plain',
     sparkline: true,
@@ -225,7 +237,7 @@ const membership = section('Membership', [
     height: 8
   }),
   stat('Offsets Expired', {
-    says: 'In the chosen time: their groups were empty for offsets.retention.minutes.',
+    description: 'Offsets that expired in the time range because their group was empty for offsets.retention.minutes.',
     queries: [{ expr: sum(increase(m.offsetExpirations, { range: '$__range' })) }],
     unit: 'none',
     decimals: 0,
@@ -233,8 +245,8 @@ const membership = section('Membership', [
     width: 2,
     height: 8
   }),
-  stat('Loading', {
-    says: 'Mean time of reading the groups of one partition back, after a start or a new leader in the chosen time.',
+  stat('Load Time', {
+    description: 'Mean time to load one __consumer_offsets partition after a restart or a coordinator failover.',
     queries: [{ expr: meanInRange(m.coordinatorLoad) }],
     limits: 'plain',
     width: 2,
@@ -244,7 +256,7 @@ const membership = section('Membership', [
 
 export const consumers: Board = {
   uid: 'streambus-consumers',
-  description: 'Which groups are behind, by how much and for how long, and whether they will catch up in time.',
+  description: 'Consumer group lag, retention headroom and rebalances.',
   variables: [group, groupTopic],
   sections: [now, behind, partitions, membership]
 }

@@ -1,34 +1,44 @@
 // The Overview dashboard: health, traffic, latency and errors at a glance.
 import { catalogue as m } from '@streambus/metrics'
 import type { Board } from '../board.ts'
-import { countRate, gauge, max, min, nonZero, ofPrometheus, promql, quantile, rate, sum, topk, total } from '../expr.ts'
+import {
+  countRate,
+  gauge,
+  max,
+  min,
+  nonZero,
+  ofPrometheus,
+  perGroup,
+  promql,
+  quantile,
+  rate,
+  sum,
+  TARGETS,
+  topk,
+  total
+} from '../expr.ts'
 import { section } from '../layout.ts'
 import { to } from '../links.ts'
 import { bars, gaugePanel, stat, table, timeseries } from '../panels.ts'
-import { mapping } from '../thresholds.ts'
 import { budgetLeft } from './service-levels.ts'
 import {
+  brokerStatus,
   connectionShare,
   cpuShare,
   diskShare,
   failedShare,
-  loopUtilisation,
+  loopUtilization,
   memoryShare,
+  offlinePartitions,
+  STATUS,
   topicBytes,
   worst
 } from './shared.ts'
 
-export const STATUS = mapping({
-  0: ['stopped', 'red'],
-  1: ['starting', 'yellow'],
-  2: ['running', 'green'],
-  3: ['stopping', 'orange']
-})
-
-/** The first look: seven panels whose titles stay, because people search for them. */
-const guide = [
+/** Keep these titles: users search for them. */
+const summary = [
   timeseries('Message Throughput', {
-    says: 'Records per second, over all chosen brokers.',
+    description: 'Records per second over the selected brokers.',
     queries: [
       { expr: sum(rate(m.messagesProduced)), legend: 'produced' },
       { expr: sum(rate(m.messagesConsumed)), legend: 'consumed' }
@@ -38,7 +48,7 @@ const guide = [
     links: to('streambus-topics')
   }),
   timeseries('Byte Throughput', {
-    says: 'Bytes of record batches per second, over all chosen brokers.',
+    description: 'Record batch bytes per second over the selected brokers.',
     queries: [
       { expr: sum(rate(m.bytesProduced)), legend: 'produced' },
       { expr: sum(rate(m.bytesConsumed)), legend: 'consumed' }
@@ -47,7 +57,7 @@ const guide = [
     links: to('streambus-topics')
   }),
   timeseries('Storage', {
-    says: 'Used and available space of all log directories, one above the other.',
+    description: 'Used and available space of all log directories, stacked.',
     queries: [
       { expr: sum(gauge(m.storageUsed)), legend: 'used' },
       { expr: sum(gauge(m.storageAvailable)), legend: 'available' }
@@ -57,7 +67,7 @@ const guide = [
     links: to('streambus-storage')
   }),
   gaugePanel('P99 Produce Latency', {
-    says: 'One request in a hundred takes longer. The alert HighProduceLatency begins at 100 ms.',
+    description: 'HighProduceLatency fires above 100 ms.',
     queries: [{ expr: quantile(0.99, m.produceLatency) }],
     limits: { warn: 0.05, bad: 0.1 },
     max: 0.25,
@@ -65,7 +75,7 @@ const guide = [
     links: to('streambus-performance')
   }),
   gaugePanel('P99 Consume Latency', {
-    says: 'One fetch in a hundred takes longer, waiting for data left out.',
+    description: 'Excludes the time that a fetch waits for data.',
     queries: [{ expr: quantile(0.99, m.consumeLatency) }],
     limits: { warn: 0.05, bad: 0.1 },
     max: 0.25,
@@ -73,8 +83,8 @@ const guide = [
     links: to('streambus-performance')
   }),
   stat('Broker Status', {
-    says: 'What each broker does at present.',
-    queries: [{ expr: max(gauge(m.brokerStatus), ['instance']) }],
+    description: 'Lifecycle status of each broker. A broker that Prometheus cannot scrape is shown as down.',
+    queries: [{ expr: brokerStatus }],
     unit: 'none',
     mappings: [STATUS],
     isFilled: true,
@@ -85,7 +95,7 @@ const guide = [
     links: to('streambus-cluster')
   }),
   timeseries('Broker Activity', {
-    says: 'Connections, and requests that are being answered, waiting ones included.',
+    description: 'Open connections and requests in flight, including delayed requests.',
     queries: [
       { expr: sum(gauge(m.brokerConnections)), legend: 'connections' },
       { expr: sum(gauge(m.brokerActiveRequests)), legend: 'active requests' }
@@ -98,7 +108,7 @@ const guide = [
 
 const goldenSignals = section('Golden signals: latency, traffic, errors, saturation', [
   timeseries('Latency', {
-    says: 'Half of the requests are faster than p50, one in a hundred is slower than p99.',
+    description: 'Produce and fetch latency. Fetch latency excludes the wait for data.',
     queries: [
       { expr: quantile(0.5, m.produceLatency), legend: 'produce p50' },
       { expr: quantile(0.99, m.produceLatency), legend: 'produce p99' },
@@ -109,14 +119,14 @@ const goldenSignals = section('Golden signals: latency, traffic, errors, saturat
     links: to('streambus-performance')
   }),
   timeseries('Traffic', {
-    says: 'Requests per second by what they ask for, the eight most frequent.',
+    description: 'Request rate of the eight busiest APIs.',
     queries: [{ expr: nonZero(topk(8, sum(countRate(m.requestDuration), ['api']))) }],
     unit: 'reqps',
     width: 6,
     links: to('streambus-performance')
   }),
   timeseries('Errors', {
-    says: 'Error codes in answers by whose fault they are, requests that failed, and broken connections.',
+    description: 'Error codes by class, handler failures and network errors.',
     queries: [
       { expr: sum(rate(m.requestErrors), ['class']), legend: 'codes {{class}}' },
       { expr: sum(rate(m.requestFailures)), legend: 'failed requests' },
@@ -127,10 +137,10 @@ const goldenSignals = section('Golden signals: latency, traffic, errors, saturat
     links: to('streambus-performance')
   }),
   timeseries('Saturation', {
-    says: 'The fullest of the chosen brokers.',
+    description: 'Highest utilization among the selected brokers.',
     queries: [
-      { expr: worst(loopUtilisation), legend: 'event loop' },
-      { expr: worst(cpuShare), legend: 'processor' },
+      { expr: worst(loopUtilization), legend: 'event loop' },
+      { expr: worst(cpuShare), legend: 'CPU' },
       { expr: worst(memoryShare), legend: 'memory' },
       { expr: worst(diskShare), legend: 'disk' },
       { expr: worst(connectionShare), legend: 'connections' }
@@ -143,35 +153,35 @@ const goldenSignals = section('Golden signals: latency, traffic, errors, saturat
 
 const ZERO_IS_GOOD = { bad: 1 } as const
 
-const firing = ofPrometheus('count(ALERTS{alertstate="firing",alertname!="Watchdog"})')
+const firing = ofPrometheus('count(ALERTS{alertstate="firing",alertname!="Watchdog",cluster=~"$cluster|"})')
 
 /** Six on a line. */
 const SIXTH = { unit: 'none', width: 4 } as const
 
 const health = section('Health', [
   stat('Brokers Up', {
-    says: 'Brokers that answer Prometheus.',
-    queries: [{ expr: ofPrometheus('sum(up{job=~"$job",instance=~"$instance"})') }],
+    description: 'Brokers that Prometheus can scrape.',
+    queries: [{ expr: ofPrometheus(`sum(up{${TARGETS}})`) }],
     limits: { bad: 1, isFloor: true },
     noValue: 'no target',
     ...SIXTH
   }),
   stat('Brokers Missing', {
-    says: 'Registered in the cluster, and not reached or not ready; right while all brokers are chosen.',
+    description: 'Registered brokers that are unreachable or not ready. Valid only while all brokers are selected.',
     queries: [{ expr: promql(total(m.clusterSize))`clamp_min(${total(m.clusterSize)} - ${sum(gauge(m.ready))}, 0)` }],
     limits: ZERO_IS_GOOD,
     links: to('streambus-cluster'),
     ...SIXTH
   }),
   stat('Active Controller', {
-    says: 'Must be 1. Otherwise no topic can be created and no leader elected.',
+    description: 'Must be 1. Without a controller there are no metadata changes or leader elections.',
     queries: [{ expr: total(m.activeController) }],
     limits: { bad: 1, isFloor: true },
     links: to('streambus-cluster'),
     ...SIXTH
   }),
   stat('Offline Partitions', {
-    queries: [{ expr: total(m.offlinePartitions) }],
+    queries: [{ expr: offlinePartitions }],
     limits: ZERO_IS_GOOD,
     links: to('streambus-storage'),
     ...SIXTH
@@ -182,8 +192,8 @@ const health = section('Health', [
     links: to('streambus-cluster'),
     ...SIXTH
   }),
-  stat('Under Minimum ISR', {
-    says: 'Producers with acks=all are refused there.',
+  stat('Under Min ISR', {
+    description: 'These partitions reject writes with acks=all.',
     queries: [{ expr: total(m.underMinIsr) }],
     limits: ZERO_IS_GOOD,
     links: to('streambus-cluster'),
@@ -195,15 +205,15 @@ const health = section('Health', [
     links: to('streambus-storage'),
     ...SIXTH
   }),
-  stat('Producers Refused', {
-    says: 'Reasons for which log directories refuse writes now.',
+  stat('Writes Rejected', {
+    description: 'Active conditions that make a log directory reject writes.',
     queries: [{ expr: total(m.logDirectoryRefusing) }],
     limits: ZERO_IS_GOOD,
     links: to('streambus-storage'),
     ...SIXTH
   }),
   stat('Error Ratio', {
-    says: 'Of the topics, partitions and groups that clients asked for, those that failed through the fault of the broker.',
+    description: 'Share of per-topic, per-partition and per-group results that are server errors.',
     queries: [{ expr: failedShare }],
     ...SIXTH,
     unit: 'percentunit',
@@ -211,7 +221,7 @@ const health = section('Health', [
     links: to('streambus-performance')
   }),
   stat('SLO Budget Left', {
-    says: 'What is left of the error budget for 30 days, for the service level with the least. From alerts/streambus-recording.yml.',
+    description: 'The lowest remaining 30-day error budget. Needs alerts/streambus-recording.yml.',
     queries: [{ expr: min(budgetLeft) }],
     ...SIXTH,
     unit: 'percentunit',
@@ -220,8 +230,8 @@ const health = section('Health', [
     links: to('streambus-slo')
   }),
   stat('Worst Lag', {
-    says: 'Age of the oldest record that some group has not read.',
-    queries: [{ expr: max(gauge(m.consumerGroupLagSeconds)) }],
+    description: 'Age of the oldest unconsumed record of any group whose lag is known.',
+    queries: [{ expr: max(perGroup(m.consumerGroupLagSeconds)) }],
     ...SIXTH,
     unit: 's',
     limits: { warn: 300, bad: 1800 },
@@ -229,7 +239,7 @@ const health = section('Health', [
     links: to('streambus-consumers')
   }),
   stat('Firing Alerts', {
-    says: 'Of all rules that this Prometheus evaluates, the watchdog left out.',
+    description: 'Alerts of this cluster and alerts without a cluster label, except Watchdog.',
     queries: [{ expr: promql(firing)`${firing} or ${sum(gauge(m.brokerStatus))} * 0` }],
     limits: { warn: 1 },
     links: to('streambus-monitoring'),
@@ -237,19 +247,19 @@ const health = section('Health', [
   })
 ])
 
-const furthest = topk(10, sum(gauge(m.consumerGroupLag, { group: { not: '' } }), ['group']))
-const age = sum(gauge(m.consumerGroupLagSeconds), ['group'])
+const furthest = topk(10, perGroup(m.consumerGroupLag, { group: { not: '' } }))
+const age = perGroup(m.consumerGroupLagSeconds)
 
-const where = section('Where to look next', [
+const where = section('Top topics, groups and brokers', [
   bars('Busiest Topics', {
-    says: 'Bytes per second in and out, the ten busiest.',
+    description: 'Bytes per second in and out, the ten busiest.',
     queries: [{ expr: topk(10, topicBytes) }],
     dataLinks: to('streambus-topics', 'var-topic=${__field.labels.topic}'),
     limits: 'plain',
     links: to('streambus-topics')
   }),
   table('Groups Furthest Behind', {
-    says: 'The ten groups with most records unread.',
+    description: 'The ten groups with the highest lag.',
     queries: [{ expr: furthest }, { expr: promql(age)`${age} and ${furthest}` }],
     unit: 'short',
     columns: { group: 'Group', 'Value #A': 'Records', 'Value #B': 'Age' },
@@ -261,7 +271,7 @@ const where = section('Where to look next', [
     links: to('streambus-consumers')
   }),
   table('Brokers', {
-    says: 'Who runs where, since when.',
+    description: 'Version, uptime and leader count of each reachable broker.',
     queries: [
       { expr: max(gauge(m.brokerInfo), ['instance', 'broker_id']) },
       { expr: max(gauge(m.buildInfo), ['instance', 'version']) },
@@ -274,7 +284,7 @@ const where = section('Where to look next', [
       broker_id: 'Id',
       version: 'Version',
       'Value #C': 'Uptime',
-      'Value #D': 'Leads'
+      'Value #D': 'Leader partitions'
     },
     width: 8,
     overrides: [{ matcher: { id: 'byName', options: 'Uptime' }, properties: [{ id: 'unit', value: 'dtdurations' }] }],
@@ -284,7 +294,7 @@ const where = section('Where to look next', [
 
 export const overview: Board = {
   uid: 'streambus-overview',
-  description: 'Is all well? Throughput, latency, storage and state on one screen; each panel links to its details.',
+  description: 'Throughput, latency, storage and health on one screen, with links to the detailed dashboards.',
   variables: [],
-  sections: [section(null, guide), goldenSignals, health, where]
+  sections: [section(null, summary), goldenSignals, health, where]
 }

@@ -5,39 +5,40 @@ import { bucketsOf, countRate, gauge, mean, nonZero, observed, quantile, rate, s
 import { collapsed, section } from '../layout.ts'
 import { to } from '../links.ts'
 import { bars, heatmap, table, timeseries } from '../panels.ts'
-import { connectionShare, failedShare, loopUtilisation, percentiles, phases } from './shared.ts'
+import { connectionShare, failedShare, loopUtilization, percentiles, phases } from './shared.ts'
 
 const latency = section('Latency', [
   timeseries('Produce Latency', {
-    says: 'Request decoded until its answer is ready; with acks=all that includes the sync of the disk.',
+    description:
+      'Time from decoding a request until its response is ready. With acks=all it includes fsync and replication.',
     queries: percentiles(m.produceLatency),
     limits: { bad: 0.1 },
     width: 6,
     exemplars: true
   }),
   timeseries('Consume Latency', {
-    says: 'Work for a fetch, waiting for data left out.',
+    description: 'Fetch processing time, excluding the wait for data.',
     queries: percentiles(m.consumeLatency),
     limits: { bad: 0.1 },
     width: 6,
     exemplars: true
   }),
   timeseries('Commit Latency', {
-    says: 'Append until consumers may read it.',
+    description: 'Time from append until the high watermark passes the batch.',
     queries: percentiles(m.commitLatency),
     width: 6
   }),
   timeseries('End-to-End Latency', {
-    says: 'From the timestamp of a record to its delivery: what applications feel. Consumers that catch up show here, too.',
+    description: 'Time from the record timestamp to delivery. Consumers that are catching up raise it.',
     queries: percentiles(m.endToEndLatency),
     width: 6
   }),
   heatmap('Produce Latency Distribution', {
-    says: 'Each column is a moment, each cell how many requests took that long. Two bands are two kinds of requests.',
+    description: 'Request count by latency bucket. Two bands indicate two kinds of request.',
     queries: [{ expr: bucketsOf(m.produceLatency), legend: '{{le}}' }]
   }),
   timeseries('P99 Request Duration by API', {
-    says: 'Whole requests, waits on purpose included: a fetch that waits for data shows its fetch.max.wait.ms.',
+    description: 'Total request time, including long polls: an idle fetch takes fetch.max.wait.ms.',
     queries: [{ expr: observed(quantile(0.99, m.requestDuration, { by: ['api'] })) }],
     noValue: 'idle',
     legend: 'table',
@@ -46,25 +47,26 @@ const latency = section('Latency', [
   })
 ])
 
-const time = section('Where the time of a request goes', [
+const time = section('Request phases', [
   timeseries('Produce by Phase', {
-    says: 'Mean of each phase, one above the other: commit is the disk, local the event loop, send the client.',
+    description:
+      'Mean time per phase, stacked. commit: fsync and replication. local: the event loop. send: the client.',
     queries: phases('Produce'),
     stack: true
   }),
   timeseries('Fetch by Phase', {
-    says: 'remote is waiting for data, as the consumer asked for; the rest is work.',
+    description: 'Mean time per phase. remote is the long poll that the consumer requested.',
     queries: phases('FetchConsumer'),
     stack: true
   }),
   timeseries('Event Loop Time by API', {
-    says: 'Who the broker works for. 100 % is one processor, and all that one broker has.',
+    description: 'Summed over the selected brokers. 100 % is one fully used event loop.',
     queries: [{ expr: nonZero(sum(rate(m.requestPhaseTime, { where: { phase: 'local' } }), ['api'])) }],
     stack: true,
     links: to('streambus-runtime')
   }),
   timeseries('P99 by Phase, Produce', {
-    says: 'The slowest hundredth, phase by phase: where a rare delay comes from.',
+    description: 'Shows which phase causes tail latency.',
     queries: [{ expr: quantile(0.99, m.requestPhase, { where: { api: 'Produce' }, by: ['phase'] }) }]
   }),
   timeseries('Slow Requests', {
@@ -73,9 +75,9 @@ const time = section('Where the time of a request goes', [
     links: to('streambus-logs')
   }),
   timeseries('Saturation by Broker', {
-    says: 'Event loop and connections run out first on a broker that is too small.',
+    description: 'An undersized broker first exhausts its event loop or its connections.',
     queries: [
-      { expr: loopUtilisation, legend: 'event loop {{instance}}' },
+      { expr: loopUtilization, legend: 'event loop {{instance}}' },
       { expr: connectionShare, legend: 'connections {{listener}} {{instance}}' }
     ],
     max: 1,
@@ -100,7 +102,7 @@ const traffic = section('Traffic', [
     legend: 'table'
   }),
   timeseries('Requests by Broker', {
-    says: 'Uneven: leaders are uneven, or clients prefer one broker.',
+    description: 'Imbalance means that leaders or traffic are unevenly distributed.',
     queries: [{ expr: sum(rate(m.networkRequests), ['instance']) }],
     unit: 'reqps'
   }),
@@ -108,7 +110,7 @@ const traffic = section('Traffic', [
     queries: [{ expr: observed(mean(m.requestSize, { by: ['api'] })) }],
     noValue: 'idle'
   }),
-  timeseries('Mean Answer Size', {
+  timeseries('Mean Response Size', {
     queries: [{ expr: observed(mean(m.responseSize, { by: ['api'] })) }],
     noValue: 'idle'
   })
@@ -116,35 +118,36 @@ const traffic = section('Traffic', [
 
 const errors = section('Errors', [
   timeseries('Error Codes', {
-    says: 'By what was asked for and what was answered, the ten most frequent. Some retriable errors are normal.',
+    description: 'The ten most frequent error codes by API. Some retriable errors are normal.',
     queries: [{ expr: nonZero(topk(10, sum(rate(m.requestErrors), ['api', 'error']))) }],
     unit: 'cps'
   }),
   timeseries('Error Ratio', {
-    says: 'Of the topics, partitions and groups that clients asked for. RequestErrorRateHigh begins at 1 % of one API.',
-    queries: [{ expr: failedShare, legend: 'failed for the fault of the broker' }],
+    description: 'Share of results that are server errors. RequestErrorRateHigh fires above 1 % for one API.',
+    queries: [{ expr: failedShare, legend: 'server errors' }],
     limits: { warn: 0.01, bad: 0.05 }
   }),
-  timeseries('Requests That Ended Their Connection', {
-    says: 'A handler that failed is a bug worth a report; a request that cannot be read comes from something that does not speak Kafka.',
+  timeseries('Handler Failures and Parse Errors', {
+    description:
+      'Both close the connection. A handler failure is a broker bug; a parse error usually comes from a non-Kafka client.',
     queries: [
       { expr: sum(rate(m.requestFailures)), legend: 'handler failed' },
-      { expr: sum(rate(m.requestParseErrors), ['reason']), legend: 'not understood {{reason}}' }
+      { expr: sum(rate(m.requestParseErrors), ['reason']), legend: 'parse error {{reason}}' }
     ],
     unit: 'cps'
   })
 ])
 
-const waits = collapsed('Waiting requests', [
-  timeseries('Waiting', { queries: [{ expr: sum(gauge(m.purgatorySize), ['operation']) }] }),
+const waits = collapsed('Purgatory', [
+  timeseries('Delayed Requests', { queries: [{ expr: sum(gauge(m.purgatorySize), ['operation']) }] }),
   timeseries('P95 Wait', { queries: [{ expr: observed(quantile(0.95, m.purgatoryWait, { by: ['operation'] })) }] }),
-  timeseries('Ends of Waits', {
-    says: 'satisfied: the request got what it waited for; expired: its time was up. Fetches expire when there is no new data.',
+  timeseries('Completed Delayed Requests', {
+    description: 'satisfied: the condition was met. expired: the request timed out, as idle fetches do.',
     queries: [{ expr: sum(rate(m.purgatoryCompleted), ['operation', 'result']) }],
     unit: 'cps'
   }),
-  timeseries('Registered in Partitions', {
-    says: 'Once for each partition that a waiting request asked for. If it rises while the number of waiting requests does not, there is a leak.',
+  timeseries('Watch Keys', {
+    description: 'One per partition of each delayed request. Growth without more delayed requests indicates a leak.',
     queries: [{ expr: sum(gauge(m.purgatoryWatchKeys), ['operation']) }],
     width: 24,
     height: 6
@@ -153,7 +156,7 @@ const waits = collapsed('Waiting requests', [
 
 const batches = collapsed('Batches', [
   timeseries('Batch Size', {
-    says: 'The broker works by the batch: small ones cost as much as large ones. Raise linger.ms and batch.size.',
+    description: 'Most of the cost is per batch. If batches are small, raise linger.ms and batch.size.',
     queries: [
       { expr: quantile(0.5, m.produceBatchBytes), legend: 'p50' },
       { expr: quantile(0.99, m.produceBatchBytes), legend: 'p99' }
@@ -170,19 +173,19 @@ const batches = collapsed('Batches', [
   timeseries('Batches by Codec', {
     queries: [
       { expr: sum(rate(m.produceBatches), ['codec']) },
-      { expr: sum(rate(m.batchesRecompressed)), legend: 'recompressed here' }
+      { expr: sum(rate(m.batchesRecompressed)), legend: 'recompressed' }
     ],
     unit: 'cps',
     width: 6
   }),
   timeseries('Produce Requests by acks', {
-    says: 'acks=1 and acks=0 may lose records that were answered or sent.',
+    description: 'Records sent with acks=1 or acks=0 can be lost.',
     queries: [{ expr: sum(rate(m.produceAcks), ['acks']), legend: 'acks={{acks}}' }],
     unit: 'reqps',
     width: 6
   }),
   timeseries('Fetches by Kind', {
-    says: 'Many empty ones: consumers that ask too often (fetch.min.bytes, fetch.max.wait.ms).',
+    description: 'If many fetches are empty, raise fetch.min.bytes and fetch.max.wait.ms in the consumers.',
     queries: [{ expr: sum(rate(m.fetches), ['kind']) }],
     unit: 'reqps',
     width: 8
@@ -203,7 +206,7 @@ const connections = collapsed('Connections and clients', [
     width: 6
   }),
   timeseries('Opened and Closed', {
-    says: 'Clients that come and go all the time cost more than those that stay.',
+    description: 'Connection churn costs more than long-lived connections.',
     queries: [
       { expr: sum(rate(m.connectionsCreated)), legend: 'opened' },
       { expr: sum(rate(m.connectionsClosed), ['reason']), legend: 'closed: {{reason}}' }
@@ -216,26 +219,26 @@ const connections = collapsed('Connections and clients', [
     unit: 'cps',
     width: 6
   }),
-  timeseries('Clients That Do Not Keep Up', {
-    says: 'The broker does not read from these connections until their clients read their answers.',
+  timeseries('Backpressure', {
+    description: 'The broker stops reading from a connection until the client has read its responses.',
     queries: [
       { expr: sum(gauge(m.connectionsBackpressured)), legend: 'connections' },
-      { expr: sum(gauge(m.responseQueueSize)), legend: 'answers behind others' }
+      { expr: sum(gauge(m.responseQueueSize)), legend: 'queued responses' }
     ],
     width: 6
   }),
-  timeseries('Memory of Sockets', {
+  timeseries('Socket Buffers', {
     queries: [{ expr: sum(gauge(m.socketBuffered), ['direction']) }],
     width: 6
   }),
   bars('Client Software', {
     queries: [{ expr: topk(10, sum(gauge(m.clientSoftware, { name: { not: '' } }), ['name', 'version'])) }],
     limits: 'plain',
-    noValue: 'none says',
+    noValue: 'not reported',
     width: 6
   }),
   table('Versions in Use', {
-    says: 'What clients speak: look here before you stop to support an old version.',
+    description: 'API versions that clients use.',
     queries: [{ expr: observed(sum(rate(m.requestVersions), ['api', 'version'])) }],
     unit: 'reqps',
     columns: { api: 'API', version: 'Version', Value: 'Requests' },
@@ -245,8 +248,7 @@ const connections = collapsed('Connections and clients', [
 
 export const performance: Board = {
   uid: 'streambus-performance',
-  description:
-    'How fast, how much, and where the time goes: latency, phases, traffic, errors, waits, batches, clients.',
+  description: 'Request latency and phases, traffic, errors, purgatory, batches and connections.',
   variables: [],
   sections: [latency, time, traffic, errors, waits, batches, connections]
 }

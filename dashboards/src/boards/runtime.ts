@@ -1,4 +1,4 @@
-// The Runtime dashboard: processor, event loop, memory and garbage collection of the broker process.
+// The Runtime dashboard: CPU, event loop, memory and garbage collection of the broker process.
 import { catalogue as m } from '@streambus/metrics'
 import type { Board } from '../board.ts'
 import {
@@ -14,36 +14,37 @@ import {
   rate,
   ratio,
   sum,
-  sumRate
+  sumRate,
+  TARGETS
 } from '../expr.ts'
 import { collapsed, section } from '../layout.ts'
 import { to } from '../links.ts'
 import { heatmap, table, timeseries } from '../panels.ts'
-import { loopUtilisation } from './shared.ts'
+import { loopUtilization } from './shared.ts'
 
 const byBroker = ['instance'] as const
 
-const processor = section('Processor and event loop', [
-  timeseries('Processor', {
-    says: '100 % is one processor.',
+const cpu = section('CPU and event loop', [
+  timeseries('CPU', {
+    description: '100 % is one core.',
     queries: [
       { expr: sum(rate(m.processCpuUser), byBroker), legend: 'user {{instance}}' },
       { expr: sum(rate(m.processCpuSystem), byBroker), legend: 'system {{instance}}' }
     ],
     width: 6
   }),
-  timeseries('Event Loop Utilisation', {
-    says: 'Everything a broker answers passes through here. From 90 % on everything waits.',
-    queries: [{ expr: loopUtilisation }],
+  timeseries('Event Loop Utilization', {
+    description: 'Every request runs on the event loop. Latency rises steeply above 90 %.',
+    queries: [{ expr: loopUtilization }],
     limits: { warn: 0.7, bad: 0.9 },
     max: 1,
     width: 6
   }),
   timeseries('Event Loop Delay', {
-    says: 'How late timers fire: requests wait as long before they are read.',
+    description: 'How late timers fire. Requests wait equally long before they are read.',
     queries: [
-      { expr: quantile(0.5, m.eventLoopDelay), legend: 'p50' },
-      { expr: quantile(0.99, m.eventLoopDelay), legend: 'p99' }
+      { expr: quantile(0.5, m.eventLoopDelay, { by: byBroker }), legend: 'p50 {{instance}}' },
+      { expr: quantile(0.99, m.eventLoopDelay, { by: byBroker }), legend: 'p99 {{instance}}' }
     ],
     limits: { warn: 0.1, bad: 0.5 },
     width: 6
@@ -56,7 +57,7 @@ const processor = section('Processor and event loop', [
 
 const memory = section('Memory', [
   timeseries('Process', {
-    says: 'Resident memory and what it may be; close to the limit the kernel ends the process.',
+    description: 'Resident memory and its limit, at which the kernel kills the process.',
     queries: [
       { expr: sum(gauge(m.processResidentMemory), byBroker), legend: 'resident {{instance}}' },
       { expr: sum(gauge(m.memoryLimit), byBroker), legend: 'limit {{instance}}' }
@@ -64,16 +65,16 @@ const memory = section('Memory', [
     width: 6
   }),
   timeseries('Heap', {
-    says: 'What JavaScript objects take; at the limit the process ends.',
+    description: 'The V8 heap. The process crashes at the limit.',
     queries: [
       { expr: sum(gauge(m.heapUsed), byBroker), legend: 'used {{instance}}' },
-      { expr: sum(gauge(m.heapTotal), byBroker), legend: 'held {{instance}}' },
+      { expr: sum(gauge(m.heapTotal), byBroker), legend: 'allocated {{instance}}' },
       { expr: sum(gauge(m.heapLimit), byBroker), legend: 'limit {{instance}}' }
     ],
     width: 6
   }),
   timeseries('Buffers', {
-    says: 'Outside of the heap: where record batches are.',
+    description: 'Off-heap memory, which holds record batches.',
     queries: [
       { expr: sum(gauge(m.externalMemory)), legend: 'external' },
       { expr: sum(gauge(m.arrayBuffers)), legend: 'buffers' },
@@ -89,8 +90,8 @@ const collector = section('Garbage collection', [
     queries: [{ expr: observed(quantile(0.99, m.gcDuration, { by: ['kind'] })) }],
     noValue: 'none'
   }),
-  timeseries('Share of Time', {
-    says: 'Above 10 % the heap is too small, or there are too many objects.',
+  timeseries('GC Time Ratio', {
+    description: 'Above 10 %, the heap is too small or the allocation rate too high.',
     queries: [{ expr: sum(sumRate(m.gcDuration), byBroker) }],
     limits: { warn: 0.1 }
   }),
@@ -106,40 +107,40 @@ const handles = section('Handles and files', [
     isLogarithmic: true
   }),
   timeseries('Active Resources', {
-    says: 'What keeps the event loop alive. A kind that only grows is a leak.',
+    description: 'Handles that keep the event loop alive. Unbounded growth of one type is a leak.',
     queries: [{ expr: sum(gauge(m.activeResources), ['type']) }]
   }),
   timeseries('Disk', { queries: [{ expr: sum(rate(m.processIo), ['direction']) }], links: to('streambus-storage') })
 ])
 
 const host = collapsed('Container and machine', [
-  timeseries('Processor of Its Limit', {
+  timeseries('CPU Usage of Limit', {
     queries: [{ expr: ratio(sum(rate(m.processCpu), byBroker), sum(gauge(m.cpuLimit), byBroker)) }],
     max: 1,
     width: 6
   }),
   timeseries('Throttled', {
-    says: 'Time in which the container was stopped because its quota was used up.',
+    description: 'Share of time in which the cgroup CPU quota throttled the broker.',
     queries: [{ expr: sum(rate(m.cpuThrottled), byBroker) }],
     width: 6
   }),
   timeseries('Pressure', {
-    says: 'Share of time in which something on the machine waited for a resource.',
+    description: 'Pressure stall information (PSI): share of time in which a task waited for a resource.',
     queries: [{ expr: max(rate(m.pressureStalled), ['resource']) }],
-    noValue: 'not told by this kernel',
+    noValue: 'no PSI',
     width: 6
   }),
   timeseries('Address Space', {
     queries: [{ expr: sum(gauge(m.processVirtualMemory), byBroker) }],
     width: 6
   }),
-  timeseries('Heap Held by Space', {
+  timeseries('Allocated Heap by Space', {
     queries: [{ expr: sum(gauge(m.heapSpaceTotal), ['space']) }],
     stack: true,
     width: 12
   }),
-  table('Limits in Force', {
-    says: 'Settings that alerts divide by.',
+  table('Configured Limits', {
+    description: 'Setting values that alert rules use.',
     queries: [{ expr: max(gauge(m.configValue), ['instance', 'key']) }],
     unit: 'none',
     columns: { instance: 'Broker', key: 'Setting', Value: 'Value' }
@@ -152,21 +153,24 @@ const admin = section('Admin port, log and metrics', [
     unit: 'reqps',
     legend: 'table'
   }),
-  timeseries('P95 of Admin Requests', {
+  timeseries('P95 Admin Request Duration', {
     queries: [{ expr: observed(quantile(0.95, m.httpRequestDuration, { by: ['route'] })) }],
     legend: 'table'
   }),
   timeseries('Log Lines', {
-    says: 'Errors here are the first thing to read.',
-    queries: [{ expr: sum(rate(m.logMessages), ['level']) }, { expr: sum(rate(m.logSuppressed)), legend: 'left out' }],
+    description: 'Log lines per second by level.',
+    queries: [
+      { expr: sum(rate(m.logMessages), ['level']) },
+      { expr: sum(rate(m.logSuppressed)), legend: 'suppressed' }
+    ],
     unit: 'cps',
     links: to('streambus-logs')
   }),
   timeseries('Scrape', {
-    says: 'As Prometheus sees it, and rendering alone.',
+    description: 'Scrape duration as Prometheus measures it, and the render time in the broker.',
     queries: [
       {
-        expr: ofPrometheus('max(scrape_duration_seconds{job=~"$job",instance=~"$instance"})', { unit: 's' }),
+        expr: ofPrometheus(`max(scrape_duration_seconds{${TARGETS}})`, { unit: 's' }),
         legend: 'scrape'
       },
       { expr: quantile(0.99, m.metricsRender, { by: ['format'] }), legend: 'render p99 {{format}}' }
@@ -176,58 +180,59 @@ const admin = section('Admin port, log and metrics', [
     queries: [{ expr: sum(gauge(m.metricsSeries), byBroker) }],
     unit: 'short'
   }),
-  timeseries('Label Values Without a Series', {
-    says: 'Beyond a limit they are counted in __other__; raise metrics.topics.max, metrics.groups.max or metrics.series.max.',
+  timeseries('Dropped Series', {
+    description:
+      'Label values beyond a limit are aggregated under __other__. Raise metrics.topics.max, metrics.groups.max or metrics.series.max.',
     queries: [
-      { expr: sum(increase(m.metricsSeriesDropped, { range: '1h' }), ['family']), legend: 'in an hour {{family}}' }
+      { expr: sum(increase(m.metricsSeriesDropped, { range: '1h' }), ['family']), legend: '{{family}} per hour' }
     ],
     unit: 'short'
   })
 ])
 
-const http = collapsed('Details of the admin port', [
+const http = collapsed('Admin port and tracing details', [
   timeseries('In Flight', {
     queries: [{ expr: sum(gauge(m.httpRequestsInFlight), byBroker) }],
     unit: 'none',
     width: 6
   }),
-  timeseries('Size of Bodies', {
+  timeseries('Body Size', {
     queries: [
       { expr: quantile(0.95, m.httpRequestSize), legend: 'requests p95' },
-      { expr: quantile(0.95, m.httpResponseSize), legend: 'answers p95' }
+      { expr: quantile(0.95, m.httpResponseSize), legend: 'responses p95' }
     ],
     width: 6
   }),
-  timeseries('P95 of Health Checks', {
+  timeseries('P95 Health Check Duration', {
     queries: [{ expr: quantile(0.95, m.healthCheckDuration, { by: ['check'] }) }],
     width: 6
   }),
   timeseries('Spans', {
-    says: 'Of traces, where they are exported.',
+    description: 'Trace spans by export result.',
     queries: [{ expr: sum(rate(m.otelSpans), ['result']) }],
     noValue: 'no tracing',
     width: 6
   }),
-  timeseries('Refused on the Admin Port', {
-    says: 'requests: too many are under way. connections: those longest without a request were closed for new ones.',
+  timeseries('Admin Port Rate Limiting', {
+    description: 'requests: too many were in flight. connections: idle connections were closed for new ones.',
     queries: [{ expr: sum(rate(m.httpRateLimited), ['limiter']) }],
     unit: 'cps',
     width: 6
   }),
-  timeseries('Spans Waiting', {
-    says: 'For the collector. At 8,192 new ones are dropped.',
+  timeseries('Span Queue', {
+    description: 'Spans queued for export. New spans are dropped at 8,192.',
     queries: [{ expr: sum(gauge(m.otelQueueSize), byBroker) }],
     unit: 'none',
     width: 6
   }),
-  timeseries('P95 of Exports', {
-    says: 'Of one batch of spans, retries included.',
+  timeseries('P95 Export Duration', {
+    description: 'Export time of one span batch, including retries.',
     queries: [{ expr: quantile(0.95, m.otelExport, { by: ['signal'] }) }],
     noValue: 'no tracing',
     width: 6
   }),
   timeseries('Failed Exports', {
-    says: 'Batches that the collector did not take.',
+    description: 'Span batches that the collector did not accept.',
     queries: [{ expr: sum(rate(m.otelExportErrors), ['signal']) }],
     unit: 'cps',
     width: 6
@@ -236,7 +241,7 @@ const http = collapsed('Details of the admin port', [
 
 export const runtime: Board = {
   uid: 'streambus-runtime',
-  description: 'The process: processor, event loop, memory, garbage collection, files, and what watching it costs.',
+  description: 'The broker process: CPU, event loop, memory, GC, file descriptors and monitoring overhead.',
   variables: [],
-  sections: [processor, memory, collector, handles, admin, host, http]
+  sections: [cpu, memory, collector, handles, admin, host, http]
 }

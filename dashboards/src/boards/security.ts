@@ -18,14 +18,14 @@ const now = section(null, [
     height: 7
   }),
   stat('Failure Ratio', {
-    says: 'Of authentications. The alert HighAuthFailureRate begins at 10 %.',
+    description: 'Share of failed authentications. HighAuthFailureRate fires above 10 %.',
     queries: [{ expr: share(sum(rate(m.authenticationFailures)), sum(rate(m.authenticationAttempts))) }],
     limits: { warn: 0.05, bad: 0.1 },
     width: 4,
     height: 7
   }),
-  stat('Connections Without Encryption', {
-    says: 'Open at present.',
+  stat('Plaintext Connections', {
+    description: 'Open connections without TLS.',
     queries: [{ expr: sum(gauge(m.insecureConnections)) }],
     unit: 'none',
     limits: { warn: 1 },
@@ -34,7 +34,7 @@ const now = section(null, [
   })
 ])
 
-const identities = section('Identities', [
+const identities = section('Authentication', [
   timeseries('Authentication Attempts', {
     queries: [
       { expr: sum(rate(m.authenticationAttempts)), legend: 'attempts' },
@@ -43,7 +43,7 @@ const identities = section('Identities', [
     unit: 'cps'
   }),
   timeseries('Failures by Reason', {
-    says: 'Many of one reason at once: somebody guesses passwords, or a password was changed in one place only.',
+    description: 'A burst indicates password guessing or an incomplete credential rotation.',
     queries: [
       { expr: sum(rate(m.saslFailures), ['mechanism', 'reason']), legend: 'failures {{mechanism}} {{reason}}' }
     ],
@@ -55,8 +55,8 @@ const identities = section('Identities', [
     ],
     unit: 'cps'
   }),
-  timeseries('P99 of Handshakes', {
-    says: 'What SCRAM and TLS cost shows here.',
+  timeseries('P99 Handshake Duration', {
+    description: 'Duration of SASL and TLS handshakes.',
     queries: [
       { expr: quantile(0.99, m.saslHandshakeDuration, { by: ['mechanism'] }), legend: 'SASL {{mechanism}}' },
       { expr: quantile(0.99, m.tlsHandshakeDuration, { by: ['listener'] }), legend: 'TLS {{listener}}' }
@@ -64,7 +64,7 @@ const identities = section('Identities', [
     noValue: 'none'
   }),
   timeseries('Re-authentications', {
-    says: 'Authentications on connections that had one already. A connection that does not renew it in time is closed.',
+    description: 'The broker closes a connection that does not re-authenticate before its session expires.',
     queries: [
       { expr: sum(rate(m.saslReauthentications), ['result']), legend: 're-authenticated {{result}}' },
       { expr: sum(rate(m.expiredConnections)), legend: 'closed' }
@@ -76,8 +76,8 @@ const identities = section('Identities', [
     unit: 'none',
     stack: true
   }),
-  timeseries('Certificates Run Out', {
-    says: 'Time until the first certificate of a listener does.',
+  timeseries('Certificate Expiry', {
+    description: 'Time until the first certificate of each listener expires.',
     noValue: 'no TLS',
     queries: [
       {
@@ -86,17 +86,17 @@ const identities = section('Identities', [
       }
     ]
   }),
-  timeseries('Certificates Read Again', {
-    queries: [{ expr: sum(rate(m.tlsReloads), ['result']), legend: 'read {{result}}' }],
+  timeseries('Certificate Reloads', {
+    queries: [{ expr: sum(rate(m.tlsReloads), ['result']), legend: '{{result}}' }],
     unit: 'cps',
     width: 12,
     height: 6
   }),
-  timeseries('Known Identities', {
+  timeseries('Users and ACLs', {
     queries: [
       { expr: total(m.scramUsers), legend: 'SCRAM users' },
       { expr: total(m.delegationTokens), legend: 'delegation tokens' },
-      { expr: total(m.acls), legend: 'access control entries' }
+      { expr: total(m.acls), legend: 'ACLs' }
     ],
     unit: 'none',
     width: 12,
@@ -114,7 +114,7 @@ function sinceAudit(): Expr<'sink'> {
   return inUnit('s', promql(last)`time() - (${last} > 0)`)
 }
 
-const rights = section('Rights and audit', [
+const authorization = section('Authorization and audit', [
   timeseries('Authorization Decisions', {
     queries: [
       { expr: sum(rate(m.authorizationChecks)), legend: 'checks' },
@@ -133,21 +133,21 @@ const rights = section('Rights and audit', [
     unit: 'cps'
   }),
   timeseries('Audit Events Lost', {
-    says: 'Must stay at 0: lost events are recorded nowhere else.',
+    description: 'Must stay at 0: lost events are recorded nowhere else.',
     queries: [
       { expr: sum(rate(m.auditDropped), ['sink']), legend: 'dropped {{sink}}' },
       { expr: sum(rate(m.auditWriteErrors), ['sink']), legend: 'failed writes {{sink}}' }
     ],
     unit: 'cps'
   }),
-  timeseries('Audit Events Waiting', {
-    queries: [{ expr: sum(gauge(m.auditQueueSize), ['sink']), legend: 'waiting {{sink}}' }],
+  timeseries('Audit Queue', {
+    queries: [{ expr: sum(gauge(m.auditQueueSize), ['sink']), legend: '{{sink}}' }],
     unit: 'none',
     width: 12,
     height: 6
   }),
-  timeseries('Silence of the Audit', {
-    says: 'Time since the last event that a sink got; nothing before the first one.',
+  timeseries('Time Since Last Audit Event', {
+    description: 'Empty until a sink has received its first event.',
     queries: [{ expr: sinceAudit(), legend: 'since {{sink}}' }],
     noValue: 'no event yet',
     width: 12,
@@ -156,41 +156,41 @@ const rights = section('Rights and audit', [
 ])
 
 const quotas = section('Quotas', [
-  timeseries('Requests Slowed by Quotas', {
-    says: 'Their clients used more than they may, and had to wait.',
+  timeseries('Throttled Requests', {
+    description: 'Requests from clients that exceeded a quota.',
     queries: [{ expr: sum(rate(m.quotaThrottled), ['quota']), legend: '{{quota}}' }],
     unit: 'cps',
     width: 8
   }),
-  timeseries('Connections That Wait', {
-    says: 'The broker does not read from them for now, because their clients have used more than their quota.',
+  timeseries('Throttled Connections', {
+    description: 'The broker stops reading from these connections until the throttle time has passed.',
     queries: [{ expr: sum(gauge(m.connectionsThrottled), ['listener']), legend: '{{listener}}' }],
     width: 8
   }),
-  timeseries('Time to Wait', {
-    says: 'What clients beyond their quota were told to wait: 95 of 100 at most so long.',
+  timeseries('P95 Throttle Time', {
+    description: 'Throttle time returned to clients that exceeded a quota.',
     queries: [{ expr: quantile(0.95, m.quotaThrottle, { by: ['quota'] }), legend: '{{quota}}' }],
     unit: 's',
     width: 8
   })
 ])
 
-const doors = section('At the door', [
-  timeseries('Connections Refused', {
-    says: 'By the limit that refused them. Either a client has a bug, or the limit is too low.',
+const connections = section('Connections', [
+  timeseries('Rejected Connections', {
+    description: 'By the limit that was reached. Either a client leaks connections or the limit is too low.',
     queries: [{ expr: nonZero(sum(rate(m.connectionsRejected), ['listener', 'reason'])) }],
     unit: 'cps'
   }),
-  timeseries('Broken Connections', {
-    says: 'Resets, and requests that cannot be read, for example from port scanners.',
+  timeseries('Network Errors', {
+    description: 'Connection resets and malformed requests, for example from port scanners.',
     queries: [
       { expr: nonZero(sum(rate(m.networkErrorsByReason), ['reason'])) },
-      { expr: sum(rate(m.requestParseErrors), ['reason']), legend: 'not understood: {{reason}}' }
+      { expr: sum(rate(m.requestParseErrors), ['reason']), legend: 'parse error: {{reason}}' }
     ],
     unit: 'cps',
     links: to('streambus-logs')
   }),
-  timeseries('Without Encryption by Listener', {
+  timeseries('Plaintext Connections by Listener', {
     queries: [{ expr: sum(gauge(m.insecureConnections), ['listener', 'reason']) }],
     unit: 'none'
   })
@@ -200,5 +200,5 @@ export const security: Board = {
   uid: 'streambus-security',
   description: 'Authentication, authorization, and the audit log.',
   variables: [],
-  sections: [now, identities, rights, quotas, doors]
+  sections: [now, identities, authorization, quotas, connections]
 }

@@ -1,27 +1,24 @@
 // The Service levels dashboard: objectives, and how much of each error budget is left.
 import { catalogue as m } from '@streambus/metrics'
 import type { Board } from '../board.ts'
-import { avg, type Expr, gauge, inUnit, max, min, nonZero, promql, rate, ratio, recorded, sum } from '../expr.ts'
+import { avg, type Expr, inUnit, max, min, nonZero, perGroup, promql, rate, ratio, recorded, sum } from '../expr.ts'
 import { section } from '../layout.ts'
 import { to } from '../links.ts'
 import { bars, stat, timeseries } from '../panels.ts'
 
 const SLI = { labels: ['sli'] } as const
-const RULES = 'From alerts/streambus-recording.yml, which Prometheus must have loaded.'
+const RULES = 'Needs alerts/streambus-recording.yml.'
 
 const remaining = recorded('job_sli:slo_error_budget_remaining:ratio30d', SLI)
-/**
- * 1 of a budget that is whole, 0 of one that is used up, below of an objective that is missed; nothing where nothing
- * has happened, which is no number.
- */
+/** 1 is an untouched budget, 0 an exhausted one. The comparison drops NaN, which means no traffic. */
 export const budgetLeft = promql(remaining)`${remaining} > -Inf`
 
-/** What is promised over 30 days, as a share of events that may be bad; the recording rules say the same. */
+/** The allowed share of bad events over 30 days. Keep it equal to the recording rules. */
 const OBJECTIVES = [
   ['produce_availability', 'Produce Availability', 0.001],
   ['fetch_availability', 'Fetch Availability', 0.001],
-  ['produce_latency', 'Produce in Time', 0.01],
-  ['fetch_latency', 'Fetch in Time', 0.01]
+  ['produce_latency', 'Produce Latency', 0.01],
+  ['fetch_latency', 'Fetch Latency', 0.01]
 ] as const
 
 function goodShare(sli: string): Expr<never> {
@@ -37,13 +34,13 @@ function goodOf(window: string): Expr<'sli'> {
   return promql(bad)`1 - ${bad}`
 }
 
-const age = max(gauge(m.consumerGroupLagSeconds), ['group'])
-const members = max(gauge(m.consumerGroupMembers), ['group'])
+const age = perGroup(m.consumerGroupLagSeconds)
+const members = perGroup(m.consumerGroupMembers)
 
-const now = section('How good it is', [
+const now = section('Service level indicators', [
   ...OBJECTIVES.map(([sli, title, allowed]) =>
     stat(title, {
-      says: `Share of good events in the chosen time; the objective over 30 days is ${(1 - allowed) * 100} %.`,
+      description: `Share of good events in the time range. The 30-day SLO is ${(1 - allowed) * 100} %.`,
       queries: [{ expr: goodShare(sli) }],
       decimals: 3,
       limits: { warn: 1 - allowed / 2, bad: 1 - allowed, isFloor: true },
@@ -51,8 +48,8 @@ const now = section('How good it is', [
       links: to('streambus-performance')
     })
   ),
-  stat('Groups up to Date', {
-    says: 'Share of groups with members, now, in which no record is unread for more than a minute; the objective, over all their minutes of 30 days, is 99 %.',
+  stat('Delivery Freshness', {
+    description: 'Share of groups with members whose lag is at most one minute now. The 30-day SLO is 99 %.',
     queries: [{ expr: inUnit('percentunit', avg(promql(age)`(${age} <= bool 60) and ${members} > 0`)) }],
     decimals: 1,
     limits: { bad: 0.99, isFloor: true },
@@ -61,7 +58,7 @@ const now = section('How good it is', [
     links: to('streambus-consumers')
   }),
   bars('Budget Left', {
-    says: `What is left of the error budget for 30 days. At 0 the objective is missed. ${RULES}`,
+    description: `Remaining 30-day error budget. Below 0 the SLO is missed. ${RULES}`,
     queries: [{ expr: min(budgetLeft, ['sli']) }],
     max: 1,
     limits: { warn: 0.5, bad: 0.1, isFloor: true },
@@ -75,14 +72,14 @@ interface Burn {
   readonly long: string
   readonly short: string
   readonly limit: number
-  readonly says: string
+  readonly description: string
 }
 
-function burn({ long, short, limit, says }: Burn) {
+function burn({ long, short, limit, description }: Burn) {
   const over = (window: string) =>
     max(recorded(`job_sli:slo_burn:ratio_rate${window}`, { ...SLI, unit: 'none' }), ['sli'])
   return timeseries(`Burn, ${long} and ${short}`, {
-    says: `${says} At 1 the error budget lasts exactly 30 days. ${RULES}`,
+    description: `${description} At 1 the error budget lasts exactly 30 days. ${RULES}`,
     queries: [
       { expr: over(long), legend: `{{sli}} ${long}` },
       { expr: over(short), legend: `{{sli}} ${short}` }
@@ -92,23 +89,23 @@ function burn({ long, short, limit, says }: Burn) {
   })
 }
 
-const burning = section('How fast the budgets are used up', [
-  burn({ long: '1h', short: '5m', limit: 14.4, says: 'A critical alert fires when both are above 14.4.' }),
-  burn({ long: '6h', short: '30m', limit: 6, says: 'Somebody is called when both are above 6.' }),
-  burn({ long: '1d', short: '2h', limit: 3, says: 'A warning when both are above 3.' }),
-  burn({ long: '3d', short: '6h', limit: 1, says: 'A warning when both are above 1.' })
+const burning = section('Burn rates', [
+  burn({ long: '1h', short: '5m', limit: 14.4, description: 'A critical alert fires when both are above 14.4.' }),
+  burn({ long: '6h', short: '30m', limit: 6, description: 'A critical alert fires when both are above 6.' }),
+  burn({ long: '1d', short: '2h', limit: 3, description: 'A warning fires when both are above 3.' }),
+  burn({ long: '3d', short: '6h', limit: 1, description: 'A warning fires when both are above 1.' })
 ])
 
 const history = section('History', [
   timeseries('Budget Left over 30 Days', {
-    says: RULES,
+    description: RULES,
     queries: [{ expr: min(budgetLeft, ['sli']) }],
     min: 'auto',
     limits: { bad: 0 },
     timeFrom: '30d'
   }),
   timeseries('Good Events, by Day', {
-    says: `Of the 24 hours before each moment. ${RULES}`,
+    description: `Share of good events over a sliding 24-hour window. ${RULES}`,
     queries: [{ expr: goodOf('1d') }],
     min: 'auto',
     max: 1,
@@ -116,7 +113,7 @@ const history = section('History', [
     timeFrom: '30d'
   }),
   timeseries('Bad Events', {
-    says: 'What uses up the budgets of availability and latency.',
+    description: 'Events that consume the availability and latency budgets.',
     queries: [{ expr: nonZero(sum(rate(m.sliEvents, { where: { outcome: 'bad' } }), ['sli'])) }],
     unit: 'cps'
   })
@@ -124,7 +121,7 @@ const history = section('History', [
 
 export const serviceLevels: Board = {
   uid: 'streambus-slo',
-  description: 'Service levels, what is left of their error budgets, and how fast they are used up.',
+  description: 'SLOs, remaining error budgets and burn rates.',
   variables: [],
   sections: [now, burning, history]
 }

@@ -7,6 +7,7 @@ import {
   growth,
   inUnit,
   max,
+  ofPrometheus,
   promql,
   quantile,
   rate,
@@ -14,14 +15,37 @@ import {
   share,
   sum,
   sumRate,
+  TARGETS,
   type TargetLabel
 } from '../expr.ts'
 import type { Query } from '../panel.ts'
+import { mapping } from '../thresholds.ts'
+
+export const STATUS = mapping({
+  [-1]: ['down', 'red'],
+  0: ['stopped', 'red'],
+  1: ['starting', 'yellow'],
+  2: ['running', 'green'],
+  3: ['stopping', 'orange']
+})
+
+const reportedStatus = max(gauge(m.brokerStatus), ['instance'])
+const unreachable = ofPrometheus(`max by (instance) (up{${TARGETS}} == 0) - 1`)
+
+/** The status of every broker. A dead broker exports nothing, so its failed scrape yields -1. */
+export const brokerStatus = promql(reportedStatus)`${unreachable} or ${reportedStatus}`
+
+const offline = gauge(m.offlinePartitions)
+
+/** Without an active controller every broker counts the same leaderless partitions, so they must not be summed. */
+export const offlinePartitions = promql(
+  sum(offline)
+)`${sum(offline)} and ${sum(gauge(m.activeController))} > 0 or ${max(offline)}`
 
 const available = gauge(m.storageAvailable)
 const free = gauge(m.logDirectoryFree)
 
-/** How full the filesystem of each log directory is, whoever fills it. */
+/** Filesystem usage of each log directory, including files of other programs. */
 export const diskShare = inUnit('percentunit', promql(free)`1 - ${free} / ${gauge(m.logDirectoryTotal)}`)
 
 export const connectionShare = ratio(gauge(m.connectionsActive), gauge(m.connectionsLimit))
@@ -31,18 +55,18 @@ export const cpuShare = ratio(rate(m.processCpu), gauge(m.cpuLimit))
 export const memoryShare = ratio(gauge(m.processResidentMemory), gauge(m.memoryLimit))
 
 /** Share of the time in which the event loop was busy, by broker. */
-export const loopUtilisation = ratio(
+export const loopUtilization = ratio(
   sum(rate(m.eventLoopTime, { where: { state: 'active' } }), ['instance']),
   sum(rate(m.eventLoopTime), ['instance'])
 )
 
-/** Of the topics, partitions and groups that clients asked for, those that failed for the broker's fault. */
+/** The share of per-topic, per-partition and per-group results that are server errors. */
 export const failedShare = share(
   sum(rate(m.requestResults, { where: { outcome: 'bad' } })),
   sum(rate(m.requestResults))
 )
 
-/** How long the disks last if they fill as they did over `range`, times `factor`; +Inf while they do not fill. */
+/** Time until each disk is full at `factor` times the growth over `range`; +Inf without growth. */
 export function timeToFull(range: string, factor: string | number = 1): Expr<TargetLabel> {
   const loss = promql(available)`clamp_min(-${growth(m.storageAvailable, { range })} * ${factor}, 0)`
   return inUnit('s', promql(available)`${available} / ${loss}`)
@@ -57,7 +81,7 @@ export const topicBytes = promql(
   sum(rate(m.topicBytesIn), ['topic'])
 )`${sum(rate(m.topicBytesIn), ['topic'])} + ${sum(rate(m.topicBytesOut), ['topic'])}`
 
-/** Half, most and nearly all observations of a histogram are below these. */
+/** The p50, p95 and p99 of a histogram. */
 export function percentiles(metric: Definition<'histogram'>): readonly Query[] {
   return [0.5, 0.95, 0.99].map(q => ({ expr: quantile(q, metric), legend: `p${q * 100}` }))
 }
@@ -70,7 +94,7 @@ export function phases(api: string): readonly Query[] {
   return [{ expr: inUnit('s', { ...spent, text, metrics: [...spent.metrics, ...requests.metrics] }) }]
 }
 
-/** Mean of what happened in the chosen time; 0 when nothing did. */
+/** The mean over the time range; 0 without observations. */
 export function meanInRange(metric: Definition<'histogram'>): Expr<never> {
   const options = { range: '$__range' }
   return inUnit('s', share(sum(sumRate(metric, options)), sum(countRate(metric, options))))

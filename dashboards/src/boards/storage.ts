@@ -20,32 +20,33 @@ import { collapsed, section } from '../layout.ts'
 import { to } from '../links.ts'
 import { bars, stat, table, timeseries } from '../panels.ts'
 import { YES_NO } from '../thresholds.ts'
-import { diskShare, meanInRange, percentiles, timeToFull, worst } from './shared.ts'
+import { diskShare, meanInRange, offlinePartitions, percentiles, timeToFull, worst } from './shared.ts'
 
 const now = section(null, [
   stat('Used', { queries: [{ expr: sum(gauge(m.storageUsed)) }], limits: 'plain', sparkline: true }),
   stat('Available', { queries: [{ expr: sum(gauge(m.storageAvailable)) }], limits: 'plain', sparkline: true }),
   stat('Fullest Broker', {
-    says: 'The fullest filesystem of a log directory, whoever fills it.',
+    description: 'Usage of the fullest log directory filesystem, including files of other programs.',
     queries: [{ expr: worst(diskShare) }],
     limits: { warn: 0.8, bad: 0.9 }
   }),
   stat('Full In', {
-    says: 'If the disk fills as in the last six hours. Shows the broker whose disk is full first.',
+    description: 'Time until the first disk is full, at the growth rate of the last six hours.',
     queries: [{ expr: min(timeToFull('6h')) }],
     limits: { warn: 7 * 86_400, bad: 86_400, isFloor: true },
     links: to('streambus-capacity')
   }),
-  stat('Oldest Unsynced', {
-    says: 'A power cut may take what is not synced; nothing of it was acknowledged with acks=all, unless flush.policy is os.',
+  stat('Oldest Unflushed', {
+    description:
+      'Age of the oldest record awaiting fsync. Such records are not acknowledged with acks=all, unless flush.policy is os.',
     queries: [{ expr: max(gauge(m.unflushedOldest)) }],
     limits: { warn: 10, bad: 60 },
     sparkline: true
   }),
   stat('Directories Offline', { queries: [{ expr: total(m.logDirectoryOffline) }], unit: 'none', limits: { bad: 1 } }),
-  stat('Partitions Offline', { queries: [{ expr: total(m.offlinePartitions) }], unit: 'none', limits: { bad: 1 } }),
+  stat('Partitions Offline', { queries: [{ expr: offlinePartitions }], unit: 'none', limits: { bad: 1 } }),
   stat('Disk Errors', {
-    says: 'Per second. One is too many: a failed sync ends the broker.',
+    description: 'I/O errors per second. A failed fsync halts the broker.',
     queries: [{ expr: sum(rate(m.storageErrors)) }],
     unit: 'cps',
     limits: { bad: 0.0001 },
@@ -57,7 +58,7 @@ const perDirectory = ['instance', 'log_dir'] as const
 
 const directories = section('Log directories', [
   bars('Filesystems', {
-    says: 'Full in percent, whoever fills them.',
+    description: 'Filesystem usage, including files of other programs.',
     queries: [{ expr: diskShare, legend: '{{instance}} {{log_dir}}' }],
     limits: { warn: 0.8, bad: 0.9 },
     max: 1,
@@ -66,7 +67,7 @@ const directories = section('Log directories', [
   timeseries('Used by the Broker', { queries: [{ expr: sum(gauge(m.logDirectoryUsed), perDirectory) }], width: 6 }),
   timeseries('Free', { queries: [{ expr: sum(gauge(m.logDirectoryFree), perDirectory) }], width: 6 }),
   timeseries('Inodes in Use', {
-    says: 'Each segment takes four. Without a line the filesystem makes them as needed.',
+    description: 'Each segment uses several inodes. Filesystems that allocate inodes dynamically have no line.',
     queries: [
       {
         expr: inUnit(
@@ -79,10 +80,10 @@ const directories = section('Log directories', [
       }
     ],
     max: 1,
-    noValue: 'made as needed',
+    noValue: 'dynamic',
     width: 6
   }),
-  table('State of Directories', {
+  table('Directory State', {
     queries: [
       { expr: max(gauge(m.logDirectoryOffline), perDirectory) },
       { expr: max(gauge(m.logDirectorySpaceLow), perDirectory) },
@@ -95,23 +96,24 @@ const directories = section('Log directories', [
       log_dir: 'Directory',
       'Value #A': 'Offline',
       'Value #B': 'Space low',
-      'Value #C': 'Refuses writes',
-      'Value #D': 'Sync under way'
+      'Value #C': 'Rejects writes',
+      'Value #D': 'Running fsync'
     },
     overrides: [
-      ...['Offline', 'Space low', 'Refuses writes'].map(options => ({
+      ...['Offline', 'Space low', 'Rejects writes'].map(options => ({
         matcher: { id: 'byName', options } as const,
         properties: [
           { id: 'mappings', value: [YES_NO] },
           { id: 'custom.cellOptions', value: { type: 'color-text' } }
         ]
       })),
-      { matcher: { id: 'byName', options: 'Sync under way' }, properties: [{ id: 'unit', value: 's' }] }
+      { matcher: { id: 'byName', options: 'Running fsync' }, properties: [{ id: 'unit', value: 's' }] }
     ],
     height: 6
   }),
-  timeseries('Refused Writes', {
-    says: '1 while producers are refused: a sync does not end (stall), little is free (space), nothing is (full).',
+  timeseries('Rejected Writes', {
+    description:
+      '1 while writes are rejected. stall: an fsync hangs. space: free space is below the limit. full: the disk is full.',
     queries: [{ expr: max(gauge(m.logDirectoryRefusing), ['reason']) }],
     unit: 'none',
     width: 6,
@@ -125,21 +127,22 @@ const directories = section('Log directories', [
   })
 ])
 
-const speed = section('Speed', [
+const speed = section('I/O', [
   timeseries('Append', {
-    says: 'Into the page cache, on the event loop.',
+    description: 'Time to write a batch to the page cache, on the event loop.',
     queries: percentiles(m.logAppend),
     width: 6
   }),
   timeseries('Read', { queries: percentiles(m.logRead), width: 6 }),
   timeseries('Flush', {
-    says: 'Group commits: acks=all waits for one of them. Slow ones are the disk.',
+    description:
+      'Time of one group commit: the fsync of a segment or of the journal. Writes with acks=all wait for it.',
     queries: percentiles(m.logFlush),
     limits: { warn: 0.25 },
     width: 6
   }),
-  timeseries('P99 of Disk Operations', {
-    says: 'Each of them holds up the event loop.',
+  timeseries('P99 Disk Operation Duration', {
+    description: 'These operations block the event loop.',
     queries: [{ expr: observed(quantile(0.99, m.storageIo, { by: ['op'] })) }],
     noValue: 'none',
     width: 6
@@ -149,12 +152,13 @@ const speed = section('Speed', [
     unit: 'cps',
     width: 6
   }),
-  timeseries('Unsynced Records', {
+  timeseries('Unflushed Records', {
     queries: [{ expr: total(m.unflushedMessages, { by: ['instance'] }) }],
     width: 6
   }),
-  timeseries('Syncs Under Way', {
-    says: 'In the thread pool, or waiting for a place in it. If it stays at the number of threads (UV_THREADPOOL_SIZE), the disk is slow.',
+  timeseries('Fsyncs in Flight', {
+    description:
+      'Running or queued in the thread pool. A constant value of UV_THREADPOOL_SIZE or more means that the disk is slow.',
     queries: [{ expr: total(m.storageInFlight, { by: ['instance'] }) }],
     unit: 'none',
     width: 6
@@ -165,7 +169,7 @@ const speed = section('Speed', [
     width: 6
   }),
   timeseries('Read and Written', {
-    says: 'Logs: bytes read from logs, mostly from the page cache. Disk: bytes that were really read and written.',
+    description: 'logs: bytes read from and written to logs, mostly through the page cache. disk: physical I/O.',
     queries: [
       { expr: sum(rate(m.logReadBytes)), legend: 'logs read' },
       { expr: sum(rate(m.bytesStored)), legend: 'logs written' },
@@ -192,15 +196,15 @@ const segments = section('Segments and retention', [
     width: 6
   }),
   timeseries('Written and Deleted Bytes', {
-    says: 'Where they meet, the disk is as full as it will be.',
+    description: 'Disk usage is stable when both rates are equal.',
     queries: [
       { expr: sum(rate(m.bytesStored)), legend: 'written' },
       { expr: sum(rate(m.deletedBytes)), legend: 'deleted' }
     ],
     width: 6
   }),
-  timeseries('Clock of Retention', {
-    says: 'How far the time of retention is behind the wall clock after a jump.',
+  timeseries('Retention Clock Lag', {
+    description: 'How far the retention clock trails the wall clock after a clock jump or with clock skew.',
     queries: [{ expr: max(gauge(m.retentionClockBehind)), legend: 'behind' }],
     width: 6
   })
@@ -208,11 +212,11 @@ const segments = section('Segments and retention', [
 
 const compaction = section('Compaction', [
   timeseries('Backlog', {
-    says: 'Bytes that wait for compaction. If they rise and no round succeeds, compaction is stuck.',
+    description: 'Bytes awaiting compaction. Growth without a successful round means that compaction is stuck.',
     queries: [{ expr: total(m.compactionBacklog, { by: ['instance'] }) }],
     width: 6
   }),
-  timeseries('Dirtiest Log', {
+  timeseries('Max Dirty Ratio', {
     queries: [{ expr: max(gauge(m.compactionMaxDirtyRatio), ['instance']) }],
     unit: 'percentunit',
     max: 1,
@@ -225,7 +229,7 @@ const compaction = section('Compaction', [
     width: 6
   }),
   timeseries('Round Duration', {
-    says: 'Mean of the rounds that ended in the last ten minutes.',
+    description: 'Mean of the rounds that ended in the last ten minutes.',
     queries: [{ expr: mean(m.compactionDuration, { range: '10m' }), legend: 'mean' }],
     noValue: 'no round',
     width: 6,
@@ -241,20 +245,21 @@ const compaction = section('Compaction', [
     height: 5
   }),
   stat('Last Success', {
-    says: 'Time since the last successful round, or since the start. Without work there are no rounds.',
+    description:
+      'Longest time on any broker since its last successful round or its start. An idle cleaner runs no rounds.',
     queries: [{ expr: sinceCompaction() }],
     limits: 'plain',
     width: 4,
     height: 5
   }),
-  stat('Under Way', {
+  stat('In Progress', {
     queries: [{ expr: total(m.compactionInProgress) }],
     unit: 'none',
     limits: 'plain',
     width: 4,
     height: 5
   }),
-  stat('Given Up', {
+  stat('Uncleanable', {
     queries: [{ expr: total(m.compactionUncleanable) }],
     unit: 'none',
     limits: { bad: 1 },
@@ -264,11 +269,11 @@ const compaction = section('Compaction', [
 ])
 
 function sinceCompaction() {
-  const last = max(gauge(m.compactionLastSuccess))
+  const last = min(gauge(m.compactionLastSuccess))
   return inUnit('s', promql(last)`time() - ${last}`)
 }
 
-const damage = collapsed('Recovery and damage', [
+const recovery = collapsed('Recovery and corruption', [
   timeseries('Corruption', {
     queries: [{ expr: nonZero(sum(rate(m.logCorruptions), ['reason'])) }],
     unit: 'cps',
@@ -288,31 +293,31 @@ const damage = collapsed('Recovery and damage', [
     unit: 'cps',
     width: 6
   }),
-  timeseries('Steps of the Clock', {
+  timeseries('Clock Jumps', {
     queries: [{ expr: nonZero(sum(rate(m.retentionClockSteps), ['direction'])) }],
     unit: 'cps',
     width: 6
   }),
   timeseries('Recovery', {
-    says: 'Logs checked after an unclean stop.',
+    description: 'Logs recovered after an unclean shutdown.',
     queries: [{ expr: sum(rate(m.recoveries)), legend: 'logs' }],
     unit: 'cps',
     width: 6
   }),
-  timeseries('Segments to Check', {
-    says: 'By the start that is under way.',
+  timeseries('Segments to Recover', {
+    description: 'Segments that a running log recovery has yet to scan.',
     queries: [{ expr: total(m.recoveryRemaining), legend: 'segments' }],
     width: 6
   }),
-  timeseries('Bytes of Recovery', {
+  timeseries('Recovery Bytes', {
     queries: [
-      { expr: sum(rate(m.recoveryScannedBytes)), legend: 'checked' },
-      { expr: sum(rate(m.recoveryCutBytes)), legend: 'cut off' }
+      { expr: sum(rate(m.recoveryScannedBytes)), legend: 'scanned' },
+      { expr: sum(rate(m.recoveryCutBytes)), legend: 'truncated' }
     ],
     width: 6
   }),
-  stat('Recovery of One Log', {
-    says: 'Mean in the chosen time.',
+  stat('Recovery Time per Log', {
+    description: 'Mean over the time range.',
     queries: [{ expr: meanInRange(m.recoveryDuration) }],
     limits: 'plain',
     width: 6,
@@ -322,8 +327,7 @@ const damage = collapsed('Recovery and damage', [
 
 export const storage: Board = {
   uid: 'streambus-storage',
-  description:
-    'Disks and logs: how full, how fast, what is not synced yet, what retention and compaction do, what is damaged.',
+  description: 'Disk usage, fsync latency, retention, compaction, recovery and corruption.',
   variables: [],
-  sections: [now, directories, speed, segments, compaction, damage]
+  sections: [now, directories, speed, segments, compaction, recovery]
 }

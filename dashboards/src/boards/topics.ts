@@ -21,38 +21,39 @@ import {
 import { collapsed, section } from '../layout.ts'
 import { bars, stat, table, timeseries } from '../panels.ts'
 import { topic } from '../variables.ts'
+import { offlinePartitions } from './shared.ts'
 
-const chosen = { topic: { re: '$topic' } } as const
+const selected = { topic: { re: '$topic' } } as const
 
 type PerTopic = Definition<'counter', readonly ['topic']>
 
-/** The twenty busiest: more lines than that nobody reads. */
+/** The twenty busiest topics; more lines are unreadable. */
 function busiest(metric: PerTopic): Expr<'topic'> {
-  return topk(20, sum(rate(metric, { where: chosen }), ['topic']))
+  return topk(20, sum(rate(metric, { where: selected }), ['topic']))
 }
 
 const now = section(null, [
   stat('Topics', { queries: [{ expr: total(m.topics) }], unit: 'none', limits: 'plain', sparkline: true }),
   stat('Partitions', { queries: [{ expr: total(m.partitions) }], unit: 'none', limits: 'plain', sparkline: true }),
   stat('Replicas', { queries: [{ expr: total(m.replicas) }], unit: 'none', limits: 'plain', sparkline: true }),
-  stat('Offline Partitions', { queries: [{ expr: total(m.offlinePartitions) }], unit: 'none', limits: { bad: 1 } }),
+  stat('Offline Partitions', { queries: [{ expr: offlinePartitions }], unit: 'none', limits: { bad: 1 } }),
   stat('Stored', {
-    says: 'Records per second written to any log here, internal topics and copies of other brokers included.',
+    description: 'Records appended per second, including internal topics and follower replicas.',
     queries: [{ expr: sum(rate(m.messagesStored)) }],
     unit: 'mps',
     limits: 'plain',
     sparkline: true
   }),
   stat('Stored Bytes', { queries: [{ expr: sum(rate(m.bytesStored)) }], limits: 'plain', sparkline: true }),
-  stat('Refused Batches', {
-    says: 'Per second, for what is in them.',
+  stat('Rejected Batches', {
+    description: 'Batches per second that failed validation.',
     queries: [{ expr: sum(rate(m.invalidRecords)) }],
     unit: 'cps',
     limits: { warn: 0.001 },
     noValue: '0'
   }),
-  stat('Read per Write', {
-    says: 'Bytes read by consumers for each byte written: how many groups read everything.',
+  stat('Fan-Out', {
+    description: 'Bytes consumed for each byte produced.',
     queries: [{ expr: ratio(sum(rate(m.bytesConsumed)), sum(rate(m.bytesProduced)), 'none') }],
     decimals: 1,
     limits: 'plain',
@@ -78,14 +79,14 @@ const traffic = section('Traffic', [
   timeseries('Produce Requests', { queries: [{ expr: busiest(m.topicProduceRequests) }], unit: 'cps', width: 6 }),
   timeseries('Fetch Requests', { queries: [{ expr: busiest(m.topicFetchRequests) }], unit: 'cps', width: 6 }),
   timeseries('Mean Record Size', {
-    says: 'As it is stored: compression makes it smaller.',
+    description: 'Stored size, after compression.',
     queries: [
       {
         expr: inUnit(
           'bytes',
           ratio(
-            sum(rate(m.topicBytesIn, { where: chosen }), ['topic']),
-            sum(rate(m.topicMessagesIn, { where: chosen }), ['topic'])
+            sum(rate(m.topicBytesIn, { where: selected }), ['topic']),
+            sum(rate(m.topicMessagesIn, { where: selected }), ['topic'])
           )
         )
       }
@@ -93,11 +94,11 @@ const traffic = section('Traffic', [
     width: 6
   }),
   timeseries('Errors', {
-    says: 'Codes answered for partitions of a topic.',
+    description: 'Error codes returned for the partitions of each topic.',
     queries: [
       {
         expr: nonZero(
-          topk(10, sum(rate(m.topicErrors, { where: chosen }), ['topic', 'api', 'error'])),
+          topk(10, sum(rate(m.topicErrors, { where: selected }), ['topic', 'api', 'error'])),
           rate(m.topicErrors)
         ),
         legend: '{{topic}} {{api}} {{error}}'
@@ -108,25 +109,28 @@ const traffic = section('Traffic', [
   })
 ])
 
-const lastAppend = max(gauge(m.topicLastAppend, chosen), ['topic'])
+const lastAppend = max(gauge(m.topicLastAppend, selected), ['topic'])
+
+const perPartition = ['topic', 'partition'] as const
+/** Every replica reports its size; each partition must count once. */
+const partitionSize = max(gauge(m.partitionSize, selected), perPartition)
 
 const size = section('Size', [
   timeseries('Size by Topic', {
-    queries: [{ expr: topk(20, sum(gauge(m.topicSize, chosen), ['topic'])) }],
+    description: 'Disk usage of all replicas on the selected brokers.',
+    queries: [{ expr: topk(20, sum(gauge(m.topicSize, selected), ['topic'])) }],
     stack: true,
     legend: 'table'
   }),
-  timeseries('Skew of Partitions', {
-    says: 'Standard deviation of the sizes of a topic’s partitions by their mean: 0 is even, above 1 some keys are too frequent.',
+  timeseries('Partition Skew', {
+    description: 'Coefficient of variation of partition sizes. 0 is even; above 1 indicates hot keys.',
     queries: [
       {
         expr: topk(
           10,
           ratio(
-            stddev(gauge(m.partitionSize, chosen), ['topic']),
-            promql(
-              avg(gauge(m.partitionSize, chosen), ['topic'])
-            )`${avg(gauge(m.partitionSize, chosen), ['topic'])} > 0`,
+            stddev(partitionSize, ['topic']),
+            promql(avg(partitionSize, ['topic']))`${avg(partitionSize, ['topic'])} > 0`,
             'none'
           )
         )
@@ -135,11 +139,12 @@ const size = section('Size', [
     decimals: 2
   }),
   table('Topics', {
-    says: 'Silence is the time since the last append, as far as this broker has been up.',
+    description:
+      'Size includes all replicas. Idle is the time since the last append, if there was one since the broker started.',
     queries: [
-      { expr: max(gauge(m.topicPartitions, chosen), ['topic']) },
-      { expr: max(gauge(m.topicReplicationFactor, chosen), ['topic']) },
-      { expr: sum(gauge(m.topicSize, chosen), ['topic']) },
+      { expr: max(gauge(m.topicPartitions, selected), ['topic']) },
+      { expr: max(gauge(m.topicReplicationFactor, selected), ['topic']) },
+      { expr: sum(gauge(m.topicSize, selected), ['topic']) },
       { expr: inUnit('s', promql(lastAppend)`time() - (${lastAppend} > 0)`) }
     ],
     unit: 'short',
@@ -148,32 +153,30 @@ const size = section('Size', [
       'Value #A': 'Partitions',
       'Value #B': 'Replicas',
       'Value #C': 'Size',
-      'Value #D': 'Silence'
+      'Value #D': 'Idle'
     },
     sortBy: 'Size',
     width: 8,
     overrides: [
       { matcher: { id: 'byName', options: 'Size' }, properties: [{ id: 'unit', value: 'bytes' }] },
-      { matcher: { id: 'byName', options: 'Silence' }, properties: [{ id: 'unit', value: 's' }] }
+      { matcher: { id: 'byName', options: 'Idle' }, properties: [{ id: 'unit', value: 's' }] }
     ]
   })
 ])
 
-const perPartition = ['topic', 'partition'] as const
-
 const partitions = collapsed('Partitions', [
   table('Partitions', {
-    says: 'Those that have series of their own. Unreadable is what an open transaction holds back.',
+    description: 'Partitions within the series limits. LSO lag is what open transactions hold back.',
     queries: [
-      { expr: min(gauge(m.partitionStartOffset, chosen), perPartition) },
-      { expr: max(gauge(m.partitionHighWatermark, chosen), perPartition) },
-      { expr: max(gauge(m.partitionEndOffset, chosen), perPartition) },
-      { expr: max(gauge(m.partitionLastStableOffset, chosen), perPartition) },
-      { expr: max(gauge(m.partitionSize, chosen), perPartition) },
-      { expr: max(gauge(m.partitionSegments, chosen), perPartition) },
-      { expr: max(gauge(m.partitionLeaderEpoch, chosen), perPartition) },
-      { expr: max(gauge(m.partitionInSync, chosen), perPartition) },
-      { expr: max(gauge(m.partitionLsoLag, chosen), perPartition) }
+      { expr: min(gauge(m.partitionStartOffset, selected), perPartition) },
+      { expr: max(gauge(m.partitionHighWatermark, selected), perPartition) },
+      { expr: max(gauge(m.partitionEndOffset, selected), perPartition) },
+      { expr: max(gauge(m.partitionLastStableOffset, selected), perPartition) },
+      { expr: partitionSize },
+      { expr: max(gauge(m.partitionSegments, selected), perPartition) },
+      { expr: max(gauge(m.partitionLeaderEpoch, selected), perPartition) },
+      { expr: max(gauge(m.partitionInSync, selected), perPartition) },
+      { expr: max(gauge(m.partitionLsoLag, selected), perPartition) }
     ],
     unit: 'none',
     columns: {
@@ -186,39 +189,39 @@ const partitions = collapsed('Partitions', [
       'Value #E': 'Size',
       'Value #F': 'Segments',
       'Value #G': 'Leader epoch',
-      'Value #H': 'In sync',
-      'Value #I': 'Unreadable'
+      'Value #H': 'ISR size',
+      'Value #I': 'LSO lag'
     },
     sortBy: 'Size',
     width: 24,
     height: 10,
     overrides: [{ matcher: { id: 'byName', options: 'Size' }, properties: [{ id: 'unit', value: 'bytes' }] }]
   }),
-  bars('Partitions Led, by Broker', {
-    queries: [{ expr: sum(gauge(m.partitionIsLeader, chosen), ['instance']) }],
+  bars('Leader Partitions by Broker', {
+    queries: [{ expr: sum(gauge(m.partitionIsLeader, selected), ['instance']) }],
     unit: 'none',
     limits: 'plain'
   }),
   timeseries('Under-Replicated Partitions by Topic', {
-    queries: [{ expr: sum(gauge(m.partitionUnderReplicated, chosen), ['topic']) }],
+    queries: [{ expr: sum(max(gauge(m.partitionUnderReplicated, selected), perPartition), ['topic']) }],
     unit: 'none'
   }),
   timeseries('Largest Partitions', {
-    queries: [{ expr: topk(10, max(gauge(m.partitionSize, chosen), perPartition)), legend: '{{topic}}-{{partition}}' }]
+    queries: [{ expr: topk(10, partitionSize), legend: '{{topic}}-{{partition}}' }]
   })
 ])
 
-const refused = collapsed('What was refused', [
-  timeseries('Refused Batches by Reason', {
+const refused = collapsed('Rejected writes', [
+  timeseries('Rejected Batches by Reason', {
     queries: [{ expr: nonZero(sum(rate(m.invalidRecords), ['reason'])) }],
     unit: 'cps',
     width: 12
   }),
-  timeseries('Refused Bytes by Topic', {
+  timeseries('Rejected Bytes by Topic', {
     queries: [
       {
         expr: nonZero(
-          topk(10, sum(rate(m.topicBytesRejected, { where: chosen }), ['topic', 'reason'])),
+          topk(10, sum(rate(m.topicBytesRejected, { where: selected }), ['topic', 'reason'])),
           rate(m.topicBytesRejected)
         ),
         legend: '{{topic}} {{reason}}'
@@ -247,17 +250,17 @@ const schemas = collapsed('Schemas', [
     ],
     unit: 'none'
   }),
-  timeseries('Requests to the Registry', {
+  timeseries('Registry Requests', {
     queries: [{ expr: sum(rate(m.schemaRequests), ['route', 'status']), legend: 'requests {{route}} {{status}}' }],
     unit: 'cps',
     width: 6
   }),
-  timeseries('P99 of the Registry', {
+  timeseries('P99 Registry Latency', {
     queries: [{ expr: quantile(0.99, m.schemaRequestDuration, { by: ['route'] }), legend: 'p99 {{route}}' }],
     noValue: 'no request',
     width: 6
   }),
-  timeseries('Checks and Look-ups', {
+  timeseries('Compatibility Checks and Cache', {
     queries: [
       {
         expr: sum(rate(m.schemaCompatibilityChecks), ['level', 'result']),
@@ -268,13 +271,13 @@ const schemas = collapsed('Schemas', [
     unit: 'cps',
     width: 6
   }),
-  timeseries('Refused for Their Schema', {
-    queries: [{ expr: topk(10, sum(rate(m.schemaIdFailures), ['topic'])), legend: 'refused {{topic}}' }],
+  timeseries('Schema ID Failures', {
+    queries: [{ expr: topk(10, sum(rate(m.schemaIdFailures), ['topic'])), legend: '{{topic}}' }],
     unit: 'cps',
     width: 3
   }),
   stat('Registry Leaders', {
-    says: 'Exactly one, once there is a registry.',
+    description: 'Must be 1 once the schema registry is in use.',
     queries: [{ expr: total(m.schemaRegistryLeader) }],
     unit: 'none',
     limits: 'plain',
@@ -284,7 +287,7 @@ const schemas = collapsed('Schemas', [
 
 export const topics: Board = {
   uid: 'streambus-topics',
-  description: 'What each topic takes in, gives out and holds, and how evenly its partitions are filled.',
+  description: 'Traffic, size, partition skew and errors by topic, and the schema registry.',
   variables: [topic],
   sections: [now, traffic, size, partitions, refused, schemas]
 }

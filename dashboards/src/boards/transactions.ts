@@ -13,7 +13,7 @@ const abortRatio = share(sum(rate(m.transactionsAborted)), ended)
 
 const now = section(null, [
   stat('Active', {
-    says: 'Transactions that are open or being completed.',
+    description: 'Transactions that are open or being completed.',
     queries: [{ expr: total(m.transactionsActive) }],
     unit: 'none',
     limits: 'plain',
@@ -21,13 +21,13 @@ const now = section(null, [
     width: 4
   }),
   stat('Abort Ratio', {
-    says: 'Of the transactions that ended.',
+    description: 'Share of completed transactions that were aborted.',
     queries: [{ expr: abortRatio }],
     limits: { warn: 0.05, bad: 0.1 },
     width: 4
   }),
   stat('Oldest Open', {
-    says: 'Consumers of committed records wait for it.',
+    description: 'read_committed consumers wait behind an open transaction.',
     queries: [{ expr: max(gauge(m.transactionOldestOpen)) }],
     limits: { warn: 60, bad: 900 },
     width: 4
@@ -42,7 +42,7 @@ const now = section(null, [
   stat('Transactional Ids', { queries: [{ expr: total(m.transactionalIds) }], unit: 'none', limits: 'plain', width: 4 })
 ])
 
-const course = section('How they go', [
+const course = section('Transactions', [
   timeseries('Committed and Aborted', {
     queries: [
       { expr: sum(rate(m.transactionsStarted)), legend: 'started' },
@@ -52,7 +52,7 @@ const course = section('How they go', [
     unit: 'cps'
   }),
   timeseries('Aborts by Reason', {
-    says: 'client: the application aborted on purpose; timeout: its producer was too slow or is gone.',
+    description: 'client: the application aborted. timeout: the producer was too slow or has exited.',
     queries: [{ expr: sum(rate(m.transactionAborts), ['reason']) }],
     unit: 'cps'
   }),
@@ -67,29 +67,29 @@ const course = section('How they go', [
     width: 8
   }),
   timeseries('Failed Markers', {
-    says: 'A commit that all its partitions do not know yet is not visible there.',
+    description: 'A commit is not visible in a partition until its marker is written.',
     queries: [{ expr: sum(rate(m.transactionMarkerErrors)), legend: 'failed' }],
     unit: 'cps'
   }),
-  timeseries('P99 of Ending One', {
-    says: 'prepare: until the decision is durable. markers: until all partitions know it.',
+  timeseries('P99 Completion Time', {
+    description: 'prepare: until the decision is durable. markers: until every partition has its marker.',
     queries: [{ expr: quantile(0.99, m.transactionPhase, { by: ['phase'] }) }],
     noValue: 'none ended',
     width: 12,
     height: 6
   }),
-  timeseries('Refused as Unknown', {
-    says: 'Batches of a transaction that its coordinator does not know: producers that came back after their time was up.',
-    queries: [{ expr: sum(rate(m.transactionVerificationFailures)), legend: 'refused' }],
+  timeseries('Verification Failures', {
+    description: 'Batches rejected because the coordinator has no such open transaction, typically after a timeout.',
+    queries: [{ expr: sum(rate(m.transactionVerificationFailures)), legend: 'rejected' }],
     unit: 'cps',
     width: 12,
     height: 6
   })
 ])
 
-const effects = section('What others feel', [
-  bars('Held Back', {
-    says: 'Records that consumers of committed transactions may not read yet, the ten worst partitions.',
+const effects = section('Consumers and producers', [
+  bars('LSO Lag', {
+    description: 'Records that read_committed consumers cannot read yet, for the ten worst partitions.',
     queries: [
       {
         expr: topk(10, max(gauge(m.partitionLsoLag), ['topic', 'partition'])),
@@ -99,7 +99,7 @@ const effects = section('What others feel', [
     limits: 'plain'
   }),
   timeseries('Idempotent Producers', {
-    says: 'Duplicates are retries that did no harm. Out of order and fenced ones were refused.',
+    description: 'Duplicates are harmless retries. Out-of-order and fenced batches are rejected.',
     queries: [
       { expr: sum(rate(m.producerDuplicates)), legend: 'duplicates' },
       { expr: sum(rate(m.producerOutOfOrder)), legend: 'out of order' },
@@ -107,8 +107,8 @@ const effects = section('What others feel', [
     ],
     unit: 'cps'
   }),
-  timeseries('Producers Remembered', { queries: [{ expr: total(m.producerIds), legend: 'producers' }], width: 4 }),
-  timeseries('Producers Forgotten', {
+  timeseries('Producer IDs', { queries: [{ expr: total(m.producerIds), legend: 'producers' }], width: 4 }),
+  timeseries('Expired Producer IDs', {
     queries: [{ expr: sum(rate(m.producerExpirations)), legend: 'expired' }],
     unit: 'cps',
     width: 4
@@ -117,7 +117,7 @@ const effects = section('What others feel', [
 
 export const transactions: Board = {
   uid: 'streambus-transactions',
-  description: 'Transactions and idempotent producers: how many, how long, how they end, and what they hold back.',
+  description: 'Transaction rates, durations and aborts, and idempotent producers.',
   variables: [],
   sections: [now, course, effects]
 }

@@ -1,7 +1,7 @@
 // Types for the part of Grafana's dashboard schema (version 39) that the generated dashboards use.
 export const SCHEMA_VERSION = 39
 
-/** Grafana's names of units; `unitIds` below is what may be used. */
+/** The Grafana unit ids that dashboards may use. */
 export const unitIds = [
   'none',
   'short',
@@ -49,7 +49,7 @@ export interface Target {
 
 export interface Threshold {
   readonly color: string
-  /** Null: from the lowest on. */
+  /** Null for the base step. */
   readonly value: number | null
 }
 
@@ -111,7 +111,7 @@ export interface Row {
   readonly title: string
   readonly collapsed: boolean
   readonly gridPos: GridPos
-  /** Only of a collapsed row: those of an open one follow it. */
+  /** Empty unless the row is collapsed; the panels of an open row follow it. */
   readonly panels: readonly Panel[]
 }
 
@@ -122,7 +122,7 @@ export interface Variable {
   readonly type: 'datasource' | 'query' | 'custom' | 'textbox'
   readonly hide: 0 | 2
   readonly datasource?: DataSourceRef
-  /** Of data sources their kind, of Prometheus and Loki an object of their own. */
+  /** The plugin type for a data source variable; a query object for Prometheus and Loki. */
   readonly query: string | Readonly<Record<string, string | number>>
   readonly definition?: string
   readonly current: Readonly<{
@@ -168,7 +168,7 @@ export interface DashboardLink {
   readonly targetBlank: boolean
 }
 
-/** What the import dialog asks for. */
+/** A value that the import dialog prompts for. */
 export interface Input {
   readonly name: string
   readonly label: string
@@ -200,7 +200,7 @@ export interface Dashboard {
   readonly panels: readonly (Panel | Row)[]
 }
 
-/** As the import dialog wants it: what it has to ask for first, and what Grafana must have. */
+/** A dashboard with the inputs and requirements that the import dialog needs. */
 export interface ImportedDashboard extends Dashboard {
   readonly __inputs: readonly Input[]
   readonly __requires: readonly {

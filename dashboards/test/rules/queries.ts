@@ -29,6 +29,9 @@ const OF_OTHERS = /^(ALERTS$|prometheus_|alertmanager_)/
 const OF_ALL_JOBS = 'streambus-monitoring'
 /** Recorded over all brokers of a job. */
 const OF_A_JOB = /^job\w*:/
+/** Gauges that the group coordinator exports. */
+const PER_GROUP = /^streambus_consumer_group_(?!.*_(total|bucket|sum|count)$)/
+const BROKER = 'instance=~$instance'
 /** As wide as the panel is, at least four scrapes; or the whole time that is shown, as one number. */
 const RATE_RANGES = ['[$__rate_interval]', '[$__range]']
 /** Queries with another range, and why. */
@@ -68,15 +71,23 @@ function rangeProblems(where: string, expr: string): string[] {
   return ranges.filter(range => !RATE_RANGES.includes(range)).map(range => `${where}: a rate over ${range}`)
 }
 
-/** The choice of brokers at the top must hold for each part of each query. */
+/** Every selector must apply the variables at the top; only per-group gauges and recorded series ignore the broker. */
 function targetProblems(where: string, expr: string): string[] {
-  if (where === 'variable job') return []
-  return [...walk(parsePromql(expr))].flatMap(node => {
+  if (where === 'variable job' || where === 'variable cluster') return []
+  const nodes = [...walk(parsePromql(expr))]
+  const merged = new Set(
+    nodes.flatMap(node => (node.kind === 'aggregation' && /max|min/.test(node.op) ? [node.of] : []))
+  )
+  return nodes.flatMap(node => {
     if (node.kind !== 'selector' || OF_OTHERS.test(node.name ?? '')) return []
-    const isOfJob = where === 'variable instance' || OF_A_JOB.test(node.name ?? '')
-    const wanted = isOfJob ? ['job=~$job'] : ['job=~$job', 'instance=~$instance']
+    const isPerGroup = PER_GROUP.test(node.name ?? '')
+    const isClusterWide = isPerGroup || where === 'variable instance' || OF_A_JOB.test(node.name ?? '')
+    const wanted = ['job=~$job', 'cluster=$cluster', ...(isClusterWide ? [] : [BROKER])]
     const has = node.matchers.map(({ label, op, value }) => `${label}${op}${value}`)
-    return wanted.filter(one => !has.includes(one)).map(one => `${where}: ${node.name} is not narrowed by ${one}`)
+    const found = wanted.filter(one => !has.includes(one)).map(one => `is not narrowed by ${one}`)
+    if (isPerGroup && has.includes(BROKER)) found.push('disappears when its coordinator changes')
+    if (isPerGroup && !merged.has(node) && !where.startsWith('variable ')) found.push('counts twice during failover')
+    return found.map(text => `${where}: ${node.name} ${text}`)
   })
 }
 

@@ -1,10 +1,10 @@
-# One broker, its addresses, and nothing that the cluster may lack:
+# A single broker and its Services. It needs no CRDs:
 #
 #   kubectl create namespace streambus
 #   kubectl apply -n streambus -k deploy/kubernetes
 #
-# With the Prometheus operator: kubectl apply -n streambus -k deploy/kubernetes/operator (all of this included).
-# With a Prometheus of your own: deploy/kubernetes/prometheus. docs/DEPLOY.md says more.
+# With the Prometheus operator, apply deploy/kubernetes/operator instead. For a plain Prometheus, see
+# deploy/kubernetes/prometheus and docs/DEPLOY.md.
 
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
@@ -17,15 +17,14 @@ resources:
   - statefulset.yaml
   - pod-disruption-budget.yaml
 
-# `app` is what selectors, the ServiceMonitor and pod discovery go by; it becomes the job of the scraped series.
+# Selectors, the ServiceMonitor and pod discovery use the label `app`, which becomes the Prometheus job.
 labels:
   - pairs:
       app.kubernetes.io/name: streambus
       app.kubernetes.io/component: broker
       app.kubernetes.io/part-of: streambus
 
-# Where the image is: the name in the manifests is what `docker build -t` made on one machine.
-# images:
-#   - name: streambus
-#     newName: registry.example.com/streambus
-#     newTag: 0.1.0
+# The image is not published. Build it, push it to your registry and put its name here.
+images:
+  - name: streambus
+    newName: registry.example.com/streambus

@@ -1,4 +1,4 @@
-# A node may be drained, with one broker away at a time. With a single broker that is a pause, which no budget avoids.
+# Node drains evict one broker at a time. A single broker is unavailable while it moves.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -7,7 +7,7 @@ metadata:
     app: streambus
 spec:
   maxUnavailable: 1
-  # A broker that is not ready serves nobody; keeping it on its node would only hold up the drain.
+  # A broker that is not ready must not block a drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:

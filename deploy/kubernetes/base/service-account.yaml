@@ -1,4 +1,4 @@
-# The broker never asks the Kubernetes API.
+# The broker does not use the Kubernetes API.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

@@ -1,4 +1,4 @@
-# A name for each broker: streambus-0.streambus-headless. It is what a broker tells its clients to connect to.
+# Gives each broker the DNS name that it advertises, such as streambus-0.streambus-headless.
 apiVersion: v1
 kind: Service
 metadata:
@@ -7,7 +7,7 @@ metadata:
     app: streambus
 spec:
   clusterIP: None
-  # Brokers find each other before they are ready.
+  # Brokers must resolve each other before they are ready.
   publishNotReadyAddresses: true
   selector:
     app: streambus

@@ -1,5 +1,4 @@
-# What the ServiceMonitor looks for. No other Service with this `app` has a port `metrics`, or a broker would be scraped
-# once for each of them.
+# The ServiceMonitor's target. If another Service with this `app` had a port `metrics`, brokers would be scraped twice.
 apiVersion: v1
 kind: Service
 metadata:

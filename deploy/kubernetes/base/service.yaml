@@ -1,5 +1,4 @@
-# Where clients begin: bootstrap.servers=streambus:9092. From there on they go to the brokers directly. The schema registry
-# is http://streambus:8081.
+# The bootstrap address, streambus:9092, and the schema registry, http://streambus:8081.
 apiVersion: v1
 kind: Service
 metadata:

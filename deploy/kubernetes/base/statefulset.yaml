@@ -5,11 +5,10 @@ metadata:
   labels:
     app: streambus
 spec:
-  # For three use deploy/kubernetes/cluster: a second replica of this one would be an unrelated broker behind the same
-  # address.
+  # Use deploy/kubernetes/cluster for more. Scaling this manifest starts unrelated brokers behind one Service.
   replicas: 1
   serviceName: streambus-headless
-  # All at once: with OrderedReady the first broker of a cluster would wait for a quorum that never starts.
+  # With OrderedReady, the first broker of a cluster would wait forever for a quorum.
   podManagementPolicy: Parallel
   updateStrategy:
     type: RollingUpdate
@@ -25,27 +24,27 @@ spec:
       labels:
         app: streambus
       annotations:
-        # For discovery that goes by annotations.
+        # For annotation-based discovery.
         prometheus.io/scrape: 'true'
         prometheus.io/path: /metrics
         prometheus.io/port: '8080'
     spec:
       serviceAccountName: streambus
       automountServiceAccountToken: false
-      # Kubernetes would add a variable for each Service, and ours begin with STREAMBUS_ as settings do.
+      # Service variables would start with STREAMBUS_ and be taken for settings.
       enableServiceLinks: false
-      # shutdown.grace.ms, the last syncs, and room. SIGTERM reaches node, which is process 1.
+      # Must exceed shutdown.grace.ms plus the final fsyncs.
       terminationGracePeriodSeconds: 60
       securityContext:
         runAsNonRoot: true
         runAsUser: 1000
         runAsGroup: 1000
-        # The volume is given to this group, once and not at every start: that takes minutes for many segments.
+        # Changes the volume's group only once, because that takes minutes with many segments.
         fsGroup: 1000
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
-      # One broker per node, as soon as there are several.
+      # Spreads brokers over nodes.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -73,28 +72,26 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
-            # 0 for streambus-0, and so on. Kubernetes 1.28 or newer.
+            # The pod's ordinal. Needs Kubernetes 1.28 or later.
             - name: STREAMBUS_NODE_ID
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
             - name: STREAMBUS_LISTENERS
               value: PLAINTEXT://:9092
-            # Clients are told this pod's own name, not the Service's: they have to reach one particular broker.
+            # Advertises the pod's own name, because clients must reach a specific broker.
             - name: STREAMBUS_ADVERTISED_LISTENERS
               value: PLAINTEXT://$(POD_NAME).streambus-headless.$(POD_NAMESPACE).svc:9092
             - name: STREAMBUS_ADMIN_LISTENER
               value: ':8080'
-            # A folder of the volume, because the top of an ext4 volume has a lost+found that is root's.
+            # A subdirectory, because the root of an ext4 volume has a root-owned lost+found.
             - name: STREAMBUS_LOG_DIRS
               value: /data/log
             - name: STREAMBUS_ENVIRONMENT
               value: production
-            # Traces, to whatever takes OTLP over HTTP.
-            # - name: STREAMBUS_TRACING_OTLP_ENDPOINT
+            # An OTLP/HTTP collector for traces.
             #   value: http://otel-collector.monitoring.svc:4318
-          # A start after a crash reads what was not yet synced. The admin port answers meanwhile; this is for a node
-          # that is slow to start anything.
+          # Covers a slow node. The admin port responds during log recovery.
           startupProbe:
             httpGet:
               path: /health/live
@@ -102,8 +99,7 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 60
-          # Not /health: what it reports, such as a full disk, no restart mends, and brokers that restart because others
-          # are away make it worse.
+          # Not /health: a restart does not fix what it reports, such as a full disk.
           livenessProbe:
             httpGet:
               path: /health/live
@@ -123,7 +119,8 @@ spec:
             requests:
               cpu: 250m
               memory: 512Mi
-            # No limit of CPU: throttled, a broker misses heartbeats. Page cache counts as memory and is given back.
+            # No CPU limit, because a throttled broker misses heartbeats. The page cache counts as memory but is
+            # reclaimable.
             limits:
               memory: 2Gi
           securityContext:
@@ -148,7 +145,7 @@ spec:
           app: streambus
       spec:
         accessModes: [ReadWriteOnce]
-        # The cluster's default class; a fast local one if there is one: every acknowledged write waits for a sync.
+        # Prefer a fast local class to the default: every write with acks=all waits for an fsync.
         # storageClassName: fast
         resources:
           requests:

@@ -1,10 +1,10 @@
-# Three brokers that replicate each other:
+# A three-broker cluster:
 #
 #   kubectl create namespace streambus
 #   kubectl apply -n streambus -k deploy/kubernetes/cluster
 #
-# It also makes a cluster of the single broker of deploy/kubernetes, with its data. With the Prometheus operator, name
-# ../operator instead of ../base below.
+# Applied over the single broker of deploy/kubernetes, it keeps that broker's data. With the Prometheus operator,
+# replace ../base below with ../operator.
 
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
@@ -16,12 +16,12 @@ patches:
   - target:
       kind: StatefulSet
       name: streambus
-    # A list of single changes, because each variable has to stand behind those that it names.
+    # A JSON patch, because a variable must follow the variables that it references.
     patch: |-
       - op: replace
         path: /spec/replicas
         value: 3
-      # In a rolling update the next broker stops when this one has caught up, and leads again.
+      # A rolling update continues only when the restarted broker is back in sync.
       - op: replace
         path: /spec/template/spec/containers/0/readinessProbe/httpGet/path
         value: /health/ready?synced=1
@@ -33,7 +33,7 @@ patches:
         value:
           name: brokers
           containerPort: 9093
-      # The same for all: the first one begins the cluster when the others are new as well.
+      # The same list on every broker. On the first start, exactly one of them creates the cluster.
       - op: add
         path: /spec/template/spec/containers/0/env/-
         value:

@@ -1,4 +1,4 @@
-# The broker with what the Prometheus operator reads: a ServiceMonitor and the alert and recording rules.
+# The broker with a ServiceMonitor and PrometheusRules for the Prometheus operator:
 #
 #   kubectl apply -n streambus -k deploy/kubernetes/operator
 
@@ -10,7 +10,7 @@ resources:
   - service-monitor.yaml
   - prometheus-rule.yaml
 
-# Many operators look only for what carries a label of their own; that of kube-prometheus-stack is its release's name.
+# Add the label that your operator selects by. For kube-prometheus-stack it is the Helm release name.
 # labels:
 #   - pairs:
 #       release: prometheus

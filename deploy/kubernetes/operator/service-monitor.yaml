@@ -5,8 +5,7 @@ metadata:
   labels:
     app: streambus
 spec:
-  # The job is the value of the Service's label `app`: streambus. Without this line it would be the Service's name,
-  # streambus-metrics, and up{job="streambus"}, which BrokerDown looks for, would not exist.
+  # Sets the job to `streambus`, which alerts select. The default would be the Service name, streambus-metrics.
   jobLabel: app
   selector:
     matchLabels:
@@ -16,3 +15,7 @@ spec:
       path: /metrics
       interval: 30s
       scrapeTimeout: 10s
+      # With several StreamBus clusters, set the label that the dashboards select by.
+      # relabelings:
+      #   - sourceLabels: [__meta_kubernetes_namespace]
+      #     targetLabel: cluster

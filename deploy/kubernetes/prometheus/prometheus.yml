@@ -1,5 +1,5 @@
-# Prometheus in the cluster, without the operator: it finds the pods itself. Its service account needs what rbac.yaml
-# allows. The rules go to /etc/prometheus/rules; docs/DEPLOY.md has the commands.
+# Prometheus configuration with pod discovery, without the operator. Its service account needs rbac.yaml, and the rules
+# belong in /etc/prometheus/rules. See docs/DEPLOY.md.
 
 global:
   scrape_interval: 15s
@@ -19,19 +19,19 @@ scrape_configs:
     metrics_path: /metrics
     kubernetes_sd_configs:
       - role: pod
-        # Take this away, and make rbac.yaml a ClusterRole, to look in all namespaces.
+        # To discover all namespaces, remove this and make rbac.yaml a ClusterRole.
         namespaces:
           names: [streambus]
     relabel_configs:
-      # `streambus` is what deploy/kubernetes calls its pods, `streambus-broker` what older manifests did.
+      # deploy/kubernetes labels its pods `streambus`; `streambus-broker` is accepted too.
       - source_labels: [__meta_kubernetes_pod_label_app]
         action: keep
         regex: streambus(-broker)?
-      # Discovery yields a target for each port of a pod; this one has /metrics.
+      # Discovery yields one target per container port; keep the admin port.
       - source_labels: [__meta_kubernetes_pod_container_port_name]
         action: keep
         regex: metrics
-      # Pods that have ended keep their address for a while.
+      # Terminated pods keep their address for a while.
       - source_labels: [__meta_kubernetes_pod_phase]
         action: drop
         regex: (Failed|Succeeded)
@@ -39,6 +39,9 @@ scrape_configs:
         target_label: instance
       - source_labels: [__meta_kubernetes_namespace]
         target_label: namespace
-      # up{job="streambus"} is what BrokerDown looks for; without this line it would never fire.
+      # With several StreamBus clusters, set the label that the dashboards select by.
+      # - source_labels: [__meta_kubernetes_namespace]
+      #   target_label: cluster
+      # BrokerDown and other alerts select job="streambus".
       - target_label: job
         replacement: streambus

@@ -1,9 +1,9 @@
-# Where Grafana finds metrics, alerts, logs and traces, and how one leads to the other:
-#   metric → trace   the dots of latency panels (exemplars) carry a trace_id
+# Grafana's data sources for metrics, alerts, logs and traces, with links between them:
+#   metric → trace   exemplars on latency panels carry a trace_id
 #   log → trace      the trace_id in a line
 #   trace → log      the lines of the same service with that trace_id
 #   trace → metric   the service's requests and their latency at that time
-# A dollar is written twice, because Grafana replaces variables of its environment in this file.
+# `$$` escapes `$`, because Grafana expands environment variables in this file.
 
 apiVersion: 1
 
@@ -17,7 +17,7 @@ datasources:
     jsonData:
       httpMethod: POST
       prometheusType: Prometheus
-      # The scrape interval: $__rate_interval is made of it.
+      # The scrape interval, from which Grafana derives $__rate_interval.
       timeInterval: 15s
       manageAlerts: true
       alertmanagerUid: alertmanager

@@ -24,8 +24,9 @@ export function compressRules(text: string): string {
 }
 
 function compressRule<R extends { readonly expr: string; readonly for?: string }>(rule: R): R {
-  const shorter = { ...rule, expr: compressExpression(rule.expr) }
-  return rule.for === undefined ? shorter : { ...shorter, for: compressDuration(rule.for) }
+  const waits = Object.entries(rule).filter(([key]) => key === 'for' || key === 'keep_firing_for')
+  const shorter = Object.fromEntries(waits.map(([key, wait]) => [key, compressDuration(wait)]))
+  return { ...rule, ...shorter, expr: compressExpression(rule.expr) }
 }
 
 /** Only durations change; everything else is kept to the letter. */

@@ -9,6 +9,7 @@ const REASONS: Readonly<Record<string, string>> = {
   MetadataErrors: 'the broker ends at such an error',
   MetadataLagHigh: 'a single broker has applied its metadata in the same moment',
   PreferredLeaderImbalance: 'brokers lead again what they should as soon as they have caught up',
+  ConsumerLagUnknown: NO_ACT,
   IsrFlapping: NO_ACT,
   UncleanLeaderElection: NO_ACT,
   ReplicaLagHigh: NO_ACT,

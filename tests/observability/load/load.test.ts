@@ -13,7 +13,7 @@ import { expectations } from './expectations.ts'
 import { MetricsPage } from './metrics-page.ts'
 import { PARTLY_TALLIED, UNTALLIED } from './untallied.ts'
 
-/** Of the guide's metrics: a time, what the filesystem says, and how often a broker has been started. */
+/** Core metrics without a tally: a duration, filesystem figures and the start count. */
 const NOT_COMPARED = ['streambus_broker_uptime_seconds', 'streambus_storage_available_bytes', 'streambus_raft_term']
 const FEW_PARTITIONS = { 'offsets.topic.num.partitions': '3' }
 

@@ -18,6 +18,7 @@ test.skipIf(whyNotPanels() !== null)(
     try {
       await prometheus.until('sum(up) == 1 and count(up) == 2', samples => samples.length === 1)
       expect(await valuesOf(prometheus.url, 'StreamBus Overview', 'Brokers Up')).toEqual([0])
+      expect(await valuesOf(prometheus.url, 'StreamBus Overview', 'Broker Status')).toEqual([-1])
       expect(await valuesOf(prometheus.url, 'StreamBus Runtime', 'Process')).toEqual([])
       expect(await prometheus.query('process_resident_memory_bytes')).toHaveLength(1)
     } finally {

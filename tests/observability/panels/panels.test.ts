@@ -59,8 +59,8 @@ test('numbers that are none are no data, except where something is awaited, or a
   expect(named).toContain('StreamBus Overview / Message Throughput A')
   expect(named).toContain('StreamBus Cluster / Replica Lag A')
   // SCRAM users, and delegation tokens, which StreamBus does not have.
-  expect(named).toContain('StreamBus Security / Known Identities A')
-  expect(named).not.toContain('StreamBus Security / Known Identities B')
+  expect(named).toContain('StreamBus Security / Users and ACLs A')
+  expect(named).not.toContain('StreamBus Security / Users and ACLs B')
   const infinite = lackingPanels(await asked(source([seriesOf(Number.POSITIVE_INFINITY)])))
   expect(infinite).toContain('StreamBus Overview / Message Throughput')
   for (const name of Object.keys(CAN_BE_INFINITE)) expect(infinite).not.toContain(name)

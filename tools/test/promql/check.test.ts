@@ -73,7 +73,9 @@ test('a rule may copy a counter', () => {
 
 test('labels that the result can have', () => {
   const labels = (text: string): string[] =>
-    [...resultLabels(parsePromql(text), known)].filter(label => !['cluster', 'environment', 'region'].includes(label))
+    [...resultLabels(parsePromql(text), known)].filter(
+      label => !/^(cluster|environment|region|namespace|pod)$/.test(label)
+    )
   expect(labels('rate(requests_total[5m])')).toEqual(['job', 'instance', 'api', 'error'])
   expect(labels('sum by (api) (rate(requests_total[5m]))')).toEqual(['api'])
   expect(labels('sum without (api, job) (rate(requests_total[5m]))')).toEqual(['instance', 'error'])

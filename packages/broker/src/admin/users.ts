@@ -18,11 +18,12 @@ const FAILURES_MS = 60_000
 const ADDRESSES_MAX = 10_000
 /** What restarts brokers, and must not need a password for it. */
 const PROBES = /^\/(health|ready)(\/|$)/
+const RUNBOOKS = /^\/runbooks(\/|$)/
 const METRICS = /^\/metrics$/
 
 /** What anybody may ask for, without a login and without TLS. */
 export function isOpenPath(path: string, isMetricsOpen: boolean): boolean {
-  return PROBES.test(path) || (isMetricsOpen && METRICS.test(path))
+  return PROBES.test(path) || RUNBOOKS.test(path) || (isMetricsOpen && METRICS.test(path))
 }
 
 /** What became of a request's name and password. */

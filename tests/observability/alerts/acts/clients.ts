@@ -8,7 +8,7 @@ import { steadily } from '../steady.ts'
 const CONNECTIONS = 40
 const MISTAKES_PER_SECOND = 10
 
-/** The drills of the monitoring guide. */
+/** The drills of docs/runbooks/README.md. */
 const drills: readonly Act[] = connectionScenarios.map(({ name, alerts, run }) => ({
   name,
   alerts,

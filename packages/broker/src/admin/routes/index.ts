@@ -20,6 +20,7 @@ import { metricsDetailedRoute } from './metrics-detailed.ts'
 import { monitoringHealthRoute } from './monitoring-health.ts'
 import { monitoringMetricsRoute } from './monitoring-metrics.ts'
 import { readyRoute, recoveryOf } from './ready.ts'
+import { runbookRoutes } from './runbooks.ts'
 import { topicRoute } from './topic.ts'
 import { topicsRoute } from './topics.ts'
 import { transactionsRoute } from './transactions.ts'
@@ -64,6 +65,7 @@ export function adminRoutes(options: AdminRoutesOptions): readonly Route[] {
         }
       })
     ),
+    ...runbookRoutes(),
     getLogLevelRoute(logControl),
     putLogLevelRoute(logControl, log),
     ...diagnosticsRoutes({ ...options, brokerId: view.brokerId })

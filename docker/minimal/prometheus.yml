@@ -1,9 +1,12 @@
-# Goes beside docker-compose.yml of this folder: three services, and Prometheus finds the broker by its service's name.
+# Prometheus configuration for compose.yaml in this folder.
 
 global:
   scrape_interval: 15s
   scrape_timeout: 10s
   evaluation_interval: 15s
+
+rule_files:
+  - /etc/prometheus/rules/streambus-*.yml
 
 scrape_configs:
   - job_name: streambus

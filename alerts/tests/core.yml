@@ -1,5 +1,5 @@
 # Unit tests of the alerts in group streambus: promtool test rules alerts/tests/*.yml
-# Each alert: silent before its time or just below its threshold, then firing for b1 only.
+# Each alert is inactive before its `for` and just below its threshold, then fires for b1 only.
 rule_files:
   - ../streambus-alerts.yml
 
@@ -33,10 +33,12 @@ tests:
               instance: "b1:8080"
               severity: warning
             exp_annotations:
-              summary: "High produce latency detected"
-              description: "P99 produce latency is 0.2485s"
+              summary: "Produce p99 latency is above 100 ms"
+              description: "Produce p99 latency on broker b1:8080 is 248.5ms. First step: open the dashboard and find the slow request phase."
+              runbook_url: "http://localhost:8080/runbooks/HighProduceLatency"
+              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
-  # HighAuthFailureRate: b2 is at exactly 10 %; nobody logs in to b3
+  # HighAuthFailureRate: b2 is at exactly 10 %; b3 has no attempts
   - interval: 1m
     input_series:
       - series: 'streambus_authentication_failures_total{job="streambus",instance="b1:8080"}'
@@ -63,8 +65,10 @@ tests:
               instance: "b1:8080"
               severity: warning
             exp_annotations:
-              summary: "High authentication failure rate"
-              description: "50% of authentications failing"
+              summary: "More than 10 % of authentications fail"
+              description: "Broker b1:8080 rejects 50% of authentication attempts. First step: search its log for authentication_failed to find the user and address."
+              runbook_url: "http://localhost:8080/runbooks/HighAuthFailureRate"
+              dashboard_url: "http://localhost:3000/d/streambus-security?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # BrokerDown
   - interval: 1m
@@ -87,8 +91,10 @@ tests:
               instance: "b1:8080"
               severity: critical
             exp_annotations:
-              summary: "StreamBus broker is down"
-              description: "Broker b1:8080 is unreachable"
+              summary: "Prometheus cannot scrape a broker"
+              description: "Scrapes of broker b1:8080 have failed for a minute. First step: check that its process is running, and run `streambus cluster status` against another broker."
+              runbook_url: "http://localhost:8080/runbooks/BrokerDown"
+              dashboard_url: "http://localhost:3000/d/streambus-overview?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # HighStorageUsage
   - interval: 1m
@@ -113,8 +119,10 @@ tests:
               instance: "b1:8080"
               severity: warning
             exp_annotations:
-              summary: "High storage usage"
-              description: "Storage is 90% full"
+              summary: "Log directories are more than 80 % full"
+              description: "Broker b1:8080 uses 90 % of the disk space available to it. First step: find the largest topics with `streambus cluster log-dirs`."
+              runbook_url: "http://localhost:8080/runbooks/HighStorageUsage"
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
   # HighConsumerLag
   - interval: 1m
@@ -132,12 +140,13 @@ tests:
         exp_alerts:
           - exp_labels:
               job: streambus
-              instance: "b1:8080"
               group: orders
               severity: warning
             exp_annotations:
-              summary: "High consumer group lag"
-              description: "Consumer group orders has 10001 messages lag"
+              summary: "Consumer lag is above 10,000 records"
+              description: "Group 'orders' is 10001 records behind. First step: run `streambus group lag` for the group to find the partitions and their consumers."
+              runbook_url: "http://localhost:8080/runbooks/HighConsumerLag"
+              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-cluster=&var-group=orders"
 
   # HighNetworkErrors
   - interval: 1m
@@ -158,10 +167,12 @@ tests:
               instance: "b1:8080"
               severity: warning
             exp_annotations:
-              summary: "High network error rate"
-              description: "11 network errors per second"
+              summary: "More than 10 network errors per second"
+              description: "Broker b1:8080 sees 11 network errors per second. First step: search its log for connection_closed to find the reason and the client."
+              runbook_url: "http://localhost:8080/runbooks/HighNetworkErrors"
+              dashboard_url: "http://localhost:3000/d/streambus-overview?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
 
-  # Why these metrics have no labels: with one on either side nothing matches, and nobody is told.
+  # Why these metrics have no labels: with a label on one side only, nothing matches and no alert fires.
   - interval: 1m
     input_series:
       - series: 'streambus_authentication_failures_total{job="streambus",instance="b1:8080",mechanism="PLAIN"}'

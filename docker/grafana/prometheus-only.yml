@@ -1,0 +1,14 @@
+# Grafana's data source in the stacks without Loki and Jaeger: docker/cluster.yaml and docker/minimal.
+
+apiVersion: 1
+
+datasources:
+  - name: Prometheus
+    uid: prometheus
+    type: prometheus
+    access: proxy
+    url: http://prometheus:9090
+    isDefault: true
+    jsonData:
+      # The scrape interval, from which Grafana derives $__rate_interval.
+      timeInterval: 15s

@@ -1,0 +1,30 @@
+# Prometheus configuration for docker/cluster.yaml.
+
+global:
+  scrape_interval: 15s
+  scrape_timeout: 10s
+  evaluation_interval: 15s
+
+rule_files:
+  - /etc/prometheus/rules/streambus-*.yml
+
+alerting:
+  alertmanagers:
+    - static_configs:
+        - targets: ['alertmanager:9093']
+
+scrape_configs:
+  - job_name: streambus
+    metrics_path: /metrics
+    static_configs:
+      - targets: ['broker-1:8080', 'broker-2:8080', 'broker-3:8080']
+        labels:
+          cluster: local
+
+  - job_name: prometheus
+    static_configs:
+      - targets: ['localhost:9090']
+
+  - job_name: alertmanager
+    static_configs:
+      - targets: ['alertmanager:9093']

@@ -1,0 +1,38 @@
+// GET /runbooks and /runbooks/:alert: the runbooks that alerts link to.
+import { readFile } from 'node:fs/promises'
+import { type AdminResponse, failure, type Route } from '../route.ts'
+
+/** The folder has the same relative position in a clone, the npm package and the image. */
+const FOLDER = new URL('../../../../../docs/runbooks/', import.meta.url)
+/** Letters and digits only, so that a name cannot leave the folder. Runbooks link to each other with the suffix. */
+const NAME = /^([A-Za-z0-9]{1,100})(?:\.md)?$/
+
+/** The routes are open: runbooks are the same in every installation, and on-call staff may have no login. */
+export function runbookRoutes(): readonly Route[] {
+  return [
+    { method: 'GET', path: '/runbooks', summary: 'the index of alert runbooks', handle: () => runbook('README') },
+    {
+      method: 'GET',
+      path: '/runbooks/:alert',
+      summary: 'the runbook of one alert',
+      handle: ({ params }) => runbook(params.get('alert') ?? '')
+    }
+  ]
+}
+
+/** Responds with the Markdown source as plain text, which browsers display and never execute. */
+async function runbook(requested: string): Promise<AdminResponse> {
+  const name = NAME.exec(requested)?.[1]
+  const text = name === undefined ? null : await read(name)
+  if (text === null) return failure(404, 'not_found', 'no runbook has this name; /runbooks lists them')
+  return { status: 200, contentType: 'text/plain; charset=utf-8', text }
+}
+
+async function read(name: string): Promise<string | null> {
+  try {
+    return await readFile(new URL(`${name}.md`, FOLDER), 'utf8')
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null
+    throw error
+  }
+}
