@@ -5,6 +5,7 @@ export const BROKER_LAYERS: readonly string[] = [
   'wiring',
   'startup',
   'admin',
+  'history',
   'observability',
   'schemas',
   'net',

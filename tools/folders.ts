@@ -37,6 +37,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'packages/broker/src/coordinator/runtime': 'State on a log, for any coordinator',
   'packages/broker/src/coordinator/transaction': 'Transactions, and the ids of their producers',
   'packages/broker/src/handlers': 'One file for each API; its header says which versions are served and what they add',
+  'packages/broker/src/history': "The console's graphs and group timelines, sampled and stored in LevelDB",
   'packages/broker/src/inter-broker':
     'The versioned table of RPCs and metadata records, and the interface for calling other brokers',
   'packages/broker/src/log-dirs': 'Log directories: disk monitors, recovery and the log cleaner',

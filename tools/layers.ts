@@ -112,6 +112,7 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'controller',
     'coordinator',
     'handlers',
+    'history',
     'inter-broker',
     'log-dirs',
     'metadata',
@@ -143,6 +144,7 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'schema-registry/log',
     'security'
   ],
+  history: ['console/history', 'coordinator', 'metrics', 'observability', 'protocol/records', 'scheduling', 'view'],
   startup: [
     'view',
     'cluster',
@@ -341,6 +343,7 @@ const WORLD_ALLOWED = [
 const REAL_WORLD_ALLOWED = [
   'packages/broker/src/broker.ts',
   'packages/broker/src/main.ts',
+  'packages/broker/src/wiring/history.ts',
   'packages/broker/src/wiring/monitoring.ts',
   // Another thread's composition.
   'packages/broker/src/log-dirs/cleaner/worker-main.ts',
@@ -369,6 +372,7 @@ const LIBRARIES: Readonly<Record<string, readonly string[]>> = {
     'packages/console/src/records/'
   ],
   'node-forge': ['packages/base/src/node/keystore/', 'tests/security/'],
+  level: ['packages/broker/src/history/level-backend.ts'],
   jose: ['packages/broker/', 'tests/compat/'],
   '@bufbuild/protobuf': ['packages/schema-registry/'],
   ajv: ['packages/schema-registry/'],

@@ -5,7 +5,7 @@ import { spawnSync } from 'node:child_process'
 import { copyFileSync, existsSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { bundle } from './bundle.mjs'
+import { bundle, CLASSIC_LEVEL } from './bundle.mjs'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 export const DIST = path.join(ROOT, 'dist')
@@ -81,6 +81,9 @@ export function writeLicences(output) {
       const [file] = globSync('{LICENSE,LICENCE,license}*', { cwd: folder })
       return `${path.basename(folder)}\n\n${readFileSync(path.join(folder, file), 'utf8').trim()}\n`
     })
+  for (const file of globSync('deps/{leveldb/*/LICENSE,snappy/*/COPYING}', { cwd: CLASSIC_LEVEL })) {
+    licences.push(`${file} of classic-level\n\n${readFileSync(path.join(CLASSIC_LEVEL, file), 'utf8').trim()}\n`)
+  }
   licences.push('google/type/*.proto of googleapis\n\nCopyright Google LLC. Apache License 2.0, as in LICENSE.\n')
   writeFileSync(path.join(DIST, 'LICENSES.txt'), licences.join('\n---\n\n'))
 }

@@ -1,5 +1,6 @@
 // Bundles the sources of our packages into few files, because a start takes most of its time for each file that it
 // loads. What is imported when it is needed stays in a file of its own.
+import { cpSync } from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 
@@ -11,6 +12,9 @@ const PACKAGES = fileURLToPath(new URL('../../packages/', import.meta.url))
  */
 export const CARRIED =
   /^(commander|pino|msgpackr|level|ajv|ajv-draft-04|node-forge|yaml|preact|@preact\/signals|htm|uplot)(\/|$)/
+
+/** The native part of `level`, with LevelDB's binaries in `prebuilds`. */
+export const CLASSIC_LEVEL = fileURLToPath(new URL('../../node_modules/classic-level', import.meta.url))
 
 const OURS = /^(@streambus\/|[./])/
 
@@ -63,6 +67,28 @@ function places(folder, home, sources) {
   }
 }
 
+/** classic-level finds its binaries by `__dirname`. An installed package has a copy of them; a clone has the originals. */
+function levelBinaries(folder, isInstalled) {
+  const home = isInstalled ? path.join(folder, 'level') : CLASSIC_LEVEL
+  const isSupported = source => !/^(android|win32-ia32|linux-arm$)/.test(path.basename(source))
+  return {
+    name: 'level-binaries',
+    transform: (code, id) =>
+      /classic-level[\\/]binding\.js$/.test(id) ? code.replace('__dirname', 'LEVEL_FOLDER()') : null,
+    renderChunk(code, { fileName }) {
+      const relative = path.relative(path.dirname(path.join(folder, fileName)), home).replaceAll(path.sep, '/')
+      return code.replace('LEVEL_FOLDER()', `(import.meta.dirname + "/${relative}")`)
+    },
+    writeBundle() {
+      if (!isInstalled) return
+      cpSync(path.join(CLASSIC_LEVEL, 'prebuilds'), path.join(home, 'prebuilds'), {
+        recursive: true,
+        filter: isSupported
+      })
+    }
+  }
+}
+
 /** Bundles these sources, each named by its place in `packages/`, into files of the same names below `folder`, with the parts that they share. What they find beside them is below `home`. */
 export async function bundle(sources, folder, home = folder) {
   const { rolldown } = await import('rolldown')
@@ -73,7 +99,7 @@ export async function bundle(sources, folder, home = folder) {
     // What a carried library needs comes with it.
     external: (id, importer = '', isResolved) =>
       !isResolved && importer.startsWith(PACKAGES) && !OURS.test(id) && !CARRIED.test(id),
-    plugins: [places(folder, home, sources)]
+    plugins: [places(folder, home, sources), levelBinaries(folder, folder === home)]
   })
   // A clone gets new files beside those that its brokers run from.
   const ending = folder === home ? '.js' : '-[hash].js'

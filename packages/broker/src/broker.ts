@@ -4,6 +4,7 @@ import type { LogDirectory } from '@streambus/storage-log'
 import type { AdminServer, BoundHttp } from './admin/server.ts'
 import { EffectiveSettings } from './config/effective-settings.ts'
 import { addressText } from './config/listeners.ts'
+import type { HistoryRecorder } from './history/history-recorder.ts'
 import { LifecycleLines } from './observability/lifecycle-lines.ts'
 import { MetadataPublisher } from './startup/metadata-publisher.ts'
 import { claimLogDirs, markAsLeft } from './startup/open-directories.ts'
@@ -14,6 +15,7 @@ import { listenOrReclaim } from './startup/taken-port.ts'
 import { warnOfUnreachable } from './startup/unreachable-listeners.ts'
 import { createAdminServer } from './wiring/admin.ts'
 import { type BrokerContext, type BrokerOptions, createContext } from './wiring/context.ts'
+import { createHistoryArchive, createHistoryRecorder } from './wiring/history.ts'
 import { warnOfNoMetrics } from './wiring/instruments.ts'
 import { ListenerSecurity } from './wiring/listener-security.ts'
 import { type BrokerListener, connectionsOf, createListeners } from './wiring/listeners.ts'
@@ -45,12 +47,15 @@ export interface Addresses {
 export class Broker {
   readonly metrics: BrokerMetrics
   readonly schemas: SchemaService
+  readonly #options: BrokerOptions
   readonly #context: BrokerContext & Monitoring
   readonly #settings: EffectiveSettings
   readonly #lifecycle: LifecycleLines
   readonly #directories: LogDirectory[] = []
   #clusterId: string | null = null
   #admin: AdminServer | null = null
+  /** Only the console shows history, so there is none without an admin port. */
+  #recorder: HistoryRecorder | null = null
   #running: Running | null = null
   #publisher: MetadataPublisher | null = null
   #requests: RequestPipeline | null = null
@@ -59,6 +64,7 @@ export class Broker {
   #ports: ReturnType<typeof announcePorts> = () => []
 
   constructor(options: BrokerOptions) {
+    this.#options = options
     this.#settings = new EffectiveSettings(options.config)
     const context = createContext(options, {
       settings: () => this.#settings.values,
@@ -106,6 +112,7 @@ export class Broker {
       this.#lifecycle.started({ ...addresses, logDirs: logDirs.map(({ path }) => path) })
       const isRunning = (): boolean => view.status() === 'running'
       void warnOfUnreachable(this.#listeners, { ...context, isRunning, isContainer: process.pid === 1 })
+      this.#recorder?.start(createHistoryArchive(this.#options, running))
       return { kafka, admin, schemaRegistry, logDirs }
     } catch (error) {
       if (error instanceof StartCancelled) this.#lifecycle.cancelled()
@@ -121,6 +128,7 @@ export class Broker {
     const graceMs = isClean ? settings()['shutdown.grace.ms'] : 0
     view.setStatus('stopping')
     this.#lifecycle.stopping()
+    const historyClosed = this.#recorder?.stop(isClean)
     if (isClean) await this.#running?.peers.controlledShutdown()
     const stopping = [this.schemas, ...this.#listeners.map(({ listener }) => listener)].map(part => part.stop(graceMs))
     this.#running?.parked.releaseAll()
@@ -130,6 +138,7 @@ export class Broker {
     // The failure is thrown last, so that the caller can start another broker on the same directories and ports.
     const failure = await this.#stopStorage(isClean).catch((error: unknown) => error ?? null)
     this.#publisher?.stop()
+    await historyClosed
     this.#running = null
     for (const directory of this.#directories.splice(0)) directory.release()
     await this.#admin?.stop(graceMs)
@@ -153,7 +162,9 @@ export class Broker {
   async #startAdmin(): Promise<Addresses['admin']> {
     const { adminListener } = this.#context.config
     if (adminListener === null) return null
-    const options = { ...this.#context, ports: () => this.#ports(), schemas: this.schemas }
+    this.#recorder = createHistoryRecorder(this.#context)
+    const { history } = this.#recorder
+    const options = { ...this.#context, history, ports: () => this.#ports(), schemas: this.schemas }
     this.#admin = await createAdminServer(adminListener, options)
     return this.#admin.start()
   }

@@ -7,8 +7,9 @@ import { html } from './html.ts'
 import { theme } from './theme.ts'
 
 const HEIGHT = 150
+const DAY = 24 * 3600
 /** Seconds between two times on the axis. */
-const TIME_STEPS = [10, 30, 60, 120, 300, 600, 1800, 3600, 3 * 3600, 6 * 3600]
+const TIME_STEPS = [10, 30, 60, 120, 300, 600, 1800, 3600, 3 * 3600, 6 * 3600, 12 * 3600, DAY, 2 * DAY]
 const AXIS_FONT = '11px system-ui, sans-serif'
 
 export interface Line {
@@ -107,7 +108,7 @@ function optionsOf(lines: readonly Line[], { format, steps, width, onPoint }: Op
         size: 26,
         space: 60,
         incrs: [...TIME_STEPS],
-        values: (...[, times, , , step]) => times.map(time => clockText(time, step < 60))
+        values: (...[, times, , , step]) => times.map(time => timeLabel(time, step))
       },
       {
         ...axis,
@@ -132,8 +133,14 @@ function optionsOf(lines: readonly Line[], { format, steps, width, onPoint }: Op
   }
 }
 
-function clockText(seconds: number, isExact: boolean): string {
-  const parts: Intl.DateTimeFormatOptions = { hour: '2-digit', minute: '2-digit' }
-  if (isExact) parts.second = '2-digit'
-  return new Date(seconds * 1000).toLocaleTimeString('en-GB', parts)
+/** Midnight is labelled with its date. */
+function timeLabel(seconds: number, step: number): string {
+  const date = new Date(seconds * 1000)
+  const isMidnight = date.getHours() === 0 && date.getMinutes() === 0 && date.getSeconds() === 0
+  if (step >= DAY || isMidnight) return date.toLocaleDateString('en-GB', { day: 'numeric', month: 'short' })
+  return date.toLocaleTimeString('en-GB', {
+    hour: '2-digit',
+    minute: '2-digit',
+    ...(step < 60 && { second: '2-digit' })
+  })
 }

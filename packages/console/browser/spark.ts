@@ -42,15 +42,18 @@ export function Spark({ points, span, title }: SparkProps): VNode {
   </svg>`
 }
 
-/** From zero to the highest value; unknown ones are skipped. */
+/** Scaled from zero to the highest value. An unknown value leaves a gap. */
 function pathsOf({ times, values }: Points, { fromMs, toMs }: Span): { readonly line: string; readonly area: string } {
   const highest = Math.max(1, ...values.map(value => value ?? 0))
-  const spots = values.flatMap((value, index) => {
-    if (value === null) return []
+  const runs: string[][] = [[]]
+  for (const [index, value] of values.entries()) {
     const x = (((times[index] ?? 0) - fromMs) / Math.max(1, toMs - fromMs)) * WIDTH
-    return [`${x.toFixed(1)} ${(HEIGHT - 2 - (value / highest) * (HEIGHT - 4)).toFixed(1)}`]
-  })
-  if (spots.length < 2) return { line: '', area: '' }
-  const line = `M${spots.join('L')}`
-  return { line, area: `${line}V${HEIGHT}H${spots[0]?.split(' ')[0]}Z` }
+    if (value === null) runs.push([])
+    else runs.at(-1)?.push(`${x.toFixed(1)} ${(HEIGHT - 2 - (value / highest) * (HEIGHT - 4)).toFixed(1)}`)
+  }
+  const drawn = runs.filter(run => run.length > 1)
+  return {
+    line: drawn.map(run => `M${run.join('L')}`).join(''),
+    area: drawn.map(run => `M${run.join('L')}V${HEIGHT}H${run[0]?.split(' ')[0]}Z`).join('')
+  }
 }

@@ -4,9 +4,10 @@ import { type ConsoleAnswer, type ConsoleRequest, json, refused } from './answer
 import { Assets } from './assets.ts'
 import { type ChangeSources, changeHandlers } from './changes.ts'
 import { clusterOf } from './cluster.ts'
-import { type BrokerSources, BrokersMissing, type ClusterSource, clusterOfOne } from './cluster-source.ts'
+import { type BrokerSources, BrokersMissing, type ClusterSource, clusterOfOne, existing } from './cluster-source.ts'
+import { clusterGraphs, lagGraphs, rangeOf } from './graphs.ts'
 import { groupList, groupPage } from './groups.ts'
-import { graphsOf, type HomeSources, homeOf } from './home.ts'
+import { type HomeSources, homeOf } from './home.ts'
 import { namesOf } from './names.ts'
 import { RecordsApi, type RecordsSources } from './records/records-api.ts'
 import { type SchemaFacts, subjectList, subjectPage } from './schemas.ts'
@@ -33,7 +34,6 @@ const PAGE_HEADERS = { 'Content-Security-Policy': POLICY, 'Referrer-Policy': 'no
 const FILES = '/console/'
 const DATA = '/console/api/'
 const CLUSTER_DATA: ReadonlySet<string> = new Set(['cluster', 'access', 'verdict'])
-const HOUR_MS = 3_600_000
 
 export interface ConsoleSources
   extends Omit<HomeSources & TopicSources, 'cluster'>,
@@ -64,7 +64,12 @@ export class ConsoleApi {
     const records = new RecordsApi(sources)
     this.#handlers = new Map([
       shows('home', () => homeOf(sources)),
-      shows('graphs', async query => graphsOf(history, wallMs(), hoursOf(query) * HOUR_MS)),
+      shows('graphs', query => clusterGraphs(history, rangeOf(query, wallMs()))),
+      shows('group-graphs', async query => {
+        const id = query.get('id') ?? ''
+        // Also null if the ACLs hide the group.
+        return existing(await cluster.groupDetails(id)) && lagGraphs(history, id, rangeOf(query, wallMs()))
+      }),
       shows('groups', query => groupList(sources, query.get('find') ?? '')),
       shows('group', query => groupPage(sources, query.get('id') ?? '')),
       shows('topics', query => {
@@ -137,11 +142,6 @@ export class ConsoleApi {
       route: FILES
     }
   }
-}
-
-function hoursOf(query: URLSearchParams): number {
-  const hours = Number(query.get('hours'))
-  return hours >= 1 && hours <= 24 ? hours : 1
 }
 
 /** Names and numbers, which the admin port shows to everybody. */

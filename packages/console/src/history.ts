@@ -1,7 +1,9 @@
-// The last 24 hours of a broker in a few numbers, so that graphs need no Prometheus. Bounded, and cheap to write.
+// The data of the console's graphs, which need no Prometheus: the last 24 hours in memory, and a week in an archive.
 import { type Combine, type Points, Ring } from './ring.ts'
 
-/** What is kept of the broker, and how several values become one point. */
+export type { Combine, Points }
+
+/** The cluster's series, and how each is downsampled. */
 export const SERIES = {
   recordsIn: 'mean',
   recordsOut: 'mean',
@@ -18,21 +20,44 @@ export type Sample = Readonly<Record<SeriesName, number>>
 
 export interface GroupSample {
   readonly groupId: string
-  /** Null: not known now. */
+  /** Null: unknown. */
   readonly lagSeconds: number | null
+  /** In records. Null or missing: unknown. */
+  readonly lag?: number | null
+}
+
+export interface LagPoints {
+  readonly lagSeconds: Points
+  readonly lag: Points
+}
+
+export interface TimeRange {
+  readonly fromMs: number
+  readonly toMs: number
+  readonly pointsMax: number
+}
+
+/** History on disk, at a resolution of one minute. Null: it is unavailable. */
+export interface Archive {
+  clusterPoints(range: TimeRange): Promise<Record<SeriesName, Points> | null>
+  lagPoints(groupId: string, range: TimeRange): Promise<LagPoints | null>
 }
 
 export const DAY_MS = 24 * 3_600_000
-/** How often the broker looks at itself, and at its groups. */
+export const WEEK_MS = 7 * DAY_MS
+/** The sampling intervals of the cluster's series and of consumer lag. */
 export const SAMPLE_MS = 10_000
 export const GROUPS_SAMPLE_MS = 60_000
-/** Groups with a line of their own: those that are furthest behind. */
-const GROUPS_MAX = 100
+/** Groups with a sparkline in memory: those with the most lag. */
+export const MEMORY_GROUPS_MAX = 100
 const GROUP_POINTS = DAY_MS / GROUPS_SAMPLE_MS
 
 export class History {
+  /** Null: nothing is stored. */
+  archive: Archive | null = null
   readonly #series = new Map<SeriesName, Ring>()
-  readonly #groups = new Map<string, Ring>()
+  /** `rankedMs`: when the group was last among those with the most lag. */
+  readonly #groups = new Map<string, { readonly ring: Ring; rankedMs: number }>()
 
   constructor() {
     for (const name of Object.keys(SERIES) as SeriesName[]) this.#series.set(name, new Ring(DAY_MS / SAMPLE_MS))
@@ -43,13 +68,27 @@ export class History {
   }
 
   addGroups(timeMs: number, groups: readonly GroupSample[]): void {
-    const furthest = groups.toSorted((a, b) => (b.lagSeconds ?? 0) - (a.lagSeconds ?? 0)).slice(0, GROUPS_MAX)
-    for (const { groupId, lagSeconds } of furthest) {
-      const ring = this.#groups.get(groupId) ?? new Ring(GROUP_POINTS)
-      this.#groups.set(groupId, ring)
-      ring.add(timeMs, lagSeconds ?? Number.NaN)
+    const ranked = groups.toSorted((a, b) => (b.lagSeconds ?? 0) - (a.lagSeconds ?? 0))
+    for (const { groupId } of ranked.slice(0, MEMORY_GROUPS_MAX)) {
+      const ring = this.#groups.get(groupId)?.ring ?? new Ring(GROUP_POINTS)
+      this.#groups.set(groupId, { ring, rankedMs: timeMs })
     }
-    if (this.#groups.size > GROUPS_MAX) this.#forgetOldest()
+    if (this.#groups.size > MEMORY_GROUPS_MAX) this.#forgetOldest()
+    // A group is missing while its coordinator is down, which must leave a gap.
+    const lags = new Map(groups.map(({ groupId, lagSeconds }) => [groupId, lagSeconds]))
+    for (const [groupId, { ring }] of this.#groups) ring.add(timeMs, lags.get(groupId) ?? Number.NaN)
+  }
+
+  /** Before the first `add`. */
+  restore(stored: Readonly<Record<SeriesName, Points>>): void {
+    for (const [name, ring] of this.#series) ring.addAll(stored[name])
+  }
+
+  /** Before the first `addGroups`. */
+  restoreGroup(groupId: string, lagSeconds: Points): void {
+    const ring = new Ring(GROUP_POINTS)
+    ring.addAll(lagSeconds)
+    this.#groups.set(groupId, { ring, rankedMs: 0 })
   }
 
   points(name: SeriesName, fromMs: number, toMs: number, pointsMax: number): Points {
@@ -57,19 +96,19 @@ export class History {
     return ring?.points(fromMs, toMs, { pointsMax, combine: SERIES[name] }) ?? { times: [], values: [] }
   }
 
-  /** Seconds behind; empty for a group without a line. */
+  /** The lag in seconds; empty for a group that is not kept in memory. */
   groupPoints(groupId: string, fromMs: number, toMs: number, pointsMax: number): Points {
-    const ring = this.#groups.get(groupId)
+    const ring = this.#groups.get(groupId)?.ring
     return ring?.points(fromMs, toMs, { pointsMax, combine: 'max' }) ?? { times: [], values: [] }
   }
 
   #forgetOldest(): void {
-    const byAge = [...this.#groups].sort(([, a], [, b]) => a.lastMs - b.lastMs)
-    for (const [groupId] of byAge.slice(0, this.#groups.size - GROUPS_MAX)) this.#groups.delete(groupId)
+    const byAge = [...this.#groups].sort(([, a], [, b]) => a.rankedMs - b.rankedMs)
+    for (const [groupId] of byAge.slice(0, this.#groups.size - MEMORY_GROUPS_MAX)) this.#groups.delete(groupId)
   }
 }
 
-/** Of what a histogram has counted between two looks; NaN when that is nothing. `bounds` are upper ones, ascending. */
+/** The quantile of a histogram's increase from `before` to `now`; NaN without one. `bounds`: ascending upper bounds. */
 export function quantileBetween(
   quantile: number,
   bounds: readonly number[],

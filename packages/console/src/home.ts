@@ -2,7 +2,7 @@
 import type { BrokerFacts, GroupFacts, Totals } from './broker-facts.ts'
 import { type BrokerReportFacts, type ClusterSource, type Completeness, missingIn } from './cluster-source.ts'
 import { type ExplainedGroup, type Finding, findingsOf, fullInMs } from './findings.ts'
-import { DAY_MS, type History, SERIES, type SeriesName } from './history.ts'
+import { DAY_MS, type History } from './history.ts'
 import { AT_REST, BEHIND_SECONDS, type LagReason, reasonOf } from './lag-reason.ts'
 import { ofRestarts } from './restarts.ts'
 import type { Points } from './ring.ts'
@@ -10,7 +10,6 @@ import type { Points } from './ring.ts'
 /** Groups on the page; the list of groups has all. */
 const GROUPS_SHOWN = 20
 const GROUP_LINE_POINTS = 96
-const GRAPH_POINTS = 240
 const HOUR_MS = 3_600_000
 
 export interface HomeSources {
@@ -122,14 +121,6 @@ function totalsOf(reports: readonly BrokerReportFacts[]): Totals {
     bytesOut: sum('bytesOut'),
     connections: reports.reduce((total, { connections }) => total + connections, 0)
   }
-}
-
-/** Graphs of the broker; `spanMs` up to a day. */
-export function graphsOf(history: History, nowMs: number, spanMs: number): Record<SeriesName, Points> {
-  const fromMs = nowMs - Math.min(spanMs, DAY_MS)
-  const names = Object.keys(SERIES) as SeriesName[]
-  const points = names.map(name => [name, history.points(name, fromMs, nowMs, GRAPH_POINTS)])
-  return Object.fromEntries(points) as Record<SeriesName, Points>
 }
 
 export async function explain(cluster: ClusterSource, group: GroupFacts, nowMs: number): Promise<ExplainedGroup> {

@@ -23,14 +23,14 @@ export class Ring {
     return Math.min(this.#added, this.#values.length)
   }
 
-  get lastMs(): number {
-    return this.count === 0 ? Number.NEGATIVE_INFINITY : (this.#times[this.#at(this.count - 1)] as number)
-  }
-
   add(timeMs: number, value: number): void {
     const at = this.#added++ % this.#values.length
     this.#times[at] = timeMs
     this.#values[at] = value
+  }
+
+  addAll({ times, values }: Points): void {
+    for (const [index, timeMs] of times.entries()) this.add(timeMs, values[index] ?? Number.NaN)
   }
 
   /** The values since `fromMs` as at most `pointsMax` points, each for the same length of time. */

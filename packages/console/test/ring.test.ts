@@ -51,6 +51,13 @@ describe('History', () => {
   })
 })
 
+test('a group that is missing from a sample, or whose lag is unknown, has a gap', () => {
+  const history = new History()
+  const samples = [[{ groupId: 'g', lagSeconds: 5 }], [], [{ groupId: 'g', lagSeconds: null }]]
+  for (const [minute, groups] of samples.entries()) history.addGroups(minute * GROUPS_SAMPLE_MS, groups)
+  expect(history.groupPoints('g', 0, 3 * GROUPS_SAMPLE_MS, 3).values).toEqual([5, null, null])
+})
+
 describe('quantileBetween', () => {
   test('looks only at what was counted since', () => {
     expect(quantileBetween(0.99, [1, 2, 4], [1000, 0, 0, 0], [1000, 0, 100, 0])).toBeCloseTo(3.98)

@@ -17,6 +17,8 @@ export const CORRUPT_SUFFIX = '.corrupt'
 /** In a log directory: the one log that is no partition's, and what lies beside it. */
 export const METADATA_DIRECTORY = '__cluster_metadata'
 export const METADATA_LOG = `${METADATA_DIRECTORY}/log`
+/** In a log directory: the console's history, which may be deleted and is not backed up. */
+export const HISTORY_DIRECTORY = '.history'
 
 /** Kafka's name: the base offset in 20 digits, so that names sort like offsets. */
 export function logFileName(baseOffset: number, kind: LogFileKind): string {

@@ -33,6 +33,7 @@ export {
   SegmentOffline
 } from './errors.ts'
 export {
+  HISTORY_DIRECTORY,
   logFileName,
   METADATA_DIRECTORY,
   METADATA_LOG,

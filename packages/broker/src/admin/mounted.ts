@@ -39,8 +39,6 @@ export interface MountedApi {
   isChange?(method: string, route: string): boolean
   /** Whether a POST to this path only reads, so that it needs no more rights than a GET. */
   isLookup?(path: string): boolean
-  /** The server stops. */
-  close?(): void
 }
 
 export const READING: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS'])

@@ -209,7 +209,6 @@ export class AdminServer {
 
   /** Requests under way may finish within `graceMs`. Leaves no handle behind; fine when it never started. */
   async stop(graceMs: number): Promise<void> {
-    for (const api of this.#options.mounted ?? []) api.close?.()
     this.#options.tls?.close()
     if (!this.#server.listening) return
     const { promise, resolve } = Promise.withResolvers<void>()

@@ -290,6 +290,7 @@ export const RPCS = {
     OPTIONAL
   ),
   describeGroupMembers: rpc('describeGroupMembers', [string], view.found(struct(view.groupDetails)), OPTIONAL),
+  listGroupEvents: rpc('listGroupEvents', [string], nullable(view.groupEvents), OPTIONAL),
   listTransactions: rpc('listTransactions', [nullable(string)], view.coordinatorPage(view.transaction), OPTIONAL),
   listHangingTransactions: rpc('listHangingTransactions', [], nullable(array(view.hangingTransaction)), OPTIONAL),
   describeLeaderLogs: rpc(

@@ -58,6 +58,20 @@ export const groupLag = struct({
   )
 })
 
+export const groupEvents = array(
+  struct({
+    id: number,
+    timeMs: number,
+    kind: string,
+    memberId: optional(string),
+    clientId: optional(string),
+    instanceId: optional(nullable(string)),
+    generation: optional(number),
+    reason: optional(string),
+    durationMs: optional(number)
+  })
+)
+
 export const groupDetails = {
   description: struct({
     groupId: string,
@@ -78,19 +92,7 @@ export const groupDetails = {
       })
     )
   }),
-  events: array(
-    struct({
-      id: number,
-      timeMs: number,
-      kind: string,
-      memberId: optional(string),
-      clientId: optional(string),
-      instanceId: optional(nullable(string)),
-      generation: optional(number),
-      reason: optional(string),
-      durationMs: optional(number)
-    })
-  )
+  events: groupEvents
 }
 
 const producer = { producerId: number, producerEpoch: number }

@@ -236,6 +236,8 @@ export interface BrokerView {
   groups(): Promise<readonly GroupLagView[]>
   group(groupId: string): Promise<GroupView | null>
   groupDetails(groupId: string): Promise<GroupDetails | null>
+  /** Also of a group that this broker no longer coordinates. */
+  groupEvents(groupId: string): readonly TimelineEvent[]
   committedOffsets(): number
   coordinator(): CoordinatorView
   /** The transactional ids that are coordinated here and loaded. */

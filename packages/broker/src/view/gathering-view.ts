@@ -1,4 +1,5 @@
 // Implements ClusterView by gathering the reports of the brokers that own each part.
+import { TIMELINE_LIMITS, type TimelineEvent } from '../coordinator/group/timeline.ts'
 import { partitionFor } from '../coordinator/runtime/coordinator-runtime.ts'
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../metadata/topic-names.ts'
 import { SharedResult } from '../scheduling/shared-result.ts'
@@ -12,6 +13,8 @@ import type { BrokerReport, CoordinatorPage, ViewServices } from './view-service
 
 /** A coordinator may itself wait for a slow leader, and a health check for a slow disk. */
 const TIMEOUT_MS = 4_500
+/** Earlier events are not worth a long wait for a broker that has nothing else to contribute. */
+const EVENTS_TIMEOUT_MS = 500
 const SLICE_MS = 5
 
 export interface GatheringViewOptions extends Pick<BrokerCallsOptions<ViewServices>, 'clock' | 'local' | 'others'> {
@@ -21,12 +24,18 @@ export interface GatheringViewOptions extends Pick<BrokerCallsOptions<ViewServic
 export class GatheringView implements ClusterView {
   readonly #options: GatheringViewOptions
   readonly #brokers: BrokerCalls<ViewServices>
+  readonly #formerCoordinators: BrokerCalls<ViewServices>
   /** Concurrent callers share one round of RPCs. The coordinators cache the lag itself. */
   readonly #groups: SharedResult<Gathered<readonly GroupLagView[]>>
 
   constructor(options: GatheringViewOptions) {
     this.#options = options
     this.#brokers = new BrokerCalls({ ...options, nodeId: options.view.brokerId, timeoutMs: TIMEOUT_MS })
+    this.#formerCoordinators = new BrokerCalls({
+      ...options,
+      nodeId: options.view.brokerId,
+      timeoutMs: EVENTS_TIMEOUT_MS
+    })
     this.#groups = new SharedResult({ clock: options.clock, youngMs: 0, compute: () => this.#gatherGroups() })
   }
 
@@ -36,7 +45,16 @@ export class GatheringView implements ClusterView {
 
   async group(groupId: string): Promise<Gathered<GroupView | null>> {
     const result = await this.#fromCoordinator(groupId, id => this.#brokers.call(id, 'describeGroupLag', groupId))
-    return result.value === null ? result : { ...result, missingBrokers: this.#missingLeaders([result.value.lag]) }
+    if (result.value === null) return result
+    const missingBrokers = this.#missingLeaders([result.value.lag])
+    return { value: { ...result.value, events: await this.#timeline(groupId, result.value.events) }, missingBrokers }
+  }
+
+  /** Each broker keeps the events of its own time as the group's coordinator. */
+  async #timeline(groupId: string, current: readonly TimelineEvent[]): Promise<TimelineEvent[]> {
+    const { value } = await this.#fromBrokers(id => this.#formerCoordinators.call(id, 'listGroupEvents', groupId))
+    const byId = new Map([...value.flat(), ...current].map(event => [event.id, event]))
+    return [...byId.values()].sort((a, b) => a.id - b.id).slice(-TIMELINE_LIMITS.eventsPerGroup)
   }
 
   groupDetails(groupId: string): Promise<Gathered<GroupDetails | null>> {

@@ -6,7 +6,7 @@ import type { Commands } from '../controller/controller.ts'
 import type { MetadataQuorum, QuorumStatus } from '../controller/metadata-quorum.ts'
 import type { MetadataStore } from '../controller/metadata-store.ts'
 import type { Coordinators } from '../coordinator/coordinators.ts'
-import type { GroupTimelines } from '../coordinator/group/timeline.ts'
+import type { GroupTimelines, TimelineEvent } from '../coordinator/group/timeline.ts'
 import type { HangingTransaction } from '../coordinator/transaction/hanging.ts'
 import type { Transaction } from '../coordinator/transaction/transaction.ts'
 import type { PartitionId } from '../data-access/backlog/backlog.ts'
@@ -145,9 +145,13 @@ export class LocalView implements BrokerView {
   }
 
   async groupDetails(groupId: string): Promise<GroupDetails | null> {
-    const { coordinators, timelines } = this.#parts ?? {}
+    const { coordinators } = this.#parts ?? {}
     const description = coordinators?.groups.describe(groupId) ?? null
-    return description && { description, events: timelines?.eventsOf(groupId) ?? [] }
+    return description && { description, events: this.groupEvents(groupId) }
+  }
+
+  groupEvents(groupId: string): readonly TimelineEvent[] {
+    return this.#parts?.timelines.eventsOf(groupId) ?? []
   }
 
   coordinatesGroup(groupId: string): boolean {

@@ -1,4 +1,5 @@
 // What each broker reports about its own groups, partitions, transactions and health to any broker's ClusterView.
+import type { TimelineEvent } from '../coordinator/group/timeline.ts'
 import type { HangingTransaction } from '../coordinator/transaction/hanging.ts'
 import type { PartitionId } from '../data-access/backlog/backlog.ts'
 import { PAGE_ROWS } from './broker-calls.ts'
@@ -65,6 +66,8 @@ export interface ViewServices {
   listGroupLags(after: string | null): Promise<CoordinatorPage<GroupLagView> | null>
   describeGroupLag(groupId: string): Promise<Found<GroupView> | null>
   describeGroupMembers(groupId: string): Promise<Found<GroupDetails> | null>
+  /** The events that this broker recorded while it coordinated the group. */
+  listGroupEvents(groupId: string): Promise<readonly TimelineEvent[] | null>
   listTransactions(after: string | null): Promise<CoordinatorPage<TransactionView> | null>
   listHangingTransactions(): Promise<readonly HangingTransaction[] | null>
   describeLeaderLogs(partitions: readonly PartitionId[]): Promise<readonly (LogView | null)[] | null>
@@ -96,6 +99,7 @@ export function viewServices(options: ViewServicesOptions): ViewServices {
     }),
     describeGroupLag: ofGroup(groupId => view.group(groupId)),
     describeGroupMembers: ofGroup(groupId => view.groupDetails(groupId)),
+    listGroupEvents: whileRunning((groupId: string) => view.groupEvents(groupId)),
     listTransactions: whileRunning((after: string | null) => {
       const page = pageOf([...view.transactions()], after, each => [each.transactionalId, 1 + each.partitions.size])
       return { ...page, shards: view.loadedShards().transactions }

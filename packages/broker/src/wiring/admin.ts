@@ -1,5 +1,6 @@
 // Creates the admin server of a running broker, with its routes and tokens.
 import type { Clock, Disk, Prng } from '@streambus/base'
+import type { History } from '@streambus/console/history'
 import type { BrokerMetrics } from '@streambus/metrics'
 import type { Health } from '../admin/health.ts'
 import { httpsOf } from '../admin/https.ts'
@@ -35,6 +36,7 @@ export interface AdminOptions {
   readonly cluster: ClusterView
   readonly ports: () => readonly OpenPort[]
   readonly health: Health
+  readonly history: History
   readonly metrics: BrokerMetrics
   readonly schemas: Pick<SchemaService, 'mounted' | 'recordReader' | 'catalogue'>
   /** Null while the broker starts or stops. */

@@ -1,9 +1,9 @@
-// Connects the web console to the running broker, and keeps the history that its graphs show.
+// Connects the web console to the running broker.
 
-import type { Clock, Timer } from '@streambus/base'
+import type { Clock } from '@streambus/base'
 import type { ConsoleAnswer, ConsoleApi, ConsoleSources, Totals } from '@streambus/console'
-import { GROUPS_SAMPLE_MS, History, quantileBetween, SAMPLE_MS, type Sample } from '@streambus/console/history'
-import type { BrokerMetrics, Histogram } from '@streambus/metrics'
+import type { History } from '@streambus/console/history'
+import type { BrokerMetrics } from '@streambus/metrics'
 import type { CheckReport, Health } from '../admin/health.ts'
 import type { MountedApi, MountedRequest } from '../admin/mounted.ts'
 import type { Config } from '../config/load.ts'
@@ -50,35 +50,26 @@ export interface LiveConsoleOptions extends ConsoleAdminOptions {
   readonly view: BrokerView
   readonly cluster: ClusterView
   readonly health: Health
+  readonly history: History
   readonly metrics: BrokerMetrics
   readonly schemas: Pick<SchemaService, 'mounted' | 'recordReader' | 'catalogue'>
   /** Null while the broker starts or stops. */
   readonly running: () => RunningParts | null
 }
 
-/** Its pages are loaded by the first browser; until then only the history costs anything. */
+/** Its pages are loaded by the first browser. */
 export class LiveConsole {
   /** For the admin port, beside its own routes. */
   readonly mounted: MountedApi
   readonly #options: LiveConsoleOptions
-  readonly #history = new History()
-  readonly #produce: LatencyWindow
-  readonly #fetch: LatencyWindow
   #api: Promise<ConsoleApi> | null = null
   /** One for each caller, because it remembers the topic rates that it has shown. */
   readonly #restricted = new WeakMap<HttpAccess, ConsoleApi>()
-  #timer: Timer
   #catalogue: ConfigCatalogue | null = null
-  #last: Totals | null = null
-  #lastMs = 0
-  #groupsMs = Number.NEGATIVE_INFINITY
   #checks: { readonly atMs: number; readonly found: Promise<readonly CheckReport[]> } | null = null
 
   constructor(options: LiveConsoleOptions) {
     this.#options = options
-    const { cells } = options.metrics
-    this.#produce = new LatencyWindow(cells.produceLatency)
-    this.#fetch = new LatencyWindow(cells.consumeLatency)
     this.mounted = {
       bodyBytesMax: BODY_BYTES_MAX,
       owns: path => path.startsWith('/console/'),
@@ -89,21 +80,12 @@ export class LiveConsole {
       refuse: (status, message) => {
         const text = JSON.stringify({ message })
         return { status, contentType: 'application/json; charset=utf-8', text, route: '/console/' }
-      },
-      close: () => this.#timer.cancel()
+      }
     }
-    this.#timer = this.#sampleLater()
   }
 
   async page(acceptEncoding: string | undefined): Promise<ConsoleAnswer> {
     return (await this.#load()).page(acceptEncoding)
-  }
-
-  #sampleLater(): Timer {
-    return this.#options.clock.after(SAMPLE_MS, () => {
-      this.#sample()
-      this.#timer = this.#sampleLater()
-    })
   }
 
   #load(): Promise<ConsoleApi> {
@@ -131,7 +113,7 @@ export class LiveConsole {
     return {
       facts: view,
       cluster: this.#options.cluster,
-      history: this.#history,
+      history: this.#options.history,
       totals: () => this.#totals(),
       checks: () => this.#check(),
       hasMetrics: () => metrics.isEnabled,
@@ -190,67 +172,5 @@ export class LiveConsole {
         0
       )
     }
-  }
-
-  #sample(): void {
-    const { clock, view } = this.#options
-    if (view.status() !== 'running') return
-    const nowMs = clock.monotonicMs()
-    const totals = this.#totals()
-    const before = this.#last ?? totals
-    const seconds = (nowMs - this.#lastMs) / 1000
-    const rate = (name: keyof Totals): number => (totals[name] - before[name]) / seconds
-    this.#last = totals
-    this.#lastMs = nowMs
-    const sample: Sample = {
-      recordsIn: rate('recordsIn'),
-      recordsOut: rate('recordsOut'),
-      bytesIn: rate('bytesIn'),
-      bytesOut: rate('bytesOut'),
-      produceP99: this.#produce.p99(),
-      fetchP99: this.#fetch.p99(),
-      ...this.#disks()
-    }
-    this.#history.add(clock.wallMs(), sample)
-    if (nowMs - this.#groupsMs >= GROUPS_SAMPLE_MS) {
-      this.#groupsMs = nowMs
-      void this.#sampleGroups()
-    }
-  }
-
-  /** Of all directories what they hold, and what is free in the fullest. */
-  #disks(): Pick<Sample, 'diskUsed' | 'diskFree'> {
-    const directories = this.#options.view.logDirectories()
-    const free = directories.flatMap(({ space }) => (space === null ? [] : [space.availableBytes]))
-    return {
-      diskUsed: directories.reduce((sum, { usedBytes }) => sum + usedBytes, 0),
-      diskFree: free.length === 0 ? Number.NaN : Math.min(...free)
-    }
-  }
-
-  async #sampleGroups(): Promise<void> {
-    const { clock, cluster } = this.#options
-    const { value: groups } = await cluster.groups()
-    const samples = groups.map(({ group: { groupId }, lagSeconds }) => ({ groupId, lagSeconds }))
-    this.#history.addGroups(clock.wallMs(), samples)
-  }
-}
-
-/** The 99th percentile of what a histogram has counted since the last look. */
-class LatencyWindow {
-  readonly #histogram: Histogram
-  #before: readonly number[] = []
-
-  constructor(histogram: Histogram) {
-    this.#histogram = histogram
-  }
-
-  /** Seconds; NaN when there was nothing. */
-  p99(): number {
-    const { bounds, counts } = this.#histogram
-    const now = [...counts]
-    const before = this.#before
-    this.#before = now
-    return quantileBetween(0.99, bounds, before, now)
   }
 }

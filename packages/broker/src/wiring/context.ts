@@ -5,6 +5,7 @@ import type { Sockets } from '@streambus/raft/network'
 import { OpenFiles } from '@streambus/storage-log'
 import type { Config } from '../config/load.ts'
 import type { ConfigValues } from '../config/schema.ts'
+import type { HistoryBackend } from '../history/database.ts'
 import type { CompactionRunner } from '../log-dirs/cleaner/runner.ts'
 import type { LogChecker } from '../log-dirs/recovery/worker-threads.ts'
 import { openFilesMax, segmentFilesThatFit } from '../net/descriptor-limit.ts'
@@ -43,6 +44,8 @@ export interface BrokerOptions {
   readonly metrics?: BrokerMetrics
   /** The inter-broker transport. Default: TCP. */
   readonly sockets?: Sockets
+  /** Stores the console history. Null: it stays in memory. Default: LevelDB on the real disk, null on any other. */
+  readonly historyBackend?: HistoryBackend | null
 }
 
 /** Accessors for what changes while the broker runs. */

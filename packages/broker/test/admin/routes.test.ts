@@ -441,11 +441,13 @@ describe('groups', () => {
         { partition: 1, lag: 0, retention_headroom_seconds: null }
       ],
       timeline: [
-        { id: 1, kind: 'joined', member_id: 'm' },
-        { id: 2, kind: 'rebalance-ended', reason: 'member_joined', duration_ms: 500 }
+        { id: 1_700_000_000_000, kind: 'joined', member_id: 'm' },
+        { id: 1_700_000_000_500, kind: 'rebalance-ended', reason: 'member_joined', duration_ms: 500 }
       ]
     })
-    expect(await getJson('/api/v1/groups/g?after=1')).toMatchObject({ timeline: [{ id: 2 }] })
+    expect(await getJson('/api/v1/groups/g?after=1700000000000')).toMatchObject({
+      timeline: [{ id: 1_700_000_000_500 }]
+    })
     expect((await get('/api/v1/groups/g?after=x')).status).toBe(400)
     expect((await get('/api/v1/groups/unknown')).status).toBe(404)
   })

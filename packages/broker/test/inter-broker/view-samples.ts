@@ -50,6 +50,7 @@ export const VIEW_SAMPLES = {
   listGroupLags: [[null], { shards: [0], items: [lag], nextAfter: 'g' }],
   describeGroupLag: [['g'], { found: { ...details, lag } }],
   describeGroupMembers: [['g'], { found: details }],
+  listGroupEvents: [['g'], details.events],
   listTransactions: [['w'], { shards: [0], items: [{ ...transaction, ...times }], nextAfter: null }],
   listHangingTransactions: [[], [{ ...id, ...producer, coordinatorEpoch: 2, firstOffset: 8, lastTimestampMs: MS }]],
   describeLeaderLogs: [[[id]], [{ ...log, lastAppendMs: MS, sizeBytes: 700, segments: 1 }, null]],

@@ -102,6 +102,7 @@ export class FakeBrokerView implements BrokerView {
     return Promise.resolve(lag === undefined ? null : groupView(lag))
   }
   groupDetails = this.group
+  groupEvents = () => []
   coordinatesGroup = (): boolean => true
   loadedShards = () => ({ groups: [0], transactions: [0] })
   leaderLog = (id: { topic: string; partition: number }) =>

@@ -10,6 +10,7 @@ import { addressOf, recordAddress } from '../route.ts'
 import { Spark, spanOf } from '../spark.ts'
 import { MissingBrokers } from '../status.ts'
 import { behindText, Why } from './group-table.ts'
+import { LagGraphs } from './lag-graphs.ts'
 import { MoveOffsets } from './move-offsets.ts'
 
 const LIVE_MS = 2_000
@@ -27,6 +28,7 @@ export function GroupPage({ id }: { readonly id: string }): VNode {
     </div>
     <${MissingBrokers} ids=${data.missingBrokers} />
     <${Summary} group=${data} />
+    <${LagGraphs} id=${id} />
     <h2>Partitions</h2>
     <${Offsets} group=${data} />
     <${Uncommitted} places=${data.uncommitted} />

@@ -4,6 +4,7 @@ import type { VNode } from 'preact'
 import { useRef, useState } from 'preact/hooks'
 import type { Totals } from '../../src/broker-facts.ts'
 import type { Finding } from '../../src/findings.ts'
+import type { Graphs } from '../../src/graphs.ts'
 import type { SeriesName } from '../../src/history.ts'
 import type { Home } from '../../src/home.ts'
 import type { Points } from '../../src/ring.ts'
@@ -13,13 +14,11 @@ import { Graph } from '../graph.ts'
 import { type Children, html } from '../html.ts'
 import { addressOf, recordAddress } from '../route.ts'
 import { MissingBrokers, Pending } from '../status.ts'
+import { NotStored, TimeRange } from '../time-range.ts'
 import { behindText, GroupTable } from './group-table.ts'
-
-type Graphs = Readonly<Record<SeriesName, Points>>
 
 const LIVE_MS = 2_000
 const GRAPHS_MS = 10_000
-const SPANS = [1, 6, 24]
 /** Powers of two, because sizes are counted in them. */
 const BYTE_STEPS = Array.from({ length: 50 }, (_, power) => 2 ** power)
 
@@ -36,13 +35,10 @@ export function HomePage(): VNode {
     <section aria-label="Traffic">
       <div class="head">
         <h2>Traffic</h2>
-        <div class="choice" role="group" aria-label="Time range">
-          ${SPANS.map(span => {
-            return html`<button type="button" aria-pressed=${span === hours} onClick=${() => setHours(span)}>${span} h</button>`
-          })}
-        </div>
+        <${TimeRange} hours=${hours} onChange=${setHours} />
       </div>
       ${home.hasMetrics ? null : html`<p class="note">Traffic is not measured, because <code>metrics.enabled</code> is false.</p>`}
+      <${NotStored} hours=${hours} isStored=${graphs?.isStored} />
       <div class="tiles">
         <${Tiles} home=${home} rates=${rates} graphs=${graphs} />
       </div>

@@ -1,6 +1,6 @@
 // Checks a whole log directory offline: its checkpoints first, then every partition.
 import type { Disk } from '@streambus/base'
-import { METADATA_DIRECTORY, METADATA_LOG, parsePartitionDirectoryName } from '../file-names.ts'
+import { HISTORY_DIRECTORY, METADATA_DIRECTORY, METADATA_LOG, parsePartitionDirectoryName } from '../file-names.ts'
 import { type DirectoryContext, readDirectoryContext } from './directory-context.ts'
 import { classifyFileName } from './file-kind.ts'
 import { sayAbout, type VerifyOptions, type VerifyReport } from './finding.ts'
@@ -26,7 +26,7 @@ export async function verifyLogDirectory(options: VerifyDirectoryOptions): Promi
     if (isPartition) partitions.push(name)
     else if (isDirectory && /-(delete|stray|future)$/.test(name))
       say('info', 'leftover', -1, 'a partition that was set aside')
-    else if (isDirectory && name === METADATA_DIRECTORY) continue
+    else if (isDirectory && (name === METADATA_DIRECTORY || name === HISTORY_DIRECTORY)) continue
     else if (isDirectory) say('info', 'unknown-file', -1, 'not a directory of a partition')
     else reportFile(name, say)
   }

@@ -45,6 +45,11 @@ export const ADMIN_SETTINGS = {
     dynamic: 'cluster',
     doc: 'Largest heap of which a snapshot is taken. A snapshot stops the broker for seconds and needs as much memory again.'
   }),
+  'console.history.max.bytes': long({
+    default: 128 * MIB,
+    min: 0,
+    doc: "Disk space for the console's seven days of graphs and group timelines, checked hourly; the oldest hours are deleted first. 0: nothing is stored, and the console shows up to 24 hours since startup."
+  }),
   'admin.health.timeout.ms': int({
     default: 2_000,
     min: 100,

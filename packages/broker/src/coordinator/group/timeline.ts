@@ -1,10 +1,9 @@
 // Keeps the most recent events of each group, such as rebalances and members that joined or left.
-/** Longer names are cut: they come from clients. */
+/** Longer names are truncated: clients choose them. */
 const TEXT_MAX = 256
 
 export type MemberEventKind = 'joined' | 'left' | 'expired' | 'fenced'
 
-/** What happened in a group, as it is told to the timeline. */
 export type GroupEvent =
   | {
       readonly kind: MemberEventKind
@@ -23,7 +22,7 @@ export type GroupEvent =
     }
 
 export type TimelineEvent = GroupEvent & {
-  /** Rises with every event of the broker: a reader can ask for what came after the last one it has. */
+  /** Increases with every event. It is at least `timeMs`, so the order holds across restarts and coordinators. */
   readonly id: number
   /** Wall time. */
   readonly timeMs: number
@@ -35,7 +34,7 @@ export interface TimelineLimits {
   readonly eventsMax: number
 }
 
-const TIMELINE_LIMITS: TimelineLimits = { eventsPerGroup: 200, eventsMax: 20_000 }
+export const TIMELINE_LIMITS: TimelineLimits = { eventsPerGroup: 200, eventsMax: 20_000 }
 
 /** The newest events of each group, bounded per group and over all of them; the oldest goes first. */
 export class GroupTimelines {
@@ -44,6 +43,8 @@ export class GroupTimelines {
   readonly #order = new Map<number, string>()
   /** Oldest first. */
   readonly #groups = new Map<string, TimelineEvent[]>()
+  /** Null until `markChanged`: without a store, nothing takes the changes. */
+  #changed: Set<string> | null = null
   #nextId = 1
 
   constructor(limits: TimelineLimits = TIMELINE_LIMITS) {
@@ -59,12 +60,18 @@ export class GroupTimelines {
   }
 
   add(group: string, timeMs: number, event: GroupEvent): void {
+    this.#append(group, { ...shortened(event), id: Math.floor(timeMs), timeMs })
+  }
+
+  #append(group: string, event: TimelineEvent): void {
     const { eventsPerGroup, eventsMax } = this.#limits
-    const id = this.#nextId++
+    const id = Math.max(this.#nextId, event.id)
+    this.#nextId = id + 1
     const events = this.#groups.get(group) ?? []
     if (events.length === 0) this.#groups.set(group, events)
-    events.push({ ...shortened(event), id, timeMs })
+    events.push({ ...event, id })
     this.#order.set(id, group)
+    this.#noteChange(group)
     if (events.length > eventsPerGroup) this.#dropFirst(group, events)
     if (this.#order.size > eventsMax) this.#dropOldest()
   }
@@ -78,6 +85,54 @@ export class GroupTimelines {
   forget(group: string): void {
     for (const { id } of this.#groups.get(group) ?? []) this.#order.delete(id)
     this.#groups.delete(group)
+    this.#noteChange(group)
+  }
+
+  groups(): Iterable<string> {
+    return this.#groups.keys()
+  }
+
+  /** Puts stored events before those that were added since startup. */
+  restore(stored: ReadonlyMap<string, readonly TimelineEvent[]>): void {
+    const flatten = (timelines: typeof stored) =>
+      [...timelines]
+        .flatMap(([group, events]) => events.map(event => ({ group, event })))
+        .sort((a, b) => a.event.id - b.event.id)
+    const isDeleted = (group: string): boolean => this.#changed?.has(group) === true && !this.#groups.has(group)
+    const all = [...flatten(stored).filter(({ group }) => !isDeleted(group)), ...flatten(this.#groups)]
+    this.#groups.clear()
+    this.#order.clear()
+    this.#nextId = 1
+    for (const { group, event } of all) this.#append(group, event)
+  }
+
+  expire(beforeMs: number): void {
+    for (const [group, events] of this.#groups) {
+      while ((events[0]?.timeMs ?? beforeMs) < beforeMs) this.#dropFirst(group, events)
+    }
+  }
+
+  get hasChanges(): boolean {
+    return (this.#changed?.size ?? 0) > 0
+  }
+
+  /** Also starts the tracking of changes. */
+  markChanged(groups: Iterable<string>): void {
+    this.#changed ??= new Set()
+    for (const group of groups) this.#changed.add(group)
+  }
+
+  /** The groups whose events have changed since the last call. */
+  takeChanges(): string[] {
+    const groups = [...(this.#changed ?? [])]
+    this.#changed?.clear()
+    return groups
+  }
+
+  #noteChange(group: string): void {
+    this.#changed?.add(group)
+    // The store is failing. It compares everything when it is reopened.
+    if ((this.#changed?.size ?? 0) > 2 * this.#limits.eventsMax) this.#changed?.clear()
   }
 
   #dropOldest(): void {
@@ -88,6 +143,7 @@ export class GroupTimelines {
     const first = events.shift()
     if (first !== undefined) this.#order.delete(first.id)
     if (events.length === 0) this.#groups.delete(group)
+    this.#noteChange(group)
   }
 }
 

@@ -25,8 +25,11 @@ test('of each group the newest events are kept, and of all groups together the n
           list = list.filter(each => each.group !== group)
         } else {
           const event: GroupEvent = { kind: 'joined', memberId: `m${i}`, ...member }
-          timelines.add(group, i * 10, event)
-          list.push({ group, event: { ...event, id: ++id, timeMs: i * 10 } })
+          // Two events in each millisecond that has any.
+          const timeMs = Math.floor(i / 2) * 4
+          timelines.add(group, timeMs, event)
+          id = Math.max(id + 1, timeMs)
+          list.push({ group, event: { ...event, id, timeMs } })
           const ofGroup = list.filter(each => each.group === group)
           if (ofGroup.length > eventsPerGroup) list = list.filter(each => each !== ofGroup[0])
           list = list.slice(-eventsMax)
@@ -51,9 +54,9 @@ test('a rebalance has a reason and a duration; names of clients are cut', () => 
   timelines.add('g', 9, { kind: 'rebalance-ended', generation: 4, reason: 'member expired', durationMs: 3 })
   const cut = 'x'.repeat(256)
   expect(timelines.eventsOf('g')).toEqual([
-    { id: 1, timeMs: 5, kind: 'expired', memberId: cut, clientId: cut, instanceId: cut },
-    { id: 2, timeMs: 6, kind: 'rebalance-started', generation: 3, reason: cut },
-    { id: 3, timeMs: 9, kind: 'rebalance-ended', generation: 4, reason: 'member expired', durationMs: 3 }
+    { id: 5, timeMs: 5, kind: 'expired', memberId: cut, clientId: cut, instanceId: cut },
+    { id: 6, timeMs: 6, kind: 'rebalance-started', generation: 3, reason: cut },
+    { id: 9, timeMs: 9, kind: 'rebalance-ended', generation: 4, reason: 'member expired', durationMs: 3 }
   ])
 })
 

@@ -1,0 +1,38 @@
+// The data of the traffic and lag graphs, for ranges from an hour to a week.
+import { DAY_MS, type History, type LagPoints, SERIES, type SeriesName, type TimeRange, WEEK_MS } from './history.ts'
+import type { Points } from './ring.ts'
+
+const POINTS_MAX = 240
+const HOUR_MS = 3_600_000
+
+/** `isStored` false: there is no history on disk, so at most the last 24 hours since startup are shown. */
+export type Graphs = Readonly<Record<SeriesName, Points>> & { readonly isStored: boolean }
+export type LagGraphs = LagPoints & { readonly isStored: boolean }
+
+/** From the parameter `hours`. Default: one hour. */
+export function rangeOf(query: URLSearchParams, nowMs: number): TimeRange {
+  const spanMs = Number(query.get('hours')) * HOUR_MS
+  return {
+    fromMs: nowMs - (spanMs >= HOUR_MS ? Math.min(spanMs, WEEK_MS) : HOUR_MS),
+    toMs: nowMs,
+    pointsMax: POINTS_MAX
+  }
+}
+
+export async function clusterGraphs(history: History, range: TimeRange): Promise<Graphs> {
+  const { fromMs, toMs, pointsMax } = range
+  // Memory has the finer resolution.
+  const isInMemory = toMs - fromMs <= DAY_MS
+  const stored = isInMemory ? null : ((await history.archive?.clusterPoints(range)) ?? null)
+  if (stored !== null) return { ...stored, isStored: true }
+  const names = Object.keys(SERIES) as SeriesName[]
+  const points = Object.fromEntries(names.map(name => [name, history.points(name, fromMs, toMs, pointsMax)]))
+  return { ...(points as Record<SeriesName, Points>), isStored: isInMemory && history.archive !== null }
+}
+
+export async function lagGraphs(history: History, groupId: string, range: TimeRange): Promise<LagGraphs> {
+  const stored = (await history.archive?.lagPoints(groupId, range)) ?? null
+  if (stored !== null) return { ...stored, isStored: true }
+  const lagSeconds = history.groupPoints(groupId, range.fromMs, range.toMs, range.pointsMax)
+  return { lagSeconds, lag: { times: [], values: [] }, isStored: false }
+}
