@@ -10,6 +10,8 @@ import type { ReassignmentThrottle } from './reassignment-throttle.ts'
 const WAIT_MS_MAX = 500
 /** One request waits at the leader, and a second one reports what was fsynced meanwhile. */
 const IN_FLIGHT_MAX = 2
+/** A throttled partition notices a higher rate within this time. */
+const THROTTLE_CHECK_MS = 1_000
 /** A slower fsync must not delay the fetches of other partitions. */
 const SYNC_MS = 5
 /** A leader whose response is this much overdue counts as failed: its machine may be down. */
@@ -118,7 +120,7 @@ export class Fetcher {
   /** Includes the partition in the next request, or later if its reassignment is throttled. */
   #ask(following: Following): void {
     const waitMs = following.replica.isMoving ? this.#options.throttle.waitMs : 0
-    if (waitMs > 0) this.#nameAfter(following, waitMs)
+    if (waitMs > 0) this.#nameAfter(following, Math.min(waitMs, THROTTLE_CHECK_MS))
     else this.#due.add(following)
   }
 

@@ -4,8 +4,10 @@ import type { Clock } from '@streambus/base'
 export class ReassignmentThrottle {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #bytesPerSecond: () => number
-  /** The time at which the bytes received so far are within the rate limit. */
-  #paidMs = 0
+  /** Bytes received beyond the rate, as of `#settledMs`. Kept in bytes, so that a new rate applies at once. */
+  #debtBytes = 0
+  #settledMs = 0
+  #rate = Number.POSITIVE_INFINITY
 
   constructor(clock: Pick<Clock, 'monotonicMs'>, bytesPerSecond: () => number) {
     this.#clock = clock
@@ -14,12 +16,22 @@ export class ReassignmentThrottle {
 
   /** Records received bytes. */
   spend(byteCount: number): void {
-    const fromMs = Math.max(this.#paidMs, this.#clock.monotonicMs())
-    this.#paidMs = fromMs + (byteCount / this.#bytesPerSecond()) * 1_000
+    this.#settle()
+    this.#debtBytes += byteCount
   }
 
-  /** How long to delay the next fetch, rounded down to milliseconds. */
+  /** How long to delay the next fetch at the current rate, rounded down to milliseconds. */
   get waitMs(): number {
-    return Math.max(0, Math.floor(this.#paidMs - this.#clock.monotonicMs()))
+    this.#settle()
+    return Math.floor((this.#debtBytes * 1_000) / this.#rate)
+  }
+
+  #settle(): void {
+    const nowMs = this.#clock.monotonicMs()
+    const isUnlimited = this.#rate >= Number.MAX_SAFE_INTEGER
+    const repaid = isUnlimited ? this.#debtBytes : ((nowMs - this.#settledMs) * this.#rate) / 1_000
+    this.#debtBytes = Math.max(0, this.#debtBytes - repaid)
+    this.#settledMs = nowMs
+    this.#rate = this.#bytesPerSecond()
   }
 }

@@ -21,3 +21,14 @@ test('whoever has taken too much waits until it is within the limit again', () =
   throttle.spend(1_000_000_000)
   expect(throttle.waitMs).toBe(0)
 })
+
+test('a higher rate shortens the current delay', () => {
+  let rate = 1_000
+  const throttle = new ReassignmentThrottle(new ManualClock(), () => rate)
+  throttle.spend(1_000_000)
+  expect(throttle.waitMs).toBe(1_000_000)
+  rate = 1_000_000
+  expect(throttle.waitMs).toBe(1_000)
+  rate = Number.POSITIVE_INFINITY
+  expect(throttle.waitMs).toBe(0)
+})
