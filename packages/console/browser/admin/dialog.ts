@@ -73,7 +73,9 @@ function Dialog({ task }: { readonly task: Task }): VNode {
             <//>`
           : html`<div class="buttons">
               ${cancel}
-              <button type="submit" form="task-form" class="main" disabled=${step.name === 'previewing'}>Preview</button>
+              <button type="submit" form="task-form" class="main" disabled=${step.name === 'previewing'}>
+                ${step.name === 'previewing' ? 'Validating…' : 'Preview'}
+              </button>
             </div>`
     }
   </dialog>`

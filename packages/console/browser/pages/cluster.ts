@@ -51,10 +51,12 @@ function Brokers({ page: { brokers, brokerId, controllerId, reports } }: { reado
       </tr>
     </thead>
     <tbody>
-      ${brokers.map(({ id, host, port, rack, isFenced }) => {
-        const report = reports.find(each => each.id === id)
-        const [state, kind] = isFenced ? ['fenced', 'bad'] : report ? ['live', 'good'] : ['no response', 'warn']
-        return html`<tr key=${id}>
+      ${brokers
+        .toSorted((a, b) => a.id - b.id)
+        .map(({ id, host, port, rack, isFenced }) => {
+          const report = reports.find(each => each.id === id)
+          const [state, kind] = isFenced ? ['fenced', 'bad'] : report ? ['live', 'good'] : ['no response', 'warn']
+          return html`<tr key=${id}>
           <th scope="row">${id} ${id === brokerId ? html`<span class="soft">this broker</span>` : null}</th>
           <td>${host}:${port}</td>
           <td class="wide">${rack ?? '–'}</td>
@@ -66,7 +68,7 @@ function Brokers({ page: { brokers, brokerId, controllerId, reports } }: { reado
             ${id === controllerId ? html` <span class="tag calm">controller</span>` : null}
           </td>
         </tr>`
-      })}
+        })}
     </tbody>
   </table>`
 }
