@@ -1,9 +1,16 @@
-// Measures whether checking batches in a second thread would relieve the event loop (`npm run bench:cores`).
+// Measures whether checking batches in a second thread would relieve the event loop (`npm run bench cores`).
 import { isMainThread, parentPort, Worker } from 'node:worker_threads'
 import { type BatchRules, validateBatch } from '@streambus/protocol/records'
 import { batchShape, buildBatch } from './batch.ts'
 import { columns, median } from './figures.ts'
 import { machineLine, readMachine } from './machine.ts'
+import { parseOptions } from '../tools/scripts/options.ts'
+
+const USAGE = `usage: npm run bench cores
+
+Takes no options. Prints the event loop time and the latency per batch, with and without a worker thread.`
+
+parseOptions(USAGE, {})
 
 const SHAPES = [
   { recordBytes: 100, batchBytes: 16_384 },

@@ -11,7 +11,7 @@ import type { Machine } from './machine.ts'
 import { FULL, QUICK, runSuite, type Sizes } from './suite.ts'
 import { BrokerSystem, ceilingSystem, type System } from './systems.ts'
 
-const HELP = `npm run bench -- [options]
+const HELP = `usage: npm run bench broker -- [options]
 
 Measures, in one run, what bare Node reaches on this machine and what the broker reaches of it, with the same client.
 Every run is checked: counts, offsets and checksums of what was moved.

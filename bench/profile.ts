@@ -1,4 +1,4 @@
-// `npm run bench:profile`: runs one load under V8's profiler and prints where the broker spends its time.
+// `npm run bench profile`: runs one load under V8's profiler and prints where the broker spends its time.
 import fs from 'node:fs'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
@@ -10,7 +10,7 @@ import { monotonicUs } from './load.ts'
 import { BrokerSystem } from './systems.ts'
 import { temporaryDirectory } from './temporary-directory.ts'
 
-const HELP = `node bench/profile.ts [options]
+const HELP = `usage: npm run bench profile -- [options]
 
 Runs the broker under --cpu-prof with one load and prints where its event loop's time went. Threads of the pool
 (fdatasync) and the kernel's own threads are not in it.

@@ -1,8 +1,7 @@
-// Measures what TLS costs (`npm run bench:tls`): processor time for each GB that is produced and fetched, which other
+// Measures what TLS costs (`npm run bench tls`): processor time for each GB that is produced and fetched, which other
 // work on the machine disturbs little, and speed, also of another broker beside ours.
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { parseArgs } from 'node:util'
 import { makeCertificate } from '@streambus/base/certificates'
 import { BrokerProcess, freePort } from './broker-process.ts'
 import { runFetch } from './fetch-load.ts'
@@ -10,26 +9,28 @@ import { runProduce } from './load.ts'
 import { temporaryDirectory } from './temporary-directory.ts'
 import { createTopic, deleteTopic, latestOffset } from './topics.ts'
 import type { Address } from './wire-socket.ts'
+import { exitWithUsage, parseOptions } from '../tools/scripts/options.ts'
 
-const USAGE = `usage: npm run bench:tls -- [--mib N] [--repeats N] [--batch-bytes N] [--profile DIRECTORY]
-                            [--beside PLAIN-PORT,TLS-PORT --ca FILE]
-  --beside   another broker on this machine, such as Apache Kafka, whose certificate FILE has signed`
+const USAGE = `usage: npm run bench tls -- [options]
 
-const { values } = parseArgs({
+  --mib N                       data to produce and fetch (default 512)
+  --repeats N                   default 3
+  --batch-bytes N               default 65536
+  --profile DIRECTORY           writes a CPU profile of the broker there
+  --beside PLAIN-PORT,TLS-PORT  also measures another broker on this machine, such as Apache Kafka
+  --ca FILE                     with --beside: the CA certificate of that broker`
+
+const { values } = parseOptions(USAGE, {
   options: {
     mib: { type: 'string', default: '512' },
     repeats: { type: 'string', default: '3' },
     'batch-bytes': { type: 'string', default: '65536' },
     profile: { type: 'string' },
     beside: { type: 'string' },
-    ca: { type: 'string' },
-    help: { type: 'boolean', default: false }
+    ca: { type: 'string' }
   }
 })
-if (values.help || (values.beside === undefined) !== (values.ca === undefined)) {
-  console.log(USAGE)
-  process.exit(values.help ? 0 : 2)
-}
+if ((values.beside === undefined) !== (values.ca === undefined)) exitWithUsage(USAGE, '--beside and --ca go together')
 
 interface Measured {
   readonly name: string

@@ -532,7 +532,7 @@ function leavesPackage(file: string, specifier: string): boolean {
   // By path, because testkit's entry point loads the broker, which loads the package under test.
   if (file.includes('/test/') && target === 'packages/testkit') return false
   // What several tests and benches drive, such as a browser.
-  if (file.includes('/test/') && target === 'tools') return false
+  if (/\/(test|bench)\//.test(file) && target === 'tools') return false
   // All simulations share one kit, which imports the testkit by path for the same reason.
   if (file.includes('/test/') && specifier.includes('/tests/sim/kit/')) return false
   if (file.startsWith('tests/sim/kit/') && target === 'packages/testkit') return false

@@ -1,4 +1,4 @@
-// `npm run bench:console`: what the console costs with 10,000 topics and 10 million records, in a real browser.
+// `npm run bench console`: what the console costs with 10,000 topics and 10 million records, in a real browser.
 import { parseArgs } from 'node:util'
 import { findChromium } from '../../tools/chromium.ts'
 import { count, runBench } from '../command-line.ts'
@@ -6,7 +6,7 @@ import { type Figures, table } from '../figures.ts'
 import { WatchedBroker } from '../scrape/watched-broker.ts'
 import { FULL, measureConsole, TINY } from './measure.ts'
 
-const HELP = `npm run bench:console -- [options]
+const HELP = `usage: npm run bench console -- [options]
 
 The console in headless Chromium, with 10,000 topics and 10 million records: how long until each page shows its data,
 what it loads, how long it keeps the broker's event loop, how fast a search is, and what a live view of 1,000 records a

@@ -1,4 +1,4 @@
-// `npm run bench:groups`: measures joins, rebalances, heartbeats and offset commits of consumer groups.
+// `npm run bench groups`: measures joins, rebalances, heartbeats and offset commits of consumer groups.
 import { parseArgs } from 'node:util'
 import { BrokerProcess, rssMib } from '../broker-process.ts'
 import { type Figures, record, table } from '../figures.ts'
@@ -7,7 +7,7 @@ import type { Address } from '../wire-socket.ts'
 import { FULL, type GroupFigures, measureGroups, TINY } from './measure.ts'
 import { measureConsumerGroups } from './measure-consumer.ts'
 
-const HELP = `node bench/groups/main.ts [options]
+const HELP = `usage: npm run bench groups -- [options]
 
 1,000 consumer groups of 5 members, each on a connection of its own.
 

@@ -1,4 +1,4 @@
-// `npm run bench:kafka`: measures StreamBus beside an Apache Kafka that is running, with librdkafka as the client.
+// `npm run bench kafka`: measures StreamBus beside an Apache Kafka that is running, with librdkafka as the client.
 import { execFileSync } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
@@ -12,7 +12,7 @@ import type { Address } from '../wire-socket.ts'
 import { BARE, judged, KAFKA, KAFKA_SYNCED, markdown, OWN, OWN_OS } from './aims.ts'
 import { Rdkafka } from './rdkafka.ts'
 
-const HELP = `npm run bench:kafka -- --kafka HOST:PORT --client PATH [options]
+const HELP = `usage: npm run bench kafka -- --kafka HOST:PORT --client PATH [options]
 
 Measures StreamBus and Apache Kafka in turns: produce with acks=all, fetch, and latency at a fixed rate; then StreamBus
 beside bare Node, its memory and its start. Takes about ten minutes on a quiet machine, and 20 GB of disk.

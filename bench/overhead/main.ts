@@ -1,4 +1,4 @@
-// `npm run bench:overhead`: measures what metrics cost by comparing brokers with and without them.
+// `npm run bench overhead`: measures what metrics cost by comparing brokers with and without them.
 import fs from 'node:fs'
 import { parseArgs } from 'node:util'
 import { count, runBench } from '../command-line.ts'
@@ -6,7 +6,7 @@ import { LOADS, shortened } from './loads.ts'
 import { measureOverhead, type OverheadOptions } from './measure.ts'
 import { report } from './report.ts'
 
-const HELP = `npm run bench:overhead -- [options]
+const HELP = `usage: npm run bench overhead -- [options]
 
 What all metrics together cost: a broker as shipped beside one with metrics.enabled=false, each in a process of its own,
 in turn (on off off on, or the other way round, by chance), with a scrape each 15 s of the one that has metrics. Paired

@@ -1,11 +1,11 @@
-// `npm run bench:schemas`: measures the schema registry with 10,000 subjects.
+// `npm run bench schemas`: measures the schema registry with 10,000 subjects.
 import { parseArgs } from 'node:util'
 import { count, runBench } from '../command-line.ts'
 import { type Figures, table } from '../figures.ts'
 import { FULL, measureRegistry, TINY } from './measure.ts'
 import { LARGEST_BYTES, measureStall, WAIT_MS_MAX } from './stall.ts'
 
-const HELP = `npm run bench:schemas -- [options]
+const HELP = `usage: npm run bench schemas -- [options]
 
 A registry with 10,000 subjects, each with a schema of its own: registrations over 16 connections, with a kill -9 among
 them; look-ups by id over one; memory; and a start. Every id that was answered is checked after the kill.

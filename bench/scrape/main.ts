@@ -1,4 +1,4 @@
-// `npm run bench:scrape`: measures scrapes of a broker that has more than 50,000 metric series.
+// `npm run bench scrape`: measures scrapes of a broker that has more than 50,000 metric series.
 import { parseArgs } from 'node:util'
 import { count, runBench } from '../command-line.ts'
 import { type Figures, table } from '../figures.ts'
@@ -6,7 +6,7 @@ import { FULL, TINY } from './fill.ts'
 import { measureScrapes } from './measure.ts'
 import { WatchedBroker } from './watched-broker.ts'
 
-const HELP = `npm run bench:scrape -- [options]
+const HELP = `usage: npm run bench scrape -- [options]
 
 /metrics of a broker with more than 50,000 series: how long a scrape takes, and the longest time in which the broker's
 event loop did not turn meanwhile. A turn's processor time leaves out when other processes had the core.

@@ -1,4 +1,4 @@
-// `npm run bench:storage`: measures the storage engine alone and compares it with plain file operations.
+// `npm run bench storage`: measures the storage engine alone and compares it with plain file operations.
 import fs from 'node:fs'
 import { parseArgs } from 'node:util'
 import { count, runBench } from '../command-line.ts'
@@ -7,7 +7,7 @@ import type { Machine } from '../machine.ts'
 import { BENCHES } from './benches.ts'
 import { FULL, QUICK, type StorageSizes } from './sizes.ts'
 
-const HELP = `node bench/storage/main.ts [options]
+const HELP = `usage: npm run bench storage -- [options]
 
 Measures the storage engine on its own, on a real disk, beside the bare calls that it is made of.
 Everything that is moved is checked: counts, offsets, checksums.

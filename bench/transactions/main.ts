@@ -1,10 +1,10 @@
-// `npm run bench:transactions`: measures many transactional ids and open transactions, and the start after a kill -9.
+// `npm run bench transactions`: measures many transactional ids and open transactions, and the start after a kill -9.
 import { parseArgs } from 'node:util'
 import { type Figures, record, table } from '../figures.ts'
 import { machineLine, readMachine } from '../machine.ts'
 import { FULL, measureTransactions, TINY, type TransactionFigures } from './measure.ts'
 
-const HELP = `node bench/transactions/main.ts [options]
+const HELP = `usage: npm run bench transactions -- [options]
 
 100,000 known transactional ids, and 10,000 of them with an open transaction.
 

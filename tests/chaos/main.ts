@@ -1,7 +1,12 @@
-// Runs the chaos scenarios longer and with more data than the unit tests do (`npm run test:chaos`).
+// Runs the chaos scenarios longer and with more data than the unit tests do (`npm run test:long chaos`).
 import { bigAnnouncements, type Outcome, percentile, scarceDescriptors } from './scenarios.ts'
+import { parseOptions } from '../../tools/scripts/options.ts'
 
-// The same scenarios as in the tests, longer and with more bytes, one line each.
+const USAGE = `usage: npm run test:long chaos
+
+Takes no options. Runs three scenarios for 10 s each; the broker must stay alive and respond within 2 s.`
+
+parseOptions(USAGE, {})
 
 const SLOWEST_MS_MAX = 2000
 

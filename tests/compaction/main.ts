@@ -1,12 +1,16 @@
-// Runs 10,000 compaction rounds in one broker process (`npm run test:compaction`; `--rounds N`).
-import { parseArgs } from 'node:util'
+// Runs 10,000 compaction rounds in one broker process (`npm run test:long compaction`; `--rounds N`).
 import { runRounds } from './rounds.ts'
+import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
 
 const REPORT_EVERY = 1_000
 
-const { values } = parseArgs({ options: { rounds: { type: 'string', default: '10000' } } })
+const USAGE = `usage: npm run test:long compaction -- [--rounds N]
+
+  --rounds N  compaction rounds (default 10000)`
+
+const { values } = parseOptions(USAGE, { options: { rounds: { type: 'string', default: '10000' } } })
 const count = Number(values.rounds)
-if (!Number.isSafeInteger(count) || count < 1) throw new Error(`--rounds must be a positive integer: ${values.rounds}`)
+if (!Number.isSafeInteger(count) || count < 1) exitWithUsage(USAGE, '--rounds must be a positive integer')
 
 let reported = 0
 const { rounds, failedRounds, threads, wrongPartitions } = await runRounds(count, done => {

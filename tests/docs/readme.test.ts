@@ -1,4 +1,4 @@
-// The test in README.md is one that `npm run test:package` runs.
+// The test in README.md is one that `npm run test:long package` runs.
 import fs from 'node:fs'
 import path from 'node:path'
 import { expect, test } from 'vitest'

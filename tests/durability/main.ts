@@ -1,11 +1,11 @@
-// Runs the durability tests on real brokers and file systems (`npm run test:durability`).
-import { parseArgs } from 'node:util'
+// Runs the durability tests on real brokers and file systems (`npm run test:long durability`).
 import { Cleanup } from './cleanup.ts'
 import { fullDiskRig } from './full-disk.ts'
 import { killRig } from './kill.ts'
 import { powerCutRig } from './power-cut.ts'
 import type { Rig, RigReport } from './rig.ts'
 import { syncErrorRig } from './sync-error.ts'
+import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
 
 const RIGS: Readonly<Record<string, Rig>> = {
   kill: killRig,
@@ -14,7 +14,15 @@ const RIGS: Readonly<Record<string, Rig>> = {
   'power-cut': powerCutRig
 }
 
-const { values } = parseArgs({
+const USAGE = `usage: npm run test:long durability -- [options]
+
+Faults that need Linux, root or a missing tool are skipped, with the reason.
+
+  --only A,B  of ${Object.keys(RIGS).join(', ')} (default: all)
+  --cycles N  faults of each kind (default 10, for full-disk 6)
+  --seed N    the random seed (default: from the clock)`
+
+const { values } = parseOptions(USAGE, {
   options: { only: { type: 'string' }, cycles: { type: 'string' }, seed: { type: 'string' } }
 })
 const seed = values.seed === undefined ? Date.now() % 2 ** 32 : Number(values.seed)
@@ -25,16 +33,11 @@ if (
   unknown.length > 0 ||
   !Number.isSafeInteger(seed) ||
   (cycles !== null && !(Number.isSafeInteger(cycles) && cycles > 0))
-) {
-  console.error(
-    `usage: [--only ${Object.keys(RIGS).join(',')}] [--cycles N] [--seed N], whole numbers; got ${process.argv.slice(2).join(' ')}`
-  )
-  process.exit(2)
-}
+) exitWithUsage(USAGE)
 
 const again = cycles === null ? '' : ` --cycles ${cycles}`
 console.log(
-  `seed ${seed}; npm run test:durability -- --only ${names.join(',')} --seed ${seed}${again} draws the same moments`
+  `seed ${seed}; npm run test:long durability -- --only ${names.join(',')} --seed ${seed}${again} draws the same moments`
 )
 let failures = 0
 for (const name of names) {

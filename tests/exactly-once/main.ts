@@ -1,5 +1,4 @@
-// Real clients do their work exactly once while the broker is killed (`npm run test:exactly-once`).
-import { parseArgs } from 'node:util'
+// Real clients do their work exactly once while the broker is killed (`npm run test:long exactly-once`).
 import { SeededPrng } from '@streambus/testkit'
 import { openRestartable } from '../compat/restartable.ts'
 import { Cleanup } from '../durability/cleanup.ts'
@@ -7,8 +6,20 @@ import { ENDS } from '../failover/ends.ts'
 import { type Client, clients } from './clients.ts'
 import { oneOfThree } from './one-of-three.ts'
 import { runClient } from './run-client.ts'
+import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
 
-const { values } = parseArgs({
+const USAGE = `usage: npm run test:long exactly-once -- [options]
+
+  --client NAME  repeatable; of ${clients.map(({ name }) => name).join(', ')} (default: all)
+  --records N    default 100000
+  --kills N      default 20
+  --workers N    client processes that share the work; with more than 1, they are killed too (default 1)
+  --brokers 1|3  default 1
+  --how FAULT    with --brokers 3: ${Object.keys(ENDS).join(', ')} (default kill)
+  --seed N       the random seed (default: from the clock)
+  --verbose      prints each step`
+
+const { values } = parseOptions(USAGE, {
   options: {
     client: { type: 'string', multiple: true },
     records: { type: 'string', default: '100000' },
@@ -34,14 +45,7 @@ if (
   !isKnown ||
   end === undefined ||
   !Object.values(amounts).every(number => Number.isSafeInteger(number) && number >= 0)
-) {
-  const known = clients.map(({ name }) => name).join('|')
-  const cluster = `[--brokers 3 [--how ${Object.keys(ENDS).join('|')}]]`
-  console.error(
-    `usage: [--client ${known}]... ${cluster} [--records N] [--kills N] [--workers N] [--seed N] [--verbose]`
-  )
-  process.exit(2)
-}
+) exitWithUsage(USAGE)
 
 const endOf = end
 const beganMs = performance.now()

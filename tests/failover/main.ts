@@ -1,7 +1,6 @@
-// Brokers of a cluster end in several ways while real clients write (`npm run test:failover`).
+// Brokers of a cluster end in several ways while real clients write (`npm run test:long failover`).
 import fs from 'node:fs'
 import path from 'node:path'
-import { parseArgs } from 'node:util'
 import { createTopics, SeededPrng, startCluster, type TestCluster, tempDir } from '@streambus/testkit'
 import type { ClusterClient } from '@streambus/wire-client'
 import { Cleanup } from '../durability/cleanup.ts'
@@ -12,6 +11,7 @@ import { judge } from './judge.ts'
 import { inOwnNetwork } from './network.ts'
 import { allInSync, clientOf, partitionsOf } from './partitions.ts'
 import { WRITERS, Writer } from './writer.ts'
+import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
 
 const PARTITIONS = 3
 const RATE = 300
@@ -25,7 +25,19 @@ const AFTER_ALL: ReadonlySet<string> = new Set(['kill-all', 'power'])
  */
 const REST_MS = 15_000
 
-const { values } = parseArgs({
+const USAGE = `usage: npm run test:long failover -- [options]
+
+Reports the longest gap between acknowledgements, and lost records. Network, disk and power faults need Linux and root.
+
+  --client NAME  repeatable; of ${Object.keys(WRITERS).join(', ')} (default: all)
+  --how FAULT    ${Object.keys(FAULTS).join(', ')} (default kill)
+  --times N      the number of faults (default 1000)
+  --minutes N    stops after N minutes at the latest
+  --seed N       the random seed (default: from the clock)
+  --logs FOLDER  writes the brokers' logs there
+  --verbose      prints each step`
+
+const { values } = parseOptions(USAGE, {
   options: {
     client: { type: 'string', multiple: true, default: Object.keys(WRITERS) },
     how: { type: 'string', default: 'kill' },
@@ -44,14 +56,7 @@ if (
   !values.client.every(name => name in WRITERS) ||
   !Number.isSafeInteger(times + seed) ||
   !(untilMs > 0)
-) {
-  const known = Object.keys(WRITERS).join('|')
-  const ways = Object.keys(FAULTS).join('|')
-  console.error(
-    `usage: [--client ${known}]... [--how ${ways}] [--times N] [--minutes N] [--seed N] [--logs FOLDER] [--verbose]`
-  )
-  process.exit(2)
-}
+) exitWithUsage(USAGE)
 
 const cleanup = new Cleanup()
 cleanup.onSignals()

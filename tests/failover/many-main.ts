@@ -1,25 +1,29 @@
-// Brokers of a cluster with thousands of partitions end and come back (`npm run test:failover:many`): how long clients
+// Brokers of a cluster with thousands of partitions end and come back (`npm run test:long failover-many`): how long clients
 // wait, and how much memory it takes.
-import { parseArgs } from 'node:util'
 import { createTopics, startCluster, type TestCluster, tempDir } from '@streambus/testkit'
 import { Cleanup } from '../durability/cleanup.ts'
 import { AllPartitions } from './all-partitions.ts'
 import { allInSync, clientOf } from './partitions.ts'
+import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
 
 /** So many are created at once. */
 const PARTITIONS_PER_TOPIC = 500
 
-const { values } = parseArgs({
+const USAGE = `usage: npm run test:long failover-many -- [options]
+
+Reports memory use, and how long clients wait after one or all of three brokers are killed.
+
+  --partitions N  with replication factor 3 (default 2000)
+  --times N       how often each broker is killed (default 3)`
+
+const { values } = parseOptions(USAGE, {
   options: {
     partitions: { type: 'string', default: '2000' },
     times: { type: 'string', default: '3' }
   }
 })
 const [partitions, times] = [Number(values.partitions), Number(values.times)]
-if (!Number.isSafeInteger(partitions + times) || partitions < 1) {
-  console.error('usage: [--partitions N, with a replica on each of three brokers] [--times N]')
-  process.exit(2)
-}
+if (!Number.isSafeInteger(partitions + times) || partitions < 1) exitWithUsage(USAGE)
 
 const cleanup = new Cleanup()
 cleanup.onSignals()

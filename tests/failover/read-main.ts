@@ -1,6 +1,5 @@
-// Brokers of a cluster end in several ways while real clients read in groups (`npm run test:failover:groups`).
+// Brokers of a cluster end in several ways while real clients read in groups (`npm run test:long failover-groups`).
 import path from 'node:path'
-import { parseArgs } from 'node:util'
 import { findCoordinatorApi } from '@streambus/protocol'
 import { createTopics, SeededPrng, startCluster, tempDir } from '@streambus/testkit'
 import { Cleanup } from '../durability/cleanup.ts'
@@ -8,6 +7,7 @@ import { ENDS } from './ends.ts'
 import { allInSync, clientOf } from './partitions.ts'
 import { READERS, Reader } from './reader.ts'
 import { WRITERS, Writer } from './writer.ts'
+import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
 
 const TOPIC = 'numbers'
 const PARTITIONS = 3
@@ -16,7 +16,17 @@ const SETTLE_MS = 2_000
 /** librdkafka takes so long to forget that it could not reach a broker, which may be the next one to lead. */
 const REST_MS = 10_000
 
-const { values } = parseArgs({
+const USAGE = `usage: npm run test:long failover-groups -- [options]
+
+Reports the longest time in which a group received no record, for both group protocols.
+
+  --client NAME  repeatable; of ${Object.keys(READERS).join(', ')} (default: all)
+  --how FAULT    ${Object.keys(ENDS).join(', ')} (default kill)
+  --times N      the number of faults (default 100)
+  --seed N       the random seed (default: from the clock)
+  --verbose      prints each step`
+
+const { values } = parseOptions(USAGE, {
   options: {
     client: { type: 'string', multiple: true, default: Object.keys(READERS) },
     how: { type: 'string', default: 'kill' },
@@ -27,13 +37,7 @@ const { values } = parseArgs({
 })
 const end = ENDS[values.how]
 const [times, seed] = [Number(values.times), Number(values.seed)]
-if (end === undefined || !values.client.every(name => name in READERS) || !Number.isSafeInteger(times + seed)) {
-  const known = Object.keys(READERS).join('|')
-  console.error(
-    `usage: [--client ${known}]... [--how ${Object.keys(ENDS).join('|')}] [--times N] [--seed N] [--verbose]`
-  )
-  process.exit(2)
-}
+if (end === undefined || !values.client.every(name => name in READERS) || !Number.isSafeInteger(times + seed)) exitWithUsage(USAGE)
 
 const cleanup = new Cleanup()
 cleanup.onSignals()

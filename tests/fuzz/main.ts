@@ -1,8 +1,14 @@
-// Sends invalid requests to a broker and reports hangs, crashes and memory leaks (`npm run test:fuzz`).
-import { parseArgs } from 'node:util'
+// Sends invalid requests to a broker and reports hangs, crashes and memory leaks (`npm run test:long fuzz`).
 import { fuzz, verdicts } from './fuzz.ts'
+import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
 
-const { values } = parseArgs({
+const USAGE = `usage: npm run test:long fuzz|pre-auth -- [options]
+
+  --frames N      malformed requests to send (default 100000)
+  --before-login  sends them before authentication
+  --seed N        the random seed (default: from the clock)`
+
+const { values } = parseOptions(USAGE, {
   options: {
     seed: { type: 'string' },
     frames: { type: 'string', default: '100000' },
@@ -12,12 +18,9 @@ const { values } = parseArgs({
 const seed = values.seed === undefined ? Date.now() % 2 ** 32 : Number(values.seed)
 const frames = Number(values.frames)
 const isBeforeLogin = values['before-login']
-if (!Number.isSafeInteger(seed) || !Number.isSafeInteger(frames)) {
-  console.error(`--seed ${values.seed ?? ''} --frames ${values.frames}: whole numbers are needed`)
-  process.exit(2)
-}
+if (!Number.isSafeInteger(seed) || !Number.isSafeInteger(frames)) exitWithUsage(USAGE)
 console.log(
-  `seed ${seed}; npm run test:${isBeforeLogin ? 'entrance' : 'fuzz'} -- --seed ${seed} --frames ${frames} repeats this run`
+  `seed ${seed}; npm run test:long ${isBeforeLogin ? 'pre-auth' : 'fuzz'} -- --seed ${seed} --frames ${frames} repeats this run`
 )
 const beganMs = performance.now()
 const onProgress = (sent: number): void => void process.stderr.write(`\r${sent} frames `)

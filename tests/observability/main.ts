@@ -1,5 +1,4 @@
-// Checks metrics, dashboards and alerts with a real Prometheus and Alertmanager (`npm run test:observability`).
-// `-- tally | panels | alerts [WORD …]` runs one part. With WORDs, only the alert scenarios named by them run.
+// Checks metrics, dashboards and alerts with a real Prometheus and Alertmanager (`npm run test:long observability`).
 import fs from 'node:fs'
 import path from 'node:path'
 import { tempDir } from '@streambus/testkit'
@@ -7,6 +6,7 @@ import { leaveOutWarnings } from '../../tools/drill/warnings.ts'
 import { checkAlerts, whyNotAlerts } from './alerts/check-alerts.ts'
 import { checkWholeLoad, whyNotLoad } from './load/whole-load.ts'
 import { checkPanels, whyNotPanels } from './panels/check-panels.ts'
+import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
 
 interface Part {
   readonly name: string
@@ -15,9 +15,17 @@ interface Part {
   readonly run: (options: { readonly say: (line: string) => void; readonly folder: string }) => Promise<string[]>
 }
 
+const USAGE = `usage: npm run test:long observability -- [tally | panels | alerts [WORD…]]
+
+Needs Prometheus and Alertmanager. Without an argument, all three parts run.
+
+  tally   counters equal an independent tally
+  panels  panels and recording rules have data
+  alerts  alerts fire and resolve; WORD selects the scenarios whose name contains it`
+
+const [wanted, ...words] = parseOptions(USAGE, { allowPositionals: true }).positionals
 // KafkaJS sets timers in the past.
 leaveOutWarnings(new Set(['TimeoutNegativeWarning']))
-const [wanted, ...words] = process.argv.slice(2)
 const parts: readonly Part[] = [
   { name: 'tally', what: 'counters equal an independent tally', whyNot: whyNotLoad, run: checkWholeLoad },
   {
@@ -34,10 +42,7 @@ const parts: readonly Part[] = [
   }
 ]
 const chosen = parts.filter(({ name }) => wanted === undefined || name === wanted)
-if (chosen.length === 0) {
-  console.error(`there is no part ${wanted}; it is one of ${parts.map(({ name }) => name).join(', ')}`)
-  process.exitCode = 2
-}
+if (chosen.length === 0) exitWithUsage(USAGE)
 
 const home = tempDir('observability')
 let problems = 0

@@ -1,14 +1,15 @@
-// `npm run test:package`: packs and installs StreamBus as its users do, and runs every example of docs/TESTING.md.
+// `npm run test:long package`: packs and installs StreamBus as its users do, and runs every example of docs/TESTING.md.
 import fs from 'node:fs'
 import path from 'node:path'
-import { parseArgs } from 'node:util'
 import { tempDir } from '@streambus/testkit'
 import { writeExamples } from './examples.ts'
 import { createProject, type Project, pack, run, throughCommand } from './project.ts'
+import { parseOptions } from '../../tools/scripts/options.ts'
 
-const USAGE = `usage: npm run test:package -- [--only TEXT] [--keep]
-  --only TEXT   only the steps whose names have this in them
-  --keep        leaves the folders in which everything was installed, and says where they are`
+const USAGE = `usage: npm run test:long package -- [options]
+
+  --only TEXT  only the steps whose name contains TEXT
+  --keep       keeps the installation folders and prints their location`
 
 const ROOT = path.join(import.meta.dirname, '../..')
 const TOOLS = [
@@ -36,13 +37,9 @@ const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   'a cluster that loses a broker': ['cluster.mts']
 }
 
-const { values: wish } = parseArgs({
-  options: { only: { type: 'string' }, keep: { type: 'boolean' }, help: { type: 'boolean' } }
+const { values: wish } = parseOptions(USAGE, {
+  options: { only: { type: 'string' }, keep: { type: 'boolean' } }
 })
-if (wish.help) {
-  console.log(USAGE)
-  process.exit(0)
-}
 const directory = tempDir('packages')
 const failed: string[] = []
 let packed = ''

@@ -1,30 +1,30 @@
-// `npm run test:planted`: plants each bug in a copy of the sources and runs the test that must notice it.
-import { parseArgs } from 'node:util'
+// `npm run test:long planted`: plants each bug in a copy of the sources and runs the test that must notice it.
 import { type Bug, titleOf } from './bug.ts'
 import { BUGS } from './bugs/index.ts'
 import { TreeCopy } from './copy.ts'
 import { runTests } from './run-tests.ts'
+import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
 
 /**
- * `npm run test:planted`: plants every bug of the table in a copy of the sources, one after the other, and runs the
+ * `npm run test:long planted`: plants every bug of the table in a copy of the sources, one after the other, and runs the
  * test that must notice it: a test that cannot fail proves nothing. Ends with 1 when a bug survives, or when its test
  * fails without it.
  */
 
-const USAGE = 'usage: npm run test:planted -- [--only ID[,ID…] | --only TEXT-OF-THE-NAME]'
+const USAGE = `usage: npm run test:long planted -- [--only ID,ID… | --only TEXT]
 
-/** Null when the words make no sense or mean no bug. */
+  --only  the bugs with these ids, or those whose name contains TEXT
+
+ids: ${BUGS.map(bug => bug.id).join(' ')}`
+
+/** Null when no bug matches. */
 function chosen(): readonly Bug[] | null {
-  try {
-    const { only } = parseArgs({ options: { only: { type: 'string' } } }).values
+    const { only } = parseOptions(USAGE, { options: { only: { type: 'string' } } }).values
     if (only === undefined) return BUGS
     const ids = only.split(',')
     const byId = BUGS.filter(bug => ids.includes(bug.id))
     const found = byId.length === ids.length ? byId : BUGS.filter(bug => bug.name.includes(only))
     return found.length > 0 ? found : null
-  } catch {
-    return null
-  }
 }
 
 interface Verdict {
@@ -73,10 +73,7 @@ function run(bugs: readonly Bug[], copy: TreeCopy): number {
 }
 
 const bugs = chosen()
-if (bugs === null) {
-  console.log(`${USAGE}\nIDs: ${BUGS.map(bug => bug.id).join(' ')}`)
-  process.exitCode = 2
-} else {
+if (bugs === null) exitWithUsage(USAGE)
   const copy = new TreeCopy()
   process.once('SIGINT', () => {
     copy.remove()
@@ -87,4 +84,3 @@ if (bugs === null) {
   } finally {
     copy.remove()
   }
-}

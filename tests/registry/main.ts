@@ -1,11 +1,10 @@
-// Runs real clients of Confluent's schema registry against a broker of ours (`npm run test:registry`), and compares
-// generated schemas; `-- NAME` runs one of them, `-- compatibility` the schemas. Clients are installed once, below
-// node_modules/.cache; what cannot run is skipped.
+// Runs real Confluent schema registry clients against a broker, and checks the compatibility of generated schemas.
 import fs from 'node:fs'
 import path from 'node:path'
 import { SpawnedBroker } from '@streambus/testkit'
 import { runOk } from '../compat/run.ts'
 import { installed, isOnPath, step } from '../installed.ts'
+import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
 
 const CLIENTS = path.join(import.meta.dirname, 'clients')
 const CLIENT_MS = 3 * 60_000
@@ -78,13 +77,20 @@ const clients: readonly Client[] = [
   go
 ]
 
-const wanted = process.argv[2]
+const USAGE = `usage: npm run test:long registry -- [NAME]
+
+Installs the clients once, below node_modules/.cache, and skips those whose toolchain is missing.
+
+  NAME  only this part: ${[COMPATIBILITY, ...clients.map(({ name }) => name)].join(', ')}`
+
+const [wanted = null] = parseOptions(USAGE, { allowPositionals: true }).positionals
+if (wanted !== null && wanted !== COMPATIBILITY && !clients.some(({ name }) => name === wanted)) exitWithUsage(USAGE)
 const counts = { passed: 0, failed: 0, skipped: 0 }
-if (wanted === undefined || wanted === COMPATIBILITY) {
+if (wanted === null || wanted === COMPATIBILITY) {
   counts[await passes(COMPATIBILITY, async () => [process.execPath, '--no-warnings', PAIRS], PAIRS_MS)]++
 }
 const broker = await SpawnedBroker.start()
-for (const client of clients) if (wanted === undefined || client.name === wanted) counts[await check(client)]++
+for (const client of clients) if (wanted === null || client.name === wanted) counts[await check(client)]++
 await broker.stop()
 console.log('\nSKIP  Java: its serializers are not on Maven Central')
 console.log(`${counts.passed} passed, ${counts.failed} failed, ${counts.skipped + 1} skipped`)

@@ -1,19 +1,20 @@
-// `npm run test:safety`: full stops of a real cluster with damage to the files of one broker. See campaign.ts.
+// `npm run test:long safety`: full stops of a real cluster with damage to the files of one broker. See campaign.ts.
 import fs from 'node:fs'
 import path from 'node:path'
-import { parseArgs } from 'node:util'
 import { tempDir } from '@streambus/testkit'
 import { Cleanup } from '../durability/cleanup.ts'
 import { Campaign } from './campaign.ts'
 import { FILE_CLASSES, type FileClass } from './damage.ts'
 import { RealCluster } from './real-cluster.ts'
+import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
 
-const USAGE = `usage: npm run test:safety -- [--rounds N] [--seed S] [--spare CLASS,…]
-  --rounds N  default 300
-  --seed S    draws the faults; timing still differs between runs (default: from the clock)
-  --spare     classes of files that are not damaged: ${FILE_CLASSES.join(', ')}`
+const USAGE = `usage: npm run test:long safety -- [options]
 
-const { values } = parseArgs({
+  --rounds N   default 300
+  --seed N     the random seed (default: from the clock); it repeats the faults, not the timing
+  --spare A,B  file classes that are never corrupted: ${FILE_CLASSES.join(', ')}`
+
+const { values } = parseOptions(USAGE, {
   options: {
     rounds: { type: 'string', default: '300' },
     seed: { type: 'string', default: String(Date.now() % 2 ** 32) },
@@ -22,10 +23,7 @@ const { values } = parseArgs({
 })
 const [rounds, seed] = [Number(values.rounds), Number(values.seed)]
 const spared = (values.spare?.split(',') ?? []) as FileClass[]
-if (![rounds, seed].every(Number.isSafeInteger) || rounds < 1 || !spared.every(each => FILE_CLASSES.includes(each))) {
-  console.error(USAGE)
-  process.exit(2)
-}
+if (![rounds, seed].every(Number.isSafeInteger) || rounds < 1 || !spared.every(each => FILE_CLASSES.includes(each))) exitWithUsage(USAGE)
 
 const directory = tempDir('safety')
 const cleanup = new Cleanup()

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { expect, test } from 'vitest'
 
-// `npm run test:safety` runs 300 rounds.
+// `npm run test:long safety` runs 300 rounds.
 test('real brokers heal after a full stop with damage to the files of one, and lose nothing', async () => {
   const main = fileURLToPath(new URL('main.ts', import.meta.url))
   const flags = ['--rounds', '3', '--seed', '1']

@@ -1,22 +1,29 @@
-// `npm run test:security -- --classpath 'KAFKA_HOME/libs/*'`: starts StreamBus and Apache Kafka with the same security
+// `npm run test:long security -- --classpath 'KAFKA_HOME/libs/*'`: starts StreamBus and Apache Kafka with the same security
 // settings and keytool's keystores, and compares what the same clients get. Needs java and keytool.
 import { execFileSync, spawn } from 'node:child_process'
 import { openSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout } from 'node:timers/promises'
-import { parseArgs } from 'node:util'
 import { startBroker, tempDir } from '@streambus/testkit'
 import { parseBootstrap } from '@streambus/wire-client'
 import { listenerSettings, probe } from './configuration.ts'
 import { encodeStore, type WriteStore } from './keystores.ts'
 import { createMatrix, type Matrix, SCRAM_USERS } from './matrix.ts'
+import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
 
 const START_MS_MAX = 300_000
 /** These JVMs run for seconds. */
 const JVM_OPTIONS = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Xmx512m']
 
-const { values } = parseArgs({ options: { classpath: { type: 'string' }, port: { type: 'string', default: '29200' } } })
-if (values.classpath === undefined) throw new Error("give Kafka's libraries: --classpath 'KAFKA_HOME/libs/*'")
+const USAGE = `usage: npm run test:long security -- --classpath 'KAFKA_HOME/libs/*' [--port N]
+
+Starts Apache Kafka itself. Needs java and keytool.
+
+  --classpath PATH  Kafka's libraries
+  --port N          the first of the consecutive ports that Kafka listens on (default 29200)`
+
+const { values } = parseOptions(USAGE, { options: { classpath: { type: 'string' }, port: { type: 'string', default: '29200' } } })
+if (values.classpath === undefined) exitWithUsage(USAGE, 'missing --classpath')
 const java = [...JVM_OPTIONS, '-cp', values.classpath]
 /** Kafka's controller; its inter-broker listener and then the others follow. */
 const firstPort = Number(values.port)

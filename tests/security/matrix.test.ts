@@ -1,4 +1,4 @@
-// Each client of the matrix gets the result that Apache Kafka gives it, which `npm run test:security` verifies.
+// Each client of the matrix gets the result that Apache Kafka gives it, which `npm run test:long security` verifies.
 import { writeFileSync } from 'node:fs'
 import { startBroker, type TestBroker, tempDir } from '@streambus/testkit'
 import { parseBootstrap } from '@streambus/wire-client'

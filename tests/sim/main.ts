@@ -1,18 +1,19 @@
-// `npm run test:sim`: runs consumer group simulations with many seeds, or replays a single one.
-import { parseArgs } from 'node:util'
+// `npm run test:long groups-sim`: runs consumer group simulations with many seeds, or replays a single one.
 import { shrink } from './shrink.ts'
 import { type SimulationOptions, simulate } from './simulation.ts'
 import { FAULT_KINDS, GROUP_PROTOCOLS } from './swarm.ts'
+import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
 
-const USAGE = `usage: npm run test:sim -- [--seeds N] [--seed S] [--trace] [--shrink] [--protocol P] [--without …]
-  --seeds N      so many seeds, from --seed on (default 2000)
-  --seed S       alone: this seed only
-  --trace        with a single seed: everything that happens, line by line
-  --shrink       with a single seed: which kinds of trouble its failure does not need
-  --protocol P   what all groups speak: ${GROUP_PROTOCOLS.join(', ')} (default: each seed draws for each of its groups)
-  --without …    kinds of trouble that are switched off: ${FAULT_KINDS.join(', ')}`
+const USAGE = `usage: npm run test:long groups-sim -- [options]
 
-interface Wish {
+  --seed S       the first seed (default 1)
+  --seeds N      the number of seeds (default 2000; 1 with --seed)
+  --trace        with one seed: prints every event
+  --shrink       with one seed: finds the fault kinds that its failure does not need
+  --protocol P   the protocol of all groups: ${GROUP_PROTOCOLS.join(', ')} (default: random per group)
+  --without A,B  fault kinds to disable: ${FAULT_KINDS.join(', ')}`
+
+interface Plan {
   readonly first: number
   readonly count: number
   readonly isShrunk: boolean
@@ -20,10 +21,9 @@ interface Wish {
   readonly options: Omit<SimulationOptions, 'seed'>
 }
 
-/** Null when the words make no sense. */
-function wish(): Wish | null {
-  try {
-    const { values } = parseArgs({
+/** Null when the arguments are invalid. */
+function readOptions(): Plan | null {
+    const { values } = parseOptions(USAGE, {
       options: {
         seed: { type: 'string' },
         seeds: { type: 'string' },
@@ -44,16 +44,13 @@ function wish(): Wish | null {
     const linesMax = values.trace ? Number.MAX_SAFE_INTEGER : 0
     const options = { without, linesMax, ...(protocol === undefined ? {} : { protocol }) }
     return { first, count, isShrunk: values.shrink, options }
-  } catch {
-    return null
-  }
 }
 
-function again(seed: number, { protocol }: Wish['options']): string {
-  return `  npm run test:sim -- --seed ${seed} --trace${protocol === undefined ? '' : ` --protocol ${protocol}`}`
+function again(seed: number, { protocol }: Plan['options']): string {
+  return `  npm run test:long groups-sim -- --seed ${seed} --trace${protocol === undefined ? '' : ` --protocol ${protocol}`}`
 }
 
-async function runShrunk({ first: seed, options }: Wish): Promise<number> {
+async function runShrunk({ first: seed, options }: Plan): Promise<number> {
   const shrunk = await shrink({ ...options, seed })
   if (shrunk === null) {
     console.log(`seed ${seed} violates nothing`)
@@ -65,7 +62,7 @@ async function runShrunk({ first: seed, options }: Wish): Promise<number> {
   return 1
 }
 
-async function run({ first, count, options }: Wish): Promise<number> {
+async function run({ first, count, options }: Plan): Promise<number> {
   const beganMs = performance.now()
   let failures = 0
   let events = 0
@@ -84,10 +81,6 @@ async function run({ first, count, options }: Wish): Promise<number> {
   return failures
 }
 
-const wished = wish()
-if (wished === null) {
-  console.log(USAGE)
-  process.exitCode = 2
-} else {
-  process.exitCode = (await (wished.isShrunk ? runShrunk(wished) : run(wished))) === 0 ? 0 : 1
-}
+const plan = readOptions()
+if (plan === null) exitWithUsage(USAGE)
+process.exitCode = (await (plan.isShrunk ? runShrunk(plan) : run(plan))) === 0 ? 0 : 1

@@ -1,4 +1,4 @@
-import { spawnSync } from 'node:child_process'
+import { type SpawnSyncReturns, spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 import { simulate } from './simulation.ts'
@@ -70,10 +70,9 @@ test('what is switched off does not happen, and leaves the draws of the others a
   expect(without.swarm.rates).toEqual({ ...full.swarm.rates, 'power-cut': 0, kill: 0, stop: 0, 'sync-error': 0 })
 })
 
-function run(...words: string[]): { status: number | null; stdout: string } {
+function run(...words: string[]): SpawnSyncReturns<string> {
   const main = fileURLToPath(new URL('main.ts', import.meta.url))
-  const { status, stdout } = spawnSync(process.execPath, [main, ...words], { encoding: 'utf8' })
-  return { status, stdout }
+  return spawnSync(process.execPath, [main, ...words], { encoding: 'utf8' })
 }
 
 test('all groups speak what is wished, and classic ones are troubled as before there was anything else', async () => {
@@ -90,7 +89,7 @@ test('from the command line a seed has the same hash as here, and a trace that p
   expect(stdout).toMatch(/^ +\d+ {2}g0-m0\.1 → #\d+ JoinGroup v\d \{"groupId":"g0"/m)
 })
 
-test('words that make no sense end with 2 and say what would', () => {
+test('invalid arguments exit with 2 and print the usage', () => {
   for (const words of [
     ['--seed', 'x'],
     ['--seeds', '0'],
@@ -98,6 +97,6 @@ test('words that make no sense end with 2 and say what would', () => {
     ['--protocol', 'smoke'],
     ['--seeds', '2', '--trace']
   ]) {
-    expect(run(...words)).toEqual({ status: 2, stdout: expect.stringContaining('usage: ') })
+    expect(run(...words)).toEqual({ status: 2, stderr: expect.stringContaining('usage: ') })
   }
 })

@@ -1,4 +1,4 @@
-// `npm run test:stack`: checks the Docker image and all deployment files with the programs that use them. What cannot
+// `npm run test:long stack`: checks the Docker image and all deployment files with the programs that use them. What cannot
 // run on this machine is skipped, with the reason.
 import fs from 'node:fs'
 import os from 'node:os'
@@ -9,6 +9,13 @@ import { whyNoContainers } from './container-root.ts'
 import { buildImage } from './dockerfile-steps.ts'
 import { inRepository, REPOSITORY } from './files.ts'
 import { toolChecks } from './tool-checks.ts'
+import { parseOptions } from '../../tools/scripts/options.ts'
+
+const USAGE = `usage: npm run test:long stack
+
+Takes no options. A check whose tool is missing on this machine is skipped, with the reason.`
+
+parseOptions(USAGE, {})
 
 const counts = { passed: 0, failed: 0, skipped: 0 }
 

@@ -1,13 +1,20 @@
-// `npm run bench:raft`: committed proposals per second and the gap after a leader's death, beside etcd.
+// `npm run bench raft`: committed proposals per second and the gap after a leader's death, beside etcd.
 import fs from 'node:fs'
 import os from 'node:os'
-import { parseArgs } from 'node:util'
 import { ExampleCluster } from '../example/cluster.ts'
 import { aloneBesideDisk } from './alone.ts'
 import { type Contender, gapMs, proposalRate } from './contender.ts'
 import { EtcdCluster } from './etcd.ts'
+import { parseOptions } from '../../../tools/scripts/options.ts'
 
-const { values } = parseArgs({
+const USAGE = `usage: npm run bench raft -- [options]
+
+  --etcd PATH  the etcd executable (default: etcd on the PATH)
+  --rounds N   measurements per concurrency level (default 5)
+  --seconds N  the duration of each (default 2)
+  --kills N    how often the leader is killed (default 20)`
+
+const { values } = parseOptions(USAGE, {
   options: {
     etcd: { type: 'string', default: 'etcd' },
     rounds: { type: 'string', default: '5' },

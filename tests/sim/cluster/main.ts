@@ -1,22 +1,24 @@
-// `npm run test:cluster-sim`, `test:safety-sim`, `test:registry-sim`: simulate a cluster with many seeds, or replay one.
-import { parseArgs } from 'node:util'
+// Simulates a cluster of whole brokers with many seeds, or replays one (`npm run test:long cluster-sim` and others).
 import { simulateRegistry } from './registry/simulate-registry.ts'
 import { FEATURES, type Feature } from './safety/plan.ts'
 import { simulateSafety } from './safety/simulate-safety.ts'
 import { type ClusterOutcome, simulateCluster } from './simulate-cluster.ts'
+import { exitWithUsage, parseOptions } from '../../../tools/scripts/options.ts'
 
 const SCENARIOS = {
-  failover: { script: 'test:cluster-sim', seeds: 10_000, simulate: simulateCluster },
-  safety: { script: 'test:safety-sim', seeds: 3_000, simulate: simulateSafety },
-  registry: { script: 'test:registry-sim', seeds: 100, simulate: simulateRegistry }
+  failover: { script: 'test:long cluster-sim', seeds: 10_000, simulate: simulateCluster },
+  safety: { script: 'test:long safety-sim', seeds: 3_000, simulate: simulateSafety },
+  registry: { script: 'test:long registry-sim', seeds: 100, simulate: simulateRegistry }
 }
 
-const USAGE = `usage: npm run test:cluster-sim|test:safety-sim|test:registry-sim -- [options]
-  --seed S      the first seed (default 1); S,S,… runs just those
-  --seeds N     the number of seeds (default 10000, for test:safety-sim 3000, for test:registry-sim 100; with --seed 1)
-  --trace       prints all that happens; without it, the end of each seed that fails
-  --quiet       prints one line for each seed that fails
-  --without F,F for test:safety-sim, leaves out: ${FEATURES.join(', ')}`
+const USAGE = `usage: npm run test:long cluster-sim|safety-sim|registry-sim -- [options]
+
+  --seed S         the first seed (default 1); S,S,… runs only those
+  --seeds N        the number of seeds (default 10000, for safety-sim 3000, for registry-sim 100; 1 with --seed)
+  --trace          prints every event; without it, only the last events of each failing seed
+  --quiet          prints one line per failing seed
+  --without A,B    for safety-sim, disables: ${FEATURES.join(', ')}
+  --scenario NAME  ${Object.keys(SCENARIOS).join(', ')}; implied by the name of the test`
 
 /** Of a seed that fails. */
 const LINES_SHOWN = 60
@@ -24,7 +26,7 @@ const LINES_SHOWN = 60
 const SEEDS_SHOWN = 12
 
 const [text, flag] = [{ type: 'string' }, { type: 'boolean', default: false }] as const
-const { values } = parseArgs({
+const { values } = parseOptions(USAGE, {
   options: { scenario: text, seeds: text, seed: text, without: text, trace: flag, quiet: flag }
 })
 const scenario = Object.entries(SCENARIOS).find(([name]) => name === values.scenario)?.[1] ?? SCENARIOS.failover
@@ -32,10 +34,8 @@ const listed = (values.seed ?? '1').split(',').map(Number)
 const count = Number(values.seeds ?? (values.seed === undefined ? scenario.seeds : 1))
 const without = (values.without?.split(',') ?? []) as Feature[]
 const isKnown = Object.hasOwn(SCENARIOS, values.scenario ?? 'failover') && without.every(f => FEATURES.includes(f))
-if (!isKnown || ![...listed, count].every(Number.isSafeInteger) || count < 1) {
-  console.log(USAGE)
-  process.exitCode = 2
-} else process.exitCode = await run(listed.flatMap(first => Array.from({ length: count }, (_, i) => first + i)))
+if (!isKnown || ![...listed, count].every(Number.isSafeInteger) || count < 1) exitWithUsage(USAGE)
+process.exitCode = await run(listed.flatMap(first => Array.from({ length: count }, (_, i) => first + i)))
 
 async function run(seeds: readonly number[]): Promise<number> {
   let events = 0

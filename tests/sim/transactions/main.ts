@@ -1,18 +1,17 @@
-// `npm run test:transactions`: runs simulations of transactions with many seeds.
-import { parseArgs } from 'node:util'
+// `npm run test:long transactions`: runs simulations of transactions with many seeds.
 import { simulateTransactions } from './simulate-transactions.ts'
+import { exitWithUsage, parseOptions } from '../../../tools/scripts/options.ts'
 
-const USAGE = `usage: npm run test:transactions -- [--seeds N] [--seed S]
-  --seeds N   so many seeds, from --seed on (default 3000)
-  --seed S    the first one (default 1)`
+const USAGE = `usage: npm run test:long transactions -- [options]
 
-const { values } = parseArgs({ options: { seeds: { type: 'string' }, seed: { type: 'string' } }, strict: false })
-const first = Number(values['seed'] ?? 1)
-const count = Number(values['seeds'] ?? 3_000)
-if (!Number.isSafeInteger(first) || !Number.isSafeInteger(count) || count < 1) {
-  console.log(USAGE)
-  process.exitCode = 2
-} else process.exitCode = await run()
+  --seed S   the first seed (default 1)
+  --seeds N  the number of seeds (default 3000; 1 with --seed)`
+
+const { values } = parseOptions(USAGE, { options: { seeds: { type: 'string' }, seed: { type: 'string' } } })
+const first = Number(values.seed ?? 1)
+const count = Number(values.seeds ?? (values.seed === undefined ? 3_000 : 1))
+if (!Number.isSafeInteger(first) || !Number.isSafeInteger(count) || count < 1) exitWithUsage(USAGE)
+process.exitCode = await run()
 
 async function run(): Promise<number> {
   let failedCount = 0

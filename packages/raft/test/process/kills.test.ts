@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { tempDir } from '../../../testkit/src/temp-dir.ts'
 import { runKills } from './kills.ts'
 
-// `npm run test:raft-kills` has 300 cycles.
+// `npm run test:long raft-kills` has 300 cycles.
 test('processes are killed, and every answer that clients got stays true', async () => {
   const { path, remove } = tempDir('raft-kills')
   try {

@@ -1,9 +1,14 @@
-// `npm run test:raft-kills`: three processes, killed again and again, under clients that check every answer.
-import { parseArgs } from 'node:util'
+// `npm run test:long raft-kills`: three processes, killed again and again, under clients that check every answer.
 import { tempDir } from '../../../testkit/src/temp-dir.ts'
 import { runKills } from './kills.ts'
+import { parseOptions } from '../../../../tools/scripts/options.ts'
 
-const { values } = parseArgs({
+const USAGE = `usage: npm run test:long raft-kills -- [options]
+
+  --cycles N  the number of kills (default 300)
+  --seed N    the random seed (default 1)`
+
+const { values } = parseOptions(USAGE, {
   options: { cycles: { type: 'string', default: '300' }, seed: { type: 'string', default: '1' } }
 })
 const say = (line: string): void => void process.stdout.write(`${line}\n`)

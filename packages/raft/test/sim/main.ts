@@ -1,16 +1,20 @@
-// `npm run test:raft`: a cluster in virtual time, one seed after the other; a single seed prints what happens.
-import { parseArgs } from 'node:util'
+// `npm run test:long raft`: a cluster in virtual time, one seed after the other; a single seed prints what happens.
 import { simulateStorage } from './simulate-storage.ts'
 import { simulate } from './simulation.ts'
+import { exitWithUsage, parseOptions } from '../../../../tools/scripts/options.ts'
 
-const USAGE = `usage: npm run test:raft -- [--seeds N] [--first N] [--storage]
-       npm run test:raft -- --seed N [--lines N] [--storage]   prints the last lines of one run, 400 by default
---storage: with the real storage on simulated disks, some of which fail; several times slower`
+const USAGE = `usage: npm run test:long raft -- [options]
+
+  --seeds N  the number of seeds (default 10000)
+  --first S  the first seed (default 1)
+  --seed S   runs only this seed and prints the end of its trace
+  --lines N  with --seed: the length of that trace (default 400)
+  --storage  uses the real storage on simulated disks, some of which fail; several times slower`
 
 /** Of a thousand writes and syncs, in every third seed. */
 const FAILURES = 2
 
-interface Wish {
+interface Options {
   readonly first: number
   readonly count: number
   readonly isStorageReal: boolean
@@ -18,9 +22,8 @@ interface Wish {
   readonly lines: number | null
 }
 
-function wish(): Wish | null {
-  try {
-    const { values } = parseArgs({
+function readOptions(): Options | null {
+    const { values } = parseOptions(USAGE, {
       options: {
         seed: { type: 'string' },
         storage: { type: 'boolean', default: false },
@@ -35,16 +38,13 @@ function wish(): Wish | null {
     const lines = Number(values.lines)
     const isRight = [first, count, lines].every(value => Number.isSafeInteger(value) && value >= 0)
     return isRight ? { first, count, lines: isSingle ? lines : null, isStorageReal: values.storage } : null
-  } catch {
-    return null
-  }
 }
 
 function say(text: string): void {
   process.stdout.write(`${text}\n`)
 }
 
-async function run({ first, count, lines, isStorageReal }: Wish): Promise<number> {
+async function run({ first, count, lines, isStorageReal }: Options): Promise<number> {
   const began = process.hrtime.bigint()
   const totals = { events: 0, writes: 0, reads: 0, failures: 0 }
   for (let seed = first; seed < first + count; seed++) {
@@ -60,7 +60,7 @@ async function run({ first, count, lines, isStorageReal }: Wish): Promise<number
     if (outcome.violation === null) continue
     totals.failures++
     say(`seed ${seed}: ${outcome.violation.message}`)
-    if (lines === null) say(`npm run test:raft -- --seed ${seed}${isStorageReal ? ' --storage' : ''}`)
+    if (lines === null) say(`npm run test:long raft -- --seed ${seed}${isStorageReal ? ' --storage' : ''}`)
   }
   const seconds = Number(process.hrtime.bigint() - began) / 1e9
   const { events, writes, reads, failures } = totals
@@ -70,8 +70,6 @@ async function run({ first, count, lines, isStorageReal }: Wish): Promise<number
   return failures
 }
 
-const wished = wish()
-if (wished === null) {
-  say(USAGE)
-  process.exitCode = 2
-} else process.exitCode = (await run(wished)) === 0 ? 0 : 1
+const options = readOptions()
+if (options === null) exitWithUsage(USAGE)
+process.exitCode = (await run(options)) === 0 ? 0 : 1

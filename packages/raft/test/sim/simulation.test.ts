@@ -3,7 +3,7 @@ import { firstFound } from './first-found.ts'
 import { simulateStorage } from './simulate-storage.ts'
 import { type SimulationOptions, simulate } from './simulation.ts'
 
-// `npm run test:raft` runs thousands of seeds.
+// `npm run test:long raft` runs thousands of seeds.
 test('whatever goes wrong, nothing is violated, and the cluster recovers', () => {
   expect(firstFound(25)).toBeNull()
 })

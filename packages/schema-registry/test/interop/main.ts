@@ -2,16 +2,19 @@
 import { execFileSync } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
-import { parseArgs } from 'node:util'
 import fc from 'fast-check'
 import { recordCodec } from '../../src/codec/index.ts'
 import { protobufFormat } from '../../src/schema/protobuf/format.ts'
+import { exitWithUsage, parseOptions } from '../../../../tools/scripts/options.ts'
 
-const USAGE = `usage: npm run test:registry-interop -- [options]
-  --avro-jar FILE   avro-tools from Maven Central; needs java
-  --python FILE     a Python with grpcio-tools
-  --protos DIR      with --python: also matches the text and protoc's descriptor of each .proto file below DIR
-  --schemas N       generated for each format (default 300)`
+const USAGE = `usage: npm run test:long registry-interop -- [options]
+
+Needs --avro-jar, --python or both.
+
+  --avro-jar FILE  avro-tools from Maven Central; needs java
+  --python FILE    a Python interpreter with grpcio-tools
+  --protos DIR     with --python: also compares each .proto file below DIR with protoc's descriptor
+  --schemas N      schemas generated per format (default 300)`
 
 interface ProtoCase {
   readonly name: string
@@ -22,7 +25,7 @@ interface ProtoCase {
 }
 
 const text = { type: 'string' } as const
-const { values } = parseArgs({ options: { 'avro-jar': text, python: text, protos: text, schemas: text } })
+const { values } = parseOptions(USAGE, { options: { 'avro-jar': text, python: text, protos: text, schemas: text } })
 const count = Number(values.schemas ?? 300)
 const print = (line: string): boolean => process.stdout.write(`${line}\n`)
 const references = new Map<string, string>()
@@ -111,9 +114,6 @@ function checkProtobuf(python: string): void {
   )
 }
 
-if (values['avro-jar'] === undefined && values.python === undefined) {
-  print(USAGE)
-  process.exitCode = 2
-}
+if (values['avro-jar'] === undefined && values.python === undefined) exitWithUsage(USAGE, 'missing --avro-jar or --python')
 if (values['avro-jar'] !== undefined) checkAvro(values['avro-jar'])
 if (values.python !== undefined) checkProtobuf(values.python)

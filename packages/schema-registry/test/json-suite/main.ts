@@ -1,9 +1,10 @@
-// `npm run test:json-schema -- DIR`: validates a checkout of JSON-Schema-Test-Suite.
+// `npm run test:long json-schema -- DIR`: validates a checkout of JSON-Schema-Test-Suite.
 // The suite's remote documents are read from DIR/remotes and passed as references; nothing is fetched.
 import fs from 'node:fs'
 import path from 'node:path'
 import { jsonFormat } from '../../src/schema/json/format.ts'
 import { isObject, type Json, parseJson, writeJson } from '../../src/schema/json-text.ts'
+import { exitWithUsage, parseOptions } from '../../../../tools/scripts/options.ts'
 
 const DRAFTS = {
   draft4: 'http://json-schema.org/draft-04/schema#',
@@ -21,7 +22,12 @@ interface Group {
 }
 
 const print = (line: string): boolean => process.stdout.write(`${line}\n`)
-const [, , home = '.'] = process.argv
+const USAGE = `usage: npm run test:long json-schema -- DIR
+
+  DIR  a checkout of https://github.com/json-schema-org/JSON-Schema-Test-Suite`
+
+const [home = '.'] = parseOptions(USAGE, { allowPositionals: true }).positionals
+if (!fs.existsSync(path.join(home, 'remotes'))) exitWithUsage(USAGE, `${home} is not a checkout of the test suite`)
 const read = (...parts: string[]): string => fs.readFileSync(path.join(home, ...parts), 'utf8')
 const remotes = fs.globSync('**/*.json', { cwd: path.join(home, 'remotes') })
 const references = new Map(remotes.map(file => [`http://localhost:1234/${file}`, read('remotes', file)]))

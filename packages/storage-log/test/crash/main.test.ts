@@ -1,14 +1,13 @@
-import { spawnSync } from 'node:child_process'
+import { type SpawnSyncReturns, spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 
 const CRASH = 'main.ts'
 const MODEL = '../model/main.ts'
 
-function run(file: string, ...words: string[]): { status: number | null; stdout: string } {
+function run(file: string, ...words: string[]): SpawnSyncReturns<string> {
   const main = fileURLToPath(new URL(file, import.meta.url))
-  const { status, stdout } = spawnSync(process.execPath, [main, ...words], { encoding: 'utf8' })
-  return { status, stdout }
+  return spawnSync(process.execPath, [main, ...words], { encoding: 'utf8' })
 }
 
 test('the long form counts images, looks at a single one again and ends with 0 when nothing is wrong', () => {
@@ -23,7 +22,7 @@ test('the model-based test makes as many runs as one likes', () => {
   expect([status, stdout]).toEqual([0, expect.stringMatching(/^20 runs of up to 80 steps, .* s: nothing is wrong$/m)])
 })
 
-test('words that make no sense end with 2 and say what would', () => {
+test('invalid arguments exit with 2 and print the usage', () => {
   const senseless: readonly [string, ...string[]][] = [
     [CRASH, '--workload', 'none'],
     [CRASH, '--images', '0'],
@@ -31,7 +30,7 @@ test('words that make no sense end with 2 and say what would', () => {
     [MODEL, '--runs', '0']
   ]
   for (const words of senseless) {
-    const { status, stdout } = run(...words)
-    expect([status, stdout]).toEqual([2, expect.stringContaining('usage: ')])
+    const { status, stderr } = run(...words)
+    expect([status, stderr]).toEqual([2, expect.stringContaining('usage: ')])
   }
 })

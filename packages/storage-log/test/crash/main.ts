@@ -1,8 +1,8 @@
-// Cuts the power at every step of recorded log workloads and checks each recovery (`npm run test:crash`).
-import { readArguments, refuse, say } from '../command-line.ts'
+// Cuts the power at every step of recorded log workloads and checks each recovery (`npm run test:long crash`).
 import type { Recording } from './driver.ts'
 import { countImages, type Failure, parseCuts, printCuts, replayCuts, sweep } from './sweep.ts'
 import { record, WORKLOADS, type Workload } from './workloads.ts'
+import { exitWithUsage, parseOptions } from '../../../../tools/scripts/options.ts'
 
 /**
  * Cuts the power of a simulated disk after every operation of recorded workloads of a log, with many pictures of what
@@ -13,26 +13,23 @@ const FAILURES_SHOWN = 20
 /** More than enough, unless workloads fail before they have a trace. */
 const ROUNDS_MAX = 1000
 
-const USAGE =
-  'usage: [--images N] [--seed N] [--per-trace N|all] [--workload ' +
-  `${Object.keys(WORKLOADS).join(',')}] [--cut OPERATIONS/CHOICE]`
+const USAGE = `usage: npm run test:long crash -- [options]
 
-const { values } = readArguments(USAGE, {
+  --images N               disk images to recover from, in total (default 50000)
+  --per-trace N|all        images per recorded run (default 1500)
+  --workload A,B           of ${Object.keys(WORKLOADS).join(', ')} (default: all)
+  --seed N                 the random seed (default: from the clock)
+  --cut OPERATIONS/CHOICE  replays the one image that a failure printed`
+
+const { values } = parseOptions(USAGE, {
   options: {
-    help: { type: 'boolean', default: false },
     images: { type: 'string', default: '50000' },
     seed: { type: 'string' },
     workload: { type: 'string' },
-    /** How many of its images are examined before the next seed's turn comes: `all` or a number. */
     'per-trace': { type: 'string', default: '1500' },
-    /** Looks at one image only, as a failure has printed it. */
     cut: { type: 'string' }
   }
 })
-if (values.help) {
-  say(USAGE)
-  process.exit(0)
-}
 const seed = values.seed === undefined ? Date.now() % 2 ** 31 : Number(values.seed)
 const imagesWanted = Number(values.images)
 const imagesPerTrace = values['per-trace'] === 'all' ? Number.POSITIVE_INFINITY : Number(values['per-trace'])
@@ -42,18 +39,18 @@ if (
   !Number.isSafeInteger(seed) ||
   !(Number.isSafeInteger(imagesWanted) && imagesWanted > 0 && imagesPerTrace > 0)
 ) {
-  refuse(USAGE)
+  exitWithUsage(USAGE)
 }
 process.exitCode = values.cut === undefined ? sweepAll() : lookAgain(names[0] as string, values.cut)
 
 function lookAgain(name: string, cuts: string): number {
   const failure = replayCuts(record(WORKLOADS[name] as Workload, seed), parseCuts(cuts))
-  say(failure === null ? 'nothing is wrong with it' : `${failure.step}: ${failure.message}`)
+  console.log(failure === null ? 'nothing is wrong with it' : `${failure.step}: ${failure.message}`)
   return failure === null ? 0 : 1
 }
 
 function sweepAll(): number {
-  say(`seed ${seed}`)
+  console.log(`seed ${seed}`)
   const startedMs = performance.now()
   const kinds = new Map<string, number>()
   let images = 0
@@ -64,8 +61,8 @@ function sweepAll(): number {
   }
   const seconds = (performance.now() - startedMs) / 1000
   const failures = [...kinds.values()].reduce((sum, count) => sum + count, 0)
-  say(`${images} images, ${(images / seconds).toFixed(0)} per second, ${failures} failures`)
-  for (const [kind, count] of kinds) say(`  ${count} × ${kind}`)
+  console.log(`${images} images, ${(images / seconds).toFixed(0)} per second, ${failures} failures`)
+  for (const [kind, count] of kinds) console.log(`  ${count} × ${kind}`)
   return failures === 0 ? 0 : 1
 }
 
@@ -82,7 +79,7 @@ function sweepOne(name: string, runSeed: number, kinds: Map<string, number>): nu
   const onFailure = (failure: Failure): void => show(name, runSeed, failure, kinds)
   const share = Math.min(1, imagesPerTrace / countImages(recording))
   const images = sweep(recording, { seed: runSeed, share, onFailure })
-  say(`${name}, seed ${runSeed}: ${recording.trace.operations.length} operations, ${images} images`)
+  console.log(`${name}, seed ${runSeed}: ${recording.trace.operations.length} operations, ${images} images`)
   return images
 }
 
@@ -93,8 +90,8 @@ function show(name: string, runSeed: number, failure: Failure, kinds: Map<string
   const known = kinds.get(kind) ?? 0
   kinds.set(kind, known + 1)
   if (known > 0 || kinds.size > FAILURES_SHOWN) return
-  say(`FAILED ${name}, ${step}: ${message}`)
-  if (isBeyondJournal) say('  (names were lost in an order that a journal would not allow)')
+  console.log(`FAILED ${name}, ${step}: ${message}`)
+  if (isBeyondJournal) console.log('  (names were lost in an order that a journal would not allow)')
   const cut = cuts.length === 0 ? '' : ` --cut ${printCuts(cuts)}`
-  say(`  npm run test:crash -- --workload ${name} --seed ${runSeed}${cut}`)
+  console.log(`  npm run test:long crash -- --workload ${name} --seed ${runSeed}${cut}`)
 }

@@ -1,27 +1,26 @@
-// Runs the model-based test of the log with many random seeds (`npm run test:model`).
-import { readArguments, refuse, say } from '../command-line.ts'
+// Runs the model-based test of the log with many random seeds (`npm run test:long model`).
 import { modelRuns } from './model-runs.ts'
+import { exitWithUsage, parseOptions } from '../../../../tools/scripts/options.ts'
 
-const USAGE = 'usage: [--runs N] [--seed N] [--steps N] [--path P]'
+const USAGE = `usage: npm run test:long model -- [options]
 
-const { values } = readArguments(USAGE, {
+  --runs N   default 5000
+  --steps N  the maximum number of operations per run, at least 5 (default 80)
+  --seed N   the random seed (default: from the clock)
+  --path P   replays the one run that a failure printed`
+
+const { values } = parseOptions(USAGE, {
   options: {
-    help: { type: 'boolean', default: false },
     runs: { type: 'string', default: '5000' },
     seed: { type: 'string' },
-    /** Of a failure that was printed: looks at this run only. */
     path: { type: 'string' },
     steps: { type: 'string', default: '80' }
   }
 })
-if (values.help) {
-  say(USAGE)
-  process.exit(0)
-}
 const runs = Number(values.runs)
 const steps = Number(values.steps)
 const seed = values.seed === undefined ? Date.now() % 2 ** 31 : Number(values.seed)
 if (!(Number.isSafeInteger(runs) && runs > 0 && Number.isSafeInteger(seed) && steps >= 5)) {
-  refuse(USAGE)
+  exitWithUsage(USAGE)
 }
 process.exitCode = modelRuns({ runs, seed, steps, ...(values.path === undefined ? {} : { path: values.path }) })

@@ -1,6 +1,5 @@
 // Runs the model-based test with many seeds, and shortens a failing run to its essential steps.
 import fc from 'fast-check'
-import { say } from '../command-line.ts'
 import { run } from './runner.ts'
 import { runs as anyRun, type Run } from './step.ts'
 
@@ -28,19 +27,19 @@ export function findFailure({ runs, seed, steps, path }: ModelOptions): { report
     JSON.stringify(failing.config),
     `open files: ${failing.openFiles}`,
     ...failing.steps.map((step, i) => `${i} ${JSON.stringify(step)}`),
-    `npm run test:model -- --steps ${steps} --seed ${details.seed} --path ${details.counterexamplePath}`
+    `npm run test:long model -- --steps ${steps} --seed ${details.seed} --path ${details.counterexamplePath}`
   ]
   return { report: lines.join('\n'), run: failing }
 }
 
 /** Returns the exit code. */
 export function modelRuns(options: ModelOptions): number {
-  say(`seed ${options.seed}`)
+  console.log(`seed ${options.seed}`)
   const startedMs = performance.now()
   const failure = findFailure(options)
   const seconds = (performance.now() - startedMs) / 1000
-  if (failure !== null) say(failure.report)
-  say(
+  if (failure !== null) console.log(failure.report)
+  console.log(
     `${options.runs} runs of up to ${options.steps} steps, ${seconds.toFixed(1)} s: ${failure === null ? 'nothing is wrong' : 'FAILED'}`
   )
   return failure === null ? 0 : 1

@@ -5,7 +5,7 @@ function safety(...flags: readonly string[]): string {
   return simulated('--scenario', 'safety', ...flags)
 }
 
-// `npm run test:safety-sim` runs thousands.
+// `npm run test:long safety-sim` runs thousands.
 test('the first seeds violate nothing', () => {
   expect(safety('--seeds', '30')).toContain(' 0 with a violation')
 })

@@ -1,0 +1,75 @@
+// Lists the scripts behind `npm run test:long NAME` and `npm run bench NAME`. Each script prints its own `--help`.
+export interface Script {
+  readonly name: string
+  /** Relative to the repository root. */
+  readonly file: string
+  readonly summary: string
+  /** Passed before the caller's arguments, which may override them. */
+  readonly args: readonly string[]
+}
+
+export interface Catalog {
+  readonly scripts: readonly Script[]
+  /** The name of the script that runs when none is given. */
+  readonly fallback?: string
+}
+
+function script(name: string, command: string, summary: string): Script {
+  const [file = '', ...args] = command.split(' ')
+  return { name, file, summary, args }
+}
+
+const LONG_TESTS: readonly Script[] = [
+  script('compat', 'tests/compat/main.ts', 'real Kafka clients and tools, also with TLS and SASL'),
+  script('security', 'tests/security/main.ts', 'the same security settings on StreamBus and Apache Kafka'),
+  script('registry', 'tests/registry/main.ts', 'real schema registry clients, and generated schema pairs'),
+  script('registry-interop', 'packages/schema-registry/test/interop/main.ts', 'Avro and Protobuf reference libraries'),
+  script('json-schema', 'packages/schema-registry/test/json-suite/main.ts', 'the JSON Schema Test Suite'),
+  script('fuzz', 'tests/fuzz/main.ts', 'malformed requests'),
+  script('pre-auth', 'tests/fuzz/main.ts --before-login --frames 1000000', 'malformed requests before authentication'),
+  script('chaos', 'tests/chaos/main.ts', 'oversized requests and file descriptor exhaustion'),
+  script('compaction', 'tests/compaction/main.ts', '10,000 compaction rounds in one broker process'),
+  script('crash', 'packages/storage-log/test/crash/main.ts', 'simulated power loss at every write and fsync of a log'),
+  script('model', 'packages/storage-log/test/model/main.ts', 'a log against an in-memory model'),
+  script('planted', 'tests/planted/main.ts', 'mutation testing: each planted bug must fail its test'),
+  script('durability', 'tests/durability/main.ts', 'a real broker under kill -9, full disks, fsync errors, power loss'),
+  script('exactly-once', 'tests/exactly-once/main.ts', 'transactional clients while brokers are killed'),
+  script('failover', 'tests/failover/main.ts', 'real producers during broker, network and disk faults, and upgrades'),
+  script('failover-groups', 'tests/failover/read-main.ts', 'real consumer groups during failover'),
+  script('failover-many', 'tests/failover/many-main.ts', 'failover with thousands of partitions'),
+  script('safety', 'tests/safety/main.ts', 'full restarts of three real brokers, one with corrupted files'),
+  script('raft-kills', 'packages/raft/test/process/main.ts', 'three Raft processes under kill -9'),
+  script('raft', 'packages/raft/test/sim/main.ts', 'simulation: a Raft cluster'),
+  script('groups-sim', 'tests/sim/main.ts', 'simulation: consumer groups'),
+  script('transactions', 'tests/sim/transactions/main.ts', 'simulation: transactions'),
+  script('replication', 'tests/sim/replication/main.ts', 'simulation: replicated partitions'),
+  script('cluster-sim', 'tests/sim/cluster/main.ts', 'simulation: failover among three whole brokers'),
+  script('safety-sim', 'tests/sim/cluster/main.ts --scenario safety', 'simulation: crashes, corruption, admin operations'),
+  script('registry-sim', 'tests/sim/cluster/main.ts --scenario registry', 'simulation: schema registry failover'),
+  script('observability', 'tests/observability/main.ts', 'metrics, dashboards and alerts in a real Prometheus'),
+  script('stack', 'tests/stack/main.ts', 'the Docker image and the Compose, Prometheus and Kubernetes files'),
+  script('package', 'tests/package/main.ts', 'the packed package with each package manager and Node version')
+]
+
+const BENCHMARKS: readonly Script[] = [
+  script('broker', 'bench/main.ts', 'throughput, latency and footprint, against a bare Node server'),
+  script('kafka', 'bench/kafka/main.ts', 'throughput and latency, against a running Apache Kafka'),
+  script('groups', 'bench/groups/main.ts', 'consumer group joins, rebalances, heartbeats and commits'),
+  script('transactions', 'bench/transactions/main.ts', 'many transactional ids and open transactions'),
+  script('storage', 'bench/storage/main.ts', 'the storage engine, against plain file operations'),
+  script('overhead', 'bench/overhead/main.ts', 'the CPU cost of metrics'),
+  script('scrape', 'bench/scrape/main.ts', 'a scrape of more than 50,000 series'),
+  script('console', 'bench/console/main.ts', 'the console in Chromium, with 10,000 topics'),
+  script('schemas', 'bench/schemas/main.ts', 'the schema registry with 10,000 subjects'),
+  script('tls', 'bench/tls.ts', 'the CPU cost of TLS'),
+  script('raft', 'packages/raft/bench/main.ts', 'Raft proposals per second and failover time, against etcd'),
+  script('micro', 'bench/micro-main.ts', 'microbenchmarks of checksums, codecs and other primitives'),
+  script('cores', 'bench/cores.ts', 'batch validation in a worker thread, against the event loop'),
+  script('profile', 'bench/profile.ts', 'a CPU profile of the broker under one workload')
+]
+
+/** By npm script. */
+export const CATALOGS: Readonly<Record<string, Catalog>> = {
+  'test:long': { scripts: LONG_TESTS },
+  bench: { scripts: BENCHMARKS, fallback: 'broker' }
+}
