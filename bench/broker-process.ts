@@ -2,12 +2,12 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import fs from 'node:fs'
-import net from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { temporaryDirectory } from './temporary-directory.ts'
 import { isServing } from './topics.ts'
 import type { Address } from './wire-socket.ts'
+import { freePort } from '@streambus/testkit'
 
 const READY_MS_MAX = 120_000
 const STOP_MS_MAX = 20_000
@@ -134,14 +134,4 @@ async function becomesReady(child: ChildProcess, address: Address): Promise<void
     await sleep(2)
   }
   throw new Error(`the broker was not ready after ${READY_MS_MAX} ms`)
-}
-
-/** A port that was free a moment ago. */
-export async function freePort(): Promise<number> {
-  const server = net.createServer().listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const { port } = server.address() as net.AddressInfo
-  server.close()
-  await once(server, 'close')
-  return port
 }

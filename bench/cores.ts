@@ -2,9 +2,10 @@
 import { isMainThread, parentPort, Worker } from 'node:worker_threads'
 import { type BatchRules, validateBatch } from '@streambus/protocol/records'
 import { batchShape, buildBatch } from './batch.ts'
-import { columns, median } from './figures.ts'
+import { columns } from './figures.ts'
 import { machineLine, readMachine } from './machine.ts'
 import { parseOptions } from '../tools/scripts/options.ts'
+import { median } from '../tools/quantile.ts'
 
 const USAGE = `usage: npm run bench cores
 

@@ -1,4 +1,6 @@
 // Collects the samples of each measured quantity and prints them as a table.
+import { median } from '../tools/quantile.ts'
+
 /** One measured quantity of one system: all its samples, so that the spread is seen. */
 export interface Figure {
   readonly name: string
@@ -14,13 +16,6 @@ export function record(figures: Figures, at: { name: string; system: string; uni
   const figure = figures.get(key)
   if (figure === undefined) figures.set(key, { ...at, samples: [sample] })
   else figure.samples.push(sample)
-}
-
-export function median(samples: readonly number[]): number {
-  const sorted = [...samples].sort((a, b) => a - b)
-  const middle = sorted.length >> 1
-  const upper = sorted[middle] ?? Number.NaN
-  return sorted.length % 2 === 1 ? upper : ((sorted[middle - 1] ?? Number.NaN) + upper) / 2
 }
 
 /**

@@ -3,13 +3,15 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { makeCertificate } from '@streambus/base/certificates'
-import { BrokerProcess, freePort } from './broker-process.ts'
+import { BrokerProcess } from './broker-process.ts'
 import { runFetch } from './fetch-load.ts'
 import { runProduce } from './load.ts'
 import { temporaryDirectory } from './temporary-directory.ts'
 import { createTopic, deleteTopic, latestOffset } from './topics.ts'
 import type { Address } from './wire-socket.ts'
 import { exitWithUsage, parseOptions } from '../tools/scripts/options.ts'
+import { freePort } from '@streambus/testkit'
+import { median } from '../tools/quantile.ts'
 
 const USAGE = `usage: npm run bench tls -- [options]
 
@@ -107,8 +109,7 @@ try {
 }
 for (const [name, figures] of [...found].toSorted(([a], [b]) => a.localeCompare(b))) {
   const sorted = figures.toSorted((a, b) => a - b)
-  const middle = sorted[Math.floor(sorted.length / 2)] ?? 0
-  console.log(`${name.padEnd(54)} ${show(middle)}  (${sorted.map(show).join(', ')})`)
+  console.log(`${name.padEnd(54)} ${show(median(sorted))}  (${sorted.map(show).join(', ')})`)
 }
 
 function show(figure: number): string {

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { createTopic } from '../topics.ts'
 import type { Address } from '../wire-socket.ts'
 import { BenchMember } from './member.ts'
+import { quantile } from '../../tools/quantile.ts'
 
 export interface GroupSizes {
   readonly groups: number
@@ -136,9 +137,4 @@ export async function inBatches(count: number, width: number, run: (index: numbe
     while (next < count) await run(next++)
   }
   await Promise.all(Array.from({ length: Math.max(1, Math.floor(width)) }, lane))
-}
-
-export function quantile(samples: readonly number[], share: number): number {
-  const sorted = samples.toSorted((a, b) => a - b)
-  return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? Number.NaN
 }

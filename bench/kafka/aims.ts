@@ -1,5 +1,6 @@
 // What the comparison with Apache Kafka has to show, and whether it did.
-import { columns, type Figures, median } from '../figures.ts'
+import { columns, type Figures } from '../figures.ts'
+import { median } from '../../tools/quantile.ts'
 
 export const KAFKA = 'Kafka'
 export const KAFKA_SYNCED = 'Kafka, synced'

@@ -4,6 +4,7 @@ import fs from 'node:fs'
 import { promisify } from 'node:util'
 import { temporaryDirectory } from '../temporary-directory.ts'
 import type { Address } from '../wire-socket.ts'
+import { quantile } from '../../tools/quantile.ts'
 
 const run = promisify(execFile)
 
@@ -54,8 +55,7 @@ export class Rdkafka {
       const lines = fs.readFileSync(file, 'latin1').split('\n')
       const us = lines.flatMap(line => /(?:^|\s)(\d+)\s*$/.exec(line)?.[1] ?? []).map(Number)
       if (us.length < perSecond * seconds) throw new Error(`only ${us.length} records were acknowledged\n${output}`)
-      us.sort((a, b) => a - b)
-      const at = (share: number): number => (us[Math.floor(us.length * share)] ?? Number.NaN) / 1000
+      const at = (share: number): number => quantile(us, share) / 1000
       return { p50: at(0.5), p99: at(0.99), p999: at(0.999) }
     } finally {
       fs.rmSync(directory, { recursive: true })

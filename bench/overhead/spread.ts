@@ -1,6 +1,6 @@
 // Calculates the median, quartiles and confidence interval of paired measurements.
-import { median } from '../figures.ts'
 import type { Chance } from './chance.ts'
+import { median, quantile } from '../../tools/quantile.ts'
 
 const RESAMPLES = 4_000
 
@@ -33,10 +33,4 @@ export function spreadOf(groups: readonly (readonly number[])[], chance: Chance)
     interval: [quantile(medians, 0.025), quantile(medians, 0.975)],
     count: values.length
   }
-}
-
-/** Nearest rank, 0 … 1. */
-export function quantile(values: readonly number[], share: number): number {
-  const sorted = values.toSorted((a, b) => a - b)
-  return sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? Number.NaN
 }

@@ -5,6 +5,7 @@ import { cpuSeconds } from '../overhead/cpu-time.ts'
 import type { Address } from '../wire-socket.ts'
 import { type FillSizes, fill } from './fill.ts'
 import type { WatchedBroker } from './watched-broker.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
 
 const ACCEPT = {
   text: 'text/plain;version=0.0.4',
@@ -27,7 +28,7 @@ export async function measureScrapes(
   figures: Figures
 ): Promise<ScrapeSeen> {
   await fill(broker.process.address, sizes)
-  await pause()
+  await sleep(PAUSE_MS)
   const first = await scrapeOnce(broker, 'text', { system: 'first', figures })
   for (let i = 0; i < repeats; i++) {
     for (const format of ['text', 'openmetrics'] as const) await scrapeOnce(broker, format, { system: format, figures })
@@ -52,17 +53,17 @@ async function scrapeOnce(
   note('longest turn', loop.longest[0]?.ms ?? 0)
   note('longest turn, processor time', Math.max(0, ...loop.longest.map(({ cpuMs }) => cpuMs)))
   note('longest collection of garbage', loop.longestGcMs)
-  await pause()
+  await sleep(PAUSE_MS)
   const before = cpuSeconds(pid)
   await get(adminAddress, ACCEPT[format])
   note('processor time', (cpuSeconds(pid) - before) * 1000)
-  await pause()
+  await sleep(PAUSE_MS)
   return result.text
 }
 
 /** The same without a scrape: what the machine and the rest of the broker make of it. */
 async function idle(broker: WatchedBroker, figures: Figures): Promise<void> {
-  const { loop } = await broker.watch(pause)
+  const { loop } = await broker.watch(() => sleep(PAUSE_MS))
   record(figures, { name: 'longest turn', system: 'no scrape', unit: 'ms' }, loop.longest[0]?.ms ?? 0)
 }
 
@@ -81,8 +82,4 @@ function get({ host, port }: Address, accept: string): Promise<string> {
     })
     request.on('error', reject)
   })
-}
-
-function pause(): Promise<void> {
-  return new Promise(resolve => setTimeout(resolve, PAUSE_MS))
 }

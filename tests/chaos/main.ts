@@ -1,6 +1,7 @@
 // Runs the chaos scenarios longer and with more data than the unit tests do (`npm run test:long chaos`).
-import { bigAnnouncements, type Outcome, percentile, scarceDescriptors } from './scenarios.ts'
+import { bigAnnouncements, type Outcome, scarceDescriptors } from './scenarios.ts'
 import { parseOptions } from '../../tools/scripts/options.ts'
+import { quantile } from '../../tools/quantile.ts'
 
 const USAGE = `usage: npm run test:long chaos
 
@@ -21,12 +22,12 @@ let failures = 0
 for (const [name, run] of Object.entries(RUNS)) {
   const outcome = await run()
   const { latenciesMs, residentGrowthBytes, keptConnections, isAlive, servesNewcomers } = outcome
-  const slowestMs = percentile(latenciesMs, 1)
+  const slowestMs = quantile(latenciesMs, 1)
   const isFine = isAlive && servesNewcomers && slowestMs < SLOWEST_MS_MAX
   if (!isFine) failures++
   const memoryMib = (residentGrowthBytes / 2 ** 20).toFixed(0)
   const state = `${isAlive ? 'alive' : 'DEAD'}, newcomers ${servesNewcomers ? '' : 'not '}served`
-  const milliseconds = (share: number): string => percentile(latenciesMs, share).toFixed(1)
+  const milliseconds = (share: number): string => quantile(latenciesMs, share).toFixed(1)
   console.log(
     `${isFine ? 'ok  ' : 'FAIL'} ${name}: ${latenciesMs.length} round trips, p50 ${milliseconds(0.5)} ms, ` +
       `p99 ${milliseconds(0.99)} ms, slowest ${milliseconds(1)} ms; memory +${memoryMib} MiB, ` +

@@ -2,6 +2,7 @@
 import { SpawnedBroker } from '@streambus/testkit'
 import { ControlClient } from '../fuzz/control.ts'
 import { type Address, Crowd, latencies } from './hostile.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
 
 export interface Outcome {
   readonly isAlive: boolean
@@ -30,7 +31,7 @@ export async function bigAnnouncements(options: AnnounceOptions): Promise<Outcom
     const residentBytes = broker.residentBytes
     const kept = await crowd.arrive(addressOf(broker), options.connections)
     crowd.announce(ANNOUNCED_BYTES, options.sentBytes)
-    const latenciesMs = await latencies(() => produceAndRead(control), pause(options.watchMs))
+    const latenciesMs = await latencies(() => produceAndRead(control), sleep(options.watchMs))
     return { kept, latenciesMs, residentGrowthBytes: broker.residentBytes - residentBytes }
   })
 }
@@ -99,7 +100,7 @@ async function servesNewcomer(address: Address): Promise<boolean> {
       await newcomer.ping()
       return true
     } catch {
-      await pause(50)
+      await sleep(50)
     } finally {
       newcomer.close()
     }
@@ -110,12 +111,4 @@ async function servesNewcomer(address: Address): Promise<boolean> {
 function addressOf(broker: SpawnedBroker): Address {
   const [host = '', port = ''] = broker.bootstrap.split(':')
   return { host, port: Number(port) }
-}
-
-async function pause(forMs: number): Promise<void> {
-  await new Promise(resolve => setTimeout(resolve, forMs))
-}
-
-export function percentile(ascending: readonly number[], share: number): number {
-  return ascending[Math.min(ascending.length - 1, Math.floor(ascending.length * share))] ?? Number.NaN
 }

@@ -4,11 +4,11 @@ import { createTopicsApi, fetchApi, produceApi } from '@streambus/protocol'
 import { RecordBatchBuilder, readLastOffset, readRecords, walkBatches } from '@streambus/protocol/records'
 import { SpawnedBroker } from '@streambus/testkit'
 import { Connection, parseBootstrap } from '@streambus/wire-client'
+import { until } from '../../tools/wait.ts'
 
 const TOPIC = 'compacted'
 const PARTITIONS = Array.from({ length: 8 }, (_, index) => index)
 const KEY_COUNT = 5
-const POLL_MS = 5
 const STALL_MS_MAX = 60_000
 /** Each batch is a millisecond newer than the last, so it rolls a segment and makes a round due. */
 const TOPIC_CONFIG = { 'cleanup.policy': 'compact', 'segment.ms': '1', 'min.cleanable.dirty.ratio': '0' }
@@ -43,7 +43,7 @@ export async function runRounds(count: number, onProgress?: (rounds: number) => 
       const before = events.rounds
       expected.set(`key-${step % KEY_COUNT}`, String(step))
       await produce(connection, `key-${step % KEY_COUNT}`, String(step))
-      if (step > 0) await until(() => events.rounds >= before + PARTITIONS.length || !broker.isRunning)
+      if (step > 0) await until(() => events.rounds >= before + PARTITIONS.length || !broker.isRunning, 'compaction makes progress', STALL_MS_MAX)
       onProgress?.(events.rounds)
     }
     const wrongPartitions: number[] = []
@@ -76,13 +76,6 @@ class EventCounts {
       if (line.includes('compaction_failed')) this.failedRounds++
       if (line.includes('thread_started')) this.threads++
     }
-  }
-}
-
-async function until(isDone: () => boolean): Promise<void> {
-  for (let waitedMs = 0; !isDone(); waitedMs += POLL_MS) {
-    if (waitedMs > STALL_MS_MAX) throw new Error(`compaction made no progress for ${STALL_MS_MAX} ms`)
-    await delay(POLL_MS)
   }
 }
 

@@ -2,13 +2,14 @@ import { historyFaults, NO_FAULTS } from '@streambus/testkit'
 import { afterAll, beforeAll, describe, expect, inject, test } from 'vitest'
 import { openCli } from './cli-client.ts'
 import { CODECS, type CompatClient, type OpenClient } from './client.ts'
-import { eventually } from './eventually.ts'
 import { openKafkaJs } from './kafkajs-client.ts'
 import { openKcat } from './kcat-client.ts'
 import { openPlatformatic } from './platformatic-client.ts'
 import { openRestartable, type Restartable } from './restartable.ts'
 import { openJava, openPython } from './runtimes.ts'
 import { withoutEmptyLines } from './text.ts'
+import { eventually } from '../../tools/wait.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
 
 const OPENERS: Readonly<Record<string, OpenClient>> = {
   java: openJava,
@@ -58,9 +59,9 @@ describe.skipIf(typeof broker === 'string')('through a restart', () => {
       const stream = client.produceStream(place(name), { prefix: 'v', count: RECORDS, spreadMs: SPREAD_MS })
       acknowledged.set(name, await stream.catch((error: unknown) => error as Error))
     })
-    await pause(SPREAD_MS / 4)
+    await sleep(SPREAD_MS / 4)
     await system.killAndStart()
-    await pause(SPREAD_MS / 4)
+    await sleep(SPREAD_MS / 4)
     await (system.stopAndStart ?? system.killAndStart)()
     await Promise.all(streams)
     expect(acknowledged.size).toBe(clients.size)
@@ -91,7 +92,3 @@ describe.skipIf(typeof broker === 'string')('through a restart', () => {
     for (const codec of CODECS) expect(await client.consumeLines(place(codec), text.lines), codec).toBe(text.sha256)
   })
 })
-
-async function pause(forMs: number): Promise<void> {
-  await new Promise(resolve => setTimeout(resolve, forMs))
-}

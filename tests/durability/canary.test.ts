@@ -1,9 +1,10 @@
 import fs from 'node:fs'
 import { SpawnedBroker, type TempDir, tempDir } from '@streambus/testkit'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { pause, until } from './gate.ts'
 import { KILL_CONFIG, KILL_TOPICS } from './kill.ts'
 import { Load } from './load.ts'
+import { until } from '../../tools/wait.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
 
 // The whole rig must be able to fail: a data directory that is an older copy of itself is loss, and must be called so.
 
@@ -36,11 +37,11 @@ afterEach(async () => {
 async function sendAndKill(): Promise<void> {
   const before = load.acknowledgedCount
   load.gate.open()
-  await until(`${MORE} more records acknowledged`, 20_000, () => load.acknowledgedCount >= before + MORE)
+  await until(() => load.acknowledgedCount >= before + MORE, `${MORE} more records acknowledged`, 20_000)
   await broker.kill()
   load.gate.close()
   // Answers that were under way belong to this round.
-  await pause(50)
+  await sleep(50)
 }
 
 test('the same directory passes, an older copy of it is reported as loss', async () => {

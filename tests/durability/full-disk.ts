@@ -3,10 +3,11 @@ import fs from 'node:fs'
 import type { SpawnedBroker } from '@streambus/testkit'
 import { startBroker } from './broker.ts'
 import { Cleanup } from './cleanup.ts'
-import { pause, until } from './gate.ts'
 import { Load, type TopicPlan } from './load.ts'
 import { mountTmpfs, obstacle } from './mounts.ts'
 import { type Rig, type RigOptions, seconds, spread } from './rig.ts'
+import { until } from '../../tools/wait.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
 
 /** Every remedy with the watch of free space, and without it. */
 const CYCLES = 6
@@ -156,13 +157,13 @@ async function fillOneOfTwo({ seed, cleanup: outer }: RigOptions): Promise<reado
 async function serveBeside(broker: SpawnedBroker, load: Load, foreignFile: string): Promise<void> {
   const isServed = async (what: string): Promise<void> => {
     const before = load.acknowledgedCount
-    await until(what, FILL_MS_MAX, () => load.acknowledgedCount >= before + BACK_RECORDS || !broker.isRunning)
+    await until(() => load.acknowledgedCount >= before + BACK_RECORDS || !broker.isRunning, what, FILL_MS_MAX)
     if (!broker.isRunning) throw new Error(`the broker ended; ${what}`)
   }
   load.gate.open()
   await isServed('both directories are served')
   fillUp(foreignFile)
-  await until('the full directory refuses', FILL_MS_MAX, () => refusalsOf(load) >= REFUSALS || !broker.isRunning)
+  await until(() => refusalsOf(load) >= REFUSALS || !broker.isRunning, 'the full directory refuses', FILL_MS_MAX)
   await isServed('the other directory is served')
   await hold(load)
   await load.check()
@@ -199,11 +200,7 @@ const refusalsOf = (load: Load): number => load.refusals.get(STORAGE_ERROR) ?? 0
 async function fill({ broker, load, filler }: System, remedy: Remedy): Promise<void> {
   load.gate.open()
   if (remedy === 'a topic is deleted') filler.gate.open()
-  await until(
-    `${REFUSALS} times ${STORAGE_ERROR}`,
-    FILL_MS_MAX,
-    () => refusalsOf(load) >= REFUSALS || !broker.isRunning
-  )
+  await until(() => refusalsOf(load) >= REFUSALS || !broker.isRunning, `${REFUSALS} times ${STORAGE_ERROR}`, FILL_MS_MAX)
   if (!broker.isRunning) throw new Error('the broker ended on the full disk')
   if (!broker.output.includes('"event":"disk_full"'))
     load.faults.add('broker', 'the log does not say that the disk is full')
@@ -213,7 +210,7 @@ async function fill({ broker, load, filler }: System, remedy: Remedy): Promise<v
 /** No producer sends; what was under way is answered. */
 async function hold(...loads: readonly Load[]): Promise<void> {
   for (const { gate } of loads) gate.close()
-  await pause(300)
+  await sleep(300)
 }
 
 /** Readers are served on the full disk, also by a broker that was killed on it and one that was stopped. */
@@ -228,7 +225,7 @@ async function readWhileFull({ broker, load }: System, seed: number): Promise<vo
   await load.check()
   const before = refusalsOf(load)
   load.gate.open()
-  await until('the full disk refuses again', FILL_MS_MAX, () => refusalsOf(load) > before || !broker.isRunning)
+  await until(() => refusalsOf(load) > before || !broker.isRunning, 'the full disk refuses again', FILL_MS_MAX)
   if (!broker.isRunning) throw new Error('the broker ended on the full disk after its restart')
   await hold(load)
   await load.check()
@@ -248,7 +245,7 @@ async function makeRoom({ load, filler, foreignFile }: System, remedy: Remedy): 
     await filler.stop()
     await filler.remove()
   }
-  await until('service comes back', BACK_MS_MAX, () => load.acknowledgedCount >= before + BACK_RECORDS)
+  await until(() => load.acknowledgedCount >= before + BACK_RECORDS, 'service comes back', BACK_MS_MAX)
   return performance.now() - beganMs
 }
 

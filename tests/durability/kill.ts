@@ -1,9 +1,9 @@
 // Durability test: kills the broker at random moments, and reads everything back after each restart.
 import { SeededPrng, type SpawnedBroker, tempDir } from '@streambus/testkit'
 import { startBroker } from './broker.ts'
-import { pause } from './gate.ts'
 import { Load, type TopicPlan } from './load.ts'
 import { type Rig, type RigOptions, type RigReport, seconds, spread } from './rig.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
 
 const CYCLES = 10
 const LOAD_MS_MAX = 600
@@ -96,10 +96,10 @@ async function killOnce(
   tally.moments[moment]++
   load.gate.open()
   const trimming = prng.chance(0.5) ? load.trim() : Promise.resolve()
-  await pause(prng.below(LOAD_MS_MAX))
+  await sleep(prng.below(LOAD_MS_MAX))
   if (moment === 'stop') {
     const stopping = broker.terminate()
-    await pause(prng.below(STOP_MS_MAX))
+    await sleep(prng.below(STOP_MS_MAX))
     if (broker.isRunning) process.kill(broker.pid, 'SIGKILL')
     if ((await stopping) === 0) tally.stopsEnded++
   } else await broker.kill()
@@ -107,7 +107,7 @@ async function killOnce(
   if (moment === 'spawn') {
     // Producers find whatever part of it is there already.
     const starting = broker.start().catch(() => undefined)
-    await pause(prng.below(SPAWN_MS_MAX))
+    await sleep(prng.below(SPAWN_MS_MAX))
     if (broker.isRunning) await broker.kill()
     await starting
   }

@@ -4,10 +4,11 @@ import type { CodecName } from '@streambus/protocol/records'
 import { SeededPrng } from '@streambus/testkit'
 import { type Address, Connection, parseBootstrap } from '@streambus/wire-client'
 import { Faults } from './faults.ts'
-import { Gate, until } from './gate.ts'
+import { Gate } from './gate.ts'
 import { type Discipline, PartitionLedger } from './ledger.ts'
 import { Producer } from './producer.ts'
 import { EARLIEST, LATEST, offsetAt, type Place, readPartition } from './reader.ts'
+import { until } from '../../tools/wait.ts'
 
 export interface TopicPlan {
   readonly name: string
@@ -122,7 +123,7 @@ export class Load {
     this.gate.open()
     for (const producer of this.#producers) producer.drain()
     const isDone = (): boolean => this.#producers.every(({ pendingCount }) => pendingCount === 0)
-    await until('producers were to get rid of what they owe', DRAIN_MS_MAX, isDone)
+    await until(isDone, 'the producers have no pending records', DRAIN_MS_MAX)
   }
 
   resume(): void {

@@ -3,11 +3,11 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { SeededPrng, type SpawnedBroker } from '@streambus/testkit'
 import { startBroker } from './broker.ts'
-import { pause } from './gate.ts'
 import { KILL_CONFIG, KILL_TOPICS } from './kill.ts'
 import { Load } from './load.ts'
 import { LoopDisk, obstacle, writeBack } from './mounts.ts'
 import { type Rig, type RigOptions, type RigReport, seconds, spread } from './rig.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
 
 const CYCLES = 10
 const RELAXED_CYCLES_MIN = 3
@@ -81,7 +81,7 @@ async function relaxedCuts(system: System, options: RigOptions, tally: Tally): P
     await load.prepare()
     load.begin()
     load.gate.open()
-    await pause(100 + system.prng.below(400))
+    await sleep(100 + system.prng.below(400))
     if (system.prng.chance(0.8)) scatter(system.disk, system.prng, { pagesBack: PAGES_BACK_RELAXED, picks: 20 })
     system.disk.cut({ commitsJournal: system.prng.chance(0.7) })
     tally.cuts++
@@ -115,12 +115,12 @@ function newLoad({ broker }: System, { seed }: RigOptions, topics: typeof KILL_T
 async function cutUnderLoad({ disk, broker, prng }: System, load: Load, tally: Tally): Promise<void> {
   load.gate.open()
   const trimming = prng.chance(0.5) ? load.trim() : Promise.resolve()
-  await pause(prng.below(LOAD_MS_MAX))
+  await sleep(prng.below(LOAD_MS_MAX))
   if (prng.chance(0.6)) scatter(disk, prng, { pagesBack: PAGES_BACK, picks: 4 })
   disk.cut({ commitsJournal: prng.chance(0.5) })
   tally.cuts++
   if (prng.chance(0.3)) await untilItEnds(broker, load, tally)
-  else await pause(prng.below(30))
+  else await sleep(prng.below(30))
   if (broker.isRunning) await broker.kill()
   await trimming
   load.gate.close()
@@ -130,7 +130,7 @@ async function cutUnderLoad({ disk, broker, prng }: System, load: Load, tally: T
 /** A broker whose disk is gone must not stay and look alive. */
 async function untilItEnds(broker: SpawnedBroker, load: Load, tally: Tally): Promise<void> {
   const deadlineMs = performance.now() + SELF_END_MS_MAX
-  while (broker.isRunning && performance.now() < deadlineMs) await pause(5)
+  while (broker.isRunning && performance.now() < deadlineMs) await sleep(5)
   if (broker.isRunning) load.faults.add('broker', `was alive ${SELF_END_MS_MAX} ms after its disk was gone`)
   else tally.endedItself++
 }
@@ -164,7 +164,7 @@ function activeLogs(directory: string): string[] {
 /** Recovery itself loses its power. */
 async function cutAtStart({ disk, broker, prng }: System, tally: Tally): Promise<void> {
   const starting = broker.start().catch(() => undefined)
-  await pause(prng.below(SPAWN_MS_MAX))
+  await sleep(prng.below(SPAWN_MS_MAX))
   disk.cut({ commitsJournal: prng.chance(0.5) })
   tally.cuts++
   tally.cutsAtStart++

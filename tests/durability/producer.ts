@@ -4,9 +4,10 @@ import { type CodecName, RecordBatchBuilder } from '@streambus/protocol/records'
 import type { SeededPrng } from '@streambus/testkit'
 import { type Address, Connection } from '@streambus/wire-client'
 import type { Faults } from './faults.ts'
-import { type Gate, pause } from './gate.ts'
+import { type Gate } from './gate.ts'
 import type { Discipline, PartitionLedger } from './ledger.ts'
 import { makeValue } from './values.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
 
 const IN_FLIGHT_MAX = 5
 const RECORDS_MAX = 20
@@ -95,7 +96,7 @@ export class Producer {
       this.#connection?.destroy()
       this.#connection = null
       if (this.#options.discipline === 'once') this.#pending.length = 0
-      await pause(RECONNECT_MS)
+      await sleep(RECONNECT_MS)
     }
   }
 
@@ -129,13 +130,13 @@ export class Producer {
     while (!this.#isStopped && connection.isOpen) {
       while (answers.length > 0 && answers.length >= this.#window)
         await Promise.race([answers.shift(), trouble.promise])
-      if (this.#isDraining && this.#pending.length === 0) await pause(5)
-      else if (this.#isDraining) await Promise.race([answers.shift() ?? pause(5), trouble.promise])
+      if (this.#isDraining && this.#pending.length === 0) await sleep(5)
+      else if (this.#isDraining) await Promise.race([answers.shift() ?? sleep(5), trouble.promise])
       else {
         await this.#options.gate.wait()
         if (!this.#isStopped) launch(this.#newBatch())
         const waitMs = this.#options.prng.below(this.#options.pauseMsMax + 1)
-        await Promise.race([waitMs > 0 ? pause(waitMs) : yieldOnce(), trouble.promise])
+        await Promise.race([waitMs > 0 ? sleep(waitMs) : yieldOnce(), trouble.promise])
       }
     }
   }

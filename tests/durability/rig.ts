@@ -1,5 +1,6 @@
 // The options, the verdicts and the report that all durability tests share.
 import type { Cleanup } from './cleanup.ts'
+import { median, quantile } from '../../tools/quantile.ts'
 
 export interface RigOptions {
   readonly seed: number
@@ -28,7 +29,5 @@ export function seconds(sinceMs: number): string {
 
 /** 'median 310 ms, max 420 ms'. */
 export function spread(valuesMs: readonly number[]): string {
-  const ascending = [...valuesMs].sort((a, b) => a - b)
-  const median = ascending[Math.floor(ascending.length / 2)] ?? Number.NaN
-  return `median ${median.toFixed(0)} ms, max ${(ascending.at(-1) ?? Number.NaN).toFixed(0)} ms`
+  return `median ${median(valuesMs).toFixed(0)} ms, max ${quantile(valuesMs, 1).toFixed(0)} ms`
 }

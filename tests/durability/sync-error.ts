@@ -6,12 +6,12 @@ import { SeededPrng, type SpawnedBroker, tempDir } from '@streambus/testkit'
 import { startBroker } from './broker.ts'
 import type { Cleanup } from './cleanup.ts'
 import { type Acknowledgement, earlyAcknowledgements, syncsAfterFailure } from './coverage.ts'
-import { pause } from './gate.ts'
 import { Load, type TopicPlan } from './load.ts'
 import { obstacle } from './mounts.ts'
 import type { Place } from './reader.ts'
 import { type Rig, type RigOptions, seconds } from './rig.ts'
 import { type Injection, Strace } from './strace.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
 
 const CYCLES = 10
 const END_MS_MAX = 20_000
@@ -153,12 +153,12 @@ async function traceUntilEnd(run: {
   const endStrace = run.cleanup.add('strace', () => strace.end())
   load.gate.open()
   const deadlineMs = performance.now() + (injection.isFatal ? END_MS_MAX : DELAYED_RUN_MS)
-  while (broker.isRunning && performance.now() < deadlineMs) await pause(10)
+  while (broker.isRunning && performance.now() < deadlineMs) await sleep(10)
   if (broker.isRunning && injection.isFatal) load.faults.add('broker', `was alive ${END_MS_MAX} ms later`)
   if (!broker.isRunning && !injection.isFatal) load.faults.add('broker', 'ended although its syncs were only slow')
   load.gate.close()
   // What is under way is answered, under the eyes of strace; or the answers of the dead broker are still to be read.
-  await pause(SETTLE_MS)
+  await sleep(SETTLE_MS)
   // First strace: a process that it holds within a delay is not gone before strace is.
   await endStrace()
   if (broker.isRunning) await broker.kill()

@@ -6,6 +6,7 @@ import type { Cleanup } from '../durability/cleanup.ts'
 import { mountTmpfs, obstacle } from '../durability/mounts.ts'
 import { Strace } from '../durability/strace.ts'
 import type { Fault, Struck } from './fault.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
 
 /** Each sync takes so much longer. */
 const SYNC_MS = { least: 100, most: 500 }
@@ -32,7 +33,7 @@ export function slowDisks(cleanup: Cleanup): Fault {
         how: `delay_exit=${delayMs * 1_000}`,
         delayMs
       })
-      await pause(ms)
+      await sleep(ms)
       await strace.end()
       fs.rmSync(traces, { recursive: true })
       return Date.now()
@@ -55,7 +56,7 @@ export function fullDisks(cleanup: Cleanup): Fault {
       // What the broker deletes is taken as well.
       while (Date.now() < untilMs) {
         fill(file)
-        await pause(20)
+        await sleep(20)
       }
       fs.rmSync(file)
       return Date.now()
@@ -77,8 +78,4 @@ function fill(file: string): void {
 
 function refuseUnless(reason: string | null): void {
   if (reason !== null) throw new Error(reason)
-}
-
-function pause(ms: number): Promise<void> {
-  return new Promise(resolve => setTimeout(resolve, ms))
 }

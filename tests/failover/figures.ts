@@ -1,5 +1,6 @@
 // Collects how long clients had to wait, and prints how that is distributed.
 import type { Gap } from './writer.ts'
+import { quantile } from '../../tools/quantile.ts'
 
 /** Milliseconds, one for each time that something happened, by client. */
 export class Figures {
@@ -19,9 +20,7 @@ export class Figures {
   /** Null when nothing was noted. */
   line(): string | null {
     const figures = [...this.#ms].map(([name, all]) => {
-      const sorted = [...all].sort((a, b) => a - b)
-      const at = (share: number): number => sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? 0
-      return `${name} p50 ${at(0.5)}, p99 ${at(0.99)}, worst ${sorted.at(-1) ?? 0} ms`
+      return `${name} p50 ${quantile(all, 0.5)}, p99 ${quantile(all, 0.99)}, worst ${quantile(all, 1)} ms`
     })
     return figures.length === 0 ? null : `${this.#title}: ${figures.join('; ')}`
   }

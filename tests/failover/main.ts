@@ -12,6 +12,7 @@ import { inOwnNetwork } from './network.ts'
 import { allInSync, clientOf, partitionsOf } from './partitions.ts'
 import { WRITERS, Writer } from './writer.ts'
 import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
 
 const PARTITIONS = 3
 const RATE = 300
@@ -186,10 +187,6 @@ async function nextToEnd(
     if (rested.length > 0) return prng.pick(rested)
     await sleep(SETTLE_MS)
   }
-}
-
-function sleep(ms: number): Promise<void> {
-  return new Promise(resolve => setTimeout(resolve, ms))
 }
 
 function say(what: string): void {

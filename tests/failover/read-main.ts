@@ -8,6 +8,8 @@ import { allInSync, clientOf } from './partitions.ts'
 import { READERS, Reader } from './reader.ts'
 import { WRITERS, Writer } from './writer.ts'
 import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
+import { quantile } from '../../tools/quantile.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
 
 const TOPIC = 'numbers'
 const PARTITIONS = 3
@@ -91,9 +93,8 @@ for (let i = 0; i < times; i++) {
 
 let isRight = true
 for (const [name, gaps] of longest) {
-  const sorted = [...gaps].sort((a, b) => a - b)
-  const at = (share: number): number => sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? 0
-  console.log(`${name}: ${sorted.length} times, longest gap p50 ${at(0.5)}, p99 ${at(0.99)}, worst ${sorted.at(-1)} ms`)
+  const at = (q: number): number => quantile(gaps, q)
+  console.log(`${name}: ${gaps.length} times, longest gap p50 ${at(0.5)}, p99 ${at(0.99)}, worst ${at(1)} ms`)
 }
 await writer.end()
 for (const [name, reader] of readers) {
@@ -114,8 +115,4 @@ function note(name: string, gaps: Writer['gaps'], sinceMs: number): void {
 async function coordinatorOf(groupId: string): Promise<number> {
   const answer = await client.sendToAny(findCoordinatorApi, { keyType: 0, coordinatorKeys: [groupId] })
   return answer.coordinators[0]?.nodeId ?? -1
-}
-
-function sleep(ms: number): Promise<void> {
-  return new Promise(resolve => setTimeout(resolve, ms))
 }

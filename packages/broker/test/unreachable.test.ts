@@ -1,14 +1,11 @@
-import net from 'node:net'
 import { nodeClock } from '@streambus/base/node'
 import { expect, test } from 'vitest'
 import type { Log } from '../src/observability/log.ts'
 import { warnOfUnreachable } from '../src/startup/unreachable-listeners.ts'
+import { freePort } from '@streambus/testkit'
 
 test('warns of an advertised address that nothing answers, but in a container not of localhost', async () => {
-  const server = net.createServer()
-  await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
-  const { port } = server.address() as net.AddressInfo
-  await new Promise(resolve => server.close(resolve))
+  const port = await freePort()
   const listener = { advertised: { host: 'localhost', port } }
   const listeners = [{ name: 'PLAINTEXT', hasAdvertisedHost: true, listener }] as never
   const warnings = async (isContainer: boolean): Promise<string[]> => {

@@ -6,6 +6,7 @@ import { aloneBesideDisk } from './alone.ts'
 import { type Contender, gapMs, proposalRate } from './contender.ts'
 import { EtcdCluster } from './etcd.ts'
 import { parseOptions } from '../../../tools/scripts/options.ts'
+import { quantile } from '../../../tools/quantile.ts'
 
 const USAGE = `usage: npm run bench raft -- [options]
 
@@ -54,30 +55,29 @@ function syncRate(directory: string, seconds: number): number {
   return count / seconds
 }
 
-function quantile(all: readonly number[], share: number, digits = 0): string {
-  const sorted = all.toSorted((a, b) => a - b)
-  return (sorted[Math.floor((sorted.length - 1) * share)] ?? 0).toFixed(digits)
+function figure(samples: readonly number[], q: number, digits = 0): string {
+  return quantile(samples, q).toFixed(digits)
 }
 
 const path = fs.mkdtempSync(`${os.tmpdir()}/bench-raft-`)
 const clusters: Contender[] = []
 try {
   const { proposals, writes } = await aloneBesideDisk(path)
-  const [proposal, write] = [proposals, writes].map(each => quantile(each, 0.5, 2))
+  const [proposal, write] = [proposals, writes].map(each => figure(each, 0.5, 2))
   say(`a proposal to a cluster of one: p50 ${proposal} ms; a write with a sync, in turns with it: ${write} ms`)
   fs.mkdirSync(`${path}/ours`)
   clusters.push(await startOurs(`${path}/ours`), await EtcdCluster.start(values.etcd, `${path}/etcd`))
   for (const cluster of clusters) await cluster.settled()
   const seconds = Number(values.seconds)
   const bare = Array.from({ length: 3 }, () => syncRate(path, 0.5))
-  say(`bare fdatasync: ${quantile(bare, 0.5)} a second`)
+  say(`bare fdatasync: ${figure(bare, 0.5)} a second`)
   for (const inflight of INFLIGHT) {
     const rates = clusters.map((): number[] => [])
     // In turns, so that what else the machine does hits both.
     for (let round = 0; round < Number(values.rounds); round++) {
       for (const [i, cluster] of clusters.entries()) rates[i]?.push(await proposalRate(cluster, inflight, seconds))
     }
-    const texts = clusters.map(({ name }, i) => `${name} ${quantile(rates[i] ?? [], 0.5)}`)
+    const texts = clusters.map(({ name }, i) => `${name} ${figure(rates[i] ?? [], 0.5)}`)
     say(`${inflight} in flight, committed a second: ${texts.join(', ')}`)
   }
   const gaps = clusters.map((): number[] => [])
@@ -87,7 +87,7 @@ try {
   for (const [i, { name }] of clusters.entries()) {
     const all = gaps[i] ?? []
     say(
-      `${name}, from a leader's death to the next commit: p50 ${quantile(all, 0.5)} ms, p99 ${quantile(all, 0.99)} ms, worst ${quantile(all, 1)} ms`
+      `${name}, from a leader's death to the next commit: p50 ${figure(all, 0.5)} ms, p99 ${figure(all, 0.99)} ms, worst ${figure(all, 1)} ms`
     )
   }
 } finally {

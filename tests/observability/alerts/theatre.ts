@@ -4,12 +4,12 @@ import path from 'node:path'
 import { type AlertLabels, LiveAlertmanager } from '../../alerts/live-alertmanager.ts'
 import { startBroker } from '../../durability/broker.ts'
 import { Cleanup } from '../../durability/cleanup.ts'
-import { pause } from '../../durability/gate.ts'
 import { LivePrometheus } from '../prometheus.ts'
 import type { Act, Stage, TargetOptions } from './act.ts'
 import { compressAlertmanager, compressRules } from './compress.ts'
 import { Targets } from './targets.ts'
 import { Webhook } from './webhook.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
 
 const LIMIT_MS = 180_000
 const LOOK_MS = 200
@@ -140,7 +140,7 @@ export class Theatre {
         return status === 'firing' ? statuses.length === 0 : !statuses.every(each => each === 'resolved')
       })
       if (missing.length === 0) return []
-      await pause(LOOK_MS)
+      await sleep(LOOK_MS)
     }
     return missing.map(wanted => `${wanted} was not told as ${status}`)
   }

@@ -3,7 +3,7 @@ import net from 'node:net'
 import { encodeRequestFrame, encodeResponseFrame, heartbeatApi } from '@streambus/protocol'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { CountingProxy } from './counting-proxy.ts'
-import { until } from './load-stage.ts'
+import { until } from '../../../tools/wait.ts'
 
 const body = { groupId: 'g', generationId: 1, memberId: 'm' }
 const REQUEST = Buffer.concat(

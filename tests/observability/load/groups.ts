@@ -4,7 +4,8 @@ import type { FindGroupClient, GroupClient, MemberEvent } from '../../compat/gro
 import { findKafkaJs, findPlatformatic } from '../../compat/groups/worker-clients.ts'
 import { openPlatformatic } from '../../compat/platformatic-client.ts'
 import { withBareGroups } from './bare-groups.ts'
-import { type LoadStage, until } from './load-stage.ts'
+import { type LoadStage } from './load-stage.ts'
+import { until } from '../../../tools/wait.ts'
 
 const PARTITIONS = 2
 const RECORDS = 30

@@ -1,9 +1,9 @@
 // What all parts of the test load share: the counting proxy, the clients' own counts, and random text.
 import { SeededPrng } from '@streambus/testkit'
-import { eventually } from '../../compat/eventually.ts'
 import type { CountingProxy } from './counting-proxy.ts'
 import { Counts } from './counts.ts'
 import type { DiskTally } from './disk-tally.ts'
+import { until } from '../../../tools/wait.ts'
 
 export interface StageOptions {
   readonly proxy: CountingProxy
@@ -64,9 +64,3 @@ export class LoadStage {
 }
 
 const WORDS = ['order', 'invoice', 'shipment', 'payment', 'return', 'refund', 'coupon']
-
-export async function until(isSo: () => boolean, what: string, timeoutMs = 60_000): Promise<void> {
-  await eventually(() => {
-    if (!isSo()) throw new Error(`it did not come to pass that ${what}`)
-  }, timeoutMs)
-}

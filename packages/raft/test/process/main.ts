@@ -2,6 +2,7 @@
 import { tempDir } from '../../../testkit/src/temp-dir.ts'
 import { runKills } from './kills.ts'
 import { parseOptions } from '../../../../tools/scripts/options.ts'
+import { quantile } from '../../../../tools/quantile.ts'
 
 const USAGE = `usage: npm run test:long raft-kills -- [options]
 
@@ -16,9 +17,8 @@ const { path, remove } = tempDir('raft-kills')
 try {
   const options = { cycles: Number(values.cycles), seed: Number(values.seed), directory: path, say }
   const { gapsMs, writes, reads } = await runKills(options)
-  const sorted = gapsMs.toSorted((a, b) => a - b)
-  const at = (share: number): string => (sorted[Math.floor((sorted.length - 1) * share)] ?? 0).toFixed(0)
-  say(`${writes} writes and ${reads} reads, all explained; ${sorted.length} leaders killed`)
+  const at = (share: number): string => quantile(gapsMs, share).toFixed(0)
+  say(`${writes} writes and ${reads} reads, all explained; ${gapsMs.length} leaders killed`)
   say(`next write after: p50 ${at(0.5)} ms, p99 ${at(0.99)} ms, worst ${at(1)} ms`)
 } finally {
   remove()

@@ -15,6 +15,7 @@ import { MemoryDisk } from '../../src/memory-disk.ts'
 import { startBroker, type TestBroker } from '../../src/start-broker.ts'
 import { REACHED_BY } from './reached-by.ts'
 import { CONFIG, runScenario, type Tally, TOPIC } from './scenario.ts'
+import { until } from '../../../../tools/wait.ts'
 
 const PACKAGES = path.join(import.meta.dirname, '../../..')
 let tally: Tally
@@ -35,11 +36,6 @@ function noteReached({ broker: { metrics } }: TestBroker): void {
   }
 }
 
-async function eventually(isSo: () => boolean): Promise<void> {
-  for (let attempt = 0; attempt < 200 && !isSo(); attempt++) await new Promise(resolve => setTimeout(resolve, 50))
-  expect(isSo()).toBe(true)
-}
-
 beforeAll(async () => {
   const disk = new MemoryDisk()
   const first = await startBroker({ disk, config: CONFIG })
@@ -55,8 +51,8 @@ beforeAll(async () => {
     for (let attempt = 0; attempt < 100 && cells.purgatorySize.child('fetch').value === 0; attempt++) await look()
   }
   tally = await runScenario(first, lookAtWaiting)
-  await eventually(() => cells.compactions.value > 0 && cells.segmentsDeleted.value > 0)
-  await eventually(() => cells.producerExpirations.value > 0)
+  await until(() => cells.compactions.value > 0 && cells.segmentsDeleted.value > 0, 'compaction and retention run')
+  await until(() => cells.producerExpirations.value > 0, 'a producer expires')
   await look()
   counted = cells
   await first.kill()

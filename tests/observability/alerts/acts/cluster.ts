@@ -2,8 +2,8 @@
 import { freePort, type SpawnedBroker } from '@streambus/testkit'
 import { mustRun } from '../../../../tools/drill/run-cli.ts'
 import { untilAborted } from '../../../../tools/drill/scenario.ts'
-import { pause } from '../../../durability/gate.ts'
 import type { Act, Stage } from '../act.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
 
 const TOGETHER_MS_MAX = 60_000
 const ALL_VOTE = 'streambus_raft_voters{group="metadata"} 3'
@@ -22,7 +22,7 @@ async function threeBrokers(stage: Stage): Promise<readonly [SpawnedBroker, Spaw
   for (const { adminUrl } of brokers) {
     while (!(await (await fetch(`${adminUrl}/metrics`)).text()).includes(ALL_VOTE)) {
       if (performance.now() > untilMs) throw new Error('the three brokers have not found together')
-      await pause(100)
+      await sleep(100)
     }
   }
   return brokers

@@ -5,10 +5,10 @@ import type { AddressInfo } from 'node:net'
 import { freePort } from '@streambus/testkit'
 import { mustRun } from '../../../../tools/drill/run-cli.ts'
 import { untilAborted } from '../../../../tools/drill/scenario.ts'
-import { pause } from '../../../durability/gate.ts'
 import type { Act } from '../act.ts'
 import { RawClient } from '../raw-client.ts'
 import { steadily } from '../steady.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
 
 /** Longer than ScrapeSlow allows. */
 const SLOW_MS = 5_500
@@ -19,7 +19,7 @@ const TOPICS_PER_SECOND = 2
 async function slowPath(metricsUrl: string, isSlow: () => boolean): Promise<http.Server> {
   const server = http.createServer((_, response) => void answer(response))
   const answer = async (response: http.ServerResponse): Promise<void> => {
-    if (isSlow()) await pause(SLOW_MS)
+    if (isSlow()) await sleep(SLOW_MS)
     const metrics = await fetch(metricsUrl)
     response.setHeader('content-type', metrics.headers.get('content-type') ?? '')
     response.end(await metrics.text())

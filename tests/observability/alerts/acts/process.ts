@@ -1,8 +1,8 @@
 // Acts that make alerts on the broker process fire: a frozen process and repeated restarts.
 import { hold, stutter } from '../../../../tools/drill/process.ts'
 import { untilAborted } from '../../../../tools/drill/scenario.ts'
-import { pause } from '../../../durability/gate.ts'
 import { type Act, drillOn } from '../act.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
 
 const RESTARTS = 4
 /** Long enough to be scraped. */
@@ -32,7 +32,7 @@ export const processActs: readonly Act[] = [
       for (let count = 0; count < RESTARTS; count++) {
         await broker.terminate()
         await broker.start()
-        await pause(LIFE_MS)
+        await sleep(LIFE_MS)
       }
       await untilAborted(stage.signal)
     }
