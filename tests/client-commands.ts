@@ -12,7 +12,7 @@ export const SLF4J = 'org.slf4j:slf4j-nop:1.7.36'
 export const KAFKA = 'org.apache.kafka'
 
 /** Their jars, with all that they need, from Maven Central. */
-async function jars(packages: readonly string[]): Promise<string | null> {
+export async function jars(packages: readonly string[]): Promise<string | null> {
   if (!(await isOnPath('mvn'))) return null
   const name = `streambus-jars/${packages.map(each => each.split(':').slice(1).join('-')).join('+')}`
   const home = await installed(name, packages, async directory => {

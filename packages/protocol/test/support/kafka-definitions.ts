@@ -25,20 +25,20 @@ export interface Definition {
 }
 
 /** Kafka's definitions (clients/src/main/resources/common/message); they are not part of this project. */
-const definitionsFolder: string | undefined = process.env['STREAMBUS_KAFKA_MESSAGES']
+const definitionsFolder = process.env['STREAMBUS_KAFKA_MESSAGES'] ?? ''
 
-/** Null when the definitions are there, else the reason to skip. */
+/** Null when the definitions are available, else the reason to skip. */
 export const definitionsMissing: string | null = reasonToSkip()
 
 function reasonToSkip(): string | null {
-  const wayOut = 'set STREAMBUS_KAFKA_MESSAGES to clients/src/main/resources/common/message of Apache Kafka'
-  if (definitionsFolder === undefined) return `no message definitions of Apache Kafka: ${wayOut}`
+  if (definitionsFolder === '') return 'STREAMBUS_KAFKA_MESSAGES is not set (see CONTRIBUTING.md)'
   if (existsSync(resolve(definitionsFolder, 'ProduceRequest.json'))) return null
-  return `no message definitions of Apache Kafka in ${definitionsFolder}: ${wayOut}`
+  // A mistyped path must not turn into skipped tests.
+  throw new Error(`STREAMBUS_KAFKA_MESSAGES=${definitionsFolder}: the folder has no ProduceRequest.json`)
 }
 
 /** JSON with whole-line `//` comments. */
 export function readDefinition(name: string): Definition {
-  const text = readFileSync(resolve(definitionsFolder ?? '', `${name}.json`), 'utf8')
+  const text = readFileSync(resolve(definitionsFolder, `${name}.json`), 'utf8')
   return JSON.parse(text.replaceAll(/^\s*\/\/.*$/gm, '')) as Definition
 }

@@ -27,7 +27,7 @@ export function rowsOfTable(fields: readonly FieldSpec[], outer: VersionRange, p
       versions: print(versions),
       nullable: print(clip(field.nullable, versions)),
       tag: field.tag,
-      fallback: field.type.kind === 'struct' && field.fallback !== null ? 'its fields' : plain(field.fallback),
+      fallback: tableFallback(field),
       ignorable: field.ignorable
     }
     const inner = element.kind === 'struct' ? rowsOfTable(element.fields, versions, `${row.path}.`) : []
@@ -60,6 +60,13 @@ export function rowsOfDefinition(definition: Definition, outer: VersionRange): R
   return visit(definition.fields, outer, '')
 }
 
+function tableFallback({ type, fallback, clamped }: FieldSpec): unknown {
+  if (type.kind === 'struct' && fallback !== null) return 'its fields'
+  // A clamped field decodes Java's Long.MAX_VALUE as the largest safe integer.
+  if (clamped && fallback === Number.MAX_SAFE_INTEGER) return Number(2n ** 63n - 1n)
+  return Buffer.isBuffer(fallback) ? fallback.toString('hex') : fallback
+}
+
 function definedFallback(field: DefinedField, kind: string): unknown {
   if (field.default === undefined || field.default === '') return ZERO[kind]
   const text = String(field.default)
@@ -70,10 +77,6 @@ function definedFallback(field: DefinedField, kind: string): unknown {
 
 function typeName(type: ValueType): string {
   return type.kind === 'array' ? `[]${typeName(type.element)}` : type.kind
-}
-
-function plain(value: unknown): unknown {
-  return Buffer.isBuffer(value) ? value.toString('hex') : value
 }
 
 function clip(range: VersionRange, within: VersionRange): VersionRange {
