@@ -4,10 +4,10 @@ import { once } from 'node:events'
 import fs from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
+import { freePort } from '@streambus/testkit'
 import { temporaryDirectory } from './temporary-directory.ts'
 import { isServing } from './topics.ts'
 import type { Address } from './wire-socket.ts'
-import { freePort } from '@streambus/testkit'
 
 const READY_MS_MAX = 120_000
 const STOP_MS_MAX = 20_000

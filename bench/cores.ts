@@ -1,11 +1,11 @@
 // Measures whether checking batches in a second thread would relieve the event loop (`npm run bench cores`).
 import { isMainThread, parentPort, Worker } from 'node:worker_threads'
 import { type BatchRules, validateBatch } from '@streambus/protocol/records'
+import { median } from '../tools/quantile.ts'
+import { parseOptions } from '../tools/scripts/options.ts'
 import { batchShape, buildBatch } from './batch.ts'
 import { columns } from './figures.ts'
 import { machineLine, readMachine } from './machine.ts'
-import { parseOptions } from '../tools/scripts/options.ts'
-import { median } from '../tools/quantile.ts'
 
 const USAGE = `usage: npm run bench cores
 

@@ -1,11 +1,11 @@
 // `npm run bench micro`: runs all micro benchmarks and prints their results as a table.
 import fs from 'node:fs'
+import { parseOptions } from '../tools/scripts/options.ts'
 import { columns } from './figures.ts'
 import { machineLine, readMachine } from './machine.ts'
 import { microBenches } from './micro.ts'
 import { runMicro } from './micro-bench.ts'
 import { temporaryDirectory } from './temporary-directory.ts'
-import { parseOptions } from '../tools/scripts/options.ts'
 
 const USAGE = `usage: npm run bench micro
 

@@ -3,15 +3,15 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { makeCertificate } from '@streambus/base/certificates'
+import { freePort } from '@streambus/testkit'
+import { median } from '../tools/quantile.ts'
+import { exitWithUsage, parseOptions } from '../tools/scripts/options.ts'
 import { BrokerProcess } from './broker-process.ts'
 import { runFetch } from './fetch-load.ts'
 import { runProduce } from './load.ts'
 import { temporaryDirectory } from './temporary-directory.ts'
 import { createTopic, deleteTopic, latestOffset } from './topics.ts'
 import type { Address } from './wire-socket.ts'
-import { exitWithUsage, parseOptions } from '../tools/scripts/options.ts'
-import { freePort } from '@streambus/testkit'
-import { median } from '../tools/quantile.ts'
 
 const USAGE = `usage: npm run bench tls -- [options]
 

@@ -1,25 +1,40 @@
-// `npm test`: runs every check, even after one has failed, and lists the failures at the end. The tests come last,
-// because their summary is what people look for. Exit code 1 when any check failed. With --minimal-path the tests
-// find only the programs that they may rely on.
+// `npm test`: runs the tests and, concurrently, the static checks. Every check runs even if another one fails, and the
+// exit code is 1 if any failed. With --minimal-path, the tests find only the programs that they may rely on.
 import { spawnSync } from 'node:child_process'
+import path from 'node:path'
 import { testWithMinimalPath } from './minimal-path.ts'
+import { npmRun } from './npm-run.ts'
 
-const CHECKS: readonly (readonly [name: string, script: string])[] = [
+const STATIC_CHECKS = [
   ['types', 'typecheck'],
   ['lint', 'lint'],
-  ['formatting', 'format:check'],
-  ['tests', 'test:unit']
-]
+  ['formatting', 'format:check']
+] as const
 
-const failed = CHECKS.filter(([name, script]) => {
-  console.log(`\n── ${name} (npm run ${script})`)
-  if (script === 'test:unit' && process.argv.includes('--minimal-path')) return !testWithMinimalPath()
-  const { status } = spawnSync('npm', ['run', '--silent', script], {
-    stdio: 'inherit',
-    shell: process.platform === 'win32'
-  })
-  return status !== 0
-}).map(([name]) => name)
+const failed: string[] = []
+const heading = (name: string, script: string): string => `\n── ${name} (npm run ${script})\n`
 
-console.log(failed.length === 0 ? '\nall checks passed' : `\nFAILED: ${failed.join(', ')}`)
+/** Returns their output, which would otherwise be lost among that of the tests. */
+async function runStaticChecks(): Promise<string> {
+  let report = ''
+  for (const [name, script] of STATIC_CHECKS) {
+    const { passed, output } = await npmRun(script, { capture: true })
+    if (!passed) failed.push(name)
+    report += heading(name, script) + output
+  }
+  return report
+}
+
+async function runTests(): Promise<void> {
+  process.stdout.write(heading('tests', 'test:unit'))
+  // Tests start hundreds of broker and CLI processes, which start faster from the bundle than from the sources.
+  spawnSync(process.execPath, [path.join(import.meta.dirname, 'package/for-clone.mjs')], { stdio: 'inherit' })
+  const passed = process.argv.includes('--minimal-path')
+    ? await testWithMinimalPath()
+    : (await npmRun('test:unit')).passed
+  if (!passed) failed.push('tests')
+}
+
+const [, report] = await Promise.all([runTests(), runStaticChecks()])
+console.log(`${report}\n${failed.length === 0 ? 'all checks passed' : `FAILED: ${failed.join(', ')}`}`)
 process.exitCode = failed.length === 0 ? 0 : 1

@@ -1,14 +1,19 @@
 // Runs the tests with a PATH that has only the programs that `npm test` may rely on, to catch hidden dependencies.
-import { spawnSync } from 'node:child_process'
 import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
+import { npmRun } from './npm-run.ts'
 
 /** Besides Node and npm. BusyBox has them all. */
 const REQUIRED_PROGRAMS: readonly string[] = ['sh', 'head', 'mkfifo', 'sleep', 'tar']
 
 /** The status of each test, by test file, as vitest's JSON reporter names it. */
 export type Statuses = ReadonlyMap<string, readonly string[]>
+
+interface Run {
+  readonly passed: boolean
+  readonly statuses: Statuses
+}
 
 interface Report {
   readonly testResults: readonly { name: string; assertionResults: readonly { status: string }[] }[]
@@ -42,28 +47,25 @@ export function summaryLine(first: Statuses, second: Statuses): string {
   return `Tests  ${count('failed')} failed | ${count('passed')} passed | ${skipped} skipped (${all.length})`
 }
 
-function runTests(report: string, PATH: string, args: readonly string[]): { passed: boolean; statuses: Statuses } {
+async function runTests(report: string, PATH: string, args: readonly string[]): Promise<Run> {
   const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${report}`]
-  const { status } = spawnSync('npm', ['run', '--silent', 'test:unit', '--', ...reporters, ...args], {
-    stdio: 'inherit',
-    env: { ...process.env, PATH }
-  })
+  const { passed } = await npmRun('test:unit', { args: [...reporters, ...args], env: { ...process.env, PATH } })
   const files = fs.existsSync(report) ? (JSON.parse(fs.readFileSync(report, 'utf8')) as Report).testResults : []
   const statuses = new Map(files.map(file => [file.name, file.assertionResults.map(test => test.status)]))
-  return { passed: status === 0, statuses }
+  return { passed, statuses }
 }
 
 /** Tests of optional programs skip themselves in the first run, so their files run again with the full PATH. */
-export function testWithMinimalPath(files: readonly string[] = []): boolean {
+export async function testWithMinimalPath(): Promise<boolean> {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'streambus-path-'))
   try {
     linkPrograms(directory, process.env)
-    const first = runTests(path.join(directory, 'first.json'), directory, files)
+    const first = await runTests(path.join(directory, 'first.json'), directory, [])
     const again = filesWithSkips(first.statuses)
-    let second = { passed: true, statuses: new Map() as Statuses }
+    let second: Run = { passed: true, statuses: new Map() }
     if (again.length > 0) {
       console.log('\n── files with skipped tests, with the full PATH')
-      second = runTests(path.join(directory, 'second.json'), process.env['PATH'] ?? '', again)
+      second = await runTests(path.join(directory, 'second.json'), process.env['PATH'] ?? '', again)
     }
     console.log(`\n${summaryLine(first.statuses, second.statuses)}`)
     return first.passed && second.passed

@@ -1,8 +1,8 @@
 // Records the traffic between real clients and a broker as golden frames for the protocol tests.
 //   node tools/record-frames.ts --listen 19393 --to 127.0.0.1:19292 --client kcat --out packages/protocol/test/golden
-// The broker must advertise the listening port, so that every connection of the client comes through here. Of each
-// API, version and direction the largest frame of at most --max bytes is kept. The broker's ApiVersions answer is cut
-// down to the versions that this project speaks. Ends, and writes the files, on SIGINT or SIGTERM.
+// The broker must advertise the listening port, so that every client connection passes through this proxy. For each
+// API, version and direction, the largest frame of at most --max bytes is kept. The ApiVersions response is reduced to
+// the versions that this project supports. SIGINT or SIGTERM writes the files and exits.
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { connect, createServer, type Socket } from 'node:net'
 import { join } from 'node:path'

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url'
 
 const NODE_MAJOR_MIN = 24
 
-/** True when node_modules has what package-lock.json names, as npm itself has noted. What is optional may be for another system. */
+/** True when node_modules matches package-lock.json. Optional packages are ignored: they may be for another platform. */
 export function isInstalled(root) {
   const note = join(root, 'node_modules', '.package-lock.json')
   if (!existsSync(note)) return false
@@ -35,10 +35,10 @@ function say(lines) {
   process.stderr.write(`${lines.map(line => `setup: ${line}`).join('\n')}\n`)
 }
 
-/** Everything, whatever this machine's npm leaves out by itself: NODE_ENV=production and `omit` would leave no test runner and no Node. */
+/** Includes dev and optional packages explicitly: NODE_ENV=production or `omit` would drop the test runner and Node. */
 function install(root) {
-  say(['installing what package-lock.json names (npm ci); once, then only after it changes'])
-  // No package needs a script, and our own one builds what only other projects install.
+  say(['installing dependencies (npm ci); this runs again only when package-lock.json changes'])
+  // No dependency needs an install script, and our `prepare` script only builds the package for other projects.
   const args = [
     'ci',
     '--include=dev',
@@ -51,33 +51,33 @@ function install(root) {
   const { error, status, signal } = spawnSync('npm', args, {
     cwd: root,
     env: { ...process.env, PATH: pathWithoutLocalBin(process.env.PATH ?? '') },
-    // Standard output belongs to who asks for the Node.
+    // The caller reads the path of Node from stdout.
     stdio: ['ignore', 2, 2],
     shell: process.platform === 'win32'
   })
-  if (error !== undefined) say([`npm did not start (${error.message}); is it on the PATH?`])
+  if (error !== undefined) say([`could not run npm (${error.message}); is it on the PATH?`])
   else if (status !== 0)
     say([
-      `npm ci ended with ${status === null ? signal : `code ${status}`}; its own message is above`,
+      `npm ci failed with ${status === null ? signal : `exit code ${status}`}; see its output above`,
       'check that the package registry can be reached (npm ping) and that the disk is not full, then try again'
     ])
   return status === 0
 }
 
-/** 0 where it does not run, as one built for another C library does not. */
+/** The major version, or 0 if the binary does not run, for example because it needs another libc. */
 export function majorOf(node) {
   const { stdout } = spawnSync(node, ['--version'], { encoding: 'utf8' })
   return Number(/^v(\d+)\./.exec(stdout ?? '')?.[1] ?? 0)
 }
 
-/** The Node that came with the packages, with which everything is tested, else the one that runs this; undefined when both are too old. */
+/** The Node from node_modules, else the running one; undefined when both are too old. */
 export function findNode(root, own = process.execPath) {
   const packaged = join(root, 'node_modules', '.bin', 'node')
-  // As npm puts it before every other Node, it is mostly the one that asks.
+  // npm puts it first on the PATH, so it is usually the running one.
   if (own === process.execPath && existsSync(packaged) && realpathSync(packaged) === own) return packaged
   if (majorOf(packaged) >= NODE_MAJOR_MIN) return packaged
   if (majorOf(own) < NODE_MAJOR_MIN) return undefined
-  // npm puts it before every other Node.
+  // npm would put the unusable binary first on the PATH.
   rmSync(packaged, { force: true })
   return own
 }
@@ -88,10 +88,7 @@ function stateOf(root) {
   return size === undefined ? '' : `${size} ${mtimeMs}`
 }
 
-/**
- * Has the sources bundled for faster starts, beside this one and once for each commit. Whoever changes them runs them as
- * they are.
- */
+/** Bundles the sources in the background, once per commit, for faster starts. Edited sources run unbundled. */
 export function bundleOnce(root, node) {
   const folder = join(root, 'node_modules', '.cache')
   const note = join(folder, 'streambus-bundled')
@@ -101,7 +98,7 @@ export function bundleOnce(root, node) {
     mkdirSync(folder, { recursive: true })
     writeFileSync(note, state)
   } catch {
-    // Somebody else's clone: a start takes longer, and nothing else.
+    // A read-only clone only starts more slowly.
     return
   }
   const bundler = join(root, 'tools/package/for-clone.mjs')
@@ -115,7 +112,7 @@ function main(root) {
   const node = findNode(root)
   if (node === undefined) {
     say([
-      `Node ${NODE_MAJOR_MIN} or newer is needed; this is ${process.version}, and for ${process.platform}-${process.arch} none came with the packages`,
+      `Node ${NODE_MAJOR_MIN} or newer is required, found ${process.version}; the dependencies include no Node for ${process.platform}-${process.arch}`,
       `put Node ${NODE_MAJOR_MIN} or newer on the PATH (https://nodejs.org), then try again`
     ])
     return 1

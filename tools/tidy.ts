@@ -11,21 +11,21 @@ const TEST_FILE_LINES_MAX = 800
 const FUNCTION_LINES_MAX = 70
 const FILE_BYTES_MAX = 1 << 20
 
-/** Longer files, each with the reason; the number may fall, never rise. */
+/** Files allowed to exceed the limit. Their numbers may only decrease. */
 const LONG_FILES: ReadonlyMap<string, number> = new Map()
 
-/** Longer functions as 'path#name'; the number may fall, never rise. */
+/** The same for functions, by 'path#name'. */
 const LONG_FUNCTIONS: ReadonlyMap<string, number> = new Map()
 
 /** Run by name, not imported. */
 const ENTRY_POINT =
-  /(^|\/)(index|global-setup|[\w-]*main)\.ts$|\.(test|config|d)\.ts$|^tools\/[\w-]+\.ts$|^tests\/compat\/clients\//
+  /(^|\/)(index|(global|vitest)-setup|[\w-]*main)\.ts$|\.(test|config|d)\.ts$|^tools\/[\w-]+\.ts$|^tests\/compat\/clients\//
 
 function isTest(file: string): boolean {
   return file.includes('/test/') || file.endsWith('.test.ts')
 }
 
-/** A message for people or a test's sentence may run on: split over lines, nobody finds it by searching. */
+/** String literals may exceed the line limit, because a message split over lines cannot be searched for. */
 const LITERAL = /'[^']*'|`[^`]*`|"[^"]*"/g
 
 export function lineViolations(source: SourceFile): string[] {
@@ -64,16 +64,19 @@ export function syntaxViolations(source: SourceFile): string[] {
     .map(({ name, line }) => `${source.path}:${line} uses ${name}`)
 }
 
-const UNWANTED: readonly { readonly pattern: RegExp; readonly says: string }[] = [
-  { pattern: /\b(test|it|describe|suite)\.(only|todo)\b/, says: 'a focused or empty test hides the others' },
-  { pattern: /@ts-(ignore|nocheck)/, says: 'types are mended, not silenced' },
-  { pattern: /@ts-expect-error(?! \S)/, says: 'an expected type error carries its reason, and belongs into a test' },
+const UNWANTED: readonly { readonly pattern: RegExp; readonly message: string }[] = [
+  { pattern: /\b(test|it|describe|suite)\.(only|todo)\b/, message: 'remove .only and .todo: they hide tests' },
+  { pattern: /@ts-(ignore|nocheck)/, message: 'fix the type error instead of suppressing it' },
+  { pattern: /@ts-expect-error(?! \S)/, message: '@ts-expect-error needs a reason, and belongs in a test' },
   {
     pattern: /(oxlint|eslint)-disable(?!.* -- \S)/,
-    says: "a rule is switched off with ' -- ' and the reason, or not at all"
+    message: "a disabled lint rule needs ' -- ' and a reason"
   },
-  { pattern: /biome-ignore/, says: 'formatting is not negotiated' },
-  { pattern: /\/[/*].*\b(TODO|FIXME|XXX|HACK)\b/, says: 'unfinished work belongs into KNOWN-GAPS.md' }
+  { pattern: /biome-ignore/, message: 'biome-ignore is not allowed' },
+  {
+    pattern: /\/[/*].*\b(TODO|FIXME|XXX|HACK)\b/,
+    message: 'list unfinished work in KNOWN-GAPS.md instead of a comment'
+  }
 ]
 
 export function unwantedText(source: SourceFile): string[] {
@@ -81,8 +84,8 @@ export function unwantedText(source: SourceFile): string[] {
   // The patterns and their bad samples.
   if (/^tools\/(test\/)?tidy\./.test(source.path)) return found
   for (const [index, line] of source.text.split('\n').entries()) {
-    for (const { pattern, says } of UNWANTED) {
-      if (pattern.test(line)) found.push(`${source.path}:${index + 1} ${says}`)
+    for (const { pattern, message } of UNWANTED) {
+      if (pattern.test(line)) found.push(`${source.path}:${index + 1} ${message}`)
     }
   }
   return found
@@ -96,14 +99,14 @@ export function machinePaths(file: string, text: string): string[] {
     .split('\n')
     .map((line, index) => ({ line, number: index + 1 }))
     .filter(({ line }) => MACHINE_PATH.test(line))
-    .map(({ line, number }) => `${file}:${number} names a path of one machine: ${line.trim().slice(0, 80)}`)
+    .map(({ line, number }) => `${file}:${number} contains a machine-specific path: ${line.trim().slice(0, 80)}`)
 }
 
-/** What a trial has left and a commit has taken along. `folders`: where files belong; others are at the top. */
+/** Scratch files that were committed by accident. `folders` are the allowed top-level folders. */
 export function strayFiles(files: readonly string[], folders: readonly string[]): string[] {
   return files
     .filter(file => (file.includes('/') ? !folders.includes(file.split('/')[0] ?? '') : /^\.?(tmp|try)/i.test(file)))
-    .map(file => `${file} belongs to nothing`)
+    .map(file => `${file} is a stray file: delete it or move it`)
 }
 
 /** Every file that is committed; none where there is no git. */
@@ -118,7 +121,7 @@ export function nameViolations(files: readonly string[]): string[] {
     .map(file => `${file} is not kebab-case`)
 }
 
-/** Files that nothing imports and nobody starts; `started` is text that names what is run, such as package.json. */
+/** Files that are neither imported nor run. `started` is text that names entry points, such as package.json. */
 export function deadFiles(sources: readonly SourceFile[], started: string): string[] {
   const imported = new Set<string>()
   for (const source of sources) {
@@ -133,24 +136,24 @@ export function deadFiles(sources: readonly SourceFile[], started: string): stri
   return sources
     .map(source => source.path)
     .filter(file => !imported.has(file) && !ENTRY_POINT.test(file) && !started.includes(file))
-    .map(file => `${file} is imported by nothing`)
+    .map(file => `${file} is never imported or run: delete it`)
 }
 
 type Text = Pick<SourceFile, 'path' | 'text'>
 
-/** `npm run map` prints what each file and each folder is for, so that all of them have to say it. */
+/** Every file and folder needs a description, which `npm run map` prints. */
 export function mapViolations(sources: readonly Text[], folders: Readonly<Record<string, string>>): string[] {
   const mapped = sources.filter(isMapped)
   const headless = mapped
     .filter(({ text }) => headerOf(text) === null)
-    .map(({ path: file }) => `${file} does not begin with a comment that says what it is for`)
+    .map(({ path: file }) => `${file} needs a header comment that states its purpose`)
   const there = new Set(mapped.map(({ path: file }) => path.posix.dirname(file)))
   const nameless = [...there]
     .filter(folder => !/\/test(\/|$)/.test(folder) && !Object.hasOwn(folders, folder))
-    .map(folder => `${folder} has no line in tools/folders.ts that says what it is for`)
+    .map(folder => `${folder} needs a description in tools/folders.ts`)
   const stale = Object.keys(folders)
     .filter(folder => !there.has(folder))
-    .map(folder => `tools/folders.ts names ${folder}, where no source file is`)
+    .map(folder => `tools/folders.ts lists ${folder}, which has no source files`)
   return [...headless, ...nameless, ...stale]
 }
 

@@ -1,9 +1,10 @@
 // Measures groups that use the consumer protocol (KIP-848).
+
+import { quantile } from '../../tools/quantile.ts'
 import { createTopic } from '../topics.ts'
 import type { Address } from '../wire-socket.ts'
 import { ConsumerBenchMember } from './consumer-member.ts'
 import { AT_ONCE, commits, type GroupFigures, type GroupSizes, heartbeats, inBatches } from './measure.ts'
-import { quantile } from '../../tools/quantile.ts'
 
 /** One partition for each member of an ordinary group, and for each of the large one. */
 const TOPIC = 'bench'

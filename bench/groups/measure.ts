@@ -1,9 +1,9 @@
 // Measures groups that use the classic protocol, and defines the group sizes for both protocols.
 import { setTimeout as sleep } from 'node:timers/promises'
+import { quantile } from '../../tools/quantile.ts'
 import { createTopic } from '../topics.ts'
 import type { Address } from '../wire-socket.ts'
 import { BenchMember } from './member.ts'
-import { quantile } from '../../tools/quantile.ts'
 
 export interface GroupSizes {
   readonly groups: number

@@ -1,6 +1,7 @@
 // What the comparison with Apache Kafka has to show, and whether it did.
-import { columns, type Figures } from '../figures.ts'
+
 import { median } from '../../tools/quantile.ts'
+import { columns, type Figures } from '../figures.ts'
 
 export const KAFKA = 'Kafka'
 export const KAFKA_SYNCED = 'Kafka, synced'

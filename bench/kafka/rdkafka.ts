@@ -2,9 +2,9 @@
 import { execFile } from 'node:child_process'
 import fs from 'node:fs'
 import { promisify } from 'node:util'
+import { quantile } from '../../tools/quantile.ts'
 import { temporaryDirectory } from '../temporary-directory.ts'
 import type { Address } from '../wire-socket.ts'
-import { quantile } from '../../tools/quantile.ts'
 
 const run = promisify(execFile)
 

@@ -1,11 +1,12 @@
 // Formats the measured cost of metrics as a table for RESULTS.md.
+
+import { median } from '../../tools/quantile.ts'
 import { columns } from '../figures.ts'
 import type { Block, Cost, Side } from './blocks.ts'
 import { Chance } from './chance.ts'
 import type { OverheadResult } from './measure.ts'
 import { SCRAPE_MS } from './scraper.ts'
 import { type Spread, spreadOf } from './spread.ts'
-import { median } from '../../tools/quantile.ts'
 
 const MEASURES: readonly { readonly name: string; readonly of: (cost: Cost) => number }[] = [
   { name: 'processor time', of: cost => cost.cpuUsPerRequest },

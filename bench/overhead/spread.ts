@@ -1,6 +1,7 @@
 // Calculates the median, quartiles and confidence interval of paired measurements.
-import type { Chance } from './chance.ts'
+
 import { median, quantile } from '../../tools/quantile.ts'
+import type { Chance } from './chance.ts'
 
 const RESAMPLES = 4_000
 

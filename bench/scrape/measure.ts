@@ -1,11 +1,11 @@
 // Measures how long scrapes take and how long they block the broker's event loop.
 import http from 'node:http'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { type Figures, record } from '../figures.ts'
 import { cpuSeconds } from '../overhead/cpu-time.ts'
 import type { Address } from '../wire-socket.ts'
 import { type FillSizes, fill } from './fill.ts'
 import type { WatchedBroker } from './watched-broker.ts'
-import { setTimeout as sleep } from 'node:timers/promises'
 
 const ACCEPT = {
   text: 'text/plain;version=0.0.4',

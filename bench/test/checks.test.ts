@@ -1,12 +1,12 @@
+import { freePort } from '@streambus/testkit'
 import { describe, expect, test } from 'vitest'
+import { median } from '../../tools/quantile.ts'
 import { batchCrc, buildBatch, stampBaseOffset, walkBatches } from '../batch.ts'
 import { Ceiling } from '../ceiling.ts'
 import { analyse } from '../cpu-profile.ts'
 import { compareBatches } from '../fetch-load.ts'
 import { FrameBuffer } from '../frame-buffer.ts'
 import { runProduce } from '../load.ts'
-import { median } from '../../tools/quantile.ts'
-import { freePort } from '@streambus/testkit'
 
 /** A bench that cannot see a lost, doubled or changed batch measures nothing. */
 describe('what is moved is checked', () => {

@@ -1,11 +1,11 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { quantile } from '../../tools/quantile.ts'
 import { Chance } from '../overhead/chance.ts'
 import { LOADS, shortened } from '../overhead/loads.ts'
 import { measureOverhead } from '../overhead/measure.ts'
 import { report } from '../overhead/report.ts'
 import { spreadOf } from '../overhead/spread.ts'
-import { quantile } from '../../tools/quantile.ts'
 
 describe('the spread of paired measurements', () => {
   test('lies around the median, within what was measured, and is the same for the same seed', () => {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { bigAnnouncements, scarceDescriptors } from './scenarios.ts'
 import { quantile } from '../../tools/quantile.ts'
+import { bigAnnouncements, scarceDescriptors } from './scenarios.ts'
 
 // Bounds leave room for a loaded machine: a starved client waits for seconds, or for ever.
 const SLOWEST_MS_MAX = 2000

@@ -1,8 +1,9 @@
 // The chaos scenarios: many huge announced requests, and more connections than file descriptors.
+
+import { setTimeout as sleep } from 'node:timers/promises'
 import { SpawnedBroker } from '@streambus/testkit'
 import { ControlClient } from '../fuzz/control.ts'
 import { type Address, Crowd, latencies } from './hostile.ts'
-import { setTimeout as sleep } from 'node:timers/promises'
 
 export interface Outcome {
   readonly isAlive: boolean

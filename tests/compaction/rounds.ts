@@ -43,7 +43,12 @@ export async function runRounds(count: number, onProgress?: (rounds: number) => 
       const before = events.rounds
       expected.set(`key-${step % KEY_COUNT}`, String(step))
       await produce(connection, `key-${step % KEY_COUNT}`, String(step))
-      if (step > 0) await until(() => events.rounds >= before + PARTITIONS.length || !broker.isRunning, 'compaction makes progress', STALL_MS_MAX)
+      if (step > 0)
+        await until(
+          () => events.rounds >= before + PARTITIONS.length || !broker.isRunning,
+          'compaction makes progress',
+          STALL_MS_MAX
+        )
       onProgress?.(events.rounds)
     }
     const wrongPartitions: number[] = []

@@ -1,5 +1,7 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import { historyFaults, NO_FAULTS } from '@streambus/testkit'
 import { afterAll, beforeAll, describe, expect, inject, test } from 'vitest'
+import { eventually } from '../../tools/wait.ts'
 import { openCli } from './cli-client.ts'
 import { CODECS, type CompatClient, type OpenClient } from './client.ts'
 import { openKafkaJs } from './kafkajs-client.ts'
@@ -8,8 +10,6 @@ import { openPlatformatic } from './platformatic-client.ts'
 import { openRestartable, type Restartable } from './restartable.ts'
 import { openJava, openPython } from './runtimes.ts'
 import { withoutEmptyLines } from './text.ts'
-import { eventually } from '../../tools/wait.ts'
-import { setTimeout as sleep } from 'node:timers/promises'
 
 const OPENERS: Readonly<Record<string, OpenClient>> = {
   java: openJava,

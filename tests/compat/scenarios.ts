@@ -2,11 +2,11 @@
 import { createHash, randomBytes } from 'node:crypto'
 import fs from 'node:fs'
 import { afterAll, beforeAll, describe, expect, inject, test } from 'vitest'
+import { eventually } from '../../tools/wait.ts'
 import { ACKS, type CompatClient, type CompatRecord, type OpenClient, type Place, record } from './client.ts'
 import { openKafkaJs } from './kafkajs-client.ts'
 import { openPlatformatic } from './platformatic-client.ts'
 import { type LineFile, withoutEmptyLines } from './text.ts'
-import { eventually } from '../../tools/wait.ts'
 
 /** Everything a scenario works with. */
 interface Stage {

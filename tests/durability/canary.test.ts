@@ -1,10 +1,10 @@
 import fs from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { SpawnedBroker, type TempDir, tempDir } from '@streambus/testkit'
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { until } from '../../tools/wait.ts'
 import { KILL_CONFIG, KILL_TOPICS } from './kill.ts'
 import { Load } from './load.ts'
-import { until } from '../../tools/wait.ts'
-import { setTimeout as sleep } from 'node:timers/promises'
 
 // The whole rig must be able to fail: a data directory that is an older copy of itself is loss, and must be called so.
 

@@ -1,13 +1,13 @@
 // Durability test: fills the disk, and checks that reads continue and writes resume once there is space.
 import fs from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { SpawnedBroker } from '@streambus/testkit'
+import { until } from '../../tools/wait.ts'
 import { startBroker } from './broker.ts'
 import { Cleanup } from './cleanup.ts'
 import { Load, type TopicPlan } from './load.ts'
 import { mountTmpfs, obstacle } from './mounts.ts'
 import { type Rig, type RigOptions, seconds, spread } from './rig.ts'
-import { until } from '../../tools/wait.ts'
-import { setTimeout as sleep } from 'node:timers/promises'
 
 /** Every remedy with the watch of free space, and without it. */
 const CYCLES = 6
@@ -200,7 +200,11 @@ const refusalsOf = (load: Load): number => load.refusals.get(STORAGE_ERROR) ?? 0
 async function fill({ broker, load, filler }: System, remedy: Remedy): Promise<void> {
   load.gate.open()
   if (remedy === 'a topic is deleted') filler.gate.open()
-  await until(() => refusalsOf(load) >= REFUSALS || !broker.isRunning, `${REFUSALS} times ${STORAGE_ERROR}`, FILL_MS_MAX)
+  await until(
+    () => refusalsOf(load) >= REFUSALS || !broker.isRunning,
+    `${REFUSALS} times ${STORAGE_ERROR}`,
+    FILL_MS_MAX
+  )
   if (!broker.isRunning) throw new Error('the broker ended on the full disk')
   if (!broker.output.includes('"event":"disk_full"'))
     load.faults.add('broker', 'the log does not say that the disk is full')

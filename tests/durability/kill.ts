@@ -1,9 +1,10 @@
 // Durability test: kills the broker at random moments, and reads everything back after each restart.
+
+import { setTimeout as sleep } from 'node:timers/promises'
 import { SeededPrng, type SpawnedBroker, tempDir } from '@streambus/testkit'
 import { startBroker } from './broker.ts'
 import { Load, type TopicPlan } from './load.ts'
 import { type Rig, type RigOptions, type RigReport, seconds, spread } from './rig.ts'
-import { setTimeout as sleep } from 'node:timers/promises'
 
 const CYCLES = 10
 const LOAD_MS_MAX = 600

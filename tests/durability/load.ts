@@ -3,12 +3,12 @@ import { createTopicsApi, deleteRecordsApi, deleteTopicsApi, Errors, errorByCode
 import type { CodecName } from '@streambus/protocol/records'
 import { SeededPrng } from '@streambus/testkit'
 import { type Address, Connection, parseBootstrap } from '@streambus/wire-client'
+import { until } from '../../tools/wait.ts'
 import { Faults } from './faults.ts'
 import { Gate } from './gate.ts'
 import { type Discipline, PartitionLedger } from './ledger.ts'
 import { Producer } from './producer.ts'
 import { EARLIEST, LATEST, offsetAt, type Place, readPartition } from './reader.ts'
-import { until } from '../../tools/wait.ts'
 
 export interface TopicPlan {
   readonly name: string

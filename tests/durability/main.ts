@@ -1,11 +1,12 @@
 // Runs the durability tests on real brokers and file systems (`npm run test:long durability`).
+
+import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
 import { Cleanup } from './cleanup.ts'
 import { fullDiskRig } from './full-disk.ts'
 import { killRig } from './kill.ts'
 import { powerCutRig } from './power-cut.ts'
 import type { Rig, RigReport } from './rig.ts'
 import { syncErrorRig } from './sync-error.ts'
-import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
 
 const RIGS: Readonly<Record<string, Rig>> = {
   kill: killRig,
@@ -33,7 +34,8 @@ if (
   unknown.length > 0 ||
   !Number.isSafeInteger(seed) ||
   (cycles !== null && !(Number.isSafeInteger(cycles) && cycles > 0))
-) exitWithUsage(USAGE)
+)
+  exitWithUsage(USAGE)
 
 const again = cycles === null ? '' : ` --cycles ${cycles}`
 console.log(

@@ -1,13 +1,13 @@
 // Durability test: cuts the power of an ext4 disk under load, and checks that acknowledged records survive.
 import fs from 'node:fs'
 import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { SeededPrng, type SpawnedBroker } from '@streambus/testkit'
 import { startBroker } from './broker.ts'
 import { KILL_CONFIG, KILL_TOPICS } from './kill.ts'
 import { Load } from './load.ts'
 import { LoopDisk, obstacle, writeBack } from './mounts.ts'
 import { type Rig, type RigOptions, type RigReport, seconds, spread } from './rig.ts'
-import { setTimeout as sleep } from 'node:timers/promises'
 
 const CYCLES = 10
 const RELAXED_CYCLES_MIN = 3

@@ -1,4 +1,6 @@
 // A producer for the durability tests that reconnects and continues after every failure.
+
+import { setTimeout as sleep } from 'node:timers/promises'
 import { Errors, errorByCode, initProducerIdApi, produceApi } from '@streambus/protocol'
 import { type CodecName, RecordBatchBuilder } from '@streambus/protocol/records'
 import type { SeededPrng } from '@streambus/testkit'
@@ -7,7 +9,6 @@ import type { Faults } from './faults.ts'
 import { type Gate } from './gate.ts'
 import type { Discipline, PartitionLedger } from './ledger.ts'
 import { makeValue } from './values.ts'
-import { setTimeout as sleep } from 'node:timers/promises'
 
 const IN_FLIGHT_MAX = 5
 const RECORDS_MAX = 20

@@ -1,6 +1,7 @@
 // The options, the verdicts and the report that all durability tests share.
-import type { Cleanup } from './cleanup.ts'
+
 import { median, quantile } from '../../tools/quantile.ts'
+import type { Cleanup } from './cleanup.ts'
 
 export interface RigOptions {
   readonly seed: number

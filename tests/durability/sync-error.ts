@@ -1,6 +1,7 @@
 // Durability test: makes disk syncs fail or stall, and checks that no record is acknowledged too early.
 import fs from 'node:fs'
 import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { readBaseOffset, readLastOffset, walkBatches } from '@streambus/protocol/records'
 import { SeededPrng, type SpawnedBroker, tempDir } from '@streambus/testkit'
 import { startBroker } from './broker.ts'
@@ -11,7 +12,6 @@ import { obstacle } from './mounts.ts'
 import type { Place } from './reader.ts'
 import { type Rig, type RigOptions, seconds } from './rig.ts'
 import { type Injection, Strace } from './strace.ts'
-import { setTimeout as sleep } from 'node:timers/promises'
 
 const CYCLES = 10
 const END_MS_MAX = 20_000

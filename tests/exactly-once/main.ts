@@ -1,12 +1,12 @@
 // Real clients do their work exactly once while the broker is killed (`npm run test:long exactly-once`).
 import { SeededPrng } from '@streambus/testkit'
+import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
 import { openRestartable } from '../compat/restartable.ts'
 import { Cleanup } from '../durability/cleanup.ts'
 import { ENDS } from '../failover/ends.ts'
 import { type Client, clients } from './clients.ts'
 import { oneOfThree } from './one-of-three.ts'
 import { runClient } from './run-client.ts'
-import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
 
 const USAGE = `usage: npm run test:long exactly-once -- [options]
 
@@ -45,7 +45,8 @@ if (
   !isKnown ||
   end === undefined ||
   !Object.values(amounts).every(number => Number.isSafeInteger(number) && number >= 0)
-) exitWithUsage(USAGE)
+)
+  exitWithUsage(USAGE)
 
 const endOf = end
 const beganMs = performance.now()

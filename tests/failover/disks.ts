@@ -1,12 +1,12 @@
 // Gives one broker at a time a disk that is slow, or full.
 import fs from 'node:fs'
 import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { tempDir } from '@streambus/testkit'
 import type { Cleanup } from '../durability/cleanup.ts'
 import { mountTmpfs, obstacle } from '../durability/mounts.ts'
 import { Strace } from '../durability/strace.ts'
 import type { Fault, Struck } from './fault.ts'
-import { setTimeout as sleep } from 'node:timers/promises'
 
 /** Each sync takes so much longer. */
 const SYNC_MS = { least: 100, most: 500 }

@@ -1,6 +1,7 @@
 // Collects how long clients had to wait, and prints how that is distributed.
-import type { Gap } from './writer.ts'
+
 import { quantile } from '../../tools/quantile.ts'
+import type { Gap } from './writer.ts'
 
 /** Milliseconds, one for each time that something happened, by client. */
 export class Figures {

@@ -1,8 +1,10 @@
 // Brokers of a cluster end in several ways while real clients write (`npm run test:long failover`).
 import fs from 'node:fs'
 import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { createTopics, SeededPrng, startCluster, type TestCluster, tempDir } from '@streambus/testkit'
 import type { ClusterClient } from '@streambus/wire-client'
+import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
 import { Cleanup } from '../durability/cleanup.ts'
 import type { Fault } from './fault.ts'
 import { FAULTS, type Kind } from './faults.ts'
@@ -11,8 +13,6 @@ import { judge } from './judge.ts'
 import { inOwnNetwork } from './network.ts'
 import { allInSync, clientOf, partitionsOf } from './partitions.ts'
 import { WRITERS, Writer } from './writer.ts'
-import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
-import { setTimeout as sleep } from 'node:timers/promises'
 
 const PARTITIONS = 3
 const RATE = 300
@@ -57,7 +57,8 @@ if (
   !values.client.every(name => name in WRITERS) ||
   !Number.isSafeInteger(times + seed) ||
   !(untilMs > 0)
-) exitWithUsage(USAGE)
+)
+  exitWithUsage(USAGE)
 
 const cleanup = new Cleanup()
 cleanup.onSignals()

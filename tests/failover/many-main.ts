@@ -1,10 +1,10 @@
-// Brokers of a cluster with thousands of partitions end and come back (`npm run test:long failover-many`): how long clients
-// wait, and how much memory it takes.
+// Kills and restarts the brokers of a cluster with thousands of partitions, and measures client wait times and memory
+// (`npm run test:long failover-many`).
 import { createTopics, startCluster, type TestCluster, tempDir } from '@streambus/testkit'
+import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
 import { Cleanup } from '../durability/cleanup.ts'
 import { AllPartitions } from './all-partitions.ts'
 import { allInSync, clientOf } from './partitions.ts'
-import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
 
 /** So many are created at once. */
 const PARTITIONS_PER_TOPIC = 500

@@ -1,15 +1,15 @@
 // Brokers of a cluster end in several ways while real clients read in groups (`npm run test:long failover-groups`).
 import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { findCoordinatorApi } from '@streambus/protocol'
 import { createTopics, SeededPrng, startCluster, tempDir } from '@streambus/testkit'
+import { quantile } from '../../tools/quantile.ts'
+import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
 import { Cleanup } from '../durability/cleanup.ts'
 import { ENDS } from './ends.ts'
 import { allInSync, clientOf } from './partitions.ts'
 import { READERS, Reader } from './reader.ts'
 import { WRITERS, Writer } from './writer.ts'
-import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
-import { quantile } from '../../tools/quantile.ts'
-import { setTimeout as sleep } from 'node:timers/promises'
 
 const TOPIC = 'numbers'
 const PARTITIONS = 3
@@ -39,7 +39,8 @@ const { values } = parseOptions(USAGE, {
 })
 const end = ENDS[values.how]
 const [times, seed] = [Number(values.times), Number(values.seed)]
-if (end === undefined || !values.client.every(name => name in READERS) || !Number.isSafeInteger(times + seed)) exitWithUsage(USAGE)
+if (end === undefined || !values.client.every(name => name in READERS) || !Number.isSafeInteger(times + seed))
+  exitWithUsage(USAGE)
 
 const cleanup = new Cleanup()
 cleanup.onSignals()

@@ -3,10 +3,10 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { tempDir } from '@streambus/testkit'
 import { leaveOutWarnings } from '../../tools/drill/warnings.ts'
+import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
 import { checkAlerts, whyNotAlerts } from './alerts/check-alerts.ts'
 import { checkWholeLoad, whyNotLoad } from './load/whole-load.ts'
 import { checkPanels, whyNotPanels } from './panels/check-panels.ts'
-import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
 
 interface Part {
   readonly name: string

@@ -2,9 +2,9 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { tempDir } from '@streambus/testkit'
+import { parseOptions } from '../../tools/scripts/options.ts'
 import { writeExamples } from './examples.ts'
 import { createProject, type Project, pack, run, throughCommand } from './project.ts'
-import { parseOptions } from '../../tools/scripts/options.ts'
 
 const USAGE = `usage: npm run test:long package -- [options]
 

@@ -1,5 +1,5 @@
-// The short form of `npm run test:long package`: packs this checkout and uses it from another folder, with the packages that
-// the clone has. It needs no registry. Only the long form has jest, mocha, pnpm, yarn, other versions of Node, publint
+// The short form of `npm run test:long package`: packs this checkout and uses it from another folder, with the
+// clone's packages and no registry. Only the long form has jest, mocha, pnpm, yarn, other versions of Node, publint
 // and attw.
 import { execFileSync } from 'node:child_process'
 import fs from 'node:fs'

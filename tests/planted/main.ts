@@ -1,15 +1,10 @@
 // `npm run test:long planted`: plants each bug in a copy of the sources and runs the test that must notice it.
+
+import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
 import { type Bug, titleOf } from './bug.ts'
 import { BUGS } from './bugs/index.ts'
 import { TreeCopy } from './copy.ts'
 import { runTests } from './run-tests.ts'
-import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
-
-/**
- * `npm run test:long planted`: plants every bug of the table in a copy of the sources, one after the other, and runs the
- * test that must notice it: a test that cannot fail proves nothing. Ends with 1 when a bug survives, or when its test
- * fails without it.
- */
 
 const USAGE = `usage: npm run test:long planted -- [--only ID,ID… | --only TEXT]
 
@@ -19,12 +14,12 @@ ids: ${BUGS.map(bug => bug.id).join(' ')}`
 
 /** Null when no bug matches. */
 function chosen(): readonly Bug[] | null {
-    const { only } = parseOptions(USAGE, { options: { only: { type: 'string' } } }).values
-    if (only === undefined) return BUGS
-    const ids = only.split(',')
-    const byId = BUGS.filter(bug => ids.includes(bug.id))
-    const found = byId.length === ids.length ? byId : BUGS.filter(bug => bug.name.includes(only))
-    return found.length > 0 ? found : null
+  const { only } = parseOptions(USAGE, { options: { only: { type: 'string' } } }).values
+  if (only === undefined) return BUGS
+  const ids = only.split(',')
+  const byId = BUGS.filter(bug => ids.includes(bug.id))
+  const found = byId.length === ids.length ? byId : BUGS.filter(bug => bug.name.includes(only))
+  return found.length > 0 ? found : null
 }
 
 interface Verdict {
@@ -74,13 +69,13 @@ function run(bugs: readonly Bug[], copy: TreeCopy): number {
 
 const bugs = chosen()
 if (bugs === null) exitWithUsage(USAGE)
-  const copy = new TreeCopy()
-  process.once('SIGINT', () => {
-    copy.remove()
-    process.exit(130)
-  })
-  try {
-    process.exitCode = run(bugs, copy) === 0 ? 0 : 1
-  } finally {
-    copy.remove()
-  }
+const copy = new TreeCopy()
+process.once('SIGINT', () => {
+  copy.remove()
+  process.exit(130)
+})
+try {
+  process.exitCode = run(bugs, copy) === 0 ? 0 : 1
+} finally {
+  copy.remove()
+}

@@ -2,9 +2,9 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { SpawnedBroker } from '@streambus/testkit'
+import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
 import { runOk } from '../compat/run.ts'
 import { installed, isOnPath, step } from '../installed.ts'
-import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
 
 const CLIENTS = path.join(import.meta.dirname, 'clients')
 const CLIENT_MS = 3 * 60_000

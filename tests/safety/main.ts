@@ -2,11 +2,11 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { tempDir } from '@streambus/testkit'
+import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
 import { Cleanup } from '../durability/cleanup.ts'
 import { Campaign } from './campaign.ts'
 import { FILE_CLASSES, type FileClass } from './damage.ts'
 import { RealCluster } from './real-cluster.ts'
-import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
 
 const USAGE = `usage: npm run test:long safety -- [options]
 
@@ -23,7 +23,8 @@ const { values } = parseOptions(USAGE, {
 })
 const [rounds, seed] = [Number(values.rounds), Number(values.seed)]
 const spared = (values.spare?.split(',') ?? []) as FileClass[]
-if (![rounds, seed].every(Number.isSafeInteger) || rounds < 1 || !spared.every(each => FILE_CLASSES.includes(each))) exitWithUsage(USAGE)
+if (![rounds, seed].every(Number.isSafeInteger) || rounds < 1 || !spared.every(each => FILE_CLASSES.includes(each)))
+  exitWithUsage(USAGE)
 
 const directory = tempDir('safety')
 const cleanup = new Cleanup()

@@ -1,15 +1,15 @@
-// `npm run test:long security -- --classpath 'KAFKA_HOME/libs/*'`: starts StreamBus and Apache Kafka with the same security
-// settings and keytool's keystores, and compares what the same clients get. Needs java and keytool.
+// `npm run test:long security`: starts StreamBus and Apache Kafka with the same security settings and keytool's
+// keystores, and compares the results that the same clients get.
 import { execFileSync, spawn } from 'node:child_process'
 import { openSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { startBroker, tempDir } from '@streambus/testkit'
 import { parseBootstrap } from '@streambus/wire-client'
+import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
 import { listenerSettings, probe } from './configuration.ts'
 import { encodeStore, type WriteStore } from './keystores.ts'
 import { createMatrix, type Matrix, SCRAM_USERS } from './matrix.ts'
-import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
 
 const START_MS_MAX = 300_000
 /** These JVMs run for seconds. */
@@ -22,7 +22,9 @@ Starts Apache Kafka itself. Needs java and keytool.
   --classpath PATH  Kafka's libraries
   --port N          the first of the consecutive ports that Kafka listens on (default 29200)`
 
-const { values } = parseOptions(USAGE, { options: { classpath: { type: 'string' }, port: { type: 'string', default: '29200' } } })
+const { values } = parseOptions(USAGE, {
+  options: { classpath: { type: 'string' }, port: { type: 'string', default: '29200' } }
+})
 if (values.classpath === undefined) exitWithUsage(USAGE, 'missing --classpath')
 const java = [...JVM_OPTIONS, '-cp', values.classpath]
 /** Kafka's controller; its inter-broker listener and then the others follow. */

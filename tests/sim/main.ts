@@ -1,8 +1,9 @@
 // `npm run test:long groups-sim`: runs consumer group simulations with many seeds, or replays a single one.
+
+import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
 import { shrink } from './shrink.ts'
 import { type SimulationOptions, simulate } from './simulation.ts'
 import { FAULT_KINDS, GROUP_PROTOCOLS } from './swarm.ts'
-import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
 
 const USAGE = `usage: npm run test:long groups-sim -- [options]
 
@@ -23,27 +24,27 @@ interface Plan {
 
 /** Null when the arguments are invalid. */
 function readOptions(): Plan | null {
-    const { values } = parseOptions(USAGE, {
-      options: {
-        seed: { type: 'string' },
-        seeds: { type: 'string' },
-        protocol: { type: 'string' },
-        shrink: { type: 'boolean', default: false },
-        trace: { type: 'boolean', default: false },
-        without: { type: 'string', default: '' }
-      }
-    })
-    const first = Number(values.seed ?? 1)
-    const count = Number(values.seeds ?? (values.seed === undefined ? 2_000 : 1))
-    const names = values.without.split(',').filter(name => name !== '')
-    const without = FAULT_KINDS.filter(kind => names.includes(kind))
-    const protocol = GROUP_PROTOCOLS.find(name => name === values.protocol)
-    if (protocol !== values.protocol) return null
-    const isRight = Number.isSafeInteger(first) && Number.isSafeInteger(count) && count > 0
-    if (!isRight || without.length !== names.length || ((values.trace || values.shrink) && count > 1)) return null
-    const linesMax = values.trace ? Number.MAX_SAFE_INTEGER : 0
-    const options = { without, linesMax, ...(protocol === undefined ? {} : { protocol }) }
-    return { first, count, isShrunk: values.shrink, options }
+  const { values } = parseOptions(USAGE, {
+    options: {
+      seed: { type: 'string' },
+      seeds: { type: 'string' },
+      protocol: { type: 'string' },
+      shrink: { type: 'boolean', default: false },
+      trace: { type: 'boolean', default: false },
+      without: { type: 'string', default: '' }
+    }
+  })
+  const first = Number(values.seed ?? 1)
+  const count = Number(values.seeds ?? (values.seed === undefined ? 2_000 : 1))
+  const names = values.without.split(',').filter(name => name !== '')
+  const without = FAULT_KINDS.filter(kind => names.includes(kind))
+  const protocol = GROUP_PROTOCOLS.find(name => name === values.protocol)
+  if (protocol !== values.protocol) return null
+  const isRight = Number.isSafeInteger(first) && Number.isSafeInteger(count) && count > 0
+  if (!isRight || without.length !== names.length || ((values.trace || values.shrink) && count > 1)) return null
+  const linesMax = values.trace ? Number.MAX_SAFE_INTEGER : 0
+  const options = { without, linesMax, ...(protocol === undefined ? {} : { protocol }) }
+  return { first, count, isShrunk: values.shrink, options }
 }
 
 function again(seed: number, { protocol }: Plan['options']): string {

@@ -1,15 +1,14 @@
-// `npm run test:long stack`: checks the Docker image and all deployment files with the programs that use them. What cannot
-// run on this machine is skipped, with the reason.
+// `npm run test:long stack`: checks the Docker image and all deployment files with the programs that use them.
 import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
+import { parseOptions } from '../../tools/scripts/options.ts'
 import { checkComposeCluster, whyNoEngine } from './compose-cluster.ts'
 import { checkContainers } from './container-checks.ts'
 import { whyNoContainers } from './container-root.ts'
 import { buildImage } from './dockerfile-steps.ts'
 import { inRepository, REPOSITORY } from './files.ts'
 import { toolChecks } from './tool-checks.ts'
-import { parseOptions } from '../../tools/scripts/options.ts'
 
 const USAGE = `usage: npm run test:long stack
 

@@ -23,7 +23,7 @@ const PAGES: Readonly<Record<string, readonly [file: string, text: () => Promise
 
 const [name = 'metrics'] = process.argv.slice(2)
 const page = PAGES[name]
-if (page === undefined) throw new Error(`there is no page ${name}; there are ${Object.keys(PAGES).join(', ')}`)
+if (page === undefined) throw new Error(`unknown page ${name}; expected one of ${Object.keys(PAGES).join(', ')}`)
 const [file, text] = page
 fs.mkdirSync(path.join(ROOT, path.dirname(file)), { recursive: true })
 fs.writeFileSync(path.join(ROOT, file), await text())

@@ -1,5 +1,5 @@
-// Bundles the sources of a clone for its own starts, which then take half the time. `npm start` runs this once for each
-// commit; packages/cli/bin/streambus.js uses the result for as long as no source changes.
+// Bundles the sources of a clone for its own starts, which then take half the time. `npm start` runs this once per
+// commit, and `npm test` on every run; packages/cli/bin/streambus.js uses the result until a source changes.
 import { globSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { constants, setPriority } from 'node:os'
 import path from 'node:path'

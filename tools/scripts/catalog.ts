@@ -44,7 +44,11 @@ const LONG_TESTS: readonly Script[] = [
   script('transactions', 'tests/sim/transactions/main.ts', 'simulation: transactions'),
   script('replication', 'tests/sim/replication/main.ts', 'simulation: replicated partitions'),
   script('cluster-sim', 'tests/sim/cluster/main.ts', 'simulation: failover among three whole brokers'),
-  script('safety-sim', 'tests/sim/cluster/main.ts --scenario safety', 'simulation: crashes, corruption, admin operations'),
+  script(
+    'safety-sim',
+    'tests/sim/cluster/main.ts --scenario safety',
+    'simulation: crashes, corruption, admin operations'
+  ),
   script('registry-sim', 'tests/sim/cluster/main.ts --scenario registry', 'simulation: schema registry failover'),
   script('observability', 'tests/observability/main.ts', 'metrics, dashboards and alerts in a real Prometheus'),
   script('stack', 'tests/stack/main.ts', 'the Docker image and the Compose, Prometheus and Kubernetes files'),

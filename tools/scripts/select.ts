@@ -34,7 +34,9 @@ function listOf(command: string, { scripts, fallback }: Catalog): string {
   return [
     `usage: npm run ${command} ${fallback === undefined ? 'NAME' : '[NAME]'} -- [options]`,
     '',
-    ...scripts.map(({ name, summary }) => `  ${name.padEnd(width)}  ${summary}${name === fallback ? ' (default)' : ''}`),
+    ...scripts.map(
+      ({ name, summary }) => `  ${name.padEnd(width)}  ${summary}${name === fallback ? ' (default)' : ''}`
+    ),
     '',
     `\`npm run ${command} NAME -- --help\` lists the options.`
   ].join('\n')

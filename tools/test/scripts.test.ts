@@ -42,8 +42,10 @@ test.each(all)('$command $name --help prints the command and every option', asyn
   expect(source).toMatch(/parseOptions\(|values\.help/)
   const help = await helpOf(file, args)
   expect(help).toMatch(new RegExp(`^usage: npm run ${command} (\\S+\\|)?${name}\\b`))
-  const options = [...source.matchAll(/'?([a-z][a-z-]*)'?: (?:\{ type: '(?:string|boolean)'|text\b|flag\b)/g)]
-  expect(options.map(([, option]) => `--${option}`).filter(flag => flag !== '--help' && !help.includes(flag))).toEqual([])
+  const options = [...source.matchAll(/[ ']([a-z][a-z-]*)'?: (?:\{ type: '(?:string|boolean)'|text\b|flag\b)/g)]
+  expect(options.map(([, option]) => `--${option}`).filter(flag => flag !== '--help' && !help.includes(flag))).toEqual(
+    []
+  )
 })
 
 describe('selection', () => {

@@ -36,7 +36,10 @@ describe('the repository', () => {
     ['unwanted text', (): string[] => sources.flatMap(unwantedText)],
     ['machine paths', (): string[] => [...texts].flatMap(([file, text]) => machinePaths(file, text))],
     ['names', (): string[] => nameViolations(sources.map(({ path: file }) => file))],
-    ['dead files', (): string[] => deadFiles(sources, texts.get('package.json') ?? '')],
+    [
+      'dead files',
+      (): string[] => deadFiles(sources, `${texts.get('package.json')} ${texts.get('tools/scripts/catalog.ts')}`)
+    ],
     ['files and folders that say what they are for', (): string[] => mapViolations(sources, FOLDERS)],
     ['size', (): string[] => sizeViolations(texts)]
   ])('%s', (_rule, run) => {
@@ -68,7 +71,7 @@ describe('each rule can fail', () => {
   test('files of a trial, at the top or in a folder of their own', () => {
     const files = ['README.md', 'packages/a.ts', 'out/ca.key', '.try.sh', 'tmp.ts']
     expect(strayFiles(files, ['packages'])).toEqual(
-      ['out/ca.key', '.try.sh', 'tmp.ts'].map(file => `${file} belongs to nothing`)
+      ['out/ca.key', '.try.sh', 'tmp.ts'].map(file => `${file} is a stray file: delete it or move it`)
     )
   })
 
@@ -129,7 +132,7 @@ describe('each rule can fail', () => {
   test('dead files; what is started by URL is alive', () => {
     const used = source("import './b.ts'\nnew URL('./c.ts', import.meta.url)", 'packages/base/src/index.ts')
     const files = ['b', 'c', 'd'].map(name => source('', `packages/base/src/${name}.ts`))
-    expect(deadFiles([used, ...files], '')).toEqual(['packages/base/src/d.ts is imported by nothing'])
+    expect(deadFiles([used, ...files], '')).toEqual(['packages/base/src/d.ts is never imported or run: delete it'])
   })
 
   test('files and folders that do not say what they are for; folders that are gone', () => {

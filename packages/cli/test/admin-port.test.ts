@@ -1,5 +1,5 @@
 import { nodeClock } from '@streambus/base/node'
-import { startBroker, type TestBroker, freePort } from '@streambus/testkit'
+import { freePort, startBroker, type TestBroker } from '@streambus/testkit'
 import { formatAddress } from '@streambus/wire-client'
 import { afterEach, describe, expect, it } from 'vitest'
 import { adminAddress } from '../src/admin-address.ts'

@@ -1,12 +1,12 @@
 // `npm run bench raft`: committed proposals per second and the gap after a leader's death, beside etcd.
 import fs from 'node:fs'
 import os from 'node:os'
+import { quantile } from '../../../tools/quantile.ts'
+import { parseOptions } from '../../../tools/scripts/options.ts'
 import { ExampleCluster } from '../example/cluster.ts'
 import { aloneBesideDisk } from './alone.ts'
 import { type Contender, gapMs, proposalRate } from './contender.ts'
 import { EtcdCluster } from './etcd.ts'
-import { parseOptions } from '../../../tools/scripts/options.ts'
-import { quantile } from '../../../tools/quantile.ts'
 
 const USAGE = `usage: npm run bench raft -- [options]
 

@@ -1,9 +1,9 @@
 // Sets up one consumer group on one topic for a scenario, and checks ownership and reads at the end.
 import { expect } from 'vitest'
+import { eventually } from '../../../tools/wait.ts'
 import { Feeder } from './feeder.ts'
 import { Ledger } from './ledger.ts'
 import type { GroupClient, GroupHost, JoinOptions } from './member.ts'
-import { eventually } from '../../../tools/wait.ts'
 
 /** Enough for a session timeout of 6 s and the rebalance behind it, on a machine that others use too. */
 export const SETTLE_MS_MAX = 40_000

@@ -1,6 +1,7 @@
 // Runs the shipped alert rules 60 times as fast, and checks that each act makes its alerts fire and resolve.
 import fs from 'node:fs'
 import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { type AlertLabels, LiveAlertmanager } from '../../alerts/live-alertmanager.ts'
 import { startBroker } from '../../durability/broker.ts'
 import { Cleanup } from '../../durability/cleanup.ts'
@@ -9,7 +10,6 @@ import type { Act, Stage, TargetOptions } from './act.ts'
 import { compressAlertmanager, compressRules } from './compress.ts'
 import { Targets } from './targets.ts'
 import { Webhook } from './webhook.ts'
-import { setTimeout as sleep } from 'node:timers/promises'
 
 const LIMIT_MS = 180_000
 const LOOK_MS = 200

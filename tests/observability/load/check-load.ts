@@ -1,10 +1,11 @@
 // Runs the test load, and compares the metrics in Prometheus with independent counts.
+
+import { eventually } from '../../../tools/wait.ts'
 import type { AdminProxy } from './admin-proxy.ts'
 import { clientProblems, driveLoad } from './drive-load.ts'
 import { describe, differences, exprOf, type LabelledValue, type Labels } from './expectation.ts'
 import { expectations } from './expectations.ts'
 import type { StageOptions } from './load-stage.ts'
-import { eventually } from '../../../tools/wait.ts'
 
 /** The broker hands out lags for this long after it has computed them. */
 const YOUNG_MS = 1_000

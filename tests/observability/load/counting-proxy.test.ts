@@ -2,8 +2,8 @@ import { once } from 'node:events'
 import net from 'node:net'
 import { encodeRequestFrame, encodeResponseFrame, heartbeatApi } from '@streambus/protocol'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { CountingProxy } from './counting-proxy.ts'
 import { until } from '../../../tools/wait.ts'
+import { CountingProxy } from './counting-proxy.ts'
 
 const body = { groupId: 'g', generationId: 1, memberId: 'm' }
 const REQUEST = Buffer.concat(

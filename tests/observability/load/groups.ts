@@ -1,11 +1,12 @@
 // The part of the test load that creates consumer groups, lets them read and commit, and deletes some.
+
+import { until } from '../../../tools/wait.ts'
 import { openKafkaJsAdmin, openPlatformaticAdmin } from '../../compat/groups/admins.ts'
 import type { FindGroupClient, GroupClient, MemberEvent } from '../../compat/groups/member.ts'
 import { findKafkaJs, findPlatformatic } from '../../compat/groups/worker-clients.ts'
 import { openPlatformatic } from '../../compat/platformatic-client.ts'
 import { withBareGroups } from './bare-groups.ts'
 import { type LoadStage } from './load-stage.ts'
-import { until } from '../../../tools/wait.ts'
 
 const PARTITIONS = 2
 const RECORDS = 30

@@ -1,9 +1,9 @@
 // What all parts of the test load share: the counting proxy, the clients' own counts, and random text.
 import { SeededPrng } from '@streambus/testkit'
+import { until } from '../../../tools/wait.ts'
 import type { CountingProxy } from './counting-proxy.ts'
 import { Counts } from './counts.ts'
 import type { DiskTally } from './disk-tally.ts'
-import { until } from '../../../tools/wait.ts'
 
 export interface StageOptions {
   readonly proxy: CountingProxy

@@ -13,8 +13,8 @@ import {
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { Connection, parseBootstrap } from '@streambus/wire-client'
 import kafkajs from 'kafkajs'
-import { type LoadStage } from './load-stage.ts'
 import { until } from '../../../tools/wait.ts'
+import { type LoadStage } from './load-stage.ts'
 
 /** `max.message.bytes` of the topic that refuses what is larger. */
 const SMALL_BYTES = 2000

@@ -1,9 +1,10 @@
 // Simulates a cluster of whole brokers with many seeds, or replays one (`npm run test:long cluster-sim` and others).
+
+import { exitWithUsage, parseOptions } from '../../../tools/scripts/options.ts'
 import { simulateRegistry } from './registry/simulate-registry.ts'
 import { FEATURES, type Feature } from './safety/plan.ts'
 import { simulateSafety } from './safety/simulate-safety.ts'
 import { type ClusterOutcome, simulateCluster } from './simulate-cluster.ts'
-import { exitWithUsage, parseOptions } from '../../../tools/scripts/options.ts'
 
 const SCENARIOS = {
   failover: { script: 'test:long cluster-sim', seeds: 10_000, simulate: simulateCluster },

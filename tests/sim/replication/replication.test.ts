@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { simulateReplication } from './simulate-replication.ts'
 
-// `planted.test.ts` looks whether anything is violated in the first seeds, `npm run test:long replication` in thousands.
+// `planted.test.ts` checks the first seeds for violations, `npm run test:long replication` thousands.
 test('the same seed is the same run, and another seed another one', async () => {
   const first = await simulateReplication({ seed: 7 })
   expect(first.violation).toBeNull()

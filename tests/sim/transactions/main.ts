@@ -1,6 +1,7 @@
 // `npm run test:long transactions`: runs simulations of transactions with many seeds.
-import { simulateTransactions } from './simulate-transactions.ts'
+
 import { exitWithUsage, parseOptions } from '../../../tools/scripts/options.ts'
+import { simulateTransactions } from './simulate-transactions.ts'
 
 const USAGE = `usage: npm run test:long transactions -- [options]
 

@@ -1,7 +1,8 @@
 // `npm run test:long raft`: a cluster in virtual time, one seed after the other; a single seed prints what happens.
+
+import { exitWithUsage, parseOptions } from '../../../../tools/scripts/options.ts'
 import { simulateStorage } from './simulate-storage.ts'
 import { simulate } from './simulation.ts'
-import { exitWithUsage, parseOptions } from '../../../../tools/scripts/options.ts'
 
 const USAGE = `usage: npm run test:long raft -- [options]
 
@@ -23,21 +24,21 @@ interface Options {
 }
 
 function readOptions(): Options | null {
-    const { values } = parseOptions(USAGE, {
-      options: {
-        seed: { type: 'string' },
-        storage: { type: 'boolean', default: false },
-        lines: { type: 'string', default: '400' },
-        seeds: { type: 'string', default: '10000' },
-        first: { type: 'string', default: '1' }
-      }
-    })
-    const isSingle = values.seed !== undefined
-    const first = Number(values.seed ?? values.first)
-    const count = isSingle ? 1 : Number(values.seeds)
-    const lines = Number(values.lines)
-    const isRight = [first, count, lines].every(value => Number.isSafeInteger(value) && value >= 0)
-    return isRight ? { first, count, lines: isSingle ? lines : null, isStorageReal: values.storage } : null
+  const { values } = parseOptions(USAGE, {
+    options: {
+      seed: { type: 'string' },
+      storage: { type: 'boolean', default: false },
+      lines: { type: 'string', default: '400' },
+      seeds: { type: 'string', default: '10000' },
+      first: { type: 'string', default: '1' }
+    }
+  })
+  const isSingle = values.seed !== undefined
+  const first = Number(values.seed ?? values.first)
+  const count = isSingle ? 1 : Number(values.seeds)
+  const lines = Number(values.lines)
+  const isRight = [first, count, lines].every(value => Number.isSafeInteger(value) && value >= 0)
+  return isRight ? { first, count, lines: isSingle ? lines : null, isStorageReal: values.storage } : null
 }
 
 function say(text: string): void {

@@ -3,9 +3,9 @@ import { execFileSync } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
 import fc from 'fast-check'
+import { exitWithUsage, parseOptions } from '../../../../tools/scripts/options.ts'
 import { recordCodec } from '../../src/codec/index.ts'
 import { protobufFormat } from '../../src/schema/protobuf/format.ts'
-import { exitWithUsage, parseOptions } from '../../../../tools/scripts/options.ts'
 
 const USAGE = `usage: npm run test:long registry-interop -- [options]
 
@@ -114,6 +114,7 @@ function checkProtobuf(python: string): void {
   )
 }
 
-if (values['avro-jar'] === undefined && values.python === undefined) exitWithUsage(USAGE, 'missing --avro-jar or --python')
+if (values['avro-jar'] === undefined && values.python === undefined)
+  exitWithUsage(USAGE, 'missing --avro-jar or --python')
 if (values['avro-jar'] !== undefined) checkAvro(values['avro-jar'])
 if (values.python !== undefined) checkProtobuf(values.python)

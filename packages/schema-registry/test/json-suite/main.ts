@@ -2,9 +2,9 @@
 // The suite's remote documents are read from DIR/remotes and passed as references; nothing is fetched.
 import fs from 'node:fs'
 import path from 'node:path'
+import { exitWithUsage, parseOptions } from '../../../../tools/scripts/options.ts'
 import { jsonFormat } from '../../src/schema/json/format.ts'
 import { isObject, type Json, parseJson, writeJson } from '../../src/schema/json-text.ts'
-import { exitWithUsage, parseOptions } from '../../../../tools/scripts/options.ts'
 
 const DRAFTS = {
   draft4: 'http://json-schema.org/draft-04/schema#',

@@ -3,7 +3,7 @@ import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import { type Failure, parseCuts, printCuts, replayCuts, sweep } from './sweep.ts'
 import { record, WORKLOADS, type Workload } from './workloads.ts'
 
-/** The long form of this is `npm run test:long crash`: every image of every operation, of as many seeds as one likes. */
+/** `npm run test:long crash` checks many more images and seeds. */
 const SEED = 2
 const SHARE = 0.03
 

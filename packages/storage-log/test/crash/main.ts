@@ -1,8 +1,9 @@
 // Cuts the power at every step of recorded log workloads and checks each recovery (`npm run test:long crash`).
+
+import { exitWithUsage, parseOptions } from '../../../../tools/scripts/options.ts'
 import type { Recording } from './driver.ts'
 import { countImages, type Failure, parseCuts, printCuts, replayCuts, sweep } from './sweep.ts'
 import { record, WORKLOADS, type Workload } from './workloads.ts'
-import { exitWithUsage, parseOptions } from '../../../../tools/scripts/options.ts'
 
 /**
  * Cuts the power of a simulated disk after every operation of recorded workloads of a log, with many pictures of what

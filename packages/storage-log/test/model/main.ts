@@ -1,6 +1,7 @@
 // Runs the model-based test of the log with many random seeds (`npm run test:long model`).
-import { modelRuns } from './model-runs.ts'
+
 import { exitWithUsage, parseOptions } from '../../../../tools/scripts/options.ts'
+import { modelRuns } from './model-runs.ts'
 
 const USAGE = `usage: npm run test:long model -- [options]
 

@@ -11,11 +11,11 @@ import {
   Summary
 } from '@streambus/metrics'
 import { beforeAll, expect, test } from 'vitest'
+import { until } from '../../../../tools/wait.ts'
 import { MemoryDisk } from '../../src/memory-disk.ts'
 import { startBroker, type TestBroker } from '../../src/start-broker.ts'
 import { REACHED_BY } from './reached-by.ts'
 import { CONFIG, runScenario, type Tally, TOPIC } from './scenario.ts'
-import { until } from '../../../../tools/wait.ts'
 
 const PACKAGES = path.join(import.meta.dirname, '../../..')
 let tally: Tally

@@ -1,9 +1,10 @@
 // Acts that make alerts on a cluster of three brokers fire: one or two of them are gone.
+
+import { setTimeout as sleep } from 'node:timers/promises'
 import { freePort, type SpawnedBroker } from '@streambus/testkit'
 import { mustRun } from '../../../../tools/drill/run-cli.ts'
 import { untilAborted } from '../../../../tools/drill/scenario.ts'
 import type { Act, Stage } from '../act.ts'
-import { setTimeout as sleep } from 'node:timers/promises'
 
 const TOGETHER_MS_MAX = 60_000
 const ALL_VOTE = 'streambus_raft_voters{group="metadata"} 3'

@@ -2,13 +2,13 @@
 import { once } from 'node:events'
 import http from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { freePort } from '@streambus/testkit'
 import { mustRun } from '../../../../tools/drill/run-cli.ts'
 import { untilAborted } from '../../../../tools/drill/scenario.ts'
 import type { Act } from '../act.ts'
 import { RawClient } from '../raw-client.ts'
 import { steadily } from '../steady.ts'
-import { setTimeout as sleep } from 'node:timers/promises'
 
 /** Longer than ScrapeSlow allows. */
 const SLOW_MS = 5_500

@@ -1,8 +1,9 @@
 // Acts that make alerts on the broker process fire: a frozen process and repeated restarts.
+
+import { setTimeout as sleep } from 'node:timers/promises'
 import { hold, stutter } from '../../../../tools/drill/process.ts'
 import { untilAborted } from '../../../../tools/drill/scenario.ts'
 import { type Act, drillOn } from '../act.ts'
-import { setTimeout as sleep } from 'node:timers/promises'
 
 const RESTARTS = 4
 /** Long enough to be scraped. */
