@@ -1,4 +1,5 @@
-// `npm run test:long planted`: plants each bug in a copy of the sources and runs the test that must notice it.
+// `npm run test:long planted`: plants each bug in a copy of the sources and runs the test that must catch it.
+// Exits with 1 when a bug survives, or when its test fails without the bug.
 
 import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
 import { type Bug, titleOf } from './bug.ts'
