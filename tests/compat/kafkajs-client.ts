@@ -11,6 +11,7 @@ import type {
   StreamOptions,
   TopicPartition
 } from './client.ts'
+import { producePaced } from './paced-stream.ts'
 
 const CODEC_TYPES: Readonly<Partial<Record<Codec, number>>> = { none: 0, gzip: 1 }
 const LINES_PER_SEND = 5000
@@ -76,25 +77,14 @@ class KafkaJsClient implements CompatClient {
   }
 
   /** One request at a time: its idempotent producer keeps no more than that in order. */
-  async produceStream(place: Place, { prefix, count, spreadMs }: StreamOptions): Promise<string[]> {
+  async produceStream(place: Place, options: StreamOptions): Promise<string[]> {
     const producer = this.#kafka.producer({ idempotent: true, maxInFlightRequests: 1 })
     await producer.connect()
-    const acknowledged: string[] = []
-    const beganMs = performance.now()
-    const perSend = 25
     try {
-      for (let at = 0; at < count; at += perSend) {
-        const values = Array.from({ length: Math.min(perSend, count - at) }, (_, index) => `${prefix}-${at + index}`)
-        const messages = values.map(value => ({ partition: place.partition, value }))
-        await producer.send({ topic: place.topic, acks: -1, messages })
-        acknowledged.push(...values)
-        const dueMs = beganMs + (spreadMs * at) / count - performance.now()
-        if (dueMs > 0) await new Promise(resolve => setTimeout(resolve, dueMs))
-      }
+      return await producePaced(options, values => producer.send({ topic: place.topic, acks: -1, messages: values.map(value => ({ partition: place.partition, value })) }))
     } finally {
       await producer.disconnect()
     }
-    return acknowledged
   }
 
   async offset({ topic, partition }: Place, at: number | 'earliest' | 'latest'): Promise<number | null> {

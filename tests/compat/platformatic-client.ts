@@ -21,6 +21,7 @@ import {
   type StreamOptions,
   type TopicPartition
 } from './client.ts'
+import { producePaced } from './paced-stream.ts'
 
 const LINES_PER_SEND = 5000
 const AT = { earliest: -2n, latest: -1n } as const
@@ -84,23 +85,13 @@ class PlatformaticClient implements CompatClient {
   }
 
   /** One request at a time, as its documentation asks of idempotent producers. */
-  async produceStream(place: Place, { prefix, count, spreadMs }: StreamOptions): Promise<string[]> {
+  async produceStream(place: Place, options: StreamOptions): Promise<string[]> {
     const producer = this.#producer(true)
-    const acknowledged: string[] = []
-    const beganMs = performance.now()
-    const perSend = 25
     try {
-      for (let at = 0; at < count; at += perSend) {
-        const values = Array.from({ length: Math.min(perSend, count - at) }, (_, index) => `${prefix}-${at + index}`)
-        await producer.send({ messages: values.map(value => ({ ...place, value: Buffer.from(value) })) })
-        acknowledged.push(...values)
-        const dueMs = beganMs + (spreadMs * at) / count - performance.now()
-        if (dueMs > 0) await new Promise(resolve => setTimeout(resolve, dueMs))
-      }
+      return await producePaced(options, values => producer.send({ messages: values.map(value => ({ ...place, value: Buffer.from(value) })) }))
     } finally {
       await producer.close(true)
     }
-    return acknowledged
   }
 
   async consumeLines(place: Place, count: number): Promise<string> {

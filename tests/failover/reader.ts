@@ -1,10 +1,10 @@
 // A real client that reads in a group with its default settings while brokers come and go.
-import { type ChildProcess, spawn } from 'node:child_process'
+import { type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import path from 'node:path'
-import readline from 'node:readline'
 import { type ClientCommand, javaCommand, KAFKA, pythonCommand, SLF4J } from '../client-commands.ts'
 import type { Gap } from './writer.ts'
+import { spawnClient } from './client-process.ts'
 
 const SOURCES = path.join(import.meta.dirname, 'clients')
 
@@ -34,18 +34,14 @@ export class Reader {
   #begunCount = 0
 
   constructor(
-    [command = '', ...args]: readonly string[],
+    command: readonly string[],
     protocol: string,
     from: { readonly bootstrap: string; readonly topic: string; readonly partitions: number }
   ) {
     const rest = [from.bootstrap, from.topic, String(from.partitions), protocol]
-    this.#child = spawn(command, [...args, ...rest], { stdio: ['pipe', 'pipe', 'inherit'] })
+    this.#child = spawnClient([...command, ...rest], line => this.#note(line))
     this.groupId = `${protocol}-${this.#child.pid}`
     this.#exited = once(this.#child, 'exit')
-    const end = (): void => void this.#child.kill('SIGKILL')
-    process.on('exit', end)
-    this.#child.once('exit', () => process.off('exit', end))
-    readline.createInterface(this.#child.stdout as NodeJS.ReadableStream).on('line', line => this.#note(line))
   }
 
   /** It has read something of each partition. */

@@ -1,10 +1,10 @@
 // A real client that writes with its default settings while brokers come and go.
-import { type ChildProcess, spawn } from 'node:child_process'
+import { type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import fs from 'node:fs'
 import path from 'node:path'
-import readline from 'node:readline'
 import { type ClientCommand, javaCommand, KAFKA, pythonCommand, SLF4J } from '../client-commands.ts'
+import { spawnClient } from './client-process.ts'
 
 const SOURCES = path.join(import.meta.dirname, 'clients')
 
@@ -47,18 +47,14 @@ export class Writer {
   #begunCount = 0
 
   constructor(
-    [command = '', ...args]: readonly string[],
+    command: readonly string[],
     to: { readonly bootstrap: string; readonly topic: string; readonly partitions: number; readonly rate: number },
     file: string
   ) {
     this.#file = file
     const rest = [to.bootstrap, to.topic, String(to.partitions), String(to.rate), file]
-    this.#child = spawn(command, [...args, ...rest], { stdio: ['pipe', 'pipe', 'inherit'] })
+    this.#child = spawnClient([...command, ...rest], line => this.#note(line))
     this.#exited = once(this.#child, 'exit')
-    const end = (): void => void this.#child.kill('SIGKILL')
-    process.on('exit', end)
-    this.#child.once('exit', () => process.off('exit', end))
-    readline.createInterface(this.#child.stdout as NodeJS.ReadableStream).on('line', line => this.#note(line))
   }
 
   /** Each partition has been written to. */

@@ -12,8 +12,8 @@ const FOLDER = fileURLToPath(new URL('../../node_modules/.cache/streambus/', imp
 /** A broker loads some parts when it first needs them. */
 const KEPT_MS = 30 * 24 * 3_600_000
 
-// A broker starts at the same time.
-setPriority(constants.priority.PRIORITY_LOW)
+// With `npm start`, a broker is starting at the same time.
+if (!process.argv.includes('--foreground')) setPriority(constants.priority.PRIORITY_LOW)
 const startedMs = Date.now()
 for (const file of globSync('**/*.js', { cwd: FOLDER }).map(name => path.join(FOLDER, name))) {
   if (statSync(file).mtimeMs < startedMs - KEPT_MS) rmSync(file)
