@@ -28,7 +28,9 @@ async function runStaticChecks(): Promise<string> {
 async function runTests(): Promise<void> {
   process.stdout.write(heading('tests', 'test:unit'))
   // Tests start hundreds of broker and CLI processes, which start faster from the bundle than from the sources.
-  spawnSync(process.execPath, [path.join(import.meta.dirname, 'package/for-clone.mjs'), '--foreground'], { stdio: 'inherit' })
+  spawnSync(process.execPath, [path.join(import.meta.dirname, 'package/for-clone.mjs'), '--foreground'], {
+    stdio: 'inherit'
+  })
   const passed = process.argv.includes('--minimal-path')
     ? await testWithMinimalPath()
     : (await npmRun('test:unit')).passed

@@ -93,7 +93,8 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'protocol/consumer-protocol',
     'protocol/records',
     'storage-log',
-    'storage-log/compaction'
+    'storage-log/compaction',
+    'testkit'
   ]
 }
 

@@ -19,7 +19,7 @@ const LONG_FUNCTIONS: ReadonlyMap<string, number> = new Map()
 
 /** Run by name, not imported. */
 const ENTRY_POINT =
-  /(^|\/)(index|(global|vitest)-setup|[\w-]*main)\.ts$|\.(test|config|d)\.ts$|^tools\/[\w-]+\.ts$|^tests\/compat\/clients\//
+  /(^|\/)(index|\w+-setup|[\w-]*main)\.ts$|\.(test|config|d)\.ts$|^tools\/[\w-]+\.ts$|^tests\/compat\/clients\//
 
 function isTest(file: string): boolean {
   return file.includes('/test/') || file.endsWith('.test.ts')

@@ -81,7 +81,13 @@ class KafkaJsClient implements CompatClient {
     const producer = this.#kafka.producer({ idempotent: true, maxInFlightRequests: 1 })
     await producer.connect()
     try {
-      return await producePaced(options, values => producer.send({ topic: place.topic, acks: -1, messages: values.map(value => ({ partition: place.partition, value })) }))
+      return await producePaced(options, values =>
+        producer.send({
+          topic: place.topic,
+          acks: -1,
+          messages: values.map(value => ({ partition: place.partition, value }))
+        })
+      )
     } finally {
       await producer.disconnect()
     }

@@ -88,7 +88,9 @@ class PlatformaticClient implements CompatClient {
   async produceStream(place: Place, options: StreamOptions): Promise<string[]> {
     const producer = this.#producer(true)
     try {
-      return await producePaced(options, values => producer.send({ messages: values.map(value => ({ ...place, value: Buffer.from(value) })) }))
+      return await producePaced(options, values =>
+        producer.send({ messages: values.map(value => ({ ...place, value: Buffer.from(value) })) })
+      )
     } finally {
       await producer.close(true)
     }

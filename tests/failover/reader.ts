@@ -3,8 +3,8 @@ import { type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import path from 'node:path'
 import { type ClientCommand, javaCommand, KAFKA, pythonCommand, SLF4J } from '../client-commands.ts'
-import type { Gap } from './writer.ts'
 import { spawnClient } from './client-process.ts'
+import type { Gap } from './writer.ts'
 
 const SOURCES = path.join(import.meta.dirname, 'clients')
 

@@ -21,7 +21,11 @@ export const addRaftVoterResponse = message({
   name: 'AddRaftVoterResponse',
   versions: '0-1',
   flexible: '0+',
-  fields: [int32('throttleTimeMs', { fallback: 0 }), int16('errorCode'), string('errorMessage', { nullable: '0+', ignorable: true })]
+  fields: [
+    int32('throttleTimeMs', { fallback: 0 }),
+    int16('errorCode'),
+    string('errorMessage', { nullable: '0+', ignorable: true })
+  ]
 })
 export type AddRaftVoterResponse = Message<typeof addRaftVoterResponse>
 

@@ -13,7 +13,11 @@ export const removeRaftVoterResponse = message({
   name: 'RemoveRaftVoterResponse',
   versions: '0',
   flexible: '0+',
-  fields: [int32('throttleTimeMs', { fallback: 0 }), int16('errorCode'), string('errorMessage', { nullable: '0+', ignorable: true })]
+  fields: [
+    int32('throttleTimeMs', { fallback: 0 }),
+    int16('errorCode'),
+    string('errorMessage', { nullable: '0+', ignorable: true })
+  ]
 })
 export type RemoveRaftVoterResponse = Message<typeof removeRaftVoterResponse>
 
