@@ -1,21 +1,37 @@
 // Configures vitest for `npm run test:unit`, which runs all tests except those in tests/compat.
+import { availableParallelism } from 'node:os'
 import { defineConfig } from 'vitest/config'
+import { SlowFilesFirst } from './tools/test-order.ts'
+
+const TESTS = [
+  'packages/*/test/**/*.test.ts',
+  'tools/test/**/*.test.ts',
+  'dashboards/test/**/*.test.ts',
+  'tests/**/*.test.ts',
+  'bench/test/**/*.test.ts'
+]
+
+/** These inspect the whole worker (its heap, its open handles), so each gets a new one. */
+const ISOLATED = [
+  'packages/broker/test/admin/diagnostics.test.ts',
+  'packages/broker/test/admin/server.test.ts',
+  'packages/protocol/test/compression/codec.test.ts',
+  'packages/testkit/test/open-handles.test.ts'
+]
 
 export default defineConfig({
   test: {
-    include: [
-      'packages/*/test/**/*.test.ts',
-      'tools/test/**/*.test.ts',
-      'dashboards/test/**/*.test.ts',
-      'tests/**/*.test.ts',
-      'bench/test/**/*.test.ts'
+    projects: [
+      { extends: true, test: { name: 'isolated', include: ISOLATED } },
+      // Loading the broker's modules takes longer than most test files, so each worker loads them once.
+      { extends: true, test: { name: 'shared', include: TESTS, exclude: ISOLATED, isolate: false } }
     ],
     exclude: ['**/node_modules/**', 'tests/compat/**'],
     setupFiles: ['./tests/vitest-setup.ts'],
     pool: 'threads',
-    maxWorkers: 2,
-    // Loading the broker's modules takes longer than most test files, so each worker loads them once.
-    isolate: false,
+    // One more than there are cores, because many tests wait for timers and child processes.
+    maxWorkers: Math.min(availableParallelism() + 1, 8),
+    sequence: { sequencer: SlowFilesFirst },
     unstubEnvs: true,
     // Node runs the sources itself, as in production. The price is that vi.mock is unavailable.
     experimental: { viteModuleRunner: false, nodeLoader: false },

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict'
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { apis, DecodeError, decodeRequestHeader, OBJECTS_MAX, WireReader, WireWriter } from '../../src/index.ts'
@@ -19,6 +20,9 @@ function samples(table: AnyTable, version: number, count: number): Buffer[] {
 /** Decodes to the last byte; true when that worked. Anything but a DecodeError escapes. */
 function accepts(table: AnyTable, version: number, bytes: Buffer): boolean {
   const reader = new WireReader(bytes)
+  // This runs hundreds of thousands of times, where stack traces and a passing `expect` cost more than the decoding.
+  const { stackTraceLimit } = Error
+  Error.stackTraceLimit = 0
   try {
     table.decode(reader, version)
     reader.finish()
@@ -27,7 +31,8 @@ function accepts(table: AnyTable, version: number, bytes: Buffer): boolean {
     if (error instanceof DecodeError) return false
     throw error
   } finally {
-    expect(reader.objectsLeft).toBeGreaterThanOrEqual(OBJECTS_MAX - bytes.length)
+    Error.stackTraceLimit = stackTraceLimit
+    assert.ok(reader.objectsLeft >= OBJECTS_MAX - bytes.length, 'more objects were created than there are bytes')
   }
 }
 
@@ -54,7 +59,7 @@ describe.each(shapes)('%s v%i', (_name, version, table) => {
       // Long messages consist of records and text, where every cut is like the next.
       const step = Math.max(1, Math.floor(bytes.length / 200))
       for (let end = 0; end < bytes.length; end += step)
-        expect(accepts(table, version, bytes.subarray(0, end))).toBe(false)
+        assert.equal(accepts(table, version, bytes.subarray(0, end)), false)
       expect(accepts(table, version, Buffer.concat([bytes, Buffer.alloc(1)]))).toBe(false)
     }
   })
