@@ -2,7 +2,7 @@
 import { isMainThread, parentPort, Worker } from 'node:worker_threads'
 import { type BatchRules, validateBatch } from '@streambus/protocol/records'
 import { median } from '../tools/quantile.ts'
-import { parseOptions } from '../tools/scripts/options.ts'
+import { parseOptions } from '../tools/script-options.ts'
 import { batchShape, buildBatch } from './batch.ts'
 import { columns } from './figures.ts'
 import { machineLine, readMachine } from './machine.ts'

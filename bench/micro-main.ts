@@ -1,6 +1,6 @@
 // `npm run bench micro`: runs all micro benchmarks and prints their results as a table.
 import fs from 'node:fs'
-import { parseOptions } from '../tools/scripts/options.ts'
+import { parseOptions } from '../tools/script-options.ts'
 import { columns } from './figures.ts'
 import { machineLine, readMachine } from './machine.ts'
 import { microBenches } from './micro.ts'

@@ -170,7 +170,6 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'tests/stack': 'The files around the broker, and what they must agree on',
   tools: 'Checks of this repository, and what its commands run',
   'tools/docs': 'Pages that are written from the code',
-  'tools/scripts': 'Runs the long tests and benchmarks by name',
   'tools/drill': 'Makes alerts fire on purpose',
   'tools/promql': 'Static checks of PromQL against the metrics catalogue'
 }

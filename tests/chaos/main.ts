@@ -1,7 +1,7 @@
 // Runs the chaos scenarios longer and with more data than the unit tests do (`npm run test:long chaos`).
 
 import { quantile } from '../../tools/quantile.ts'
-import { parseOptions } from '../../tools/scripts/options.ts'
+import { parseOptions } from '../../tools/script-options.ts'
 import { bigAnnouncements, type Outcome, scarceDescriptors } from './scenarios.ts'
 
 const USAGE = `usage: npm run test:long chaos

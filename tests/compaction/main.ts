@@ -1,6 +1,6 @@
 // Runs 10,000 compaction rounds in one broker process (`npm run test:long compaction`; `--rounds N`).
 
-import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
+import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
 import { runRounds } from './rounds.ts'
 
 const REPORT_EVERY = 1_000

@@ -1,7 +1,7 @@
 // `npm run test:long compat`: runs the client compatibility tests with their own vitest configuration.
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { parseOptions } from '../../tools/scripts/options.ts'
+import { parseOptions } from '../../tools/script-options.ts'
 
 const USAGE = `usage: npm run test:long compat -- [FILE…] [vitest options]
 

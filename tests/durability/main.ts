@@ -1,6 +1,6 @@
 // Runs the durability tests on real brokers and file systems (`npm run test:long durability`).
 
-import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
+import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
 import { Cleanup } from './cleanup.ts'
 import { fullDiskRig } from './full-disk.ts'
 import { killRig } from './kill.ts'

@@ -1,6 +1,6 @@
 // Real clients do their work exactly once while the broker is killed (`npm run test:long exactly-once`).
 import { SeededPrng } from '@streambus/testkit'
-import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
+import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
 import { openRestartable } from '../compat/restartable.ts'
 import { Cleanup } from '../durability/cleanup.ts'
 import { ENDS } from '../failover/ends.ts'

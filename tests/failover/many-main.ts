@@ -1,7 +1,7 @@
 // Kills and restarts the brokers of a cluster with thousands of partitions, and measures client wait times and memory
 // (`npm run test:long failover-many`).
 import { createTopics, startCluster, type TestCluster, tempDir } from '@streambus/testkit'
-import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
+import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
 import { Cleanup } from '../durability/cleanup.ts'
 import { AllPartitions } from './all-partitions.ts'
 import { allInSync, clientOf } from './partitions.ts'

@@ -1,6 +1,6 @@
 // Sends invalid requests to a broker and reports hangs, crashes and memory leaks (`npm run test:long fuzz`).
 
-import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
+import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
 import { fuzz, verdicts } from './fuzz.ts'
 
 const USAGE = `usage: npm run test:long fuzz|pre-auth -- [options]

@@ -2,7 +2,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { tempDir } from '@streambus/testkit'
-import { parseOptions } from '../../tools/scripts/options.ts'
+import { parseOptions } from '../../tools/script-options.ts'
 import { writeExamples } from './examples.ts'
 import { createProject, type Project, pack, run, throughCommand } from './project.ts'
 

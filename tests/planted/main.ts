@@ -1,7 +1,7 @@
 // `npm run test:long planted`: plants each bug in a copy of the sources and runs the test that must catch it.
 // Exits with 1 when a bug survives, or when its test fails without the bug.
 
-import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
+import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
 import { type Bug, titleOf } from './bug.ts'
 import { BUGS } from './bugs/index.ts'
 import { TreeCopy } from './copy.ts'

@@ -2,7 +2,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { SpawnedBroker } from '@streambus/testkit'
-import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
+import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
 import { runOk } from '../compat/run.ts'
 import { installed, isOnPath, step } from '../installed.ts'
 

@@ -2,7 +2,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { tempDir } from '@streambus/testkit'
-import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
+import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
 import { Cleanup } from '../durability/cleanup.ts'
 import { Campaign } from './campaign.ts'
 import { FILE_CLASSES, type FileClass } from './damage.ts'

@@ -1,6 +1,6 @@
 // `npm run test:long groups-sim`: runs consumer group simulations with many seeds, or replays a single one.
 
-import { exitWithUsage, parseOptions } from '../../tools/scripts/options.ts'
+import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
 import { shrink } from './shrink.ts'
 import { type SimulationOptions, simulate } from './simulation.ts'
 import { FAULT_KINDS, GROUP_PROTOCOLS } from './swarm.ts'

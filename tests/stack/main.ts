@@ -2,7 +2,7 @@
 import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
-import { parseOptions } from '../../tools/scripts/options.ts'
+import { parseOptions } from '../../tools/script-options.ts'
 import { checkComposeCluster, whyNoEngine } from './compose-cluster.ts'
 import { checkContainers } from './container-checks.ts'
 import { whyNoContainers } from './container-root.ts'

@@ -3,8 +3,8 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { CATALOGS, type Catalog } from '../scripts/catalog.ts'
-import { select } from '../scripts/select.ts'
+import { CATALOGS, type Catalog } from '../script-catalog.ts'
+import { select } from '../script-selection.ts'
 
 const ROOT = path.join(import.meta.dirname, '../..')
 const read = (file: string): string => fs.readFileSync(path.join(ROOT, file), 'utf8')
@@ -83,6 +83,6 @@ test('a script receives its arguments and decides the exit code', () => {
 })
 
 test('each npm script that is a shortcut names a script of the catalog', () => {
-  const shortcuts = Object.values(npmScripts).flatMap(line => /scripts\/main\.ts (\S+ \S+)/.exec(line)?.[1] ?? [])
+  const shortcuts = Object.values(npmScripts).flatMap(line => /run-script\.ts (\S+ \S+)/.exec(line)?.[1] ?? [])
   expect(all.map(({ command, name }) => `${command} ${name}`)).toEqual(expect.arrayContaining(shortcuts))
 })

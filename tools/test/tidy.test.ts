@@ -38,7 +38,7 @@ describe('the repository', () => {
     ['names', (): string[] => nameViolations(sources.map(({ path: file }) => file))],
     [
       'dead files',
-      (): string[] => deadFiles(sources, `${texts.get('package.json')} ${texts.get('tools/scripts/catalog.ts')}`)
+      (): string[] => deadFiles(sources, `${texts.get('package.json')} ${texts.get('tools/script-catalog.ts')}`)
     ],
     ['files and folders that say what they are for', (): string[] => mapViolations(sources, FOLDERS)],
     ['size', (): string[] => sizeViolations(texts)]

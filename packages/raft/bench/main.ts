@@ -2,7 +2,7 @@
 import fs from 'node:fs'
 import os from 'node:os'
 import { quantile } from '../../../tools/quantile.ts'
-import { parseOptions } from '../../../tools/scripts/options.ts'
+import { parseOptions } from '../../../tools/script-options.ts'
 import { ExampleCluster } from '../example/cluster.ts'
 import { aloneBesideDisk } from './alone.ts'
 import { type Contender, gapMs, proposalRate } from './contender.ts'

@@ -1,6 +1,6 @@
 // Simulates a cluster of whole brokers with many seeds, or replays one (`npm run test:long cluster-sim` and others).
 
-import { exitWithUsage, parseOptions } from '../../../tools/scripts/options.ts'
+import { exitWithUsage, parseOptions } from '../../../tools/script-options.ts'
 import { simulateRegistry } from './registry/simulate-registry.ts'
 import { FEATURES, type Feature } from './safety/plan.ts'
 import { simulateSafety } from './safety/simulate-safety.ts'

@@ -1,6 +1,6 @@
 // `npm run test:long replication`: runs simulations of replicated partitions with many seeds, or replays a single one.
 
-import { exitWithUsage, parseOptions } from '../../../tools/scripts/options.ts'
+import { exitWithUsage, parseOptions } from '../../../tools/script-options.ts'
 import { simulateReplication } from './simulate-replication.ts'
 
 const USAGE = `usage: npm run test:long replication -- [options]

@@ -1,6 +1,6 @@
 // `npm run test:long transactions`: runs simulations of transactions with many seeds.
 
-import { exitWithUsage, parseOptions } from '../../../tools/scripts/options.ts'
+import { exitWithUsage, parseOptions } from '../../../tools/script-options.ts'
 import { simulateTransactions } from './simulate-transactions.ts'
 
 const USAGE = `usage: npm run test:long transactions -- [options]

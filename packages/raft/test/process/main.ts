@@ -1,7 +1,7 @@
 // `npm run test:long raft-kills`: three processes, killed again and again, under clients that check every answer.
 
 import { quantile } from '../../../../tools/quantile.ts'
-import { parseOptions } from '../../../../tools/scripts/options.ts'
+import { parseOptions } from '../../../../tools/script-options.ts'
 import { tempDir } from '../../../testkit/src/temp-dir.ts'
 import { runKills } from './kills.ts'
 

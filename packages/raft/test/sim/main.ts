@@ -1,6 +1,6 @@
 // `npm run test:long raft`: a cluster in virtual time, one seed after the other; a single seed prints what happens.
 
-import { exitWithUsage, parseOptions } from '../../../../tools/scripts/options.ts'
+import { exitWithUsage, parseOptions } from '../../../../tools/script-options.ts'
 import { simulateStorage } from './simulate-storage.ts'
 import { simulate } from './simulation.ts'
 

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
 import fc from 'fast-check'
-import { exitWithUsage, parseOptions } from '../../../../tools/scripts/options.ts'
+import { exitWithUsage, parseOptions } from '../../../../tools/script-options.ts'
 import { recordCodec } from '../../src/codec/index.ts'
 import { protobufFormat } from '../../src/schema/protobuf/format.ts'
 

@@ -2,7 +2,7 @@
 // The suite's remote documents are read from DIR/remotes and passed as references; nothing is fetched.
 import fs from 'node:fs'
 import path from 'node:path'
-import { exitWithUsage, parseOptions } from '../../../../tools/scripts/options.ts'
+import { exitWithUsage, parseOptions } from '../../../../tools/script-options.ts'
 import { jsonFormat } from '../../src/schema/json/format.ts'
 import { isObject, type Json, parseJson, writeJson } from '../../src/schema/json-text.ts'
 

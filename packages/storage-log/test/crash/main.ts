@@ -1,6 +1,6 @@
 // Cuts the power at every step of recorded log workloads and checks each recovery (`npm run test:long crash`).
 
-import { exitWithUsage, parseOptions } from '../../../../tools/scripts/options.ts'
+import { exitWithUsage, parseOptions } from '../../../../tools/script-options.ts'
 import type { Recording } from './driver.ts'
 import { countImages, type Failure, parseCuts, printCuts, replayCuts, sweep } from './sweep.ts'
 import { record, WORKLOADS, type Workload } from './workloads.ts'

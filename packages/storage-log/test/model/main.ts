@@ -1,6 +1,6 @@
 // Runs the model-based test of the log with many random seeds (`npm run test:long model`).
 
-import { exitWithUsage, parseOptions } from '../../../../tools/scripts/options.ts'
+import { exitWithUsage, parseOptions } from '../../../../tools/script-options.ts'
 import { modelRuns } from './model-runs.ts'
 
 const USAGE = `usage: npm run test:long model -- [options]

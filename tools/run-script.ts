@@ -1,8 +1,8 @@
 // `npm run test:long NAME` and `npm run bench NAME`: runs a script of the catalog.
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { CATALOGS } from './catalog.ts'
-import { select } from './select.ts'
+import { CATALOGS } from './script-catalog.ts'
+import { select } from './script-selection.ts'
 
 const [command = '', ...words] = process.argv.slice(2)
 const catalog = CATALOGS[command]
@@ -16,7 +16,7 @@ if (isUsageError) {
 if (text !== undefined) console.log(text)
 if (run !== undefined) {
   // In this process, so that signals reach the script's own cleanup.
-  const file = path.join(import.meta.dirname, '../..', run.file)
+  const file = path.join(import.meta.dirname, '..', run.file)
   process.argv = [process.execPath, file, ...run.args]
   await import(pathToFileURL(file).href)
 }

@@ -1,5 +1,5 @@
 // Decides what `npm run test:long …` and `npm run bench …` print and which script they run.
-import type { Catalog, Script } from './catalog.ts'
+import type { Catalog, Script } from './script-catalog.ts'
 
 export interface Selection {
   /** Printed before the script runs. */
