@@ -11,10 +11,11 @@ const TESTS = [
   'bench/test/**/*.test.ts'
 ]
 
-/** These inspect the whole worker (its heap, its open handles), so each gets a new one. */
+/** These inspect the whole worker (heap, open handles, loaded modules), so each gets a new one. */
 const ISOLATED = [
   'packages/broker/test/admin/diagnostics.test.ts',
   'packages/broker/test/admin/server.test.ts',
+  'packages/broker/test/config/without-file.test.ts',
   'packages/protocol/test/compression/codec.test.ts',
   'packages/testkit/test/open-handles.test.ts'
 ]

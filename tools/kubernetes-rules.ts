@@ -22,7 +22,7 @@ export function kubernetesRules(repository = REPOSITORY): string {
 function prometheusRule(name: string, file: string, text: string): string {
   const lines = text.trimEnd().split('\n')
   const keys = lines.filter(line => /^[^\s#]/.test(line))
-  if (keys.join() !== 'groups:') throw new Error(`${file} has ${keys.join(', ')} at its top; a rule file has groups:`)
+  if (keys.join() !== 'groups:') throw new Error(`${file} has the top-level keys ${keys.join(', ')}; expected only groups:`)
   const spec = lines.map(line => (line === '' ? '' : `  ${line}`))
   const head = ['apiVersion: monitoring.coreos.com/v1', 'kind: PrometheusRule', 'metadata:', `  name: ${name}`]
   return `${[...head, '  labels:', '    app: streambus', 'spec:', ...spec].join('\n')}\n`
@@ -33,7 +33,7 @@ function main(): void {
   const text = kubernetesRules()
   if (!process.argv.includes('--check')) fs.writeFileSync(target, text)
   else if (fs.readFileSync(target, 'utf8') !== text) {
-    console.error(`${RULES_MANIFEST} is not what alerts/ says: npm run kubernetes:rules`)
+    console.error(`${RULES_MANIFEST} is out of date: run npm run kubernetes:rules`)
     process.exitCode = 1
   }
 }

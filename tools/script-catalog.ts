@@ -35,7 +35,6 @@ const LONG_TESTS: readonly Script[] = [
   script('durability', 'tests/durability/main.ts', 'a real broker under kill -9, full disks, fsync errors, power loss'),
   script('exactly-once', 'tests/exactly-once/main.ts', 'transactional clients while brokers are killed'),
   script('failover', 'tests/failover/main.ts', 'real producers during broker, network and disk faults, and upgrades'),
-  script('failover-groups', 'tests/failover/read-main.ts', 'real consumer groups during failover'),
   script('failover-many', 'tests/failover/many-main.ts', 'failover with thousands of partitions'),
   script('safety', 'tests/safety/main.ts', 'full restarts of three real brokers, one with corrupted files'),
   script('raft-kills', 'packages/raft/test/process/main.ts', 'three Raft processes under kill -9'),

@@ -1,10 +1,8 @@
-// Brokers of a cluster end in several ways while real clients read in groups (`npm run test:long failover-groups`).
+// Brokers of a cluster end in several ways while real clients read in groups (`npm run test:failover:groups`).
 import path from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
+import { parseArgs } from 'node:util'
 import { findCoordinatorApi } from '@streambus/protocol'
 import { createTopics, SeededPrng, startCluster, tempDir } from '@streambus/testkit'
-import { quantile } from '../../tools/quantile.ts'
-import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
 import { Cleanup } from '../durability/cleanup.ts'
 import { ENDS } from './ends.ts'
 import { allInSync, clientOf } from './partitions.ts'
@@ -18,17 +16,7 @@ const SETTLE_MS = 2_000
 /** librdkafka takes so long to forget that it could not reach a broker, which may be the next one to lead. */
 const REST_MS = 10_000
 
-const USAGE = `usage: npm run test:long failover-groups -- [options]
-
-Reports the longest time in which a group received no record, for both group protocols.
-
-  --client NAME  repeatable; of ${Object.keys(READERS).join(', ')} (default: all)
-  --how FAULT    ${Object.keys(ENDS).join(', ')} (default kill)
-  --times N      the number of faults (default 100)
-  --seed N       the random seed (default: from the clock)
-  --verbose      prints each step`
-
-const { values } = parseOptions(USAGE, {
+const { values } = parseArgs({
   options: {
     client: { type: 'string', multiple: true, default: Object.keys(READERS) },
     how: { type: 'string', default: 'kill' },
@@ -39,8 +27,13 @@ const { values } = parseOptions(USAGE, {
 })
 const end = ENDS[values.how]
 const [times, seed] = [Number(values.times), Number(values.seed)]
-if (end === undefined || !values.client.every(name => name in READERS) || !Number.isSafeInteger(times + seed))
-  exitWithUsage(USAGE)
+if (end === undefined || !values.client.every(name => name in READERS) || !Number.isSafeInteger(times + seed)) {
+  const known = Object.keys(READERS).join('|')
+  console.error(
+    `usage: [--client ${known}]... [--how ${Object.keys(ENDS).join('|')}] [--times N] [--seed N] [--verbose]`
+  )
+  process.exit(2)
+}
 
 const cleanup = new Cleanup()
 cleanup.onSignals()
@@ -94,8 +87,9 @@ for (let i = 0; i < times; i++) {
 
 let isRight = true
 for (const [name, gaps] of longest) {
-  const at = (q: number): number => quantile(gaps, q)
-  console.log(`${name}: ${gaps.length} times, longest gap p50 ${at(0.5)}, p99 ${at(0.99)}, worst ${at(1)} ms`)
+  const sorted = [...gaps].sort((a, b) => a - b)
+  const at = (share: number): number => sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? 0
+  console.log(`${name}: ${sorted.length} times, longest gap p50 ${at(0.5)}, p99 ${at(0.99)}, worst ${sorted.at(-1)} ms`)
 }
 await writer.end()
 for (const [name, reader] of readers) {
@@ -116,4 +110,8 @@ function note(name: string, gaps: Writer['gaps'], sinceMs: number): void {
 async function coordinatorOf(groupId: string): Promise<number> {
   const answer = await client.sendToAny(findCoordinatorApi, { keyType: 0, coordinatorKeys: [groupId] })
   return answer.coordinators[0]?.nodeId ?? -1
+}
+
+function sleep(ms: number): Promise<void> {
+  return new Promise(resolve => setTimeout(resolve, ms))
 }
