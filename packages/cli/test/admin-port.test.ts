@@ -1,5 +1,6 @@
+import net from 'node:net'
 import { nodeClock } from '@streambus/base/node'
-import { freePort, startBroker, type TestBroker } from '@streambus/testkit'
+import { startBroker, type TestBroker } from '@streambus/testkit'
 import { formatAddress } from '@streambus/wire-client'
 import { afterEach, describe, expect, it } from 'vitest'
 import { adminAddress } from '../src/admin-address.ts'
@@ -27,7 +28,10 @@ function ask(bootstrap: string, ...args: string[]): Promise<Outcome> {
 /** On a port that can be known before. Between the two steps somebody else may take it: then on another one. */
 async function brokerOnKnownAdminPort(): Promise<{ readonly broker: TestBroker; readonly port: number }> {
   for (;;) {
-    const port = await freePort()
+    const server = net.createServer()
+    await new Promise<void>(resolve => void server.listen(0, '127.0.0.1', resolve))
+    const { port } = server.address() as net.AddressInfo
+    await new Promise(resolve => void server.close(resolve))
     try {
       return { broker: await brokerWith(`127.0.0.1:${port}`), port }
     } catch (error) {
