@@ -65,6 +65,7 @@ describe.each([false, true])('with admin.acl.required=%s', isRequired => {
 
   test.each(['bob', 'token'])('a DENY keeps %s from records, offsets and names', async caller => {
     expect(await status(caller, 'GET /console/api/records?topic=pay&from=oldest')).toBe(403)
+    expect(await status(caller, 'POST /console/api/search?topic=pay', { from: 'oldest' })).toBe(403)
     expect(await status(caller, 'POST /console/api/records', { topic: 'pay', value: 'x' })).toBe(403)
     expect(await status(caller, 'POST /console/api/redrive?topic=pay&to=open&dry=0', {})).toBe(403)
     expect(await status(caller, 'POST /console/api/redrive?topic=open&to=pay&dry=0', {})).toBe(403)

@@ -1,7 +1,7 @@
-// What names of topics say. Pure.
+// Topic naming conventions. Pure.
 const FAILED = /[._-](dlq|dlt|dead[._-]?letters?|retry|errors?|failed)$/i
 
-/** Where the records of a topic for failed ones came from, as people name them; another topic is its own. */
+/** The source topic of a dead letter topic, by its suffix; any other topic maps to itself. */
 export function homeTopicOf(topic: string): string {
   return topic.replace(FAILED, '')
 }

@@ -1,16 +1,16 @@
-// What a form for a record shows, and the record that somebody means with it. Pure.
+// Converts between a record and the texts of the produce form. Pure.
 import type { Produced, ShownRecord } from '../src/records/shown.ts'
 
 export interface RecordTexts {
   readonly key: string
   readonly value: string
-  /** One on each line; a line that begins with a space goes on with the value before. */
+  /** One per line; a line that begins with a space continues the previous value. */
   readonly headers: string
 }
 
 type Parts = Pick<ShownRecord, 'key' | 'value' | 'headers'>
 
-/** Exactly as the fields of a browser hold them: without \r, and the key on one line. */
+/** As a browser's form fields hold them: without \r, and the key on one line. */
 export function textsOf({ key, value, headers }: Parts): RecordTexts {
   const lines = headers.map(({ name, value: its }) => `${name}: ${unix(its?.text ?? '').replaceAll('\n', '\n ')}`)
   return {
@@ -20,9 +20,9 @@ export function textsOf({ key, value, headers }: Parts): RecordTexts {
   }
 }
 
-/** `edited`: null for a new record. What nobody has changed stays as it was, also what a field cannot show. */
+/** `edited`: null for a new record. Unchanged fields keep their bytes, even those that a form cannot show. */
 export function producedOf(typed: RecordTexts, edited: Parts | null): Pick<Produced, 'key' | 'value' | 'headers'> {
-  // An empty key is none: nobody means the other thing.
+  // An empty key field means a null key.
   const fresh = { key: typed.key || null, value: typed.value, headers: headersOf(typed.headers) }
   if (edited === null) return fresh
   const shown = textsOf(edited)

@@ -1,4 +1,4 @@
-// The files that a browser loads: bundled in the installed package, in a clone the sources, made JavaScript here.
+// The console's static files: a bundle in the installed package; in a clone, the sources with their types stripped.
 import { existsSync, readFileSync } from 'node:fs'
 import { stripTypeScriptTypes } from 'node:module'
 import { fileURLToPath } from 'node:url'
@@ -19,7 +19,7 @@ const TYPES: Readonly<Record<string, string>> = {
   ts: 'text/javascript; charset=utf-8'
 }
 
-/** Libraries by the names that the sources import them by, as files below node_modules. */
+/** The file below node_modules for each import specifier. */
 const LIBRARIES: ReadonlyMap<string, string> = new Map([
   ['preact', 'preact/dist/preact.mjs'],
   ['preact/hooks', 'preact/hooks/dist/hooks.mjs'],
@@ -31,13 +31,13 @@ const LIBRARIES: ReadonlyMap<string, string> = new Map([
 const LIBRARY_FILES = new Set(LIBRARIES.values())
 const LIBRARY_PATH = 'lib/'
 
-/** Of the console's own files: no folder above, nothing hidden. */
+/** The name of a console file: no parent directory, no hidden file. */
 const OWN_FILE = /^(?:[a-z0-9-]+\/)*[a-z0-9-]+\.(html|css|svg|js|ts)$/
 
 const PAGE = 'index.html'
-/** Where the files are for a browser; only what comes behind it matters. */
+/** A base for resolving relative imports. */
 const HOME = 'http://localhost/console/'
-/** Of a script as it is served. */
+/** An import in a served script. */
 const IMPORT = /\b(?:from|import)\s*["']([./][^"']*)["']/g
 
 const compress = promisify(gzip)
@@ -57,7 +57,7 @@ export class Assets {
     return this.#known.get(name) ?? asset
   }
 
-  /** A browser that knows all scripts at once need not find them one after the other. */
+  /** Preload links let the browser fetch all modules concurrently. */
   async #withPreloads(page: Asset): Promise<Asset> {
     const found = new Set(['main.js'])
     for (const name of found) {
@@ -78,7 +78,7 @@ export class Assets {
       return LIBRARY_FILES.has(library) ? libraryFile(library) : null
     }
     if (!OWN_FILE.test(name)) return null
-    // The page asks for JavaScript; a clone has what it is made of.
+    // The page requests JavaScript; a clone has the TypeScript source.
     return existing(new URL(name, this.#home)) ?? existing(new URL(name.replace(/\.js$/, '.ts'), this.#home))
   }
 }
@@ -88,7 +88,7 @@ function existing(url: URL): string | null {
   return existsSync(file) ? file : null
 }
 
-/** Below the folder node_modules that has the libraries. The installed package has none: they are in its bundle. */
+/** Null in the installed package, whose bundle contains the libraries. */
 function libraryFile(name: string): string | null {
   try {
     const [first = ''] = LIBRARIES.keys()
@@ -119,7 +119,7 @@ function forBrowsers(source: string, isTyped: boolean, servedAs: string): string
   })
 }
 
-/** Node warns that this function is an experiment. Only a clone calls it, and the warning would be in its log. */
+/** Node warns that this function is experimental. Only a clone calls it, and the warning would be in its log. */
 function stripped(source: string): string {
   const { emitWarning } = process
   process.emitWarning = () => {}

@@ -14,6 +14,8 @@ export interface SchemaVersionFacts {
 
 /** What the console reads of the registry. */
 export interface SchemaFacts {
+  /** Why the registry cannot be read; then `subjects` is empty. */
+  readonly problem?: string | undefined
   readonly subjects: Iterable<string>
   /** Oldest first. */
   versions(subject: string): readonly SchemaVersionFacts[]
@@ -36,6 +38,8 @@ export interface SubjectList {
   readonly subjects: readonly SubjectRow[]
   readonly found: number
   readonly total: number
+  /** Why the registry cannot be read. */
+  readonly problem?: string | undefined
 }
 
 /** Of one subject; `old` is null when there is one version only. */
@@ -63,7 +67,7 @@ export function subjectList(
     topic === null ? name.toLowerCase().includes(wanted) : topicOf(name) === topic
   const found = all.filter(isFound).toSorted()
   const subjects = found.slice(0, ROWS_MAX).flatMap(name => (facts === null ? [] : (rowOf(facts, name) ?? [])))
-  return { subjects, found: found.length, total: all.length }
+  return { subjects, found: found.length, total: all.length, problem: facts?.problem }
 }
 
 /** Two versions: the newest and the one before, if none are asked for. Null: there is no such subject. */

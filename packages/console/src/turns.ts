@@ -1,15 +1,15 @@
-// Splits long work over turns of the event loop, so that it leaves the broker time for everybody else.
+// Splits long work into time slices, so that it does not block the event loop.
 
 export interface ScanHost {
-  /** Lets everybody else have a turn, and more while there is nothing to do. */
+  /** Yields to the event loop for at least `ms`. */
   pause(ms: number): Promise<void>
   monotonicMs(): number
 }
 
-/** Of one turn of the event loop. */
+/** The length of a time slice. */
 const TURN_MS = 4
 
-/** To be asked between steps of work: pauses when a turn of the event loop has been long enough. */
+/** Returns a function to call between steps of work, which pauses when the time slice is used up. */
 export function turnsOf(host: ScanHost): () => Promise<void> | undefined {
   let beganMs = host.monotonicMs()
   return () => {

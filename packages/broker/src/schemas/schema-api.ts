@@ -46,6 +46,18 @@ export interface SchemaApiOptions {
   readonly notReady: () => string | null
 }
 
+/** With `problem`, the schemas cannot be read and the value is empty. */
+type OrProblem<T> = T & { readonly problem?: string }
+type Subjects = Pick<Catalogue, 'subjects' | 'versions' | 'levelOf' | 'referrers' | 'compare'>
+
+const NO_SUBJECTS: Subjects = {
+  subjects: [],
+  versions: () => [],
+  levelOf: () => '',
+  referrers: () => [],
+  compare: async () => []
+}
+
 interface Loaded {
   readonly registry: Registry
   readonly api: RegistryApi
@@ -95,26 +107,27 @@ export class SchemaApi {
     return (await this.#load()).registry.recordCheck()
   }
 
-  /** Null while there are no schemas, or none can be read. */
-  recordReader(): Promise<RecordReader | null> {
-    return this.#ifThere(registry => registry.recordReader())
+  /** Null: there are no schemas. */
+  recordReader(): Promise<OrProblem<Pick<RecordReader, 'jsonOf'>> | null> {
+    return this.#ifThere<Pick<RecordReader, 'jsonOf'>>(registry => registry.recordReader(), { jsonOf: () => null })
   }
 
-  /** Null while there are no schemas, or none can be read. */
-  catalogue(): Promise<Catalogue | null> {
+  /** Null: there are no schemas. */
+  catalogue(): Promise<OrProblem<Subjects> | null> {
     const { worker } = this.#options
-    return this.#ifThere(registry => registry.catalogue(worker ? task => worker.run(task) : null))
+    return this.#ifThere(registry => registry.catalogue(worker ? task => worker.run(task) : null), NO_SUBJECTS)
   }
 
-  async #ifThere<T>(read: (registry: Registry) => Promise<T>): Promise<T | null> {
+  async #ifThere<T>(read: (registry: Registry) => Promise<T>, empty: T): Promise<OrProblem<T> | null> {
     const { topic, notReady } = this.#options
     try {
-      if (notReady() !== null) return null
+      const problem = notReady()
+      if (problem !== null) return { ...empty, problem }
       await topic.refresh()
       if (topic.endOffset === 0) return null
-      return await read((await this.#load()).registry)
-    } catch {
-      return null
+      return (await read((await this.#load()).registry)) as OrProblem<T>
+    } catch (error) {
+      return { ...empty, problem: (error as Error).message }
     }
   }
 

@@ -51,6 +51,7 @@ export function restrictedSources(
 function restrictedCatalogue(catalogue: Catalogue, access: HttpAccess): Catalogue {
   const mayRead = (subject: string): boolean => access.wouldAllow('READ', 'SUBJECT', subject.replace(/^:\.[^:]*:/, ''))
   return {
+    problem: catalogue.problem,
     subjects: [...catalogue.subjects].filter(mayRead),
     versions: subject => (mayRead(subject) ? catalogue.versions(subject) : []),
     levelOf: subject => catalogue.levelOf(subject),

@@ -52,6 +52,8 @@ test('a topic that cannot be read does not look like one without schemas', async
   expect(await list()).toEqual([500, { error_code: 50_001, message: expect.stringContaining('KAFKA_STORAGE_ERROR') }])
   expect(await api.count()).toBeNull()
   expect(uncounted).toHaveLength(1)
+  const problem = expect.stringContaining('KAFKA_STORAGE_ERROR')
+  expect([await api.catalogue(), await api.recordReader()]).toMatchObject([{ problem }, { problem }])
 })
 
 test('records that cannot be read make the topic unusable, also for whoever asks soon after', async () => {

@@ -33,7 +33,7 @@ export function Records({ topic, partitions, bootstrap }: RecordsProps): VNode {
   return html`
     <${Choice} partitions=${partitions} starts=${STARTS} hasKinds />
     <${Status} stream=${stream} />
-    <${PartitionProblems} stream=${stream} />
+    <${Problems} stream=${stream} />
     <${Refusal} problem=${stream.problem} />
     <${RecordTable} topic=${topic} stream=${stream} />
     ${
@@ -64,18 +64,22 @@ function Status({ stream }: { readonly stream: Streaming }): VNode {
   </div>`
 }
 
-function PartitionProblems({ stream: { unavailable, undecodable } }: { readonly stream: Streaming }): VNode | null {
-  if (unavailable.length + undecodable.length === 0) return null
-  const byReason = Map.groupBy(unavailable, ({ reason }) => reason)
+function Problems({ stream: { records, unavailable, undecodable } }: { readonly stream: Streaming }): VNode | null {
   const named = (group: readonly PartitionProblem[]): string =>
-    `${group.length === 1 ? 'Partition' : 'Each of the partitions'} ${group.map(each => each.partition).join(', ')}`
-  return html`<div class="panel refusal" role="alert">
-    <p>These results are incomplete.</p>
-    <ul>
-      ${Array.from(byReason, ([reason, group]) => html`<li>${named(group)} is unavailable: ${reason}.</li>`)}
-      ${undecodable.map(({ partition, reason }) => html`<li>In partition ${partition}, ${reason}.</li>`)}
-    </ul>
-  </div>`
+    group.length === 1
+      ? `Partition ${group[0]?.partition} is`
+      : `Partitions ${group.map(each => each.partition).join(', ')} are each`
+  const schemaProblem = records.map(({ key, value }) => value?.schemaProblem ?? key?.schemaProblem).find(Boolean)
+  const sentences = [
+    ...Array.from(
+      Map.groupBy(unavailable, ({ reason }) => reason),
+      ([reason, group]) => `${named(group)} unavailable: ${reason}.`
+    ),
+    ...undecodable.map(({ partition, reason }) => `In partition ${partition}, ${reason}.`),
+    ...(schemaProblem === undefined ? [] : [`Records with a schema are shown as bytes: ${schemaProblem}.`])
+  ]
+  if (sentences.length === 0) return null
+  return html`<p class="notice partial" role="alert"><b>These results are incomplete.</b> ${sentences.join(' ')}</p>`
 }
 
 function RecordTable({ topic, stream }: { readonly topic: string; readonly stream: Streaming }): VNode | null {

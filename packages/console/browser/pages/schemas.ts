@@ -30,7 +30,9 @@ export function SchemasPage(): VNode {
   `
 }
 
-function Table({ subjects, total }: SubjectList): VNode {
+function Table({ subjects, total, problem }: SubjectList): VNode {
+  if (problem !== undefined)
+    return html`<p class="notice partial" role="alert">The schemas cannot be read: ${problem}</p>`
   if (subjects.length === 0) {
     const text = 'No schemas are registered. Serializers register theirs on first use.'
     return html`<p class="empty">${total === 0 ? text : 'No subjects match.'}</p>`

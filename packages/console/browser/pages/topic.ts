@@ -66,21 +66,7 @@ function Content({ topic, tab }: { readonly topic: Page; readonly tab: string })
   if (tab === 'settings') return html`<${Settings} name=${name} settings=${settings} />`
   if (tab === 'write') return html`<${WriteRecord} topic=${name} bootstrap=${bootstrap} />`
   if (tab === 'redrive') return html`<${Redrive} topic=${name} partitions=${partitions} />`
-  return html`
-    <${Elsewhere} logs=${logs} />
-    <${Records} topic=${name} partitions=${partitions} bootstrap=${bootstrap} />
-  `
-}
-
-/** Which records are not shown here. */
-function Elsewhere({ logs }: Pick<Page, 'logs'>): VNode | null {
-  const away = logs.filter(({ isElsewhere }) => isElsewhere)
-  if (away.length === 0) return null
-  const brokers = [...new Set(away.flatMap(({ replicas }) => replicas))].toSorted((a, b) => a - b)
-  return html`<p class="soft">
-    Without ${counted(away.length, 'partition')} of which this broker has no copy: see the console of
-    ${brokers.length === 1 ? 'broker' : 'brokers'} ${brokers.join(', ')}.
-  </p>`
+  return html`<${Records} topic=${name} partitions=${partitions} bootstrap=${bootstrap} />`
 }
 
 function Logs({ logs }: Pick<Page, 'logs'>): VNode {

@@ -8,6 +8,8 @@ export interface Readers {
   readonly unpack: (bytes: Uint8Array) => unknown
   /** With a schema of the registry: JSON, or null. */
   readonly withSchema: (id: number, bytes: Uint8Array) => string | null
+  /** Why the registry cannot be read. */
+  readonly schemaProblem?: string | undefined
 }
 
 /** The magic byte and schema id that Confluent's serializers put before the data. */
@@ -41,7 +43,8 @@ export function decodeField(bytes: Buffer | null, bytesMax: number, readers: Rea
   if (hasSchema && bytes.length !== LONG_BYTES) {
     const inner = asText(shown.subarray(SCHEMA_BYTES))
     if (inner !== null && isJson(inner)) return { kind: 'json', text: inner, schema, ...size }
-    return { kind: 'binary', text: dump(bytes), schema, ...size }
+    const { schemaProblem } = readers
+    return { kind: 'binary', text: dump(bytes), schema, ...size, ...(schemaProblem !== undefined && { schemaProblem }) }
   }
   const unpacked = isWhole ? asMsgpack(bytes, readers.unpack) : null
   if (unpacked !== null) return { kind: 'msgpack', ...beginning(unpacked) }

@@ -23,6 +23,12 @@ const STREAM_HEADERS = { 'X-Accel-Buffering': 'no' }
 
 const unpackr = new Unpackr({ useRecords: false })
 
+interface SchemaDecoder {
+  /** Why the registry cannot be read. */
+  readonly problem?: string
+  jsonOf(id: number, bytes: Uint8Array): string | null
+}
+
 export interface RecordsSources extends ScanSources, Journal {
   readonly facts: BrokerFacts
   readonly logs: RecordStore | LogSource
@@ -31,7 +37,7 @@ export interface RecordsSources extends ScanSources, Journal {
   /** For the audit log. */
   readonly recordsRead?: (caller: Caller, topic: string) => void
   /** Decodes data that was written with a schema; null: there are no schemas. */
-  readonly schemas: () => Promise<{ jsonOf(id: number, bytes: Uint8Array): string | null } | null>
+  readonly schemas: () => Promise<SchemaDecoder | null>
 }
 
 export class RecordsApi {
@@ -55,7 +61,8 @@ export class RecordsApi {
     const schemas = await this.#host.schemas()
     const readers: Readers = {
       unpack: bytes => unpackr.unpack(bytes) as unknown,
-      withSchema: (id, bytes) => schemas?.jsonOf(id, bytes) ?? null
+      withSchema: (id, bytes) => schemas?.jsonOf(id, bytes) ?? null,
+      schemaProblem: schemas?.problem
     }
     const field = (bytes: Buffer | null): Field | null => decodeField(bytes, bytesMax, readers)
     const keep = (record: RecordView, partition: number, fate: Fate | null): ShownRecord =>

@@ -144,7 +144,9 @@ export function unavailableText(topic: string, problems: readonly { partition: n
     Map.groupBy(problems, ({ reason }) => reason),
     ([reason, group]) => {
       const list = group.map(({ partition }) => partition).join(', ')
-      return `${group.length === 1 ? 'Partition' : 'Each of the partitions'} ${list} of ${topic} is unavailable: ${reason}.`
+      const subject =
+        group.length === 1 ? `Partition ${list} of ${topic} is` : `Partitions ${list} of ${topic} are each`
+      return `${subject} unavailable: ${reason}.`
     }
   )
   return sentences.join(' ')

@@ -9,6 +9,8 @@ export interface Field {
   readonly isCut: boolean
   /** The schema id, if the bytes begin with one. */
   readonly schema?: number
+  /** Why that schema could not be loaded. */
+  readonly schemaProblem?: string
 }
 
 /** `open` and `aborted`: the state of the record's transaction. `marker`: a control record that ends a transaction. */
