@@ -7,7 +7,7 @@ export interface Matcher {
   readonly value: string
 }
 
-/** Milliseconds, or a variable of Grafana's (`$__rate_interval`) whose length nobody knows here. */
+/** Milliseconds, or a Grafana variable such as `$__rate_interval`. */
 export type Duration = number | { readonly variable: string }
 
 export interface Selector {
@@ -35,7 +35,7 @@ export interface Aggregation {
   readonly kind: 'aggregation'
   readonly op: string
   readonly grouping: { readonly kind: 'by' | 'without'; readonly labels: readonly string[] } | null
-  /** In front of the vector: the k of topk, the label of count_values. */
+  /** The parameter before the vector: the k of topk, the label of count_values. */
   readonly param: Expr | null
   readonly of: Expr
 }
@@ -43,9 +43,9 @@ export interface Aggregation {
 export interface Matching {
   readonly kind: 'on' | 'ignoring'
   readonly labels: readonly string[]
-  /** Which side may have several series for one of the other; null: one to one. */
+  /** The "many" side of a group modifier; null for one-to-one matching. */
   readonly many: 'left' | 'right' | null
-  /** Labels taken over from the other side. */
+  /** Labels copied from the "one" side. */
   readonly include: readonly string[]
 }
 
@@ -63,7 +63,7 @@ export interface Unary {
   readonly of: Expr
 }
 
-/** Also a variable of Grafana's where a number can stand. */
+/** A number, or a Grafana variable in the position of one. */
 export interface NumberLiteral {
   readonly kind: 'number'
   readonly value: number

@@ -5,25 +5,24 @@ import { parsePromql } from './parse.ts'
 import { matchedLabels, resultLabels } from './result-labels.ts'
 import { isSetOperator, typeOf } from './value-type.ts'
 
-/** Functions that only mean something for what grows and starts again at zero. */
+/** Functions that require a counter. */
 const OF_COUNTERS: readonly string[] = ['rate', 'irate', 'increase', 'resets']
-/** Those that only mean something for what goes up and down. */
+/** Functions that require a gauge. */
 const OF_GAUGES: readonly string[] = ['delta', 'idelta', 'deriv', 'predict_linear']
-/** A counter's number may be looked at where only its being there is asked for. */
+/** Functions that may read a raw counter, because they ignore its value. */
 const OF_PRESENCE: readonly string[] = ['absent', 'absent_over_time', 'present_over_time', 'changes', 'count_over_time']
-/** Four scrapes of the shipped 15 s: less, and one failed scrape leaves a rate without a second point. */
+/** Four scrapes at the shipped interval of 15 s, so that a rate survives a failed scrape. */
 const RANGE_MS_MIN = 60_000
 
 export interface CheckOptions {
   readonly known: SeriesTable
-  /** A rule may copy a counter under another name: it stays one. */
+  /** Allows raw counters, for recording rules that alias one. */
   readonly bareCounters?: boolean
 }
 
 /**
- * What is wrong with an expression, one sentence each; empty when nothing is. Series and labels must be known ones,
- * functions must fit what they are given, and both sides of an operation must be able to find each other: Prometheus
- * says nothing about any of that, it returns nothing.
+ * Lists the problems of an expression: unknown metrics or labels, functions on the wrong metric type, and operands
+ * whose labels cannot match. Prometheus reports none of these; it returns an empty result.
  */
 export function checkPromql(text: string, options: CheckOptions): string[] {
   let expr: Expr
@@ -85,7 +84,7 @@ function problemsOfSelector({ name, matchers, range }: Selector, known: SeriesTa
   return [...found, ...boundProblems({ name, matchers }, series)]
 }
 
-/** A bound that no bucket has, or spelled otherwise than the broker does ("1" for "1.0"), selects nothing. */
+/** A `le` value selects nothing unless it is a bucket bound in the broker's spelling ("1.0", not "1"). */
 function boundProblems({ name, matchers }: Pick<Selector, 'name' | 'matchers'>, { bounds }: KnownSeries): string[] {
   if (bounds === undefined) return []
   return matchers
@@ -118,7 +117,7 @@ function problemsOfBinary(expr: Binary, known: SeriesTable): string[] {
     const lost = matching.labels.filter(label => !left.has(label) || !right.has(label))
     found.push(...lost.map(label => `${op} on ${label}, which one side does not have`))
   }
-  // What `or` and `unless` do with series that find nothing is their purpose.
+  // `or` and `unless` are meant for series without a match.
   if (op === 'or' || op === 'unless') return found
   const difference = [...left, ...right].filter(label => !left.has(label) || !right.has(label))
   if (difference.length > 0 && matching?.kind !== 'on') {
@@ -140,7 +139,7 @@ function bareCounters(expr: Expr, known: SeriesTable): string[] {
     if (node.kind === 'call' && [...OF_COUNTERS, ...OF_GAUGES, ...OF_PRESENCE].includes(node.name)) {
       for (const arg of node.args) covered.add(arg)
     }
-    // `x unless x offset 1h` asks which series are new.
+    // `x unless x offset 1h` selects new series.
     if (node.kind === 'binary' && node.op === 'unless') covered.add(node.left).add(node.right)
     if (node.kind === 'subquery' && covered.has(node)) covered.add(node.of)
     if (node.kind !== 'selector' || covered.has(node) || node.name === null) continue

@@ -5,7 +5,7 @@ export type ValueType = 'scalar' | 'string' | 'vector' | 'range'
 export interface Signature {
   readonly args: readonly ValueType[]
   readonly returns: ValueType
-  /** How many of the last arguments may be left out; 'repeated': the last one may also come more than once. */
+  /** The number of optional trailing arguments; 'repeated' if the last one is variadic. */
   readonly optional?: number | 'repeated'
 }
 
@@ -49,7 +49,7 @@ export const functions: ReadonlyMap<string, Signature> = new Map([
   ...all('time pi', { args: [], returns: 'scalar' })
 ])
 
-/** The type of what stands in front of the vector; null for none. */
+/** The parameter type of each aggregation; null if it has none. */
 export const aggregations: ReadonlyMap<string, ValueType | null> = new Map<string, ValueType | null>([
   ...['sum', 'min', 'max', 'avg', 'count', 'group', 'stddev', 'stdvar'].map(op => [op, null] as const),
   ['topk', 'scalar'],

@@ -1,23 +1,23 @@
 // Lists the series that Prometheus stores for each metric in the catalogue, with their labels.
 import { type Definition, spellBound } from '@streambus/metrics'
 
-/** How a series behaves: whether `rate` means anything, and whether the number means anything without it. */
+/** Determines whether a series needs `rate`. */
 export type SeriesKind = 'counter' | 'gauge' | 'bucket'
 
 export interface KnownSeries {
-  /** Its own labels, without those that Prometheus adds when it scrapes. */
+  /** The metric's labels, without target labels. */
   readonly labels: readonly string[]
   readonly kind: SeriesKind
-  /** Of buckets: the spellings of `le`. */
+  /** For buckets, the values of `le`. */
   readonly bounds?: readonly string[]
-  /** Of what a rule has recorded: its labels are all of them. */
+  /** True for a recorded series, whose `labels` already include its target labels. */
   readonly isRecorded?: boolean
 }
 
 /** Series by name, as Prometheus stores them: a histogram is three of them. */
 export type SeriesTable = ReadonlyMap<string, KnownSeries>
 
-/** On every series: from the scrape itself, or from the configuration that most users have (cluster, …). */
+/** Target labels that the shipped scrape configurations add. */
 export const TARGET_LABELS: readonly string[] = [
   'job',
   'instance',
@@ -33,7 +33,7 @@ export function labelsOf({ labels, isRecorded }: KnownSeries): readonly string[]
   return isRecorded === true ? labels : [...TARGET_LABELS, ...labels]
 }
 
-/** What Prometheus writes about each target, and it and Alertmanager about themselves. */
+/** Series that Prometheus and Alertmanager generate. */
 const PROMETHEUS: readonly (readonly [string, KnownSeries])[] = [
   ...['up', 'scrape_duration_seconds', 'scrape_samples_scraped', 'scrape_series_added'].map(
     name => [name, { labels: [], kind: 'gauge' }] as const
@@ -48,7 +48,7 @@ const PROMETHEUS: readonly (readonly [string, KnownSeries])[] = [
   ['ALERTS', { labels: ['alertname', 'alertstate', 'severity', 'component'], kind: 'gauge' }]
 ]
 
-/** What of a metric's definition makes its series. */
+/** The parts of a metric definition that determine its series. */
 export type Source = Pick<Definition, 'name' | 'type' | 'labels' | 'buckets'>
 
 type Bounds = Readonly<Record<string, readonly number[]>>

@@ -4,8 +4,7 @@ import { labelsOf, type SeriesTable, TARGET_LABELS } from './known-series.ts'
 import { isSetOperator, typeOf } from './value-type.ts'
 
 /**
- * The labels that the result of an expression can have; the name is none of them. What reads a label that has not
- * survived an aggregation reads an empty text. Unknown series count as having the labels of their target only.
+ * The labels that the result of an expression can have, without `__name__`. An unknown series has only target labels.
  */
 export function resultLabels(expr: Expr, known: SeriesTable): ReadonlySet<string> {
   switch (expr.kind) {
@@ -30,7 +29,7 @@ export function resultLabels(expr: Expr, known: SeriesTable): ReadonlySet<string
   }
 }
 
-/** The labels by which the sides of an operation between two vectors find each other. */
+/** The labels on which the operands of a vector operation are matched. */
 export function matchedLabels(
   expr: Binary,
   known: SeriesTable
@@ -58,7 +57,7 @@ function only(labels: ReadonlySet<string>, isKept: (label: string) => boolean): 
   return new Set([...labels].filter(isKept))
 }
 
-/** `absent(up{job="x"})` carries the labels that it was asked for. */
+/** `absent(up{job="x"})` has the labels of its equality matchers. */
 function labelsOfAbsent(vector: Expr): ReadonlySet<string> {
   if (vector.kind !== 'selector') return new Set()
   return new Set(vector.matchers.filter(({ op }) => op === '=').map(({ label }) => label))

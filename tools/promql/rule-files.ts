@@ -34,7 +34,7 @@ interface RuleFile {
   readonly groups: readonly { readonly name: string; readonly rules: readonly Partial<AlertRule & RecordingRule>[] }[]
 }
 
-/** The rules of a file for Prometheus, in their order. Throws on YAML that is none. */
+/** Parses a Prometheus rule file, keeping the rule order. Throws on invalid YAML. */
 export function parseRules(text: string): Rules {
   const { groups } = parse(text) as RuleFile
   const alerts: AlertRule[] = []
@@ -66,7 +66,7 @@ export function withRecorded(known: SeriesTable, records: readonly RecordingRule
   return all
 }
 
-/** Every series there can be where a broker is scraped and the shipped rules are loaded. */
+/** All series that exist when a broker is scraped and the shipped rules are loaded. */
 export function allSeries(root: string, ...catalogue: Parameters<typeof seriesOf>): Map<string, KnownSeries> {
   return withRecorded(seriesOf(...catalogue), shippedRules(root).records)
 }

@@ -1,4 +1,4 @@
-// Works out the type of a PromQL expression, and refuses the type errors that Prometheus refuses.
+// Infers the type of a PromQL expression and rejects type errors, as Prometheus does.
 import { type Binary, type Call, type Expr, PromqlError } from './ast.ts'
 import { aggregations, functions, type Signature, type ValueType } from './functions.ts'
 
@@ -13,7 +13,7 @@ export function isSetOperator(op: string): boolean {
   return SET_OPERATORS.includes(op)
 }
 
-/** What an expression evaluates to. Throws PromqlError where Prometheus would refuse it: `rate(x)` without a range. */
+/** The type of an expression. Throws PromqlError for a type error such as `rate(x)` without a range. */
 export function typeOf(expr: Expr): ValueType {
   switch (expr.kind) {
     case 'number':
