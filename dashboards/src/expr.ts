@@ -219,9 +219,12 @@ export function share<Label extends string>(
 }
 
 /** The per-second derivative of a gauge. */
-export function growth<D extends Definition<'gauge'>>(metric: D, options: Options<D> = {}): Expr<Labelled<D>> {
-  const { where, range = RATE_INTERVAL } = options
-  const text = `deriv(${selector(metric.name, where)}[${range}])`
+export function growth<D extends Definition<'gauge'>>(
+  metric: D,
+  options: Options<D> & { readonly targets?: string } = {}
+): Expr<Labelled<D>> {
+  const { where, range = RATE_INTERVAL, targets } = options
+  const text = `deriv(${selector(metric.name, where, targets)}[${range}])`
   return { text, labels: labelsOf(metric), metrics: [metric], unit: rateUnitOf(metric) }
 }
 

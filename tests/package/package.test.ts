@@ -61,6 +61,14 @@ test.skipIf(process.platform !== 'linux')(
   }
 )
 
+test('the installed broker serves the runbooks', () => {
+  const script = `require('streambus/testkit').startBroker({ memory: true }).then(async broker => {
+    console.log(await (await fetch(broker.adminUrl + '/runbooks/BrokerDown')).text())
+    await broker.stop()
+  })`
+  expect(run(project, [project.node, '-e', script])).toContain('# BrokerDown')
+})
+
 test('a start that traces says what to install', () => {
   const start = ['node_modules/streambus/dist/cli/bin/streambus.js', 'start', '--listeners', 'PLAINTEXT://127.0.0.1:0']
   const tracing = ['--admin-listener', '127.0.0.1:0', '--set', 'tracing.otlp.endpoint=http://127.0.0.1:4318']

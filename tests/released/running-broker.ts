@@ -84,7 +84,7 @@ function settingNames(values: readonly unknown[]): readonly string[] {
 }
 
 /** What is no JSON, is Node's own or takes a while: the route counts, its fields do not. */
-const WITHOUT_FIELDS = /diagnostics|^\/metrics/
+const WITHOUT_FIELDS = /diagnostics|^\/(metrics|runbooks)/
 
 async function routeLines({ adminUrl }: TestBroker): Promise<string[]> {
   const { endpoints } = (await (await fetch(adminUrl)).json()) as { readonly endpoints: readonly Endpoint[] }

@@ -2,8 +2,10 @@
 import { catalogue as m } from '@streambus/metrics'
 import type { Board } from '../board.ts'
 import {
+  CLUSTER,
   type Expr,
   gauge,
+  growth,
   increase,
   max,
   min,
@@ -12,7 +14,6 @@ import {
   perGroup,
   promql,
   quantile,
-  RATE_INTERVAL,
   rate,
   sum,
   topk,
@@ -171,8 +172,8 @@ const behind = section('Lag', [
 ])
 
 function clampedGrowth(): Expr<'group' | 'topic'> {
-  const offsets = perGroup(m.consumerGroupCommittedOffset, ofTopic)
-  const moved = sum(promql(offsets)`deriv(${offsets}[${RATE_INTERVAL}:])`, ['group', 'topic'])
+  const perBroker = growth(m.consumerGroupCommittedOffset, { where: ofTopic, targets: CLUSTER })
+  const moved = sum(max(perBroker, ['group', 'topic', 'partition']), ['group', 'topic'])
   return promql(moved)`clamp_min(${moved}, 0)`
 }
 

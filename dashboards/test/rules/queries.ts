@@ -76,7 +76,7 @@ function targetProblems(where: string, expr: string): string[] {
   if (where === 'variable job' || where === 'variable cluster') return []
   const nodes = [...walk(parsePromql(expr))]
   const merged = new Set(
-    nodes.flatMap(node => (node.kind === 'aggregation' && /max|min/.test(node.op) ? [node.of] : []))
+    nodes.flatMap(node => (node.kind === 'aggregation' && /max|min/.test(node.op) ? [...walk(node.of)] : []))
   )
   return nodes.flatMap(node => {
     if (node.kind !== 'selector' || OF_OTHERS.test(node.name ?? '')) return []
