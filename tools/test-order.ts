@@ -2,7 +2,7 @@
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
 
 /** Simulations, real processes and browsers: small files that run for a long time. */
-const SLOW = /\/(tests|bench\/test|test\/sim|test\/cluster|test\/process|test\/crash|local-cluster)\/|\/planted\b/
+const SLOW = /\/(tests|bench|sim|cluster|process|crash|backup|compression|planted|console)\//
 
 /** Without durations from an earlier run, as in CI, vitest goes by file size alone. */
 export class SlowFilesFirst extends BaseSequencer {

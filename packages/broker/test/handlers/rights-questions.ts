@@ -194,7 +194,9 @@ async function settled<T>(plane: DataPlane, work: Promise<T>): Promise<T> {
 
 /** A fresh broker for each question, because many of them change something. */
 export async function codesFor(api: ServedApi, rules: readonly AclRule[]): Promise<readonly number[]> {
-  const plane = await openDataPlane({ accessOf: accessWith() })
+  // Each question gets a new broker, and creating 100 internal partitions would take most of its time.
+  const brokerSettings = { 'offsets.topic.num.partitions': 1, 'transaction.state.log.num.partitions': 1 }
+  const plane = await openDataPlane({ accessOf: accessWith(), brokerSettings })
   await plane.createTopic('t')
   await settled(plane, plane.groups.topic.ensure())
   await settled(plane, plane.transactions.topic.ensure())
