@@ -2,6 +2,7 @@
 import type { Locator } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { type ConsoleCluster, type ConsoleTab, HAS_CHROMIUM, startConsoleCluster } from '../cluster-fixture.ts'
+import { describeRecordTasks } from '../record-tasks.ts'
 import { AUTHORIZER, cli, parseInShell } from './admin-client.ts'
 
 const MARKUP = '<img src=x onerror="document.title=1">'
@@ -223,4 +224,6 @@ describe.skipIf(!HAS_CHROMIUM)('admin tasks, logged in and with an authorizer (n
     await click('Add partitions', dialog)
     await dialog.getByRole('alert').getByText('may have been applied').waitFor()
   })
+
+  describeRecordTasks(() => fixture, { httpCredentials: { username: 'eve', password: PASSWORD } })
 })
