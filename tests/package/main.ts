@@ -24,7 +24,8 @@ const NODES = [22, 24, 26]
 
 /** What an application takes on with StreamBus. */
 const PACKAGES_MAX = 20
-const MEBIBYTES_MAX = 18
+/** 2.6 of them are LevelDB's binaries for five platforms. */
+const MEBIBYTES_MAX = 21
 
 /** What runs the examples, with the name of the file that each begins with. */
 const EXAMPLES: Readonly<Record<string, readonly string[]>> = {

@@ -11,8 +11,9 @@ export interface HistoryDatabase {
   entries(range: KeyRange): Promise<readonly (readonly [string, Uint8Array])[]>
   /** Atomic. A null value deletes its key. */
   write(changes: Iterable<readonly [string, Uint8Array | null]>): Promise<void>
-  /** Deletes the keys and frees their disk space. */
-  purge(range: KeyRange): Promise<void>
+  clear(range: KeyRange): Promise<void>
+  /** Frees the disk space of deleted and overwritten values. */
+  compact(range: KeyRange): Promise<void>
   /** An estimate, which may omit the latest writes. */
   sizeBytes(range: KeyRange): Promise<number>
   close(): Promise<void>

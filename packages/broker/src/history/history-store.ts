@@ -132,11 +132,15 @@ export class HistoryStore {
 
   /** Deletes the hours older than a week, and then the oldest ones until the rest fits. The current hour stays. */
   async expire(nowMs: number, bytesMax: number): Promise<void> {
+    // Each block of the last hour was written up to 60 times.
+    await this.#database.compact({ gte: hourKey(hourOf(nowMs) - 1), lt: TIMELINES.lt })
     let first = hourOf(nowMs - WEEK_MS)
     const sizeFrom = (hour: number): Promise<number> =>
       this.#database.sizeBytes({ gte: hourKey(hour), lt: TIMELINES.lt })
     while (first < hourOf(nowMs) && (await sizeFrom(first)) > bytesMax) first++
-    await this.#database.purge({ gte: 'h/', lt: hourKey(first) })
+    const expired = { gte: 'h/', lt: hourKey(first) }
+    await this.#database.clear(expired)
+    await this.#database.compact(expired)
   }
 
   close(): Promise<void> {

@@ -44,10 +44,8 @@ function adapt(level: Database): HistoryDatabase {
       }
       await batch.write().catch(rethrow)
     },
-    async purge(range) {
-      await level.clear(range).catch(rethrow)
-      await level.compactRange(range.gte, range.lt)
-    },
+    clear: range => level.clear(range).catch(rethrow),
+    compact: ({ gte, lt }) => level.compactRange(gte, lt),
     sizeBytes: ({ gte, lt }) => level.approximateSize(gte, lt),
     close: () => level.close()
   }

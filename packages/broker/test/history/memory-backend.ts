@@ -29,7 +29,8 @@ export class MemoryBackend implements HistoryBackend {
           else data.set(key, Uint8Array.from(value))
         }
       },
-      async purge(range) {
+      async compact() {},
+      async clear(range) {
         for (const [key] of entries(range)) data.delete(key)
       },
       sizeBytes: async range => entries(range).reduce((sum, [, value]) => sum + value.length, 0),
