@@ -86,6 +86,16 @@ test.each([
   run(project, [project.node, ...args])
 })
 
+const HISTORY = `
+  const { startBroker } = await import('streambus/testkit')
+  const broker = await startBroker({ dataDir: 'history-data' })
+  console.log((await (await fetch(broker.adminUrl + '/console/api/graphs?hours=168')).json()).isStored)
+  await broker.stop()`
+
+test('the history store opens with the LevelDB binary that the package carries', () => {
+  expect(run(project, [project.node, '--input-type=module', '-e', HISTORY]).trim()).toBe('true')
+})
+
 const REGISTER = `
   const schemas = {
     AVRO: '"string"',

@@ -48,6 +48,7 @@ export function targetsIn(disk: Disk, root: string, below = root): Target[] {
 
 function classOf(name: string, directory: string | null, isDirectory: boolean): FileClass {
   if (directory === METADATA) return 'metadata'
+  if (directory === '.history') return 'other'
   if (isDirectory) return 'partition'
   if (name.startsWith('.journal')) return 'journal'
   if (name.startsWith('meta.properties')) return 'identity'

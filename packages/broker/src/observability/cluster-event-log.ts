@@ -8,15 +8,28 @@ const WINDOW_MS_MIN = 1_000
 const WINDOW_MS_MAX = 16_000
 const EXAMPLES_MAX = 5
 
-const SUMMARIES = {
-  partitions_offline: (count: string) => `${count} went offline: no eligible replica can become the leader`,
-  partitions_online: (count: string) => `${count} came back online`,
-  partition_leaders_changed: (count: string, brokers: string) => `leadership of ${count} moved to ${brokers}`,
-  isr_shrunk: (count: string, brokers: string) => `${brokers} left the ISR of ${count}`,
-  isr_expanded: (count: string, brokers: string) => `${brokers} joined the ISR of ${count}`
-} as const
+interface PartitionEvent {
+  readonly event: string
+  readonly summary: (partitions: string, brokers: string) => string
+}
 
-type PartitionEvent = keyof typeof SUMMARIES
+const OFFLINE: PartitionEvent = {
+  event: 'partitions_offline',
+  summary: partitions => `${partitions} went offline: no eligible replica can become the leader`
+}
+const ONLINE: PartitionEvent = { event: 'partitions_online', summary: partitions => `${partitions} came back online` }
+const LEADER_CHANGED: PartitionEvent = {
+  event: 'partition_leaders_changed',
+  summary: (partitions, brokers) => `leadership of ${partitions} moved to ${brokers}`
+}
+const ISR_SHRUNK: PartitionEvent = {
+  event: 'isr_shrunk',
+  summary: (partitions, brokers) => `${brokers} left the ISR of ${partitions}`
+}
+const ISR_EXPANDED: PartitionEvent = {
+  event: 'isr_expanded',
+  summary: (partitions, brokers) => `${brokers} joined the ISR of ${partitions}`
+}
 
 interface Aggregate {
   readonly partitions: Set<string>
@@ -108,17 +121,17 @@ export class ClusterEventLog {
   }
 
   #comparePartition(name: string, before: PartitionImage, now: PartitionImage): void {
-    if (now.leader === -1 && before.leader !== -1) this.#add('partitions_offline', name, before.leader).isFailure = true
+    if (now.leader === -1 && before.leader !== -1) this.#add(OFFLINE, name, before.leader).isFailure = true
     else if (now.leader !== before.leader) {
-      this.#add(before.leader === -1 ? 'partitions_online' : 'partition_leaders_changed', name, now.leader)
+      this.#add(before.leader === -1 ? ONLINE : LEADER_CHANGED, name, now.leader)
     }
     for (const nodeId of before.isr) {
       // A replica that a reassignment removes has not fallen behind.
       if (now.isr.includes(nodeId) || !now.replicas.includes(nodeId)) continue
-      const shrink = this.#add('isr_shrunk', name, nodeId)
+      const shrink = this.#add(ISR_SHRUNK, name, nodeId)
       shrink.isFailure ||= this.#brokers.get(nodeId)?.isStopping !== true
     }
-    for (const nodeId of now.isr) if (!before.isr.includes(nodeId)) this.#add('isr_expanded', name, nodeId)
+    for (const nodeId of now.isr) if (!before.isr.includes(nodeId)) this.#add(ISR_EXPANDED, name, nodeId)
   }
 
   #add(event: PartitionEvent, partition: string, nodeId: number): Aggregate {
@@ -136,14 +149,14 @@ export class ClusterEventLog {
     this.#flushedMs = this.#clock.monotonicMs()
     if (this.#pending.size === 0) return
     const totals = this.#totals()
-    for (const [event, { partitions, brokers, isFailure }] of this.#pending) {
+    for (const [kind, { partitions, brokers, isFailure }] of this.#pending) {
       const ids = [...brokers].sort((a, b) => a - b)
       const count = partitions.size === 1 ? '1 partition' : `${partitions.size} partitions`
-      const message = SUMMARIES[event](count, `${ids.length === 1 ? 'broker' : 'brokers'} ${ids.join(', ')}`)
-      const level = isFailure ? (event === 'partitions_offline' ? 'error' : 'warn') : 'info'
+      const message = kind.summary(count, `${ids.length === 1 ? 'broker' : 'brokers'} ${ids.join(', ')}`)
+      const level = isFailure ? (kind === OFFLINE ? 'error' : 'warn') : 'info'
       const examples = [...partitions].slice(0, EXAMPLES_MAX).join(',')
       this.#log.write(level, message, {
-        event,
+        event: kind.event,
         partitions: partitions.size,
         node_ids: ids.join(','),
         examples,

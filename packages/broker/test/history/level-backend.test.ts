@@ -48,7 +48,11 @@ test.each([/^CURRENT$/, /^MANIFEST/, /\.ldb$/])('garbage in %s is reported as co
   fs.writeFileSync(`${directory.path}/${name}`, 'garbage\n'.repeat(20))
   const read = async (): Promise<void> => {
     const database = await backend.open(directory.path)
-    await database.entries({ gte: '', lt: '~' }).finally(() => database.close())
+    try {
+      await database.entries({ gte: '', lt: '~' })
+    } finally {
+      await database.close()
+    }
   }
   await expect(read()).rejects.toThrow(HistoryCorrupt)
 })
