@@ -118,7 +118,7 @@ export class ConsoleApi {
     const forbidden = CLUSTER_DATA.has(path.slice(DATA.length)) ? this.#clusterRefusal() : null
     if (forbidden !== null) return refused(DATA, 403, forbidden)
     const handler = this.#handlers.get(`${request.method} ${path.slice(DATA.length)}`)
-    if (handler === undefined) return refused(DATA, 404, 'The console has no such data.')
+    if (handler === undefined) return refused(DATA, 404, 'The console has no such route.')
     try {
       return await handler(request)
     } catch (error) {
@@ -151,7 +151,7 @@ function shows(name: string, look: (query: URLSearchParams) => Promise<unknown>)
     `GET ${name}`,
     async ({ query }) => {
       const found = await look(query)
-      return found === null ? refused(route, 404, 'It does not exist, or not any more.') : json(route, found)
+      return found === null ? refused(route, 404, 'Not found. It may have been deleted.') : json(route, found)
     }
   ]
 }

@@ -5,7 +5,7 @@ import type { Difference, Preview, Volume } from '../../src/admin/changes.ts'
 import { changeCommand } from '../change-command.ts'
 import { bytes, counted, decimalBytes, meaningOf, whole } from '../format.ts'
 import { type Children, html } from '../html.ts'
-import { Command } from '../pages/records.ts'
+import { Command } from '../pages/command-line.ts'
 import type { Task } from './task.ts'
 
 interface PreviewProps {

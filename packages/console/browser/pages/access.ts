@@ -20,8 +20,8 @@ import { decimalBytes, whole } from '../format.ts'
 import { type Children, html } from '../html.ts'
 import { amend, route } from '../route.ts'
 import { Pending } from '../status.ts'
+import { Command } from './command-line.ts'
 import { Filter, Shown } from './groups.ts'
-import { Command } from './records.ts'
 
 const LIVE_MS = 5_000
 const AUTHORIZER = 'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer'
@@ -91,8 +91,8 @@ function Off(): VNode {
       <p>This broker has no authorizer, so every client may perform every operation.</p>
       <p class="next">
         Set <code>${AUTHORIZER}</code> and <code>super.users=User:admin</code>, and restart the broker. Clients that do
-        not authenticate are <code>User:ANONYMOUS</code>. For a new broker, <code>streambus start --secure</code> sets
-        all of this up.
+        not authenticate are <code>User:ANONYMOUS</code>. <code>streambus start --secure</code> enables TLS and SASL
+        authentication.
       </p>
     </li>
   </ul>`

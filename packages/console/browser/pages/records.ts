@@ -10,6 +10,7 @@ import { isNarrow } from '../narrow.ts'
 import { type Streaming, useRecords } from '../record-stream.ts'
 import { route } from '../route.ts'
 import { Choice, queryOf } from './choice.ts'
+import { Command } from './command-line.ts'
 import { FieldText, RecordDetails } from './record.ts'
 
 const STARTS = [
@@ -148,18 +149,4 @@ function Row({ topic, record, isOpen, toggle }: RowProps): VNode {
     </tr>
     ${isOpen ? html`<tr><td colspan=${columns} class="details"><${RecordDetails} topic=${topic} record=${record} /></td></tr>` : null}
   `
-}
-
-export interface CommandProps {
-  readonly text: string
-  readonly label?: string
-}
-
-export function Command({ text, label = 'The same in a terminal:' }: CommandProps): VNode {
-  const [isCopied, setCopied] = useState(false)
-  const copy = (): void => void navigator.clipboard.writeText(text).then(() => setCopied(true))
-  return html`<div class="command">
-    <span class="soft">${label}</span> <code>${text}</code>
-    <button type="button" onClick=${copy}>${isCopied ? 'Copied' : 'Copy'}</button>
-  </div>`
 }

@@ -9,8 +9,8 @@ import { html } from '../html.ts'
 import { recordAddress, route } from '../route.ts'
 import { homeTopicOf } from '../topic-names.ts'
 import { producedOf, textsOf } from '../written-record.ts'
+import { Command } from './command-line.ts'
 import { fetchWhole } from './record.ts'
-import { Command } from './records.ts'
 
 interface WriteProps {
   readonly topic: string
