@@ -4,6 +4,7 @@
 export const BROKER_LAYERS: readonly string[] = [
   'wiring',
   'startup',
+  'admin-tasks',
   'admin',
   'history',
   'observability',

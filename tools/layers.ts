@@ -1,5 +1,6 @@
 // Defines and checks which packages and folders may import each other, and which may use files or sockets.
 import path from 'node:path'
+import { localAccessViolations } from './cluster-access.ts'
 import { BROKER_LAYERS, cyclesIn, upwardImports } from './folder-order.ts'
 import type { SourceFile } from './source.ts'
 
@@ -100,39 +101,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
 
 /** Arrows between the folders of packages/broker/src. Files directly in src compose the broker and may import all. */
 const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
-  wiring: [
-    'data-access',
-    'view',
-    'admin',
-    'admin-tasks',
-    'base/keystore',
-    'cluster',
-    'config',
-    'console',
-    'console/history',
-    'controller',
-    'coordinator',
-    'handlers',
-    'history',
-    'inter-broker',
-    'log-dirs',
-    'metadata',
-    'metrics',
-    'net',
-    'observability',
-    'partition',
-    'pipeline',
-    'protocol',
-    'protocol/records',
-    'raft/network',
-    'replication',
-    'scheduling',
-    'schema-registry/log',
-    'schemas',
-    'security',
-    'startup',
-    'storage-log'
-  ],
+  wiring: ['admin', 'admin-tasks', 'base/keystore', 'cluster', 'config', 'console', 'console/history', 'controller', 'coordinator', 'data-access', 'handlers', 'history', 'inter-broker', 'log-dirs', 'metadata', 'metrics', 'net', 'observability', 'partition', 'pipeline', 'protocol/records', 'raft/network', 'replication', 'scheduling', 'schema-registry/log', 'schemas', 'security', 'startup', 'storage-log', 'view'],
   // The console's changes become Kafka requests; the previews read the metadata.
   'admin-tasks': [
     'config',
@@ -174,20 +143,7 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'security'
   ],
   pipeline: ['handlers', 'protocol', 'security'],
-  handlers: [
-    'metadata',
-    'scheduling',
-    'config',
-    'controller',
-    'coordinator',
-    'inter-broker',
-    'partition',
-    'protocol',
-    'protocol/records',
-    'security',
-    // The error classes that a partition's append and read throw through.
-    'storage-log'
-  ],
+  handlers: ['config', 'controller', 'coordinator', 'data-access', 'inter-broker', 'metadata', 'partition', 'protocol', 'protocol/records', 'scheduling', 'security', 'storage-log'],
   // Its shards' logs are partitions; the internal topics are made by the controller.
   coordinator: [
     'metadata',
@@ -222,7 +178,7 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'log-dirs': ['config', 'metadata', 'scheduling', 'storage-log', 'storage-log/compaction'],
   metadata: ['inter-broker', 'protocol', 'security'],
   scheduling: [],
-  'data-access': ['partition', 'scheduling', 'storage-log'],
+  'data-access': ['inter-broker', 'metadata', 'partition', 'protocol', 'protocol/records', 'scheduling', 'storage-log'],
   view: [
     'cluster',
     'controller',
@@ -237,16 +193,7 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'storage-log'
   ],
   // Its records are in a partition.
-  schemas: [
-    'scheduling',
-    'config',
-    'partition',
-    'protocol',
-    'protocol/records',
-    'schema-registry',
-    'schema-registry/log',
-    'storage-log'
-  ],
+  schemas: ['cluster', 'config', 'controller', 'data-access', 'inter-broker', 'partition', 'protocol', 'protocol/records', 'scheduling', 'schema-registry', 'schema-registry/log', 'storage-log'],
   partition: ['config', 'inter-broker', 'log-dirs', 'metadata', 'protocol/records', 'scheduling', 'storage-log'],
   // It serves and fetches by Kafka's own Fetch.
   replication: ['inter-broker', 'partition', 'protocol', 'scheduling', 'storage-log'],
@@ -402,6 +349,7 @@ interface Arrow {
 export function layerViolations(sources: readonly SourceFile[]): string[] {
   return sources.flatMap(source => [
     ...arrowViolations(source),
+    ...localAccessViolations(source),
     ...worldViolations(source),
     ...libraryViolations(source)
   ])

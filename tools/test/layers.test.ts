@@ -78,6 +78,16 @@ describe('arrows inside the broker', () => {
     expect(violations('packages/broker/src/handlers/deep/a.ts', "import { x } from '../../net/a.ts'")).toHaveLength(1)
   })
 
+  test.each(['admin/a.ts', 'schemas/a.ts', 'wiring/console-logs.ts', 'observability/lag-series.ts'])(
+    '%s cannot import local replicas',
+    file => {
+      for (const target of ['../partition/replica.ts', '../data-access/local-reader.ts', '@streambus/storage-log']) {
+        const found = violations(`packages/broker/src/${file}`, `import type { X } from '${target}'`)
+        expect(found.join(), target).toContain('use ClusterView, PartitionReader or PartitionWriter')
+      }
+    }
+  )
+
   test('nothing below imports the composition root, which imports everything', () => {
     expect(violations('packages/broker/src/net/a.ts', "import { x } from '../broker.ts'")).toHaveLength(1)
     expect(violations('packages/broker/src/broker.ts', "import { x } from './net/listener.ts'")).toEqual([])

@@ -22,7 +22,7 @@ import {
 } from '@streambus/protocol/records'
 import { AppendRefused } from '@streambus/storage-log'
 import type { SchemaRules } from '../config/topic.ts'
-import { CoordinatorError } from '../coordinator/runtime/coordinator-error.ts'
+import { CoordinatorError } from '../inter-broker/coordinator-error.ts'
 import type { ProduceResult } from '../data-access/local-writer.ts'
 import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
 import type { NotLed } from '../partition/commit-queue.ts'

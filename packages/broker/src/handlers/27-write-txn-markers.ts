@@ -11,7 +11,7 @@ import {
   writeTxnMarkersApi
 } from '@streambus/protocol'
 import { AppendRefused } from '@streambus/storage-log'
-import { CoordinatorError } from '../coordinator/runtime/coordinator-error.ts'
+import { CoordinatorError } from '../inter-broker/coordinator-error.ts'
 import type { MarkerWriter } from '../coordinator/transaction/marker-writer.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'

@@ -2,7 +2,7 @@
 import type { ErrorName } from '@streambus/protocol'
 import { AppendRefused } from '@streambus/storage-log'
 import { ProposalRefused } from '../controller/metadata-stream.ts'
-import { CoordinatorError } from '../coordinator/runtime/coordinator-error.ts'
+import { CoordinatorError } from '../inter-broker/coordinator-error.ts'
 
 /** `isFencedKnown`: older versions have INVALID_PRODUCER_EPOCH for it. Throws what is no refusal: a bug. */
 export function transactionErrorOf(error: unknown, { isFencedKnown }: { readonly isFencedKnown: boolean }): ErrorName {

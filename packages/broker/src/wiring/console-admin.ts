@@ -2,10 +2,7 @@
 import type { AdminChange, ConsoleAnswer } from '@streambus/console'
 import type { MountedApi, MountedRequest } from '../admin/mounted.ts'
 import type { RegistryResult } from '../admin-tasks/context.ts'
-import type { PartitionId, ReplicaSizeSource } from '../admin-tasks/replica-sizes.ts'
 import type { ConfigValues } from '../config/schema.ts'
-import { CoordinatorError } from '../inter-broker/coordinator-error.ts'
-import type { Services } from '../inter-broker/other-brokers.ts'
 import type { AuditEvents } from '../observability/audit-events.ts'
 import { clientText, type Log } from '../observability/log.ts'
 import type { Running } from './running.ts'
@@ -15,7 +12,7 @@ const CLIENT_ID = 'streambus-console'
 /** The audit log gets the other changes from the request pipeline, as `change` events. */
 const SCHEMA_CHANGES: readonly AdminChange['kind'][] = ['register-schema', 'set-compatibility', 'delete-schema']
 
-export type AdminParts = Pick<Running, 'controller' | 'partitions' | 'configs' | 'settingsOf' | 'peers' | 'connector'>
+export type AdminParts = Pick<Running, 'controller' | 'replicaSizes' | 'configs' | 'settingsOf' | 'peers' | 'connector'>
 
 export interface ConsoleAdminOptions {
   readonly settings: () => ConfigValues
@@ -53,7 +50,7 @@ export async function handleConsoleAdmin(
     connection: running.connector.connect({ principal, host, listener: 'ADMIN' }, CLIENT_ID),
     registry: (method, target, body) => callRegistry(options.schemas.mounted, { ...request, method }, target, body),
     isAllowedOverHttp: (operation, type, name) => access?.isAllowed(operation, type, name) ?? true,
-    replicaSizes: replicaSizeSource(running, settings['node.id']),
+    replicaSizes: (brokerId, partitions) => running.replicaSizes.of(brokerId, partitions),
     bootstrap: options.kafkaAddress(),
     catchUp: () => running.peers.isUpToDate(),
     onApplied({ kind }, message) {
@@ -63,34 +60,6 @@ export async function handleConsoleAdmin(
     }
   })
   return handleAdminRequest(request, tasks)
-}
-
-export function replicaSizeServices(parts: Pick<Running, 'controller' | 'partitions'>): Services {
-  return new Map([['replicaSizes', async (partitions: readonly PartitionId[]) => localSizes(parts, partitions)]])
-}
-
-function localSizes(
-  { controller, partitions }: Pick<Running, 'controller' | 'partitions'>,
-  wanted: readonly PartitionId[]
-): (number | null)[] {
-  return wanted.map(({ topicId, index }) => {
-    const topic = controller.image.topicById(topicId)
-    return (topic && partitions.find(topic.name, index)?.log.sizeBytes) ?? null
-  })
-}
-
-function replicaSizeSource(running: AdminParts, nodeId: number): ReplicaSizeSource {
-  return async (brokerId, partitions) => {
-    if (brokerId === nodeId) return localSizes(running, partitions)
-    // A request to a fenced broker would only wait for its timeout.
-    if (running.controller.image.brokers.get(brokerId)?.isFenced !== false) return null
-    try {
-      return (await running.peers.ask(brokerId, 'replicaSizes', [partitions])) as (number | null)[]
-    } catch (error) {
-      if (!(error instanceof CoordinatorError)) throw error
-      return null
-    }
-  }
 }
 
 async function callRegistry(

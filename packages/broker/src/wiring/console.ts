@@ -15,7 +15,6 @@ import type { ConfigCatalogue } from '../handlers/config-catalogue.ts'
 import { currentConfigs } from '../handlers/current-configs.ts'
 import type { AuditEvents } from '../observability/audit-events.ts'
 import { clientText, type Log } from '../observability/log.ts'
-import type { PartitionSet } from '../partition/partition-set.ts'
 import type { HttpAccess } from '../security/acl/http-access.ts'
 import type { BrokerView } from '../view/broker-view.ts'
 import { clientListeners } from '../view/client-listeners.ts'
@@ -37,7 +36,6 @@ const CHECKS_MS = 10_000
 export interface RunningParts extends AdminParts {
   readonly data: DataAccess
   readonly controller: Commands
-  readonly partitions: PartitionSet
   readonly coordinators: { readonly groups: Groups; readonly transactions: Transactions }
 }
 

@@ -4,6 +4,7 @@ import type { LogDirectory } from '@streambus/storage-log'
 import type { Peers } from '../cluster/peers.ts'
 import type { Coordinators } from '../coordinator/coordinators.ts'
 import type { GroupTimelines } from '../coordinator/group/timeline.ts'
+import type { ReplicaSizeReader } from '../data-access/replica-sizes.ts'
 import type { ConfigCatalogue } from '../handlers/config-catalogue.ts'
 import type { DiskWatch } from '../log-dirs/disk-watch.ts'
 import type { LogChecks } from '../log-dirs/recovery/log-checks.ts'
@@ -30,6 +31,7 @@ export interface Running extends MetadataParts {
   readonly lag: Lag
   readonly clusterView: ClusterView
   readonly timelines: GroupTimelines
+  readonly replicaSizes: ReplicaSizeReader
   readonly peers: Peers
   readonly data: DataAccess
 }

@@ -1,47 +1,34 @@
 // Connects the schema registry to the running broker: its topic, its place on the admin port, and its own port.
-import type { Clock, Disk, Prng } from '@streambus/base'
+import type { Disk, Prng } from '@streambus/base'
 import type { BrokerMetrics } from '@streambus/metrics'
-import { errorByCode } from '@streambus/protocol'
-import { SCHEMAS_TOPIC, SchemaLogError } from '@streambus/schema-registry/log'
 import { httpsOf } from '../admin/https.ts'
 import type { MountedApi } from '../admin/mounted.ts'
 import { AdminServer, type BoundHttp } from '../admin/server.ts'
-import type { Peers } from '../cluster/peers.ts'
 import { isLoopback } from '../config/listeners.ts'
 import type { Config } from '../config/load.ts'
-import type { ConfigValues } from '../config/schema.ts'
-import { topicSettings } from '../config/topic.ts'
-import type { Commands } from '../controller/controller.ts'
-import { CoordinatorError } from '../coordinator/runtime/coordinator-error.ts'
-import type { PartitionReader } from '../data-access/partition-reader.ts'
 import type { Services } from '../inter-broker/other-brokers.ts'
 import type { RpcName } from '../inter-broker/table.ts'
 import type { AuditEvents } from '../observability/audit-events.ts'
 import { bindSchemas, observeSchemas } from '../observability/bind-schemas.ts'
 import type { Log } from '../observability/log.ts'
 import type { RepeatedLines } from '../observability/repeated-lines.ts'
-import type { PartitionSet } from '../partition/partition-set.ts'
 import { AnywhereLog, type AskSchemas, type SchemaPlace } from '../schemas/anywhere-log.ts'
 import { BatchChecks } from '../schemas/batch-checks.ts'
 import { handleAsLeader } from '../schemas/leader-response.ts'
 import { refusal, SchemaApi } from '../schemas/schema-api.ts'
 import { SchemaRoute } from '../schemas/schema-route.ts'
-import { checkCompacted, checkPartitionCount, SchemaTopic } from '../schemas/topic-log.ts'
+import { NOT_RUNNING, TopicLocator, type TopicLocatorOptions } from '../schemas/topic-locator.ts'
 import { RegistryWorker } from '../schemas/worker-host.ts'
 import { httpSecurity } from './http-access.ts'
 
-const NOT_RUNNING = 'the broker is starting or shutting down: try again'
 const BODY_BYTES_MAX = 2 * 1024 * 1024
 /** A POST to these paths looks up the id of a schema, or tests its compatibility. */
 const LOOKUP_PATH = /^(\/contexts\/[^/]+)?\/(subjects\/[^/]+\/?|compatibility\/.+)$/
 
-export interface SchemaServiceOptions {
+export interface SchemaServiceOptions extends TopicLocatorOptions {
   readonly hasSchemaThread?: boolean
   readonly config: Config
-  /** The effective settings. */
-  readonly settings: () => ConfigValues
   readonly disk: Disk
-  readonly clock: Clock
   readonly prng: Prng
   readonly log: Log
   readonly repeated: RepeatedLines
@@ -50,13 +37,6 @@ export interface SchemaServiceOptions {
   readonly version: string
   /** Where Kafka clients should connect instead, for the log: `host:port`. */
   readonly kafkaAddress: () => string
-  /** Null while the broker starts or stops. */
-  readonly running: () => {
-    readonly controller: Commands
-    readonly partitions: PartitionSet
-    readonly peers: Peers
-    readonly data: { readonly reader: PartitionReader }
-  } | null
 }
 
 export class SchemaService {
@@ -71,7 +51,7 @@ export class SchemaService {
   readonly catalogue: SchemaApi['catalogue']
   readonly #options: SchemaServiceOptions
   readonly #log: Log
-  readonly #own: SchemaTopic
+  readonly #topic: TopicLocator
   readonly #worker: RegistryWorker | null
   /** A second thread, so that producers and registrations do not wait for each other. */
   readonly #validator: RegistryWorker | null
@@ -82,15 +62,15 @@ export class SchemaService {
     this.#log = options.log.named('schemas')
     const { clock, metrics, version, running, repeated } = options
     const probe = bindSchemas(metrics, this.#log, repeated)
-    const place = (): SchemaPlace => this.#place()
-    const ask: AskSchemas = (...rpc) => this.#ask(...rpc)
-    this.#own = this.#topic()
-    this.#worker = options.hasSchemaThread === true ? new RegistryWorker(this.#own, probe, clock) : null
-    this.#validator = this.#worker === null ? null : new RegistryWorker(this.#own, probe, clock)
+    const place = (): SchemaPlace => this.#topic.place()
+    const ask: AskSchemas = (...rpc) => this.#topic.ask(...rpc)
+    this.#topic = new TopicLocator(options)
+    this.#worker = options.hasSchemaThread === true ? new RegistryWorker(this.#topic.local, probe, clock) : null
+    this.#validator = this.#worker === null ? null : new RegistryWorker(this.#topic.local, probe, clock)
     const api = new SchemaApi({
       worker: this.#worker,
       nextTurn: this.#worker === null ? null : () => new Promise(resolve => void clock.after(0, resolve)),
-      topic: new AnywhereLog({ clock, own: this.#own, place, reader: () => this.#reader(), ask }),
+      topic: new AnywhereLog({ clock, own: this.#topic.local, place, reader: () => this.#topic.reader(), ask }),
       probe,
       monotonicMs: () => clock.monotonicMs(),
       clusterId: () => running()?.controller.image.clusterId ?? '',
@@ -106,7 +86,7 @@ export class SchemaService {
       worker: this.#validator,
       probe
     })
-    this.route = new SchemaRoute({ clock, place, ask, handle: request => handleAsLeader(this.#own, api, request) })
+    this.route = new SchemaRoute({ clock, place, ask, handle: request => handleAsLeader(this.#topic.local, api, request) })
     this.recordReader = () => api.recordReader()
     this.catalogue = () => api.catalogue()
     this.mounted = {
@@ -124,8 +104,8 @@ export class SchemaService {
   /** For the other brokers of a cluster. */
   services(): Services {
     const page = async (fromOffset: number): Promise<unknown> => {
-      await this.#own.awaitEnd()
-      return this.#place() === 'here' ? this.#own.page(fromOffset) : null
+      await this.#topic.local.awaitEnd()
+      return this.#topic.place() === 'here' ? this.#topic.local.page(fromOffset) : null
     }
     return new Map<RpcName, (...args: never[]) => Promise<unknown>>([
       ['schemaRequest', this.route.handleForwarded.bind(this.route)],
@@ -180,62 +160,5 @@ export class SchemaService {
   #warnOfOpenAddress(host: string): void {
     const message = `schema.registry.listener is bound to ${host || 'all addresses'} WITHOUT AUTHENTICATION: any client that reaches it can read, write and delete schemas`
     this.#log.warn(message, { event: 'open_listener', host })
-  }
-
-  #place(): SchemaPlace {
-    const { controller, partitions, peers } = this.#options.running() ?? {}
-    const partition = controller?.image.topicByName(SCHEMAS_TOPIC)?.partitions[0]
-    if (!peers?.replication || partition === undefined || typeof partitions?.leader(SCHEMAS_TOPIC, 0) !== 'string')
-      return 'here'
-    return peers.leaderOf(SCHEMAS_TOPIC, 0) ?? 'nobody'
-  }
-
-  #reader(): PartitionReader {
-    const running = this.#options.running()
-    if (running === null) throw new SchemaLogError(NOT_RUNNING)
-    const topic = running.controller.image.topicByName(SCHEMAS_TOPIC)
-    if (topic === undefined) throw new SchemaLogError('it was deleted')
-    checkPartitionCount(topic.partitions.length)
-    checkCompacted(topicSettings(topic.configs, this.#options.settings()))
-    return running.data.reader
-  }
-
-  async #ask(...rpc: Parameters<AskSchemas>): Promise<unknown> {
-    try {
-      return await this.#options.running()?.peers.ask(...rpc)
-    } catch (error) {
-      if (!(error instanceof CoordinatorError)) throw error
-      return null
-    }
-  }
-
-  #topic(): SchemaTopic {
-    const { clock, running, settings } = this.#options
-    return new SchemaTopic({
-      clock,
-      leader: () => running()?.partitions.leader(SCHEMAS_TOPIC, 0) ?? 'NOT_LEADER_OR_FOLLOWER',
-      partitionCount: () => running()?.controller.image.topicByName(SCHEMAS_TOPIC)?.partitions.length ?? 0,
-      catchUp: async () => (await running()?.peers.isUpToDate()) ?? true,
-      ensure: () => this.#ensureTopic(),
-      commitTimeoutMs: () => settings()['offsets.commit.timeout.ms']
-    })
-  }
-
-  /** Resolves with null, or with why the topic cannot be created. */
-  async #ensureTopic(): Promise<string | null> {
-    const running = this.#options.running()
-    if (running === null) return NOT_RUNNING
-    const { controller } = running
-    if (controller.image.topicByName(SCHEMAS_TOPIC) !== undefined) return null
-    const configs = new Map([
-      ['cleanup.policy', 'compact'],
-      // Whatever the cluster's default: a leader without the last records would assign their ids again.
-      ['unclean.leader.election.enable', 'false']
-    ])
-    const topic = { name: SCHEMAS_TOPIC, partitionCount: 1, replicationFactor: -1, assignments: null, configs }
-    const [created] = await controller.createTopics([topic], { validateOnly: false })
-    if (created === undefined || !('errorMessage' in created)) return null
-    const errorName = errorByCode(created.errorCode)?.name
-    return errorName === 'TOPIC_ALREADY_EXISTS' ? null : `it cannot be created: ${created.errorMessage}`
   }
 }

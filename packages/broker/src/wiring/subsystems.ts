@@ -14,7 +14,7 @@ import { ParkedFetches } from '../partition/parked-fetches.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
 import { LocalConnector } from '../pipeline/local-connection.ts'
 import type { ClaimedDirectories } from '../startup/open-directories.ts'
-import { replicaSizeServices } from './console-admin.ts'
+import { ReplicaSizeReader } from '../data-access/replica-sizes.ts'
 import type { BrokerContext } from './context.ts'
 import { createCoordinators } from './coordinators.ts'
 import { createDataAccess } from './data-access.ts'
@@ -88,9 +88,10 @@ export async function createSubsystems(options: SubsystemOptions): Promise<Runni
   })
   peers.serve(new Map([...coordinators.transactions.services(), ...options.schemas.services()]))
   peers.serve(servicesOf({ ...lag.services, ...options.viewServices }))
-  peers.serve(replicaSizeServices({ controller, partitions }))
+  const replicaSizes = new ReplicaSizeReader({ nodeId: config.values['node.id'], image: controller.image, partitions, peers })
+  peers.serve(replicaSizes.services())
   const data = createDataAccess({ ...options, controller, partitions, coordinators, peers })
-  const storage = { data, directories, logChecks, partitions, diskWatch, maintenance }
+  const storage = { replicaSizes, data, directories, logChecks, partitions, diskWatch, maintenance }
   return {
     ...metadata,
     ...storage,

@@ -15,7 +15,7 @@ import {
   txnOffsetCommitApi
 } from '@streambus/protocol'
 import { describe, expect, test, vi } from 'vitest'
-import { CoordinatorError } from '../../src/coordinator/runtime/coordinator-error.ts'
+import { CoordinatorError } from '../../src/inter-broker/coordinator-error.ts'
 import { batchOf, type DataPlane, type DataPlaneOptions, openDataPlane, valuesIn } from '../data-plane.ts'
 
 interface Producer {

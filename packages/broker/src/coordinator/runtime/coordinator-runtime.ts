@@ -5,7 +5,7 @@ import type { EndMarker } from '@streambus/protocol/records'
 import type { Log } from '@streambus/storage-log'
 import type { Leadership } from '../../partition/leadership.ts'
 import { runSliced } from '../../scheduling/time-slices.ts'
-import { CoordinatorError } from './coordinator-error.ts'
+import { CoordinatorError } from '../../inter-broker/coordinator-error.ts'
 import type { CoordinatorShard, Decision } from './shard.ts'
 import { type HostOptions, ShardHost } from './shard-host.ts'
 

@@ -3,7 +3,7 @@ import { type Clock, DiskError } from '@streambus/base'
 import { AppendRefused } from '@streambus/storage-log'
 import type { RpcHandlers } from '../../inter-broker/table.ts'
 import type { PartitionSet } from '../../partition/partition-set.ts'
-import { CoordinatorError } from '../runtime/coordinator-error.ts'
+import { CoordinatorError } from '../../inter-broker/coordinator-error.ts'
 import type { Transactions } from './transactions.ts'
 
 /** Both resolve with false if the transaction is no longer open, and reject with CoordinatorError. */

@@ -7,7 +7,7 @@ import { NO_OTHER_BROKERS, type OtherBrokers } from '../../inter-broker/other-br
 import { OFFSETS_TOPIC } from '../../metadata/topic-names.ts'
 import type { WaitFailure } from '../../partition/commit-queue.ts'
 import type { PartitionSet } from '../../partition/partition-set.ts'
-import { CoordinatorError } from '../runtime/coordinator-error.ts'
+import { CoordinatorError } from '../../inter-broker/coordinator-error.ts'
 import type { Transaction } from './transaction.ts'
 import type { TransactionProbe } from './transaction-probe.ts'
 

@@ -1,6 +1,6 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { CoordinatorError } from '../../../src/coordinator/runtime/coordinator-error.ts'
+import { CoordinatorError } from '../../../src/inter-broker/coordinator-error.ts'
 import { type CoordinatorShard, nothing } from '../../../src/coordinator/runtime/shard.ts'
 import { ShardHost } from '../../../src/coordinator/runtime/shard-host.ts'
 import { openDataPlane } from '../../data-plane.ts'

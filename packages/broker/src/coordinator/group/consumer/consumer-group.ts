@@ -5,7 +5,7 @@ import type {
   GroupRecord,
   OffsetRecord
 } from '@streambus/protocol/group-records'
-import { CoordinatorError } from '../../runtime/coordinator-error.ts'
+import { CoordinatorError } from '../../../inter-broker/coordinator-error.ts'
 import type { CommitJudge, Group, OffsetCaller } from '../group.ts'
 import { type ConsumerMember, newConsumerMember, withAssignment, withMetadata } from './consumer-member.ts'
 import { PartitionOwners } from './partition-owners.ts'

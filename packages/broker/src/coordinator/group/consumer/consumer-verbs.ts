@@ -2,7 +2,7 @@
 import type { Prng } from '@streambus/base'
 import type { GroupRecord } from '@streambus/protocol/group-records'
 import { randomUuid } from '../../../metadata/uuid.ts'
-import { CoordinatorError } from '../../runtime/coordinator-error.ts'
+import { CoordinatorError } from '../../../inter-broker/coordinator-error.ts'
 import type { Decision, ShardTimers } from '../../runtime/shard.ts'
 import type { GroupProbe } from '../group-probe.ts'
 import type { GroupSettings } from '../group-settings.ts'

@@ -1,6 +1,6 @@
 // Compiles the regular expressions of subscriptions, and refuses invalid ones with Kafka's error.
 import { compilePattern, type NamePattern, PatternError, type PatternLimits } from '../../../config/name-pattern.ts'
-import { CoordinatorError } from '../../runtime/coordinator-error.ts'
+import { CoordinatorError } from '../../../inter-broker/coordinator-error.ts'
 
 /** A pattern of topic names, in the syntax of RE2 as with Kafka. */
 export type TopicPattern = NamePattern

@@ -1,0 +1,20 @@
+// Checks that cluster-wide features never read this broker's replicas directly, which would miss all other brokers.
+import path from 'node:path'
+import type { SourceFile } from './source.ts'
+
+const BROKER = 'packages/broker/src/'
+/** These use ClusterView, PartitionReader and PartitionWriter. */
+const CLUSTER_WIDE = /^(admin|admin-tasks|history|schemas)\/|^wiring\/(admin|console|schemas)|^observability\/.*\blag\b/
+/** Like a coordinator, the registry runs on its partition's leader, whose epoch and log end fence its appends. */
+const LEADER_SIDE: ReadonlySet<string> = new Set(['schemas/topic-log.ts', 'schemas/topic-locator.ts'])
+const REPLICA_LAYER = /^(partition|replication|log-dirs)\/|^data-access\/local-|^@streambus\/storage-log/
+
+export function localAccessViolations({ path: file, imports }: SourceFile): string[] {
+  const own = file.slice(BROKER.length)
+  if (!file.startsWith(BROKER) || !CLUSTER_WIDE.test(own) || LEADER_SIDE.has(own)) return []
+  const targetOf = (specifier: string): string =>
+    specifier.startsWith('.') ? path.posix.join(path.posix.dirname(own), specifier) : specifier
+  return imports
+    .filter(({ specifier }) => REPLICA_LAYER.test(targetOf(specifier)))
+    .map(({ specifier, line }) => `${file}:${line} imports ${specifier}, which covers only this broker: use ClusterView, PartitionReader or PartitionWriter`)
+}
