@@ -16,5 +16,8 @@ export function localAccessViolations({ path: file, imports }: SourceFile): stri
     specifier.startsWith('.') ? path.posix.join(path.posix.dirname(own), specifier) : specifier
   return imports
     .filter(({ specifier }) => REPLICA_LAYER.test(targetOf(specifier)))
-    .map(({ specifier, line }) => `${file}:${line} imports ${specifier}, which covers only this broker: use ClusterView, PartitionReader or PartitionWriter`)
+    .map(
+      ({ specifier, line }) =>
+        `${file}:${line} imports ${specifier}, which covers only this broker: use ClusterView, PartitionReader or PartitionWriter`
+    )
 }

@@ -101,7 +101,38 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
 
 /** Arrows between the folders of packages/broker/src. Files directly in src compose the broker and may import all. */
 const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
-  wiring: ['admin', 'admin-tasks', 'base/keystore', 'cluster', 'config', 'console', 'console/history', 'controller', 'coordinator', 'data-access', 'handlers', 'history', 'inter-broker', 'log-dirs', 'metadata', 'metrics', 'net', 'observability', 'partition', 'pipeline', 'protocol/records', 'raft/network', 'replication', 'scheduling', 'schema-registry/log', 'schemas', 'security', 'startup', 'storage-log', 'view'],
+  wiring: [
+    'admin',
+    'admin-tasks',
+    'base/keystore',
+    'cluster',
+    'config',
+    'console',
+    'console/history',
+    'controller',
+    'coordinator',
+    'data-access',
+    'handlers',
+    'history',
+    'inter-broker',
+    'log-dirs',
+    'metadata',
+    'metrics',
+    'net',
+    'observability',
+    'partition',
+    'pipeline',
+    'protocol/records',
+    'raft/network',
+    'replication',
+    'scheduling',
+    'schema-registry/log',
+    'schemas',
+    'security',
+    'startup',
+    'storage-log',
+    'view'
+  ],
   // The console's changes become Kafka requests; the previews read the metadata.
   'admin-tasks': [
     'config',
@@ -143,7 +174,20 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'security'
   ],
   pipeline: ['handlers', 'protocol', 'security'],
-  handlers: ['config', 'controller', 'coordinator', 'data-access', 'inter-broker', 'metadata', 'partition', 'protocol', 'protocol/records', 'scheduling', 'security', 'storage-log'],
+  handlers: [
+    'config',
+    'controller',
+    'coordinator',
+    'data-access',
+    'inter-broker',
+    'metadata',
+    'partition',
+    'protocol',
+    'protocol/records',
+    'scheduling',
+    'security',
+    'storage-log'
+  ],
   // Its shards' logs are partitions; the internal topics are made by the controller.
   coordinator: [
     'metadata',
@@ -193,7 +237,20 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'storage-log'
   ],
   // Its records are in a partition.
-  schemas: ['cluster', 'config', 'controller', 'data-access', 'inter-broker', 'partition', 'protocol', 'protocol/records', 'scheduling', 'schema-registry', 'schema-registry/log', 'storage-log'],
+  schemas: [
+    'cluster',
+    'config',
+    'controller',
+    'data-access',
+    'inter-broker',
+    'partition',
+    'protocol',
+    'protocol/records',
+    'scheduling',
+    'schema-registry',
+    'schema-registry/log',
+    'storage-log'
+  ],
   partition: ['config', 'inter-broker', 'log-dirs', 'metadata', 'protocol/records', 'scheduling', 'storage-log'],
   // It serves and fetches by Kafka's own Fetch.
   replication: ['inter-broker', 'partition', 'protocol', 'scheduling', 'storage-log'],

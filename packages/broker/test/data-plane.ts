@@ -153,7 +153,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     transactions,
     parked,
     logDirs: () => [],
-    desk: new QuorumAdmin({ quorum, clock, heardMs: () => null }),
+    quorumAdmin: new QuorumAdmin({ quorum, clock, heardMs: () => null }),
     probe,
     schemas: { checkNow: () => true, checkLater: async () => {} },
     clock: turns,

@@ -61,7 +61,7 @@ export const CLUSTER_BUGS: readonly Bug[] = [
     'follower.isJoining'
   ]),
   bug('c13', 'a leader does not look where the logs part', 'broker/src/replication/follower-session.ts', [
-    'return epoch < asked.lastFetchedEpoch || endOffset < asked.fetchOffset ? { epoch, endOffset } : null',
+    'return epoch < requested.lastFetchedEpoch || endOffset < requested.fetchOffset ? { epoch, endOffset } : null',
     'return endOffset < 0 ? { epoch, endOffset } : null'
   ]),
   bug('c14', 'a follower begins where it knows that all is committed', 'broker/src/replication/following.ts', [

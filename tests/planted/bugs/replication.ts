@@ -38,7 +38,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     ''
   ]),
   bug('p7', 'a leader does not look whether the logs agree', 'replication/follower-session.ts', [
-    'return epoch < asked.lastFetchedEpoch || endOffset < asked.fetchOffset ? { epoch, endOffset } : null',
+    'return epoch < requested.lastFetchedEpoch || endOffset < requested.fetchOffset ? { epoch, endOffset } : null',
     'return endOffset < 0 ? { epoch, endOffset } : null'
   ]),
   bug('p9', 'a replica joins the in-sync set with fewer records than are committed', 'partition/isr-tracker.ts', [
@@ -54,7 +54,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     'p9b',
     'a leader looks at the end of an epoch, and not whether it is the same one',
     'replication/follower-session.ts',
-    ['return epoch < asked.lastFetchedEpoch || endOffset', 'return endOffset']
+    ['return epoch < requested.lastFetchedEpoch || endOffset', 'return endOffset']
   ),
   rareBug(CONVERGENCE, 'p11', 'a former leader keeps an epoch in which it wrote nothing', 'replication/following.ts', [
     'replica.log.retractEpoch()',

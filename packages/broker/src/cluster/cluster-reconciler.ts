@@ -27,7 +27,7 @@ export interface ClusterReconcilerOptions extends ReconcileRules {
   /** The last known index of the metadata log. It changes whenever the image may have. */
   readonly knownIndex: () => number
   readonly quorum: Pick<MetadataQuorum, 'status' | 'changeMembers' | 'handOver'>
-  readonly desk: Pick<QuorumAdmin, 'tick'>
+  readonly quorumAdmin: Pick<QuorumAdmin, 'tick'>
   readonly cluster: Pick<ClusterCommands, 'electLeaders' | 'reassign' | 'finishReassignments'>
   readonly controller: Pick<Controller, 'alignMinInSync'>
   /** The member is connected and responsive. */
@@ -59,8 +59,8 @@ export class ClusterReconciler {
 
   /** Rejects with ProposalRefused if this broker is no longer the active controller. */
   async tick(): Promise<void> {
-    const { clock, desk, knownIndex, cluster, controller } = this.#options
-    desk.tick()
+    const { clock, quorumAdmin, knownIndex, cluster, controller } = this.#options
+    quorumAdmin.tick()
     await this.#removeDecommissioned()
     await this.#balance.tick(clock.monotonicMs())
     const index = knownIndex()

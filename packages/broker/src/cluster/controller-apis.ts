@@ -111,7 +111,7 @@ export class ControllerApis {
     const { queue, store } = this.#context
     return queue.run(event, () => {
       const isUnchanged = store.knownIndex === index
-      return { records: isUnchanged ? records : [], answer: () => isUnchanged }
+      return { records: isUnchanged ? records : [], respond: () => isUnchanged }
     })
   }
 

@@ -60,7 +60,7 @@ export class ControllerClient {
         unregister: nodeId => this.cluster.unregister(nodeId).catch(onRejected(refusal => refusal)),
         raiseVersion: raise => this.cluster.raiseVersion(raise).catch(onRejected(refusal => refusal))
       },
-      desk: {
+      quorumAdmin: {
         // Without a controller, this broker describes what it knows itself.
         describeQuorum: () => describeQuorum().catch(onRejected(() => quorumAdmin.describeQuorum())),
         changeVoter: change => changeVoter(change).catch(onRejected(refusal => refusal))
@@ -116,7 +116,7 @@ export class ControllerClient {
         remote.alterAllConfigs(alterations).catch(onRejected(refusal => alterations.map(() => refusal))),
       alterConfigs: async alteration => (await commands.alterAllConfigs([alteration]))[0] as Refusal,
       onImage: (listener, known) => controller.onImage(listener, known),
-      carryOut: (event, decide, onRefused) => this.#execute(event, decide).catch(onRejected(onRefused)),
+      execute: (event, decide, onRefused) => this.#execute(event, decide).catch(onRejected(onRefused)),
       settled: () => controller.settled()
     }
     return commands
@@ -129,8 +129,8 @@ export class ControllerClient {
       if (queue.isActive) return queue.run(event, decide)
       const index = await this.member.catchUp()
       await store.reached(index)
-      const { records, answer } = decide()
-      if (records.length === 0 || (await this.member.commitIfUnchanged(event, index, records))) return answer()
+      const { records, respond } = decide()
+      if (records.length === 0 || (await this.member.commitIfUnchanged(event, index, records))) return respond()
     }
   }
 

@@ -20,12 +20,12 @@ export async function surveyLogs(
   describe: DescribeLogs
 ): Promise<LogReports> {
   const isLive = (nodeId: number): boolean => isAvailable(image, nodeId)
-  const asked = partitions.flatMap(({ topicId, index }) => {
+  const wanted = partitions.flatMap(({ topicId, index }) => {
     const { leader, leaderEpoch = -1, replicas = [] } = image.topicById(topicId)?.partitions[index] ?? {}
     return leader === -1 ? replicas.filter(isLive).map(nodeId => ({ nodeId, topicId, index, leaderEpoch })) : []
   })
   const found = new Map<string, { readonly brokerEpoch: number; readonly report: LogReport }>()
-  const requests = [...Map.groupBy(asked, ({ nodeId }) => nodeId)].map(async ([nodeId, own]) => {
+  const requests = [...Map.groupBy(wanted, ({ nodeId }) => nodeId)].map(async ([nodeId, own]) => {
     const names = own.map(({ topicId, index }) => ({ topicId, index }))
     const { brokerEpoch = -1, reports = [] } = (await describe(nodeId, names)) ?? {}
     for (const [at, replica] of own.entries()) {

@@ -40,7 +40,7 @@ export class Membership {
       ...options.balance,
       image: store.image,
       knownIndex: () => store.knownIndex,
-      desk: options.quorumAdmin,
+      quorumAdmin: options.quorumAdmin,
       isAlive: member =>
         clock.monotonicMs() - (liveness.lastContactMs(member) ?? Number.NEGATIVE_INFINITY) < MEMBER_TIMEOUT_MS
     })

@@ -265,23 +265,23 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     const { voters, learners, lastIndex } = quorum.status
     const others = [...voters, ...learners].filter(member => member.nodeId !== nodeId)
     return others.map(member => {
-      const heardMs = this.heardMs(member.nodeId)
+      const lastContactMs = this.lastContactMs(member.nodeId)
       const lagEntries = lastIndex - Math.max(0, quorum.lastIndexOf(member))
       return {
         peer: member.nodeId,
         lagEntries,
-        sinceContactMs: heardMs === null ? null : clock.monotonicMs() - heardMs
+        sinceContactMs: lastContactMs === null ? null : clock.monotonicMs() - lastContactMs
       }
     })
   }
 
-  heardMs(brokerId: number): number | null {
+  lastContactMs(brokerId: number): number | null {
     const id = this.#memberOf(brokerId)
     const heard = this.network.lastContactOf(id)
     return heard === 'gone' ? this.network.lostSinceMs(id) : heard
   }
 
-  isHeard(brokerId: number): boolean {
+  isInContact(brokerId: number): boolean {
     const heard = this.network.lastContactOf(this.#memberOf(brokerId))
     const { clock, sessionTimeoutMs } = this.#options
     return typeof heard === 'number' && clock.monotonicMs() - heard <= sessionTimeoutMs()

@@ -31,7 +31,7 @@ export type RoutedCluster = Pick<
 export interface RoutedCommands {
   readonly controller: Commands
   readonly cluster: RoutedCluster
-  readonly desk: Pick<QuorumAdmin, 'describeQuorum' | 'changeVoter'>
+  readonly quorumAdmin: Pick<QuorumAdmin, 'describeQuorum' | 'changeVoter'>
 }
 
 export interface Connections {
@@ -79,7 +79,7 @@ export interface Peers extends OtherBrokers {
   /** Resolves when no failover is imminent, so that clients are not sent to a dead leader. Null: no need to wait. */
   leadersSettled(): Promise<void> | null
   /** The monotonic time of the last contact with another broker; null: none. */
-  heardMs(brokerId: number): number | null
+  lastContactMs(brokerId: number): number | null
   /** Whether the last contact with another broker is within the session timeout. */
-  isHeard(brokerId: number): boolean
+  isInContact(brokerId: number): boolean
 }

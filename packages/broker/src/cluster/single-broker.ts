@@ -18,7 +18,7 @@ export function singleBroker(clock: Clock): Peers {
     connect: ({ quorum, controller, cluster }) => ({
       controller,
       cluster,
-      desk: new QuorumAdmin({ quorum, clock, heardMs: () => null })
+      quorumAdmin: new QuorumAdmin({ quorum, clock, heardMs: () => null })
     }),
     serve() {},
     start: startLog => startLog(),
@@ -28,7 +28,7 @@ export function singleBroker(clock: Clock): Peers {
     onControllerActive() {},
     isUpToDate: async () => true,
     leadersSettled: () => null,
-    heardMs: () => null,
-    isHeard: () => false
+    lastContactMs: () => null,
+    isInContact: () => false
   }
 }

@@ -11,19 +11,19 @@ const DONE: Refusal = { errorCode: Errors.NONE.code, errorMessage: '' }
 
 /** One result per ACL, in order. An existing ACL counts as created. */
 export function createAcls(controller: Commands, rules: readonly (AclRule | Refusal)[]): Promise<Refusal[]> {
-  return controller.carryOut(
+  return controller.execute(
     'alter_acls',
     () => {
       const { acls } = controller.image
       const added = new Map<string, AclRule>()
-      const answers = rules.map((rule): Refusal => {
+      const results = rules.map((rule): Refusal => {
         if ('errorCode' in rule) return rule
         const problem = ruleProblem(rule)
         if (problem !== null) return { errorCode: Errors.INVALID_REQUEST.code, errorMessage: problem }
         if (!acls.has(rule)) added.set(ruleKey(rule), rule)
         return DONE
       })
-      return { records: Array.from(added.values(), rule => ({ type: 'acl', rule })), answer: () => answers }
+      return { records: Array.from(added.values(), rule => ({ type: 'acl', rule })), respond: () => results }
     },
     refusal => rules.map(() => refusal)
   )
@@ -34,15 +34,15 @@ export function deleteAcls(
   controller: Commands,
   filters: readonly (((rule: AclRule) => boolean) | Refusal)[]
 ): Promise<DeletedRules[]> {
-  return controller.carryOut(
+  return controller.execute(
     'alter_acls',
     () => {
       const all = [...controller.image.acls.all()]
-      const answers = filters.map((filter): DeletedRules => {
+      const results = filters.map((filter): DeletedRules => {
         return typeof filter === 'function' ? { ...DONE, rules: all.filter(filter) } : { ...filter, rules: [] }
       })
-      const removed = new Set(answers.flatMap(({ rules }) => rules))
-      return { records: Array.from(removed, rule => ({ type: 'acl-removed', rule })), answer: () => answers }
+      const removed = new Set(results.flatMap(({ rules }) => rules))
+      return { records: Array.from(removed, rule => ({ type: 'acl-removed', rule })), respond: () => results }
     },
     refusal => filters.map(() => ({ ...refusal, rules: [] }))
   )

@@ -45,8 +45,8 @@ export class AutoCreation {
     await Promise.all(
       [...waits].map(async ([name, creation]) => {
         const errorCode = await creation
-        const isThere = errorCode === Errors.NONE.code || errorCode === Errors.TOPIC_ALREADY_EXISTS.code
-        if (!isThere) errors.set(name, errorCode)
+        const exists = errorCode === Errors.NONE.code || errorCode === Errors.TOPIC_ALREADY_EXISTS.code
+        if (!exists) errors.set(name, errorCode)
       })
     )
     return errors
@@ -56,18 +56,18 @@ export class AutoCreation {
   #create(names: readonly string[]): ReadonlyMap<string, Promise<number>> {
     const creations = new Map<string, Promise<number>>()
     if (names.length === 0) return creations
-    const answers = this.#options.create(names)
+    const results = this.#options.create(names)
     for (const [i, name] of names.entries()) {
-      const creation = this.#errorCodeOf(name, answers, i)
+      const creation = this.#errorCodeOf(name, results, i)
       this.#inFlight.set(name, creation)
       creations.set(name, creation)
     }
     return creations
   }
 
-  async #errorCodeOf(name: string, answers: Promise<readonly number[]>, index: number): Promise<number> {
+  async #errorCodeOf(name: string, results: Promise<readonly number[]>, index: number): Promise<number> {
     try {
-      return (await answers)[index] as number
+      return (await results)[index] as number
     } finally {
       this.#inFlight.delete(name)
     }

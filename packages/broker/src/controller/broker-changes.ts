@@ -4,7 +4,7 @@ import type { BrokerInfo, BrokerState, MetadataImage, PartitionImage, TopicImage
 import type { MetadataRecord } from '../metadata/records.ts'
 import { changed, type Electorate, elect, withMinInSync } from './election.ts'
 
-export interface ElectionRule extends Omit<Electorate, 'isAvailable' | 'hasRoom' | 'comparesLogs'> {
+export interface ElectionRule extends Omit<Electorate, 'isAvailable' | 'hasSpace' | 'comparesLogs'> {
   /** `flush.policy=os`: after a power loss, a replica may lack records that it has confirmed. */
   readonly mayForget: boolean
 }
@@ -61,7 +61,7 @@ export function changeBroker(image: MetadataImage, change: BrokerChange, rules: 
     return state !== undefined && !state.isFenced && !state.isStopping
   }
   const { isFull = image.brokers.get(nodeId)?.isFull === true } = change
-  const hasRoom = (other: number): boolean => !(other === nodeId ? isFull : image.brokers.get(other)?.isFull === true)
+  const hasSpace = (other: number): boolean => !(other === nodeId ? isFull : image.brokers.get(other)?.isFull === true)
   const state: MetadataRecord = { type: 'broker-state', nodeId, isFenced, isStopping, ...(isFull && { isFull }) }
   const records: MetadataRecord[] = [state]
   const comparesLogs = image.protocolVersion >= LOG_COMPARISON_VERSION
@@ -72,7 +72,7 @@ export function changeBroker(image: MetadataImage, change: BrokerChange, rules: 
     for (const partition of topic.partitions) {
       if (!partition.replicas.includes(nodeId)) continue
       const held = directoryIds === undefined ? partition : withoutLostDisk(partition, nodeId, directoryIds)
-      const elected = elect(held, { ...rule, isAvailable, hasRoom, comparesLogs })
+      const elected = elect(held, { ...rule, isAvailable, hasSpace, comparesLogs })
       let next = comparesLogs && isReleased ? withMinInSync(elected, rule.minInSync) : elected
       if (hasForgotten && comparesLogs) next = withUnverified(elected, nodeId)
       else if (hasForgotten && mayForget) next = withoutEligible(elected, nodeId)

@@ -83,7 +83,7 @@ export class ClusterCommands {
         if (version > 0) records.unshift({ type: 'protocol-version', version })
         records.unshift({ type: 'cluster', clusterId })
       }
-      return { records, answer: () => undefined }
+      return { records, respond: () => undefined }
     })
   }
 
@@ -100,9 +100,9 @@ export class ClusterCommands {
       'raise_version',
       () => {
         const problem = raiseProblem(image, version)
-        if (problem !== null) return { records: [], answer: () => refuse('INVALID_UPDATE_VERSION', problem) }
+        if (problem !== null) return { records: [], respond: () => refuse('INVALID_UPDATE_VERSION', problem) }
         const isChanged = !validateOnly && version > image.protocolVersion
-        return { records: isChanged ? [{ type: 'protocol-version', version }] : [], answer: () => refuse('NONE', '') }
+        return { records: isChanged ? [{ type: 'protocol-version', version }] : [], respond: () => refuse('NONE', '') }
       },
       refusal => refusal
     )
@@ -121,7 +121,7 @@ export class ClusterCommands {
       const isSame = broker?.isFenced === change.isFenced && broker.isStopping === change.isStopping
       const isStale = (change.brokerEpoch ?? broker?.epoch) !== broker?.epoch
       const records = broker === undefined || isSame || isStale ? [] : changeBroker(image, change, rules)
-      return { records, answer: () => undefined }
+      return { records, respond: () => undefined }
     })
   }
 
@@ -131,7 +131,7 @@ export class ClusterCommands {
     return this.#run('change_broker', () => {
       const broker = image.brokers.get(nodeId)
       const isSame = broker === undefined || (broker.isFull ?? false) === isFull
-      return { records: isSame ? [] : changeBroker(image, { ...broker, isFull }, rules), answer: () => undefined }
+      return { records: isSame ? [] : changeBroker(image, { ...broker, isFull }, rules), respond: () => undefined }
     })
   }
 
@@ -144,7 +144,7 @@ export class ClusterCommands {
     return this.#run(
       'change_broker',
       () => {
-        const refused = (refusal: Refusal) => ({ records: [], answer: () => refusal })
+        const refused = (refusal: Refusal) => ({ records: [], respond: () => refusal })
         const broker = image.brokers.get(nodeId)
         if (broker === undefined) {
           return refused(refuse('BROKER_ID_NOT_REGISTERED', `broker ${nodeId} does not belong to the cluster`))
@@ -161,7 +161,7 @@ export class ClusterCommands {
         }
         const fenced = isFenced ? [] : changeBroker(image, { nodeId, isFenced: true, isStopping: false }, rules)
         const removed: MetadataRecord = { type: 'broker-removed', nodeId, epoch: image.lastBrokerEpoch }
-        return { records: [...fenced, removed], answer: () => ({ errorCode: Errors.NONE.code, errorMessage: '' }) }
+        return { records: [...fenced, removed], respond: () => ({ errorCode: Errors.NONE.code, errorMessage: '' }) }
       },
       refusal => refusal
     )
@@ -251,13 +251,13 @@ export class ClusterCommands {
   #run<T>(event: ControllerEvent, decide: Decide<T>, onRefused?: (refusal: Refusal) => T): Promise<T> {
     const { queue, elections } = this.#options
     const decided: Decide<T> = () => {
-      const { records, answer } = decide()
+      const { records, respond } = decide()
       const committed = elections?.decided(records)
       return {
         records,
-        answer() {
+        respond() {
           committed?.()
-          return answer()
+          return respond()
         }
       }
     }
@@ -273,7 +273,7 @@ export class ClusterCommands {
       event,
       () => {
         const records = new Map<string, MetadataRecord>()
-        const answers = items.map((item): ErrorName => {
+        const results = items.map((item): ErrorName => {
           const key = `${item.topicId}/${item.index}`
           if (records.has(key)) return 'INVALID_REQUEST'
           const next = this.#next(item, (partition, electorate) => decide(partition, electorate, item))
@@ -281,7 +281,7 @@ export class ClusterCommands {
           if (next !== null) records.set(key, next)
           return 'NONE'
         })
-        return { records: [...records.values()], answer: () => answers }
+        return { records: [...records.values()], respond: () => results }
       },
       ({ errorCode }) => {
         if (errorCode === Errors.NOT_CONTROLLER.code) return items.map(() => 'NOT_CONTROLLER')
@@ -305,11 +305,11 @@ export class ClusterCommands {
 
   #electorateOf(topic: TopicImage): Electorate & ElectionRule {
     const { image, rules } = this.#options
-    const hasRoom = (nodeId: number): boolean => image.brokers.get(nodeId)?.isFull !== true
+    const hasSpace = (nodeId: number): boolean => image.brokers.get(nodeId)?.isFull !== true
     return {
       ...rules(topic),
       isAvailable: nodeId => isAvailable(image, nodeId),
-      hasRoom,
+      hasSpace,
       comparesLogs: image.protocolVersion >= LOG_COMPARISON_VERSION
     }
   }

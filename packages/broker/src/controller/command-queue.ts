@@ -21,7 +21,7 @@ export function refuse(error: ErrorName, errorMessage: string): Refusal {
 }
 
 /** Computes, from the committed image only, a command's records and its response once they are committed. */
-export type Decide<T> = () => { readonly records: readonly MetadataRecord[]; readonly answer: () => T }
+export type Decide<T> = () => { readonly records: readonly MetadataRecord[]; readonly respond: () => T }
 
 export interface CommandQueueOptions {
   readonly stream: MetadataStream
@@ -101,15 +101,15 @@ export class CommandQueue implements MetadataDecider {
     const { store, clock } = this.#options
     try {
       if (!this.#isActive) throw new ProposalRefused('NOT_CONTROLLER', 'this broker is not the active controller')
-      const { records, answer } = decide()
-      if (records.length === 0) return answer()
+      const { records, respond } = decide()
+      if (records.length === 0) return respond()
       requireVersion(records, store.image.protocolVersion)
       this.#checkInvariants(event, records)
       await this.#propose(records)
       const committedMs = clock.monotonicMs()
       await store.applied()
       this.#probe.applied(clock.monotonicMs() - committedMs)
-      return answer()
+      return respond()
     } catch (error) {
       if (!(error instanceof ProposalRefused) || onRefused === undefined) throw error
       return onRefused(refuse(error instanceof UnsafeChange ? 'POLICY_VIOLATION' : error.errorName, error.message))

@@ -111,7 +111,7 @@ export type Commands = Pick<
   | 'alterAllConfigs'
   | 'allocateProducerIds'
   | 'assignDirectories'
-  | 'carryOut'
+  | 'execute'
   | 'settled'
 >
 
@@ -158,12 +158,12 @@ export class Controller {
   async assignDirectories(nodeId: number, assignments: readonly DirectoryAssignment[]): Promise<boolean> {
     for (let at = 0; at < assignments.length; at += ASSIGNMENTS_PER_BATCH) {
       const batch = assignments.slice(at, at + ASSIGNMENTS_PER_BATCH)
-      const isHeard = await this.#queue.run(
+      const isRecorded = await this.#queue.run(
         'assign_directories',
-        () => ({ records: batch.flatMap(each => this.#assigned(nodeId, each)), answer: () => true }),
+        () => ({ records: batch.flatMap(each => this.#assigned(nodeId, each)), respond: () => true }),
         ({ errorCode }) => errorCode !== Errors.NOT_CONTROLLER.code
       )
-      if (!isHeard) return false
+      if (!isRecorded) return false
     }
     return true
   }
@@ -190,7 +190,7 @@ export class Controller {
         for (const name of validateOnly ? (before?.names ?? []) : []) collisions.add(name)
         const plans = topics.map(topic => this.#planTopic(topic, taken, collisions))
         const records = validateOnly ? [] : plans.flatMap(plan => ('records' in plan ? plan.records : []))
-        return { records, answer: () => plans.map(plan => ('records' in plan ? created(plan.records) : plan)) }
+        return { records, respond: () => plans.map(plan => ('records' in plan ? created(plan.records) : plan)) }
       },
       refusal => topics.map(() => refusal)
     )
@@ -208,7 +208,7 @@ export class Controller {
       () => {
         const isKnown = this.#state.topicById(topicId) !== undefined
         const errorCode = isKnown ? Errors.NONE.code : Errors.UNKNOWN_TOPIC_ID.code
-        return { records: isKnown ? [{ type: 'topic-removed', topicId }] : [], answer: () => ({ errorCode }) }
+        return { records: isKnown ? [{ type: 'topic-removed', topicId }] : [], respond: () => ({ errorCode }) }
       },
       refusal => refusal
     )
@@ -226,16 +226,16 @@ export class Controller {
       () => {
         const plan = this.#planPartitions(request)
         const isRefused = 'errorCode' in plan
-        const answer = isRefused ? plan : { errorCode: Errors.NONE.code, errorMessage: '' }
-        return { records: isRefused || request.validateOnly ? [] : plan.records, answer: () => answer }
+        const result = isRefused ? plan : { errorCode: Errors.NONE.code, errorMessage: '' }
+        return { records: isRefused || request.validateOnly ? [] : plan.records, respond: () => result }
       },
       refusal => refusal
     )
   }
 
   async alterConfigs(alteration: ConfigAlteration): Promise<Refusal> {
-    const [answer] = await this.alterAllConfigs([alteration])
-    return answer as Refusal
+    const [result] = await this.alterAllConfigs([alteration])
+    return result as Refusal
   }
 
   /** One result per alteration, in order, with one fsync for all. No resource may appear twice. */
@@ -246,7 +246,7 @@ export class Controller {
         const plans = alterations.map(alteration => this.#planConfigs(alteration))
         const configs = plans.flatMap(plan => ('records' in plan ? plan.records : []))
         const records = [...configs, ...this.#options.minInSync.effectsOf(configs)]
-        return { records, answer: () => plans.map(plan => ('records' in plan ? ALTERED : plan)) }
+        return { records, respond: () => plans.map(plan => ('records' in plan ? ALTERED : plan)) }
       },
       refusal => alterations.map(() => refusal)
     )
@@ -256,7 +256,7 @@ export class Controller {
   async alignMinInSync(): Promise<void> {
     const { minInSync } = this.#options
     if (minInSync.corrections().length === 0) return
-    await this.#queue.run('alter_configs', () => ({ records: minInSync.corrections(), answer: () => undefined }))
+    await this.#queue.run('alter_configs', () => ({ records: minInSync.corrections(), respond: () => undefined }))
   }
 
   /** A block of producer ids that is allocated only once. */
@@ -264,20 +264,20 @@ export class Controller {
     return this.#queue.run('allocate_producer_ids', () => {
       const first = this.#state.nextProducerId
       const next = first + PRODUCER_ID_BLOCK
-      return { records: [{ type: 'producer-ids', next }], answer: () => ({ first, count: PRODUCER_ID_BLOCK }) }
+      return { records: [{ type: 'producer-ids', next }], respond: () => ({ first, count: PRODUCER_ID_BLOCK }) }
     })
   }
 
   /** Executes a command that is defined outside this class. See CommandQueue.run. */
-  carryOut<T>(event: ControllerEvent, decide: Decide<T>, onRefused: (refusal: Refusal) => T): Promise<T> {
+  execute<T>(event: ControllerEvent, decide: Decide<T>, onRefused: (refusal: Refusal) => T): Promise<T> {
     return this.#queue.run(event, decide, onRefused)
   }
 
   /** The replication factor of a topic created now with this requested one; −1 requests the default. */
-  replicasFor(asked: number): number {
+  replicasFor(requested: number): number {
     const { replicationFactor } = this.#options.defaults()
     const preset = replicationFactor === -1 ? Math.min(this.#state.brokers.size, REPLICAS_ENOUGH) : replicationFactor
-    return asked === -1 ? preset : asked
+    return requested === -1 ? preset : requested
   }
 
   /** Resolves when all queued commands have finished. */

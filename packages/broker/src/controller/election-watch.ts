@@ -9,7 +9,7 @@ export interface ElectionWatchOptions {
   readonly image: MetadataImage
   readonly probe: Pick<ControllerProbe, 'elected'>
   /** The monotonic time of the last contact with a broker; null: unknown, as for this broker itself. */
-  readonly heardMs: (nodeId: number) => number | null
+  readonly lastContactMs: (nodeId: number) => number | null
   /** `leader` may lack records that were acknowledged. */
   readonly onUnclean: (topic: string, index: number, leader: number) => void
 }
@@ -43,10 +43,10 @@ export class ElectionWatch {
   }
 
   #committed(before: PartitionImage, { topicId, index, leader }: PartitionRecord, type: ElectionType | null): void {
-    const { clock, heardMs, probe, image, onUnclean } = this.#options
+    const { clock, lastContactMs, probe, image, onUnclean } = this.#options
     const key = `${topicId}/${index}`
     const nowMs = clock.monotonicMs()
-    const sinceMs = this.#leaderlessSinceMs.get(key) ?? (before.leader === -1 ? null : heardMs(before.leader))
+    const sinceMs = this.#leaderlessSinceMs.get(key) ?? (before.leader === -1 ? null : lastContactMs(before.leader))
     if (type === null) {
       this.#leaderlessSinceMs.set(key, sinceMs ?? nowMs)
       return

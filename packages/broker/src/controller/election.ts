@@ -7,7 +7,7 @@ export interface Electorate {
   /** Registered, not fenced, and not in controlled shutdown. */
   isAvailable(nodeId: number): boolean
   /** False: the broker's disk is full, so it leads only if no other ISR member can. Default: true. */
-  hasRoom?(nodeId: number): boolean
+  hasSpace?(nodeId: number): boolean
   /** `min.insync.replicas` of the topic. */
   readonly minInSync: MinInSyncSetting
   /** How long clients may still be in reconnect backoff for a broker that has returned. Default: 0. */
@@ -32,7 +32,7 @@ export function elect(partition: PartitionImage, electorate: Electorate): Partit
   const left = partition.isr.filter(nodeId => !isAvailable(nodeId))
   const { minInSync, comparesLogs = false } = electorate
   const eligible = comparesLogs ? outsideIsr(partition, isr, left) : eligibleAfter(partition, { isr, left, minInSync })
-  const able = withRoom(isr, electorate)
+  const able = withSpace(isr, electorate)
   const inSync = able.includes(leader) ? leader : firstReachable(replicas, able, electorate)
   if (inSync !== undefined) return changed(partition, { leader: inSync, isr, eligible })
   if (comparesLogs && replicas.length > 1) return changed(partition, { leader: -1, isr, eligible })
@@ -61,15 +61,15 @@ export function firstReachable(
   return best
 }
 
-function withRoom(inSync: readonly number[], { hasRoom }: Electorate): readonly number[] {
-  const able = inSync.filter(nodeId => hasRoom?.(nodeId) !== false)
+function withSpace(inSync: readonly number[], { hasSpace }: Electorate): readonly number[] {
+  const able = inSync.filter(nodeId => hasSpace?.(nodeId) !== false)
   return able.length > 0 ? able : inSync
 }
 
 /** Moves leadership from a broker with a full disk to another ISR member, if there is one. */
 export function relieve(partition: PartitionImage, electorate: Electorate): PartitionImage {
   const { leader, replicas, isr } = partition
-  const able = withRoom(isr, electorate)
+  const able = withSpace(isr, electorate)
   return able.includes(leader)
     ? partition
     : changed(partition, { leader: firstReachable(replicas, able, electorate) ?? leader })
@@ -79,7 +79,7 @@ export function relieve(partition: PartitionImage, electorate: Electorate): Part
 export function preferLeader(partition: PartitionImage, electorate: Electorate): PartitionImage {
   const [first = -1] = partition.replicas
   const mayLead =
-    partition.isr.includes(first) && electorate.isAvailable(first) && electorate.hasRoom?.(first) !== false
+    partition.isr.includes(first) && electorate.isAvailable(first) && electorate.hasSpace?.(first) !== false
   return mayLead ? changed(partition, { leader: first }) : partition
 }
 

@@ -123,10 +123,10 @@ function protect(disk: Disk, directory: string, properties: MetaProperties): boo
 }
 
 /** Called before a directory's journal is created and after it is removed. Durable on return. False: no change. */
-export function noteJournal(disk: Disk, directory: string, isThere: boolean): boolean {
+export function noteJournal(disk: Disk, directory: string, exists: boolean): boolean {
   const path = `${directory}/${FILE}`
   const text = readWhole(disk, path).toString('utf8')
-  const noted = text.replace(/^version=.*$/m, `version=${isThere ? JOURNAL_VERSION : VERSION}`)
+  const noted = text.replace(/^version=.*$/m, `version=${exists ? JOURNAL_VERSION : VERSION}`)
   if (noted !== text) replaceWhole(disk, path, Buffer.from(noted))
   return noted !== text
 }

@@ -23,11 +23,11 @@ export function alterQuotas(
   alterations: readonly QuotaAlteration[],
   validateOnly: boolean
 ): Promise<Refusal[]> {
-  return controller.carryOut(
+  return controller.execute(
     'alter_quotas',
     () => {
       const records: MetadataRecord[] = []
-      const answers = alterations.map((alteration): Refusal => {
+      const results = alterations.map((alteration): Refusal => {
         const entity = entityOf(alteration.entity)
         if (typeof entity === 'string') return invalid(entity)
         const problem = alteration.ops.map(problemOf).find(each => each !== null)
@@ -37,7 +37,7 @@ export function alterQuotas(
         }
         return DONE
       })
-      return { records: validateOnly ? [] : records, answer: () => answers }
+      return { records: validateOnly ? [] : records, respond: () => results }
     },
     refusal => alterations.map(() => refusal)
   )

@@ -22,10 +22,10 @@ export function alterScramUsers(
   controller: Commands,
   changes: readonly ScramChange[]
 ): Promise<ReadonlyMap<string, Refusal>> {
-  return controller.carryOut(
+  return controller.execute(
     'alter_scram_users',
     () => {
-      const answers = new Map<string, Refusal>()
+      const results = new Map<string, Refusal>()
       const seen = new Set<string>()
       for (const change of changes) {
         const { user, mechanism } = change
@@ -34,10 +34,10 @@ export function alterScramUsers(
           ? refuse('DUPLICATE_RESOURCE', 'A user credential cannot be altered twice in the same request')
           : problemOf(controller, change)
         seen.add(key)
-        if (refusal !== null && !answers.has(user)) answers.set(user, refusal)
+        if (refusal !== null && !results.has(user)) results.set(user, refusal)
       }
-      const records = changes.filter(({ user }) => !answers.has(user)).map(recordOf)
-      return { records, answer: () => answers }
+      const records = changes.filter(({ user }) => !results.has(user)).map(recordOf)
+      return { records, respond: () => results }
     },
     refusal => new Map(changes.map(({ user }) => [user, refusal]))
   )
@@ -47,8 +47,8 @@ function problemOf({ image }: Commands, { user, mechanism, credential }: ScramCh
   if (user === '') return refuse('UNACCEPTABLE_CREDENTIAL', 'Username must not be empty')
   if (mechanism === null) return refuse('UNSUPPORTED_SASL_MECHANISM', 'Unknown SCRAM mechanism')
   if (credential === null) {
-    const isThere = image.scramUsers.find(user, mechanism) !== undefined
-    return isThere ? null : refuse('RESOURCE_NOT_FOUND', 'Attempt to delete a user credential that does not exist')
+    const exists = image.scramUsers.find(user, mechanism) !== undefined
+    return exists ? null : refuse('RESOURCE_NOT_FOUND', 'Attempt to delete a user credential that does not exist')
   }
   if (credential.iterations < ITERATIONS_MIN) return refuse('UNACCEPTABLE_CREDENTIAL', 'Too few iterations')
   return credential.iterations > ITERATIONS_MAX ? refuse('UNACCEPTABLE_CREDENTIAL', 'Too many iterations') : null

@@ -11,8 +11,8 @@ import {
   writeTxnMarkersApi
 } from '@streambus/protocol'
 import { AppendRefused } from '@streambus/storage-log'
-import { CoordinatorError } from '../inter-broker/coordinator-error.ts'
 import type { MarkerWriter } from '../coordinator/transaction/marker-writer.ts'
+import { CoordinatorError } from '../inter-broker/coordinator-error.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import type { Handler } from './handler.ts'

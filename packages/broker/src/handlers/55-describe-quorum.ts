@@ -23,16 +23,16 @@ type Partition = Input<DescribeQuorumResponse>['topics'][number]['partitions'][n
 export function describeQuorumHandler(dependencies: {
   readonly nodeId: number
   readonly image: MetadataImage
-  readonly desk: Pick<QuorumAdmin, 'describeQuorum'>
+  readonly quorumAdmin: Pick<QuorumAdmin, 'describeQuorum'>
 }): Handler<DescribeQuorumRequest, DescribeQuorumResponse> {
-  const { nodeId, image, desk } = dependencies
+  const { nodeId, image, quorumAdmin } = dependencies
   return {
     api: describeQuorumApi,
     async handle({ topics }, { session, access, apiVersion }) {
       if (!access.isAllowed('DESCRIBE', 'CLUSTER', CLUSTER_NAME)) {
         return { errorCode: Errors.CLUSTER_AUTHORIZATION_FAILED.code, errorMessage: null, topics: [] }
       }
-      const description = await desk.describeQuorum()
+      const description = await quorumAdmin.describeQuorum()
       const nodes = [...description.voters, ...description.learners].flatMap(voter => {
         const broker = image.brokers.get(voter.nodeId)
         if (broker === undefined) return []

@@ -14,7 +14,7 @@ import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import type { AnyHandler, Handler, RequestContext } from './handler.ts'
 
 export interface VoterDependencies {
-  readonly desk: Pick<QuorumAdmin, 'changeVoter'>
+  readonly quorumAdmin: Pick<QuorumAdmin, 'changeVoter'>
   readonly image: Pick<MetadataImage, 'clusterId'>
 }
 
@@ -41,7 +41,7 @@ export function removeRaftVoterHandler(
 }
 
 async function answer(
-  { desk, image }: VoterDependencies,
+  { quorumAdmin, image }: VoterDependencies,
   {
     kind,
     clusterId,
@@ -56,6 +56,6 @@ async function answer(
   })
   if (!access.isAllowed('ALTER', 'CLUSTER', CLUSTER_NAME)) return refused(Errors.CLUSTER_AUTHORIZATION_FAILED)
   if (clusterId !== null && clusterId !== image.clusterId) return refused(Errors.INCONSISTENT_CLUSTER_ID)
-  const { errorCode, errorMessage } = await desk.changeVoter({ kind, nodeId, directoryId })
+  const { errorCode, errorMessage } = await quorumAdmin.changeVoter({ kind, nodeId, directoryId })
   return { errorCode, errorMessage: errorMessage || null }
 }

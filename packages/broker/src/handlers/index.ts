@@ -88,7 +88,7 @@ export interface HandlerDependencies extends Pick<FetchDependencies, 'followers'
   readonly transactions: Transactions
   readonly parked: ParkedFetches
   readonly logDirs: () => readonly LogDirView[]
-  readonly desk: Pick<QuorumAdmin, 'describeQuorum' | 'changeVoter'>
+  readonly quorumAdmin: Pick<QuorumAdmin, 'describeQuorum' | 'changeVoter'>
   readonly probe: PartitionProbe
   readonly schemas: SchemaChecks
   readonly clock: Clock
@@ -205,7 +205,7 @@ export function transactionHandlers(dependencies: {
 }
 
 function adminHandlers(dependencies: HandlerDependencies): AnyHandler[] {
-  const { nodeId, controller, cluster, configs, partitions, logDirs, desk, settings, clock } = dependencies
+  const { nodeId, controller, cluster, configs, partitions, logDirs, quorumAdmin, settings, clock } = dependencies
   const { image } = controller
   return [
     createTopicsHandler({
@@ -236,8 +236,8 @@ function adminHandlers(dependencies: HandlerDependencies): AnyHandler[] {
     updateFeaturesHandler({ controller, cluster, versions: () => versionsOf(dependencies) }),
     alterPartitionReassignmentsHandler({ cluster, image }),
     listPartitionReassignmentsHandler({ image }),
-    describeQuorumHandler({ nodeId, image, desk }),
-    ...voterHandlers({ desk, image }),
+    describeQuorumHandler({ nodeId, image, quorumAdmin }),
+    ...voterHandlers({ quorumAdmin, image }),
     describeClusterHandler({ nodeId, image }),
     unregisterBrokerHandler({ cluster }),
     listConfigResourcesHandler({ image }),

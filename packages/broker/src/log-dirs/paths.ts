@@ -22,8 +22,8 @@ export function logDirPaths(given: readonly string[], { home, placeOf }: PlacesO
   const problems = places.flatMap(({ path, place }, index) =>
     places.slice(0, index).map(other => problemOf(path, place, other))
   )
-  const told = problems.filter(problem => problem !== null)
-  if (told.length > 0) throw new ConfigErrors(told)
+  const messages = problems.filter(problem => problem !== null)
+  if (messages.length > 0) throw new ConfigErrors(messages)
   return paths
 }
 

@@ -80,7 +80,7 @@ export class SpaceWatch {
       this.#failedCount = state.failedWriteCount
       this.#failedMs = nowMs
       this.#isFailing = true
-    } else if (nowMs - this.#failedMs >= QUIET_MS && (space === null || hasRoom(space))) {
+    } else if (nowMs - this.#failedMs >= QUIET_MS && (space === null || hasSpace(space))) {
       this.#isFailing = false
     }
     if (this.#isFailing === wasFailing) return
@@ -99,7 +99,7 @@ export class SpaceWatch {
   }
 }
 
-function hasRoom({ availableBytes, totalBytes }: DiskSpace): boolean {
+function hasSpace({ availableBytes, totalBytes }: DiskSpace): boolean {
   return availableBytes >= Math.min(RECOVERED_BYTES_MIN, totalBytes * REFUSE_SHARE_MAX)
 }
 

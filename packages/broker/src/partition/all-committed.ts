@@ -17,16 +17,16 @@ export function untilAllCommitted(
   return new Promise(resolve => {
     const late = new Set<Leadership>()
     let leftCount = behind.length
-    const heard = (): void => {
+    const onSettled = (): void => {
       leftCount--
       if (leftCount === 0) resolve(late.size === 0 ? NONE : late)
     }
     for (const partition of behind) {
       const failed = (): void => {
         late.add(partition)
-        heard()
+        onSettled()
       }
-      partition.whenAllCommitted(timeoutMs, { committed: heard, failed })
+      partition.whenAllCommitted(timeoutMs, { committed: onSettled, failed })
     }
   })
 }

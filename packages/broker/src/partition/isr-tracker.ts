@@ -24,7 +24,7 @@ export interface FollowerContact {
   /** Distinguishes a restarted broker from its previous process. */
   readonly brokerEpoch: number
   /** Monotonic time of its last request. */
-  readonly heardMs: number
+  readonly lastContactMs: number
 }
 
 /** An ISR change that a leader requests (AlterPartition). */
@@ -232,7 +232,7 @@ export class IsrTracker {
     for (const follower of this.#followers) {
       // A caught-up follower does not name the partition in its fetches until there are new records.
       if (follower.contact !== null && follower.endOffset >= leader.logEndOffset) {
-        follower.caughtUpMs = Math.max(follower.caughtUpMs, follower.contact.heardMs)
+        follower.caughtUpMs = Math.max(follower.caughtUpMs, follower.contact.lastContactMs)
       }
       this.#evaluate(follower, nowMs)
     }
@@ -297,8 +297,8 @@ export class IsrTracker {
   }
 
   #isLost({ brokerId, contact, caughtUpMs }: Follower, nowMs: number): boolean {
-    const heardMs = Math.max(contact?.heardMs ?? this.#sinceMs, this.#host.lastPauseEndMs())
-    return nowMs - caughtUpMs > this.#host.lagMsMax(brokerId) || nowMs - heardMs > this.#host.sessionTimeoutMs()
+    const lastContactMs = Math.max(contact?.lastContactMs ?? this.#sinceMs, this.#host.lastPauseEndMs())
+    return nowMs - caughtUpMs > this.#host.lagMsMax(brokerId) || nowMs - lastContactMs > this.#host.sessionTimeoutMs()
   }
 
   #propose({ logStartOffset = 0, highWatermark }: LeaderEnd, nowMs: number): void {
@@ -332,7 +332,7 @@ export class IsrTracker {
   #send(proposal: IsrProposal): void {
     this.#nextMs = Number.POSITIVE_INFINITY
     this.#host.alterIsr(proposal).then(
-      answer => this.#onResponse(proposal, answer),
+      response => this.#onResponse(proposal, response),
       () => {
         this.#host.probe.isrUpdateFailed()
         // The proposal may have been applied, so both ISRs count until the outcome is known.
@@ -341,16 +341,16 @@ export class IsrTracker {
     )
   }
 
-  #onResponse(proposal: IsrProposal, answer: IsrResponse): void {
-    if (answer.kind !== 'accepted') this.#host.probe.isrUpdateFailed()
+  #onResponse(proposal: IsrProposal, response: IsrResponse): void {
+    if (response.kind !== 'accepted') this.#host.probe.isrUpdateFailed()
     // The metadata update arrived first.
-    if (this.#proposed !== proposal || answer.kind === 'superseded') return
+    if (this.#proposed !== proposal || response.kind === 'superseded') return
     // An unchanged epoch: by the controller's settings the ISR is too small to release the eligible replicas.
-    if (answer.kind === 'refused' || answer.partitionEpoch === proposal.partitionEpoch) {
+    if (response.kind === 'refused' || response.partitionEpoch === proposal.partitionEpoch) {
       this.#proposed = null
       this.#nextMs = this.#host.clock.monotonicMs() + RETRY_MS
     } else {
-      const { partitionEpoch, isr, eligible = [] } = answer
+      const { partitionEpoch, isr, eligible = [] } = response
       this.#maybeEligible = [...new Set([...this.#maybeEligible, ...this.#roles.isr])]
       this.#adopt({ ...this.#roles, partitionEpoch, isr, eligible })
     }

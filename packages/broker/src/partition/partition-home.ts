@@ -33,7 +33,7 @@ export function isSameTopic(storedId: string, topicId: string): boolean {
 export interface PartitionHome {
   readonly directory: LogDirectory
   /** False: the partition has to be created there. */
-  readonly isThere: boolean
+  readonly exists: boolean
   /** The partition directory has the correct topic id file. */
   readonly hasTopicId: boolean
 }
@@ -95,7 +95,7 @@ export class PartitionHomes {
       throw new PartitionMissing(`${nowhere}: restore that log directory and restart, or delete the topic`)
     }
     // The partition was assigned, but the broker crashed before creating it.
-    return named === undefined ? null : { directory: named, isThere: false, hasTopicId: false }
+    return named === undefined ? null : { directory: named, exists: false, hasTopicId: false }
   }
 
   #holders(topic: TopicImage, index: number): PartitionHome[] {
@@ -106,7 +106,7 @@ export class PartitionHomes {
       const id = readTopicId(disk, path)
       if (id !== topic.id && this.#deletions?.wasDeleted(id ?? '') === true) return this.#delete(path, id ?? '')
       if (id !== topic.id) refuseOtherCase(disk, path)
-      if (id === null || isSameTopic(id, topic.id)) return [{ directory, isThere: true, hasTopicId: id === topic.id }]
+      if (id === null || isSameTopic(id, topic.id)) return [{ directory, exists: true, hasTopicId: id === topic.id }]
       // A corrupt id, or a topic that the metadata does not know: quarantined.
       this.#setAside(path, id)
       return []

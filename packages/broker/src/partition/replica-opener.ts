@@ -72,10 +72,10 @@ export class ReplicaOpener {
   ): Replica {
     const { disk, clock, buffers, logProbe, onFatal } = this.#options
     const { index } = image
-    const { directory: home, isThere, hasTopicId } = this.#homeOf(topic, image)
+    const { directory: home, exists, hasTopicId } = this.#homeOf(topic, image)
     const directory = home.partitionPath(topic.name, index)
-    if (!isThere) refuseIfLost(directory, image, this.#options.nodeId)
-    if (!isThere) home.forgetCheckpoints([{ topic: topic.name, partition: index }])
+    if (!exists) refuseIfLost(directory, image, this.#options.nodeId)
+    if (!exists) home.forgetCheckpoints([{ topic: topic.name, partition: index }])
     const checked = this.#options.checkedLog?.(directory)
     const log = Log.open({
       disk,
@@ -147,7 +147,7 @@ export class ReplicaOpener {
     const { nodeId, idOf } = this.#options
     const known = directories?.[replicas.indexOf(nodeId)]
     const found = this.#homes.find(topic, index, known)
-    const home = found ?? { directory: this.#directoryForNew(), isThere: false, hasTopicId: false }
+    const home = found ?? { directory: this.#directoryForNew(), exists: false, hasTopicId: false }
     const directoryId = idOf(home.directory)
     if (directoryId !== known) this.#assignments.push({ topicId: topic.id, index, directoryId })
     return home

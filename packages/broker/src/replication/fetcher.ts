@@ -70,7 +70,7 @@ export class Fetcher {
   #pauseMs = 0
   #timer: Timer | null = null
   #watchdog: Timer | null = null
-  #heardMs = 0
+  #lastContactMs = 0
   #isPaused = false
   #isClosed = false
 
@@ -112,13 +112,13 @@ export class Fetcher {
   }
 
   #name(following: Following): void {
-    if (following.isDurable) this.#ask(following)
+    if (following.isDurable) this.#enqueue(following)
     else this.#syncing.add(following)
     this.#pump()
   }
 
   /** Includes the partition in the next request, or later if its reassignment is throttled. */
-  #ask(following: Following): void {
+  #enqueue(following: Following): void {
     const waitMs = following.replica.isMoving ? this.#options.throttle.waitMs : 0
     if (waitMs > 0) this.#nameAfter(following, Math.min(waitMs, THROTTLE_CHECK_MS))
     else this.#due.add(following)
@@ -140,7 +140,7 @@ export class Fetcher {
   #send(): void {
     const session = this.#session
     const number = ++this.#requestCount
-    if (this.#inFlight === 0) this.#heardMs = this.#options.clock.monotonicMs()
+    if (this.#inFlight === 0) this.#lastContactMs = this.#options.clock.monotonicMs()
     this.#watchdog ??= this.#options.clock.after(WAIT_MS_MAX + RESPONSE_TIMEOUT_MS, () => this.#watch())
     const request = this.#request(number)
     this.#inFlight++
@@ -159,7 +159,7 @@ export class Fetcher {
     this.#watchdog = null
     if (this.#inFlight === 0) return
     const { clock, link } = this.#options
-    const leftMs = this.#heardMs + WAIT_MS_MAX + RESPONSE_TIMEOUT_MS - clock.monotonicMs()
+    const leftMs = this.#lastContactMs + WAIT_MS_MAX + RESPONSE_TIMEOUT_MS - clock.monotonicMs()
     if (leftMs > 0 || !hasRechecked) {
       this.#watchdog = clock.after(Math.max(leftMs, RECHECK_MS), () => this.#watch(leftMs <= 0))
       return
@@ -177,7 +177,7 @@ export class Fetcher {
       const partitions = topics.get(topicId) ?? []
       topics.set(topicId, partitions)
       partitions.push(following.request(partitionBytesMax()))
-      following.askedIn = number
+      following.requestedIn = number
     }
     this.#due.clear()
     const forgotten = this.#forgotten.filter(
@@ -203,21 +203,21 @@ export class Fetcher {
   #onResponse(response: FetchResponse, number: number): void {
     if (response.errorCode !== Errors.NONE.code) return this.#failed(errorByCode(response.errorCode).name)
     this.#inFlight--
-    this.#heardMs = this.#options.clock.monotonicMs()
+    this.#lastContactMs = this.#options.clock.monotonicMs()
     this.#sessionId = response.sessionId
     this.#pauseMs = 0
     for (const { topicId, partitions } of response.responses) {
-      for (const answer of partitions) {
-        const following = this.#followed.get(topicId, answer.partitionIndex)
+      for (const partition of partitions) {
+        const following = this.#followed.get(topicId, partition.partitionIndex)
         // The response is for a partition that was removed, or for an earlier leader epoch.
-        if (following === undefined || following.askedIn > number) continue
+        if (following === undefined || following.requestedIn > number) continue
         // A backoff from before this session may have expired meanwhile. Only this response determines the next step.
         this.#due.delete(following)
-        const byteCount = answer.records?.length ?? 0
+        const byteCount = partition.records?.length ?? 0
         if (byteCount > 0) this.#options.onRecords(following, byteCount)
         if (following.replica.isMoving) this.#options.throttle.spend(byteCount)
-        const step = accept(following, answer)
-        if (step === 'fetch') this.#ask(following)
+        const step = accept(following, partition)
+        if (step === 'fetch') this.#enqueue(following)
         else if (step === 'sync') this.#syncing.add(following)
         if (step === 'later') this.#nameLater(following)
         else following.pauseMs = 0
@@ -269,9 +269,9 @@ export class Fetcher {
 }
 
 /** A read error during truncation may be transient. */
-function accept(following: Following, answer: LeaderResponse): FollowStep {
+function accept(following: Following, partition: LeaderResponse): FollowStep {
   try {
-    return following.accept(answer)
+    return following.accept(partition)
   } catch (error) {
     if (!isUnreadable(error)) throw error
     return 'later'

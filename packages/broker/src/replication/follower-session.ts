@@ -16,8 +16,8 @@ const COMMITTED_MS = 10
 const WAIT_MS_MAX = 30_000
 const EMPTY = Buffer.alloc(0)
 
-type Answer = Input<FetchResponse>
-type PartitionResponse = Answer['responses'][number]['partitions'][number]
+type Response = Input<FetchResponse>
+type PartitionResponse = Response['responses'][number]['partitions'][number]
 
 export interface SessionHost {
   readonly clock: Clock
@@ -39,9 +39,9 @@ export interface ResponseContext {
 
 interface Parked {
   readonly request: FetchRequest
-  readonly room: ResponseContext
+  readonly context: ResponseContext
   readonly timer: Timer
-  readonly resolve: (answer: Answer) => void
+  readonly resolve: (response: Response) => void
 }
 
 /**
@@ -52,7 +52,7 @@ export class FollowerSession implements FollowerContact {
   readonly id: number
   readonly brokerId: number
   readonly brokerEpoch: number
-  heardMs: number
+  lastContactMs: number
   /** The session epoch of the next request. */
   nextEpoch = 1
   readonly #host: SessionHost
@@ -73,23 +73,23 @@ export class FollowerSession implements FollowerContact {
     this.id = who.id
     this.brokerId = who.brokerId
     this.brokerEpoch = who.brokerEpoch
-    this.heardMs = host.clock.monotonicMs()
+    this.lastContactMs = host.clock.monotonicMs()
   }
 
-  request(request: FetchRequest, room: ResponseContext): Answer | Promise<Answer> {
-    this.heardMs = this.#host.clock.monotonicMs()
+  request(request: FetchRequest, context: ResponseContext): Response | Promise<Response> {
+    this.lastContactMs = this.#host.clock.monotonicMs()
     this.#respondToParked()
     for (const { topicId, partitions } of request.forgottenTopicsData) {
       for (const index of partitions) this.#forget(topicId, index)
     }
     for (const { topicId, partitions } of request.topics) {
-      for (const asked of partitions) this.#name(topicId, asked)
+      for (const requested of partitions) this.#name(topicId, requested)
     }
-    if (this.#ready.size > 0 || request.maxWaitMs <= 0) return this.#answer(request, room)
+    if (this.#ready.size > 0 || request.maxWaitMs <= 0) return this.#respond(request, context)
     return new Promise(resolve => {
       const waitMs = Math.min(request.maxWaitMs, WAIT_MS_MAX)
       const timer = this.#host.clock.after(waitMs, () => this.#respondToParked())
-      this.#parked = { request, room, timer, resolve }
+      this.#parked = { request, context, timer, resolve }
     })
   }
 
@@ -130,14 +130,19 @@ export class FollowerSession implements FollowerContact {
     this.#host.probe.replicated(this.nowMs - sinceMs)
   }
 
-  #name(topicId: string, asked: FollowedPartition): void {
-    let partition = this.#partitions.get(topicId, asked.partition)
+  #name(topicId: string, requested: FollowedPartition): void {
+    let partition = this.#partitions.get(topicId, requested.partition)
     if (partition === undefined) {
-      partition = new SentPartition(this, topicId, asked.partition)
-      this.#partitions.set(topicId, asked.partition, partition)
+      partition = new SentPartition(this, topicId, requested.partition)
+      this.#partitions.set(topicId, requested.partition, partition)
     }
     this.#ready.delete(partition)
-    if (partition.ask(asked, this.#host.partitions.leaderById(topicId, asked.partition, asked.currentLeaderEpoch))) {
+    if (
+      partition.onRequest(
+        requested,
+        this.#host.partitions.leaderById(topicId, requested.partition, requested.currentLeaderEpoch)
+      )
+    ) {
       this.#ready.add(partition)
     } else if (partition.hasNews) this.committed(partition)
   }
@@ -155,49 +160,49 @@ export class FollowerSession implements FollowerContact {
     if (parked === null) return
     this.#parked = null
     parked.timer.cancel()
-    parked.room.unpark()
-    parked.resolve(this.#answer(parked.request, parked.room))
+    parked.context.unpark()
+    parked.resolve(this.#respond(parked.request, parked.context))
   }
 
-  #answer(request: FetchRequest, room: ResponseContext): Answer {
+  #respond(request: FetchRequest, context: ResponseContext): Response {
     const reads: ReadResult[] = []
     const byTopic = new Map<string, PartitionResponse[]>()
     let leftBytes = request.maxBytes
     for (const partition of this.#ready) {
       // The remaining partitions go first in the next response.
       if (reads.length > 0 && leftBytes <= 0) break
-      const bytesAtOnce = Math.max(0, room.bytesAtOnce - request.maxBytes + leftBytes)
-      const told = this.#tell(partition, { bytesMax: leftBytes, minOneBatch: reads.length === 0, bytesAtOnce })
-      if (told === null) continue
+      const bytesAtOnce = Math.max(0, context.bytesAtOnce - request.maxBytes + leftBytes)
+      const result = this.#read(partition, { bytesMax: leftBytes, minOneBatch: reads.length === 0, bytesAtOnce })
+      if (result === null) continue
       this.#ready.delete(partition)
-      if (told.read !== null) {
-        reads.push(told.read)
-        leftBytes -= told.read.bytes
-        this.#host.probe.bytesOut(told.read.bytes, partition.leadership?.inSync?.isAdding(this.brokerId) === true)
+      if (result.read !== null) {
+        reads.push(result.read)
+        leftBytes -= result.read.bytes
+        this.#host.probe.bytesOut(result.read.bytes, partition.leadership?.inSync?.isAdding(this.brokerId) === true)
       }
-      const answers = byTopic.get(partition.topicId)
-      if (answers === undefined) byTopic.set(partition.topicId, [told.answer])
-      else answers.push(told.answer)
+      const responses = byTopic.get(partition.topicId)
+      if (responses === undefined) byTopic.set(partition.topicId, [result.response])
+      else responses.push(result.response)
     }
-    if (reads.length > 0) room.afterWrite(() => reads.forEach(read => read.release()))
+    if (reads.length > 0) context.afterWrite(() => reads.forEach(read => read.release()))
     const responses = [...byTopic].map(([topicId, partitions]) => ({ topicId, partitions }))
     return { errorCode: Errors.NONE.code, sessionId: this.id, responses }
   }
 
-  #tell(partition: SentPartition, limits: ReadLimits): PartitionResult | null {
+  #read(partition: SentPartition, limits: ReadLimits): PartitionResult | null {
     try {
-      return partition.tell(limits)
+      return partition.read(limits)
     } catch (error) {
       const { leadership } = partition
       if (!isUnreadable(error) || leadership === null) throw error
       this.#host.onStorageError(leadership.replica, error)
-      return { answer: partition.refuse('KAFKA_STORAGE_ERROR'), read: null }
+      return { response: partition.refuse('KAFKA_STORAGE_ERROR'), read: null }
     }
   }
 }
 
 interface PartitionResult {
-  readonly answer: PartitionResponse
+  readonly response: PartitionResponse
   readonly read: ReadResult | null
 }
 
@@ -231,7 +236,7 @@ class SentPartition implements TailWatcher {
   /** Null when `#error` says why. */
   leadership: Leadership | null = null
   readonly #session: FollowerSession
-  #asked: FollowedPartition | null = null
+  #requested: FollowedPartition | null = null
   #error: ErrorName = 'NONE'
   /** The follower has requested this partition and has not received records since. */
   #isAwaited = false
@@ -248,18 +253,18 @@ class SentPartition implements TailWatcher {
   }
 
   /** True if there is something to send immediately. */
-  ask(asked: FollowedPartition, leader: Leadership | ErrorName): boolean {
-    this.#asked = asked
+  onRequest(requested: FollowedPartition, leader: Leadership | ErrorName): boolean {
+    this.#requested = requested
     this.#isAwaited = true
-    this.#sentHighWatermark = asked.highWatermark
-    this.#sentLogStart = asked.logStartOffset
+    this.#sentHighWatermark = requested.highWatermark
+    this.#sentLogStart = requested.logStartOffset
     const leadership = typeof leader === 'string' ? null : leader
     if (leadership !== this.leadership) {
       this.end()
       this.leadership = leadership
       leadership?.watchTail(this)
     }
-    this.#error = typeof leader === 'string' ? leader : this.#evaluate(leader, asked)
+    this.#error = typeof leader === 'string' ? leader : this.#evaluate(leader, requested)
     return this.#error !== 'NONE' || this.#hasRecords || this.#divergence() !== null
   }
 
@@ -285,7 +290,7 @@ class SentPartition implements TailWatcher {
   review(): void {
     const logStartOffset = this.leadership?.replica.sharedLogStart ?? 0
     if (!this.#isAwaited || this.#error !== 'NONE' || this.#sentLogStart < logStartOffset) return
-    if (this.#asked === null || this.#asked.logStartOffset >= logStartOffset) return
+    if (this.#requested === null || this.#requested.logStartOffset >= logStartOffset) return
     this.#error = 'OFFSET_NOT_AVAILABLE'
     this.#session.ready(this)
   }
@@ -301,51 +306,52 @@ class SentPartition implements TailWatcher {
   }
 
   /** Null: there are records, but no space for them in this response. Rethrows read errors. */
-  tell(limits: ReadLimits): PartitionResult | null {
+  read(limits: ReadLimits): PartitionResult | null {
     const { leadership } = this
-    const asked = this.#asked
-    if (leadership === null || asked === null || this.#error !== 'NONE') {
-      return { answer: this.refuse(this.#error), read: null }
+    const requested = this.#requested
+    if (leadership === null || requested === null || this.#error !== 'NONE') {
+      return { response: this.refuse(this.#error), read: null }
     }
     const divergingEpoch = this.#divergence()
     if (divergingEpoch !== null) {
       const compaction = { divergingGapEnd: gapEndBeforeLoss(leadership.replica, divergingEpoch.endOffset) }
       this.#isAwaited = false
-      return { answer: { ...this.#answer('NONE', EMPTY), divergingEpoch, compaction }, read: null }
+      return { response: { ...this.#respond('NONE', EMPTY), divergingEpoch, compaction }, read: null }
     }
     const purge = purgeStateOf(leadership.replica)
-    if (!this.#hasRecords) return { answer: { ...this.#answer('NONE', EMPTY), ...purge }, read: null }
+    if (!this.#hasRecords) return { response: { ...this.#respond('NONE', EMPTY), ...purge }, read: null }
     const { replica } = leadership
     // The records were deleted while they waited for space in a response.
-    if (asked.fetchOffset < replica.sharedLogStart) return { answer: this.refuse('OFFSET_OUT_OF_RANGE'), read: null }
-    const bytesMax = Math.min(limits.bytesMax, asked.partitionMaxBytes)
+    if (requested.fetchOffset < replica.sharedLogStart)
+      return { response: this.refuse('OFFSET_OUT_OF_RANGE'), read: null }
+    const bytesMax = Math.min(limits.bytesMax, requested.partitionMaxBytes)
     const read = replica.read({
       ...limits,
       bytesMax,
-      fromOffset: asked.fetchOffset,
+      fromOffset: requested.fetchOffset,
       untilOffset: replica.log.logEndOffset
     })
     if (read.buffer === null) return null
     this.#isAwaited = false
-    return { answer: { ...this.#answer('NONE', read.late ?? read.buffer), ...purge }, read }
+    return { response: { ...this.#respond('NONE', read.late ?? read.buffer), ...purge }, read }
   }
 
   refuse(error: ErrorName): PartitionResponse {
     this.#isAwaited = false
-    return this.#answer(error, EMPTY)
+    return this.#respond(error, EMPTY)
   }
 
   get #hasRecords(): boolean {
-    return this.#asked !== null && (this.leadership?.replica.log.logEndOffset ?? 0) > this.#asked.fetchOffset
+    return this.#requested !== null && (this.leadership?.replica.log.logEndOffset ?? 0) > this.#requested.fetchOffset
   }
 
   /** The follower's offset counts only if its log is a prefix of the leader's. */
-  #evaluate(leader: Leadership, asked: FollowedPartition): ErrorName {
-    const { fetchOffset } = asked
+  #evaluate(leader: Leadership, requested: FollowedPartition): ErrorName {
+    const { fetchOffset } = requested
     if (this.#divergence() !== null) return 'NONE'
     const { sharedLogStart, log } = leader.replica
     if (fetchOffset < sharedLogStart || fetchOffset > log.logEndOffset) return 'OFFSET_OUT_OF_RANGE'
-    if (!leader.fetched(this.#session, fetchOffset, asked.logStartOffset)) return 'UNKNOWN_TOPIC_OR_PARTITION'
+    if (!leader.fetched(this.#session, fetchOffset, requested.logStartOffset)) return 'UNKNOWN_TOPIC_OR_PARTITION'
     if (this.#grownMs >= 0 && fetchOffset >= this.#grownOffset) {
       this.#session.replicated(this.#grownMs)
       this.#grownMs = -1
@@ -357,13 +363,13 @@ class SentPartition implements TailWatcher {
    * The end of the follower's last epoch in the leader's log, if the logs diverge before the fetch offset (KIP-279).
    */
   #divergence(): { readonly epoch: number; readonly endOffset: number } | null {
-    const asked = this.#asked
-    if (this.leadership === null || asked === null || asked.lastFetchedEpoch < 0) return null
-    const { epoch, endOffset } = this.leadership.replica.log.endOffsetForEpoch(asked.lastFetchedEpoch)
-    return epoch < asked.lastFetchedEpoch || endOffset < asked.fetchOffset ? { epoch, endOffset } : null
+    const requested = this.#requested
+    if (this.leadership === null || requested === null || requested.lastFetchedEpoch < 0) return null
+    const { epoch, endOffset } = this.leadership.replica.log.endOffsetForEpoch(requested.lastFetchedEpoch)
+    return epoch < requested.lastFetchedEpoch || endOffset < requested.fetchOffset ? { epoch, endOffset } : null
   }
 
-  #answer(error: ErrorName, records: Buffer | ByteSource): PartitionResponse {
+  #respond(error: ErrorName, records: Buffer | ByteSource): PartitionResponse {
     const replica = this.leadership?.replica
     this.#sentHighWatermark = replica?.highWatermark ?? -1
     this.#sentLogStart = replica?.sharedLogStart ?? -1

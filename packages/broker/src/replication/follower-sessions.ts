@@ -16,17 +16,17 @@ export class FollowerSessions {
     this.#nextId = firstId
   }
 
-  fetch(request: FetchRequest, room: ResponseContext): Input<FetchResponse> | Promise<Input<FetchResponse>> {
+  fetch(request: FetchRequest, context: ResponseContext): Input<FetchResponse> | Promise<Input<FetchResponse>> {
     const { replicaId: brokerId, replicaEpoch: brokerEpoch } = request.replicaState
     const present = this.#byBroker.get(brokerId)
     if (present !== undefined && brokerEpoch < present.brokerEpoch) return refused('STALE_BROKER_EPOCH')
-    if (request.sessionId === 0) return this.#begin(brokerId, brokerEpoch).request(request, room)
+    if (request.sessionId === 0) return this.#begin(brokerId, brokerEpoch).request(request, context)
     if (present?.id !== request.sessionId) return refused('FETCH_SESSION_ID_NOT_FOUND')
     // The follower has registered again, and needs a session with its new broker epoch.
     if (brokerEpoch !== present.brokerEpoch) return refused('FETCH_SESSION_ID_NOT_FOUND')
     if (present.nextEpoch !== request.sessionEpoch) return refused('INVALID_FETCH_SESSION_EPOCH')
     present.nextEpoch = present.nextEpoch === SESSION_ID_MAX ? 1 : present.nextEpoch + 1
-    return present.request(request, room)
+    return present.request(request, context)
   }
 
   /** Completes all delayed requests. */

@@ -35,7 +35,7 @@ export class Following {
   readonly leader: number
   readonly leaderEpoch: number
   /** The number of the last request that listed this partition. Responses to earlier requests are ignored. */
-  askedIn = Number.POSITIVE_INFINITY
+  requestedIn = Number.POSITIVE_INFINITY
   /** The backoff after the last error. */
   pauseMs = 0
   /** The log is corrupt, so the follower reports an empty log until it is reset. */
@@ -117,20 +117,20 @@ export class Following {
   }
 
   /** Throws DiskError if the log cannot be truncated. */
-  accept(answer: LeaderResponse): FollowStep {
+  accept(response: LeaderResponse): FollowStep {
     const { replica } = this
-    if (this.isWithdrawn) return this.#withdrawn(answer)
-    if (answer.errorCode === Errors.OFFSET_OUT_OF_RANGE.code) return this.#outOfRange(answer)
-    if (answer.errorCode !== Errors.NONE.code) return 'later'
-    if (answer.divergingEpoch.epoch >= 0) return this.#converge(answer)
-    if (!this.#canContinue(answer.compaction.purgedOffset)) return this.#resync(answer)
-    const { records } = answer
+    if (this.isWithdrawn) return this.#withdrawn(response)
+    if (response.errorCode === Errors.OFFSET_OUT_OF_RANGE.code) return this.#outOfRange(response)
+    if (response.errorCode !== Errors.NONE.code) return 'later'
+    if (response.divergingEpoch.epoch >= 0) return this.#converge(response)
+    if (!this.#canContinue(response.compaction.purgedOffset)) return this.#resync(response)
+    const { records } = response
     if (records !== null && replica.truncateInsideBatch(records)) return 'fetch'
     const step = records === null || records.length === 0 ? 'wait' : this.#append(records)
-    replica.commitFollowed(answer.highWatermark)
-    replica.replicatedOffset = answer.compaction.purgeLimit
+    replica.commitFollowed(response.highWatermark)
+    replica.replicatedOffset = response.compaction.purgeLimit
     // DeleteRecords waits for the next request, which reports the new log start.
-    return this.#moveLogStart(answer.logStartOffset) && step === 'wait' ? 'fetch' : step
+    return this.#moveLogStart(response.logStartOffset) && step === 'wait' ? 'fetch' : step
   }
 
   /**
@@ -194,19 +194,19 @@ export class Following {
    * The leader's last epoch at or before the follower's ended at `endOffset`, so later local records were never
    * committed. That is final only if both logs have that epoch; otherwise the next fetch repeats the step (KIP-279).
    */
-  #converge(answer: LeaderResponse): FollowStep {
+  #converge(response: LeaderResponse): FollowStep {
     const { replica } = this
     const { log, settings } = replica
-    const { epoch, endOffset } = answer.divergingEpoch
+    const { epoch, endOffset } = response.divergingEpoch
     const own = log.endOffsetForEpoch(epoch)
     const agreedOffset = Math.min(endOffset, own.endOffset < 0 ? log.logEndOffset : own.endOffset)
     const target = Math.max(agreedOffset, log.logStartOffset)
     // A log with records of the unclean epoch or a later one has already given up what that election lost.
     const isGivenUp = log.epochOf(log.logEndOffset - 1) < replica.uncleanEpoch
     // Records that are given up may have superseded or deleted earlier ones here, which the leader still has.
-    if (isGivenUp && (settings.isCompacted || agreedOffset < target)) return this.#resync(answer)
+    if (isGivenUp && (settings.isCompacted || agreedOffset < target)) return this.#resync(response)
     if (!isGivenUp && target < replica.highWatermark) {
-      const isHarmless = this.#isExplainedByGaps(target, answer)
+      const isHarmless = this.#isExplainedByGaps(target, response)
       if (isHarmless === null) return 'later'
       if (!isHarmless) {
         this.#events.contradicted(replica, target)
@@ -223,16 +223,16 @@ export class Following {
    * Truncating to `target` is harmless if each committed record from there on lies in such a gap of the leader: it
    * was superseded. Null: not known yet.
    */
-  #isExplainedByGaps(target: number, answer: LeaderResponse): boolean | null {
+  #isExplainedByGaps(target: number, response: LeaderResponse): boolean | null {
     const { log, highWatermark, settings } = this.replica
     const firstDiscarded = gapEnd(log, target)
     if (firstDiscarded >= highWatermark) return true
-    if (firstDiscarded < answer.divergingEpoch.endOffset) return false
-    const { divergingGapEnd } = answer.compaction
+    if (firstDiscarded < response.divergingEpoch.endOffset) return false
+    const { divergingGapEnd } = response.compaction
     if (divergingGapEnd >= 0) return divergingGapEnd >= highWatermark
     // A leader of an older release does not report its gap. It must at least have committed as much.
     if (!settings.isCompacted) return false
-    return answer.highWatermark >= highWatermark ? true : null
+    return response.highWatermark >= highWatermark ? true : null
   }
 
   /** True when the log start has moved. */

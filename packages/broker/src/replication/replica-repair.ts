@@ -35,7 +35,7 @@ export class ReplicaRepair {
     const { partitions, follow } = this.#options
     for (const damaged of partitions.damaged()) {
       const { replica, image, step } = damaged
-      if (replica !== null) this.#tell(replica)
+      if (replica !== null) this.#report(replica)
       if (step === 'resign') this.#resign(damaged)
       if (step !== 'withdraw' || replica === null) continue
       replica.standing = 'withdrawing'
@@ -44,7 +44,7 @@ export class ReplicaRepair {
     partitions.replaceDamaged()
   }
 
-  #tell(replica: Replica): void {
+  #report(replica: Replica): void {
     if (this.#found.has(replica)) return
     this.#found.add(replica)
     this.#options.onFound(replica, replica.isBackedUp)

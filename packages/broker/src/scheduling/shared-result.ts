@@ -18,7 +18,7 @@ export class SharedResult<T> {
     this.#options = options
   }
 
-  /** Rejects what `compute` rejects; the next call then begins anew. */
+  /** Rejects if `compute` does; the next call then computes again. */
   get(): Promise<T> {
     if (this.#inFlight !== null) return this.#inFlight
     this.dropOld()

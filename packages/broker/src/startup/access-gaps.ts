@@ -17,8 +17,8 @@ export function accessGaps(
     )
   }
   // Users may exist only for the admin port.
-  const isAsked = protocols.some(protocol => protocol !== 'PLAINTEXT') || values['admin.users'].length > 0
-  if (scramUsers.size > 0 && !isAsked) {
+  const isUsed = protocols.some(protocol => protocol !== 'PLAINTEXT') || values['admin.users'].length > 0
+  if (scramUsers.size > 0 && !isUsed) {
     gaps.push(
       'the cluster has users, but this broker does not authenticate clients: start it with --secure, or add a SASL_SSL listener'
     )

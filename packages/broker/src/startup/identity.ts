@@ -101,12 +101,12 @@ async function refuseOthers(
   { clock, sockets }: { readonly clock: Clock; readonly sockets: Sockets }
 ): Promise<void> {
   const { whoIsAt } = await import('@streambus/raft/network')
-  const asked = seeds.map(async seed => ({ seed, ...(await whoIsAt(seed, sockets)) }))
+  const requests = seeds.map(async seed => ({ seed, ...(await whoIsAt(seed, sockets)) }))
   const late = new Promise<[]>(resolve => void clock.after(HANDSHAKE_TIMEOUT_MS, () => resolve([])))
-  const answers = await Promise.race([Promise.allSettled(asked), late])
-  for (const answer of answers) {
-    if (answer.status === 'rejected' || ['', clusterId].includes(answer.value.cluster)) continue
-    const { seed, cluster } = answer.value
+  const responses = await Promise.race([Promise.allSettled(requests), late])
+  for (const response of responses) {
+    if (response.status === 'rejected' || ['', clusterId].includes(response.value.cluster)) continue
+    const { seed, cluster } = response.value
     const remedy = `to join it, start on an empty log.dirs; to keep this data, remove ${seedSetting}`
     throw new Error(`log.dirs has data of cluster ${clusterId}, and ${seed} belongs to cluster ${cluster}: ${remedy}`)
   }

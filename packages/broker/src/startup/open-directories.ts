@@ -72,7 +72,7 @@ function claim(options: ClaimOptions): Omit<ClaimedDirectories, 'formerIds'> {
     newId: () => randomUuid(prng)
   })
   for (const directory of opened) {
-    directory.onJournal(isThere => void noteJournal(disk, directory.path, isThere))
+    directory.onJournal(exists => void noteJournal(disk, directory.path, exists))
     const isMissing = !directory.hadJournal && noteJournal(disk, directory.path, false)
     if (!isMissing || directory.cleanStart) continue
     const message =

@@ -8,11 +8,11 @@ import type { BrokerInfo, Endpoint } from '../metadata/image.ts'
 /** Listeners on all interfaces register the host of `clusterAddress`, or the host name if that address is empty. */
 export function registrationOf({ values, listeners, advertised }: Config, clusterAddress: string): BrokerInfo {
   const reached = parseAddress(clusterAddress)?.host || hostname()
-  const told = advertised.map(({ host, port }) => ({ host: host || reached, port }))
+  const endpoints = advertised.map(({ host, port }) => ({ host: host || reached, port }))
   return {
     nodeId: values['node.id'],
-    ...(told[0] ?? { host: reached, port: -1 }),
-    endpoints: Object.fromEntries(listeners.map(({ name }, i) => [name, told[i] as Endpoint])),
+    ...(endpoints[0] ?? { host: reached, port: -1 }),
+    endpoints: Object.fromEntries(listeners.map(({ name }, i) => [name, endpoints[i] as Endpoint])),
     rack: values['broker.rack'] || null,
     maxVersion: LATEST_VERSION
   }

@@ -24,7 +24,7 @@ export async function seedUsers({ config, disk, log, controller }: SeedOptions):
   if ('problem' in users) throw new Error(`scram.users.file ${path}: ${users.problem}`)
   const pending = (): readonly FirstUser[] => users.filter(({ id }) => !image.configsOf('broker', SEEDED).has(id))
   if (pending().length === 0) return
-  const skipped = await controller.carryOut<readonly FirstUser[] | string>(
+  const skipped = await controller.execute<readonly FirstUser[] | string>(
     'alter_scram_users',
     () => {
       const lines = pending()
@@ -38,7 +38,7 @@ export async function seedUsers({ config, disk, log, controller }: SeedOptions):
           ({ id }): MetadataRecord => ({ type: 'config', resource: 'broker', name: SEEDED, key: id, value: '' })
         )
       ]
-      return { records, answer: () => lines.filter(line => !added.includes(line)) }
+      return { records, respond: () => lines.filter(line => !added.includes(line)) }
     },
     ({ errorMessage }) => errorMessage
   )

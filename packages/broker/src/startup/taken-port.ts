@@ -23,12 +23,12 @@ async function isGiven({ code, address = '', port }: ListenError, clock: Clock):
   if (code !== 'EADDRINUSE' || port === undefined) return false
   const { plainSockets, whoIsAt } = await import('@streambus/raft/network')
   const host = ['', '0.0.0.0', '::'].includes(address) ? '127.0.0.1' : address
-  const asked = whoIsAt(`${host}:${port}`, plainSockets(), PORT_WANTED).then(
+  const request = whoIsAt(`${host}:${port}`, plainSockets(), PORT_WANTED).then(
     ({ greeting }) => greeting === PORT_GIVEN,
     () => false
   )
   return Promise.race([
-    asked,
+    request,
     new Promise<false>(resolve => void clock.after(RESPONSE_TIMEOUT_MS, () => resolve(false)))
   ])
 }

@@ -47,7 +47,7 @@ export interface LocalParts {
   readonly controller: Commands
   readonly metadata: MetadataStore
   readonly quorum: MetadataQuorum
-  readonly peers: Pick<Peers, 'isHeard' | 'network'>
+  readonly peers: Pick<Peers, 'isInContact' | 'network'>
   readonly settingsOf: (topic: TopicImage) => { readonly minInsyncReplicas: MinInSyncSetting }
   readonly partitions: PartitionSet
   readonly directories: readonly LogDirectory[]
@@ -297,7 +297,7 @@ export class LocalView implements BrokerView {
     return {
       state: stateOf(quorum.status, this.brokerId),
       voters: voters.length,
-      votersReachable: voters.filter(({ nodeId }) => nodeId === this.brokerId || peers.isHeard(nodeId)).length,
+      votersReachable: voters.filter(({ nodeId }) => nodeId === this.brokerId || peers.isInContact(nodeId)).length,
       lastIndex,
       appliedIndex,
       entries,

@@ -17,7 +17,7 @@ import type { Log, LogControl } from '../observability/log.ts'
 import type { RepeatedLines } from '../observability/repeated-lines.ts'
 import type { BrokerView, OpenPort } from '../view/broker-view.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
-import { LiveConsole, type RunningParts } from './console.ts'
+import { type RunningParts, WebConsole } from './console.ts'
 import { httpSecurity } from './http-access.ts'
 import type { SchemaService } from './schemas.ts'
 
@@ -51,7 +51,7 @@ export async function createAdminServer(address: HttpAddress, options: AdminOpti
   const { tokens, users, accessOf } = httpSecurity('ADMIN', options)
   if (!isLoopback(address.host) && users === null) warnOfOpenAddress(address, tokens, log)
   const heapSnapshotBytesMax = (): number => options.settings()['admin.heap.snapshot.max.bytes']
-  const webConsole = new LiveConsole(options)
+  const webConsole = new WebConsole(options)
   const page = (acceptEncoding: string | undefined): Promise<AdminResponse> => webConsole.page(acceptEncoding)
   const routes = adminRoutes({ ...options, log, heapSnapshotBytesMax, page })
   const mounted = [options.schemas.mounted, webConsole.mounted]

@@ -39,7 +39,7 @@ export interface RunningParts extends AdminParts {
   readonly coordinators: { readonly groups: Groups; readonly transactions: Transactions }
 }
 
-export interface LiveConsoleOptions extends ConsoleAdminOptions {
+export interface WebConsoleOptions extends ConsoleAdminOptions {
   readonly settings: () => ConfigValues
   readonly config: Config
   readonly clock: Clock
@@ -56,17 +56,17 @@ export interface LiveConsoleOptions extends ConsoleAdminOptions {
 }
 
 /** Its pages are loaded by the first browser. */
-export class LiveConsole {
+export class WebConsole {
   /** For the admin port, beside its own routes. */
   readonly mounted: MountedApi
-  readonly #options: LiveConsoleOptions
+  readonly #options: WebConsoleOptions
   #api: Promise<ConsoleApi> | null = null
   /** One for each caller, because it remembers the topic rates that it has shown. */
   readonly #restricted = new WeakMap<HttpAccess, ConsoleApi>()
   #catalogue: ConfigCatalogue | null = null
   #checks: { readonly atMs: number; readonly found: Promise<readonly CheckReport[]> } | null = null
 
-  constructor(options: LiveConsoleOptions) {
+  constructor(options: WebConsoleOptions) {
     this.#options = options
     this.mounted = {
       bodyBytesMax: BODY_BYTES_MAX,

@@ -95,7 +95,7 @@ export function createMetadata(options: MetadataOptions): MetadataParts {
         clock,
         image: metadata.image,
         probe: options.controllerProbe,
-        heardMs: nodeId => peers.heardMs(nodeId),
+        lastContactMs: nodeId => peers.lastContactMs(nodeId),
         onUnclean: uncleanElectionLines(options.log, options.repeated)
       })
     })

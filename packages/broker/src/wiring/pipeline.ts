@@ -85,7 +85,7 @@ function createHandlers(options: HandlerOptions, running: Running): HandlerRegis
     transactions,
     parked,
     schemas: options.schemas.checks,
-    desk: running.desk,
+    quorumAdmin: running.quorumAdmin,
     logDirs: () => logDirViews(directories, view.logDirectories(), partitions),
     probe: options.instruments.partitions,
     clock,

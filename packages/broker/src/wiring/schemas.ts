@@ -86,7 +86,12 @@ export class SchemaService {
       worker: this.#validator,
       probe
     })
-    this.route = new SchemaRoute({ clock, place, ask, handle: request => handleAsLeader(this.#topic.local, api, request) })
+    this.route = new SchemaRoute({
+      clock,
+      place,
+      ask,
+      handle: request => handleAsLeader(this.#topic.local, api, request)
+    })
     this.recordReader = () => api.recordReader()
     this.catalogue = () => api.catalogue()
     this.mounted = {

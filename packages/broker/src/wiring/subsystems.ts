@@ -2,6 +2,7 @@
 
 import type { LogDirectory, LogProbe } from '@streambus/storage-log'
 import { GroupTimelines } from '../coordinator/group/timeline.ts'
+import { ReplicaSizeReader } from '../data-access/replica-sizes.ts'
 import type { ConfigCatalogue } from '../handlers/config-catalogue.ts'
 import { configChanges } from '../handlers/config-changes.ts'
 import { currentConfigs } from '../handlers/current-configs.ts'
@@ -14,7 +15,6 @@ import { ParkedFetches } from '../partition/parked-fetches.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
 import { LocalConnector } from '../pipeline/local-connection.ts'
 import type { ClaimedDirectories } from '../startup/open-directories.ts'
-import { ReplicaSizeReader } from '../data-access/replica-sizes.ts'
 import type { BrokerContext } from './context.ts'
 import { createCoordinators } from './coordinators.ts'
 import { createDataAccess } from './data-access.ts'
@@ -88,7 +88,12 @@ export async function createSubsystems(options: SubsystemOptions): Promise<Runni
   })
   peers.serve(new Map([...coordinators.transactions.services(), ...options.schemas.services()]))
   peers.serve(servicesOf({ ...lag.services, ...options.viewServices }))
-  const replicaSizes = new ReplicaSizeReader({ nodeId: config.values['node.id'], image: controller.image, partitions, peers })
+  const replicaSizes = new ReplicaSizeReader({
+    nodeId: config.values['node.id'],
+    image: controller.image,
+    partitions,
+    peers
+  })
   peers.serve(replicaSizes.services())
   const data = createDataAccess({ ...options, controller, partitions, coordinators, peers })
   const storage = { replicaSizes, data, directories, logChecks, partitions, diskWatch, maintenance }

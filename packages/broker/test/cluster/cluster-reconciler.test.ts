@@ -31,7 +31,7 @@ async function open() {
       changeMembers: change => Promise.resolve(void changes.push(change)),
       handOver: () => Promise.resolve(void changes.push('hand over'))
     },
-    desk: { tick() {} },
+    quorumAdmin: { tick() {} },
     cluster,
     controller,
     isAlive: ({ nodeId }) => !state.away.includes(nodeId),

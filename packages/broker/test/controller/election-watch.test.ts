@@ -15,7 +15,7 @@ async function open(minInSync = 1) {
   const probe = { elected: (type: string, leaderlessMs: number | null) => void elected.push([type, leaderlessMs]) }
   const unclean: unknown[] = []
   const onUnclean = (...of: [topic: string, index: number, leader: number]) => void unclean.push(of)
-  watch = new ElectionWatch({ clock, image, probe, heardMs: nodeId => word.get(nodeId) ?? null, onUnclean })
+  watch = new ElectionWatch({ clock, image, probe, lastContactMs: nodeId => word.get(nodeId) ?? null, onUnclean })
   await controller.createTopics([wish('t', { assignments: [[1, 2, 3]] })], { validateOnly: false })
   const change = (nodeId: number, isFenced: boolean, isStopping = false) =>
     cluster.changeBroker({ nodeId, isFenced, isStopping })

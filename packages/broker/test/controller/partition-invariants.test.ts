@@ -46,7 +46,7 @@ test('the queue rejects an unsafe batch as a whole, reports it, and runs the nex
   const propose = (records: readonly MetadataRecord[]) =>
     queue.run(
       'alter_acls',
-      () => ({ records, answer: () => 0 }),
+      () => ({ records, respond: () => 0 }),
       ({ errorCode }) => errorCode
     )
   const { knownIndex } = store
@@ -55,7 +55,7 @@ test('the queue rejects an unsafe batch as a whole, reports it, and runs the nex
     expect(await propose([safe, unsafe])).toBe(Errors.POLICY_VIOLATION.code)
   }
   // As for records that another broker has decided: callers handle this error without exiting.
-  const forwarded = queue.run('alter_acls', () => ({ records: [replaced], answer: () => true }))
+  const forwarded = queue.run('alter_acls', () => ({ records: [replaced], respond: () => true }))
   await expect(forwarded).rejects.toBeInstanceOf(ProposalRefused)
   expect([store.knownIndex, violations.length]).toEqual([knownIndex, 4])
   expect(await reassign([1, 2])).toBe('NONE')

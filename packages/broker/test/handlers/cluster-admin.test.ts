@@ -59,8 +59,8 @@ describe('DescribeCluster', () => {
 
 describe('DescribeQuorum', () => {
   const ask = (version: number, topicName = '__cluster_metadata', partitionIndex = 0) => {
-    const desk = new QuorumAdmin({ quorum: admin.log, clock: admin.clock, heardMs: () => null })
-    const handler = describeQuorumHandler({ nodeId: 1, image: admin.image, desk })
+    const quorumAdmin = new QuorumAdmin({ quorum: admin.log, clock: admin.clock, heardMs: () => null })
+    const handler = describeQuorumHandler({ nodeId: 1, image: admin.image, quorumAdmin })
     return call(handler, version, { topics: [{ topicName, partitions: [{ partitionIndex }] }] })
   }
 

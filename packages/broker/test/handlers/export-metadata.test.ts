@@ -23,8 +23,8 @@ test.each([
   }
 ] as const)('without an authorizer and super.users, a secret in a $type record is not exported', async record => {
   const plane = await openDataPlane()
-  const commit = () => ({ records: [record], answer: () => true })
-  await plane.controller.carryOut('alter_configs', commit, () => false)
+  const commit = () => ({ records: [record], respond: () => true })
+  await plane.controller.execute('alter_configs', commit, () => false)
   const reply = plane.inject(exportMetadataApi, 0, { includeRecords: true })
   await plane.settle()
   expect(reply.body).toMatchObject({ errorCode: Errors.CLUSTER_AUTHORIZATION_FAILED.code, records: { length: 0 } })

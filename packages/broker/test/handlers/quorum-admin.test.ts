@@ -16,7 +16,7 @@ async function openDesk() {
   const admin = await openAdmin()
   const changes: unknown[] = []
   const state = { lastIndex: 10, has: 10, learners: [] as Member[], heardMs: 0 as number | null }
-  const desk = new QuorumAdmin({
+  const quorumAdmin = new QuorumAdmin({
     clock: admin.clock,
     heardMs: () => state.heardMs,
     quorum: {
@@ -29,22 +29,22 @@ async function openDesk() {
       changeMembers: change => Promise.resolve(void changes.push(change))
     }
   })
-  return { ...admin, desk, state, changes }
+  return { ...admin, quorumAdmin, state, changes }
 }
 
 test('DescribeQuorum tells when a follower was heard of, and when it last had everything', async () => {
-  const { desk, state, clock, image } = await openDesk()
+  const { quorumAdmin, state, clock, image } = await openDesk()
   const ask = async () => {
     const topics = [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }]
-    const answer = await call(describeQuorumHandler({ nodeId: 1, image, desk }), 2, { topics })
+    const answer = await call(describeQuorumHandler({ nodeId: 1, image, quorumAdmin }), 2, { topics })
     return answer.topics[0]?.partitions[0]
   }
   state.heardMs = clock.monotonicMs()
-  desk.tick()
+  quorumAdmin.tick()
   const atMs = clock.wallMs()
   clock.advance(100)
   state.lastIndex = 12
-  desk.tick()
+  quorumAdmin.tick()
   clock.advance(100)
   expect(await ask()).toMatchObject({
     leaderId: 1,
@@ -61,13 +61,13 @@ test('DescribeQuorum tells when a follower was heard of, and when it last had ev
 })
 
 test('votes can be taken from whoever is gone or can be replaced, and are given without being asked for', async () => {
-  const { desk, state, changes, clock, image } = await openDesk()
+  const { quorumAdmin, state, changes, clock, image } = await openDesk()
   const who = ({ nodeId, directoryId }: Member) => ({ voterId: nodeId, voterDirectoryId: directoryId })
   const remove = async (member: Member, clusterId: string | null = 'cluster') =>
-    (await call(removeRaftVoterHandler({ desk, image }), 0, { clusterId, ...who(member) })).errorCode
+    (await call(removeRaftVoterHandler({ quorumAdmin, image }), 0, { clusterId, ...who(member) })).errorCode
   const add = async (member: Member) => {
     const body = { clusterId: null, timeoutMs: 1, listeners: [], ...who(member) }
-    return (await call(addRaftVoterHandler({ desk, image }), 1, body)).errorCode
+    return (await call(addRaftVoterHandler({ quorumAdmin, image }), 1, body)).errorCode
   }
   const [leader, second, spare] = [LEADER, SECOND, SPARE] as [Member, Member, Member]
   state.heardMs = clock.monotonicMs()

@@ -106,7 +106,7 @@ test('a default that an older release stored goes when the feature level is rais
   const { controller, queue, partition, minimum, stored, proposeIsr } = opened
   // As an older controller commits it: without effects on topics.
   const record = { type: 'config', resource: 'broker', name: '', key: MIN_IN_SYNC, value: '1' } as const
-  await queue.run('alter_configs', () => ({ records: [record], answer: () => undefined }))
+  await queue.run('alter_configs', () => ({ records: [record], respond: () => undefined }))
   await proposeIsr([1])
   await controller.alignMinInSync()
   expect([minimum(), stored(), partition().eligible]).toEqual([2, '2', [2, 3]])
@@ -124,7 +124,7 @@ test('a higher value of one broker applies to a topic with a stored default, whi
 test('a default that an older controller dropped is stored again', async () => {
   const { controller, queue, stored } = await openTopic([1, 2, 3], OLDER)
   const record = { type: 'config', resource: 'topic', name: 't', key: MIN_IN_SYNC, value: null } as const
-  await queue.run('alter_configs', () => ({ records: [record], answer: () => undefined }))
+  await queue.run('alter_configs', () => ({ records: [record], respond: () => undefined }))
   await controller.alignMinInSync()
   expect(stored()).toBe('2')
 })

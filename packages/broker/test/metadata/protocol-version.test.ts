@@ -38,9 +38,9 @@ test('a record with a field of a later version is not written', async () => {
   const { id: topicId, partitions } = store.image.topicByName('t')!
   const records = [{ type: 'partition', topicId, ...partitions[0]!, unverified: [] } as const]
   const before = store.knownIndex
-  const errorCode = await controller.carryOut(
+  const errorCode = await controller.execute(
     'change_broker',
-    () => ({ records, answer: () => 0 }),
+    () => ({ records, respond: () => 0 }),
     refusal => refusal.errorCode
   )
   expect([errorCode, store.knownIndex]).toEqual([Errors.UNSUPPORTED_VERSION.code, before])

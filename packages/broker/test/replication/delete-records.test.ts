@@ -28,7 +28,7 @@ async function leading(isr: readonly number[], overrides: Partial<IsrHost> = {})
   leader.update(rolesOf(isr), host)
   await settle()
   const report = async (brokerId: number, logStartOffset: number): Promise<void> => {
-    leader.fetched({ brokerId, brokerEpoch: 1, heardMs: clock.monotonicMs() }, END, logStartOffset)
+    leader.fetched({ brokerId, brokerEpoch: 1, lastContactMs: clock.monotonicMs() }, END, logStartOffset)
     await settle()
   }
   for (const id of isr.slice(1)) await report(id, 0)

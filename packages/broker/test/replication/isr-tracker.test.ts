@@ -24,11 +24,11 @@ function setup(isr: readonly number[] = [1, 2, 3], lastPauseEndMs = () => 0) {
     })
   const host = hostOf(clock, { alterIsr, lastPauseEndMs })
   const inSync = new IsrTracker(rolesOf(isr), { host, topicId: TOPIC_ID, index: 0, startOffset: 0, onChange() {} })
-  const contacts = new Map<number, FollowerContact & { heardMs: number }>()
+  const contacts = new Map<number, FollowerContact & { lastContactMs: number }>()
   const heard = (brokerId: number, offset: number, leader: { logEndOffset: number; highWatermark: number }): void => {
-    const contact = contacts.get(brokerId) ?? { brokerId, brokerEpoch: 1, heardMs: 0 }
+    const contact = contacts.get(brokerId) ?? { brokerId, brokerEpoch: 1, lastContactMs: 0 }
     contacts.set(brokerId, contact)
-    contact.heardMs = clock.monotonicMs()
+    contact.lastContactMs = clock.monotonicMs()
     inSync.heard(contact, offset, leader)
   }
   const membersOf = ({ proposal }: Asked): number[] => proposal.isr.map(({ brokerId }) => brokerId)
@@ -99,13 +99,13 @@ test('a silent follower leaves soon, one that is only behind after its time', ()
 test('an idle partition keeps its replicas, however long nobody speaks of it', () => {
   const { clock, asked, inSync, heard } = setup([1, 2])
   const leader = { logEndOffset: 10, highWatermark: 10 }
-  const contact = { brokerId: 2, brokerEpoch: 1, heardMs: 0 }
+  const contact = { brokerId: 2, brokerEpoch: 1, lastContactMs: 0 }
   inSync.heard(contact, 10, leader)
   heard(3, 0, leader)
   for (let ms = 0; ms < 100_000; ms += 500) {
     clock.advance(500)
     // Its session speaks of other partitions.
-    contact.heardMs = clock.monotonicMs()
+    contact.lastContactMs = clock.monotonicMs()
     inSync.review(leader)
   }
   // Then there is a record, and it has not been heard yet.

@@ -1,7 +1,7 @@
 // Asks the coordinator of a transaction, wherever it is, for the brokers whose partitions take part in it.
 import { AppendRefused } from '@streambus/storage-log'
-import type { OtherBrokers, Services } from '../../inter-broker/other-brokers.ts'
 import { CoordinatorError } from '../../inter-broker/coordinator-error.ts'
+import type { OtherBrokers, Services } from '../../inter-broker/other-brokers.ts'
 import type { TransactionCoordinator } from './transaction-coordinator.ts'
 
 const NAMES = ['verify', 'addPartitions', 'verifyOffsets', 'addOffsets'] as const

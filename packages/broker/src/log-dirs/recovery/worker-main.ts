@@ -16,14 +16,14 @@ assert(parentPort !== null, 'this file runs as a worker thread')
 const port = parentPort
 const lowered = new Int32Array((workerData as CheckThreadData).lowered)
 
-function tell(message: CheckMessage): void {
+function send(message: CheckMessage): void {
   port.postMessage(message)
 }
 
 /** The main thread owns the checkpoints. They must be lowered before the log is modified. */
 function lowerRecoveryPoint(path: string, offset: number): void {
   Atomics.store(lowered, 0, 0)
-  tell({ kind: 'lower', offset })
+  send({ kind: 'lower', offset })
   Atomics.wait(lowered, 0, 0)
   if (Atomics.load(lowered, 0) === LOWERED) return
   throw new DiskError({
@@ -36,7 +36,7 @@ function lowerRecoveryPoint(path: string, offset: number): void {
 
 const names = Object.keys(SILENT_LOG_PROBE) as (keyof LogProbe)[]
 const probe = Object.fromEntries(
-  names.map(name => [name, (...args: unknown[]) => tell({ kind: 'probe', call: { name, args } } as CheckMessage)])
+  names.map(name => [name, (...args: unknown[]) => send({ kind: 'probe', call: { name, args } } as CheckMessage)])
 ) as unknown as LogProbe
 
 /** Progress is reported in steps of this size, not per batch. */
@@ -47,7 +47,7 @@ function progressReporter(): (bytes: number) => void {
   return bytes => {
     unreported += bytes
     if (unreported < STEP_BYTES) return
-    tell({ kind: 'checked', bytes: Math.floor(unreported) })
+    send({ kind: 'checked', bytes: Math.floor(unreported) })
     unreported = 0
   }
 }
@@ -73,4 +73,4 @@ function outcomeOf(log: LogToCheck): CheckOutcome {
   }
 }
 
-port.on('message', (log: LogToCheck) => tell({ kind: 'ended', outcome: outcomeOf(log) }))
+port.on('message', (log: LogToCheck) => send({ kind: 'ended', outcome: outcomeOf(log) }))

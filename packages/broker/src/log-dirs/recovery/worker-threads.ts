@@ -59,10 +59,10 @@ export class CheckThreads implements LogChecker {
     }
     worker.on('message', (message: CheckMessage) => {
       if (log === undefined) return
-      if (message.kind === 'probe') tell(host.probe, message)
+      if (message.kind === 'probe') forward(host.probe, message)
       else if (message.kind === 'checked') host.onChecked(log, message.bytes)
       else if (message.kind === 'lower')
-        answer(lowered, () => host.lowerRecoveryPoint(log as LogToCheck, message.offset))
+        respond(lowered, () => host.lowerRecoveryPoint(log as LogToCheck, message.offset))
       else {
         host.onOutcome(log, message.outcome)
         next()
@@ -80,12 +80,12 @@ export class CheckThreads implements LogChecker {
   }
 }
 
-function tell(probe: LogProbe, { call }: Extract<CheckMessage, { kind: 'probe' }>): void {
+function forward(probe: LogProbe, { call }: Extract<CheckMessage, { kind: 'probe' }>): void {
   const method = probe[call.name] as (...args: readonly unknown[]) => void
   method.apply(probe, call.args)
 }
 
-function answer(lowered: Int32Array, lower: () => void): void {
+function respond(lowered: Int32Array, lower: () => void): void {
   let result = NOT_LOWERED
   try {
     lower()
