@@ -44,6 +44,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'packages/broker/src/metadata': 'Metadata records, the image that they build, and feature levels',
   'packages/broker/src/scheduling': 'Time-sliced work on the event loop',
   'packages/broker/src/startup': 'Steps before the broker serves clients: identity, directories, partitions and ports',
+  'packages/broker/src/data-access': 'PartitionReader and PartitionWriter: any partition, from any broker',
   'packages/broker/src/data-access/backlog':
     'What follows a committed offset: records, their age, and the retention headroom',
   'packages/broker/src/view': 'Read-only views of this broker and of the whole cluster',

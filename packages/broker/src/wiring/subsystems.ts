@@ -68,32 +68,19 @@ export async function createSubsystems(options: SubsystemOptions): Promise<Runni
     onDeletable: replica => maintenance.housekeeping.retainSoon(replica)
   })
   const maintenance: LogMaintenance = createLogMaintenance({ ...options, partitions, diskWatch, peers })
+  const local = { nodeId: config.values['node.id'], image: controller.image, controller, partitions, peers }
   const lag: Lag = createLag({
-    nodeId: config.values['node.id'],
+    ...local,
     clock: peers.clock,
-    image: controller.image,
-    partitions,
     others: peers,
     groups: () => coordinators.groups,
     retentionNowMs: () => maintenance.retentionClock.nowMs()
   })
   const timelines = new GroupTimelines()
-  const coordinators = createCoordinators({
-    ...options,
-    controller,
-    partitions,
-    listener: lag.groups,
-    timelines,
-    peers
-  })
+  const coordinators = createCoordinators({ ...options, ...local, listener: lag.groups, timelines })
   peers.serve(new Map([...coordinators.transactions.services(), ...options.schemas.services()]))
   peers.serve(servicesOf({ ...lag.services, ...options.viewServices }))
-  const replicaSizes = new ReplicaSizeReader({
-    nodeId: config.values['node.id'],
-    image: controller.image,
-    partitions,
-    peers
-  })
+  const replicaSizes = new ReplicaSizeReader(local)
   peers.serve(replicaSizes.services())
   const data = createDataAccess({ ...options, controller, partitions, coordinators, peers })
   const storage = { replicaSizes, data, directories, logChecks, partitions, diskWatch, maintenance }
