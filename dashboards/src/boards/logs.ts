@@ -68,13 +68,13 @@ const subjects = collapsed('By subject', [
     width: 12
   }),
   logLines('Failed Authentication', {
-    expr: `${STREAMS} |~ "(?i)(auth|sasl|tls|token)" |~ "(?i)(error|fail|invalid|denied|refused)" | json ${READABLE}`,
+    expr: `${STREAMS} |~ "(?i)(auth|sasl|tls|token)" |~ "(?i)(error|fail|invalid|denied|refused|reject)" | json ${READABLE}`,
     description: 'Lines about failed authentication and authorization.',
     width: 12
   }),
   logLines('Limits', {
     description: 'Lines about limits, throttling and suppressed repeats.',
-    expr: `${STREAMS} |~ "(?i)(throttl|rate limit|limit reached|suppressed|refused)" | json ${READABLE}`,
+    expr: `${STREAMS} |~ "(?i)(throttl|rate limit|limit reached|suppressed|refused|reject)" | json ${READABLE}`,
     width: 12
   }),
   logTop('Events', {

@@ -211,7 +211,7 @@ const partitions = collapsed('Partitions', [
   })
 ])
 
-const refused = collapsed('Rejected writes', [
+const rejected = collapsed('Rejected writes', [
   timeseries('Rejected Batches by Reason', {
     queries: [{ expr: nonZero(sum(rate(m.invalidRecords), ['reason'])) }],
     unit: 'cps',
@@ -289,5 +289,5 @@ export const topics: Board = {
   uid: 'streambus-topics',
   description: 'Traffic, size, partition skew and errors by topic, and the schema registry.',
   variables: [topic],
-  sections: [now, traffic, size, partitions, refused, schemas]
+  sections: [now, traffic, size, partitions, rejected, schemas]
 }
