@@ -10,7 +10,7 @@ import type { SimCluster } from './sim-cluster.ts'
 const FIVE = { brokers: 5, settings: { 'offsets.topic.num.partitions': '5' } }
 const GROUPS = ['a', 'b', 'c', 'd', 'e']
 
-/** Partition 0 is only on broker 1; partitions 1 and 2 survive any one failure. Each has 10 records. */
+/** `rf1` is only on broker 1; `rf2` and `rf3` survive any one failure. Each has 10 records. */
 async function createTopics(cluster: SimCluster): Promise<TopicRef[]> {
   const topics: TopicRef[] = []
   for (const [at, replicas] of [[1], [2, 3], [4, 5, 2]].entries()) {
@@ -161,6 +161,21 @@ test('a stalled and a slow group get their status and trend from remote partitio
     await cluster.stop('kill', offsetsLeaders(cluster).find(id => id !== 1)!)
     await cluster.sleep(1_500)
     expect((await everywhere(cluster, judged)).slice(0, 5).map(([status]) => status)).toEqual(GROUPS.map(() => 'STALL'))
+  }))
+
+test('records that compaction has removed are no lag', () =>
+  withSimCluster({ ...FIVE, settings: { ...FIVE.settings, 'log.cleaner.backoff.ms': '500' } }, async cluster => {
+    const configs = { 'cleanup.policy': 'compact', 'segment.bytes': '1024', 'min.cleanable.dirty.ratio': '0' }
+    const states = { topic: await cluster.admin.createTopic({ name: 'states', assignment: [[1]], configs }), index: 0 }
+    for (const key of 'abababababab') await cluster.produce(states, [{ key, value: 'x'.repeat(400) }])
+    for (const id of GROUPS) await commit(cluster, id, { states: 1 })
+    await cluster.sleep(5_000)
+    const { length } = (await cluster.read(states)).records
+    expect(length).toBeLessThan(11)
+    expect(await everywhere(cluster, lags)).toEqual({
+      ...Object.fromEntries(GROUPS.map(id => [id, length])),
+      missingBrokers: []
+    })
   }))
 
 test('more rows than fit one RPC arrive complete', () =>

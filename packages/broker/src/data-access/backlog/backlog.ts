@@ -25,7 +25,7 @@ export interface Backlog {
   readonly endOffset: number
   /** The lowest high watermark of the last ten minutes. */
   readonly recentEndOffset: number
-  /** Unread records, without markers and aborted records. Never too low. */
+  /** Unread records, without markers, aborted records and compaction gaps. Never too low. */
   readonly records: number
   readonly hasTransactions: boolean
   /** Everything is read up to an open transaction. */

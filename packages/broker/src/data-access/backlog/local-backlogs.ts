@@ -162,9 +162,9 @@ export class LocalBacklogs {
     return isOpen && record !== null ? 'open-transaction' : 'records'
   }
 
-  /** Subtracts the markers and aborted records found so far from the last `offsets` offsets. */
+  /** Subtracts the markers, aborted records and compaction gaps found so far from the last `offsets` offsets. */
   *#countRecords(replica: Replica, range: Range, offsets: number, budget: Budget): Generator<void, number> {
-    if (!replica.hasTransactions) return offsets
+    if (!replica.hasTransactions && !replica.settings.isCompacted) return offsets
     const { clock } = this.#options
     let records = offsets
     for (let leftMs = Math.min(COUNT_MS, budget.leftMs); leftMs > 0; ) {

@@ -14,7 +14,7 @@ export interface PartitionLagView extends GroupPartition {
   readonly endOffset: number | null
   /** Records that a consumer would receive up to the high watermark; 0 for a deleted partition. */
   readonly lag: number | null
-  /** Markers and aborted records, which Kafka's tools count as lag. */
+  /** Markers, aborted records and compaction gaps, which Kafka's tools count as lag. */
   readonly hiddenOffsets: number | null
   /** Records that were deleted before they were read; until the next commit. */
   readonly lostRecords: number | null
