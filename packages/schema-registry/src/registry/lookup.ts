@@ -108,15 +108,9 @@ export class Lookup {
     const identityOf = (schema: ParsedSchema): string =>
       (candidate.isNormalized ? schema.identity?.() : schema.portable?.()) ?? schema.formatted('resolved')
     const wanted = identityOf(candidate.parsed)
-    const isSame = (version: SchemaVersion): boolean => {
-      try {
-        return identityOf(this.#schemas.of(version, this.#state)) === wanted
-      } catch (error) {
-        // A stored schema that cannot be parsed here is not this one.
-        if (error instanceof RegistryError) return false
-        throw error
-      }
-    }
+    // A stored schema that cannot be parsed here is not this one.
+    const isSame = (version: SchemaVersion): boolean =>
+      nullIfRejected(() => identityOf(this.#schemas.of(version, this.#state))) === wanted
     return alike.findLast(isSame) ?? null
   }
 
@@ -125,7 +119,9 @@ export class Lookup {
     const found = find(subject)
     if (found !== null || contextOf(subject) !== DEFAULT_CONTEXT) return found
     for (const context of this.#state.contexts.slice(1)) {
-      const elsewhere = find(`${contextPrefix(context)}${subject}`)
+      // A schema cannot be parsed in a context that lacks its references.
+      const name = `${contextPrefix(context)}${subject}`
+      const elsewhere = this.#state.hasSubject(name, true) ? nullIfRejected(() => find(name)) : null
       if (elsewhere !== null) return elsewhere
     }
     return null
@@ -149,6 +145,15 @@ export class Lookup {
       return { name, subject, version: latest }
     })
     return writeJson(exact)
+  }
+}
+
+function nullIfRejected<T>(find: () => T | null): T | null {
+  try {
+    return find()
+  } catch (error) {
+    if (error instanceof RegistryError) return null
+    throw error
   }
 }
 

@@ -1,5 +1,9 @@
 // Evaluates compatibility rules over a graph of (reader, writer) pairs, each pair once even in recursive schemas.
 import { FINDINGS_MAX, type Finding } from './finding.ts'
+import { SchemaInvalid } from './parsed-schema.ts'
+
+/** Two schemas at the size limit fit, if each type is compared with one other. */
+const STEPS_MAX = 500_000
 
 export interface Pair<T> {
   readonly reader: T
@@ -8,25 +12,30 @@ export interface Pair<T> {
 
 /** A condition for the compatibility of a pair. It is met if one of the pairs in `anyOf` is compatible. */
 export interface Requirement<T> {
-  readonly anyOf: readonly Pair<T>[]
+  /** In order of preference. A pair is taken only when all earlier ones are incompatible. */
+  readonly anyOf: Iterable<Pair<T>>
   /** Reported if the requirement is not met. Its path is relative to the pair. */
   readonly finding?: Finding
   /** If set, the findings of the pairs in `anyOf` are reported too, below this path. */
   readonly step?: string
 }
 
+/** `spend` charges the work on a pair, one step per member, and throws SchemaInvalid past the limit. */
+type RequirementsOf<T> = (pair: Pair<T>, spend: (steps: number) => void) => readonly Requirement<T>[]
+
 interface Vertex<T> {
-  readonly pair: Pair<T>
   readonly edges: Edge<T>[]
-  readonly incoming: Edge<T>[]
+  /** The edges that are met as long as this pair is compatible. */
+  readonly dependents: Edge<T>[]
+  isIncompatible: boolean
 }
 
 interface Edge<T> {
   readonly requirement: Requirement<T>
   readonly source: Vertex<T>
-  readonly targets: readonly Vertex<T>[]
-  /** The number of targets that are not known to be incompatible. */
-  viable: number
+  readonly untried: Iterator<Pair<T>>
+  readonly targets: Vertex<T>[]
+  isMet: boolean
 }
 
 /** A requirement that nothing can meet. */
@@ -35,42 +44,44 @@ export function violation(rule: string, path: string, describe: Finding['describ
 }
 
 /** Empty if `root` is compatible. A cycle of pairs is compatible unless it depends on a violation. */
-export function unmetRequirements<T>(
-  root: Pair<T>,
-  requirementsOf: (pair: Pair<T>) => readonly Requirement<T>[]
-): Finding[] {
-  const vertices = graphOf(root, requirementsOf)
-  // Iterating a Set also visits the entries that are added meanwhile.
-  const incompatible = new Set(vertices.filter(({ edges }) => edges.some(({ viable }) => viable === 0)))
-  for (const { incoming } of incompatible) {
-    for (const edge of incoming) if (--edge.viable === 0) incompatible.add(edge.source)
-  }
-  return findingsOf(vertices[0] as Vertex<T>)
-}
-
-/** The root is first. */
-function graphOf<T>(root: Pair<T>, requirementsOf: (pair: Pair<T>) => readonly Requirement<T>[]): Vertex<T>[] {
-  const vertices: Vertex<T>[] = []
+export function unmetRequirements<T>(root: Pair<T>, requirementsOf: RequirementsOf<T>): Finding[] {
   const byReader = new Map<T, Map<T, Vertex<T>>>()
+  /** The edges that need a target. */
+  const pending: Edge<T>[] = []
+  let steps = 0
+  const spend = (more: number): void => {
+    steps += more
+    if (steps > STEPS_MAX) throw new SchemaInvalid(`the comparison exceeds the limit of ${STEPS_MAX} steps`)
+  }
   const vertexOf = (pair: Pair<T>): Vertex<T> => {
+    spend(1)
     const byWriter = byReader.get(pair.reader) ?? new Map<T, Vertex<T>>()
     const known = byWriter.get(pair.writer)
     if (known !== undefined) return known
-    const vertex = { pair, edges: [], incoming: [] }
-    byReader.set(pair.reader, byWriter.set(pair.writer, vertex))
-    vertices.push(vertex)
-    return vertex
-  }
-  vertexOf(root)
-  for (const source of vertices) {
-    for (const requirement of requirementsOf(source.pair)) {
-      const targets = requirement.anyOf.map(vertexOf)
-      const edge = { requirement, source, targets, viable: targets.length }
+    const source: Vertex<T> = { edges: [], dependents: [], isIncompatible: false }
+    byReader.set(pair.reader, byWriter.set(pair.writer, source))
+    for (const requirement of requirementsOf(pair, spend)) {
+      const edge = { requirement, source, untried: requirement.anyOf[Symbol.iterator](), targets: [], isMet: true }
       source.edges.push(edge)
-      for (const target of targets) target.incoming.push(edge)
+      pending.push(edge)
+    }
+    return source
+  }
+  const start = vertexOf(root)
+  for (let edge = pending.pop(); edge !== undefined; edge = pending.pop()) {
+    const next = edge.untried.next()
+    if (next.done === true) {
+      edge.isMet = false
+      edge.source.isIncompatible = true
+      for (const dependent of edge.source.dependents.splice(0)) pending.push(dependent)
+    } else {
+      const target = vertexOf(next.value)
+      edge.targets.push(target)
+      if (target.isIncompatible) pending.push(edge)
+      else target.dependents.push(edge)
     }
   }
-  return vertices
+  return findingsOf(start)
 }
 
 function findingsOf<T>(root: Vertex<T>): Finding[] {
@@ -80,9 +91,9 @@ function findingsOf<T>(root: Vertex<T>): Finding[] {
     if (reported.has(vertex)) return
     reported.add(vertex)
     enclosing.add(vertex)
-    for (const { requirement, targets, viable } of vertex.edges) {
+    for (const { requirement, targets, isMet } of vertex.edges) {
       // A reference to an enclosing type fails for a reason that is reported at that type.
-      if (viable > 0 || targets.some(target => enclosing.has(target))) continue
+      if (isMet || targets.some(target => enclosing.has(target))) continue
       const { finding, step } = requirement
       if (step !== undefined) for (const target of targets) report(target, path + step)
       if (findings.length === FINDINGS_MAX) break

@@ -1,6 +1,6 @@
 // Compatibility of two Avro schemas: the rules of "Schema Resolution" in the Avro specification, as a table.
 // Documentation, sort order and logical types do not affect the encoding and are not compared.
-import type { Finding } from '../finding.ts'
+import { type Finding, listText } from '../finding.ts'
 import { type Pair, type Requirement, unmetRequirements, violation } from '../requirements.ts'
 import {
   type AvroField,
@@ -53,7 +53,7 @@ const RULES: readonly Rule[] = [
     const known = new Set(reader.symbols)
     const unknown = reader.fallback === null ? writer.symbols.filter(symbol => !known.has(symbol)) : []
     const describe = (r: string, w: string): string =>
-      `${label(reader)} (${r} schema) needs a default to read ${unknown.join(', ')} (${w} schema)`
+      `${label(reader)} (${r} schema) needs a default to read ${listText(unknown)} (${w} schema)`
     return unknown.length === 0 ? [] : [violation('MISSING_ENUM_SYMBOLS', '/symbols', describe)]
   }),
   // Every field of the reader gets a value. The writer's other fields are skipped.
@@ -73,15 +73,25 @@ const RULES: readonly Rule[] = [
   ({ reader, writer }) => {
     if (reader.kind !== 'union' || writer.kind === 'union') return []
     const describe = (r: string, w: string): string =>
-      `no branch of the union [${reader.branches.map(branchName).join(', ')}] (${r} schema) can read ${label(writer)} (${w} schema)`
-    const anyOf = branchesFor(reader, writer).map(branch => ({ reader: branch, writer }))
+      `no branch of the union [${listText(reader.branches, branchName)}] (${r} schema) can read ${label(writer)} (${w} schema)`
+    const anyOf = branchesFor(reader, writer)
     return [{ ...violation('MISSING_UNION_BRANCH', '', describe), anyOf }]
   }
 ]
 
 export function compareAvro(reader: AvroType, writer: AvroType): readonly Finding[] {
-  const findings = unmetRequirements({ reader, writer }, pair => RULES.flatMap(rule => rule(pair)))
+  const findings = unmetRequirements({ reader, writer }, (pair, spend) => {
+    spend(Math.max(sizeOf(pair.reader), sizeOf(pair.writer)))
+    return RULES.flatMap(rule => rule(pair))
+  })
   return findings.map(finding => ({ ...finding, path: finding.path || '/' }))
+}
+
+/** The steps that the rules spend on the members of a type. A symbol or an alias costs only a lookup. */
+function sizeOf(type: AvroType): number {
+  if (!isNamed(type)) return 0
+  const fields = type.kind === 'record' ? type.fields.reduce((sum, { aliases }) => sum + 1 + aliases.length / 8, 0) : 0
+  return fields + (type.aliases.length + (type.kind === 'enum' ? type.symbols.length : 0)) / 8
 }
 
 /** A rule for two types of the same kind. */
@@ -119,22 +129,25 @@ function fieldRequirements(
   return sources.map(({ type }) => resolves(field.type, type, `${path}/type`))
 }
 
-/** The branches of each union by name and alias, so that two wide unions compare in linear time. */
+/** The branches of each union by name, and by full name or alias after a dot, so that wide unions compare in linear time. */
 const BRANCHES = new WeakMap<AvroUnion, ReadonlyMap<string, readonly { readonly branch: AvroType }[]>>()
 
-/** The branches that the name rule does not exclude. */
-function branchesFor(union: AvroUnion, writer: AvroType): readonly AvroType[] {
+/** The branches that the name rule does not exclude, those that match the writer's full name first. */
+function* branchesFor(union: AvroUnion, writer: AvroType): Generator<Pair<AvroType>> {
   const byName =
     BRANCHES.get(union) ??
     Map.groupBy(
       union.branches.flatMap(branch =>
-        (isNamed(branch) ? [branch.name, ...branch.aliases] : ['']).map(name => ({ name, branch }))
+        (isNamed(branch) ? [branch.name, ...[fullName(branch), ...branch.aliases].map(full => `.${full}`)] : ['']).map(
+          name => ({ name, branch })
+        )
       ),
       ({ name }) => name
     )
   BRANCHES.set(union, byName)
-  const names = isNamed(writer) ? [writer.name, fullName(writer)] : ['']
-  return names.flatMap(name => byName.get(name) ?? []).map(({ branch }) => branch)
+  for (const name of isNamed(writer) ? [`.${fullName(writer)}`, writer.name] : ['']) {
+    for (const { branch } of byName.get(name) ?? []) yield { reader: branch, writer }
+  }
 }
 
 function label(type: AvroType): string {

@@ -1,4 +1,4 @@
-// Walks pairs of JSON Schema nodes, each pair once even in recursive schemas, and collects the rules that they break.
+// Walks pairs of JSON Schema nodes, also in recursive schemas, and collects the rules that they break.
 import { FINDINGS_MAX, type Finding } from '../finding.ts'
 import { SchemaInvalid } from '../parsed-schema.ts'
 import type { JsonNode, Lazy } from './node.ts'
@@ -8,20 +8,32 @@ const STEPS_MAX = 200_000
 
 export type Compare = (comparison: Comparison, old: JsonNode, fresh: JsonNode) => void
 
-/** The findings of each pair of nodes. */
-type Verdicts = Map<JsonNode, Map<JsonNode, readonly Finding[]>>
+/** A pair counts as compatible until an evaluation finds a broken rule, which is final. */
+interface Verdict {
+  readonly old: JsonNode
+  readonly fresh: JsonNode
+  findings: readonly Finding[]
+  /** The pairs whose evaluation relied on this pair being compatible. */
+  readonly dependents: Set<Verdict>
+}
+
+/** One evaluation of a pair. Paths are relative to the pair. */
+interface Frame {
+  readonly verdict: Verdict | null
+  readonly path: string[]
+  readonly findings: Finding[]
+}
 
 export class Comparison {
   readonly #compare: Compare
   readonly #allowed: ReadonlySet<string>
-  /** Pairs that earlier rounds found to be incompatible. */
-  #incompatible: Verdicts = new Map()
-  #verdicts: Verdicts = new Map()
-  readonly #open: Verdicts = new Map()
-  #isAssuming = false
+  readonly #verdicts = new Map<JsonNode, Map<JsonNode, Verdict>>()
+  /** Pairs that relied on a pair that has since become incompatible, which only recursion can cause. */
+  readonly #stale = new Set<Verdict>()
+  #frame: Frame = { verdict: null, path: [], findings: [] }
   #steps = 0
-  #path: string[] = []
-  #findings: Finding[] = []
+  /** A wide pair can become stale many times, so its repeated lookups count as steps. */
+  #isRevising = false
 
   /** `allowed` are rules that may be broken. */
   constructor(compare: Compare, allowed: ReadonlySet<string>) {
@@ -29,24 +41,20 @@ export class Comparison {
     this.#allowed = allowed
   }
 
-  /**
-   * A recursive pair is assumed to be compatible. The assumption and the verdicts that depend on it may be wrong,
-   * so the comparison is repeated with the known incompatible pairs until it reaches a fixed point.
-   */
   run(old: JsonNode, fresh: JsonNode): readonly Finding[] {
-    for (;;) {
-      this.#isAssuming = false
-      this.#verdicts = new Map()
-      const findings = this.#pair(old, fresh)
-      const incompatible = incompatiblePairs(this.#verdicts)
-      if (!this.#isAssuming || countOf(incompatible) === countOf(this.#incompatible)) return findings
-      this.#incompatible = incompatible
+    this.#pair(old, fresh)
+    this.#isRevising = true
+    // Iterating a Set also visits the entries that are added meanwhile.
+    for (const verdict of this.#stale) {
+      this.#stale.delete(verdict)
+      if (verdict.findings.length === 0) this.#evaluate(verdict)
     }
+    return this.#pair(old, fresh)
   }
 
   /** Adds the findings of a pair at the current path. */
   nodes(old: JsonNode, fresh: JsonNode): void {
-    const prefix = this.#path.join('')
+    const prefix = this.#frame.path.join('')
     for (const finding of this.#pair(old, fresh)) this.#push({ ...finding, path: `${prefix}${finding.path}` })
   }
 
@@ -63,13 +71,13 @@ export class Comparison {
 
   /** `below` is the path of the finding, relative to the current path. */
   add(rule: string, describe: Finding['describe'], below: readonly string[] = []): void {
-    if (!this.#allowed.has(rule)) this.#push({ rule, path: this.#path.join('') + pointerOf(below), describe })
+    if (!this.#allowed.has(rule)) this.#push({ rule, path: this.#frame.path.join('') + pointerOf(below), describe })
   }
 
   at(keys: readonly string[], run: () => void): void {
-    this.#path.push(pointerOf(keys))
+    this.#frame.path.push(pointerOf(keys))
     run()
-    this.#path.pop()
+    this.#frame.path.pop()
   }
 
   /** Throws SchemaInvalid past the limit. */
@@ -80,53 +88,32 @@ export class Comparison {
   }
 
   #push(finding: Finding): void {
-    if (this.#findings.length < FINDINGS_MAX) this.#findings.push(finding)
+    if (this.#frame.findings.length < FINDINGS_MAX) this.#frame.findings.push(finding)
   }
 
-  /** The paths in the result are relative to the pair. */
   #pair(old: JsonNode, fresh: JsonNode): readonly Finding[] {
-    const known = this.#verdicts.get(old)?.get(fresh)
-    if (known !== undefined) return known
-    if (this.#open.get(old)?.has(fresh) === true) {
-      const incompatible = this.#incompatible.get(old)?.get(fresh)
-      if (incompatible === undefined) this.#isAssuming = true
-      return incompatible ?? []
-    }
+    const ofOld = this.#verdicts.get(old) ?? new Map<JsonNode, Verdict>()
+    let verdict = ofOld.get(fresh)
+    if (verdict === undefined) {
+      verdict = { old, fresh, findings: [], dependents: new Set() }
+      this.#verdicts.set(old, ofOld.set(fresh, verdict))
+      this.#evaluate(verdict)
+    } else if (this.#isRevising) this.spend(1)
+    if (verdict.findings.length === 0 && this.#frame.verdict !== null) verdict.dependents.add(this.#frame.verdict)
+    return verdict.findings
+  }
+
+  #evaluate(verdict: Verdict): void {
     this.spend(1)
-    put(this.#open, { old, fresh }, [])
-    const { path, findings } = { path: this.#path, findings: this.#findings }
-    this.#path = []
-    this.#findings = []
-    this.#compare(this, old, fresh)
-    const own = this.#findings
-    this.#path = path
-    this.#findings = findings
-    this.#open.get(old)?.delete(fresh)
-    put(this.#verdicts, { old, fresh }, own)
-    return own
+    const outer = this.#frame
+    this.#frame = { verdict, path: [], findings: [] }
+    this.#compare(this, verdict.old, verdict.fresh)
+    verdict.findings = this.#frame.findings
+    this.#frame = outer
+    if (verdict.findings.length > 0) for (const dependent of verdict.dependents) this.#stale.add(dependent)
   }
 }
 
 function pointerOf(keys: readonly string[]): string {
   return keys.map(key => `/${key.replaceAll('~', '~0').replaceAll('/', '~1')}`).join('')
-}
-
-function put(verdicts: Verdicts, { old, fresh }: { old: JsonNode; fresh: JsonNode }, found: readonly Finding[]): void {
-  let ofOld = verdicts.get(old)
-  if (ofOld === undefined) verdicts.set(old, (ofOld = new Map<JsonNode, readonly Finding[]>()))
-  ofOld.set(fresh, found)
-}
-
-function incompatiblePairs(verdicts: Verdicts): Verdicts {
-  const found: Verdicts = new Map()
-  for (const [old, ofOld] of verdicts) {
-    for (const [fresh, findings] of ofOld) if (findings.length > 0) put(found, { old, fresh }, findings)
-  }
-  return found
-}
-
-function countOf(verdicts: Verdicts): number {
-  let count = 0
-  for (const ofOld of verdicts.values()) count += ofOld.size
-  return count
 }

@@ -18,8 +18,9 @@ const ASPECTS: readonly ((scopes: Pair<Scope>, fields: Fields) => Requirements)[
 
 export function compareProto(reader: ProtoTypes, writer: ProtoTypes): readonly Finding[] {
   const files = { reader: Scope.ofFile(reader), writer: Scope.ofFile(writer) }
-  return unmetRequirements(files, scopes => {
+  return unmetRequirements(files, (scopes, spend) => {
     const fields = { reader: scopes.reader.fields(), writer: scopes.writer.fields() }
+    spend(Math.max(scopes.reader.size, scopes.writer.size))
     return ASPECTS.flatMap(aspect => aspect(scopes, fields))
   }).map(finding => ({ ...finding, path: `#${finding.path || '/'}` }))
 }
@@ -64,10 +65,11 @@ function pairedFields(scopes: Pair<Scope>, fields: Fields): Requirements {
   })
 }
 
-/** `nestedMessages` reaches only the schema's own messages, and two imports with the same text need no comparison. */
+/** `nestedMessages` reaches only the schema's own messages. An import with the same text may have other imports. */
 function importedMessages(scopes: Pair<Scope>, values: Pair<Value>, path: string): Requirements {
   const [reader, writer] = [values.reader.definition, values.writer.definition]
-  if (reader?.kind !== 'message' || writer?.kind !== 'message' || reader.origin === writer.origin) return []
+  if (reader?.kind !== 'message' || writer?.kind !== 'message' || (reader.origin === '' && writer.origin === ''))
+    return []
   const describe = (r: string, w: string): string =>
     `the imported message ${reader.fullName} (${r} schema) cannot read ${writer.fullName} (${w} schema)`
   const anyOf = [{ reader: scopes.reader.of(reader), writer: scopes.writer.of(writer) }]

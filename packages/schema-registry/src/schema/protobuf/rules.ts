@@ -88,13 +88,13 @@ export const VALUE_RULES: readonly Rule<Pair<Value>>[] = [
   },
   {
     rule: 'FIELD_NAMED_TYPE_CHANGED',
-    isBroken: pair => areBoth('message', pair) && !haveSameName(pair),
+    isBroken: pair => (areBoth('message', pair) || areBoth('group', pair)) && !haveSameName(pair),
     text: () => 'a field must keep its message type'
   },
   {
     rule: 'FIELD_KIND_CHANGED',
     isBroken: ({ reader, writer }) => shapeOf(reader) !== shapeOf(writer),
-    text: () => 'scalars, messages and maps cannot replace each other'
+    text: () => 'scalars, messages, groups and maps cannot replace each other'
   }
 ]
 
@@ -107,7 +107,8 @@ function isNumeric(value: Value): boolean {
   return ![undefined, 'length-delimited'].includes(encodingOf(value))
 }
 
-function shapeOf(value: Value): 'scalar' | 'message' | 'map' {
+function shapeOf(value: Value): 'scalar' | 'message' | 'group' | 'map' {
+  if (value.isGroup) return 'group'
   return value.entry.length > 0 ? 'map' : encodingOf(value) === undefined ? 'message' : 'scalar'
 }
 

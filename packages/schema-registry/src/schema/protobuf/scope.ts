@@ -17,6 +17,7 @@ export interface Value {
   readonly type: string
   /** Undefined for scalars, maps and types from an import that is not registered. */
   readonly definition: ProtoType | undefined
+  readonly isGroup: boolean
   /** The key and the value of a map; otherwise empty. */
   readonly entry: readonly Value[]
 }
@@ -51,11 +52,17 @@ export class Scope {
     return this.message === null ? '' : `/${localName(this).replaceAll('.', '/')}`
   }
 
+  /** The number of fields and nested messages. */
+  get size(): number {
+    const { message } = this
+    return message === null ? this.#types.file.messages.length : allFields(message).length + message.messages.length
+  }
+
   fields(): ReadonlyMap<number, Field> {
     const fields = (this.message === null ? [] : allFields(this.message)).map(({ field, oneOf }): Field => {
-      const { name, number, label, type, map } = field
+      const { name, number, label, type, map, group } = field
       const entry = map === null ? [] : [this.#value('', map.key, []), this.#value('', map.value, [])]
-      return { name, number, oneOf, value: this.#value(label, type, entry) }
+      return { name, number, oneOf, value: { ...this.#value(label, type, entry), isGroup: group !== null } }
     })
     return new Map(fields.map(field => [field.number, field]))
   }
@@ -77,7 +84,7 @@ export class Scope {
   }
 
   #value(label: Label, type: string, entry: readonly Value[]): Value {
-    return { label, type, entry, definition: this.#types.find(type, this.fullName) }
+    return { label, type, entry, isGroup: false, definition: this.#types.find(type, this.fullName) }
   }
 }
 
