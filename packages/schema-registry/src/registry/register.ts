@@ -9,13 +9,11 @@ import { type JsonObject, member } from '../schema/json-text.ts'
 import type { ParsedSchema } from '../schema/parsed-schema.ts'
 import type { RegistryState, SchemaVersion } from '../state.ts'
 import { contextOf } from '../subject-name.ts'
-import type { Decision } from './decision.ts'
+import { admit, type Proposal } from './admission.ts'
+import { type Decision, tombstoneOf } from './decision.ts'
 import { type Candidate, inheritContract, Lookup, type SchemaRequest } from './lookup.ts'
 import { type ParsedSchemas, rejectingInvalid } from './parsed-schemas.ts'
-import { configInScope, modeInScope, rejectIfReadOnly, rulesFor } from './settings.ts'
-
-/** Records carry the id as a signed 32-bit integer. */
-const ID_MAX = 2 ** 31 - 1
+import { configInScope, modeInScope, rulesFor } from './settings.ts'
 
 export interface RegisterOptions {
   readonly isNormalized: boolean
@@ -56,24 +54,22 @@ export class Registration {
     const known = this.#ifWanted(this.#lookup.match(candidate, subject, false), request)
     if (known !== null) return { records: [], answer: registered(known) }
     this.#validateNew(request, subject)
-    this.#checkMode(subject, given)
     const isChecked = !isImport && !options.isForced
-    if (isChecked) {
-      const problems = this.problems(candidate.parsed, subject, versions, candidate.request)
-      if (problems.length > 0) throw errors.incompatible(subject, problems)
+    const proposal: Proposal = {
+      ...this.#idFor(candidate.request, subject),
+      subject,
+      mode,
+      version: given.version <= 0 ? next : given.version,
+      nextVersion: next,
+      problems: () => (isChecked ? this.problems(candidate.parsed, subject, versions, candidate.request) : [])
     }
-    const version = given.version <= 0 ? next : given.version
-    if (version !== next && !isImport)
-      throw errors.invalidSchema(`the next version of '${subject}' is ${next}, not ${version}`)
-    const { id, isNew } = this.#idFor(candidate.request, subject)
-    const { schemaType, references, metadata, ruleSet, schema } = candidate.request
-    const value = { id, schemaType, references, metadata, ruleSet, schema, isDeleted: false }
-    const records = [
-      ...this.#newContext(subject),
-      ...this.#replaced(versions, id, version),
-      { kind: 'schema', subject, version, value } as const
-    ]
-    return { records, answer: { ...candidate.request, id, version, guid: guidOf(candidate.request), isNew, isChecked } }
+    admit(proposal)
+    const { id, version } = proposal
+    const isNew = this.#state.byId(contextOf(subject), id).length === 0
+    return {
+      records: this.#recordsOf(proposal, candidate.request),
+      answer: { ...candidate.request, id, version, guid: guidOf(candidate.request), isNew, isChecked }
+    }
   }
 
   /** Applies the size limit before it parses. Throws RegistryError. */
@@ -138,45 +134,34 @@ export class Registration {
     return wanted === 0 || wanted === found.version ? found : null
   }
 
-  #checkMode(subject: string, { id }: SchemaRequest): void {
-    rejectIfReadOnly(this.#state, subject)
-    const mode = modeInScope(this.#state, subject)
-    if (id >= 0 && mode !== 'IMPORT') throw errors.notPermitted(`an explicit id requires IMPORT mode on '${subject}'`)
-    if (id < 0 && mode === 'IMPORT')
-      throw errors.notPermitted(`'${subject}' is in IMPORT mode, which requires an explicit id`)
-  }
-
   /** The same schema has the same id in all subjects of a context. */
-  #idFor(request: SchemaRequest, subject: string): { readonly id: number; readonly isNew: boolean } {
-    const context = contextOf(subject)
-    const known = this.#state.idOfGuid(context, guidOf(request))
+  #idFor(request: SchemaRequest, subject: string): Pick<Proposal, 'id' | 'isIdExplicit' | 'idOwner'> {
+    const [context, guid] = [contextOf(subject), guidOf(request)]
     // The GUID does not cover the type, and one text can be both Avro and JSON Schema.
-    const isKnown = known !== undefined && this.#state.byId(context, known)[0]?.schemaType === request.schemaType
-    if (request.id < 0 && isKnown) return { id: known, isNew: false }
-    const nextId = this.#state.maxId(context) + 1
-    if ((request.id < 0 ? nextId : request.id) > ID_MAX)
-      throw errors.notPermitted(`a schema id must be at most ${ID_MAX}`)
-    if (request.id < 0) return { id: nextId, isNew: true }
-    const [other] = this.#state.byId(context, request.id)
-    if (other !== undefined && (other.guid !== guidOf(request) || other.schemaType !== request.schemaType)) {
-      throw errors.notPermitted(
-        `id ${request.id} belongs to another schema, version ${other.version} of '${other.subject}'`
-      )
+    const hasType = (owner: SchemaVersion | undefined): boolean => owner?.schemaType === request.schemaType
+    if (request.id >= 0) {
+      const [owner] = this.#state.byId(context, request.id)
+      return { id: request.id, isIdExplicit: true, idOwner: hasType(owner) && owner?.guid === guid ? undefined : owner }
     }
-    return { id: request.id, isNew: other === undefined }
-  }
-
-  #newContext(subject: string): RegistryRecord[] {
-    const context = contextOf(subject)
-    return this.#state.hasContext(context) ? [] : [{ kind: 'context', context, isThere: true }]
+    const known = this.#state.idOfGuid(context, guid)
+    const isKnown = known !== undefined && hasType(this.#state.byId(context, known)[0])
+    return { id: isKnown ? known : this.#state.maxId(context) + 1, isIdExplicit: false, idOwner: undefined }
   }
 
   /** Registering a schema again removes its soft-deleted versions, unless other schemas reference them. */
-  #replaced(versions: readonly SchemaVersion[], id: number, version: number): RegistryRecord[] {
-    return versions
+  #recordsOf({ subject, id, version }: Proposal, request: SchemaRequest): RegistryRecord[] {
+    const { schemaType, references, metadata, ruleSet, schema } = request
+    const value = { id, schemaType, references, metadata, ruleSet, schema, isDeleted: false }
+    const context = contextOf(subject)
+    const replaced = this.#state
+      .versions(subject)
       .filter(old => old.isDeleted && old.id === id && old.version < version)
-      .filter(old => this.#state.referrers(old.subject, old.version).length === 0)
-      .map(old => ({ kind: 'schema', subject: old.subject, version: old.version, value: null }))
+      .filter(old => this.#state.referrers(subject, old.version).length === 0)
+    return [
+      ...(this.#state.hasContext(context) ? [] : [{ kind: 'context', context, isThere: true } as const]),
+      ...replaced.map(tombstoneOf),
+      { kind: 'schema', subject, version, value }
+    ]
   }
 }
 

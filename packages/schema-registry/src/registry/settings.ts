@@ -170,8 +170,11 @@ export function deleteMode(state: RegistryState, subject: string | null, isRecur
 }
 
 export function rejectIfReadOnly(state: RegistryState, subject: string | null): void {
-  if (!modeInScope(state, subject).startsWith('READONLY')) return
-  throw errors.notPermitted(
+  if (modeInScope(state, subject).startsWith('READONLY')) throw readOnly(subject)
+}
+
+export function readOnly(subject: string | null): RegistryError {
+  return errors.notPermitted(
     `${subject === null ? 'the registry' : `'${subject}'`} is read-only; change the mode with PUT /mode`
   )
 }
