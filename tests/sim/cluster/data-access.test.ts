@@ -81,10 +81,10 @@ async function filled(cluster: SimCluster, name: string, assignment: number[][],
   return topic
 }
 
-async function stored(cluster: SimCluster, topic: TopicRef, partitions: number): Promise<(string | null)[]> {
-  const values: (string | null)[] = []
+async function stored(cluster: SimCluster, topic: TopicRef, partitions: number): Promise<string[]> {
+  const values: string[] = []
   for (let index = 0; index < partitions; index++)
-    values.push(...(await cluster.read({ topic, index })).records.map(({ value }) => value))
+    values.push(...(await cluster.read({ topic, index })).records.map(({ value }) => value ?? ''))
   return values.toSorted()
 }
 

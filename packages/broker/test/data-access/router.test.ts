@@ -26,12 +26,16 @@ test('keys are grouped by leader, and only the failed ones are retried, at their
   const leaders = new Map<string, number | DataAccessError>(Object.entries({ a: 1, b: 2, c: 1, d: NO_LEADER }))
   const requests: string[] = []
   const { outcome } = await timed(router =>
-    router.each([...'abcd'], { locate: key => leaders.get(key) ?? 0, timeoutMs: 1_000 }, async (brokerId, keys) => {
-      requests.push(`${brokerId}: ${keys}`)
-      leaders.set('b', 3)
-      if (brokerId === 2) throw LOST
-      return keys.map(key => `${key}${brokerId}`)
-    })
+    router.each(
+      ['a', 'b', 'c', 'd'],
+      { locate: key => leaders.get(key) ?? 0, timeoutMs: 1_000 },
+      async (brokerId, keys) => {
+        requests.push(`${brokerId}: ${keys.join()}`)
+        leaders.set('b', 3)
+        if (brokerId === 2) throw LOST
+        return keys.map(key => `${key}${brokerId}`)
+      }
+    )
   )
   expect(outcome).toEqual(['a1', 'b3', 'c1', NO_LEADER])
   expect(requests).toEqual(['1: a,c', '2: b', '3: b'])

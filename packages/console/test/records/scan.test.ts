@@ -110,7 +110,7 @@ test.each(['newest', 'oldest'])('from %s, an unavailable partition is named and 
   const store = withOutages(memoryLogs(data, 1), partition => partition === 1)
   const query = readQuery(new URLSearchParams({ topic: 'orders', from })) as RecordQuery
   const lines = await collect(scan(query, store, host, (_, partition) => partition))
-  expect(lines.flatMap(line => line.records).toSorted()).toEqual([0, 2])
+  expect(lines.flatMap(line => line.records).toSorted((a, b) => a - b)).toEqual([0, 2])
   expect(lines.at(-1)).toMatchObject({ isAll: false, unavailable: [{ partition: 1, reason: 'it has no leader' }] })
 })
 
