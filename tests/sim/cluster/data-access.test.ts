@@ -52,8 +52,13 @@ async function* stream(cluster: SimCluster, id: number, target: string, body?: o
   }
   const [name, query] = target.split('?')
   const response = await new ConsoleApi(sources as ConsoleSources).handle({
-    ...{ method: body === undefined ? 'GET' : 'POST', path: `/console/api/${name}`, query: new URLSearchParams(query) },
-    ...{ body: JSON.stringify(body ?? null), acceptEncoding: undefined, client: '', caller: {} },
+    method: body === undefined ? 'GET' : 'POST',
+    path: `/console/api/${name}`,
+    query: new URLSearchParams(query),
+    body: JSON.stringify(body ?? null),
+    acceptEncoding: undefined,
+    client: '',
+    caller: {},
     trust: 'trusted',
     signal: new AbortController().signal
   })

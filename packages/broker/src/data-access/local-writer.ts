@@ -48,7 +48,7 @@ export class LocalWriter implements PartitionWriter {
   async producerPositions(request: ProducerRequest): Promise<readonly Outcome<ProducerPosition | null>[]> {
     const leaders = request.partitions.map(index => this.#options.partitions.leader(request.topic, index))
     const outcomes = await Promise.all(
-      leaders.map(leader =>
+      leaders.map(async leader =>
         typeof leader === 'string' ? leaderError(leader) : committedPosition(leader, request.producerId)
       )
     )

@@ -65,7 +65,9 @@ export function Redrive({ topic, partitions }: { readonly topic: string; readonl
     <p>Copies committed records to a topic, unchanged except for a header with their origin.</p>
     <fieldset disabled=${isLocked}><${Choice} partitions=${partitions} starts=${STARTS} /></fieldset>
     <form class="tools second" onSubmit=${onSubmit}>
-      <label>to <input name="to" aria-label="Topic" required disabled=${isLocked} value=${to} onInput=${set(setTo)} /></label>
+      <label>
+        to <input name="to" aria-label="Topic" required disabled=${isLocked} value=${to} onInput=${set(setTo)} />
+      </label>
       <select aria-label="Rate" disabled=${run?.phase === 'sending'} value=${rate} onChange=${set(setRate)}>
         ${RATES.map(each => html`<option value=${each}>${each} records per second</option>`)}
       </select>
@@ -95,17 +97,19 @@ function Progress({ run, topic, actions }: ProgressProps): VNode {
   const { phase, isStarted, remaining, progress, problem } = run
   const isRunning = phase === 'counting' || phase === 'sending'
   const share = progress === null ? 0 : progress.done / Math.max(1, progress.total)
+  const canSend = phase === 'counted' && !isStarted && remaining > 0
   const canResume = isUnfinished(run) && !isRunning
   const rejected = canResume ? (progress?.rejected ?? null) : null
+  const link = rejected && recordAddress(topic, rejected.partition, rejected.offset)
   const button = (label: string, onClick: () => void, kind = ''): VNode =>
     html`<button type="button" class=${kind} onClick=${onClick}>${label}</button>${' '}`
   const send = (): void => actions.send(null)
   return html`
     <div class="panel plan" role="status">
       ${summaryOf(run).map(sentence => html`<p>${sentence}</p>`)}
-      ${rejected && html`<p><a href=${recordAddress(topic, rejected.partition, rejected.offset)}>Show the rejected record</a></p>`}
+      ${link && html`<p><a href=${link}>Show the rejected record</a></p>`}
       ${isRunning ? html`<progress value=${share} /> ${button('Stop', actions.stop)}` : null}
-      ${phase === 'counted' && !isStarted && remaining > 0 ? button(`Send ${counted(remaining, 'record')}`, send, 'main') : null}
+      ${canSend ? button(`Send ${counted(remaining, 'record')}`, send, 'main') : null}
       ${canResume ? button('Resume', send, 'main') : null}
       ${rejected && button('Skip it and resume', () => actions.send(rejected))}
       ${canResume ? button('Discard', actions.discard) : null}

@@ -1,5 +1,5 @@
-// Writes the copies of a redrive exactly once. A redrive is one idempotent producer that sends in source order, and each
-// copy names its origin. So the producer's last record in a target partition shows how far that partition has come.
+// Writes the copies of a redrive exactly once. A redrive is one idempotent producer that sends in source order, and
+// each copy names its origin. So the producer's last record in a target partition shows how far it has come there.
 import { visitBatches } from './batches.ts'
 import type { NewRecord, ProducerPosition, RecordStore } from './record-store.ts'
 import { type Checkpoint, isAfter } from './redrive-cursor.ts'
