@@ -6,7 +6,7 @@ import { tempDir } from '@streambus/testkit'
 import { type Bug, plant } from './bug.ts'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
-const COPIED = ['packages', 'bench', 'tests', 'package.json', 'tsconfig.json', 'vitest.config.ts']
+const COPIED = ['packages', 'bench', 'tests', 'tools', 'package.json', 'tsconfig.json', 'vitest.config.ts']
 const OWN_SCOPE = '@streambus'
 
 /** A copy of the sources in which bugs can be planted; packages come from the original, our own from the copy. */

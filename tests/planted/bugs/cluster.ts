@@ -7,10 +7,16 @@ function bug(id: string, name: string, file: string, edit: Bug['edits'][number])
 
 /** Brokers that lose, repeat or mistake what others have told them. */
 export const CLUSTER_BUGS: readonly Bug[] = [
-  bug('c1', 'a start gives up when an answer is lost', 'broker/src/cluster/controller-client.ts', [
-    'if (!(error instanceof ProposalRefused)) throw error\n        this.#options.beforeRetry()',
-    'throw error'
-  ]),
+  // The simulation rarely loses this one response, so a unit test detects the bug.
+  {
+    id: 'c1',
+    name: 'startup fails when the response to its registration is lost',
+    file: 'packages/broker/src/cluster/controller-client.ts',
+    edits: [
+      ['if (!(error instanceof ProposalRefused)) throw error\n        this.#options.beforeRetry()', 'throw error']
+    ],
+    test: 'packages/broker/test/cluster/controller-client.test.ts'
+  },
   bug('c2', 'nobody writes down where new copies are', 'broker/src/startup/metadata-publisher.ts', [
     'void controller.assignDirectories(nodeId, partitions.takeAssignments())',
     ''

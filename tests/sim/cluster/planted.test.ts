@@ -2,12 +2,12 @@ import { expect, test } from 'vitest'
 import { simulated } from './simulated.ts'
 
 // Each of these bugs violates something in one of these seeds. They take their time once, whatever the count of tests.
-const SEEDS = 16
+const SEEDS = [...Array.from({ length: 16 }, (_, i) => i + 1), 20, 28]
 let found: string | undefined
 
 function whatHappens(): string {
   try {
-    return simulated('--seeds', String(SEEDS))
+    return simulated('--seed', SEEDS.join())
   } catch (error) {
     return (error as Error).message
   }
@@ -18,7 +18,6 @@ function nothingHappens(): void {
   expect(found).toContain(' 0 with a violation')
 }
 
-test('planted: a start gives up when an answer is lost', nothingHappens)
 test('planted: nobody writes down where new copies are', nothingHappens)
 test('planted: a replaced disk counts as the one before', nothingHappens)
 test('planted: a new leader has the epoch of the one before', nothingHappens)
