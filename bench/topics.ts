@@ -1,18 +1,9 @@
 // Creates and deletes topics for the benchmarks, and waits until a new topic accepts records.
-import { setTimeout as sleep } from 'node:timers/promises'
-import {
-  type ApiSchema,
-  apiVersionsApi,
-  createTopicsApi,
-  decodeResponse,
-  deleteTopicsApi,
-  encodeRequestFrame,
-  type Input
-} from '@streambus/protocol'
+
+import { createTopic as create, LATEST, listOffsets, deleteTopic as remove, withClient } from '@streambus/client'
+import { type ApiSchema, apiVersionsApi, decodeResponse, encodeRequestFrame, type Input } from '@streambus/protocol'
 import { listedOffset, listOffsetsFrame } from './kafka-frames.ts'
 import { type Address, Caller } from './wire-socket.ts'
-
-const READY_MS_MAX = 30_000
 
 /** One request on a connection of its own. */
 export async function ask<Req, Res>(
@@ -41,30 +32,20 @@ export async function createTopic(
   settings: Readonly<Record<string, string>> = {}
 ): Promise<void> {
   const configs = Object.entries(settings).map(([setting, value]) => ({ name: setting, value }))
-  const topic = { name, numPartitions: partitions, replicationFactor: 1, assignments: [], configs }
-  const created = await ask(address, createTopicsApi, 5, { topics: [topic], timeoutMs: READY_MS_MAX })
-  const errorCode = created.topics[0]?.errorCode
-  if (errorCode !== 0) throw new Error(`topic ${name} was not created: ${JSON.stringify(created)}`)
-  for (let partition = 0; partition < partitions; partition++) await leads(address, name, partition)
+  await withBenchClient(address, async cluster => {
+    await create(cluster, { name, partitions, replicationFactor: 1, configs })
+    const all = Array.from({ length: partitions }, (_, partition) => partition)
+    await listOffsets(cluster, name, { partitions: all, timestampMs: LATEST })
+  })
 }
 
-async function leads(address: Address, topic: string, partition: number): Promise<void> {
-  const deadlineMs = performance.now() + READY_MS_MAX
-  for (;;) {
-    try {
-      await latestOffset(address, topic, partition)
-      return
-    } catch (error) {
-      if (performance.now() > deadlineMs) throw error
-      await sleep(20)
-    }
-  }
+export function deleteTopic(address: Address, name: string): Promise<void> {
+  return withBenchClient(address, cluster => remove(cluster, name))
 }
 
-export async function deleteTopic(address: Address, name: string): Promise<void> {
-  const deleted = await ask(address, deleteTopicsApi, 4, { topicNames: [name], timeoutMs: READY_MS_MAX })
-  if (deleted.responses[0]?.errorCode !== 0)
-    throw new Error(`topic ${name} was not deleted: ${JSON.stringify(deleted)}`)
+/** Runs setup requests, which are not measured, through a regular client. */
+export function withBenchClient<T>(address: Address, run: Parameters<typeof withClient<T>>[1]): Promise<T> {
+  return withClient({ bootstrap: [address], clientId: 'bench' }, run)
 }
 
 /** True when the broker answers ApiVersions without error: what clients do first. */

@@ -14,6 +14,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   metrics: ['base'],
   'storage-log': ['base', 'protocol/records'],
   'wire-client': ['base', 'base/node', 'protocol'],
+  client: ['base', 'base/node', 'protocol', 'protocol/consumer-protocol', 'protocol/records', 'wire-client'],
   raft: ['base', 'base/node', 'protocol/records', 'storage-log'],
   // Knows its topic through an interface, and nothing else of the broker.
   'schema-registry': [],
@@ -65,6 +66,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'broker/replica-plan',
     // A restore writes the metadata of a new cluster before it starts.
     'broker/restored-metadata',
+    'client',
     'protocol',
     'protocol/consumer-protocol',
     'protocol/records',
@@ -76,20 +78,12 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'wire-client'
   ],
   // Topics are created as any client does it; the broker's metrics go into a registry of prom-client.
-  testkit: [
-    'base',
-    'base/node',
-    'broker',
-    'broker/inline-compaction',
-    'metrics',
-    'protocol',
-    'protocol/records',
-    'wire-client'
-  ],
+  testkit: ['base', 'base/node', 'broker', 'broker/inline-compaction', 'client', 'metrics', 'protocol', 'wire-client'],
   bench: [
     'base',
     'base/certificates',
     'base/node',
+    'client',
     'protocol',
     'protocol/consumer-protocol',
     'protocol/records',

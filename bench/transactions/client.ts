@@ -8,7 +8,6 @@ import {
   encodeRequestFrame,
   endTxnApi,
   errorByCode,
-  findCoordinatorApi,
   type Input,
   initProducerIdApi,
   produceApi
@@ -52,12 +51,6 @@ export class TransactionClient {
 
   close(): Promise<void> {
     return this.#caller.close()
-  }
-
-  /** The topic of the coordinator is made when somebody asks for it. */
-  async findCoordinator(transactionalId: string): Promise<void> {
-    const request = { keyType: 1, coordinatorKeys: [transactionalId] }
-    await this.#ask(findCoordinatorApi, 4, request, ({ coordinators }) => coordinators[0]?.errorCode)
   }
 
   async init(transactionalId: string): Promise<Producer> {

@@ -1,7 +1,9 @@
 // Measures a broker that knows many transactional ids and has many transactions open, also after a kill -9.
+
 import { setTimeout as sleep } from 'node:timers/promises'
+import { findCoordinator } from '@streambus/client'
 import { BrokerProcess } from '../broker-process.ts'
-import { createTopic } from '../topics.ts'
+import { createTopic, withBenchClient } from '../topics.ts'
 import { forEach, type Producer, TransactionClient } from './client.ts'
 
 export interface Sizes {
@@ -41,7 +43,7 @@ export async function measureTransactions({ ids, open, partitions }: Sizes): Pro
   const emptyCpuMs = first.cpuMs()
   const { address, directory } = first
   await createTopic(address, TOPIC, partitions)
-  await forEach(address, ['first'], { connections: 1, run: (client, id) => client.findCoordinator(id) })
+  await withBenchClient(address, cluster => cluster.retry(() => findCoordinator(cluster, 'first', 'transaction')))
   await sleep(IDLE_MS)
   const emptyMib = first.rssMib()
   const producers: Producer[] = []

@@ -1,23 +1,14 @@
 // Reads what consumers of committed records see of a topic, while it is written and its broker is killed.
-import { Errors, errorByCode, type FetchResponse, fetchApi } from '@streambus/protocol'
-import {
-  isControl,
-  isTransactional,
-  readLastOffset,
-  readProducerId,
-  readRecords,
-  walkBatches
-} from '@streambus/protocol/records'
-import { BrokerError, type ClusterClient, type RetryPolicy } from '@streambus/wire-client'
+import { check, committedBatches } from '@streambus/client'
+import { type FetchResponse, fetchApi } from '@streambus/protocol'
+import { isControl, readLastOffset, readRecords, walkBatches } from '@streambus/protocol/records'
+import type { ClusterClient, RetryPolicy } from '@streambus/wire-client'
 
 const FETCH_BYTES = 1 << 20
 const WAIT_MS = 50
 const COMMITTED = 1
 /** A broker that is killed twice in a row is away for some seconds. */
 const RETRY: RetryPolicy = { totalMs: 120_000, pauseMs: 20, pauseMsMax: 500 }
-/** Type of a control record, behind its version: how a transaction has ended. */
-const TYPE_AT = 2
-const ABORT = 0
 
 export interface CommittedRecord {
   readonly partition: number
@@ -80,40 +71,24 @@ export class CommittedReader {
     const request = { maxWaitMs: WAIT_MS, minBytes: 1, isolationLevel: COMMITTED, topics }
     const { responses } = await connection.send(fetchApi, request, { version: 12 })
     const answers = responses.flatMap(response => response.partitions)
-    for (const { errorCode, partitionIndex } of answers) {
-      if (errorCode !== Errors.NONE.code)
-        throw new BrokerError(errorByCode(errorCode), `reading ${this.#topic}-${partitionIndex}`)
-    }
+    for (const answer of answers) check(`reading ${this.#topic}-${answer.partitionIndex}`, answer)
     return answers
   }
 
   #take(answer: PartitionAnswer): CommittedRecord[] {
-    const { partitionIndex: partition, highWatermark, lastStableOffset, records: bytes } = answer
-    const begun = [...(answer.abortedTransactions ?? [])].sort((a, b) => a.firstOffset - b.firstOffset)
-    const aborted = new Set<number>()
-    const taken: CommittedRecord[] = []
+    const { partitionIndex: partition, highWatermark, lastStableOffset } = answer
+    const bytes = answer.records ?? Buffer.alloc(0)
     const position = this.#positions[partition] as number
-    walkBatches(bytes ?? Buffer.alloc(0), (at, size) => {
-      const batch = (bytes as Buffer).subarray(at, at + size)
-      const producerId = readProducerId(batch, 0)
-      while ((begun[0]?.firstOffset ?? Number.POSITIVE_INFINITY) <= readLastOffset(batch, 0))
-        aborted.add((begun.shift() as { producerId: number }).producerId)
-      this.#positions[partition] = readLastOffset(batch, 0) + 1
-      if (isControl(batch, 0)) {
-        if (this.#isAbort(batch)) aborted.delete(producerId)
-      } else if (!(isTransactional(batch, 0) && aborted.has(producerId))) {
-        for (const { offset, key, value } of readRecords(batch))
-          if (offset >= position) taken.push({ partition, key: String(key), value: String(value) })
-      }
+    walkBatches(bytes, at => {
+      this.#positions[partition] = readLastOffset(bytes, at) + 1
     })
     this.#isAtEnd[partition] = lastStableOffset === highWatermark && this.#positions[partition] === highWatermark
-    return taken
-  }
-
-  #isAbort(batch: Buffer): boolean {
-    const [marker] = readRecords(batch)
-    const isAbort = marker?.key?.readInt16BE(TYPE_AT) === ABORT
-    if (!isAbort) this.commitMarkers++
-    return isAbort
+    const batches = committedBatches(answer)
+    const data = batches.filter(batch => !isControl(batch, 0))
+    this.commitMarkers += batches.length - data.length
+    return data
+      .flatMap(batch => readRecords(batch))
+      .filter(({ offset }) => offset >= position)
+      .map(({ key, value }) => ({ partition, key: String(key), value: String(value) }))
   }
 }

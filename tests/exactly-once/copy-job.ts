@@ -1,6 +1,7 @@
 // Copies numbers from one topic into another, each doubled, with the offsets in the same transaction.
-import { Errors, errorByCode, findCoordinatorApi, offsetFetchApi } from '@streambus/protocol'
-import { BrokerError, type ClusterClient } from '@streambus/wire-client'
+import { check, coordinatorOf } from '@streambus/client'
+import { offsetFetchApi } from '@streambus/protocol'
+import type { ClusterClient } from '@streambus/wire-client'
 import { fillTopic } from './fill-topic.ts'
 import type { Job, Place } from './job.ts'
 
@@ -48,12 +49,10 @@ function committedOffsets(
   return cluster.retry(async () => {
     const partitionIndexes = Array.from({ length: PARTITIONS }, (_, partition) => partition)
     const groups = [{ groupId, topics: [{ name: topic, partitionIndexes }] }]
-    const found = await (await cluster.any()).send(findCoordinatorApi, { keyType: 0, coordinatorKeys: [groupId] })
-    const connection = await cluster.node(found.coordinators[0]?.nodeId ?? -1)
+    const connection = await coordinatorOf(cluster, groupId)
     const answer = await connection.send(offsetFetchApi, { groups, requireStable: true }, { version: 8 })
     const partitions = answer.groups[0]?.topics[0]?.partitions ?? []
-    for (const { errorCode } of partitions)
-      if (errorCode !== Errors.NONE.code) throw new BrokerError(errorByCode(errorCode), `offsets of ${groupId}`)
+    for (const result of partitions) check(`offsets of ${groupId}`, result)
     return new Map(partitions.map(({ partitionIndex, committedOffset }) => [partitionIndex, committedOffset]))
   })
 }

@@ -1,6 +1,8 @@
 // Lets a client do its job while the broker is killed again and again, and compares what has come of it.
+
 import { nodeClock } from '@streambus/base/node'
-import { ClusterClient, Connection, parseBootstrap, sleep } from '@streambus/wire-client'
+import { createClient } from '@streambus/client'
+import { type ClusterClient, sleep } from '@streambus/wire-client'
 import { CommittedReader } from './committed-reader.ts'
 import { countValues, differences, type Job, type Lanes } from './job.ts'
 import type { KillMoment } from './kill-moments.ts'
@@ -104,7 +106,5 @@ async function watch({ broker, job, workers, reader, moments, say }: Watched): P
 }
 
 export function clusterAt(bootstrap: string): ClusterClient {
-  const open = (address: Parameters<typeof Connection.open>[0]['address']): Promise<Connection> =>
-    Connection.open({ address, clientId: 'exactly-once' })
-  return new ClusterClient({ bootstrap: parseBootstrap(bootstrap), clock: nodeClock, open })
+  return createClient({ bootstrap, clientId: 'exactly-once' })
 }

@@ -1,6 +1,7 @@
 // What the cluster under test says of the partitions of a topic.
-import { nodeClock } from '@streambus/base/node'
-import { ClusterClient, Connection, parseBootstrap } from '@streambus/wire-client'
+
+import { createClient } from '@streambus/client'
+import type { ClusterClient } from '@streambus/wire-client'
 
 const LOOK_MS = 20
 /** Nothing that a test does takes nearly as long to mend. */
@@ -13,11 +14,7 @@ export interface PartitionView {
 }
 
 export function clientOf(bootstrap: string): ClusterClient {
-  return new ClusterClient({
-    bootstrap: parseBootstrap(bootstrap),
-    clock: nodeClock,
-    open: address => Connection.open({ address, clientId: 'judge' })
-  })
+  return createClient({ bootstrap, clientId: 'judge' })
 }
 
 export async function partitionsOf(client: ClusterClient, topic: string): Promise<readonly PartitionView[]> {

@@ -1,7 +1,8 @@
 // Brokers of a cluster end in several ways while real clients read in groups (`npm run test:failover:groups`).
+
 import path from 'node:path'
 import { parseArgs } from 'node:util'
-import { findCoordinatorApi } from '@streambus/protocol'
+import { findCoordinator } from '@streambus/client'
 import { createTopics, SeededPrng, startCluster, tempDir } from '@streambus/testkit'
 import { Cleanup } from '../durability/cleanup.ts'
 import { ENDS } from './ends.ts'
@@ -107,9 +108,8 @@ function note(name: string, gaps: Writer['gaps'], sinceMs: number): void {
   longest.set(name, [...(longest.get(name) ?? []), ms])
 }
 
-async function coordinatorOf(groupId: string): Promise<number> {
-  const answer = await client.sendToAny(findCoordinatorApi, { keyType: 0, coordinatorKeys: [groupId] })
-  return answer.coordinators[0]?.nodeId ?? -1
+function coordinatorOf(groupId: string): Promise<number> {
+  return client.retry(() => findCoordinator(client, groupId))
 }
 
 function sleep(ms: number): Promise<void> {

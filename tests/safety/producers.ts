@@ -1,13 +1,12 @@
 // An idempotent and a transactional producer. Both write with acks=all and record everything in the ledgers.
-import { type ErrorName, endTxnApi, initProducerIdApi, produceApi } from '@streambus/protocol'
+import { coordinatorOf, initProducerId as requestProducerId } from '@streambus/client'
+import { type ErrorName, endTxnApi, produceApi } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
-import { coordinator } from '../sim/cluster/coordinator.ts'
 import { holds } from '../sim/kit/violation.ts'
 import type { PartitionLedger, Transaction } from './ledger.ts'
 import { errorName, finalError, labelOf, type PartitionRef, retrying, type Session } from './session.ts'
 
 const TIMEOUT_MS = 1_500
-const TRANSACTION_TIMEOUT_MS = 60_000
 
 export interface ProducerId {
   readonly producerId: number
@@ -101,7 +100,7 @@ export class TransactionalProducer {
   #endTxn(id: ProducerId, committed: boolean): Promise<ProducerId | null> {
     const transactionalId = this.#transactionalId
     return retrying(this.#session, async () => {
-      const connection = await coordinator(this.#session.client, 'transaction', transactionalId)
+      const connection = await coordinatorOf(this.#session.client, transactionalId, 'transaction')
       const response = await connection.send(endTxnApi, { transactionalId, ...id, committed }, { version: 5 })
       const { errorCode, producerId, producerEpoch } = response
       if (errorName(errorCode) === 'CONCURRENT_TRANSACTIONS') throw new Error('markers are pending')
@@ -111,16 +110,7 @@ export class TransactionalProducer {
 }
 
 export function initProducerId(session: Session, transactionalId: string | null): Promise<ProducerId> {
-  const { client } = session
-  return retrying(session, async () => {
-    const connection = await (transactionalId === null
-      ? client.any()
-      : coordinator(client, 'transaction', transactionalId))
-    const request = { transactionalId, transactionTimeoutMs: TRANSACTION_TIMEOUT_MS }
-    const { errorCode, producerId, producerEpoch } = await connection.send(initProducerIdApi, request)
-    if (errorCode !== 0) throw new Error(errorName(errorCode))
-    return { producerId, producerEpoch }
-  })
+  return retrying(session, () => requestProducerId(session.client, transactionalId))
 }
 
 async function send(session: ProducerSession, batch: Batch): Promise<ErrorName> {

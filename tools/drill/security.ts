@@ -16,7 +16,7 @@ async function guess(address: Address, tls: ClientTls | null): Promise<void> {
     throw new DrillError(`${NOBODY.username} was let in with the password "${NOBODY.password}"`)
   } catch (error) {
     if (!(error instanceof WireError)) throw error
-    if (error.message.includes('asks for no name')) {
+    if (error.message.includes('does not use SASL')) {
       throw new DrillError(`${error.message}; the drill needs a listener with SASL`)
     }
     if (error.failure !== 'authentication' && !error.retriable) throw error

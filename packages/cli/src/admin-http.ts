@@ -1,4 +1,4 @@
-// Gets JSON or text from a broker's admin port, with errors that say what to do.
+// Requests JSON or text from a broker's admin port. Errors include a remedy.
 import http from 'node:http'
 import { type ClientLogin, formatAddress, tlsError, tlsOptionsOf } from '@streambus/wire-client'
 import { type AdminAddress, adminUrl } from './admin-address.ts'
@@ -7,7 +7,7 @@ import { UnreachableError } from './unreachable-error.ts'
 
 const BODY_BYTES_MAX = 16 * 1024 * 1024
 
-/** GETs a JSON document from an admin port, whatever the status code. Throws UnreachableError that says what to do. */
+/** GETs a JSON document, whatever the status code. Throws UnreachableError. */
 export async function getJson(address: AdminAddress, path: string, timeoutMs: number): Promise<unknown> {
   return parse(await getText(address, path, timeoutMs), address, path)
 }
@@ -17,17 +17,17 @@ function parse(text: string, address: AdminAddress, path: string): unknown {
     return JSON.parse(text)
   } catch {
     throw new UnreachableError(
-      `${adminUrl(address)}${path} does not answer with JSON; is this the admin port? It is usually 8080`
+      `${adminUrl(address)}${path} did not return JSON; check that this is the admin port (default: 8080)`
     )
   }
 }
 
-/** The same for any text. */
+/** Like `getJson`, for plain text. */
 export async function getText(address: AdminAddress, path: string, timeoutMs: number): Promise<string> {
   const { status, text } = await exchange(address, { path }, timeoutMs)
   if (status !== 401) return text
   throw new UnreachableError(
-    `the admin port ${formatAddress(address)} lets in users of admin.users only: name one with --command-config FILE, or -X sasl.username=… and sasl.password=…`
+    `the admin port ${formatAddress(address)} requires a user listed in admin.users: pass --command-config FILE, or -X sasl.username=… and -X sasl.password=…`
   )
 }
 
@@ -38,7 +38,7 @@ export interface Question {
   readonly headers?: Readonly<Record<string, string>>
 }
 
-/** For who needs the status code, or has something to send. Throws UnreachableError as `getJson`. */
+/** For callers that need the status code or send a body. Throws UnreachableError. */
 export async function askJson(
   address: AdminAddress,
   question: Question,
@@ -55,7 +55,7 @@ interface Answer {
 
 async function exchange(address: AdminAddress, question: Question, timeoutMs: number): Promise<Answer> {
   const answer = await request(address, question, timeoutMs)
-  // Whoever gives only host and port need not know what is spoken there.
+  // An HTTPS port redirects plain HTTP, so users can omit the scheme.
   const isTlsNeeded = answer.status === 307 && address.isTls !== true
   return isTlsNeeded ? request({ ...address, isTls: true }, question, timeoutMs) : answer
 }
@@ -85,20 +85,20 @@ async function request(address: AdminAddress, question: Question, timeoutMs: num
       let bytes = 0
       response.on('data', (chunk: Buffer) => {
         bytes += chunk.length
-        if (bytes > BODY_BYTES_MAX) sent.destroy(new Error('the answer is too long'))
+        if (bytes > BODY_BYTES_MAX) sent.destroy(new Error('the response is too large'))
         else chunks.push(chunk)
       })
       response.on('end', () => {
         resolve({ status: response.statusCode ?? 0, text: Buffer.concat(chunks).toString('utf8') })
       })
     })
-    sent.on('timeout', () => sent.destroy(new Error(`no answer within ${timeoutMs} ms`)))
+    sent.on('timeout', () => sent.destroy(new Error(`no response within ${timeoutMs} ms`)))
     sent.on('error', (error: NodeJS.ErrnoException) => reject(adminError(address, error)))
     sent.end(body === undefined ? undefined : JSON.stringify(body))
   })
 }
 
-/** The user of the listeners, for `admin.users`. Others on the way must not read the password. */
+/** Basic authentication for `admin.users`. The password is sent only over TLS or loopback. */
 function authorizationOf({ host, isTls, security }: AdminAddress): Readonly<Record<string, string>> {
   const login: ClientLogin | null = security?.login ?? null
   if (login === null || login.mechanism === 'OAUTHBEARER' || (isTls !== true && !isLoopback(host))) return {}
@@ -109,15 +109,17 @@ function adminError(address: AdminAddress, error: NodeJS.ErrnoException): Unreac
   const where = formatAddress(address)
   if (error.code === 'ECONNREFUSED') {
     return new UnreachableError(
-      `no admin port listens on ${where} (connection refused); name it with --admin HOST:PORT, or skip it with --admin none`
+      `no admin port listens on ${where} (connection refused); set it with --admin HOST:PORT, or skip it with --admin none`
     )
   }
   if (address.isTls === true && /CERT|SSL|TLS|ISSUER|SELF_SIGNED|VERIFY/.test(error.code ?? '')) {
-    return new UnreachableError(`the admin port: ${tlsError(address, error).message}`)
+    return new UnreachableError(`admin port: ${tlsError(address, error).message}`)
   }
-  // A Kafka port drops a connection whose first bytes are not a frame, or answers in frames.
+  // A Kafka port closes a connection that does not start with a frame, or responds with frames.
   if (error.code === 'ECONNRESET' || error.code?.startsWith('HPE_')) {
-    return new UnreachableError(`${where} does not speak HTTP: is this the Kafka port? The admin port is usually 8080`)
+    return new UnreachableError(
+      `${where} does not speak HTTP: it may be the Kafka port (the default admin port is 8080)`
+    )
   }
-  return new UnreachableError(`the admin port ${where} cannot be reached: ${error.message}`)
+  return new UnreachableError(`the admin port ${where} is unreachable: ${error.message}`)
 }

@@ -1,4 +1,4 @@
-// Finds a broker's admin port: from --admin or STREAMBUS_ADMIN, or else by asking the broker.
+// Finds a broker's admin port from --admin, STREAMBUS_ADMIN or the broker's settings.
 import { lookup } from 'node:dns/promises'
 import { networkInterfaces } from 'node:os'
 import type { Clock } from '@streambus/base'
@@ -13,7 +13,7 @@ import { UnreachableError } from './unreachable-error.ts'
 import { UsageError } from './usage-error.ts'
 
 export interface AdminOption {
-  /** As typed; undefined: nobody names it. */
+  /** The value of --admin or STREAMBUS_ADMIN; undefined if neither is set. */
   readonly admin?: string
 }
 
@@ -22,13 +22,13 @@ export interface AdminQuestion {
   readonly io: { readonly clock: Clock }
 }
 
-/** An address, or why there is none, in words that follow 'the admin port'. */
+/** An address, or the reason why there is none, worded to follow 'the admin port'. */
 export type AdminPort =
   | { readonly address: AdminAddress; readonly missing: null }
   | { readonly address: null; readonly missing: string; readonly isOnPurpose: boolean }
 
 const CLIENT_ID = 'streambus-cli'
-/** Whoever has not said by then where it is does not say it. */
+/** Timeout for reading the broker's `admin.listener`. */
 const LIMIT_MS = 5_000
 const SETTING = 'admin.listener'
 
@@ -42,7 +42,7 @@ export async function findAdminPort(question: AdminQuestion): Promise<AdminPort>
 async function locate({ options, io }: AdminQuestion): Promise<AdminPort> {
   const { admin, bootstrap, timeout } = options
   if (admin !== undefined && /^\s*none\s*$/i.test(admin)) {
-    return { address: null, missing: 'is not asked (--admin none)', isOnPurpose: true }
+    return { address: null, missing: 'is skipped (--admin none)', isOnPurpose: true }
   }
   if (admin !== undefined) return found(adminAddress(admin, "HOST:PORT or 'none'"))
   const addresses = bootstrapAddresses(bootstrap)
@@ -52,7 +52,7 @@ async function locate({ options, io }: AdminQuestion): Promise<AdminPort> {
     const connection = await Connection.open({ address, clientId: CLIENT_ID, clock: io.clock, ...limits }).catch(
       () => null
     )
-    // Whoever needs the Kafka port itself says what is wrong with it.
+    // A command that needs the Kafka port reports this failure itself.
     if (connection === null) continue
     try {
       return await reachedBy(address, await listenerOf(connection).catch(() => null))
@@ -63,12 +63,12 @@ async function locate({ options, io }: AdminQuestion): Promise<AdminPort> {
   return found({ host: addresses[0]?.host ?? '127.0.0.1', port: ADMIN_PORT })
 }
 
-/** The same for who cannot do without. Throws UnreachableError that says what to do. */
+/** Like `findAdminPort`, for commands that require the port. Throws UnreachableError. */
 export async function requireAdminPort(question: AdminQuestion): Promise<AdminAddress> {
   const port = await findAdminPort(question)
   if (port.address !== null) return port.address
-  if (port.isOnPurpose) throw new UsageError('--admin none: this needs the admin port; leave the option out')
-  throw new UnreachableError(`the admin port ${port.missing}; this needs one: name it with --admin HOST:PORT`)
+  if (port.isOnPurpose) throw new UsageError('--admin none: this command requires the admin port; omit the option')
+  throw new UnreachableError(`the admin port ${port.missing}; this command requires one: set it with --admin HOST:PORT`)
 }
 
 function found(address: AdminAddress): AdminPort {
@@ -79,10 +79,10 @@ function missing(why: string): AdminPort {
   return { address: null, missing: why, isOnPurpose: false }
 }
 
-/** `admin.listener` of the broker that answers; null: it knows no such setting. */
+/** The connected broker's `admin.listener`; null if it has no such setting. */
 async function listenerOf(connection: Connection): Promise<string | null> {
   const { brokers } = await connection.send(metadataApi, { topics: [], allowAutoTopicCreation: false })
-  // A broker tells only its own settings, and which of them it is nobody has said.
+  // A broker returns only its own settings, and the connected broker's id is unknown, so request all ids.
   const resources = brokers.map(({ nodeId }) => {
     return { resourceType: ResourceType.broker, resourceName: String(nodeId), configurationKeys: [SETTING] }
   })
@@ -90,17 +90,17 @@ async function listenerOf(connection: Connection): Promise<string | null> {
   return results.flatMap(({ configs }) => configs).find(({ name }) => name === SETTING)?.value ?? null
 }
 
-/** The port that the broker names, at the host under which it was reached: what it listens on may mean nothing here. */
+/** Combines the configured port with the host that reached the broker, because its bind address may not be routable. */
 async function reachedBy(reached: Address, listener: string | null): Promise<AdminPort> {
-  if (listener === null) return missing('is not known: the broker names none, and Apache Kafka has none')
-  if (listener === '' || listener === 'none') return missing(`is switched off (${SETTING}=none)`)
+  if (listener === null) return missing('is unknown: the broker reports none (Apache Kafka has no admin port)')
+  if (listener === '' || listener === 'none') return missing(`is disabled (${SETTING}=none)`)
   const [, protocol = '', host = '', port = ''] = /^(https?:\/\/)?\[?(.*?)\]?:(\d+)\/?$/i.exec(listener) ?? []
   const isTls = /^https/i.test(protocol)
-  if (Number(port) === 0) return missing(`is one that the broker chose when it started; its log names it`)
+  if (Number(port) === 0) return missing("is an ephemeral port; see the broker's startup log")
   const own = { host, port: Number(port), isTls }
   if (!isLoopback(host) || isLoopback(reached.host)) return found({ ...own, host: reached.host })
   if (await isThisMachine(reached.host)) return found(own)
-  return missing(`answers on the broker's own machine only (${SETTING}=${listener})`)
+  return missing(`listens on loopback only (${SETTING}=${listener})`)
 }
 
 async function isThisMachine(host: string): Promise<boolean> {

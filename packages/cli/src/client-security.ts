@@ -1,4 +1,4 @@
-// Reads the settings of a client, as Kafka's tools and kcat have them, into what a connection needs.
+// Converts client settings in the format of Kafka's tools and kcat into connection options.
 import fs from 'node:fs'
 import { decodeText } from '@streambus/base'
 import type { Keystore } from '@streambus/base/keystore'
@@ -8,7 +8,7 @@ import { parsePairs, UsageError } from './usage-error.ts'
 
 export interface ClientSettings {
   readonly security: ClientSecurity
-  /** Addresses of brokers; null: the settings name none. */
+  /** `bootstrap.servers`; null if unset. */
   readonly bootstrap: string | null
 }
 
@@ -18,8 +18,8 @@ const PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL']
 type Get = (...names: readonly string[]) => string
 
 /**
- * `pairs` (`-X key=value`) win over the file. Names of Java's clients and of librdkafka are read; whatever says nothing
- * about security is left alone. Rejects with UsageError.
+ * `pairs` (`-X key=value`) override the file. Both Java and librdkafka names are accepted; settings unrelated to
+ * security are ignored. Rejects with UsageError.
  */
 export async function readClientSettings(file: string | undefined, pairs: readonly string[]): Promise<ClientSettings> {
   const values = new Map<string, string>()
@@ -34,7 +34,7 @@ export async function readClientSettings(file: string | undefined, pairs: readon
     throw new UsageError(`security.protocol is ${protocol}: must be one of ${PROTOCOLS.join(', ')}`)
   }
   if (protocol.startsWith('SASL_') && login === null) {
-    throw new UsageError(`security.protocol=${protocol} needs sasl.mechanism, sasl.username and sasl.password`)
+    throw new UsageError(`security.protocol=${protocol} requires sasl.mechanism, sasl.username and sasl.password`)
   }
   return {
     security: {
@@ -53,20 +53,20 @@ function loginOf(get: Get): ClientLogin | null {
     throw new UsageError(`sasl.mechanism is ${name}: must be one of ${MECHANISMS.join(', ')}`)
   if (mechanism === 'OAUTHBEARER') {
     const token = get('sasl.oauthbearer.token')
-    if (token === '') throw new UsageError('sasl.mechanism=OAUTHBEARER needs a token: -X sasl.oauthbearer.token=…')
+    if (token === '') throw new UsageError('sasl.mechanism=OAUTHBEARER requires a token: -X sasl.oauthbearer.token=…')
     return { mechanism, token }
   }
   const jaas = jaasOptions(get('sasl.jaas.config'))
   const username = get('sasl.username') || (jaas.get('username') ?? '')
   const password = get('sasl.password') || (jaas.get('password') ?? '')
-  if (username === '') throw new UsageError(`sasl.mechanism=${mechanism} needs sasl.username and sasl.password`)
+  if (username === '') throw new UsageError(`sasl.mechanism=${mechanism} requires sasl.username and sasl.password`)
   return { mechanism, username, password }
 }
 
 function jaasOptions(text: string): ReadonlyMap<string, string> {
   if (text === '') return new Map()
   const entry = parseJaas(text)
-  if ('problem' in entry) throw new UsageError(`sasl.jaas.config cannot be read: ${entry.problem}`)
+  if ('problem' in entry) throw new UsageError(`sasl.jaas.config is invalid: ${entry.problem}`)
   return entry.options
 }
 

@@ -1,51 +1,71 @@
 // Connects a command to the cluster named by --bootstrap, and closes the connection afterwards.
-import { type Address, ClusterClient, Connection, parseBootstrap } from '@streambus/wire-client'
+
+import { type ClientOptions, withClient } from '@streambus/client'
+import { type Address, BrokerError, type ClusterClient, parseBootstrap, WireError } from '@streambus/wire-client'
+import { quorumError } from './brokers/missing-quorum.ts'
 import type { Call } from './io.ts'
 import { UsageError } from './usage-error.ts'
 
 const CLIENT_ID = 'streambus-cli'
+/** A broker waits a few seconds for an election before it responds to DescribeQuorum. */
+const PROBE = { connectTimeoutMs: 2_000, requestTimeoutMs: 10_000, retry: { totalMs: 0, pauseMs: 1, pauseMsMax: 1 } }
+const QUORUM_SYMPTOMS: ReadonlySet<string> = new Set([
+  'NOT_CONTROLLER',
+  'REQUEST_TIMED_OUT',
+  'LEADER_NOT_AVAILABLE',
+  'NOT_LEADER_OR_FOLLOWER',
+  'COORDINATOR_NOT_AVAILABLE',
+  'COORDINATOR_LOAD_IN_PROGRESS',
+  'NOT_ENOUGH_REPLICAS'
+])
 
-/**
- * Runs `run` with a client of the cluster that --bootstrap names, and closes it afterwards whatever happens. Nothing is
- * tried again once `isStopped`.
- */
+/** Runs `run` with a client for --bootstrap and always closes it. Retries end once `isStopped` returns true. */
 export async function withCluster<T>(
   call: Call,
   run: (cluster: ClusterClient) => Promise<T>,
   isStopped: () => boolean = () => false
 ): Promise<T> {
-  const { io, options } = call
-  const { dial } = io
-  const cluster = new ClusterClient({
-    bootstrap: bootstrapAddresses(options.bootstrap),
-    clock: io.clock,
-    open: address =>
-      Connection.open({
-        address,
-        clientId: CLIENT_ID,
-        requestTimeoutMs: options.timeout,
-        clock: io.clock,
-        security: options.security ?? null,
-        ...(dial !== undefined && { dial: () => dial(address) })
-      }),
-    onRetry(error) {
-      // Thrown from here, it ends the attempts.
-      if (isStopped()) throw error
-      sayTryingAgain(call, error)
-    }
-  })
+  const onRetry = (error: unknown): void => {
+    // Throwing from this hook ends the retries.
+    if (isStopped()) throw error
+    sayTryingAgain(call, error)
+  }
   try {
-    const result = await run(cluster)
-    await cluster.close()
-    return result
-  } finally {
-    await cluster.destroy()
+    return await withClient({ ...clientOptions(call), onRetry }, run)
+  } catch (error) {
+    const cause = !isStopped() && mayLackQuorum(error) ? await findQuorumError(call) : null
+    if (cause instanceof Error) (error as Error).message += `; ${cause.message}`
+    throw error
   }
 }
 
-/** With --verbose, what is tried again and why. */
+/** Null if the cluster has a quorum; 'unknown' if it cannot be checked, for example without permission. */
+export function findQuorumError(call: Call): Promise<BrokerError | null | 'unknown'> {
+  const options = { ...clientOptions(call), ...PROBE }
+  return withClient(options, quorumError).catch(() => 'unknown' as const)
+}
+
+/** Whether a lost quorum can cause this error, because brokers are not fenced and leaders do not fail over. */
+function mayLackQuorum(error: unknown): boolean {
+  if (error instanceof WireError) return error.failure === 'advertised-unreachable'
+  const isExplained = error instanceof BrokerError && error.message.includes('no metadata quorum')
+  return error instanceof BrokerError && QUORUM_SYMPTOMS.has(error.errorName) && !isExplained
+}
+
+function clientOptions({ io, options }: Call): ClientOptions {
+  return {
+    bootstrap: bootstrapAddresses(options.bootstrap),
+    clientId: CLIENT_ID,
+    requestTimeoutMs: options.timeout,
+    clock: io.clock,
+    security: options.security ?? null,
+    dial: io.dial
+  }
+}
+
+/** With --verbose, prints the cause of a retry. */
 export function sayTryingAgain({ io, options }: Call, error: unknown): void {
-  if (options.verbose) io.stderr.line(`trying again: ${(error as Error).message}`)
+  if (options.verbose) io.stderr.line(`retrying: ${(error as Error).message}`)
 }
 
 /** The value of --bootstrap. Throws UsageError. */

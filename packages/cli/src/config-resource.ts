@@ -1,7 +1,8 @@
 // Reads and changes the settings of a topic, group or broker through the Kafka protocol.
+
+import { check } from '@streambus/client'
 import { type DescribeConfigsResponse, describeConfigsApi, incrementalAlterConfigsApi } from '@streambus/protocol'
 import type { ClusterClient, Connection } from '@streambus/wire-client'
-import { check } from './answers.ts'
 import { parseWhole, UsageError } from './usage-error.ts'
 
 export const ResourceType = { topic: 2, broker: 4, group: 32 } as const
@@ -30,7 +31,7 @@ const BROKER_ID_MAX = 2 ** 31 - 1
 export function parseResource(kind: string, name: string): Resource {
   if (kind === 'topic') return { type: ResourceType.topic, name }
   if (kind === 'group') return { type: ResourceType.group, name }
-  if (kind !== 'broker') throw new UsageError(`kind is '${kind}'; 'topic', 'group' or 'broker' is expected`)
+  if (kind !== 'broker') throw new UsageError(`kind is '${kind}'; expected 'topic', 'group' or 'broker'`)
   if (name === 'default') return { type: ResourceType.broker, name: '' }
   return { type: ResourceType.broker, name: String(parseWhole(name, 'broker id', { min: 0, max: BROKER_ID_MAX })) }
 }
@@ -66,7 +67,7 @@ export async function alterConfigs(
   for (const response of responses) check(describeResource(resource), response)
 }
 
-/** A broker's own settings are known to that broker only. */
+/** Only a broker itself can return its own settings. */
 function connectionFor(cluster: ClusterClient, { type, name }: Resource): Promise<Connection> {
   if (type === ResourceType.broker && name !== '') return cluster.node(Number(name))
   return cluster.controller()

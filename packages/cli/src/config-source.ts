@@ -1,7 +1,7 @@
-// Says in words where the value of a setting comes from, and whether it was changed.
+// Names the source of a setting's value, and whether the value is an override.
 import type { ConfigEntry } from './config-resource.ts'
 
-/** ConfigSource of Kafka, in words. */
+/** Kafka's ConfigSource values. */
 const SOURCES: ReadonlyMap<number, string> = new Map([
   [1, 'topic'],
   [2, 'broker'],
@@ -12,17 +12,17 @@ const SOURCES: ReadonlyMap<number, string> = new Map([
   [8, 'group']
 ])
 
-/** A topic's own, or a group's. */
+/** Topic-level and group-level overrides. */
 const OWN_SOURCES: ReadonlySet<number> = new Set([1, 8])
-/** A broker's own, that of all brokers, and what it was started with. */
+/** Per-broker, cluster-wide and static broker settings. */
 const BROKER_SOURCES: ReadonlySet<number> = new Set([2, 3, 4])
 
-/** Where a value comes from, in words. */
+/** The display name of a ConfigSource. */
 export function sourceName(source: number): string {
   return SOURCES.get(source) ?? `source ${source}`
 }
 
-/** Whether a setting of a topic or group was changed on itself. */
+/** Whether a topic or group overrides the setting. */
 export function isChanged({ configSource }: ConfigEntry): boolean {
   return OWN_SOURCES.has(configSource)
 }

@@ -4,13 +4,13 @@ import type { Io } from './io.ts'
 import { UsageError } from './usage-error.ts'
 
 /**
- * Asks on a terminal; anything but y or yes, also the end of the input, is no. Throws UsageError that names --yes where
- * nobody can be asked.
+ * Prompts on a terminal. Any input other than y or yes, including EOF, means no. Throws UsageError if stdin is not a
+ * terminal.
  */
 export async function confirm({ stdin, stderr }: Io, question: string): Promise<boolean> {
   if (stdin.isTTY !== true) {
     throw new UsageError(
-      `this command asks for confirmation, but standard input is not a terminal; add --yes to confirm`
+      'this command requires confirmation, but standard input is not a terminal; add --yes to confirm'
     )
   }
   stderr.write(`${question} [y/N] `)

@@ -13,13 +13,13 @@ import type { StartOptions } from './commands/start.ts'
 
 const WAIT_MS = 8_000
 
-/** What is asked at the admin port. */
+/** Health endpoints of the admin port. */
 const PROBES = { live: 'live', ready: 'ready', synced: 'ready?synced=1' } as const
 type Probe = keyof typeof PROBES
 
-/** The settings of a broker that is started by this command line, which may have anything around it. */
+/** The settings of the broker that this command line starts. Unknown arguments are ignored. */
 export async function configOf(command: readonly string[], environment: NodeJS.ProcessEnv): Promise<Config> {
-  // Not before `keepCompiled`: these are 150 files.
+  // Imported after `keepCompiled`, because these are 150 files.
   const { startConfig } = await import('@streambus/broker/config')
   const { givenSettings } = await import('./commands/start.ts')
   const { beforeSecure } = await import('./secure/before-secure.ts')
@@ -43,7 +43,7 @@ export async function configOf(command: readonly string[], environment: NodeJS.P
   return startConfig({ ...given, environment, readFile: path => fs.readFileSync(path) })
 }
 
-/** Without an admin port a broker is well while it takes connections. */
+/** Without an admin port, a broker counts as healthy while it accepts connections. */
 export function isWell({ adminListener, listeners }: Config, probe: Probe): Promise<boolean> {
   if (adminListener === null) return isOpen(listeners[0])
   const { promise, resolve } = Promise.withResolvers<boolean>()
@@ -59,7 +59,7 @@ export function isWell({ adminListener, listeners }: Config, probe: Probe): Prom
 }
 
 function isOpen(address: Address | undefined): Promise<boolean> {
-  // A port that the system has chosen is known to nobody but the broker.
+  // An ephemeral port cannot be probed.
   if (address === undefined || address.port === 0) return Promise.resolve(true)
   const { promise, resolve } = Promise.withResolvers<boolean>()
   const socket = net.connect({ ...reachable(address), timeout: WAIT_MS }, () => resolve(true))
@@ -67,16 +67,16 @@ function isOpen(address: Address | undefined): Promise<boolean> {
   return promise.finally(() => socket.destroy())
 }
 
-/** From inside, for an address that may be every interface. */
+/** Maps a wildcard bind address to loopback. */
 function reachable({ host, port }: Address): Address {
   if (host === '' || host === '0.0.0.0') return { host: '127.0.0.1', port }
   return { host: host === '::' ? '::1' : host, port }
 }
 
 /**
- * A probe runs every few seconds, and without a cache it takes half a second of processor time to read its TypeScript:
- * on a busy machine that is late, and a broker that is well counts as unhealthy. Root has a folder of its own, because
- * it must not run what the user of the broker can write.
+ * A probe runs every few seconds and needs half a second of CPU time without the compile cache, so on a busy machine a
+ * healthy broker would fail it. Root has a separate cache, because it must not run code that the broker's user can
+ * write.
  */
 function keepCompiled(): void {
   const isRoot = process.getuid?.() === 0
@@ -92,13 +92,13 @@ async function main([task = '', ...command]: readonly string[]): Promise<number>
   if (!(task in PROBES)) throw new Error(`unknown task: ${task}`)
   const process1 = fs.readFileSync('/proc/1/cmdline', 'utf8').split('\0')
   const config = await configOf(process1, process.env)
-  // Now, because whoever takes too long is killed, and the next one would have to begin anew.
+  // Flush now: a probe that times out is killed, and the next one would compile everything again.
   module.flushCompileCache()
   return (await isWell(config, task as Probe)) ? 0 : 1
 }
 
 if (import.meta.main) {
   keepCompiled()
-  // Whatever is wrong with the settings, the broker itself says it.
+  // The broker itself reports invalid settings.
   process.exitCode = await main(process.argv.slice(2)).catch(() => 1)
 }

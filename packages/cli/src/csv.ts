@@ -1,7 +1,7 @@
 // Parses rows of CSV files as spreadsheets save them (RFC 4180), with any separator.
 /**
- * The columns of one row, quoted ones without their quotes; null while a quoted column has no end, because it holds the
- * end of a line. Spaces before a quote do not count.
+ * The unquoted columns of one row; null while a quoted column continues on the next line. Spaces before a quote are
+ * ignored.
  */
 export function splitRow(row: string, separator: string): string[] | null {
   const columns: string[] = []
@@ -27,20 +27,20 @@ function endOfColumn(row: string, separator: string, from: number): number {
   return end === -1 ? row.length : end
 }
 
-/** Without the empty columns that a wider row has left at the end, down to `countMin`. */
+/** Drops trailing empty columns, keeping at least `countMin`. */
 export function dropEmptyEnd(columns: readonly string[], countMin: number): readonly string[] {
   const last = columns.findLastIndex(column => column.trim() !== '')
   return columns.slice(0, Math.max(last + 1, countMin))
 }
 
-/** Of the line in which Excel says it, such as `sep=;`. */
+/** The separator declared by Excel's first line, such as `sep=;`. */
 export function saidSeparator(line: string): string | null {
   return /^sep=(.)$/i.exec(line.trim())?.[1] ?? null
 }
 
 const SEPARATORS = [',', ';', '\t']
 
-/** Those of the usual separators that cut `row` into a number of columns that is wanted. */
+/** The common separators that split `row` into an accepted number of columns. */
 export function separatorsFor(row: string, isWanted: (columnCount: number) => boolean): string[] {
   return SEPARATORS.filter(separator => isWanted(dropEmptyEnd(splitRow(row, separator) ?? [], 1).length))
 }

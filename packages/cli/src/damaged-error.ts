@@ -1,4 +1,4 @@
-// The error of a command that has found stored data damaged and cannot go on.
+// The error of a command that stops because stored data is corrupt.
 export class DamagedError extends Error {
   override readonly name = 'DamagedError'
 }

@@ -15,7 +15,7 @@ interface Report {
   readonly message: string
 }
 
-/** What went wrong, for people and for scripts. */
+/** Maps an error to its exit code, error code and message. */
 function describeError(error: unknown): Report {
   if (error instanceof UsageError) return { exitCode: ExitCode.usage, code: 'USAGE', message: error.message }
   if (error instanceof WireError) {
@@ -23,7 +23,7 @@ function describeError(error: unknown): Report {
     return { exitCode, code: error.failure, message: error.message }
   }
   if (error instanceof BrokerError) {
-    return { exitCode: ExitCode.failure, code: error.errorName, message: withWayOut(error.message) }
+    return { exitCode: ExitCode.failure, code: error.errorName, message: withHint(error.message) }
   }
   if (error instanceof UnreachableError) {
     return { exitCode: ExitCode.unreachable, code: 'UNREACHABLE', message: error.message }
@@ -39,15 +39,23 @@ function describeError(error: unknown): Report {
   return { exitCode: ExitCode.failure, code: code ?? 'FAILURE', message: message ?? String(error) }
 }
 
-/** What to do about errors that everybody meets in the first week. */
-const WAYS_OUT: readonly (readonly [RegExp, string])[] = [
-  [/^topic \S+ does not exist \(/, '`streambus topic list` shows those that do'],
-  [/\(TOPIC_ALREADY_EXISTS\)$/, 'with --if-not-exists that is no error']
+/** Remedies for common broker errors, in terms of this command line. The first match wins. */
+const HINTS: readonly (readonly [RegExp, string])[] = [
+  [/^topic \S+ does not exist \(/, '`streambus topic list` lists the topics'],
+  [/ does not exist \(GROUP_ID_NOT_FOUND\)/, '`streambus group list` lists the groups'],
+  [/\(TOPIC_ALREADY_EXISTS\)$/, '--if-not-exists ignores this error'],
+  [
+    /the batch is larger .*\(MESSAGE_TOO_LARGE\)/,
+    "use a smaller --batch-bytes, or raise the topic's max.message.bytes"
+  ],
+  [/\(MESSAGE_TOO_LARGE\)/, "raise the topic's max.message.bytes"],
+  [/ at offset \d+: .*\(KAFKA_STORAGE_ERROR\)/, 'resume there with --offset'],
+  [/\(INCONSISTENT_GROUP_PROTOCOL\)/, 'use another --group, or none']
 ]
 
-function withWayOut(message: string): string {
-  const wayOut = WAYS_OUT.find(([about]) => about.test(message))?.[1]
-  return wayOut === undefined ? message : `${message}; ${wayOut}`
+function withHint(message: string): string {
+  const hint = HINTS.find(([pattern]) => pattern.test(message))?.[1]
+  return hint === undefined ? message : `${message}; ${hint}`
 }
 
 /** Prints one paragraph on stderr (one JSON object with --json) and returns the exit code. */

@@ -1,26 +1,26 @@
 // The exit codes of `streambus`, which scripts rely on, and their help text.
-/** What the process says to its caller. Documented in `streambus --help`; scripts rely on the numbers. */
+/** Documented in `streambus --help`; scripts rely on the numbers. */
 export const ExitCode = {
   ok: 0,
-  /** The broker refused, data was bad, a check failed. */
+  /** The broker returned an error, the data is invalid, or a check failed. */
   failure: 1,
-  /** The command line makes no sense, or names a file that cannot be read. */
+  /** Invalid arguments, or an unreadable input file. */
   usage: 2,
-  /** No broker was reached, or what answered is not one. */
+  /** No broker is reachable, or the peer is not a Kafka broker. */
   unreachable: 3,
-  /** verify-log, backup, restore: something stored is damaged. */
+  /** verify-log, verify-audit, backup, restore: stored data is corrupt. */
   damaged: 4,
-  /** The output is not complete: it could not be written. */
+  /** The output could not be written completely. */
   output: 5,
   /** Stopped by SIGINT or SIGTERM before the work was done (128 + SIGINT). */
   interrupted: 130
 } as const
 
 export const EXIT_CODE_HELP = `Exit codes:
-  0    done
-  1    the broker refused, data is bad, or a check failed
-  2    the command line is wrong, or names a file that cannot be read
-  3    no broker was reached, or what answered is not one
-  4    verify-log, backup, restore: something stored is damaged
-  5    the output could not be written, as on a full disk
-  130  interrupted before the work was done`
+  0    success
+  1    the broker returned an error, the data is invalid, or a check failed
+  2    invalid arguments, or an unreadable input file
+  3    no broker is reachable, or the peer is not a Kafka broker
+  4    verify-log, verify-audit, backup, restore: stored data is corrupt
+  5    the output could not be written, for example because the disk is full
+  130  interrupted before completion`

@@ -1,12 +1,13 @@
-// Asks a broker for the protocol features of its cluster.
+// Reads the cluster's feature levels.
+
+import { check } from '@streambus/client'
 import { apiVersionsApi } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
-import { check } from './answers.ts'
 import { packageVersion } from './version.ts'
 
 export interface Feature {
   readonly name: string
-  /** In force; 0: off. */
+  /** The finalized level; 0 if disabled. */
   readonly level: number
   readonly minLevel: number
   readonly maxLevel: number

@@ -2,10 +2,7 @@
 import { fstatSync, writeSync } from 'node:fs'
 import { Writable } from 'node:stream'
 
-/**
- * Writes all of each chunk or fails. Node's own stream for files takes a short write, the last that fits a full disk,
- * for a whole one.
- */
+/** Writes each chunk completely or fails. Node's own file stream treats a short write on a full disk as complete. */
 class FileOutput extends Writable {
   readonly #fd: number
 

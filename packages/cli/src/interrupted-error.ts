@@ -1,5 +1,5 @@
 // The error for work that was interrupted before it was done.
-/** An interrupt ended work that was not done. The message says what was not. */
+/** A signal interrupted unfinished work. The message describes what is incomplete. */
 export class InterruptedError extends Error {
   override readonly name = 'InterruptedError'
 }

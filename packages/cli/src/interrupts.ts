@@ -1,4 +1,4 @@
-// Handles Ctrl-C and SIGTERM: the first ends a command in order, a second one ends the process at once.
+// Handles SIGINT and SIGTERM: the first stops a command gracefully, and the second exits immediately.
 import type { Clock } from '@streambus/base'
 import { ExitCode } from './exit-codes.ts'
 
@@ -6,14 +6,16 @@ const SIGNALS = ['SIGINT', 'SIGTERM'] as const
 /** One Ctrl-C under npm or npx arrives twice: from the terminal and, milliseconds later, from npm. */
 const SAME_SIGNAL_MS = 500
 
-/** What of `process` is used. */
+/** The part of `process` that is used. */
 export interface SignalSource {
   on(signal: (typeof SIGNALS)[number], listener: () => void): unknown
   off(signal: (typeof SIGNALS)[number], listener: () => void): unknown
   exit(code: number): void
 }
 
-/** Calls `run` at the first SIGINT or SIGTERM; a second one ends the process at once. Returns how to undo that. */
+/**
+ * Calls `run` on the first SIGINT or SIGTERM, and exits on the second. Returns a function that removes the handlers.
+ */
 export function onInterrupt(run: () => void, { source, clock }: { source: SignalSource; clock: Clock }): () => void {
   let firstMs: number | null = null
   const interrupted = (): void => {

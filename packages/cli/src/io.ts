@@ -5,7 +5,7 @@ import type { Clock } from '@streambus/base'
 import type { Address, ClientSecurity } from '@streambus/wire-client'
 import type { Sink } from './sink.ts'
 
-/** The world as a command sees it; tests give another one. */
+/** A command's environment, injected so that tests can replace it. */
 export interface Io {
   readonly stdin: Readable & { readonly isTTY?: boolean | undefined }
   readonly stdout: Sink
@@ -14,7 +14,9 @@ export interface Io {
   readonly clock: Clock
   /** Opens a connection to a broker. Default: TCP. */
   readonly dial?: (address: Address) => Promise<Socket>
-  /** Calls `run` at the first SIGINT or SIGTERM; the second one ends the process. Returns how to undo that. */
+  /**
+   * Calls `run` on the first SIGINT or SIGTERM, and exits on the second. Returns a function that removes the handlers.
+   */
   onInterrupt(run: () => void): () => void
 }
 
@@ -26,9 +28,9 @@ export interface GlobalOptions {
   readonly verbose?: boolean
   /** Milliseconds. */
   readonly timeout: number
-  /** Of connections to brokers; undefined: neither TLS nor a login. */
+  /** TLS and SASL settings for broker connections; undefined for plaintext. */
   readonly security?: ClientSecurity
-  /** It was on the command line, and is no default. */
+  /** True if --timeout was given on the command line. */
   readonly isTimeoutGiven?: boolean
 }
 

@@ -1,4 +1,4 @@
-// Computes how long and how much a topic really keeps, since retention deletes only whole segments.
+// Computes a topic's effective retention, which exceeds its settings because only whole segments are deleted.
 import { keptAtMost } from '@streambus/storage-log'
 import type { ClusterClient } from '@streambus/wire-client'
 import { type ConfigEntry, describeConfigs, ResourceType } from './config-resource.ts'
@@ -13,7 +13,7 @@ export interface Kept {
   readonly bytes: number | null
 }
 
-/** From all settings of a topic, those included that it inherits. Null when they do not say it. */
+/** Computed from all topic settings, including inherited ones. Null if a required setting is missing. */
 export function keptOf(configs: readonly ConfigEntry[], partitions: number): Kept | null {
   const byName = new Map(configs.map(config => [config.name, config]))
   const number = (name: string): number => Number(byName.get(name)?.value ?? Number.NaN)
@@ -21,7 +21,7 @@ export function keptOf(configs: readonly ConfigEntry[], partitions: number): Kep
     const config = byName.get(name)
     return config !== undefined && isChanged(config)
   }
-  // Only ours ends segments sooner so that retention can keep to its limits.
+  // Only StreamBus rolls segments early to keep retention close to its limits.
   const isOurs = byName.has('flush.policy')
   const settings = {
     deletes: (byName.get('cleanup.policy')?.value ?? '').split(',').some(policy => policy.trim() === 'delete'),
@@ -38,7 +38,7 @@ export function keptOf(configs: readonly ConfigEntry[], partitions: number): Kep
   return { ms, bytesPerPartition: bytes, bytes: bytes === null ? null : bytes * partitions }
 }
 
-/** Of a topic that is there; null where a broker does not say it. Throws BrokerError. */
+/** The effective retention of an existing topic. Throws BrokerError. */
 export async function keptByTopic(cluster: ClusterClient, name: string): Promise<KeptByTopic> {
   const partitions = (await cluster.topic(name)).partitions.length
   const configs = await describeConfigs(cluster, { type: ResourceType.topic, name })
@@ -51,15 +51,15 @@ export interface KeptByTopic {
   readonly text: string | null
 }
 
-/** In words: 'records for 3d, 3d 18h at most; up to 6.25 GB in each partition, 18.8 GB in all 3'. */
+/** For example: 'all records for 3d, at most 3d 18h; at most 6.25 GB per partition, 18.8 GB in all 3'. */
 export function keptText({ ms, bytesPerPartition, bytes }: Kept, configs: readonly ConfigEntry[], partitions: number) {
   const policy = configs.find(({ name }) => name === 'cleanup.policy')?.value ?? ''
   const isCompacted = policy.includes('compact')
-  const what = isCompacted ? 'the last record of each key' : 'all records'
-  if (ms === null && bytesPerPartition === null) return `${what}, for ever`
+  const what = isCompacted ? 'the latest record of each key' : 'all records'
+  if (ms === null && bytesPerPartition === null) return `${what}, indefinitely`
   const retentionMs = Number(configs.find(({ name }) => name === 'retention.ms')?.value)
-  const time = ms === null ? 'for ever' : `for ${formatDuration(retentionMs)}, at most ${formatDuration(ms)}`
-  if (bytesPerPartition === null) return `${what} ${time}; no limit by size`
+  const time = ms === null ? 'indefinitely' : `for ${formatDuration(retentionMs)}, at most ${formatDuration(ms)}`
+  if (bytesPerPartition === null) return `${what} ${time}; no size limit`
   const all = partitions === 1 ? '' : `, ${formatBytes(bytes ?? 0)} in all ${partitions}`
-  return `${what} ${time}; at most ${formatBytes(bytesPerPartition)} in each partition${all}`
+  return `${what} ${time}; at most ${formatBytes(bytesPerPartition)} per partition${all}`
 }

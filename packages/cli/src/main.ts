@@ -18,7 +18,7 @@ function processIo(): Io {
   }
 }
 
-/** Runs the command line of this process and ends it. */
+/** Runs this process's command line and exits. */
 export async function main(): Promise<void> {
   const io = processIo()
   const exitCode = await runCli(process.argv.slice(2), io)

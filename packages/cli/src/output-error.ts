@@ -1,5 +1,5 @@
 // The error for output that could not be written, for example because the disk is full.
-/** What was to be printed is not where it should be: a full disk, not a reader that has seen enough. */
+/** A write failure such as a full disk. A reader that closes the pipe is not an error. */
 export class OutputError extends Error {
   override readonly name = 'OutputError'
 }

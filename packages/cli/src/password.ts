@@ -1,4 +1,4 @@
-// Reads passwords without showing them, and makes new ones.
+// Reads passwords without echo, and generates new ones.
 import { randomBytes } from 'node:crypto'
 import { createInterface } from 'node:readline/promises'
 import { Writable } from 'node:stream'
@@ -7,12 +7,12 @@ import { UsageError } from './usage-error.ts'
 
 const PASSWORD_BYTES = 24
 
-/** 32 characters that no shell and no file of settings changes. */
+/** 32 characters that need no escaping in shells or configuration files. */
 export function newPassword(): string {
   return randomBytes(PASSWORD_BYTES).toString('base64url')
 }
 
-/** The first line of standard input; on a terminal it is asked for, and nothing is echoed. Throws UsageError. */
+/** Reads the first line of stdin; on a terminal, prompts without echo. Throws UsageError. */
 export async function readPassword({ stdin, stderr }: Io, question: string): Promise<string> {
   const isTerminal = stdin.isTTY === true
   if (isTerminal) stderr.write(`${question}: `)
@@ -27,5 +27,5 @@ export async function readPassword({ stdin, stderr }: Io, question: string): Pro
   } finally {
     lines.close()
   }
-  throw new UsageError('the password is empty: give it as the first line of standard input, or add --generate')
+  throw new UsageError('the password is empty: pass it as the first line of standard input, or add --generate')
 }

@@ -14,11 +14,11 @@ const DEFAULT_TIMEOUT_MS = 30_000
 export async function runCli(args: readonly string[], io: Io): Promise<number> {
   const run = { exitCode: ExitCode.ok, body: null, isOutputNeeded: true }
   const definition: Definition = { io, program: buildProgram(io), run }
-  // A broker is there sooner without the others.
+  // A broker starts faster if the other commands are not loaded.
   if (args[0] === 'start') defineStart(definition)
   else (await import('./definitions/all.ts')).defineAll(definition)
   const exitCode = await runCommand(args, definition)
-  // A short output fails only now.
+  // A short output is still buffered, so its write error appears only on flush.
   await io.stdout.flushed()
   const { failure } = io.stdout
   if (failure === null || !run.isOutputNeeded) return exitCode
@@ -54,7 +54,7 @@ function withoutValues(message: string): string {
 function buildProgram(io: Io): Command {
   const named = brokerOf(io.env)
   const program = new Command('streambus')
-    .description('A message broker that speaks the Kafka protocol, and a tool for it and for Apache Kafka.')
+    .description('A Kafka-compatible message broker, and a command-line client for StreamBus and Apache Kafka.')
     .version(packageVersion(), '--version', 'print the version')
     .helpOption('-h, --help', 'print help for a command')
     .option(BOOTSTRAP_OPTION.flags, BOOTSTRAP_OPTION.help, named.bootstrap)
@@ -65,9 +65,9 @@ function buildProgram(io: Io): Command {
       io.env['STREAMBUS_COMMAND_CONFIG']?.trim() || undefined
     )
     .option(CLIENT_OPTIONS.pair.flags, CLIENT_OPTIONS.pair.help, collect)
-    .option('--json', 'JSON on stdout instead of text')
-    .option('--timeout <ms>', 'time limit of one request', milliseconds('--timeout'), DEFAULT_TIMEOUT_MS)
-    .option('--verbose', 'print retries and the causes of errors on stderr')
+    .option('--json', 'print JSON instead of text')
+    .option('--timeout <ms>', 'request timeout', milliseconds('--timeout'), DEFAULT_TIMEOUT_MS)
+    .option('--verbose', 'print retries and stack traces to stderr')
     .configureHelp({ showGlobalOptions: true, sortSubcommands: false })
     .configureOutput({
       writeOut: text => io.stdout.write(fitHelp(text, io.stdout.size.columns)),
@@ -75,7 +75,7 @@ function buildProgram(io: Io): Command {
       outputError: (text, write) => write(withoutValues(text).replace(/^error: /, 'streambus: '))
     })
     .exitOverride()
-    .showHelpAfterError('(--help says more)')
+    .showHelpAfterError('(run with --help for usage)')
     .helpCommand(true)
   return program.addHelpText(
     'after',
@@ -84,7 +84,7 @@ function buildProgram(io: Io): Command {
       ['streambus topic create orders --partitions 3', ''],
       ['streambus produce orders < orders.txt', 'every line becomes a record'],
       ['streambus consume orders --follow', ''],
-      ['streambus topic list --json | jq', '--json works everywhere']
+      ['streambus topic list --json | jq', 'JSON output for scripts']
     ])}\n\n${EXIT_CODE_HELP}`
   )
 }

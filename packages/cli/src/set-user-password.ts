@@ -1,5 +1,5 @@
 // Sets the password of a user, new or not: what `streambus user add` and `user set-password` have in common.
-import { withCluster } from './cluster.ts'
+import { withController } from './controller.ts'
 import { ExitCode } from './exit-codes.ts'
 import type { Call } from './io.ts'
 import { printJson } from './output/table.ts'
@@ -17,14 +17,14 @@ export async function setUserPassword(
 ): Promise<number> {
   const { io, args, options } = call
   const [name = ''] = args
-  if (name === '') throw new UsageError('the name of the user is empty')
-  return withCluster(call, async cluster => {
+  if (name === '') throw new UsageError('the username is empty')
+  return withController(call, async cluster => {
     const isThere = (await describeUsers(cluster, [name])).length > 0
     if (isThere === isNew) {
       io.stderr.line(
         isNew
-          ? `user ${name} is there; \`streambus user set-password\` changes the password`
-          : `there is no user ${name}`
+          ? `user ${name} already exists; change the password with \`streambus user set-password\``
+          : `user ${name} does not exist`
       )
       return ExitCode.failure
     }

@@ -8,7 +8,7 @@ export interface SettingPair {
   readonly value: string
 }
 
-/** What one of a setting's units is in milliseconds, by how its name ends. */
+/** A setting's time unit in milliseconds, by the suffix of its name. */
 const TIMES: readonly (readonly [ending: RegExp, unitMs: number, unit: string])[] = [
   [/(^|\.)ms$/, 1, 'milliseconds'],
   [/\.seconds$/, 1000, 'seconds'],
@@ -17,7 +17,7 @@ const TIMES: readonly (readonly [ending: RegExp, unitMs: number, unit: string])[
 ]
 const SIZE = /(^|\.)bytes$/
 const NO_LIMIT = /^(?:unlimited|for ?ever|infinite)$/i
-/** Those of which −1 is no limit. */
+/** Settings for which −1 means unlimited. */
 const LIMITS = /(^|\.)retention\.(?:ms|bytes)$/
 const WORDS: readonly (readonly [RegExp, string])[] = [
   [/milliseconds?|millis/g, 'ms'],
@@ -33,7 +33,7 @@ export function parseSettings(pairs: readonly string[], option: string): Setting
   return parsePairs(pairs, option).map(({ name, value }) => ({ name, value: settingValue(name.trim(), value) }))
 }
 
-/** Plain numbers, and values of other settings, stay as they are: the broker judges them. */
+/** Plain numbers and the values of other settings are passed through for the broker to validate. */
 export function settingValue(name: string, text: string): string {
   const value = text.trim()
   const time = TIMES.find(([ending]) => ending.test(name))
@@ -48,10 +48,10 @@ function timeOf(name: string, text: string, [, unitMs, unit]: (typeof TIMES)[num
   try {
     ms = parseDuration(short.startsWith('p') ? short.toUpperCase() : short, name)
   } catch {
-    // Said below, with the unit of the setting.
+    // Reported below, with the setting's unit.
   }
   if (Number.isSafeInteger(ms / unitMs)) return ms / unitMs
-  throw new UsageError(`${name} is '${text}'; a number of ${unit}, or a time such as 90m, 12h or 3d is expected`)
+  throw new UsageError(`${name} is '${text}'; expected a number of ${unit}, or a duration such as 90m, 12h or 3d`)
 }
 
 const PREFIXES = ['', 'k', 'm', 'g', 't', 'p']
@@ -61,7 +61,7 @@ function bytesOf(name: string, text: string): number {
   const [, amount = '', prefix = '', binary = ''] = /^(\d+(?:\.\d+)?)\s*([kmgtp]?)(i?)b?(?:ytes?)?$/i.exec(text) ?? []
   const bytes = Number(amount) * (binary === '' ? 1000 : 1024) ** PREFIXES.indexOf(prefix.toLowerCase())
   if (amount !== '' && Number.isSafeInteger(Math.round(bytes))) return Math.round(bytes)
-  throw new UsageError(`${name} is '${text}'; a number of bytes, or a size such as 512MiB or 5GB is expected`)
+  throw new UsageError(`${name} is '${text}'; expected a number of bytes, or a size such as 512MiB or 5GB`)
 }
 
 /** `retention.ms=259200000`, as it is sent, except for secrets. */

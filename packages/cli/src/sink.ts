@@ -1,12 +1,12 @@
-// An output stream with back-pressure, which goes quiet when its reader closes the pipe.
+// An output stream with back-pressure that discards writes after its reader closes the pipe.
 import type { Writable } from 'node:stream'
 
 const ROWS = 24
 const COLUMNS = 80
 
 /**
- * Where output goes. Knows back-pressure and the reader that has seen enough: after EPIPE (`… | head`) writes are
- * dropped and `isBroken` says so, which is no error. Any other write error is kept for `failure`.
+ * After EPIPE (`… | head`), writes are dropped and `isBroken` is true, which is not an error. Any other write error is
+ * available as `failure`.
  */
 export class Sink {
   readonly isTty: boolean
@@ -25,19 +25,19 @@ export class Sink {
     stream.on('drain', () => this.#wakeUp())
   }
 
-  /** Of the terminal, now; what is usual where it does not say, or says 0. Endless where there is none. */
+  /** The current terminal size: 24 × 80 if the terminal reports none, and infinite without a terminal. */
   get size(): { readonly rows: number; readonly columns: number } {
     if (!this.isTty) return { rows: Number.POSITIVE_INFINITY, columns: Number.POSITIVE_INFINITY }
     const { rows, columns } = this.stream as { rows?: number; columns?: number }
     return { rows: rows || ROWS, columns: columns || COLUMNS }
   }
 
-  /** Nobody reads any more, or the disk is full; stop producing output. */
+  /** The reader closed the pipe or a write failed; stop producing output. */
   get isBroken(): boolean {
     return this.#failure !== null
   }
 
-  /** Why writing failed; null also for a reader that just went away. */
+  /** The write error; null if the reader merely closed the pipe. */
   get failure(): NodeJS.ErrnoException | null {
     return this.#failure?.code === 'EPIPE' ? null : this.#failure
   }
@@ -58,12 +58,12 @@ export class Sink {
     })
   }
 
-  /** Resolves when everything written so far is with the kernel (or never will be). */
+  /** Resolves when all earlier writes have reached the kernel or failed. */
   async flushed(): Promise<void> {
     if (this.isBroken) return
     await new Promise<void>(resolve => {
       this.stream.write('', error => {
-        // Known here before the stream says it.
+        // The callback sees the error before the stream emits it.
         if (error) this.#fail(error)
         resolve()
       })

@@ -10,14 +10,13 @@ const UNITS: Readonly<Record<string, number>> = {
   w: 604_800_000
 }
 const DAY_MS = 86_400_000
-const DURATION_EXPECTED = 'a duration such as 90m, 2h30m, 7d or PT1H (ISO 8601), of 1 ms or more, is expected'
+const DURATION_EXPECTED = 'expected a duration of at least 1 ms, such as 90m, 2h30m, 7d or PT1H (ISO 8601)'
 const TIME_EXPECTED =
-  'a time of 1970 or later is expected: 2026-11-01, 2026-11-01T12:00Z or 2026-11-01T12:00:00+01:00 (UTC unless it says otherwise), 2h for two hours ago, or seconds or milliseconds since 1970'
+  'expected a time in 1970 or later: 2026-11-01, 2026-11-01T12:00Z or 2026-11-01T12:00:00+01:00 (UTC without a zone), 2h for two hours ago, or Unix time in seconds or milliseconds'
 
 /**
- * Milliseconds since 1970 from ISO 8601, from a number as `date +%s` prints it, or from a duration, which counts back
- * from `nowMs`. A time without zone is UTC, as Kafka's tools read it. Throws UsageError that names the option, also for
- * days that no calendar has and for what could be two days.
+ * Parses ISO 8601, Unix time, or a duration before `nowMs` into epoch milliseconds. A time without a zone is UTC, as in
+ * Kafka's tools. Throws UsageError, also for invalid and ambiguous dates.
  */
 export function parseTime(text: string, option: string, nowMs: number): number {
   const plain = text.trim()
@@ -26,7 +25,7 @@ export function parseTime(text: string, option: string, nowMs: number): number {
   throw new UsageError(`${option} is '${text}'; ${twoDaysText(plain) ?? TIME_EXPECTED}`)
 }
 
-/** Milliseconds since 1970 of a time that a program has written, which is no word and no duration; null for others. */
+/** Parses an absolute timestamp into epoch milliseconds; null for words, durations and invalid text. */
 export function parseMoment(text: string): number | null {
   const timestampMs = epochMs(text.trim()) ?? dateTimeMs(text.trim())
   return timestampMs !== null && timestampMs >= 0 ? timestampMs : null
@@ -38,18 +37,18 @@ function wordMs(text: string, nowMs: number): number | null {
   return Object.hasOwn(words, text.toLowerCase()) ? (words[text.toLowerCase()] as number) : null
 }
 
-/** By its digits a number of this age says what it counts: today has 10 in seconds, and 3 more with each finer unit. */
+/** The digit count gives the unit: current Unix time has 10 digits in seconds, and 3 more for each finer unit. */
 function epochMs(text: string): number | null {
   const [, whole = '', fraction] = /^(\d+)(?:\.(\d+))?$/.exec(text) ?? []
   if (whole === '' || looksLikeDate(whole)) return null
   const digits = whole.replace(/^0+(?=\d)/, '').length
   if (digits >= 9 && digits <= 11) return Math.floor(Number(`${whole}.${fraction ?? 0}`) * 1000)
   if (fraction !== undefined || digits > 20) return null
-  // Below 9 digits it is some moment of 1970 in any unit.
+  // With fewer than 9 digits, the time is in the early 1970s in any unit.
   return Number(digits <= 14 ? whole : whole.slice(0, digits <= 17 ? -3 : -6))
 }
 
-/** 2026 and 20261101 are meant as dates, and are no moment of 1970. */
+/** 2026 and 20261101 are dates, not Unix times. */
 function looksLikeDate(digits: string): boolean {
   return /^(?:19|20)\d\d(?:[01]\d[0-3]\d)?$/.test(digits)
 }
@@ -70,12 +69,12 @@ function dateTimeMs(text: string): number | null {
     ? 'Z'
     : zone.replace(/^([+-]\d\d):?(\d\d)?$/, (_, hours, minutes = '00') => `${hours}:${minutes}`)
   const timestampMs = Date.parse(`${date}T${time.replace(',', '.')}${offset}`)
-  // Some days that do not exist, such as February 30th, are taken for the next that does.
+  // Date.parse rolls invalid days, such as February 30, over into the next month.
   const isDay = !Number.isNaN(timestampMs) && new Date(`${date}T00:00Z`).toISOString().startsWith(date)
   return isDay ? timestampMs : null
 }
 
-/** For a date whose year is not in front: what the user may have meant. */
+/** Suggests ISO forms for a date that is compact or does not start with the year. */
 function twoDaysText(text: string): string | null {
   const compact = /^(\d{4})(\d\d)(\d\d)$/.exec(text)
   if (compact !== null) return `write a date with dashes: ${compact.slice(1).join('-')}`
@@ -88,7 +87,7 @@ function twoDaysText(text: string): string | null {
     .filter(([month]) => Number(month) >= 1 && Number(month) <= 12)
     .map(([month = '', day = '']) => `${year}-${month.padStart(2, '0')}-${day.padStart(2, '0')}`)
   if (dates.length === 0) return null
-  return `day and month can be taken for each other; write the year first: ${[...new Set(dates)].join(' or ')}`
+  return `day and month are ambiguous; write the year first: ${[...new Set(dates)].join(' or ')}`
 }
 
 const SHORT = /^(?:\d+(?:\.\d+)?(?:ms|[smhdw]))+$/

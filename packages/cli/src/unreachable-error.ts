@@ -1,5 +1,4 @@
-// The error for a server that cannot be reached, or that is not what was expected there.
-/** What was to be reached is not there, or is something else. */
+// The error for a server that is unreachable or speaks an unexpected protocol.
 export class UnreachableError extends Error {
   override readonly name = 'UnreachableError'
 }

@@ -1,14 +1,14 @@
-// The error for a wrong command line, and parsers for numbers and name=value pairs that throw it.
-/** The command line makes no sense; the message says what would. */
+// The error for invalid arguments, and parsers for integers and name=value pairs that throw it.
+/** The message states what is expected. */
 export class UsageError extends Error {
   override readonly name = 'UsageError'
 }
 
-/** A whole number within a range, from text. Throws UsageError that names the option, the value and the range. */
+/** Parses an integer within a range. Throws UsageError. */
 export function parseWhole(text: string, option: string, range: { min: number; max: number }): number {
   const value = /^[+-]?\d+$/.test(text) ? Number(text) : Number.NaN
   if (Number.isSafeInteger(value) && value >= range.min && value <= range.max) return value
-  throw new UsageError(`${option} is '${text}'; a whole number of ${range.min} … ${range.max} is expected`)
+  throw new UsageError(`${option} is '${text}'; expected an integer in the range ${range.min} … ${range.max}`)
 }
 
 /** `name=value` pairs, in order. Throws UsageError. The value may be empty and may contain '='. */

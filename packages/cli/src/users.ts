@@ -1,15 +1,15 @@
-// Users with SCRAM passwords, as tools see and change them.
+// Describes and changes SCRAM users.
 import { randomBytes } from 'node:crypto'
+import { check } from '@streambus/client'
 import { alterUserScramCredentialsApi, describeUserScramCredentialsApi, Errors } from '@streambus/protocol'
 import { type ClusterClient, type ScramName, saltedPassword } from '@streambus/wire-client'
-import { check } from './answers.ts'
 
 export interface User {
   readonly name: string
   readonly mechanisms: readonly ScramName[]
 }
 
-/** With Kafka's numbers. */
+/** SCRAM mechanisms by their code in the Kafka protocol. */
 const MECHANISMS: readonly (readonly [number, ScramName])[] = [
   [1, 'SCRAM-SHA-256'],
   [2, 'SCRAM-SHA-512']
@@ -17,11 +17,11 @@ const MECHANISMS: readonly (readonly [number, ScramName])[] = [
 const ITERATIONS = 4_096
 const SALT_BYTES = 18
 
-/** Those with these names, without any all. Who does not exist is left out. */
+/** The named users, or all users if `names` is empty. Unknown names are omitted. */
 export async function describeUsers(cluster: ClusterClient, names: readonly string[]): Promise<readonly User[]> {
   const request = { users: names.map(name => ({ name })) }
   const answer = await cluster.sendToAny(describeUserScramCredentialsApi, request)
-  check('the list of users', answer)
+  check('listing users', answer)
   return answer.results.flatMap(result => {
     if (result.errorCode === Errors.RESOURCE_NOT_FOUND.code) return []
     check(`user ${result.user}`, result)
@@ -30,7 +30,7 @@ export async function describeUsers(cluster: ClusterClient, names: readonly stri
   })
 }
 
-/** For both mechanisms; one after the other, because Apache Kafka takes one change of a user at a time. */
+/** Sets both mechanisms in separate requests, because Apache Kafka accepts one change per user and request. */
 export async function setPassword(cluster: ClusterClient, name: string, password: string): Promise<void> {
   for (const [code, mechanism] of MECHANISMS) {
     const salt = randomBytes(SALT_BYTES)

@@ -1,4 +1,4 @@
-// Implements --watch: shows the output of a cluster command again and again until Ctrl-C.
+// Implements --watch: refreshes a command's output until Ctrl-C.
 import { Writable } from 'node:stream'
 import type { ClusterClient } from '@streambus/wire-client'
 import { withCluster } from './cluster.ts'
@@ -16,17 +16,17 @@ export interface WatchOptions {
 
 const INTERVAL_MS = 2000
 
-/** True when the call asks to watch. Throws UsageError for what does not go together. */
+/** Whether --watch is given. Throws UsageError for conflicting options. */
 export function isWatching({ io, options }: Call<WatchOptions>): boolean {
   if (options.interval !== undefined && !options.watch) {
-    throw new UsageError('--interval is how often --watch looks again; give --watch too')
+    throw new UsageError('--interval requires --watch')
   }
   if (options.watch !== true) return false
   requireTerminal(io, options.json === true)
   return true
 }
 
-/** Shows `frame` under a title line, again and again in the same place, until it is interrupted. */
+/** Redraws `frame` under a title line until interrupted. */
 export async function watchCluster(
   call: Call<WatchOptions>,
   { what, frame }: { readonly what: string; readonly frame: (cluster: ClusterClient) => Promise<readonly string[]> }
@@ -44,7 +44,7 @@ export async function watchCluster(
         frame: async () => {
           const lines = await frame(cluster)
           const now = formatTimestamp(io.clock.wallMs())
-          return [`${now}  Ctrl-C ends this; every ${intervalMs} ms: ${what}`, '', ...lines]
+          return [`${now}  Ctrl-C to exit; every ${intervalMs} ms: ${what}`, '', ...lines]
         },
         abort() {
           isStopped = true
@@ -54,11 +54,11 @@ export async function watchCluster(
       }),
     () => isStopped
   )
-  // An interrupt does not wait for a broker that does not answer.
+  // An interrupt must not wait for an unresponsive broker.
   await Promise.race([watching, stop.promise])
 }
 
-/** As wide as another one, and no terminal: what is printed has no styles. */
+/** A sink with the width of another one, but without terminal styles. */
 class Page extends Sink {
   readonly #like: Sink
 

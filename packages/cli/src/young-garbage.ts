@@ -1,20 +1,20 @@
-// How V8 collects the young garbage of a broker: on few cores with one thread, and always in little memory.
+// Tunes V8's minor GC for a broker: single-threaded on few cores, with a small young generation.
 import { availableParallelism } from 'node:os'
 import { PerformanceObserver } from 'node:perf_hooks'
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
 
-/** With so many cores one thread collects young garbage sooner than several, which wait for one without a core. */
+/** Up to this many cores, a single scavenger thread is faster than parallel ones that wait for a core. */
 const LONE_COLLECTOR_CORES_MAX = 2
-/** V8 would let it grow to four times as much under load, for good, which saves no processor time. */
+/** Under load V8 would grow the young generation to four times this size permanently, without saving CPU time. */
 const YOUNG_BYTES_MAX = 8 * 1024 * 1024
 
-/** For a process that is a broker. Whoever gives Node a size of its own for young objects gets it. */
+/** For broker processes. An explicit semi-space size in Node's options takes precedence. */
 export function collectYoungGarbage(nodeOptions: string): void {
   if (availableParallelism() <= LONE_COLLECTOR_CORES_MAX) setFlagsFromString('--no-parallel-scavenge')
   if (!/semi[-_]space/.test(nodeOptions)) limitYoungBytes()
 }
 
-/** V8 takes a largest size only when it starts, but asks each time by how much to grow. It grows when it collects. */
+/** V8 reads the maximum size only at startup, but reads the growth factor on every collection. */
 function limitYoungBytes(): void {
   const observer = new PerformanceObserver(() => {
     const young = getHeapSpaceStatistics().find(({ space_name: name }) => name === 'new_space')

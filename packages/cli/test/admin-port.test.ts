@@ -63,14 +63,14 @@ describe('the admin port that nobody names', () => {
       expect.stringContaining(`http://127.0.0.1:${port}`)
     ])
     const doctor = await ask(broker.bootstrap, 'doctor', '--interval', '20')
-    expect(doctor.stdout.toString()).toMatch(new RegExp(`ok +admin port +127\\.0\\.0\\.1:${port} answers`))
+    expect(doctor.stdout.toString()).toMatch(new RegExp(`ok +admin port +127\\.0\\.0\\.1:${port} responds`))
     const health = await ask(broker.bootstrap, 'cluster', 'health')
     expect(health.stdout.toString()).toMatch(/^storage +ok/m)
   })
 
   it.each([
-    ['none', 'is switched off (admin.listener=none)'],
-    ['127.0.0.1:0', 'is one that the broker chose when it started; its log names it']
+    ['none', 'is disabled (admin.listener=none)'],
+    ['127.0.0.1:0', "is an ephemeral port; see the broker's startup log"]
   ])('is not there with admin.listener=%s, and every command says so', async (listener, why) => {
     const { bootstrap } = await brokerWith(listener)
     const top = await ask(bootstrap, 'top', '--once')
@@ -78,14 +78,14 @@ describe('the admin port that nobody names', () => {
     const doctor = await ask(bootstrap, 'doctor', '--interval', '20')
     expect([doctor.exitCode, doctor.stdout.toString()]).toEqual([0, expect.stringContaining(`it ${why}`)])
     const health = await ask(bootstrap, 'cluster', 'health')
-    expect([health.exitCode, health.stdout.toString()]).toEqual([0, expect.stringContaining(`not asked: it ${why}`)])
+    expect([health.exitCode, health.stdout.toString()]).toEqual([0, expect.stringContaining(`not checked: it ${why}`)])
   })
 
   it('is not known of a broker that has no such setting', async () => {
     const kafka = await FakeKafka.start()
     stops.push(() => kafka.stop())
     const { exitCode, stderr } = await ask(kafka.bootstrap, 'top', '--once')
-    expect([exitCode, stderr]).toEqual([3, expect.stringContaining('and Apache Kafka has none')])
+    expect([exitCode, stderr]).toEqual([3, expect.stringContaining('Apache Kafka has no admin port')])
   })
 
   it('is the usual one of the same host while nobody answers', async () => {

@@ -105,7 +105,7 @@ describe('the exit code', () => {
     const kafka = await FakeKafka.start()
     stops.push(() => kafka.stop())
     const { exitCode, stderr } = await run(['cluster', 'health', '-b', kafka.bootstrap, '--admin', kafka.bootstrap])
-    expect([exitCode, stderr]).toEqual([3, expect.stringContaining('is this the Kafka port?')])
+    expect([exitCode, stderr]).toEqual([3, expect.stringContaining('it may be the Kafka port')])
   })
 
   it('is 0 when health is fine and 1 when a check fails', async () => {

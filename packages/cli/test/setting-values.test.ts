@@ -27,7 +27,7 @@ it.each([
 
 it.each([
   ['retention.ms', 'soon', 'a number of milliseconds'],
-  ['retention.ms', '5GB', 'a time such as'],
+  ['retention.ms', '5GB', 'a duration such as'],
   ['retention.bytes', '3d', 'a size such as'],
   ['log.retention.hours', '90m', 'a number of hours'],
   ['flush.ms', 'forever', 'a number of milliseconds']

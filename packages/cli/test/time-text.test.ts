@@ -110,7 +110,7 @@ describe('a duration', () => {
   it.each(['', '90', '-5m', '0s', 'P', 'PT', 'P1DT', 'P1Y', 'P1M', '1h 30m', 'm', '9999999999999w'])(
     '%j is refused',
     text => {
-      expect(() => parseDuration(text, '--by-duration')).toThrow(`--by-duration is '${text}'; a duration such as`)
+      expect(() => parseDuration(text, '--by-duration')).toThrow(`--by-duration is '${text}'; expected a duration`)
     }
   )
 })

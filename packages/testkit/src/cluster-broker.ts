@@ -1,4 +1,4 @@
-// One broker of a cluster for tests, in a process of its own or in this one, that ends and comes back.
+// One broker of a test cluster, in its own process or in this one, that can be stopped and restarted.
 import { freePort } from './free-port.ts'
 import { MemoryDisk } from './memory-disk.ts'
 import type { SettingValues } from './setting-values.ts'
@@ -11,15 +11,15 @@ export interface ClusterBroker {
   readonly bootstrap: string
   /** 'http://host:port' of the admin port. */
   readonly adminUrl: string
-  /** Neither ended nor paused. */
+  /** Neither stopped nor paused. */
   readonly isRunning: boolean
-  /** As `kill -9`. Fine when it has ended before. */
+  /** Like `kill -9`. Does nothing if the broker is not running. */
   kill(): Promise<void>
-  /** In order, as on SIGTERM: others lead in its place when this resolves. Fine when it has ended before. */
+  /** Graceful shutdown: leadership has moved when this resolves. Does nothing if the broker is not running. */
   stop(): Promise<void>
-  /** It answers nothing any more and its connections stay, as when a machine hangs. Not for a cluster in memory. */
+  /** Freezes the process and leaves its connections open, like a hung machine. Not available with `memory`. */
   pause(): Promise<void>
-  /** Brings it back with its data after `kill` or `stop`; after `pause` it goes on. Resolves when it serves clients. */
+  /** Restarts it on its data after `kill` or `stop`, or resumes it after `pause`. Resolves when it is ready. */
   start(): Promise<void>
 }
 
@@ -84,9 +84,11 @@ export async function memoryBroker(nodeId: number, { config }: ClusterBrokerOpti
     kill: () => end('kill'),
     stop: () => end('stop'),
     pause: () =>
-      Promise.reject(new Error('a broker in memory shares this process and cannot be paused: start without `memory`')),
+      Promise.reject(
+        new Error('an in-memory broker shares this process and cannot be paused: start the cluster without `memory`')
+      ),
     async start() {
-      if (running !== null) throw new Error('the broker is running already')
+      if (running !== null) throw new Error('the broker is already running')
       running = await begin()
     }
   }

@@ -1,60 +1,51 @@
 // Creates the topics that a test needs, before it begins.
-import { createTopicsApi, Errors } from '@streambus/protocol'
-import { Connection, parseBootstrap } from '@streambus/wire-client'
+import { createTopics as create, withClient } from '@streambus/client'
+import { Errors } from '@streambus/protocol'
 import { type SettingValues, settingsAsText } from './setting-values.ts'
 
-/** Of the values of a topic, as an object or as the text of a file. */
+/** A topic's value schema, as an object or as source text. */
 export type TopicSchema =
   | { readonly avro: object | string }
   | { readonly json: object | string }
   | { readonly protobuf: string }
 
 export interface TopicOptions {
-  /** Default: as `num.partitions` says, 1 as shipped. */
+  /** Default: the broker's `num.partitions`, which defaults to 1. */
   readonly partitions?: number
   /** Settings by their Kafka names, such as `cleanup.policy`. */
   readonly config?: SettingValues
-  /** Of its values, for serializers that ask the schema registry. */
+  /** Registered as the subject TOPIC-value. */
   readonly schema?: TopicSchema
 }
 
-/** Names alone, or with what is to be different from the defaults. */
+/** Topic names, or options by topic name. */
 export type Topics = readonly string[] | Readonly<Record<string, TopicOptions>>
 
-const TIMEOUT_MS = 30_000
+const NO_RETRY = { totalMs: 0, pauseMs: 1, pauseMsMax: 1 }
 
-/** JavaScript passes anything: the letters of `'orders'` would become topics. */
-function isSound(topics: unknown): boolean {
+/** Guards JavaScript callers: the letters of `'orders'` would otherwise become topics. */
+function isValid(topics: unknown): boolean {
   if (Array.isArray(topics)) return topics.every(name => typeof name === 'string')
   const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null
   return isObject(topics) && Object.values(topics).every(isObject)
 }
 
-/** Throws a sentence that names the topic which the broker has refused. */
+/** Throws if the broker rejects a topic. Existing topics are accepted. */
 export async function createTopics(bootstrap: string, topics: Topics): Promise<void> {
-  if (!isSound(topics))
+  if (!isValid(topics))
     throw new TypeError("topics must be a list, ['orders'], or an object, { orders: { partitions: 3 } }")
   const wanted = Array.isArray(topics) ? topics.map(name => [name, {}] as const) : Object.entries(topics)
-  const [address] = parseBootstrap(bootstrap)
-  if (wanted.length === 0 || address === undefined) return
-  const connection = await Connection.open({ address, clientId: 'streambus-testkit' })
-  try {
-    const answer = await connection.send(createTopicsApi, {
-      topics: wanted.map(([name, { partitions = -1, config = {} }]: readonly [string, TopicOptions]) => ({
-        name,
-        numPartitions: partitions,
-        replicationFactor: -1,
-        assignments: [],
-        configs: Object.entries(settingsAsText(config)).map(([key, value]) => ({ name: key, value }))
-      })),
-      timeoutMs: TIMEOUT_MS,
-      validateOnly: false
-    })
-    for (const { name, errorCode, errorMessage } of answer.topics) {
-      if (errorCode !== 0 && errorCode !== Errors.TOPIC_ALREADY_EXISTS.code)
-        throw new Error(`topic ${name} was not created: ${errorMessage ?? `error ${errorCode}`}`)
-    }
-  } finally {
-    await connection.close()
+  if (wanted.length === 0) return
+  const newTopics = wanted.map(([name, { partitions, config = {} }]: readonly [string, TopicOptions]) => ({
+    name,
+    partitions,
+    configs: Object.entries(settingsAsText(config)).map(([key, value]) => ({ name: key, value }))
+  }))
+  const results = await withClient({ bootstrap, clientId: 'streambus-testkit', retry: NO_RETRY }, cluster =>
+    create(cluster, newTopics, { viaBootstrap: true })
+  )
+  for (const { name, errorCode, errorMessage } of results) {
+    if (errorCode !== 0 && errorCode !== Errors.TOPIC_ALREADY_EXISTS.code)
+      throw new Error(`topic ${name} was not created: ${errorMessage ?? `error ${errorCode}`}`)
   }
 }

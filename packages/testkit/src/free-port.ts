@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import net from 'node:net'
 
-/** A port of the loopback interface that was free a moment ago, as were those so far above it as `beside` says. */
+/** A loopback port that was free a moment ago, as were the ports at the offsets in `beside`. */
 export async function freePort(beside: readonly number[] = []): Promise<number> {
   for (;;) {
     const port = await opened(0)

@@ -1,6 +1,6 @@
 /**
- * `streambus/testkit`: a broker for tests. What is marked as internal is for the tests of StreamBus itself: the
- * installed package has it without types, and it may change with any version.
+ * `streambus/testkit`: brokers for tests. Exports marked as internal are for StreamBus's own tests: they ship without
+ * types and may change in any version.
  */
 /** @internal */
 export { type BegunTransaction, beginTransaction, type TransactionOptions } from './begin-transaction.ts'

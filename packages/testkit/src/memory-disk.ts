@@ -91,7 +91,7 @@ export class MemoryDisk implements Disk {
     return this.#faults.arm(operation, fault, false)
   }
 
-  /** Syncs of files and directories whose path contains `path` only say OK. Returns what ends the lie. */
+  /** Fsyncs of paths that contain `path` report success without persisting. Returns a function that ends this. */
   lieAboutSyncs(path = ''): () => void {
     return this.#faults.lie(path)
   }
@@ -101,7 +101,7 @@ export class MemoryDisk implements Disk {
     return this.#faults.stall(path)
   }
 
-  /** Rot: one bit of a file changes, in the page cache and on the device. `bit` is 0 … 7. Throws ENOENT. */
+  /** Simulates bit rot in both the page cache and the device. `bit` is 0 … 7. Throws ENOENT. */
   flipBit(path: string, position: number, bit: number): void {
     const node = this.#tree.find(path)
     if (node === undefined || node instanceof MemoryDirectory) throw failure('ENOENT', 'open', path)
@@ -373,7 +373,7 @@ class MemoryFile implements DiskFile {
     this.#disk.closed(this.#inode)
   }
 
-  /** How many bytes get through, and what is said about the others. Overwriting needs no room on the disk. */
+  /** How many bytes are written, and the error code for the rest. Overwrites need no free space. */
   #room(fault: Fault | null, position: number): { room: number; code: string } {
     if (fault === null) {
       const overwritten = Math.max(0, this.#inode.size - position)

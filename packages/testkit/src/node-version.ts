@@ -1,7 +1,7 @@
-// Refuses a Node that is too old for the broker, before it fails somewhere within.
+// Rejects a Node version that is too old, before the broker fails obscurely.
 const [MAJOR_MIN, MINOR_MIN] = [22, 18]
 
-/** Throws a sentence. The command does the same in its own file, which any Node can run. */
+/** The CLI repeats this check in its entry point, which any Node can run. */
 export function refuseOldNode(version: string = process.versions.node): void {
   const [major = 0, minor = 0] = version.split('.').map(Number)
   if (major > MAJOR_MIN || (major === MAJOR_MIN && minor >= MINOR_MIN)) return

@@ -1,7 +1,7 @@
 // Registers the schemas of the topics that a test needs, before it begins.
 import type { TopicOptions, Topics } from './create-topics.ts'
 
-/** Throws a sentence that names the topic whose schema the registry has refused. */
+/** Throws if the registry rejects a topic's schema. */
 export async function registerSchemas(registryUrl: string, topics: Topics, token: string | undefined): Promise<void> {
   for (const [topic, { schema }] of Object.entries(topics) as [string, TopicOptions][]) {
     if (schema === undefined) continue

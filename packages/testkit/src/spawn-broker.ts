@@ -19,15 +19,15 @@ export interface SpawnOptions {
   readonly dataDir?: string
   /** Soft and hard limit of file descriptors, as `ulimit -n`. Default: inherited. */
   readonly descriptorsMax?: number
-  /** Options of node itself, such as --max-old-space-size=200. */
+  /** Node options, such as --max-old-space-size=200. */
   readonly nodeArguments?: readonly string[]
-  /** Variables of its own that are no settings, such as LD_PRELOAD. */
+  /** Additional environment variables, such as LD_PRELOAD. */
   readonly environment?: Readonly<Record<string, string>>
   /** Where it listens. Default: 127.0.0.1. */
   readonly host?: string
-  /** A command that becomes the broker, such as `nsenter`, with its arguments. */
+  /** A wrapper command that executes the broker, such as `nsenter`, with its arguments. */
   readonly launcher?: readonly string[]
-  /** All that it prints, as it comes; `output` keeps only the end. */
+  /** Receives all output as it arrives; `output` keeps only the tail. */
   readonly onOutput?: (text: string) => void
 }
 
@@ -55,17 +55,17 @@ export class SpawnedBroker {
         'admin.listener': `${host}:${ports.admin}`,
         // The admin port serves it, too.
         'schema.registry.listener': 'none',
-        // Who wants several asks for them.
+        // Clusters enable this explicitly.
         'cluster.listener': 'none',
         'log.dirs': this.dataDir,
-        // A test that asks twice wants two answers.
+        // Tests need fresh metrics on every scrape.
         'metrics.cache.ms': '0'
       }),
       ...environmentOf(options.config ?? {})
     }
   }
 
-  /** Waits until it is ready. Throws with the broker's output when it ends before that or takes over 2 min. */
+  /** Resolves when the broker is ready. Throws with its output if it exits first or takes over 2 min. */
   static async start(options: SpawnOptions = {}): Promise<SpawnedBroker> {
     const broker = new SpawnedBroker(options, { kafka: await freePort(), admin: await freePort() })
     await broker.start()
@@ -81,7 +81,7 @@ export class SpawnedBroker {
     return this.#child !== null && this.#child.exitCode === null && this.#child.signalCode === null
   }
 
-  /** The end of what it printed, both streams. */
+  /** The tail of stdout and stderr. */
   get output(): string {
     return this.#output
   }
@@ -94,7 +94,7 @@ export class SpawnedBroker {
 
   /** Starts it again on the same data and ports; it must not be running. */
   async start(): Promise<void> {
-    if (this.isRunning) throw new Error('the broker is running already')
+    if (this.isRunning) throw new Error('the broker is already running')
     const { launcher = [], nodeArguments = [] } = this.#options
     const node = [...launcher, process.execPath, ...nodeArguments, MAIN, 'start']
     const limit = this.#options.descriptorsMax
@@ -114,7 +114,7 @@ export class SpawnedBroker {
     await this.#ready(child)
   }
 
-  /** It answers nothing any more and its connections stay, as when a machine hangs. `kill` works meanwhile. */
+  /** Freezes the process and leaves its connections open, like a hung machine. `kill` still works. */
   pause(): void {
     process.kill(this.pid, 'SIGSTOP')
   }
@@ -129,7 +129,7 @@ export class SpawnedBroker {
     await this.#end('SIGKILL')
   }
 
-  /** An orderly stop. Returns the exit code; null when it had to be killed. */
+  /** Graceful shutdown. Returns the exit code; null if the process had to be killed. */
   async terminate(): Promise<number | null> {
     return this.#end('SIGTERM')
   }
@@ -139,13 +139,13 @@ export class SpawnedBroker {
     const code = this.isRunning ? await this.terminate() : 0
     this.#temporary?.remove()
     if (code !== 0)
-      throw new Error(`the broker ended with ${code ?? 'a signal'} after SIGTERM; it printed:\n${this.#output}`)
+      throw new Error(`the broker exited with ${code ?? 'a signal'} after SIGTERM; its output:\n${this.#output}`)
   }
 
   async #ready(child: ChildProcess): Promise<void> {
     const failed = new AbortController()
     const late = setTimeout(() => failed.abort(new Error('was not ready in time')), READY_MS_MAX)
-    child.once('exit', code => failed.abort(new Error(`ended with code ${code} before it was ready`)))
+    child.once('exit', code => failed.abort(new Error(`exited with code ${code} before it was ready`)))
     child.once('error', error => failed.abort(error))
     try {
       // The one line on standard output says that it is ready; the log goes to standard error.
@@ -153,7 +153,7 @@ export class SpawnedBroker {
     } catch (error) {
       child.kill('SIGKILL')
       const reason = failed.signal.reason as Error | undefined
-      throw new Error(`the broker ${reason?.message ?? ''}; it printed:\n${this.#output}`, { cause: error })
+      throw new Error(`the broker ${reason?.message ?? ''}; its output:\n${this.#output}`, { cause: error })
     } finally {
       clearTimeout(late)
     }

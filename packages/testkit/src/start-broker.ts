@@ -22,20 +22,19 @@ import { type SettingValues, settingsAsText } from './setting-values.ts'
 import { type TempDir, tempDir } from './temp-dir.ts'
 
 export interface StartOptions {
-  /** Are there when the start is done: `['orders']`, or `{ orders: { partitions: 3 } }`. */
+  /** Topics to create: `['orders']`, or `{ orders: { partitions: 3 } }`. */
   readonly topics?: Topics
   /**
-   * Settings by their Kafka names. Default: ephemeral ports on the loopback interface, groups that do not wait for more
-   * members (`group.initial.rebalance.delay.ms` is 0), everything else as shipped.
+   * Settings by their Kafka names. Test defaults: ephemeral loopback ports, and `group.initial.rebalance.delay.ms` 0.
    */
   readonly config?: SettingValues
-  /** Keeps all data in memory, on a disk of its own. */
+  /** Keeps all data in memory. */
   readonly memory?: boolean
   /** Kept on `stop`. Default: a temporary directory, removed on `stop`. */
   readonly dataDir?: string
   /**
-   * Where a service has its own metrics: those of the broker, `streambus_*`, join them until it stops. What tells of
-   * the process is the service's own (`collectDefaultMetrics`).
+   * Your service's prom-client registry, which receives the broker's `streambus_*` metrics until the broker stops.
+   * Process metrics remain the service's own (`collectDefaultMetrics`).
    */
   readonly registry?: Registry<RegistryContentType>
   /** @internal Instead of the real one or of `memory`: a disk that outlives the broker, or one with faults. */
@@ -61,11 +60,11 @@ export interface TestBroker {
   readonly registry: Registry
   /** @internal The composed broker, for tests that look inside. */
   readonly broker: Broker
-  /** @internal What ended it by itself, such as a failed sync; null while all is well. A process would have ended. */
+  /** @internal The fatal error that stopped the broker, such as a failed fsync; otherwise null. */
   readonly fatal: DiskError | null
-  /** In order, as on SIGTERM; removes the data unless it was given. Fine when it was stopped or killed before. */
+  /** Graceful shutdown. Removes the data unless `dataDir` was given. Does nothing if the broker is not running. */
   stop(): Promise<void>
-  /** As near to kill −9 as one process allows: nothing is synced or marked clean. The data stays. */
+  /** Simulates `kill -9`: nothing is fsynced or marked clean. The data is kept. */
   kill(): Promise<void>
 }
 
@@ -80,8 +79,8 @@ const FIXED_LOG_CONTROL: LogControl = {
 }
 
 /**
- * Starts the same broker that `streambus start` runs, without a process of its own. Nothing is left open after `stop`,
- * nor when the start fails. Throws a sentence that names what is wrong: a setting, a topic, a port that is in use.
+ * Starts the broker of `streambus start` inside this process. No handles stay open after `stop` or a failed start.
+ * Throws for an invalid setting, a rejected topic or a port in use.
  */
 export async function startBroker(options: StartOptions = {}): Promise<TestBroker> {
   refuseOldNode()
@@ -101,9 +100,9 @@ const FOR_TESTS: Readonly<Record<string, string>> = {
   'admin.listener': '127.0.0.1:0',
   // The admin port serves it, too.
   'schema.registry.listener': 'none',
-  // Who wants several asks for them.
+  // Clusters enable this explicitly.
   'cluster.listener': 'none',
-  // A test that asks twice wants two answers.
+  // Tests need fresh metrics on every scrape.
   'metrics.cache.ms': '0',
   'group.initial.rebalance.delay.ms': '0'
 }
@@ -130,7 +129,7 @@ async function start(
     config,
     disk,
     clock,
-    // A thread cannot see a disk in this one's memory.
+    // A worker thread cannot access an in-memory disk.
     ...(isMemory ? { compaction: inlineRunner(disk, clock) } : {}),
     prng,
     log,
@@ -138,7 +137,7 @@ async function start(
     version: '0.0.0-test',
     onFatal(error) {
       fatal ??= error
-      // Whoever has asked for the end hears of what went wrong with it.
+      // The caller of `stop` or `kill` receives this error.
       end(false).catch(() => {})
     }
   })
@@ -185,7 +184,7 @@ function addressText({ host, port }: { readonly host: string; readonly port: num
   return `${host}:${port}`
 }
 
-/** A registry of its own can be read after the end, too. */
+/** The broker's own registry stays readable after it stops. */
 function joinRegistry(
   given: Registry<RegistryContentType> | undefined,
   metrics: BrokerMetrics

@@ -1,4 +1,4 @@
-// `startCluster(3)`: brokers that replicate each other, to test what happens when one of them ends.
+// `startCluster(3)`: a replicated cluster for testing failover.
 import path from 'node:path'
 import { nodeClock } from '@streambus/base/node'
 import { describeQuorumApi, metadataApi } from '@streambus/protocol'
@@ -12,16 +12,16 @@ import type { SpawnOptions } from './spawn-broker.ts'
 import { tempDir } from './temp-dir.ts'
 
 export interface ClusterOptions {
-  /** Are there when the start is done, with a replica on each broker, on three at most. */
+  /** Topics to create, with a replication factor of 3, or of the broker count if that is lower. */
   readonly topics?: Topics
   /** Settings of all brokers by their Kafka names, as for `startBroker`. */
   readonly config?: SettingValues
   /**
-   * All brokers run in this process and keep their data in memory, which starts sooner. They can be killed, but not
-   * paused. Default: each is a process of its own, with its data on the disk.
+   * Runs all brokers in this process with their data in memory, which starts faster. They can be killed, but not
+   * paused. Default: one process per broker, with data on disk.
    */
   readonly memory?: boolean
-  /** Has a folder for each broker, kept on `stop`. Default: a temporary directory, removed on `stop`. */
+  /** Contains one directory per broker, kept on `stop`. Default: a temporary directory, removed on `stop`. */
   readonly dataDir?: string
   /**
    * What one of the processes has for itself, such as an address or a disk.
@@ -34,9 +34,9 @@ export interface TestCluster {
   /** For clients: the addresses of all brokers. */
   readonly bootstrap: string
   readonly brokers: readonly ClusterBroker[]
-  /** Who leads a partition now; waits while nobody does. */
+  /** The partition's current leader; waits for an election if there is none. */
   leaderOf(topic: string, partition?: number): Promise<ClusterBroker>
-  /** Ends all brokers, and removes their data unless `dataDir` was given. */
+  /** Stops all brokers, and removes their data unless `dataDir` was given. */
   stop(): Promise<void>
 }
 
@@ -47,24 +47,24 @@ const VOTERS_MAX = 5
 const ANSWER_MS_MAX = 2_000
 
 /**
- * Resolves when all brokers are in: any one of them may end from then on (with five brokers any two, and so on), and
- * clients go on with the others. Throws a sentence that names what is wrong, and leaves nothing running.
+ * Resolves when all brokers have joined and the metadata quorum is complete, so that the cluster tolerates one broker
+ * failure (two with five brokers). On failure, throws and leaves nothing running.
  */
 export async function startCluster(count = 3, options: ClusterOptions = {}): Promise<TestCluster> {
   refuseOldNode()
   if (!Number.isInteger(count) || count < 1 || count > BROKERS_MAX) {
-    throw new RangeError(`a cluster for tests has 1 to ${BROKERS_MAX} brokers, not ${count}`)
+    throw new RangeError(`a test cluster has 1 to ${BROKERS_MAX} brokers, not ${count}`)
   }
   const { memory = false, dataDir } = options
   const own = (nodeId: number): SpawnOptions => options.own?.(nodeId) ?? {}
-  if (memory && dataDir !== undefined) throw new TypeError('give memory or dataDir: data in memory has no folder')
+  if (memory && dataDir !== undefined) throw new TypeError('memory and dataDir are mutually exclusive')
   const temporary = memory || dataDir !== undefined ? null : tempDir('cluster')
   const directory = dataDir ?? temporary?.path ?? ''
   const hosts = Array.from({ length: count }, (_, index) => own(index + 1).host ?? '127.0.0.1')
   const listeners = await Promise.all(hosts.map(async host => `${host}:${await freePort()}`))
   const brokers: ClusterBroker[] = []
   const stop = async (): Promise<void> => {
-    // In order only where somebody may want the data: one after the other, so that each finds somebody to lead.
+    // Shut down gracefully only if the data is kept, and one at a time so that leadership can move.
     if (dataDir === undefined) await Promise.all(brokers.map(broker => broker.kill()))
     else for (const broker of brokers.toReversed()) await broker.stop()
     temporary?.remove()
@@ -96,11 +96,11 @@ export async function startCluster(count = 3, options: ClusterOptions = {}): Pro
   }
 }
 
-/** Until then the end of a single broker may be the end of the cluster. */
+/** Until the quorum is complete, one broker's failure may stop the cluster. */
 async function allIn(brokers: readonly ClusterBroker[]): Promise<void> {
   const voters = Math.min(brokers.length % 2 === 0 ? brokers.length - 1 : brokers.length, VOTERS_MAX)
   const topics = [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }]
-  await until(`the ${brokers.length} brokers have not found together`, async () => {
+  await until(`the ${brokers.length} brokers did not form a cluster`, async () => {
     const states = await Promise.all(
       brokers.map(broker =>
         ask(broker, async connection => {
@@ -116,7 +116,7 @@ async function allIn(brokers: readonly ClusterBroker[]): Promise<void> {
 }
 
 function leaderOf(brokers: readonly ClusterBroker[], topic: string, partition: number): Promise<ClusterBroker> {
-  return until(`nobody leads partition ${partition} of ${topic}`, async () => {
+  return until(`no leader was elected for partition ${partition} of ${topic}`, async () => {
     for (const broker of brokers.filter(({ isRunning }) => isRunning)) {
       const leader = await ask(broker, async connection => {
         const { topics } = await connection.send(metadataApi, {
@@ -142,7 +142,7 @@ async function until<T>(problem: string, look: () => Promise<T | null>): Promise
   }
 }
 
-/** Null: it does not answer now. */
+/** Null if the broker does not respond. */
 async function ask<T>({ bootstrap }: ClusterBroker, question: (of: Connection) => Promise<T>): Promise<T | null> {
   const [address] = parseBootstrap(bootstrap)
   if (address === undefined) return null

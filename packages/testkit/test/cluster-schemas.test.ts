@@ -1,7 +1,6 @@
-import { nodeClock } from '@streambus/base/node'
+import { createClient } from '@streambus/client'
 import { Errors, produceApi } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
-import { ClusterClient, Connection, parseBootstrap } from '@streambus/wire-client'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { startCluster, type TestCluster } from '../src/index.ts'
 
@@ -31,11 +30,7 @@ test('every broker of a cluster answers about schemas, whoever leads their topic
 })
 
 test('every broker knows the schemas of records that it checks', async () => {
-  const client = new ClusterClient({
-    bootstrap: parseBootstrap(cluster.bootstrap),
-    clock: nodeClock,
-    open: address => Connection.open({ address, clientId: 'test' })
-  })
+  const client = createClient({ bootstrap: cluster.bootstrap, clientId: 'test' })
   const produce = async (index: number, schemaId: number): Promise<number | undefined> => {
     const value = Buffer.from([0, 0, 0, 0, schemaId, 2, 97])
     const records = new RecordBatchBuilder().append({ key: null, value, headers: [], timestamp: 0 }).build()

@@ -37,7 +37,7 @@ describe.each([{ memory: true }, {}])('a cluster of three brokers, %o', options 
   test('one that is paused is replaced, and goes on afterwards', { timeout: 300_000 }, async () => {
     const leader = await cluster.leaderOf('orders')
     if ('memory' in options) {
-      await expect(leader.pause()).rejects.toThrow('start without `memory`')
+      await expect(leader.pause()).rejects.toThrow('start the cluster without `memory`')
       return
     }
     await leader.pause()
@@ -49,5 +49,5 @@ describe.each([{ memory: true }, {}])('a cluster of three brokers, %o', options 
 })
 
 test('refuses a number of brokers that nobody can mean', async () => {
-  await expect(startCluster(0)).rejects.toThrow('a cluster for tests has 1 to 9 brokers, not 0')
+  await expect(startCluster(0)).rejects.toThrow('a test cluster has 1 to 9 brokers, not 0')
 })

@@ -6,7 +6,7 @@ export interface Address {
 
 export const DEFAULT_PORT = 9092
 const LOOPBACK = '127.0.0.1'
-/** Addresses to listen on, as logs and `ss` show them. Whoever connects means this machine. */
+/** Wildcard bind addresses, as shown by logs and `ss`. As a destination they mean this machine. */
 const ANY_HOST: ReadonlyMap<string, string> = new Map([
   ['*', LOOPBACK],
   ['0.0.0.0', LOOPBACK],
@@ -25,7 +25,7 @@ export function formatAddress({ host, port }: Address): string {
  */
 export function parseBootstrap(text: string, defaultPort: number = DEFAULT_PORT): Address[] {
   const addresses = text
-    // Docker hands over the quotes of an env file.
+    // Docker keeps the quotes of an env file.
     .split(/[\s,;"']+/)
     .filter(part => part !== '')
     .map(part => parseAddress(part, defaultPort))
@@ -38,7 +38,7 @@ const PARTS =
 const BARE_IPV6 = /^[0-9a-f]*:[0-9a-f]*:[0-9a-f:.]*$/i
 /** Behind a bare IPv6 address it may be a port or its last group. */
 const MAYBE_PORT = /:\d{4,5}$/
-/** A port for browsers; whether a Kafka port speaks TLS is said by the settings of the client. */
+/** An HTTPS URL is not a Kafka address; TLS for Kafka ports is set in the client settings. */
 const TLS_SCHEME = /^https$/i
 
 function parseAddress(text: string, defaultPort: number): Address {
@@ -52,12 +52,12 @@ function parseAddress(text: string, defaultPort: number): Address {
     )
   }
   if (TLS_SCHEME.test(scheme)) {
-    throw new TypeError(`'${text}' is an address for browsers; name the Kafka port`)
+    throw new TypeError(`'${text}' is an HTTPS URL; expected the Kafka port`)
   }
   return address
 }
 
-/** Host names know no case. */
+/** Host names are case-insensitive. */
 function loopbackOf(host: string): string {
   const lower = host.toLowerCase()
   return lower === '' ? LOOPBACK : (ANY_HOST.get(lower) ?? lower)

@@ -1,4 +1,4 @@
-// Proves to a broker who the client is.
+// Performs the client side of SASL authentication.
 import {
   type ApiSchema,
   Errors,
@@ -14,18 +14,18 @@ import type { ClientLogin } from './security.ts'
 
 export type Send = <Req, Res>(api: ApiSchema<Req, Res>, body: Input<Req>) => Promise<Res>
 
-/** Resolves to the time in which the client has to do it again, 0: never. Rejects with a WireError. */
+/** Resolves to the session lifetime in milliseconds; 0 if unlimited. Rejects with a WireError. */
 export async function authenticate(address: Address, login: ClientLogin, send: Send): Promise<number> {
   const { mechanism } = login
   const { errorCode, mechanisms } = await send(saslHandshakeApi, { mechanism })
   if (errorCode === Errors.UNSUPPORTED_SASL_MECHANISM.code) {
     throw loginError(
       address,
-      `it does not offer ${mechanism}, but ${mechanisms.join(', ')}: set sasl.mechanism to one of them`
+      `the broker does not enable ${mechanism}; set sasl.mechanism to one of ${mechanisms.join(', ')}`
     )
   }
   if (errorCode !== 0) {
-    throw loginError(address, 'this port asks for no name: leave out SASL (security.protocol=SSL or PLAINTEXT)')
+    throw loginError(address, 'this listener does not use SASL: set security.protocol=SSL or PLAINTEXT')
   }
   let lifetimeMs = 0
   const exchange = async (authBytes: Buffer): Promise<Buffer> => {
@@ -45,13 +45,14 @@ export async function authenticate(address: Address, login: ClientLogin, send: S
   return lifetimeMs
 }
 
-/** A broker that refuses the token answers with the reason, and waits for one more byte (RFC 7628). */
+/** A broker that rejects the token responds with the reason and waits for one more byte (RFC 7628). */
 async function loginByToken(token: string, exchange: (token: Buffer) => Promise<Buffer>): Promise<void> {
   const answer = await exchange(Buffer.from(`n,,\x01auth=Bearer ${token}\x01\x01`))
   if (answer.length > 0) await exchange(Buffer.from([1]))
 }
 
 function refused(login: ClientLogin): string {
-  if (login.mechanism === 'OAUTHBEARER') return 'it refuses the token: has it expired, and is it for this broker?'
-  return `it refuses the name ${JSON.stringify(login.username)} or its password: check both, and that the user has a password for ${login.mechanism}`
+  if (login.mechanism === 'OAUTHBEARER')
+    return 'the token was rejected: check that it has not expired and that its audience matches the broker'
+  return `invalid username ${JSON.stringify(login.username)} or password: check both, and that the user has credentials for ${login.mechanism}`
 }

@@ -19,7 +19,7 @@ export interface ClusterClientOptions {
   readonly clock: Clock
   readonly open: OpenConnection
   readonly retry?: RetryPolicy
-  /** Called before each pause; for progress and logs. */
+  /** Called before each backoff. */
   readonly onRetry?: (error: unknown, attempt: number) => void
 }
 
@@ -34,15 +34,15 @@ export interface Leader {
 }
 
 /**
- * A cluster seen from outside: finds brokers and leaders, keeps connections, tries again what may succeed later.
- * Metadata is kept until `forget`, which every retry calls.
+ * Finds brokers and leaders, pools connections and retries retriable errors. Metadata is cached until `forget`, which
+ * every retry calls.
  */
 export class ClusterClient {
   readonly #options: ClusterClientOptions
   readonly #pool: ConnectionPool
   readonly #topics = new Map<string, TopicMetadata>()
   readonly #brokers = new Map<number, Address>()
-  /** Addresses that took a connection once: trouble with them later is not an advertised.listeners mistake. */
+  /** Addresses that accepted a connection before, so a later failure is not an advertised.listeners mistake. */
   readonly #reached = new Set<string>()
   #metadataFrom: Address | null = null
   #controllerId = -1
@@ -50,6 +50,10 @@ export class ClusterClient {
   constructor(options: ClusterClientOptions) {
     this.#options = options
     this.#pool = new ConnectionPool(options.open)
+  }
+
+  get clock(): Clock {
+    return this.#options.clock
   }
 
   /** A connection to any broker: a bootstrap address first, then those learned from metadata. */
@@ -66,12 +70,12 @@ export class ClusterClient {
     throw first
   }
 
-  /** The named broker. Throws `advertised-unreachable` when metadata names an address that never took a connection. */
+  /** Throws `advertised-unreachable` if the broker's advertised address has never accepted a connection. */
   async node(nodeId: number, lane = ''): Promise<Connection> {
     if (!this.#brokers.has(nodeId)) await this.metadata([])
     const address = this.#brokers.get(nodeId)
     if (address === undefined) {
-      throw new BrokerError(Errors.LEADER_NOT_AVAILABLE, `broker ${nodeId}`, 'is not among the brokers of the cluster')
+      throw new BrokerError(Errors.LEADER_NOT_AVAILABLE, `broker ${nodeId}`, 'is not a live broker of the cluster')
     }
     try {
       return await this.#connect(address, lane)
@@ -81,13 +85,13 @@ export class ClusterClient {
     }
   }
 
-  /** The active controller, which takes all changes of topics and configs; any broker when it is not known. */
+  /** The active controller, or any broker if it is unknown. */
   async controller(): Promise<Connection> {
     if (this.#brokers.size === 0) await this.metadata([])
     return this.#brokers.has(this.#controllerId) ? this.node(this.#controllerId) : this.any()
   }
 
-  /** Asks any broker. `topics` null means all. Errors of single topics are left in the response. */
+  /** Requests metadata from any broker; null means all topics. Per-topic errors stay in the response. */
   async metadata(
     topics: readonly string[] | null,
     options: { readonly createMissing?: boolean } = {}
@@ -107,7 +111,7 @@ export class ClusterClient {
     return response
   }
 
-  /** One topic, from what is known or asked. Throws BrokerError; UNKNOWN_TOPIC_OR_PARTITION when it does not exist. */
+  /** One topic's metadata, from the cache if possible. Throws BrokerError, such as UNKNOWN_TOPIC_OR_PARTITION. */
   async topic(name: string, options: { readonly createMissing?: boolean } = {}): Promise<TopicMetadata> {
     const known = this.#topics.get(name)
     if (known !== undefined) return known
@@ -121,15 +125,17 @@ export class ClusterClient {
     return topic
   }
 
-  /**
-   * What is known of one partition, which has a leader. Throws BrokerError when there is no such partition or leader.
-   */
+  /** One partition's metadata. Throws BrokerError if it does not exist or has no leader. */
   async leaderOf(topic: string, partition: number): Promise<PartitionMetadata> {
     const { partitions } = await this.topic(topic)
     const found = partitions.find(candidate => candidate.partitionIndex === partition)
     const what = `partition ${partition} of topic ${topic}`
     if (found === undefined) {
-      throw new BrokerError(Errors.UNKNOWN_TOPIC_OR_PARTITION, what, `does not exist; there are ${partitions.length}`)
+      throw new BrokerError(
+        Errors.UNKNOWN_TOPIC_OR_PARTITION,
+        what,
+        `does not exist; the partition count is ${partitions.length}`
+      )
     }
     if (found.leaderId < 0) throw new BrokerError(Errors.LEADER_NOT_AVAILABLE, what)
     return found
@@ -142,14 +148,14 @@ export class ClusterClient {
     return { connection: await this.node(leaderId, lane), nodeId: leaderId, leaderEpoch, topicId }
   }
 
-  /** Sends to any broker and tries again what may succeed later. */
+  /** Sends to any broker, with retries. */
   async sendToAny<Req, Res>(api: ApiSchema<Req, Res>, body: Input<Req>): Promise<Res> {
     return this.retry(async () => (await this.any()).send(api, body))
   }
 
   /**
-   * Runs `run` again after errors that may pass, with pauses that double, and with fresh metadata each time. An address
-   * that never took a connection is not tried again: nobody is there.
+   * Retries `run` on retriable errors, with exponential backoff and fresh metadata. An address that has never accepted
+   * a connection is not retried.
    */
   retry<T>(run: (attempt: number) => Promise<T>, policy: RetryPolicy | undefined = this.#options.retry): Promise<T> {
     return retry(run, {
@@ -163,18 +169,18 @@ export class ClusterClient {
     })
   }
 
-  /** Drops cached metadata; the next look asks a broker. */
+  /** Drops cached metadata. */
   forget(): void {
     this.#topics.clear()
     this.#brokers.clear()
   }
 
-  /** Waits for answers that are due. */
+  /** Closes all connections after their in-flight requests complete. */
   close(): Promise<void> {
     return this.#pool.closeAll()
   }
 
-  /** At once. */
+  /** Closes all connections immediately. */
   destroy(): Promise<void> {
     return this.#pool.destroyAll()
   }

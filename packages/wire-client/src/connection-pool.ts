@@ -4,10 +4,7 @@ import type { Connection } from './connection.ts'
 
 export type OpenConnection = (address: Address) => Promise<Connection>
 
-/**
- * At most one connection per address and lane. Lanes keep apart what must not wait for each other: a long-polling
- * fetch holds back everything behind it on its connection.
- */
+/** Lanes prevent head-of-line blocking: a long-polling fetch delays every later request on its connection. */
 export class ConnectionPool {
   readonly #open: OpenConnection
   readonly #connections = new Map<string, Promise<Connection>>()
@@ -36,14 +33,14 @@ export class ConnectionPool {
     }
   }
 
-  /** Orderly; requests in flight get their answers first. */
+  /** Waits for in-flight requests, then closes. */
   async closeAll(): Promise<void> {
     const all = [...this.#connections.values()]
     this.#connections.clear()
     await Promise.allSettled(all.map(async opening => (await opening).close()))
   }
 
-  /** At once; requests in flight are rejected. */
+  /** Closes immediately and rejects in-flight requests. */
   async destroyAll(): Promise<void> {
     const all = [...this.#connections.values()]
     this.#connections.clear()

@@ -1,4 +1,4 @@
-// One connection to a broker: sends requests in parallel and matches answers to them.
+// One connection to a broker: pipelines requests and matches responses to them.
 import net from 'node:net'
 import type { ConnectionOptions as ConnectionOptionsOfTls } from 'node:tls'
 import type { Clock, Timer } from '@streambus/base'
@@ -43,14 +43,14 @@ export interface ConnectionOptions {
   readonly connectTimeoutMs?: number
   /** Default for `send`; 30 s unless given. */
   readonly requestTimeoutMs?: number
-  /** Longest answer accepted. Default 128 MiB. */
+  /** Maximum response size. Default 128 MiB. */
   readonly frameBytesMax?: number
   readonly clock?: Clock
-  /** Default: neither TLS nor a login. */
+  /** Default: neither TLS nor SASL. */
   readonly security?: ClientSecurity | null
-  /** Makes the connection, which nobody else may listen to. Default: TCP to `address`. */
+  /** Opens the socket, which must have no other listeners. Default: TCP to `address`. */
   readonly dial?: () => Promise<net.Socket>
-  /** Whatever the socket that `dial` has made does not emit as data. */
+  /** The source of responses, if the socket from `dial` does not emit them as data. */
   readonly answers?: AnswerSource
 }
 
@@ -60,23 +60,23 @@ export interface SendOptions {
   readonly timeoutMs?: number
 }
 
-/** Cuts the bytes of a socket into answers, without their lengths. */
+/** Splits a socket's bytes into response frames, without the length prefix. */
 export interface AnswerSource {
-  /** A view that `onAnswer` gets is valid only while whoever awaits the answer goes on with it at once. */
+  /** A frame is a view that is valid only until the caller awaiting the response yields. */
   listen(onAnswer: (frame: Buffer) => void, onError: (error: Error) => void): void
 }
 
-/** What ApiVersions v3+ tells the broker about us. */
+/** Reported to the broker in ApiVersions v3+. */
 const SOFTWARE = { clientSoftwareName: 'streambus', clientSoftwareVersion: '0.1.0' } as const
 
 const CONNECT_TIMEOUT_MS = 10_000
 const REQUEST_TIMEOUT_MS = 30_000
 const FRAME_BYTES_MAX = 128 * 1024 * 1024
-/** A peer that owes more answers than this gets no more requests. */
+/** Further requests are rejected while this many are in flight. */
 const IN_FLIGHT_MAX = 4096
-/** After an orderly `close` the peer gets this long to close its side. */
+/** How long `close` waits for the peer to close its side. */
 const CLOSE_GRACE_MS = 1000
-/** Of the time for which a login holds. */
+/** The share of the SASL session lifetime after which the connection is replaced. */
 const RENEWAL_SHARE = 0.8
 const TIMER_MS_MAX = 2 ** 31 - 1
 
@@ -85,8 +85,8 @@ const TLS_ALERT = 0x15
 const TLS_MAJOR_VERSION = 0x03
 
 /**
- * One connection to one broker: any number of requests in flight, answers matched by correlation id. All failures are
- * WireErrors. A failed or closed connection stays so; whoever needs another opens another.
+ * Responses are matched by correlation id. All failures are WireErrors. A failed or closed connection is never
+ * reopened.
  */
 export class Connection {
   readonly address: Address
@@ -159,7 +159,7 @@ export class Connection {
     return this.#failure === null && !this.#isClosing
   }
 
-  /** Requests whose answer somebody waits for. */
+  /** Requests whose caller still awaits the response. */
   get inFlightCount(): number {
     return this.#inFlight.waitingCount
   }
@@ -169,7 +169,7 @@ export class Connection {
     return this.#versions === null ? null : highestCommonVersion(api, this.#versions)
   }
 
-  /** Like `versionOf`, but throws the WireError that says so. */
+  /** Like `versionOf`, but throws a WireError if there is no common version. */
   requireVersion(api: Pick<AnyApi, 'key' | 'name' | 'accepted' | 'namesUntil'>): number {
     const version = this.versionOf(api)
     if (version === null) throw unsupportedError(this.address, api, this.#versions ?? new Map())
@@ -177,9 +177,8 @@ export class Connection {
   }
 
   /**
-   * Sends one request. Answers of one connection come in the order of the requests, so a long-polling one holds back
-   * those after it. On a timeout the promise rejects and the late answer is dropped when it comes.
-   * Throws EncodeError for a body that cannot be written.
+   * Sends one request. Responses arrive in request order, so a long poll delays later ones. On a timeout the promise
+   * rejects and the late response is dropped. Throws EncodeError for an invalid body.
    */
   async send<Req, Res>(api: ApiSchema<Req, Res>, body: Input<Req>, options: SendOptions = {}): Promise<Res> {
     this.#refuseUnlessOpen()
@@ -194,7 +193,7 @@ export class Connection {
     return promise as Promise<Res>
   }
 
-  /** Sends a request that has no answer (Produce with acks=0). Resolves when its bytes are with the kernel. */
+  /** Sends a request that has no response (Produce with acks=0). Resolves when its bytes reach the kernel. */
   async sendOneWay<Req>(api: ApiSchema<Req, unknown>, body: Input<Req>, options: SendOptions = {}): Promise<void> {
     this.#refuseUnlessOpen()
     const version = options.version ?? this.requireVersion(api)
@@ -205,7 +204,7 @@ export class Connection {
     return promise
   }
 
-  /** Orderly: takes no more requests, waits for the answers that are due, then closes. Never rejects. */
+  /** Rejects new requests, waits for in-flight ones, then closes. Never rejects. */
   async close(): Promise<void> {
     this.#isClosing = true
     if (this.#failure === null && this.#inFlight.waitingCount > 0) {
@@ -219,10 +218,10 @@ export class Connection {
     timer.cancel()
   }
 
-  /** At once: requests in flight are rejected. */
+  /** Closes immediately and rejects in-flight requests. */
   destroy(): void {
     this.#fail(
-      new WireError('closed', this.address, `the connection to ${formatAddress(this.address)} was closed here`)
+      new WireError('closed', this.address, `the connection to ${formatAddress(this.address)} was closed by the client`)
     )
   }
 
@@ -232,7 +231,7 @@ export class Connection {
     )
   }
 
-  /** Who has to prove again who it is does so on another connection; what is under way here is answered first. */
+  /** Instead of re-authenticating, the connection closes gracefully before the session expires. */
   #renewAfter(lifetimeMs: number): void {
     if (lifetimeMs === 0) return
     this.#renewal = this.#clock.after(Math.min(lifetimeMs * RENEWAL_SHARE, TIMER_MS_MAX), () => void this.close())
@@ -264,11 +263,10 @@ export class Connection {
   }
 
   #answer(frame: Buffer): void {
-    if (frame.length < 4) throw new RangeError(`an answer of ${frame.length} bytes has no correlation id`)
+    if (frame.length < 4) throw new RangeError(`a response of ${frame.length} bytes has no correlation id`)
     const correlationId = frame.readInt32BE(0)
     const pending = this.#inFlight.take(correlationId)
-    if (pending === undefined)
-      throw new RangeError(`an answer has correlation id ${correlationId}, which was not asked`)
+    if (pending === undefined) throw new RangeError(`a response has the unexpected correlation id ${correlationId}`)
     this.#answerCount++
     if (pending === null) return
     let body: unknown
@@ -289,7 +287,7 @@ export class Connection {
       new WireError(
         'request-timeout',
         this.address,
-        `the broker at ${where} did not answer ${pending.api.name} within ${timeoutMs} ms; is it overloaded, stopped, or not a Kafka broker?`
+        `the broker at ${where} did not respond to ${pending.api.name} within ${timeoutMs} ms; it may be overloaded, paused, or not a Kafka broker`
       )
     )
     if (this.#inFlight.waitingCount === 0) this.#idle()
@@ -300,7 +298,11 @@ export class Connection {
     if (this.#isClosing) throw this.#closedError()
     if (this.#inFlight.count >= IN_FLIGHT_MAX) {
       const where = formatAddress(this.address)
-      throw new WireError('overloaded', this.address, `${where} owes ${IN_FLIGHT_MAX} answers; send less at a time`)
+      throw new WireError(
+        'overloaded',
+        this.address,
+        `${where} has ${IN_FLIGHT_MAX} requests in flight; reduce concurrency`
+      )
     }
   }
 
@@ -308,9 +310,9 @@ export class Connection {
     if (this.#versions === null && !this.#isClosing) return closedEarlyError(this.address, cause)
     const reason = cause ? ` (${cause.code ?? cause.message})` : ''
     const where = formatAddress(this.address)
-    // A broker that wants a name hangs up at the first request after ApiVersions, and so does one that stops.
+    // A SASL listener closes the connection on the first request after ApiVersions, as does a stopping broker.
     const isUnnamed = !this.#isClosing && this.#answerCount === 1 && !this.#options.security?.login
-    const hint = isUnnamed ? '; if the broker asks for a name, set sasl.mechanism, sasl.username and sasl.password' : ''
+    const hint = isUnnamed ? '; if the listener requires SASL, set sasl.mechanism, sasl.username and sasl.password' : ''
     return new WireError('closed', this.address, `the connection to ${where} was closed${reason}${hint}`, cause)
   }
 
@@ -333,7 +335,7 @@ function decodeAnswer({ api, version }: Pending, frame: Buffer): unknown {
   return decodeResponse(api as ApiSchema<never, unknown>, version, frame).body
 }
 
-/** Recognises the two things that most often answer on a wrong port. */
+/** Recognises HTTP and TLS, the most common responses from a wrong port. */
 function strangerError(chunk: Buffer, address: Address): WireError | null {
   if (chunk.subarray(0, HTTP_START.length).equals(HTTP_START)) return httpPeerError(address)
   if (chunk[0] === TLS_ALERT && chunk[1] === TLS_MAJOR_VERSION) return tlsPeerError(address)

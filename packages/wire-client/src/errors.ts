@@ -2,9 +2,7 @@
 import type { Address } from './address.ts'
 import { formatAddress } from './address.ts'
 
-/**
- * What went wrong between us and a peer. The last eight are final: trying the same again changes nothing.
- */
+/** The kind of a connection failure. The last eight are not retriable. */
 export type WireFailure =
   | 'refused'
   | 'unreachable'
@@ -32,7 +30,7 @@ const RETRIABLE: ReadonlySet<WireFailure> = new Set([
 
 const CONTACT: ReadonlySet<WireFailure> = new Set(['refused', 'unreachable', 'connect-timeout', 'unresolved'])
 
-/** The connection, not the broker's answer, is the trouble. The message says what to do about it. */
+/** A connection failure, as opposed to an error response. The message includes a remedy. */
 export class WireError extends Error {
   override readonly name = 'WireError'
   readonly failure: WireFailure
@@ -49,13 +47,13 @@ export class WireError extends Error {
     return RETRIABLE.has(this.failure)
   }
 
-  /** No connection came about at all. */
+  /** The connection was never established. */
   get isContact(): boolean {
     return CONTACT.has(this.failure)
   }
 }
 
-/** Turns what `connect(2)` or the resolver said into a WireError that says what to do. */
+/** Converts an error of `connect(2)` or the resolver into a WireError with a remedy. */
 export function connectError(address: Address, error: NodeJS.ErrnoException): WireError {
   const where = formatAddress(address)
   switch (error.code ?? '') {
@@ -63,7 +61,7 @@ export function connectError(address: Address, error: NodeJS.ErrnoException): Wi
       return new WireError(
         'refused',
         address,
-        `no broker listens on ${where} (connection refused); start one with \`streambus start\`, or name another with --bootstrap HOST:PORT`,
+        `no broker listens on ${where} (connection refused); start one with \`streambus start\`, or set --bootstrap HOST:PORT`,
         error
       )
     case 'ENOTFOUND':
@@ -84,7 +82,7 @@ export function connectError(address: Address, error: NodeJS.ErrnoException): Wi
   }
 }
 
-/** Nothing answered the SYN: a firewall that drops, a host that is down, a full backlog. */
+/** The SYN got no reply: a firewall drops it, the host is down, or the backlog is full. */
 export function connectTimeoutError(address: Address, timeoutMs: number): WireError {
   return new WireError(
     'connect-timeout',
@@ -93,55 +91,53 @@ export function connectTimeoutError(address: Address, timeoutMs: number): WireEr
   )
 }
 
-/** Node's HTTP server answers a Kafka frame with `HTTP/1.1 400 Bad Request`. */
+/** Node's HTTP server responds to a Kafka frame with `HTTP/1.1 400 Bad Request`. */
 export function httpPeerError(address: Address): WireError {
   return new WireError(
     'http-peer',
     address,
-    `${formatAddress(address)} answers in HTTP: this is an HTTP port — the admin port?; use the Kafka port, usually 9092`
+    `${formatAddress(address)} is an HTTP port, possibly the admin port; use the Kafka port (default: 9092)`
   )
 }
 
-/** A TLS server answers a Kafka frame with an alert record. */
+/** A TLS server responds to a Kafka frame with an alert record. */
 export function tlsPeerError(address: Address): WireError {
   return new WireError(
     'tls-peer',
     address,
-    `${formatAddress(address)} answers in TLS: give the settings of a client with --command-config FILE, or -X security.protocol=SSL -X ssl.ca.location=ca.pem`
+    `${formatAddress(address)} requires TLS: pass --command-config FILE, or -X security.protocol=SSL -X ssl.ca.location=ca.pem`
   )
 }
 
-/** The broker does not take the client for who it says it is. */
+/** SASL authentication failed. */
 export function loginError(address: Address, reason: string): WireError {
-  return new WireError('authentication', address, `cannot log in at ${formatAddress(address)}: ${reason}`)
+  return new WireError('authentication', address, `authentication failed at ${formatAddress(address)}: ${reason}`)
 }
 
 const UNTRUSTED = /SELF_SIGNED|UNABLE_TO_(VERIFY|GET_ISSUER)|CERT_UNTRUSTED/
 
-/** What TLS stumbled over, and the way out. */
+/** Describes a TLS handshake failure, with a remedy. */
 export function tlsError(address: Address, error: NodeJS.ErrnoException): WireError {
   const { code = '', message } = error
   const fail = (reason: string): WireError =>
-    new WireError('tls', address, `no TLS connection to ${formatAddress(address)}: ${reason}`, error)
+    new WireError('tls', address, `TLS handshake with ${formatAddress(address)} failed: ${reason}`, error)
   if (UNTRUSTED.test(code)) {
-    return fail(
-      'its certificate is signed by somebody whom this client does not trust: name the CA with ssl.ca.location'
-    )
+    return fail('its certificate is signed by an untrusted CA: set ssl.ca.location')
   }
-  if (code === 'CERT_HAS_EXPIRED') return fail('its certificate has expired: whoever runs the broker has to renew it')
-  if (code === 'CERT_NOT_YET_VALID') return fail('its certificate is not valid yet: compare the clocks')
+  if (code === 'CERT_HAS_EXPIRED') return fail("its certificate has expired: the broker's operator must renew it")
+  if (code === 'CERT_NOT_YET_VALID') return fail('its certificate is not valid yet: check for clock skew')
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') {
     const { cert } = error as { readonly cert?: { readonly subjectaltname?: string } }
-    return fail(`its certificate is for other names (${cert?.subjectaltname ?? 'none'}): connect by one of them`)
+    return fail(`its certificate is for other names (${cert?.subjectaltname ?? 'none'}): connect with one of them`)
   }
   if (/WRONG_VERSION_NUMBER|PACKET_LENGTH/.test(code)) {
-    return fail('it does not speak TLS there: name another port, or set security.protocol=PLAINTEXT')
+    return fail('the port does not use TLS: use another port, or set security.protocol=PLAINTEXT')
   }
   if (/CERTIFICATE_REQUIRED|HANDSHAKE_FAILURE/.test(code)) {
-    return fail('it wants a certificate of the client: set ssl.certificate.location and ssl.key.location')
+    return fail('it requires a client certificate: set ssl.certificate.location and ssl.key.location')
   }
   if (code === 'ECONNRESET')
-    return fail('it closed the connection: does it speak TLS there? If not, set security.protocol=PLAINTEXT')
+    return fail('it closed the connection; if the port does not use TLS, set security.protocol=PLAINTEXT')
   return fail(code || message)
 }
 
@@ -150,12 +146,12 @@ export function closedEarlyError(address: Address, cause?: unknown): WireError {
   return new WireError(
     'not-kafka',
     address,
-    `${formatAddress(address)} closed the connection instead of answering ApiVersions: a TLS listener wants --command-config FILE or -X security.protocol=SSL; otherwise it may be the port of something else, the Kafka port is usually 9092`,
+    `${formatAddress(address)} closed the connection without responding to ApiVersions: a TLS listener requires --command-config FILE or -X security.protocol=SSL; otherwise this may not be the Kafka port (default: 9092)`,
     cause
   )
 }
 
-/** The peer answered, but not what the protocol says. The connection is useless from here on. */
+/** The response violates the protocol, so the connection is unusable. */
 export function notKafkaError(address: Address, reason: string, cause?: unknown): WireError {
   return new WireError(
     'not-kafka',
@@ -165,14 +161,14 @@ export function notKafkaError(address: Address, reason: string, cause?: unknown)
   )
 }
 
-/** `via` told us about `error.address`; it was reached, that address was not. */
+/** The broker at `via` is reachable, but the address that it advertises is not. */
 export function advertisedError(via: Address, error: WireError): WireError {
   const from = formatAddress(via)
   const to = formatAddress(error.address)
   return new WireError(
     'advertised-unreachable',
     error.address,
-    `the broker at ${from} advertises ${to}, which cannot be reached from here (${error.failure}): fix advertised.listeners on the broker`,
+    `the broker at ${from} advertises ${to}, which cannot be reached from here (${error.failure}): if that broker is running, fix advertised.listeners on the broker`,
     error
   )
 }
@@ -185,7 +181,7 @@ export interface ErrorEntry {
   readonly message: string
 }
 
-/** The broker answered, with an error code. */
+/** An error code in a broker's response. */
 export class BrokerError extends Error {
   override readonly name = 'BrokerError'
   readonly code: number
@@ -193,11 +189,11 @@ export class BrokerError extends Error {
   readonly errorName: string
   readonly retriable: boolean
 
-  /** `what` is what was tried, in words; `detail` is the broker's own text, if it sent one. */
+  /** `what` names the subject; `detail` is the broker's error message, if any. */
   constructor(entry: ErrorEntry, what: string, detail?: string | null) {
-    // Kafka sends an empty text now and then.
+    // Kafka sometimes sends an empty message.
     const text = detail || entry.message
-    // Many texts of brokers begin with what they are about.
+    // Many broker messages already start with their subject.
     super(`${text.startsWith(`${what} `) ? text : `${what}: ${text}`} (${entry.name})`)
     this.code = entry.code
     this.errorName = entry.name
@@ -205,7 +201,7 @@ export class BrokerError extends Error {
   }
 }
 
-/** Whether the same thing may succeed later: by the error table for brokers, by kind for connections. */
+/** Whether a retry may succeed: by the protocol's error table for responses, and by kind for connections. */
 export function isRetriable(error: unknown): boolean {
   return (error instanceof WireError || error instanceof BrokerError) && error.retriable
 }

@@ -1,4 +1,4 @@
-// Tracks the requests that await an answer, and drops answers that arrive after the time limit.
+// Tracks in-flight requests, and drops responses that arrive after their timeout.
 import type { Timer } from '@streambus/base'
 import type { AnyApi } from '@streambus/protocol'
 
@@ -12,21 +12,18 @@ export interface Pending {
 
 const CORRELATION_ID_MAX = 0x7fffffff
 
-/**
- * Requests that wait for their answer. A request whose time ran out keeps its place, without anyone waiting: its
- * late answer must be recognised and dropped, or it would be taken for that of another.
- */
+/** A timed-out request keeps its entry, so that its late response is recognised and dropped. */
 export class InFlight {
   readonly #entries = new Map<number, Pending | null>()
   #nextId = 0
   #waiting = 0
 
-  /** Including abandoned ones, which the peer still owes an answer. */
+  /** Includes timed-out requests whose response is outstanding. */
   get count(): number {
     return this.#entries.size
   }
 
-  /** Requests that somebody waits for. */
+  /** Requests whose caller still awaits the response. */
   get waitingCount(): number {
     return this.#waiting
   }
@@ -53,7 +50,7 @@ export class InFlight {
     return pending
   }
 
-  /** Nobody waits any more, but an answer may still come. Returns who waited. */
+  /** Marks a request as timed out, and returns it. */
   abandon(correlationId: number): Pending | null {
     const pending = this.#entries.get(correlationId) ?? null
     if (pending === null) return null
@@ -63,7 +60,7 @@ export class InFlight {
     return pending
   }
 
-  /** Takes everything out and rejects those who wait. */
+  /** Rejects and removes all requests. */
   failAll(error: Error): void {
     const entries = [...this.#entries.values()]
     this.#entries.clear()

@@ -16,8 +16,8 @@ const CORRELATION_ID_BYTES = 4
 export type PeerVersions = ReadonlyMap<number, VersionRange>
 
 /**
- * Decodes an answer to ApiVersions. A peer older than the version asked for answers in format v0 with
- * UNSUPPORTED_VERSION (KIP-511); the error code stands at the same place in all formats, which tells them apart.
+ * Decodes an ApiVersions response. A peer that lacks the requested version responds in v0 with UNSUPPORTED_VERSION
+ * (KIP-511); the error code has the same position in all versions, which identifies that case.
  */
 export function decodeApiVersions(version: number, frame: Buffer): ApiVersionsResponse {
   const isFallback =
@@ -26,12 +26,12 @@ export function decodeApiVersions(version: number, frame: Buffer): ApiVersionsRe
   return decodeResponse(apiVersionsApi, isFallback ? 0 : version, frame).body
 }
 
-/** Sends one ApiVersions request; the answer may carry UNSUPPORTED_VERSION. */
+/** Sends one ApiVersions request; the response may carry UNSUPPORTED_VERSION. */
 export type AskVersions = (version: number) => Promise<ApiVersionsResponse>
 
 /**
- * Asks with our highest version, and a second time with the one that the peer names when that was too high (v0 when
- * it names none, as before KIP-511). Throws WireError when the peer refuses both.
+ * Requests the highest version, then falls back to the peer's highest (v0 before KIP-511). Throws WireError if the peer
+ * rejects both.
  */
 export async function negotiate(address: Address, ask: AskVersions): Promise<PeerVersions> {
   let response = await ask(apiVersionsApi.versions.max)
@@ -40,7 +40,7 @@ export async function negotiate(address: Address, ask: AskVersions): Promise<Pee
     response = await ask(Math.max(0, Math.min(own?.maxVersion ?? 0, apiVersionsApi.versions.max)))
   }
   if (response.errorCode !== 0) {
-    throw notKafkaError(address, `it answers ApiVersions with error ${response.errorCode}`)
+    throw notKafkaError(address, `ApiVersions failed with error ${response.errorCode}`)
   }
   return new Map(response.apiKeys.map(entry => [entry.apiKey, { min: entry.minVersion, max: entry.maxVersion }]))
 }
@@ -63,9 +63,9 @@ export function unsupportedError(
   peer: PeerVersions
 ): WireError {
   const range = peer.get(api.key)
-  const theirs = range === undefined ? 'not at all' : `in versions ${range.min}–${range.max}`
+  const theirs = range === undefined ? 'in no version' : `in versions ${range.min}–${range.max}`
   const older = range === undefined || range.max < api.accepted.min ? 'broker' : 'client'
   const ours = `${api.accepted.min}–${api.accepted.max}`
-  const said = `the broker at ${formatAddress(address)} speaks ${api.name} ${theirs}, we speak versions ${ours}`
+  const said = `the broker at ${formatAddress(address)} supports ${api.name} ${theirs}, and this client versions ${ours}`
   return new WireError('unsupported', address, `${said}; use a newer ${older}`)
 }

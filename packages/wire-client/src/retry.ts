@@ -1,4 +1,4 @@
-// Retries an operation with growing pauses until it succeeds or its time limit is reached.
+// Retries an operation with exponential backoff until it succeeds or times out.
 import type { Clock } from '@streambus/base'
 
 export interface RetryPolicy {
@@ -29,7 +29,7 @@ export function sleep(clock: Clock, delayMs: number): Promise<void> {
   })
 }
 
-/** Runs until it succeeds, fails for good, or the time is up; then throws the last error. `attempt` counts from 0. */
+/** Throws the last error if it is not retriable or the time is up. `attempt` counts from 0. */
 export async function retry<T>(
   run: (attempt: number) => Promise<T>,
   options: { readonly clock: Clock; readonly policy: RetryPolicy } & RetryHooks

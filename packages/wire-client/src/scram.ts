@@ -9,7 +9,7 @@ const HASHES = {
 
 export type ScramName = keyof typeof HASHES
 
-/** A broker that asks for more keeps its clients busy (CVE-2026-10143). */
+/** A malicious broker could stall clients with a higher count (CVE-2026-10143). */
 const ITERATIONS_MAX = 100_000
 const FIRST = /^r=([^,]+),s=([^,]+),i=(\d{1,9})(?:,|$)/
 const NONCE_BYTES = 18
@@ -25,7 +25,7 @@ export function saltedPassword(
   return derive(password, salt, iterations, bytes, name)
 }
 
-/** `exchange` sends a token and resolves to the answer. Throws a sentence about a broker that is not to be trusted. */
+/** `exchange` sends a token and resolves to the response. Throws if the broker fails to authenticate itself. */
 export async function loginByScram(
   mechanism: ScramName,
   { username, password }: { readonly username: string; readonly password: string },
@@ -38,7 +38,7 @@ export async function loginByScram(
   const first = (await exchange(Buffer.from(`n,,${bare}`))).toString('utf8')
   const [, fullNonce = '', salt = '', iterations = ''] = FIRST.exec(first) ?? []
   if (!fullNonce.startsWith(nonce) || fullNonce === nonce || Number(iterations) > ITERATIONS_MAX) {
-    throw new Error('its first SCRAM message is not to be trusted')
+    throw new Error("the broker's first SCRAM message is invalid")
   }
   const salted = await saltedPassword(mechanism, {
     password,
@@ -54,6 +54,6 @@ export async function loginByScram(
   const theirs = Buffer.from(/^v=([^,]+)/.exec(last)?.[1] ?? '', 'base64')
   const expected = hmac(hmac(salted, 'Server Key'), said)
   if (theirs.length !== expected.length || !timingSafeEqual(theirs, expected)) {
-    throw new Error('it does not know the password itself, so it is not the broker that you mean')
+    throw new Error("the broker's SCRAM signature is invalid, so it may be an impostor")
   }
 }

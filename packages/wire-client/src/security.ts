@@ -1,17 +1,17 @@
-// What a client needs to be let in: whom it trusts, and who it is.
+// A client's TLS and SASL settings.
 
-/** All PEM, but for `pfx`. */
+/** All in PEM format, except `pfx`. */
 export interface ClientTls {
-  /** Who may have signed the certificate of the broker. Default: the authorities that Node brings along. */
+  /** Trusted CAs. Default: Node's bundled CAs. */
   readonly ca?: string
   readonly cert?: string
   readonly key?: string
   /** A PKCS12 file with certificate and key. */
   readonly pfx?: Buffer
   readonly passphrase?: string
-  /** False: whoever has the certificate may have another name. */
+  /** False disables host name verification. */
   readonly checksHostName: boolean
-  /** False: anybody may be the broker. */
+  /** False disables certificate verification. */
   readonly checksCertificate: boolean
 }
 
@@ -24,9 +24,9 @@ export type ClientLogin =
   | { readonly mechanism: 'OAUTHBEARER'; readonly token: string }
 
 export interface ClientSecurity {
-  /** Null: without encryption. */
+  /** Null for plaintext. */
   readonly tls: ClientTls | null
-  /** Null: the broker asks for no name. */
+  /** Null without SASL. */
   readonly login: ClientLogin | null
 }
 

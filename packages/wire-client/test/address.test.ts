@@ -55,5 +55,5 @@ it.each([
 
 it('refuses addresses for browsers', () => {
   expect(parseBootstrap('SASL_SSL://a:9093')).toEqual([{ host: 'a', port: 9093 }])
-  expect(() => parseBootstrap('https://a:8443/')).toThrow(/for browsers/)
+  expect(() => parseBootstrap('https://a:8443/')).toThrow(/HTTPS URL/)
 })

@@ -55,7 +55,7 @@ describe('what stands on the other side', () => {
     const broker = keep(await startBytes(socket => socket.end('HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n')))
     const error = await failure(open(broker))
     expect(error.failure).toBe('http-peer')
-    expect(error.message).toContain('usually 9092')
+    expect(error.message).toContain('default: 9092')
     expect(error.retriable).toBe(false)
   })
 

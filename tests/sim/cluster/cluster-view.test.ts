@@ -1,9 +1,10 @@
 // Every broker of five shows the same lag, topics and transactions, and names the brokers that are missing.
+
+import { coordinatorOf } from '@streambus/client'
 import { offsetCommitApi } from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import { initProducerId } from '../../safety/producers.ts'
 import { retrying, type TopicRef } from '../../safety/session.ts'
-import { coordinator } from './coordinator.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
 
@@ -30,7 +31,7 @@ async function commit(cluster: SimCluster, groupId: string, offsets: Record<stri
       .map((committedOffset, partitionIndex) => ({ partitionIndex, committedOffset, committedMetadata: '' }))
   }))
   await retrying(session, async () => {
-    const connection = await coordinator(session.client, 'group', groupId)
+    const connection = await coordinatorOf(session.client, groupId)
     const request = { groupId, generationIdOrMemberEpoch: -1, memberId: '', topics }
     const response = await connection.send(offsetCommitApi, request, { version: 8 })
     if (response.topics.some(({ partitions }) => partitions.some(({ errorCode }) => errorCode !== 0)))

@@ -1,10 +1,11 @@
 // A client that commits offsets of groups, and has to find each that was acknowledged.
+
 import type { Clock } from '@streambus/base'
+import { coordinatorOf } from '@streambus/client'
 import { errorByCode, offsetCommitApi, offsetFetchApi } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
 import type { Random } from '../kit/random.ts'
 import { holds, Violation } from '../kit/violation.ts'
-import { coordinator } from './coordinator.ts'
 import { TOPIC } from './producer.ts'
 
 export interface CommitterOptions {
@@ -44,7 +45,7 @@ export class Committer {
 
   async #commit(number: number): Promise<void> {
     const groupId = `g${number}`
-    const connection = await coordinator(this.#options.client, 'group', groupId)
+    const connection = await coordinatorOf(this.#options.client, groupId)
     const partitions = [{ partitionIndex: 0, committedOffset: number, committedMetadata: '' }]
     const request = { groupId, generationIdOrMemberEpoch: -1, memberId: '', topics: [{ name: TOPIC, partitions }] }
     const { topics } = await connection.send(offsetCommitApi, request, { version: 8 })
@@ -53,7 +54,7 @@ export class Committer {
 
   async #check(number: number): Promise<void> {
     const groupId = `g${number}`
-    const connection = await coordinator(this.#options.client, 'group', groupId)
+    const connection = await coordinatorOf(this.#options.client, groupId)
     const groups = [{ groupId, topics: [{ name: TOPIC, partitionIndexes: [0] }] }]
     const answer = await connection.send(offsetFetchApi, { groups, requireStable: false }, { version: 8 })
     const [group] = answer.groups

@@ -1,8 +1,9 @@
 // A corrupt replica that leads while the intact one is down serves no wrong data, and recovers when that one returns.
+
+import { coordinatorOf } from '@streambus/client'
 import { errorByCode, offsetCommitApi, offsetFetchApi } from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import { retrying } from '../../safety/session.ts'
-import { coordinator } from './coordinator.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
 
@@ -13,7 +14,7 @@ async function commit(cluster: SimCluster, groupId: string, committedOffset: num
   const session = cluster.session()
   const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset, committedMetadata: '' }] }]
   await retrying(session, async () => {
-    const connection = await coordinator(session.client, 'group', groupId)
+    const connection = await coordinatorOf(session.client, groupId)
     const request = { groupId, generationIdOrMemberEpoch: -1, memberId: '', topics }
     const response = await connection.send(offsetCommitApi, request, { version: 8 })
     if (response.topics[0]?.partitions[0]?.errorCode !== 0) throw new Error('not committed')
@@ -22,7 +23,7 @@ async function commit(cluster: SimCluster, groupId: string, committedOffset: num
 
 /** The committed offset, or the name of the error. */
 async function fetchOffset(cluster: SimCluster, groupId: string): Promise<number | string | undefined> {
-  const connection = await coordinator(cluster.session().client, 'group', groupId)
+  const connection = await coordinatorOf(cluster.session().client, groupId)
   const groups = [{ groupId, topics: [{ name: 'orders', partitionIndexes: [0] }] }]
   const [group] = (await connection.send(offsetFetchApi, { groups, requireStable: false }, { version: 8 })).groups
   return group?.errorCode === 0 ? group.topics[0]?.partitions[0]?.committedOffset : errorByCode(group!.errorCode)?.name

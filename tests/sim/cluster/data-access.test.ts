@@ -1,11 +1,12 @@
 // The console's record, offset and transaction routes on five brokers, through brokers that hold none of the data.
+
+import { coordinatorOf } from '@streambus/client'
 import { ConsoleApi, type ConsoleSources } from '@streambus/console'
 import { offsetCommitApi } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
 import { initProducerId, produce } from '../../safety/producers.ts'
 import { retrying, type TopicRef } from '../../safety/session.ts'
-import { coordinator } from './coordinator.ts'
 import { abortTransaction, ConsoleLogs, commitOffsets, committedOffsets } from './parts.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
@@ -213,7 +214,7 @@ test('offsets are reset through another broker while the coordinator fails over'
         memberId: '',
         topics: [{ name: 'orders', partitions }]
       }
-      const response = await (await coordinator(session.client, 'group', 'g')).send(offsetCommitApi, request, {
+      const response = await (await coordinatorOf(session.client, 'g')).send(offsetCommitApi, request, {
         version: 8
       })
       if (response.topics[0]?.partitions.some(({ errorCode }) => errorCode !== 0)) throw new Error('not committed')

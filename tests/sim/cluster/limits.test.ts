@@ -1,4 +1,5 @@
 // The documented limits on stored values, at their boundaries: through replication, a full restart and deletion.
+import { coordinatorOf } from '@streambus/client'
 import {
   consumerGroupHeartbeatApi,
   deleteGroupsApi,
@@ -14,7 +15,6 @@ import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
 import { initProducerId, produce } from '../../safety/producers.ts'
 import { errorName, finalError, retrying, type Session } from '../../safety/session.ts'
-import { coordinator } from './coordinator.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
 
@@ -27,7 +27,7 @@ const settings = {
   'log.segment.bytes': String(4 * BATCH_BYTES_MAX)
 }
 
-type Connection = Awaited<ReturnType<typeof coordinator>>
+type Connection = Awaited<ReturnType<typeof coordinatorOf>>
 
 function limitTest(name: string, script: (cluster: SimCluster, session: Session) => Promise<void>): void {
   test(name, { timeout: 60_000 }, () =>
@@ -42,7 +42,7 @@ async function restart(cluster: SimCluster, options: { isBusy?: boolean } = {}):
 }
 
 function inGroup<T>(session: Session, groupId: string, request: (connection: Connection) => Promise<T>): Promise<T> {
-  return retrying(session, async () => request(await coordinator(session.client, 'group', groupId)))
+  return retrying(session, async () => request(await coordinatorOf(session.client, groupId)))
 }
 
 function deleteGroup(session: Session, groupId: string): Promise<string> {
@@ -160,7 +160,7 @@ limitTest('the largest batch, in a transaction with the longest id', async (clus
   expect([await send(BATCH_BYTES_MAX + 1), await send(BATCH_BYTES_MAX)]).toEqual(['MESSAGE_TOO_LARGE', 'NONE'])
   await restart(cluster, { isBusy: true })
   const state = await retrying(session, async () => {
-    const connection = await coordinator(session.client, 'transaction', transactionalId)
+    const connection = await coordinatorOf(session.client, transactionalId, 'transaction')
     finalError(
       (await connection.send(endTxnApi, { transactionalId, ...id, committed: true }, { version: 5 })).errorCode
     )

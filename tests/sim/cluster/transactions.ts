@@ -1,4 +1,5 @@
 // Transactional producers of a simulated cluster, and what readers of committed records must see.
+import { coordinatorOf } from '@streambus/client'
 import {
   type ApiSchema,
   errorByCode,
@@ -17,7 +18,6 @@ import { committedValues } from '../transactions/committed-values.ts'
 import { Ledger } from '../transactions/ledger.ts'
 import { SimProducer, type Surroundings } from '../transactions/producer.ts'
 import { PARTITIONS, TOPIC } from '../transactions/transaction-broker.ts'
-import { coordinator } from './coordinator.ts'
 
 const IDS = ['alice', 'bob']
 const READ_BYTES = 1 << 20
@@ -105,7 +105,7 @@ export class Transactions {
 
   /** False: whoever was asked does not know. */
   async #checkOffset(id: string): Promise<boolean> {
-    const connection = await coordinator(this.#reader, 'group', id)
+    const connection = await coordinatorOf(this.#reader, id)
     const groups = [{ groupId: id, topics: [{ name: TOPIC, partitionIndexes: [0] }] }]
     const answer = await connection.send(offsetFetchApi, { groups, requireStable: true }, { version: 8 })
     if (answer.groups[0]?.errorCode !== 0) return false
@@ -175,6 +175,6 @@ function recipientOf(client: ClusterClient, key: number, body: Readonly<Record<s
   }
   const { groupId, transactionalId, v3AndBelowTransactionalId } = body
   // The offsets of a transaction go to its group; that there will be some is for its own coordinator.
-  if (typeof groupId === 'string' && 'topics' in body) return coordinator(client, 'group', groupId)
-  return coordinator(client, 'transaction', String(transactionalId ?? v3AndBelowTransactionalId))
+  if (typeof groupId === 'string' && 'topics' in body) return coordinatorOf(client, groupId)
+  return coordinatorOf(client, String(transactionalId ?? v3AndBelowTransactionalId), 'transaction')
 }

@@ -1,4 +1,4 @@
-// Reads access rules from a cluster, and from command lines.
+// Reads ACLs from a cluster and parses them from command lines.
 import {
   type AclRule,
   ANY_CODE,
@@ -14,11 +14,11 @@ import {
   WILDCARD,
   wordOf
 } from '@streambus/broker/access-rules'
+import { check } from '@streambus/client'
 import { describeAclsApi, exportMetadataApi } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
-import { check } from '../answers.ts'
 import { printable } from '../output/format.ts'
-import { type Column } from '../output/table.ts'
+import type { Column } from '../output/table.ts'
 import { UsageError } from '../usage-error.ts'
 
 export interface ResourceOptions {
@@ -45,7 +45,7 @@ const ANY_FILTER = {
   permissionType: ANY_CODE
 }
 
-/** Every rule of the cluster. Those of types that this program does not know are left out. */
+/** All ACLs of the cluster, except those with unknown resource types. */
 export async function allRules(cluster: ClusterClient): Promise<AclRule[]> {
   const answers = await cluster.retry(async () => {
     const broker = await cluster.any()
@@ -55,7 +55,7 @@ export async function allRules(cluster: ClusterClient): Promise<AclRule[]> {
       types.map(resourceTypeFilter => broker.send(describeAclsApi, { ...ANY_FILTER, resourceTypeFilter }))
     )
   })
-  for (const answer of answers) check('access rules', answer)
+  for (const answer of answers) check('ACLs', answer)
   return answers
     .flatMap(({ resources }) => resources)
     .flatMap(resource =>
@@ -89,10 +89,10 @@ export function operationOf(text: string): AnyOperation {
   const word = text.toUpperCase().replaceAll('-', '_')
   if (Object.hasOwn(OPERATION_CODES, word)) return word as AnyOperation
   const known = Object.keys(OPERATION_CODES).map(lower).join(', ')
-  throw new UsageError(`'${text}' is no operation; one of ${known} is expected`)
+  throw new UsageError(`'${text}' is not an operation; expected one of ${known}`)
 }
 
-/** Whether a rule applies to a resource, whatever its pattern is. */
+/** Whether an ACL matches a resource, literally, by prefix or by wildcard. */
 export function isAbout({ resourceType, resourceName, patternType }: AclRule, { type, name }: Resource): boolean {
   if (resourceType !== type) return false
   if (patternType === 'PREFIXED') return name.startsWith(resourceName)

@@ -3,7 +3,7 @@ import { setImmediate } from 'node:timers/promises'
 import { nodeDisk } from '@streambus/base/node'
 import { type Finding, verifyLogDirectory } from '@streambus/storage-log/verify'
 
-/** What is damaged, a sentence each; empty: all is sound. */
+/** One message per corruption found; empty if the copy is valid. */
 export async function damageIn(directories: readonly string[], onBytes: (bytes: number) => void): Promise<string[]> {
   const damage: string[] = []
   const finding = ({ severity, path, message }: Finding): void => {

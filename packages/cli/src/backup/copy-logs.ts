@@ -108,7 +108,7 @@ export class LogsCopy {
   }
 }
 
-/** Checkpoints and whose directory it is. Locks and the mark of a clean stop begin with a dot, and stay behind. */
+/** Checkpoints and meta.properties. Locks and the clean-shutdown marker start with a dot and are not copied. */
 function smallFilesOf({ from, to }: CopiedDirectory): SmallFile[] {
   return fs
     .readdirSync(from, { withFileTypes: true })

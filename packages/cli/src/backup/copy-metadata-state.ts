@@ -1,4 +1,4 @@
-// Copies what the metadata of a broker has beside its log: snapshots, and whose they are.
+// Copies the metadata state other than its log: snapshots and the Raft vote file.
 import fs from 'node:fs'
 import { setTimeout as pause } from 'node:timers/promises'
 import { METADATA_DIRECTORY } from '@streambus/storage-log'
@@ -6,7 +6,7 @@ import { copyWhole, makeDirectory, modeOf, syncPath } from './files.ts'
 
 const SNAPSHOTS = 'snapshots'
 const VOTE = 'vote'
-/** Old snapshots are removed when a new one is there, which is rare. */
+/** A new snapshot deletes the old ones, which rarely interrupts a copy. */
 const ATTEMPTS_MAX = 100
 const PAUSE_MS = 20
 
@@ -18,12 +18,12 @@ export async function copyMetadataState(from: string, to: string): Promise<numbe
   const [source, target] = [from, to].map(directory => `${directory}/${METADATA_DIRECTORY}`) as [string, string]
   if (!fs.existsSync(source)) return 0
   let bytes = 0
-  // The log of a young broker has everything by itself.
+  // A new broker has no snapshot yet.
   if (fs.existsSync(`${source}/${SNAPSHOTS}`)) {
     makeDirectory(`${target}/${SNAPSHOTS}`, modeOf(`${source}/${SNAPSHOTS}`))
     bytes += await copySnapshots(`${source}/${SNAPSHOTS}`, `${target}/${SNAPSHOTS}`)
   }
-  // The last, for its term must not be older than that of anything else.
+  // Copied last, because its term must not be older than any other copied term.
   if (fs.existsSync(`${source}/${VOTE}`)) bytes += copyWhole(`${source}/${VOTE}`, `${target}/${VOTE}`)
   for (const directory of [target, to]) syncPath(directory)
   return bytes
@@ -44,5 +44,5 @@ async function copySnapshots(source: string, target: string): Promise<number> {
       await pause(PAUSE_MS)
     }
   }
-  throw new Error(`the snapshots in ${source} are replaced faster than they can be copied; try again`)
+  throw new Error(`the snapshots in ${source} are replaced faster than they can be copied; retry`)
 }

@@ -1,4 +1,4 @@
-// Copies what `start --secure` has made: without it a restored broker would be a stranger to its clients.
+// Copies the files of `start --secure`, without which clients would not trust a restored broker.
 import fs from 'node:fs'
 import path from 'node:path'
 import { SECURE_DIRECTORY } from '../secure/directory.ts'
@@ -16,7 +16,7 @@ export function copySecure(from: string, to: string, places: readonly string[] =
   return bytes
 }
 
-/** Brokers that `start --brokers` runs have directories that are called by their ids, and one beside these for all. */
+/** With `start --brokers`, log directories are named by broker id and share their parent's secure directory. */
 function placesOf(logDirectory: string): readonly string[] {
   return /^\d+$/.test(path.basename(logDirectory)) ? [logDirectory, path.dirname(logDirectory)] : [logDirectory]
 }

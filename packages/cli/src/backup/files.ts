@@ -4,7 +4,7 @@ import path from 'node:path'
 
 export const PRIVATE = 0o700
 
-/** Of a file or a directory. */
+/** Fsyncs a file or a directory. */
 export function syncPath(target: string): void {
   const descriptor = fs.openSync(target, 'r')
   try {
@@ -40,7 +40,7 @@ export function copyWhole(source: string, target: string): number {
   return writeFile(target, fs.readFileSync(source), modeOf(source))
 }
 
-/** Takes from everything in `directory` the rights that `mode` does not give: for files made with our own umask. */
+/** Removes the permissions that `mode` lacks from a whole tree, for files created with this process's umask. */
 export function restrictTree(directory: string, mode: number): void {
   for (const entry of fs.readdirSync(directory, { withFileTypes: true })) {
     if (entry.name === 'lost+found') continue
@@ -50,7 +50,7 @@ export function restrictTree(directory: string, mode: number): void {
   }
 }
 
-/** Takes away what an interrupted copy has left in directories that were empty, and maybe mounted. */
+/** Empties the target directories after a failed copy, keeping the directories, which may be mount points. */
 export function clearAway(directories: readonly string[]): void {
   for (const directory of directories) {
     const names = fs.existsSync(directory) ? fs.readdirSync(directory) : []

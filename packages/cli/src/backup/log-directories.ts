@@ -1,9 +1,9 @@
 // Finds the log directories to back up: those named by --log-dirs, or those of the running broker.
 import fs from 'node:fs'
 import path from 'node:path'
+import { check } from '@streambus/client'
 import { describeLogDirsApi } from '@streambus/protocol'
 import { WireError } from '@streambus/wire-client'
-import { check } from '../answers.ts'
 import { withCluster } from '../cluster.ts'
 import type { Call } from '../io.ts'
 import { UnreachableError } from '../unreachable-error.ts'
@@ -19,14 +19,14 @@ export function namedDirectories(text: string): readonly string[] {
   return names.filter(name => name !== '').map(name => path.resolve(name))
 }
 
-/** Throws UsageError for one that is not here, or is another broker's. */
+/** Throws UsageError for a directory that is missing on this machine or belongs to another cluster. */
 export async function logDirectories(call: Call<LogDirsOption>): Promise<readonly string[]> {
   const { logDirs } = call.options
   if (logDirs !== undefined) {
     const named = namedDirectories(logDirs)
     for (const directory of named) {
       if (clusterOf(directory) === null)
-        throw new UsageError(`--log-dirs: ${directory} is not a log directory of a broker`)
+        throw new UsageError(`--log-dirs: ${directory} is not a broker's log directory`)
     }
     if (named.length > 0) return named
   }
@@ -38,18 +38,18 @@ export async function logDirectories(call: Call<LogDirsOption>): Promise<readonl
     return { clusterId: metadata.clusterId, paths: answer.results.map(({ logDir }) => logDir) }
   }).catch((error: unknown) => {
     if (!(error instanceof WireError)) throw error
-    throw new UnreachableError(`${error.message}; of a stopped broker, name the directories with --log-dirs`)
+    throw new UnreachableError(`${error.message}; for a stopped broker, pass its directories with --log-dirs`)
   })
   for (const directory of paths) {
     if (clusterOf(directory) === clusterId) continue
     throw new UsageError(
-      `the broker keeps its data in ${directory}, which does not exist here: run this on its machine (in its container), or name the directories with --log-dirs`
+      `the broker's log directory ${directory} does not exist here: run this command on the broker's machine (or in its container), or pass --log-dirs`
     )
   }
   return paths.map(directory => path.resolve(directory))
 }
 
-/** The id of the cluster to which a log directory belongs; null: it is none. */
+/** The cluster id of a log directory; null if it is not a log directory. */
 export function clusterOf(directory: string): string | null {
   return propertyOf(directory, 'cluster.id')
 }

@@ -1,4 +1,4 @@
-// Runs long work on many bytes, shows its progress and ends it at an interrupt.
+// Runs a long copy with a progress line, and stops it on interrupt.
 import { InterruptedError } from '../interrupted-error.ts'
 import type { Call } from '../io.ts'
 import { Progress } from '../output/progress.ts'

@@ -7,7 +7,7 @@ import { syncPath } from './files.ts'
 const FILE = 'backup.json'
 
 interface Summary {
-  /** RFC 3339: what was acknowledged before is in it. */
+  /** RFC 3339. The backup contains every record acknowledged before this time. */
   readonly createdAt: string
   readonly clusterId: string
   readonly partitions: number
@@ -17,9 +17,9 @@ interface Summary {
 /** Version 1: a copy of one broker's log directories. */
 export interface BrokerManifest extends Summary {
   readonly logDirs: readonly {
-    /** Of the directory in the backup. */
+    /** The directory's name in the backup. */
     readonly name: string
-    /** Where it was. */
+    /** Its original path. */
     readonly path: string
   }[]
 }
@@ -42,9 +42,9 @@ export interface SavedTopic {
 export interface SavedPartition {
   readonly startOffset: number
   readonly endOffset: number
-  /** No batch has a higher one. */
+  /** The highest leader epoch that any batch can have. */
   readonly leaderEpoch: number
-  /** Of its file; there is none when this is 0. */
+  /** Size of the partition's file, which does not exist if this is 0. */
   readonly bytes: number
   readonly checksum: number
 }
@@ -73,9 +73,9 @@ export function readManifest(backup: string): BrokerManifest | ClusterManifest {
     if (version === 1 && manifest.logDirs.length > 0) return manifest
     if (version === 2 && checksum === checksumOf(manifest)) return manifest
   } catch {
-    // Said below.
+    // Reported below.
   }
-  throw new UsageError(`${path} cannot be read: it is damaged, or of a later version`)
+  throw new UsageError(`${path} cannot be read: it is corrupt, or was written by a later version`)
 }
 
 function checksumOf(manifest: object): number {

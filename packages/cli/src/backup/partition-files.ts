@@ -7,7 +7,7 @@ import { classifyFileName } from '@streambus/storage-log/verify'
 export interface OpenFile {
   readonly name: string
   readonly descriptor: number
-  /** What is behind it came later. */
+  /** The size when the file was opened. */
   readonly sizeBytes: number
 }
 
@@ -24,7 +24,7 @@ export async function openPartition(directory: string): Promise<readonly OpenFil
     if (files !== null) return files
     await pause(PAUSE_MS)
   }
-  throw new Error(`the segments of ${directory} are replaced faster than they can be opened; try again`)
+  throw new Error(`the segments of ${directory} are replaced faster than they can be opened; retry`)
 }
 
 export function closeAll(files: readonly OpenFile[]): void {
@@ -41,7 +41,7 @@ export function filesToCopy(names: readonly string[]): readonly string[] | null 
   return known
     .filter(({ file }) => {
       if (file === null) return false
-      // Index files of the last segment know records that may come after its copy; a start makes new ones.
+      // The active segment's indexes may refer to records beyond the copy; recovery rebuilds them.
       if (file.kind.endsWith('index') && file.baseOffset === last) return false
       return file.suffixes.every(suffix => suffix === 'corrupt')
     })

@@ -6,7 +6,7 @@ import { makeDirectory, modeOf, syncPath } from './files.ts'
 import { closeAll, type OpenFile, openPartition } from './partition-files.ts'
 
 const PIECE_BYTES = 1024 * 1024
-/** Of the end of a segment's copy: if the original has the same bytes there, it has only grown. */
+/** If this many bytes at the end of a segment's copy match the original, the segment has only grown. */
 const COMPARED_BYTES = 256
 
 export interface CopyHost {
@@ -28,7 +28,7 @@ interface Copied {
   readonly ino: number
   readonly mtimeMs: number
   sizeBytes: number
-  /** Of a segment: where `newBatches` goes on. */
+  /** For a segment: the position at which `newBatches` resumes. */
   scanned: number
 }
 
@@ -158,7 +158,7 @@ async function copyRange(
   return position
 }
 
-/** Ends before a batch that is cut off or damaged. */
+/** Stops at a truncated or corrupt batch. */
 function* batchesOf(path: string, { scanned, sizeBytes }: Copied): Generator<MirroredBatch, void> {
   const descriptor = fs.openSync(path, 'r')
   try {

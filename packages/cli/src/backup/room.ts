@@ -1,22 +1,22 @@
-// Checks that a copy fits on the target disk and leaves enough room for the broker.
+// Checks that a copy fits on the target disk and leaves enough free space for the broker.
 import fs from 'node:fs'
 import path from 'node:path'
 import { formatBytes } from '../output/format.ts'
 import { UsageError } from '../usage-error.ts'
 
-/** From there on a broker refuses producers, unless its settings say otherwise (`log.dir.free.refuse.bytes`). */
+/** The default free-space threshold below which a broker rejects writes (`log.dir.free.refuse.bytes`). */
 const REFUSED_BYTES = 1024 ** 3
 const REFUSED_SHARE = 0.05
 
 /** Throws UsageError. */
 export function requireOutside(target: string, directories: readonly string[]): void {
   const inside = directories.find(directory => `${target}/`.startsWith(`${directory}/`))
-  if (inside !== undefined) throw new UsageError(`${target} is inside ${inside}; a backup belongs on another disk`)
+  if (inside !== undefined) throw new UsageError(`${target} is inside ${inside}; store backups on a separate disk`)
 }
 
 /**
- * Throws UsageError when `needed` bytes, by default what is in `directories`, do not fit into `target`, which need not
- * be there yet.
+ * Throws UsageError if `needed` bytes (default: the size of `directories`) do not fit at `target`, which need not exist
+ * yet.
  */
 export function requireRoom(
   target: string,
@@ -27,7 +27,7 @@ export function requireRoom(
   const { bavail, blocks, bsize } = fs.statfsSync(place)
   const isShared = directories.some(directory => fs.statSync(directory).dev === fs.statSync(place).dev)
   const problem = roomProblem(needed, { free: bavail * bsize, total: blocks * bsize, isShared })
-  if (problem !== null) throw new UsageError(`${target} has no room: ${problem}`)
+  if (problem !== null) throw new UsageError(`not enough disk space for ${target}: ${problem}`)
 }
 
 export interface Room {
@@ -41,18 +41,15 @@ export interface Room {
 export function roomProblem(needed: number, { free, total, isShared }: Room): string | null {
   const left = isShared ? Math.min(REFUSED_BYTES, total * REFUSED_SHARE) : 0
   if (needed + left <= free) return null
-  const why = isShared ? ', and the broker that writes to the same disk needs the rest' : ''
-  return `${formatBytes(needed)} are to be copied, ${formatBytes(free)} are free${why}`
+  const why = isShared ? ', and the broker on the same disk needs a reserve' : ''
+  return `${formatBytes(needed)} to copy, ${formatBytes(free)} free${why}`
 }
 
 function nearestThere(target: string): string {
   return fs.existsSync(target) ? target : nearestThere(path.dirname(target))
 }
 
-/**
- * Of files three levels deep: those of a log directory, of its partitions and of its metadata. What is deleted
- * meanwhile has none.
- */
+/** Total size of the files in a log directory, its partitions and its metadata. Files deleted meanwhile count as 0. */
 function bytesIn(directory: string, depth = 2): number {
   const entries = fs.readdirSync(directory, { withFileTypes: true })
   return entries.reduce((sum, entry) => {

@@ -7,5 +7,5 @@ import { SECURE_DIRECTORY } from '../secure/directory.ts'
 /** Without --secure the data of a secured broker would be served without TLS and authentication. */
 export function startHint(directories: readonly string[]): string {
   const isSecured = fs.existsSync(path.join(directories[0] as string, SECURE_DIRECTORY))
-  return `to go on: streambus start ${isSecured ? '--secure ' : ''}--log-dirs ${shellWord(directories.join(','))}`
+  return `to start: streambus start ${isSecured ? '--secure ' : ''}--log-dirs ${shellWord(directories.join(','))}`
 }

@@ -9,7 +9,7 @@ export function requireEmpty(targets: readonly string[]): void {
     const names = fs.existsSync(target) ? fs.readdirSync(target).filter(name => name !== 'lost+found') : []
     if (names.length === 0) continue
     throw new UsageError(
-      `${target} is not empty, and restore overwrites nothing: stop its broker and move it away (mv ${shellWord(target)} ${shellWord(`${target}.old`)}), or name another one with --log-dirs`
+      `${target} is not empty, and restore never overwrites data: stop its broker and move it away (mv ${shellWord(target)} ${shellWord(`${target}.old`)}), or choose another directory with --log-dirs`
     )
   }
 }

@@ -8,7 +8,7 @@ import { TRANSACTIONS_TOPIC } from './topic-names.ts'
 const PREPARE_COMMIT = 2
 
 interface State {
-  /** Of the id's latest record. */
+  /** Offset of the id's latest record. */
   readonly offset: number
   readonly status: number | null
 }

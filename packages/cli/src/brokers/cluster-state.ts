@@ -1,8 +1,10 @@
-// Reads how a cluster is: its brokers, who leads and follows what, what moves, and who agrees on the metadata.
+// Reads a cluster's brokers, partitions, reassignments and metadata quorum.
+
+import { check } from '@streambus/client'
 import { describeClusterApi, describeLogDirsApi, listPartitionReassignmentsApi, metadataApi } from '@streambus/protocol'
 import { type ClusterClient, WireError } from '@streambus/wire-client'
-import { check } from '../answers.ts'
 import { isInternalTopic } from '../internal-topics.ts'
+import { unreachableVoters } from './missing-quorum.ts'
 import { type QuorumState, readQuorum } from './quorum-state.ts'
 
 export interface BrokerState {
@@ -30,7 +32,7 @@ export interface MoveState {
   readonly removing: readonly number[]
 }
 
-/** A broker says that its replica of this partition is damaged. */
+/** A replica that its broker reports as offline. */
 export interface DamagedReplica {
   readonly topic: string
   readonly index: number
@@ -40,13 +42,15 @@ export interface DamagedReplica {
 export interface ClusterState {
   readonly clusterId: string
   readonly brokers: readonly BrokerState[]
-  /** In order of topics and indexes. */
+  /** Sorted by topic and partition. */
   readonly partitions: readonly PartitionState[]
   readonly moves: readonly MoveState[]
-  /** Undefined: none are. */
+  /** Undefined if there are none. */
   readonly damaged?: readonly DamagedReplica[]
-  /** Null: this cluster does not tell. */
+  /** Null if the cluster does not support DescribeQuorum. */
   readonly quorum: QuorumState | null
+  /** Voters that cannot be reached; probed only while the quorum has no leader. */
+  readonly unreachable?: readonly number[]
 }
 
 export function nameOf({ topic, index }: { readonly topic: string; readonly index: number }): string {
@@ -67,17 +71,19 @@ export async function readClusterState(cluster: ClusterClient): Promise<ClusterS
       return { topic: name ?? '', index, leader, replicas, inSync, isInternal: isInternalTopic(name ?? '') }
     })
   )
+  const quorum = await readQuorum(cluster)
   return {
     clusterId: described.clusterId,
     brokers: brokers.toSorted((a, b) => a.id - b.id),
     partitions: partitions.toSorted((a, b) => compare(a.topic, b.topic) || a.index - b.index),
     moves: await readMoves(cluster),
     damaged: await readDamaged(cluster, brokers),
-    quorum: await readQuorum(cluster)
+    quorum,
+    unreachable: quorum !== null && quorum.leaderId < 0 ? await unreachableVoters(cluster, quorum) : []
   }
 }
 
-/** Ids of brokers that belong to the cluster and are not there; none where an older Apache Kafka does not tell. */
+/** Ids of fenced brokers; empty for older Apache Kafka versions, which do not report them. */
 export async function readAway(cluster: ClusterClient): Promise<readonly number[]> {
   const about = { includeClusterAuthorizedOperations: false, includeFencedBrokers: true }
   try {
@@ -91,7 +97,7 @@ export async function readAway(cluster: ClusterClient): Promise<readonly number[
 
 export async function readMoves(cluster: ClusterClient): Promise<readonly MoveState[]> {
   const answer = await cluster.sendToAny(listPartitionReassignmentsApi, { topics: null })
-  check('moves', answer)
+  check('reassignments', answer)
   return answer.topics.flatMap(({ name: topic, partitions }) =>
     partitions.map(({ partitionIndex: index, addingReplicas: adding, removingReplicas: removing }) => {
       return { topic, index, adding, removing }
@@ -99,7 +105,7 @@ export async function readMoves(cluster: ClusterClient): Promise<readonly MoveSt
   )
 }
 
-/** Each broker knows its own only. One that does not answer says nothing. */
+/** Each broker reports only its own offline replicas. Unresponsive brokers are skipped. */
 async function readDamaged(
   cluster: ClusterClient,
   brokers: readonly BrokerState[]
@@ -117,10 +123,10 @@ async function readDamaged(
   return (await Promise.all(there.map(broker => read(broker).catch(() => [])))).flat()
 }
 
-/** Bytes of a replica on the disk, by `nameOf` the partition and broker; 0 where nobody knows. */
+/** A replica's size on disk in bytes; 0 if unknown. */
 export type ReplicaSizes = (partition: { readonly topic: string; readonly index: number }, broker: number) => number
 
-/** A broker that does not answer has no sizes. */
+/** Unresponsive brokers are skipped. */
 export async function readSizes(cluster: ClusterClient, brokers: readonly BrokerState[]): Promise<ReplicaSizes> {
   const sizes = new Map<string, number>()
   const there = brokers.filter(({ isThere }) => isThere)

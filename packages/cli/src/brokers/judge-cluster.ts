@@ -1,16 +1,14 @@
-// Says what is wrong with a cluster, and what to do about it.
-import { type ClusterState, type DamagedReplica, nameOf, type PartitionState } from './cluster-state.ts'
+// Diagnoses a cluster's problems and suggests remedies.
 
-export interface ClusterFinding {
-  readonly problem: string
-  readonly wayOut: string
-}
+import { type ClusterState, type DamagedReplica, nameOf, type PartitionState } from './cluster-state.ts'
+import type { ClusterFinding } from './missing-quorum.ts'
+import { missingQuorum } from './missing-quorum.ts'
 
 const NAMES_MAX = 5
-/** One may be away for an upgrade while another one fails. */
+/** Tolerates one broker failure while another is down for an upgrade. */
 const REPLICAS_ENOUGH = 3
 
-/** The worst first; empty: all is well. */
+/** The most severe finding first; empty if the cluster is healthy. */
 export function judgeCluster(state: ClusterState): readonly ClusterFinding[] {
   return [
     ...withoutLeader(state),
@@ -23,7 +21,7 @@ export function judgeCluster(state: ClusterState): readonly ClusterFinding[] {
   ]
 }
 
-/** Topics that are on one broker only, or some of whose partitions are. */
+/** Topics with at least one unreplicated partition. */
 export function topicsOnOneBroker({ partitions }: Pick<ClusterState, 'partitions'>): readonly string[] {
   return [...new Set(partitions.filter(({ replicas }) => replicas.length < 2).map(({ topic }) => topic))]
 }
@@ -35,13 +33,14 @@ function withoutLeader(state: ClusterState): ClusterFinding[] {
   if (dead.length === 0) return []
   const up = new Set(brokers.filter(({ isThere }) => isThere).map(({ id }) => id))
   const missing = [...new Set(dead.flatMap(({ replicas }) => replicas))].filter(id => !up.has(id)).map(id => ({ id }))
-  const problem = `${counted(dead.length, 'partition')} cannot be read or written: ${listed(dead.map(nameOf))}`
+  const problem = `${counted(dead.length, 'partition')} offline: ${listed(dead.map(nameOf))}`
   const start = missing.length === 0 ? 'wait for their brokers to catch up' : `start broker ${ids(missing)}`
-  const otherwise = 'if that data is lost for good, `streambus cluster elect --unclean` goes on with what others have'
+  const otherwise =
+    'if their data is permanently lost, `streambus cluster elect --unclean` elects an out-of-sync replica'
   return [{ problem, wayOut: `${start}; ${otherwise}` }]
 }
 
-/** Damaged or missing replicas that nobody replaces: others are there, but not in sync. */
+/** Corrupt or missing replicas that are the only ISR member, so that no other replica can take over. */
 export function lastOnes({ damaged: replicas = [], partitions }: ClusterState): readonly DamagedReplica[] {
   const alone = partitions.filter(({ inSync, replicas: all }) => inSync.length === 1 && all.length > 1)
   const brokers = new Map(alone.map(partition => [nameOf(partition), partition.inSync[0]]))
@@ -50,15 +49,15 @@ export function lastOnes({ damaged: replicas = [], partitions }: ClusterState): 
 
 function unreadable(state: ClusterState): ClusterFinding[] {
   return [...Map.groupBy(lastOnes(state), ({ broker }) => broker)].map(([id, own]) => {
-    const problem = `${counted(own.length, 'partition')} cannot be read: ${listed(own.map(nameOf))}; only broker ${id} has all records, and their log is damaged or not there`
+    const problem = `${counted(own.length, 'partition')} cannot be read: ${listed(own.map(nameOf))}; broker ${id} is the only in-sync replica, and its log is corrupt or missing`
     return { problem, wayOut: wayOutOf(id) }
   })
 }
 
-/** While it is there it leads, and nobody else is elected. */
+/** The broker stays the leader while it is live, so it must stop before an unclean election. */
 export function wayOutOf(id: number): string {
-  const otherwise = `if that is lost for good, stop broker ${id}, run \`streambus cluster elect --unclean\`, and start it again`
-  return `bring the disk back that broker ${id} had, and restart it; ${otherwise}`
+  const otherwise = `if the disk is permanently lost, stop broker ${id}, run \`streambus cluster elect --unclean\`, and restart the broker`
+  return `restore the disk of broker ${id} and restart it; ${otherwise}`
 }
 
 function damaged(state: ClusterState): ClusterFinding[] {
@@ -66,9 +65,12 @@ function damaged(state: ClusterState): ClusterFinding[] {
   const replicas = (state.damaged ?? []).filter(replica => !last.includes(replica))
   return [...new Set(replicas.map(({ broker }) => broker))].map(id => {
     const own = replicas.filter(({ broker }) => broker === id).map(nameOf)
-    const problem = `broker ${id} has damaged records in ${counted(own.length, 'partition')}: ${listed(own)}`
-    const otherwise = 'if that takes long, no other replica is in sync: bring those back'
-    return { problem, wayOut: `check its disk; it copies them anew from other brokers by itself; ${otherwise}` }
+    const problem = `broker ${id} has corrupt records in ${counted(own.length, 'partition')}: ${listed(own)}`
+    const otherwise = 'if that does not finish, no other replica is in sync: start those brokers'
+    return {
+      problem,
+      wayOut: `check its disk; it resyncs these replicas from other brokers automatically; ${otherwise}`
+    }
   })
 }
 
@@ -79,55 +81,42 @@ function away({ brokers, partitions, quorum }: ClusterState): ClusterFinding[] {
   const copies = (id: number): string =>
     counted(partitions.filter(({ replicas }) => replicas.includes(id)).length, 'partition')
   const members = [...(quorum?.voters ?? []), ...(quorum?.observers ?? [])].map(({ id }) => id)
-  // On its old data it would look for the others that were given up with it, and go on without this cluster.
+  // With its old data, a broker removed by cluster.voters.lost could form a second cluster with the other removed
+  // voters.
   const start = (id: number): string =>
     quorum === null || quorum.leaderId < 0 || members.includes(id)
-      ? 'start it again'
-      : 'start it again, on an empty log.dirs if it was given up with cluster.voters.lost'
+      ? 'restart it'
+      : 'restart it, with empty log.dirs if it was removed with cluster.voters.lost'
   return [
     ...gone.map(id => ({
-      problem: `broker ${id} is away, with a copy of ${copies(id)}`,
-      wayOut: `${start(id)}; if it will not come back, \`streambus cluster leave ${id}\` replaces its copies`
+      problem: `broker ${id} is down, with replicas of ${copies(id)}`,
+      wayOut: `${start(id)}; if it will not return, \`streambus cluster leave ${id}\` replaces its replicas`
     })),
     ...[...strangers].map(id => ({
-      problem: `broker ${id} does not belong to the cluster any more, but has a place for ${copies(id)}`,
-      wayOut: `\`streambus cluster leave ${id}\` gives them to others`
+      problem: `broker ${id} is no longer registered, but is still assigned replicas of ${copies(id)}`,
+      wayOut: `\`streambus cluster leave ${id}\` reassigns them`
     }))
   ]
 }
 
-/** Why nothing can be changed, and the way out; null: somebody leads the metadata, or this cluster does not tell. */
-export function whyUnled(state: ClusterState): string | null {
-  if (state.quorum === null || state.quorum.leaderId >= 0) return null
-  return votes(state)
-    .map(({ problem, wayOut }) => `${problem}: ${wayOut}`)
-    .join('; ')
-}
-
-function votes({ quorum, brokers }: ClusterState): ClusterFinding[] {
+function votes({ quorum, brokers, unreachable = [] }: ClusterState): readonly ClusterFinding[] {
   if (quorum === null) return []
-  if (quorum.leaderId < 0) {
-    const lost = quorum.voters.map(({ directoryId }) => directoryId).join(',')
-    const forGood = `if they are lost for good, restart another one with --set cluster.voters.lost=${lost}`
-    const enough = quorum.voters.length === 1 ? '' : 'more than half of '
-    const wayOut = `start ${enough}those that vote (broker ${ids(quorum.voters)}); ${forGood}`
-    return [{ problem: 'nobody leads the metadata: topics, settings and leaders cannot change', wayOut }]
-  }
-  // The vote of one that has left the cluster goes by itself.
+  if (quorum.leaderId < 0) return [missingQuorum(quorum, unreachable)]
+  // A voter that has left the cluster is removed from the quorum automatically.
   const away = new Set(brokers.filter(({ isThere }) => !isThere).map(({ id }) => id))
   const missing = quorum.voters.filter(({ id }) => away.has(id))
   const [only] = quorum.voters
   if (quorum.voters.length === 1 && only !== undefined && brokers.length > 1) {
-    const problem = `while broker ${only.id} is away, nobody takes over for it: it alone votes on the metadata`
-    return [{ problem, wayOut: 'let a third broker join: then all three vote, and any one may be away' }]
+    const problem = `broker ${only.id} is the only voter in the metadata quorum, so the controller cannot fail over`
+    return [{ problem, wayOut: 'add a third broker: three voters tolerate one failure' }]
   }
   const spare = Math.ceil(quorum.voters.length / 2) - 1 - missing.length
   if (missing.length === 0 || spare > 0) return []
-  const problem = `${missing.length} of ${quorum.voters.length} votes on the metadata missing: without one more, nothing can be changed`
+  const problem = `${missing.length} of ${quorum.voters.length} voters down: one more failure loses the metadata quorum`
   return [{ problem, wayOut: `start broker ${ids(missing)}` }]
 }
 
-/** What is missing on brokers that are away has been said. */
+/** Out-of-sync replicas on live brokers. Brokers that are down have their own finding. */
 function behind({ brokers, partitions, moves }: ClusterState): ClusterFinding[] {
   const moving = new Set(moves.map(nameOf))
   return brokers
@@ -137,9 +126,9 @@ function behind({ brokers, partitions, moves }: ClusterState): ClusterFinding[] 
         each.leader >= 0 && each.replicas.includes(id) && !each.inSync.includes(id) && !moving.has(nameOf(each))
       const late = partitions.filter(isBehind)
       if (late.length === 0) return []
-      const problem = `broker ${id} is not up to date in ${counted(late.length, 'partition')}: ${listed(late.map(nameOf))}`
+      const problem = `broker ${id} is out of sync in ${counted(late.length, 'partition')}: ${listed(late.map(nameOf))}`
       return [
-        { problem, wayOut: 'it catches up by itself; if this number does not fall, look at its log and its disk' }
+        { problem, wayOut: 'it catches up automatically; if this number does not decrease, check its log and disk' }
       ]
     })
 }
@@ -148,10 +137,10 @@ function lostWithOneDisk(state: ClusterState): ClusterFinding[] {
   const there = state.brokers.filter(({ isThere }) => isThere).length
   const single = topicsOnOneBroker(state)
   if (single.length === 0 || there < 2) return []
-  const problem = `${counted(single.length, 'topic')} would be lost with one disk: ${listed(single)}`
+  const problem = `${counted(single.length, 'topic')} with replication factor 1 would be lost with one disk: ${listed(single)}`
   const names = single.length > NAMES_MAX ? '--all' : single.join(' ')
   const count = Math.min(there, REPLICAS_ENOUGH)
-  return [{ problem, wayOut: `\`streambus cluster reassign ${names} --replicas ${count}\` makes copies` }]
+  return [{ problem, wayOut: `\`streambus cluster reassign ${names} --replicas ${count}\` adds replicas` }]
 }
 
 function ids(members: readonly { readonly id: number }[]): string {

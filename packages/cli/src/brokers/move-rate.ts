@@ -1,4 +1,4 @@
-// Limits how fast brokers copy partitions that move to them.
+// Sets the replication throttle for reassignments.
 import type { ClusterClient } from '@streambus/wire-client'
 import { alterConfigs, DELETE, ResourceType, SET } from '../config-resource.ts'
 import type { Call } from '../io.ts'
@@ -15,8 +15,8 @@ export async function setMoveRate({ io }: Pick<Call, 'io'>, cluster: ClusterClie
   const changes = [{ name: SETTING, value, operation: rate === null ? DELETE : SET } as const]
   await alterConfigs(cluster, { resource: { type: ResourceType.broker, name: '' }, changes, validateOnly: false })
   const said =
-    rate === null ? 'as fast as they can' : `at most ${formatBytes(rate)} per second each, until --throttle none`
-  io.stderr.line(`brokers copy what moves to them ${said}`)
+    rate === null ? 'removed' : `set to ${formatBytes(rate)} per second per broker; --throttle none removes it`
+  io.stderr.line(`replication throttle ${said}`)
 }
 
 /** Null: no limit. */
@@ -25,5 +25,5 @@ export function parseRate(text: string): number | null {
   const [, digits = '', unit = ''] = /^(\d+(?:\.\d+)?)\s*([kmg]?)b?(?:\/s)?$/i.exec(text.trim()) ?? []
   const rate = Math.round(Number(digits) * (UNITS[unit.toLowerCase()] ?? 1))
   if (digits !== '' && rate > 0) return rate
-  throw new UsageError(`--throttle is '${text}'; bytes per second are expected, such as 20MB, or none`)
+  throw new UsageError(`--throttle is '${text}'; expected bytes per second, such as 20MB, or none`)
 }

@@ -1,8 +1,8 @@
-// Plans, begins and follows moves of partitions between brokers.
+// Plans, starts and monitors partition reassignments.
 import { type PlannedMove, planReplicas, type ReplicaPlanOptions } from '@streambus/broker/replica-plan'
+import { check } from '@streambus/client'
 import { alterPartitionReassignmentsApi, Errors, errorByCode } from '@streambus/protocol'
 import { BrokerError, type ClusterClient, sleep } from '@streambus/wire-client'
-import { check } from '../answers.ts'
 import type { Call } from '../io.ts'
 import { formatBytes } from '../output/format.ts'
 import { printTable } from '../output/table.ts'
@@ -19,20 +19,19 @@ import {
 } from './cluster-state.ts'
 import { counted } from './judge-cluster.ts'
 
-/** Of one request. */
 const MOVES_PER_REQUEST = 1_000
 const ROWS_MAX = 20
 const LOOK_MS = 500
-/** Somebody who waits wants to read now and then that it goes on. */
+/** Interval between progress lines. */
 const SAY_MS = 5_000
 
 export interface Plan {
   readonly moves: readonly PlannedMove[]
-  /** What has to be copied, as far as brokers tell. */
+  /** Bytes to replicate, by the sizes that brokers report. */
   readonly bytes: number
 }
 
-/** The partitions of `state` as they should be; see ReplicaPlanOptions. */
+/** Computes the target assignment; see ReplicaPlanOptions. */
 export async function planMoves(
   cluster: ClusterClient,
   state: ClusterState,
@@ -49,7 +48,7 @@ export async function planMoves(
   return { moves, bytes }
 }
 
-/** Where partitions will be when what is under way is done: until then some have copies that will go. */
+/** The assignment after all current reassignments complete. */
 export function settled({ partitions, moves }: Pick<ClusterState, 'partitions' | 'moves'>): readonly PartitionState[] {
   const leaving = new Map(moves.map(move => [nameOf(move), move.removing]))
   return partitions.map(partition => {
@@ -63,22 +62,24 @@ export function printPlan(sink: Sink, { moves, bytes }: Plan): void {
     sink,
     [
       { title: 'PARTITION', value: nameOf, cuts: true },
-      { title: 'NOW ON', value: ({ replicas }) => replicas.join(',') },
-      { title: 'THEN ON', value: ({ target }) => target.join(',') }
+      { title: 'CURRENT', value: ({ replicas }) => replicas.join(',') },
+      { title: 'TARGET', value: ({ target }) => target.join(',') }
     ],
     moves.slice(0, ROWS_MAX)
   )
   if (moves.length > ROWS_MAX) sink.line(`and ${moves.length - ROWS_MAX} more`)
-  sink.line(`to change: ${counted(moves.length, 'partition')}; to copy: ${formatBytes(bytes)}`)
+  sink.line(`to reassign: ${counted(moves.length, 'partition')}; to copy: ${formatBytes(bytes)}`)
 }
 
-/** Null: no partition will have fewer copies than now. */
+/** Null if no partition loses replicas. */
 export function fewerCopies({ moves }: Plan): string | null {
   const count = moves.filter(({ replicas, target }) => target.length < replicas.length).length
-  return count === 0 ? null : `${counted(count, 'partition')} will have fewer copies`
+  return count === 0 ? null : `${counted(count, 'partition')} will have fewer replicas`
 }
 
-/** Null calls a move back. Throws BrokerError for the first one that is refused; the others have begun. */
+/**
+ * A null target cancels a reassignment. Throws BrokerError for the first rejected partition; the others have started.
+ */
 export async function beginMoves(
   cluster: ClusterClient,
   wishes: readonly { readonly topic: string; readonly index: number; readonly target: readonly number[] | null }[]
@@ -91,7 +92,7 @@ export async function beginMoves(
         partitions: own.map(({ index, target }) => ({ partitionIndex: index, replicas: target }))
       }))
     })
-    check('moves', answer)
+    check('reassignments', answer)
     for (const { name: topic, partitions } of answer.responses) {
       for (const { partitionIndex: index, errorCode, errorMessage } of partitions) {
         if (errorCode === Errors.NONE.code) continue
@@ -101,7 +102,7 @@ export async function beginMoves(
   }
 }
 
-/** Resolves when none of these partitions moves any more; says on stderr how far they are. */
+/** Resolves when these reassignments are complete, and prints progress to stderr. */
 export async function untilMoved(
   { io }: Pick<Call, 'io'>,
   cluster: ClusterClient,
@@ -114,13 +115,13 @@ export async function untilMoved(
     if (left.length === 0) return
     if (io.clock.monotonicMs() - saidMs >= SAY_MS) {
       saidMs = io.clock.monotonicMs()
-      io.stderr.line(`moved so far: ${names.size - left.length} of ${counted(names.size, 'partition')}`)
+      io.stderr.line(`reassigned so far: ${names.size - left.length} of ${counted(names.size, 'partition')}`)
     }
     await sleep(io.clock, LOOK_MS)
   }
 }
 
-/** 0 … 1: how much of the partition its new replicas have. */
+/** The share (0 … 1) of the partition that its new replicas have copied. */
 export function shareCopied({ partitions }: ClusterState, sizes: ReplicaSizes, move: MoveState): number {
   if (move.adding.length === 0) return 1
   const { replicas = [] } = partitions.find(each => each.topic === move.topic && each.index === move.index) ?? {}

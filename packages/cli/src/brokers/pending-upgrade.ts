@@ -8,7 +8,7 @@ export interface PendingUpgrade {
   readonly supportedLevel: number
 }
 
-/** Null: there is nothing to raise, or a broker is down and its release is unknown. */
+/** Null if there is nothing to finalize, or a broker is down and its release is unknown. */
 export async function readPendingUpgrade(
   cluster: ClusterClient,
   brokers: readonly BrokerState[]

@@ -1,14 +1,15 @@
-// Reads who agrees on the metadata of a cluster, and how far each of them is.
+// Reads the metadata quorum's voters and observers, and their replication lag.
+
+import { check } from '@streambus/client'
 import { type DescribeQuorumResponse, describeQuorumApi } from '@streambus/protocol'
 import { type ClusterClient, WireError } from '@streambus/wire-client'
-import { check } from '../answers.ts'
 
 export interface QuorumMemberState {
   readonly id: number
   readonly directoryId: string
-  /** Entries of the log that it does not have; null: not known. */
+  /** Lag in metadata log entries; null if unknown. */
   readonly behind: number | null
-  /** Milliseconds since the epoch; −1: not known. */
+  /** Epoch milliseconds of the last fetch; −1 if unknown. */
   readonly heardMs: number
   readonly caughtUpMs: number
 }
@@ -19,7 +20,7 @@ export interface QuorumState {
   readonly epoch: number
   readonly highWatermark: number
   readonly voters: readonly QuorumMemberState[]
-  /** They follow without a vote. */
+  /** Replicas of the metadata log that do not vote. */
   readonly observers: readonly QuorumMemberState[]
 }
 
@@ -28,7 +29,7 @@ type Replica = Partition['currentVoters'][number]
 
 const METADATA = { topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }
 
-/** Null: this cluster does not tell, as Kafka did not before 3.0. Throws BrokerError. */
+/** Null if DescribeQuorum is unsupported, as in Kafka before 3.0. Throws BrokerError. */
 export async function readQuorum(cluster: ClusterClient): Promise<QuorumState | null> {
   try {
     const answer = await cluster.sendToAny(describeQuorumApi, { topics: [METADATA] })

@@ -1,4 +1,4 @@
-// `streambus acl add`: allows a principal operations on resources, or denies them.
+// `streambus acl add`: adds ACLs that allow or deny operations on resources.
 import {
   type AclRule,
   OPERATION_CODES,
@@ -9,10 +9,10 @@ import {
   ruleProblem,
   WILDCARD
 } from '@streambus/broker/access-rules'
+import { check } from '@streambus/client'
 import { createAclsApi } from '@streambus/protocol'
 import { operationOf, type ResourceOptions, resourcesOf, ruleText } from '../acl/rules.ts'
-import { check } from '../answers.ts'
-import { withCluster } from '../cluster.ts'
+import { withController } from '../controller.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { printJson } from '../output/table.ts'
@@ -24,7 +24,7 @@ export interface AclAddOptions extends ResourceOptions {
   readonly host?: string
 }
 
-/** Adds a rule for each operation on each resource. One that is there already stays as it is. */
+/** Adds one ACL per operation and resource. Existing ACLs are unchanged. */
 export async function aclAdd(call: Call<AclAddOptions>): Promise<number> {
   const { io, options } = call
   const rules = rulesOf(call)
@@ -37,10 +37,10 @@ export async function aclAdd(call: Call<AclAddOptions>): Promise<number> {
     operation: OPERATION_CODES[rule.operation],
     permissionType: PERMISSION_CODES[rule.permission]
   }))
-  const { results } = await withCluster(call, cluster =>
+  const { results } = await withController(call, cluster =>
     cluster.retry(async () => (await cluster.controller()).send(createAclsApi, { creations }))
   )
-  for (const [i, result] of results.entries()) check(`rule "${ruleText(rules[i] as AclRule)}"`, result)
+  for (const [i, result] of results.entries()) check(`ACL "${ruleText(rules[i] as AclRule)}"`, result)
   if (options.json) printJson(io.stdout, rules)
   else for (const rule of rules) io.stdout.line(ruleText(rule))
   return ExitCode.ok
@@ -50,7 +50,7 @@ function rulesOf({ args, options }: Call<AclAddOptions>): AclRule[] {
   const [name = '', ...words] = args
   const resources = resourcesOf(options)
   if (resources.length === 0) {
-    throw new UsageError('say for what: --topic, --group, --transactional-id, --subject or --cluster')
+    throw new UsageError('specify a resource: --topic, --group, --transactional-id, --subject or --cluster')
   }
   const operations = words.flatMap(word => word.split(',')).map(operationOf)
   return resources.flatMap(({ type, name: resourceName }) =>

@@ -1,4 +1,4 @@
-// `streambus acl list`: prints access rules, all or those about a principal or a resource.
+// `streambus acl list`: lists ACLs, optionally filtered by principal or resource.
 import { principalOf } from '@streambus/broker/access-rules'
 import { allRules, COLUMNS, isAbout, type ResourceOptions, resourcesOf } from '../acl/rules.ts'
 import { withCluster } from '../cluster.ts'
@@ -16,7 +16,7 @@ export async function aclList(call: Call<ResourceOptions>): Promise<number> {
     .filter(rule => resources.length === 0 || resources.some(resource => isAbout(rule, resource)))
     .sort((a, b) => (a.principal === b.principal ? 0 : a.principal < b.principal ? -1 : 1))
   if (options.json) printJson(io.stdout, rules)
-  else if (rules.length === 0) io.stderr.line('no access rules')
+  else if (rules.length === 0) io.stderr.line('no ACLs')
   else printTable(io.stdout, COLUMNS, rules)
   return ExitCode.ok
 }

@@ -1,4 +1,4 @@
-// `streambus acl remove`: removes access rules about a principal after asking for confirmation.
+// `streambus acl remove`: removes a principal's ACLs after confirmation.
 import {
   type AclRule,
   OPERATION_CODES,
@@ -7,11 +7,11 @@ import {
   principalOf,
   RESOURCE_CODES
 } from '@streambus/broker/access-rules'
+import { check } from '@streambus/client'
 import { deleteAclsApi } from '@streambus/protocol'
 import { allRules, operationOf, type ResourceOptions, resourcesOf, ruleText } from '../acl/rules.ts'
-import { check } from '../answers.ts'
-import { withCluster } from '../cluster.ts'
 import { confirm } from '../confirm.ts'
+import { withController } from '../controller.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { printJson } from '../output/table.ts'
@@ -20,25 +20,25 @@ export interface AclRemoveOptions extends ResourceOptions {
   readonly yes?: boolean
 }
 
-/** Only rules that name the resource as the command does: `--topic orders` leaves those for every topic alone. */
+/** Matches resource names exactly: `--topic orders` does not remove wildcard ACLs. */
 export async function aclRemove(call: Call<AclRemoveOptions>): Promise<number> {
   const { io, options } = call
-  return withCluster(call, async cluster => {
+  return withController(call, async cluster => {
     const rules = (await allRules(cluster)).filter(chosenBy(call))
     if (rules.length === 0) {
-      io.stderr.line('no such rules')
+      io.stderr.line('no matching ACLs')
       return ExitCode.failure
     }
     if (!options.yes) {
       for (const rule of rules) io.stderr.line(ruleText(rule))
-      if (!(await confirm(io, `remove ${rules.length === 1 ? 'this rule' : `these ${rules.length} rules`}?`))) {
+      if (!(await confirm(io, `remove ${rules.length === 1 ? 'this ACL' : `these ${rules.length} ACLs`}?`))) {
         io.stderr.line('nothing was removed')
         return ExitCode.failure
       }
     }
     const request = { filters: rules.map(exactly) }
     const answer = await cluster.retry(async () => (await cluster.controller()).send(deleteAclsApi, request))
-    for (const [i, result] of answer.filterResults.entries()) check(`rule "${ruleText(rules[i] as AclRule)}"`, result)
+    for (const [i, result] of answer.filterResults.entries()) check(`ACL "${ruleText(rules[i] as AclRule)}"`, result)
     if (options.json) printJson(io.stdout, rules)
     else for (const rule of rules) io.stdout.line(`removed: ${ruleText(rule)}`)
     return ExitCode.ok

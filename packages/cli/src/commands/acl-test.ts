@@ -1,4 +1,4 @@
-// `streambus acl test`: says whether a principal may do something, and which rule decides.
+// `streambus acl test`: reports whether a principal is authorized, and which ACL decides.
 import { type AclRule, Authorizer, principalOf, RuleSet, verdictText } from '@streambus/broker/access-rules'
 import type { ClusterClient } from '@streambus/wire-client'
 import { allRules, operationOf, type ResourceOptions, resourcesOf } from '../acl/rules.ts'
@@ -14,7 +14,7 @@ export interface AclTestOptions extends ResourceOptions {
   readonly host?: string
 }
 
-/** An address that no rule names. */
+/** A host that matches no ACL's address. */
 const ANYWHERE = 'anywhere'
 
 interface Known {
@@ -24,7 +24,7 @@ interface Known {
   readonly allowsUnruled: boolean
 }
 
-/** Decides here as the broker does, by what it says of its rules and settings. */
+/** Runs the broker's authorizer locally, on the ACLs and settings that the broker returns. */
 export async function aclTest(call: Call<AclTestOptions>): Promise<number> {
   const { io, args, options } = call
   const [name = '', word = ''] = args
@@ -32,7 +32,7 @@ export async function aclTest(call: Call<AclTestOptions>): Promise<number> {
   const [resource, ...others] = resourcesOf(options)
   if (resource === undefined || others.length > 0 || operation === 'ALL') {
     throw new UsageError(
-      'test one operation on one resource: --topic, --group, --transactional-id, --subject or --cluster'
+      'specify exactly one operation and one resource: --topic, --group, --transactional-id, --subject or --cluster'
     )
   }
   const principal = principalOf(name)
@@ -45,7 +45,7 @@ export async function aclTest(call: Call<AclTestOptions>): Promise<number> {
   if (options.json) printJson(io.stdout, { ...decision, principal, operation, ...resource })
   else {
     io.stdout.line(printable(verdictText({ principal, operation, resource, decision })))
-    if (superUsers === null) io.stderr.line('this broker does not say who its super users are: they may do everything')
+    if (superUsers === null) io.stderr.line('the broker does not report super.users; super users bypass all ACLs')
   }
   return decision.isAllowed ? ExitCode.ok : ExitCode.failure
 }

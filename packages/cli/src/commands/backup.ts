@@ -28,12 +28,14 @@ export async function backup(call: Call<BackupOptions>): Promise<number> {
   const { args, options } = call
   const target = path.resolve(args[0] as string)
   if (options.cluster === true && options.logDirs !== undefined)
-    throw new UsageError('--cluster reads from the running brokers, --log-dirs from the files of one: give one of them')
+    throw new UsageError(
+      "--cluster and --log-dirs are mutually exclusive: the first reads from running brokers, the second from one broker's files"
+    )
   requireNothingAt(target)
   try {
     return await (options.cluster === true ? ofCluster(call, target) : ofBroker(call, target))
   } catch (error) {
-    // Half a backup is worse than none: somebody may count on it.
+    // Remove a partial backup, which an operator might otherwise rely on.
     clearAway([target])
     throw error
   }
@@ -43,7 +45,7 @@ function requireNothingAt(target: string): void {
   const found = fs.statSync(target, { throwIfNoEntry: false })
   if (found === undefined) return
   if (found.isDirectory() && fs.readdirSync(target).length === 0) return
-  throw new UsageError(`${target} exists already; each backup needs a directory of its own, such as one for each day`)
+  throw new UsageError(`${target} already exists; use a new directory for each backup`)
 }
 
 /** The originals may be protected by a parent directory only. False: it exists, and belongs to another user. */
@@ -66,11 +68,11 @@ async function ofCluster(call: Call<BackupOptions>, target: string): Promise<num
     printJson(io.stdout, { backup: target, createdAt, clusterId, partitions, bytes, brokerIds, hasSecure, damage: [] })
     return ExitCode.ok
   }
-  const whose = `everything that cluster ${clusterId} has, and was acknowledged before ${createdAt}`
+  const whose = `all data of cluster ${clusterId} acknowledged before ${createdAt}`
   io.stdout.line(`${target}: ${partitions} partitions, ${formatBytes(bytes)}; ${whose}`)
   if (!hasSecure && options.security != null)
-    io.stdout.line('keys, certificates and scram.users.file are not in it: keep copies of them, too')
-  io.stdout.line(`to bring it back: streambus restore ${shellArguments([target])} --log-dirs DIRECTORY [--brokers N]`)
+    io.stdout.line('the backup does not contain keys, certificates or scram.users.file; back them up separately')
+  io.stdout.line(`to restore: streambus restore ${shellArguments([target])} --log-dirs DIRECTORY [--brokers N]`)
   return ExitCode.ok
 }
 
@@ -88,7 +90,7 @@ async function ofBroker(call: Call<BackupOptions>, target: string): Promise<numb
     await copy.refresh()
     const cut = await cutTransactions(copy, io.clock)
     const copied = await copy.finish()
-    // First, because opening a log repairs what it can.
+    // Verify first, because opening a log repairs it.
     const found = options.verify === false ? [] : await damageIn(targets, onBytes)
     cut?.settle(() => onBytes(0))
     const logDirs = copies.map(({ from, to }) => ({ name: path.basename(to), path: from }))
@@ -106,13 +108,13 @@ function print(
 ): void {
   if (options.json) return printJson(io.stdout, { backup: target, ...manifest, damage })
   const { partitions, bytes, createdAt, logDirs } = manifest
-  const whose = `everything that broker ${nodeOf(`${target}/${logDirs[0]?.name}`)} has`
+  const whose = `all data of broker ${nodeOf(`${target}/${logDirs[0]?.name}`)}`
   io.stdout.line(
-    `${target}: ${partitions} partitions, ${formatBytes(bytes)}; ${whose}, and was acknowledged before ${createdAt}`
+    `${target}: ${partitions} partitions, ${formatBytes(bytes)}; ${whose} acknowledged before ${createdAt}`
   )
   for (const each of damage) io.stdout.line(`DAMAGED: ${each}`)
   if (damage.length > 0) {
-    io.stdout.line('the damage was there before the copy: `streambus verify-log` on the log directories says more')
+    io.stdout.line('the source was already corrupt; run `streambus verify-log` on its log directories for details')
   }
-  io.stdout.line(`to bring it back: streambus restore ${shellArguments([target])} --log-dirs DIRECTORY`)
+  io.stdout.line(`to restore: streambus restore ${shellArguments([target])} --log-dirs DIRECTORY`)
 }

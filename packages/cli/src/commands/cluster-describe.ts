@@ -1,12 +1,13 @@
 // `streambus cluster describe`: prints the cluster id, the controller and the brokers.
+
+import { check } from '@streambus/client'
 import { describeClusterApi } from '@streambus/protocol'
-import { check } from '../answers.ts'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { printFacts, printJson, printTable } from '../output/table.ts'
 
-/** Cluster id, controller and brokers, as the first broker that answers sees them. */
+/** Cluster id, controller and brokers, as reported by the first broker that responds. */
 export async function clusterDescribe(call: Call): Promise<number> {
   const { io, options } = call
   const answer = await withCluster(call, cluster =>
@@ -41,7 +42,7 @@ export async function clusterDescribe(call: Call): Promise<number> {
       { title: 'HOST', value: row => row.host, cuts: true },
       { title: 'PORT', value: row => row.port, align: 'right' },
       { title: 'RACK', value: row => row.rack ?? '-', cuts: true },
-      { title: '', value: row => (row.isController ? 'controller' : row.isThere ? '' : 'AWAY') }
+      { title: '', value: row => (row.isController ? 'controller' : row.isThere ? '' : 'DOWN') }
     ],
     brokers
   )

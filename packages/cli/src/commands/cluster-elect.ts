@@ -1,7 +1,8 @@
-// `streambus cluster elect`: lets the first replicas lead, or with --unclean whoever is left.
+// `streambus cluster elect`: runs a preferred or, with --unclean, an unclean leader election.
+
+import { check } from '@streambus/client'
 import { type ElectLeadersResponse, Errors, electLeadersApi, errorByCode } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
-import { check } from '../answers.ts'
 import { nameOf, type PartitionState, readClusterState } from '../brokers/cluster-state.ts'
 import { counted, lastOnes, listed, wayOutOf } from '../brokers/judge-cluster.ts'
 import { readLedCluster } from '../brokers/led-cluster.ts'
@@ -20,21 +21,21 @@ interface Elected {
   readonly partition: string
   /** −1: none. */
   readonly leader: number
-  /** Null: it was elected. */
+  /** Null if the election succeeded. */
   readonly problem: string | null
 }
 
 const PREFERRED = 0
 const UNCLEAN = 1
 
-/** Of the named topics, or all. Exit code 1 when a partition still has another leader than it should have. */
+/** Elects leaders for the named topics, or for all. Exit code 1 if any election failed. */
 export async function clusterElect(call: Call<ElectOptions>): Promise<number> {
   const { io, args, options } = call
   return withCluster(call, async cluster => {
     for (const topic of args) await cluster.topic(topic)
     const state = await readLedCluster(call, cluster)
     const isChosen = ({ topic }: { readonly topic: string }): boolean => args.length === 0 || args.includes(topic)
-    // Their brokers are there, and so are their leaders.
+    // These partitions have a live leader, so an election does not apply to them.
     const unreadable = options.unclean ? lastOnes(state).filter(isChosen) : []
     const names = new Set(unreadable.map(nameOf))
     const due = state.partitions
@@ -47,7 +48,7 @@ export async function clusterElect(call: Call<ElectOptions>): Promise<number> {
     const elected = due.length === 0 ? [] : await elect(cluster, due, options.unclean ? UNCLEAN : PREFERRED)
     if (elected.length > 0 || unreadable.length === 0) report(call, elected)
     for (const replica of unreadable) {
-      io.stderr.line(`${nameOf(replica)} has a leader that cannot read it: ${wayOutOf(replica.broker)}`)
+      io.stderr.line(`the leader of ${nameOf(replica)} cannot read its log: ${wayOutOf(replica.broker)}`)
     }
     if (unreadable.length > 0) return ExitCode.failure
     return elected.every(({ problem }) => problem === null) ? ExitCode.ok : ExitCode.failure
@@ -56,9 +57,9 @@ export async function clusterElect(call: Call<ElectOptions>): Promise<number> {
 
 async function isWanted({ io, options }: Call<ElectOptions>, due: readonly PartitionState[]): Promise<boolean> {
   const what = `${counted(due.length, 'partition')} (${listed(due.map(nameOf))})`
-  io.stderr.line(`${what} would go on without the records that only the missing brokers have. They are lost for good,`)
-  io.stderr.line('also when those brokers come back. Consumers may have read them already.')
-  return options.yes === true || confirm(io, 'lose these records?')
+  io.stderr.line(`${what} would lose the records that only the offline replicas have. The loss is permanent,`)
+  io.stderr.line('even if those brokers return. Consumers may already have read these records.')
+  return options.yes === true || confirm(io, 'accept the data loss?')
 }
 
 export async function elect(
@@ -91,7 +92,9 @@ function problemOf({ errorCode, errorMessage }: Result): string | null {
 function report({ io, options }: Call<ElectOptions>, elected: readonly Elected[]): void {
   if (options.json) return printJson(io.stdout, elected)
   if (elected.length === 0) {
-    return io.stdout.line(options.unclean ? 'every partition has a leader' : 'the first replica leads everywhere')
+    return io.stdout.line(
+      options.unclean ? 'every partition has a leader' : 'every partition is led by its preferred leader'
+    )
   }
   printTable(
     io.stdout,

@@ -1,9 +1,11 @@
 // `streambus cluster health`: checks partitions in the metadata, and the broker's health on its admin port.
+
 import type { MetadataResponse } from '@streambus/protocol'
 import { type AdminAddress, adminUrl } from '../admin-address.ts'
 import { getJson } from '../admin-http.ts'
 import { type AdminOption, findAdminPort } from '../admin-port.ts'
 import { readAway } from '../brokers/cluster-state.ts'
+import { quorumError } from '../brokers/missing-quorum.ts'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
@@ -17,14 +19,15 @@ interface Check {
 
 const NAMES_MAX = 5
 
-/** What metadata says about partitions, and what the admin port says about the broker. */
+/** Checks partitions through Metadata, and the broker through its admin port. */
 export async function clusterHealth(call: Call<AdminOption>): Promise<number> {
   const { io, options } = call
-  const { metadata, away } = await withCluster(call, async cluster => ({
+  const { metadata, away, noQuorum } = await withCluster(call, async cluster => ({
     metadata: await cluster.retry(() => cluster.metadata(null)),
-    away: await readAway(cluster)
+    away: await readAway(cluster),
+    noQuorum: await quorumError(cluster).catch(() => null)
   }))
-  const checks = [checkBrokers(metadata, away), ...checkMetadata(metadata), ...(await checkAdmin(call))]
+  const checks = [checkBrokers(metadata, away), ...checkMetadata(metadata, noQuorum), ...(await checkAdmin(call))]
   const isHealthy = checks.every(check => check.isHealthy)
   if (options.json) printJson(io.stdout, { status: isHealthy ? 'healthy' : 'unhealthy', checks })
   else {
@@ -43,12 +46,12 @@ export async function clusterHealth(call: Call<AdminOption>): Promise<number> {
 
 function checkBrokers({ brokers }: MetadataResponse, away: readonly number[]): Check {
   const there = brokers.filter(({ nodeId }) => !away.includes(nodeId)).length
-  if (away.length === 0) return { check: 'brokers', isHealthy: there > 0, detail: `${there} answer` }
-  const detail = `${there} of ${there + away.length} answer, away: ${away.join(', ')}`
+  if (away.length === 0) return { check: 'brokers', isHealthy: there > 0, detail: `${there} live` }
+  const detail = `${there} of ${there + away.length} live, down: ${away.join(', ')}`
   return { check: 'brokers', isHealthy: false, detail }
 }
 
-function checkMetadata({ brokers, controllerId, topics }: MetadataResponse): Check[] {
+function checkMetadata({ brokers, controllerId, topics }: MetadataResponse, noQuorum: Error | null): Check[] {
   const partitions = topics.flatMap(topic =>
     topic.partitions.map(partition => ({ ...partition, name: `${topic.name}-${partition.partitionIndex}` }))
   )
@@ -56,18 +59,22 @@ function checkMetadata({ brokers, controllerId, topics }: MetadataResponse): Che
   const lagging = partitions
     .filter(({ isrNodes, replicaNodes }) => isrNodes.length < replicaNodes.length)
     .map(({ name }) => name)
-  const controller = brokers.some(({ nodeId }) => nodeId === controllerId)
+  const controller = noQuorum === null && brokers.some(({ nodeId }) => nodeId === controllerId)
   return [
-    { check: 'controller', isHealthy: controller, detail: controller ? `broker ${controllerId}` : 'none' },
+    {
+      check: 'controller',
+      isHealthy: controller,
+      detail: controller ? `broker ${controllerId}` : (noQuorum?.message ?? 'none')
+    },
     {
       check: 'leaders',
       isHealthy: leaderless.length === 0,
-      detail: listed(leaderless, partitions.length, 'have none')
+      detail: listed(leaderless, partitions.length, 'are offline')
     },
     {
       check: 'replicas',
       isHealthy: lagging.length === 0,
-      detail: listed(lagging, partitions.length, 'are not in sync')
+      detail: listed(lagging, partitions.length, 'are under-replicated')
     }
   ]
 }
@@ -81,19 +88,19 @@ function listed(names: readonly string[], total: number, what: string): string {
 async function checkAdmin(call: Call<AdminOption>): Promise<Check[]> {
   const port = await findAdminPort(call)
   if (port.address !== null) return checksOf(port.address, call.options.timeout)
-  // Who does not want it need not read of it.
-  return port.isOnPurpose ? [] : [{ check: 'admin port', isHealthy: true, detail: `not asked: it ${port.missing}` }]
+  // --admin none omits the row.
+  return port.isOnPurpose ? [] : [{ check: 'admin port', isHealthy: true, detail: `not checked: it ${port.missing}` }]
 }
 
 async function checksOf(address: AdminAddress, timeoutMs: number): Promise<Check[]> {
   const body = await getJson(address, '/health', timeoutMs)
   const { checks } = body as { checks?: Record<string, unknown> }
   if (typeof checks !== 'object' || checks === null) {
-    throw new Error(`${adminUrl(address)}/health is not a StreamBus admin port: its answer has no checks`)
+    throw new Error(`${adminUrl(address)}/health is not a StreamBus admin port: the response has no checks`)
   }
   return Object.entries(checks).map(([check, value]) => {
     const detail = String(value)
-    // A warning is for people: nothing is refused.
+    // A warning is informational: the broker still serves requests.
     return { check, isHealthy: detail === 'ok' || detail.startsWith('warning:'), detail }
   })
 }

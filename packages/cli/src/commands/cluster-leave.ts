@@ -1,7 +1,8 @@
-// `streambus cluster leave`: moves the partitions of a broker to others, and takes it out of the cluster.
+// `streambus cluster leave`: decommissions a broker by reassigning its partitions and unregistering it.
+
+import { check } from '@streambus/client'
 import { Errors, unregisterBrokerApi } from '@streambus/protocol'
 import { BrokerError, type ClusterClient, sleep } from '@streambus/wire-client'
-import { check } from '../answers.ts'
 import {
   type ClusterState,
   nameOf,
@@ -27,12 +28,12 @@ export interface LeaveOptions {
   readonly yes?: boolean
 }
 
-/** New topics may come to the broker while the old ones leave it. */
+/** New topics may be placed on the broker while its partitions are reassigned. */
 const ROUNDS_MAX = 5
 const VOTE_MS_MAX = 15_000
 const LOOK_MS = 100
 
-/** To be called again after whatever stopped it: it goes on where it was. */
+/** Idempotent: running it again resumes an interrupted decommission. */
 export async function clusterLeave(call: Call<LeaveOptions>): Promise<number> {
   const { args } = call
   const id = parseWhole(args[0] as string, 'broker id', { min: 0, max: 2 ** 31 - 1 })
@@ -55,7 +56,7 @@ export async function clusterLeave(call: Call<LeaveOptions>): Promise<number> {
   })
 }
 
-/** Throws BrokerError when the broker has what nobody else has. */
+/** Throws BrokerError if the broker holds the only replica of a partition. */
 async function planFor(
   call: Call<LeaveOptions>,
   cluster: ClusterClient,
@@ -64,18 +65,14 @@ async function planFor(
 ): Promise<Plan> {
   const onto = state.brokers.filter(broker => broker.isThere && broker.id !== id)
   if (onto.length === 0) {
-    const wayOut = 'let another one join first, or stop this one and delete its data'
-    throw new BrokerError(
-      Errors.INVALID_REQUEST,
-      `broker ${id}`,
-      `no other broker is there that could go on: ${wayOut}`
-    )
+    const wayOut = 'add another broker first, or stop this one and delete its data'
+    throw new BrokerError(Errors.INVALID_REQUEST, `broker ${id}`, `it is the only live broker: ${wayOut}`)
   }
   const lost = lostWith(state, id)
   if (lost.length > 0 && !call.options.unclean) {
     requireNoOtherHolder(state, lost, id)
-    const what = `it is away, and nobody else has the records of ${listed(lost.map(nameOf))}`
-    const wayOut = 'start it once more, or give up their records with --unclean'
+    const what = `it is down, and no other broker has the records of ${listed(lost.map(nameOf))}`
+    const wayOut = 'restart it, or discard these records with --unclean'
     throw new BrokerError(Errors.INVALID_REQUEST, `broker ${id}`, `${what}; ${wayOut}`)
   }
   const isChosen = ({ replicas }: { readonly replicas: readonly number[] }): boolean => replicas.includes(id)
@@ -99,13 +96,13 @@ function othersDown({ brokers }: ClusterState, id: number): ClusterState['broker
   return brokers.filter(broker => !broker.isThere && broker.id !== id)
 }
 
-/** A live broker gives up no replica while another broker that the partition needs is down. Throws BrokerError. */
+/** A live broker keeps its replicas while another broker that the partition needs is down. Throws BrokerError. */
 function requireOthersLive(state: ClusterState, { moves }: Plan, id: number): void {
   const isNeeded = ({ id: other }: { readonly id: number }): boolean =>
     moves.some(({ replicas, target }) => target.includes(other) || target.length < replicas.length)
   const needed = othersDown(state, id).find(isNeeded)
   if (needed === undefined) return
-  const remedy = `start it first; if it will not come back, run \`streambus cluster leave ${needed.id}\` first`
+  const remedy = `start it first; if it will not return, run \`streambus cluster leave ${needed.id}\` first`
   const reason = `it is down, and partitions of broker ${id} would have fewer live replicas without it`
   throw new BrokerError(Errors.REPLICA_NOT_AVAILABLE, `broker ${needed.id}`, `${reason}: ${remedy}`)
 }
@@ -116,12 +113,12 @@ function requireNoOtherHolder(state: ClusterState, offline: readonly PartitionSt
     const held = offline.filter(({ replicas }) => replicas.includes(other))
     if (held.length === 0) continue
     const reason = `it is down, and may have the records of ${listed(held.map(nameOf))}`
-    const remedy = 'start it first; if it will not come back, --unclean gives up the records of all offline partitions'
+    const remedy = 'start it first; if it will not return, --unclean discards the records of all offline partitions'
     throw new BrokerError(Errors.REPLICA_NOT_AVAILABLE, `broker ${other}`, `${reason}: ${remedy} of broker ${id}`)
   }
 }
 
-/** Partitions without a leader: what they have is on a broker that is away. */
+/** Offline partitions with a replica on the broker. */
 function lostWith({ partitions }: ClusterState, id: number): readonly PartitionState[] {
   return partitions.filter(({ leader, replicas }) => leader < 0 && replicas.includes(id))
 }
@@ -129,9 +126,9 @@ function lostWith({ partitions }: ClusterState, id: number): readonly PartitionS
 async function mayBegin({ io, options }: Call<LeaveOptions>, plan: Plan, id: number): Promise<boolean> {
   if (!options.json && plan.moves.length > 0) printPlan(io.stdout, plan)
   const fewer = fewerCopies(plan)
-  if (fewer !== null) io.stderr.line(`${fewer}: too few brokers stay`)
+  if (fewer !== null) io.stderr.line(`${fewer}: too few brokers remain`)
   if (options.dryRun) return false
-  if (options.yes || (await confirm(io, `take broker ${id} out of the cluster?`))) return true
+  if (options.yes || (await confirm(io, `decommission broker ${id}?`))) return true
   io.stderr.line('nothing was changed')
   return false
 }
@@ -142,7 +139,7 @@ async function move(
   state: ClusterState,
   { id, plan }: { readonly id: number; readonly plan: Plan }
 ): Promise<void> {
-  // Somebody may have begun to move some of them before.
+  // An earlier run may have started some of the reassignments.
   const leaving = state.moves.filter(({ removing }) => removing.includes(id))
   if (plan.moves.length + leaving.length === 0) return
   await beginMoves(cluster, plan.moves)
@@ -173,14 +170,14 @@ async function dependOnDown(cluster: ClusterClient, id: number): Promise<Readonl
   return new Set(pending.map(nameOf))
 }
 
-/** False: it has got new partitions meanwhile. */
+/** False if the broker received new partitions in the meantime. */
 async function unregister(
   cluster: ClusterClient,
   { brokers }: ClusterState,
   { id, isLast }: { readonly id: number; readonly isLast: boolean }
 ): Promise<boolean> {
   const { id: other } = brokers.find(broker => broker.isThere && broker.id !== id) as { id: number }
-  // Not the broker itself: it ends when it hears of this.
+  // Use another broker: this one shuts down when it is unregistered.
   const answer = await cluster.retry(async () =>
     (await cluster.node(other)).send(unregisterBrokerApi, { brokerId: id })
   )
@@ -190,13 +187,13 @@ async function unregister(
   return true
 }
 
-/** Whoever ends its process sooner takes a vote away that the others may need. */
+/** Stopping the broker while it is still a voter could cost the quorum its majority. */
 async function untilOthersVote({ io }: Call<LeaveOptions>, cluster: ClusterClient, id: number): Promise<void> {
   const untilMs = io.clock.monotonicMs() + VOTE_MS_MAX
   while ((await readQuorum(cluster))?.voters.some(voter => voter.id === id) === true) {
     if (io.clock.monotonicMs() > untilMs) {
-      const wayOut = 'do not end its process before `streambus quorum describe` says otherwise'
-      return io.stderr.line(`broker ${id} still votes on the metadata: ${wayOut}`)
+      const wayOut = 'do not stop it until `streambus quorum describe` no longer lists it as a voter'
+      return io.stderr.line(`broker ${id} is still a voter in the metadata quorum: ${wayOut}`)
     }
     await sleep(io.clock, LOOK_MS)
   }
@@ -209,7 +206,7 @@ function report(
 ): number {
   if (options.json) printJson(io.stdout, { broker: id, moved, wasMember: isOut })
   else if (isOut)
-    io.stdout.line(`broker ${id} has left the cluster; its process ends by itself, its data can be deleted`)
-  else io.stdout.line(`broker ${id} does not belong to the cluster: nothing to do`)
+    io.stdout.line(`broker ${id} has left the cluster; it shuts down automatically, and its data can be deleted`)
+  else io.stdout.line(`broker ${id} is not a member of the cluster: nothing to do`)
   return ExitCode.ok
 }

@@ -1,7 +1,8 @@
 // `streambus cluster log-dirs`: prints every broker's log directories with the sizes of their partitions.
+
+import { check } from '@streambus/client'
 import { describeLogDirsApi } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
-import { check } from '../answers.ts'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import { type InternalOption, isInternalTopic } from '../internal-topics.ts'
@@ -60,7 +61,7 @@ function print(sink: Sink, directory: Directory, { internal }: InternalOption): 
   )
   const shown = partitions.filter(({ isInternal }) => internal || !isInternal)
   const left = partitions.length - shown.length
-  if (left > 0) sink.line(`${left} partitions of internal topics are left out; --internal shows them`)
+  if (left > 0) sink.line(`${left} partitions of internal topics are hidden; --internal shows them`)
   if (shown.length === 0) return
   printTable(
     sink,

@@ -1,4 +1,4 @@
-// `streambus cluster reassign`: gives topics more or fewer copies, or other brokers; shows the plan before it begins.
+// `streambus cluster reassign`: changes the replication factor or replica placement, after showing the plan.
 import { Errors } from '@streambus/protocol'
 import { BrokerError, type ClusterClient } from '@streambus/wire-client'
 import { type BrokerState, type ClusterState, nameOf, type PartitionState } from '../brokers/cluster-state.ts'
@@ -29,14 +29,15 @@ export async function clusterReassign(call: Call<ReassignOptions>): Promise<numb
   const { args, options } = call
   const { all = false, cancel = false, throttle } = options
   const isOnlyThrottle = throttle !== undefined && args.length === 0 && !all
-  if (all && args.length > 0) throw new UsageError('--all means every topic; name topics, or give --all')
-  if (args.length === 0 && !all && !isOnlyThrottle) throw new UsageError('name topics, or give --all for every topic')
+  if (all && args.length > 0) throw new UsageError('topic names and --all are mutually exclusive')
+  if (args.length === 0 && !all && !isOnlyThrottle) throw new UsageError('specify topics, or --all')
   if (cancel && (options.replicas ?? options.brokers) !== undefined) {
-    throw new UsageError('--cancel calls moves back; it takes neither --replicas nor --brokers')
+    throw new UsageError('--cancel cannot be combined with --replicas or --brokers')
   }
   if (throttle !== undefined) parseRate(throttle)
   return withCluster(call, async cluster => {
     if (isOnlyThrottle) {
+      await readLedCluster(call, cluster)
       await limitMoves(call, cluster)
       return ExitCode.ok
     }
@@ -46,7 +47,7 @@ export async function clusterReassign(call: Call<ReassignOptions>): Promise<numb
   })
 }
 
-/** Not before everything else that was asked for is known to be possible: the limit stays. */
+/** Called only after the rest of the command is validated, because the throttle persists. */
 async function limitMoves(call: Call<ReassignOptions>, cluster: ClusterClient): Promise<void> {
   const { throttle, dryRun = false } = call.options
   if (throttle !== undefined && !dryRun) await setMoveRate(call, cluster, throttle)
@@ -60,7 +61,7 @@ async function reassign(call: Call<ReassignOptions>, cluster: ClusterClient, sta
   const { replicas: replicationFactor = null } = options
   if (replicationFactor !== null && replicationFactor > onto.length) {
     const many = counted(onto.length, 'broker')
-    throw new UsageError(`--replicas ${replicationFactor}: each copy needs a broker of its own, and there are ${many}`)
+    throw new UsageError(`--replicas ${replicationFactor}: each replica needs its own broker, and there are ${many}`)
   }
   const plan = await planMoves(cluster, state, {
     onto,
@@ -73,17 +74,19 @@ async function reassign(call: Call<ReassignOptions>, cluster: ClusterClient, sta
   if (isBegun) await beginMoves(cluster, plan.moves)
   if (isBegun && options.watch) await untilMoved(call, cluster, plan.moves)
   if (options.json) printJson(io.stdout, { ...plan, isBegun })
-  else if (plan.moves.length === 0) io.stdout.line('nothing to move: it is as you want it')
+  else if (plan.moves.length === 0) io.stdout.line('nothing to reassign: the current assignment already matches')
   else if (isBegun) {
     const what = counted(plan.moves.length, 'partition')
     io.stdout.line(
-      options.watch ? `${what} moved` : `${what} began to move; \`streambus cluster status\` shows how far`
+      options.watch
+        ? `${what} reassigned`
+        : `started reassigning ${what}; \`streambus cluster status\` shows the progress`
     )
   }
   return isBegun || options.dryRun || plan.moves.length === 0 ? ExitCode.ok : ExitCode.failure
 }
 
-/** Copies on a broker that is only being restarted would be moved. Throws BrokerError. */
+/** Prevents moving replicas off a broker that is only restarting. Throws BrokerError. */
 function refuseWhileAway(
   { brokers, partitions }: ClusterState,
   isChosen: (partition: PartitionState) => boolean
@@ -91,36 +94,36 @@ function refuseWhileAway(
   const holders = new Set(partitions.filter(isChosen).flatMap(({ replicas }) => replicas))
   const away = brokers.find(({ id, isThere }) => !isThere && holders.has(id))
   if (away === undefined) return
-  const wayOut = `start it first; if it will not come back, \`streambus cluster leave ${away.id}\` replaces its copies`
+  const wayOut = `start it first; if it will not return, \`streambus cluster leave ${away.id}\` replaces its replicas`
   throw new BrokerError(
     Errors.REPLICA_NOT_AVAILABLE,
     `broker ${away.id}`,
-    `it is away, with copies of these topics: ${wayOut}`
+    `it is down and has replicas of these topics: ${wayOut}`
   )
 }
 
-/** Shows the plan, and asks. */
+/** Prints the plan and prompts for confirmation. */
 async function mayBegin({ io, options }: Call<ReassignOptions>, plan: Plan): Promise<boolean> {
   if (!options.json) printPlan(io.stdout, plan)
   const fewer = fewerCopies(plan)
-  if (fewer !== null && options.replicas === undefined) io.stderr.line(`${fewer}: each needs a broker of its own`)
+  if (fewer !== null && options.replicas === undefined) io.stderr.line(`${fewer}: each replica needs its own broker`)
   if (options.dryRun) return false
-  if (options.yes || (await confirm(io, 'begin?'))) return true
+  if (options.yes || (await confirm(io, 'start the reassignment?'))) return true
   io.stderr.line('nothing was changed')
   return false
 }
 
-/** Those that are there, or the named ones. */
+/** The brokers in --brokers, or all live brokers. */
 function brokersFor({ brokers }: ClusterState, text: string | undefined): readonly BrokerState[] {
   const there = brokers.filter(({ isThere }) => isThere)
   if (text === undefined) return there
   const ids = text.split(',').map(id => id.trim())
   const twice = ids.find((id, i) => ids.indexOf(id) !== i)
-  if (twice !== undefined) throw new UsageError(`--brokers names ${twice} twice`)
+  if (twice !== undefined) throw new UsageError(`--brokers lists ${twice} twice`)
   const unknown = ids.find(id => !there.some(broker => String(broker.id) === id))
   if (unknown === undefined) return there.filter(({ id }) => ids.includes(String(id)))
   const names = there.map(({ id }) => id).join(', ')
-  throw new UsageError(`--brokers: '${unknown}' is no broker that is there now; these are: ${names}`)
+  throw new UsageError(`--brokers: '${unknown}' is not a live broker; live brokers: ${names}`)
 }
 
 async function cancelMoves(
@@ -137,7 +140,10 @@ async function cancelMoves(
       ours.map(move => ({ ...move, target: null }))
     )
   if (options.json) printJson(io.stdout, { cancelled: ours.map(nameOf), isDone: options.dryRun !== true })
-  else if (ours.length === 0) io.stdout.line('nothing is moving')
-  else io.stdout.line(`${counted(ours.length, 'partition')} ${options.dryRun ? 'would stay' : 'stay'} where they were`)
+  else if (ours.length === 0) io.stdout.line('no reassignment is in progress')
+  else
+    io.stdout.line(
+      `reassignment of ${counted(ours.length, 'partition')} ${options.dryRun ? 'would be cancelled' : 'cancelled'}`
+    )
   return ExitCode.ok
 }

@@ -1,4 +1,5 @@
-// `streambus cluster status`: says whether all is well with the brokers of a cluster, and what to do when it is not.
+// `streambus cluster status`: shows the state of the brokers, with a remedy for each problem.
+
 import type { ClusterClient } from '@streambus/wire-client'
 import {
   type BrokerState,
@@ -9,7 +10,8 @@ import {
   readClusterState,
   readSizes
 } from '../brokers/cluster-state.ts'
-import { type ClusterFinding, counted, judgeCluster, topicsOnOneBroker } from '../brokers/judge-cluster.ts'
+import { counted, judgeCluster, topicsOnOneBroker } from '../brokers/judge-cluster.ts'
+import type { ClusterFinding } from '../brokers/missing-quorum.ts'
 import { shareCopied } from '../brokers/moves.ts'
 import { type PendingUpgrade, readPendingUpgrade } from '../brokers/pending-upgrade.ts'
 import { withCluster } from '../cluster.ts'
@@ -22,13 +24,15 @@ import { isWatching, printedLines, type WatchOptions, watchCluster } from '../wa
 interface Status {
   readonly state: ClusterState
   readonly findings: readonly ClusterFinding[]
-  /** Of the partitions that move. */
+  /** Replica sizes of the partitions being reassigned. */
   readonly sizes: ReplicaSizes
-  /** Not a finding: the cluster is healthy, and operators wait with it while they may want to roll back. */
+  /** Not a finding: the cluster is healthy, and operators delay finalizing to keep the option of a rollback. */
   readonly pendingUpgrade: PendingUpgrade | null
 }
 
 const MOVES_MAX = 10
+/** Raft's terms for the values of the JSON field `metadata`. */
+const QUORUM_ROLES: Readonly<Record<string, string>> = { leads: 'leader', votes: 'voter', follows: 'observer' }
 
 /** Once, or with --watch until interrupted. */
 export async function clusterStatus(call: Call<WatchOptions>): Promise<number> {
@@ -90,23 +94,26 @@ function toJson({ state, findings, sizes, pendingUpgrade }: Status) {
 function print(sink: Sink, status: Status): void {
   const { state, findings } = status
   const { clusterId, brokers, partitions } = state
-  // Nobody notices any more who comes and goes.
+  // Without an active controller, broker liveness is stale.
   const isOld = state.quorum !== null && state.quorum.leaderId < 0
   const topics = new Set(partitions.map(({ topic }) => topic)).size
   printFacts(sink, [
     ['cluster', clusterId],
     ['holds', `${counted(topics, 'topic')} with ${counted(partitions.length, 'partition')}`],
-    ['state', findings.length === 0 ? 'all is well' : `${counted(findings.length, 'thing')} to look at, see below`]
+    ['state', findings.length === 0 ? 'healthy' : `${counted(findings.length, 'problem')}, see below`]
   ])
   printTable(
     sink,
     [
       { title: 'BROKER', value: row => row.id, align: 'right' },
-      { title: 'STATE', value: row => (isOld ? '?' : row.isThere ? 'up' : 'AWAY') },
-      { title: 'LEADS', value: row => row.leads, align: 'right' },
-      { title: 'COPIES', value: row => row.replicas, align: 'right' },
-      { title: 'NOT IN SYNC', value: row => row.notInSync, align: 'right' },
-      { title: 'METADATA', value: row => row.metadata ?? '-' },
+      {
+        title: 'STATE',
+        value: row => (!row.isThere || state.unreachable?.includes(row.id) ? 'DOWN' : isOld ? '?' : 'up')
+      },
+      { title: 'LEADERS', value: row => row.leads, align: 'right' },
+      { title: 'REPLICAS', value: row => row.replicas, align: 'right' },
+      { title: 'OUT OF SYNC', value: row => row.notInSync, align: 'right' },
+      { title: 'QUORUM', value: row => QUORUM_ROLES[row.metadata ?? ''] ?? '-' },
       { title: 'ADDRESS', value: row => `${row.host}:${row.port}`, cuts: true },
       { title: 'RACK', value: row => row.rack ?? '-', cuts: true, drops: true }
     ],
@@ -121,7 +128,7 @@ function print(sink: Sink, status: Status): void {
   printPendingUpgrade(sink, status)
   if (brokers.length === 1 && findings.length === 0) {
     sink.line('')
-    sink.line('One broker alone: what it stores is lost with its disk. Others that join it make copies.')
+    sink.line('Single broker: data is not replicated and is lost if its disk fails. Add brokers for replication.')
   }
 }
 
@@ -131,7 +138,7 @@ function printPendingUpgrade(sink: Sink, { pendingUpgrade }: Status): void {
   sink.line('')
   sink.line(bold(sink, `metadata.version is ${level}, and all brokers support ${supportedLevel}`))
   const command = `streambus feature set metadata.version=${supportedLevel}`
-  printIndented(sink, `\`${command}\` finishes the upgrade; after that, no broker can be rolled back`)
+  printIndented(sink, `\`${command}\` finalizes the upgrade; after that, brokers cannot be rolled back`)
 }
 
 function printMoves(sink: Sink, { state, sizes }: Status): void {
@@ -143,13 +150,13 @@ function printMoves(sink: Sink, { state, sizes }: Status): void {
   printTable<MoveState>(
     sink,
     [
-      { title: 'MOVING', value: nameOf, cuts: true },
-      { title: 'TO', value: ({ adding }) => ids(adding) },
-      { title: 'AWAY FROM', value: ({ removing }) => ids(removing) },
+      { title: 'REASSIGNING', value: nameOf, cuts: true },
+      { title: 'ADDING', value: ({ adding }) => ids(adding) },
+      { title: 'REMOVING', value: ({ removing }) => ids(removing) },
       { title: 'COPIED', value: move => `${Math.floor(shareCopied(state, sizes, move) * 100)} %`, align: 'right' }
     ],
     shown
   )
   const copied = moves.reduce((sum, move) => sum + shareCopied(state, sizes, move), 0) / moves.length
-  sink.line(`${counted(moves.length, 'partition')} to move, ${Math.floor(copied * 100)} % copied`)
+  sink.line(`${counted(moves.length, 'partition')} being reassigned, ${Math.floor(copied * 100)} % copied`)
 }

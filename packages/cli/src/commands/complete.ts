@@ -1,9 +1,10 @@
 // `streambus complete` (hidden): prints the candidates for the word being typed, for shell completion.
+
+import { listGroups } from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
 import type { Command, Option } from 'commander'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
-import { listGroups } from '../group/list-groups.ts'
 import type { Call } from '../io.ts'
 import { listTransactions } from '../transaction/list-transactions.ts'
 
@@ -12,7 +13,7 @@ interface Candidate {
   readonly meaning: string
 }
 
-/** A prompt does not wait longer than this for the names of topics and groups. */
+/** Timeout for fetching topic and group names, so that the prompt stays responsive. */
 const NAMES_TIMEOUT_MS = 500
 
 /**
@@ -37,7 +38,7 @@ export async function complete(call: Call, program: Command): Promise<number> {
   return ExitCode.ok
 }
 
-/** Which command the words name, how many arguments it has already, and the option that waits for its value. */
+/** The selected command, its argument count so far, and the option that awaits a value. */
 function locate(program: Command, words: readonly string[]) {
   let command = program
   let position = 0
@@ -89,7 +90,7 @@ async function argumentValues(call: Call, command: Command, position: number): P
 function topicNames(call: Call, typed: string): Promise<Candidate[]> {
   return names(call, 'topic', async cluster => {
     const { topics } = await cluster.metadata(null)
-    // Who begins with an underscore means those.
+    // A leading underscore selects internal topics.
     return topics.filter(({ isInternal }) => !isInternal || typed.startsWith('_')).map(({ name }) => name ?? '')
   })
 }

@@ -6,7 +6,7 @@ import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { printJson, printTable } from '../output/table.ts'
 
-/** File, environment or flag: the table has no room to say so. */
+/** The source name of static settings, which the table abbreviates. */
 const STARTED_WITH = sourceName(4)
 
 /** Settings of a topic, group or broker; only the changed ones unless --all is given. */
@@ -27,7 +27,7 @@ export async function configDescribe(call: Call<{ readonly all?: boolean }>): Pr
     .sort((a, b) => (a.name < b.name ? -1 : 1))
   if (options.json) printJson(io.stdout, rows)
   else if (rows.length === 0) {
-    io.stderr.line(`${describeResource(resource)}: every setting has its default; --all shows them`)
+    io.stderr.line(`${describeResource(resource)}: no overrides; --all shows all settings`)
   } else {
     printTable(
       io.stdout,
@@ -35,7 +35,7 @@ export async function configDescribe(call: Call<{ readonly all?: boolean }>): Pr
         { title: 'SETTING', value: row => row.name },
         { title: 'VALUE', value: row => (row.isSensitive ? '(hidden)' : (row.value ?? '')), cuts: true },
         { title: 'FROM', value: row => (row.source === STARTED_WITH ? 'start' : row.source) },
-        { title: '', value: row => (row.isReadOnly ? 'needs a restart' : ''), drops: true }
+        { title: '', value: row => (row.isReadOnly ? 'requires a restart' : ''), drops: true }
       ],
       rows
     )

@@ -1,13 +1,14 @@
 // `streambus config set`: changes settings of a topic, group or broker, either all of them or none.
-import { withCluster } from '../cluster.ts'
+
 import { alterConfigs, describeResource, parseResource, ResourceType, SET } from '../config-resource.ts'
+import { withController } from '../controller.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { keptByTopic } from '../kept.ts'
 import { printIndented, printJson } from '../output/table.ts'
 import { parseSettings, settingText } from '../setting-values.ts'
 
-/** Sets settings; all or none of them. */
+/** Applies all settings atomically. */
 export async function configSet(call: Call<{ readonly dryRun?: boolean }>): Promise<number> {
   const { io, args, options } = call
   const [kind = '', name = '', ...pairs] = args
@@ -15,7 +16,7 @@ export async function configSet(call: Call<{ readonly dryRun?: boolean }>): Prom
   const settings = parseSettings(pairs, 'setting')
   const changes = settings.map(pair => ({ ...pair, operation: SET }) as const)
   const validateOnly = options.dryRun ?? false
-  const keeps = await withCluster(call, async cluster => {
+  const keeps = await withController(call, async cluster => {
     await alterConfigs(cluster, { resource, changes, validateOnly })
     const isTold = resource.type === ResourceType.topic && !validateOnly
     return isTold ? keptByTopic(cluster, name).catch(() => null) : null
@@ -23,7 +24,7 @@ export async function configSet(call: Call<{ readonly dryRun?: boolean }>): Prom
   const set = settings.map(settingText)
   if (options.json) printJson(io.stdout, { resource: describeResource(resource), set, dryRun: validateOnly })
   else {
-    io.stdout.line(`${describeResource(resource)}: ${validateOnly ? 'possible' : 'set'}: ${set.join(', ')}`)
+    io.stdout.line(`${describeResource(resource)}: ${validateOnly ? 'valid (dry run)' : 'set'}: ${set.join(', ')}`)
     if (keeps?.text) printIndented(io.stdout, `keeps ${keeps.text}`)
   }
   return ExitCode.ok

@@ -1,14 +1,21 @@
 // `streambus consume`: prints the records of a topic.
+
+import type { Fetched } from '@streambus/client'
+import {
+  Consumer,
+  CorruptPartitionsError,
+  GroupConsumer,
+  type Range,
+  resolveRanges,
+  StartOutOfRangeError,
+  walkRecords
+} from '@streambus/client'
 import type { ClusterClient, TopicMetadata } from '@streambus/wire-client'
 import type { AdminOption } from '../admin-port.ts'
 import { withCluster } from '../cluster.ts'
-import { Consumer } from '../consume/consumer.ts'
-import type { Fetched } from '../consume/fetch-lane.ts'
-import { GroupConsumer } from '../consume/group-consumer.ts'
 import { OutputBuffer } from '../consume/output-buffer.ts'
-import { parseStart, type Range, resolveRanges } from '../consume/positions.ts'
+import { parseStart } from '../consume/parse-start.ts'
 import { jsonPrinter, type Printer, rawPrinter } from '../consume/printers.ts'
-import { walkRecords } from '../consume/walk-records.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { Progress } from '../output/progress.ts'
@@ -35,9 +42,9 @@ export interface ConsumeOptions extends AdminOption {
   readonly logicalTypes?: boolean
 }
 
-/** How long a topic that is read to its end may give nothing when --timeout does not say. */
+/** Default retry timeout when reading to the log end. */
 const GIVE_UP_MS = 60_000
-const REFUSAL = 'the broker refuses reads'
+const REFUSAL = 'the broker rejects fetches'
 
 interface State {
   records: number
@@ -48,11 +55,11 @@ interface State {
 /** Prints the records of a topic until the end, the count, or an interrupt. */
 export async function consume(call: Call<ConsumeOptions>): Promise<number> {
   const { io, options } = call
-  if (options.follow && options.exitAtEnd) throw new UsageError('--follow and --exit-at-end exclude each other')
+  if (options.follow && options.exitAtEnd) throw new UsageError('--follow and --exit-at-end are mutually exclusive')
   if (options.group !== undefined && options.partition !== undefined) {
-    throw new UsageError('--group and --partition exclude each other: the group says who reads which partitions')
+    throw new UsageError('--group and --partition are mutually exclusive: the group assigns the partitions')
   }
-  if (options.group === '') throw new UsageError('--group is empty; a name is expected')
+  if (options.group === '') throw new UsageError('--group must not be empty')
   const state: State = { records: 0, bytes: 0, isInterrupted: false }
   const progress = new Progress({
     clock: io.clock,
@@ -80,16 +87,16 @@ async function readTopic(call: Call<ConsumeOptions>, cluster: ClusterClient, sta
   const undo = io.onInterrupt(() => {
     state.isInterrupted = true
     interrupted.resolve()
-    // A member of a group still has to commit and to leave.
+    // A group member must still commit and leave.
     if (options.group === undefined) void cluster.destroy()
   })
   try {
     await read(call, cluster, { state, isDone, interrupted: interrupted.promise })
   } catch (error) {
-    if (!isDone()) throw error
+    if (!isDone()) throw explained(error, call)
   } finally {
     undo()
-    // A fetch that still waits for records is of no interest any more.
+    // Abort a fetch that is still waiting for records.
     await cluster.destroy()
   }
 }
@@ -106,13 +113,13 @@ async function read(call: Call<ConsumeOptions>, cluster: ClusterClient, reading:
   const topic = args[0] as string
   const start = parseStart(options.offset, options.timestamp, io.clock.wallMs())
   if (start.kind === 'end' && options.follow !== true && options.group === undefined) {
-    io.stderr.line('streambus: --offset end has nothing to read without --follow, which waits for new records')
+    io.stderr.line('streambus: --offset end reads nothing without --follow')
   }
   const partitions = choosePartitions(await cluster.topic(topic), options.partition ?? [])
   const stopsAtEnd = options.follow !== true
   const patienceMs = stopsAtEnd ? GIVE_UP_MS : Number.POSITIVE_INFINITY
-  const giveUpMs = options.isTimeoutGiven === true ? options.timeout : patienceMs
-  const common = { cluster, clock: io.clock, topic, stopsAtEnd, isDone, giveUpMs, onTrouble: tellTrouble(call) }
+  const retryTimeoutMs = options.isTimeoutGiven === true ? options.timeout : patienceMs
+  const common = { cluster, topic, stopsAtEnd, isDone, retryTimeoutMs, onRetry: tellTrouble(call) }
   const schemas = options.schema || options.logicalTypes ? await openSchemas(call) : null
   const makeDeliver = (ranges: ReadonlyMap<number, Range>) => {
     const deliver = deliverer(call, { ranges, stopsAtEnd, state, schemas })
@@ -122,13 +129,27 @@ async function read(call: Call<ConsumeOptions>, cluster: ClusterClient, reading:
   }
   if (options.group !== undefined) {
     const notice = (text: string): void => io.stderr.line(`streambus: ${text}`)
-    const own = { groupId: options.group, partitions, start, makeDeliver, output: io.stdout, interrupted, notice }
+    const flush = (): Promise<boolean> => io.stdout.flushed().then(() => !io.stdout.isBroken)
+    const own = { groupId: options.group, partitions, start, makeDeliver, flush, interrupted, notice }
     await new GroupConsumer({ ...common, ...own }).run()
     return
   }
   const ranges = await resolveRanges(cluster, topic, { start, partitions })
-  const wayOn = (partition: number, next: number): string => `--partition ${partition} --offset ${next}`
-  await new Consumer({ ...common, ranges, deliver: makeDeliver(ranges), wayOn }).run()
+  await new Consumer({ ...common, ranges, deliver: makeDeliver(ranges) }).run()
+}
+
+/** Restates an error of the consumer in terms of this command's options. */
+function explained(error: unknown, { args: [topic], options: { group } }: Call<ConsumeOptions>): unknown {
+  if (error instanceof StartOutOfRangeError) return new UsageError(`--${error.message}`)
+  if (!(error instanceof CorruptPartitionsError)) return error
+  const lines = [...error.batches].map(([partition, { offset, next, message }]) => {
+    const skip =
+      group === undefined
+        ? `--partition ${partition} --offset ${next}`
+        : `streambus group reset-offsets ${group} --topic ${topic}:${partition} --to-offset ${next} --execute`
+    return `partition ${partition} of ${topic} is corrupt at offset ${offset} (${message}), in transit or on the broker's disk; skip the batch with ${skip}`
+  })
+  return new Error(lines.join('\n'))
 }
 
 async function openSchemas(call: Call<ConsumeOptions>): Promise<ReadSchemas> {
@@ -146,7 +167,7 @@ function countMaxOf({ count }: ConsumeOptions): number {
   return count ?? Number.POSITIVE_INFINITY
 }
 
-/** Once for each time that nothing gets on. */
+/** Reports once per outage. */
 function tellTrouble(call: Call<ConsumeOptions>): (error: unknown, failures: number) => void {
   let tell = troubleTeller(call, REFUSAL)
   return (error, failures) => {
@@ -180,7 +201,7 @@ function deliverer({ io, args, options }: Call<ConsumeOptions>, { ranges, stopsA
     const until = stopsAtEnd ? range.end : Number.POSITIVE_INFINITY
     try {
       walkRecords(batches, record => {
-        // A batch may begin before the offset asked for, and end after the end that was promised.
+        // A batch may start before the requested offset and extend past the end offset.
         if (record.offset < range.next) return true
         if (record.offset >= until) return false
         print(schemas?.decoded(record) ?? record, partition)

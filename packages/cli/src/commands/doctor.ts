@@ -14,13 +14,13 @@ export interface DoctorOptions extends AdminOption {
   readonly interval: number
 }
 
-/** Whoever has not answered by then is in trouble, whatever --timeout allows. */
+/** Timeout per check, even if --timeout is longer. */
 const LIMIT_MS = 5_000
 
-/** Examines brokers from here. Exit code 1 when a check failed; warnings are for people. */
+/** Exit code 1 if a check failed; warnings do not affect it. */
 export async function doctor(call: Call<DoctorOptions>): Promise<number> {
   const { io, options } = call
-  // Before anything is connected to: a mistake in the command line costs no time.
+  // Read the file before connecting, so that invalid arguments fail fast.
   const file = options.config === undefined ? null : await fileOf(options.config)
   const bootstrap = bootstrapAddresses(options.bootstrap)
   const { address, missing } = await findAdminPort(call)

@@ -15,7 +15,7 @@ export interface DumpLogOptions {
   readonly quiet?: boolean
 }
 
-/** Prints and checks log files; failure when one of them is damaged. */
+/** Prints and checks log files. Fails if one is corrupt. */
 export async function dumpLog({ io, args, options }: Call<DumpLogOptions>): Promise<number> {
   const { json = false, quiet = false, records = false, values = false } = options
   const report = new Report(io.stdout, { json, quiet })
@@ -46,7 +46,7 @@ async function dumpFile(file: DumpFile, report: Report, options: { records: bool
     case 'offset-checkpoint':
     case 'manifest':
       return dumpCheckpoint(file, report)
-    // findFiles leaves out what says nothing about records.
+    // findFiles omits unrelated files.
     case 'other':
   }
 }

@@ -5,7 +5,7 @@ import { describeFeatures } from '../features.ts'
 import type { Call } from '../io.ts'
 import { printJson, printTable } from '../output/table.ts'
 
-/** As the first broker that answers sees them. */
+/** As reported by the first broker that responds. */
 export async function featureList(call: Call): Promise<number> {
   const { io, options } = call
   const features = await withCluster(call, cluster => describeFeatures(cluster))

@@ -1,11 +1,11 @@
-// `streambus group delete`: deletes consumer groups after asking for confirmation.
+// `streambus group delete`: deletes consumer groups after confirmation.
+
+import { fromCoordinators, unknownGroup } from '@streambus/client'
 import { deleteGroupsApi, Errors, errorByCode } from '@streambus/protocol'
 import { BrokerError, type ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
 import { confirm } from '../confirm.ts'
-import { fromCoordinators } from '../coordinators.ts'
 import { ExitCode } from '../exit-codes.ts'
-import { unknownGroup } from '../group/describe-groups.ts'
 import type { Call } from '../io.ts'
 import { printable } from '../output/format.ts'
 import { printJson } from '../output/table.ts'
@@ -20,7 +20,7 @@ interface Refusal {
   readonly error: BrokerError
 }
 
-/** Deletes all named groups or reports the first refusal after printing what was done. Asks before, unless --yes. */
+/** Deletes the named groups, prints the results, then throws the first error. Prompts unless --yes is given. */
 export async function groupDelete(call: Call<GroupDeleteOptions>): Promise<number> {
   const { io, args, options } = call
   const groupIds = [...new Set(args)]
@@ -50,9 +50,9 @@ function questionFor(groupIds: readonly string[]): string {
   return `delete ${what} ${printable(groupIds.join(', '))} with all committed offsets? This cannot be undone`
 }
 
-/** Those that were not deleted, in the order of `groupIds`. */
+/** The groups that were not deleted, in the order of `groupIds`. */
 async function deleteGroups(cluster: ClusterClient, groupIds: readonly string[]): Promise<Refusal[]> {
-  // Kept over attempts: what the first one deleted is unknown to the second.
+  // Shared across retries: a group deleted by the first attempt is unknown in the second.
   const deleted = new Set<string>()
   const refused = await fromCoordinators(cluster, groupIds, async (connection, coordinated) => {
     const rest = coordinated.keys.filter(groupId => !deleted.has(groupId))
@@ -71,7 +71,7 @@ function errorOf(groupId: string, errorCode: number): BrokerError {
   if (errorCode === Errors.GROUP_ID_NOT_FOUND.code) return unknownGroup(groupId)
   const isBusy = errorCode === Errors.NON_EMPTY_GROUP.code
   const detail = isBusy
-    ? `still has members (\`streambus group describe --members\` shows them); stop them, wait until they have left, then try again`
+    ? 'still has members (see `streambus group describe --members`); stop them, wait until they have left, then retry'
     : null
   return new BrokerError(errorByCode(errorCode), `group ${groupId}`, detail)
 }
@@ -80,5 +80,5 @@ function throwFirst([first, ...others]: readonly Refusal[]): void {
   if (first === undefined) return
   if (others.length === 0) throw first.error
   const names = others.map(({ groupId }) => groupId).join(', ')
-  throw new BrokerError(errorByCode(first.error.code), `${first.error.message}; not deleted either: ${names}`)
+  throw new BrokerError(errorByCode(first.error.code), `${first.error.message}; also not deleted: ${names}`)
 }

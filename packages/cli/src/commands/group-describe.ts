@@ -1,11 +1,13 @@
 // `streambus group describe`: prints the offsets, lag, members or state of consumer groups.
+
+import { describeGroups, type GroupDescription, type MemberDescription, MissingBrokers } from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import { assignmentText, partitionCount } from '../group/assignment.ts'
-import { describeGroups, type GroupDescription, type GroupMember } from '../group/describe-groups.ts'
-import { type GroupLag, lagOfGroups } from '../group/partition-lag.ts'
+import { type GroupLag, lagOfGroups, lagText } from '../group/partition-lag.ts'
 import type { Call } from '../io.ts'
+import { partialNotice, UNKNOWN } from '../output/partial.ts'
 import { bold, printFacts, printJson, printTable } from '../output/table.ts'
 import type { Sink } from '../sink.ts'
 import { UsageError } from '../usage-error.ts'
@@ -16,14 +18,15 @@ export interface GroupDescribeOptions extends WatchOptions {
   readonly state?: boolean
 }
 
-/** One group after the other: offsets and lag, or with --members or --state those alone. */
+/** Prints offsets and lag for each group, or only its members or state. */
 export async function groupDescribe(call: Call<GroupDescribeOptions>): Promise<number> {
   const { io, args, options } = call
-  if (options.members && options.state)
-    throw new UsageError('--members and --state exclude each other; give one of them')
+  if (options.members && options.state) throw new UsageError('--members and --state are mutually exclusive')
   const isBrief = options.members === true || options.state === true
   const wanted = [...new Set(args)]
+  let missing = new MissingBrokers()
   const look = async (cluster: ClusterClient): Promise<GroupLag[]> => {
+    missing = new MissingBrokers()
     const described = new Map((await describeGroups(cluster, wanted)).map(each => [each.groupId, each]))
     const groups: GroupDescription[] = []
     for (const groupId of wanted) {
@@ -31,8 +34,8 @@ export async function groupDescribe(call: Call<GroupDescribeOptions>): Promise<n
       if (each?.error) throw each.error
       if (each?.group) groups.push(each.group)
     }
-    if (isBrief) return groups.map(group => ({ group, partitions: [], totalLag: 0 }))
-    return lagOfGroups(cluster, groups)
+    if (isBrief) return groups.map(group => ({ group, partitions: [], totalLag: 0, knownLag: 0, deletedLag: 0 }))
+    return lagOfGroups(cluster, groups, missing)
   }
   const printAll = (sink: Sink, found: readonly GroupLag[]): void => {
     for (const each of found) print(sink, each, options)
@@ -40,12 +43,13 @@ export async function groupDescribe(call: Call<GroupDescribeOptions>): Promise<n
   if (isWatching(call)) {
     const frame = async (cluster: ClusterClient): Promise<string[]> => {
       const found = await look(cluster)
-      return printedLines(io.stdout, sink => printAll(sink, found))
+      return [...partialNotice(missing.ids), ...printedLines(io.stdout, sink => printAll(sink, found))]
     }
     await watchCluster(call, { what: wanted.join(', '), frame })
     return ExitCode.ok
   }
   const found = await withCluster(call, look)
+  for (const notice of partialNotice(missing.ids)) io.stderr.line(`streambus: ${notice}`)
   if (!options.json) printAll(io.stdout, found)
   else
     printJson(
@@ -74,7 +78,7 @@ function toJson({ group, partitions, totalLag }: GroupLag, isBrief: boolean) {
 function print(sink: Sink, found: GroupLag, { members, state }: GroupDescribeOptions): void {
   const { group } = found
   sink.line(bold(sink, `Group ${group.groupId}`))
-  printFacts(sink, [...facts(group), ...(members || state ? [] : [['lag', found.totalLag] as const])])
+  printFacts(sink, [...facts(group), ...(members || state ? [] : [['lag', found.totalLag ?? 'unknown'] as const])])
   if (members) printMembers(sink, group)
   else if (!state) printPartitions(sink, found)
 }
@@ -84,7 +88,7 @@ function facts(group: GroupDescription): (readonly [string, string | number])[] 
   return [
     ['state', state],
     ['type', type],
-    ['protocol', protocolType || 'none: only stores offsets'],
+    ['protocol', protocolType || 'none (offsets only)'],
     ['assignor', assignor || 'none'],
     ['coordinator', `broker ${coordinator}`],
     ...(epoch === null ? [] : [['epoch', `${epoch}, assigned ${assignmentEpoch}`] as const]),
@@ -100,8 +104,8 @@ function printPartitions(sink: Sink, { partitions }: GroupLag): void {
       { title: 'TOPIC', value: row => row.topic, cuts: true },
       { title: 'PARTITION', value: row => row.partition, align: 'right' },
       { title: 'COMMITTED', value: row => row.committed ?? '-', align: 'right' },
-      { title: 'END', value: row => row.end ?? '-', align: 'right' },
-      { title: 'LAG', value: row => row.lag ?? '-', align: 'right' },
+      { title: 'END', value: row => row.end ?? UNKNOWN, align: 'right' },
+      { title: 'LAG', value: lagText, align: 'right' },
       { title: 'MEMBER', value: row => row.owner?.memberId ?? '-', cuts: true, drops: true },
       { title: 'CLIENT', value: row => row.owner?.clientId ?? '-', cuts: true },
       { title: 'HOST', value: row => row.owner?.host ?? '-', drops: true },
@@ -114,8 +118,17 @@ function printPartitions(sink: Sink, { partitions }: GroupLag): void {
 function printMembers(sink: Sink, { members, type }: GroupDescription): void {
   if (members.length === 0) return
   const epochs = [
-    { title: 'EPOCH', value: (row: GroupMember) => row.epoch ?? '-', align: 'right' as const, drops: true as const },
-    { title: 'TARGET', value: (row: GroupMember) => assignmentText(row.target ?? []) || '-', drops: true as const }
+    {
+      title: 'EPOCH',
+      value: (row: MemberDescription) => row.epoch ?? '-',
+      align: 'right' as const,
+      drops: true as const
+    },
+    {
+      title: 'TARGET',
+      value: (row: MemberDescription) => assignmentText(row.target ?? []) || '-',
+      drops: true as const
+    }
   ]
   printTable(
     sink,
@@ -136,7 +149,7 @@ function printMembers(sink: Sink, { members, type }: GroupDescription): void {
   )
 }
 
-function memberAssignment({ assignment, assignmentBytes }: GroupMember): string {
+function memberAssignment({ assignment, assignmentBytes }: MemberDescription): string {
   if (assignment === null) return `(${assignmentBytes} bytes)`
   return assignmentText(assignment) || '-'
 }

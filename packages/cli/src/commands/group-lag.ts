@@ -1,118 +1,145 @@
 // `streambus group lag`: prints the lag of consumer groups, the largest first.
+
+import {
+  describeGroups,
+  type GroupDescription,
+  hasCommittedOffsets,
+  isUnknownGroup,
+  listGroups,
+  MissingBrokers
+} from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
 import { type AdminOption, type AdminPort, findAdminPort } from '../admin-port.ts'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
-import { describeGroups, type GroupDescription, isUnknownGroup } from '../group/describe-groups.ts'
-import { hasCommittedOffsets, listGroups } from '../group/list-groups.ts'
-import { type GroupLag, lagOfGroups } from '../group/partition-lag.ts'
-import { seenGroups } from '../group/seen-groups.ts'
+import { findAdminGroups } from '../group/admin-groups.ts'
+import { type GroupLag, lagOfGroups, lagText } from '../group/partition-lag.ts'
 import { type Seen, type Standing, statusOf, statusText } from '../group/standing.ts'
 import { unreadSeconds } from '../group/unread-age.ts'
 import type { Call } from '../io.ts'
 import { formatDuration } from '../output/format.ts'
+import { partialNotice, UNKNOWN } from '../output/partial.ts'
 import { bold, printJson, renderTable } from '../output/table.ts'
 import { isWatching, type WatchOptions, watchCluster } from '../watch-cluster.ts'
 
 /** Lag of groups in total and by partition, the largest first; once, or with --watch until interrupted. */
 export async function groupLag(call: Call<LagOptions>): Promise<number> {
   const { io, options } = call
-  const judge = judgeOf(call)
+  const measure = measurer(call)
   if (isWatching(call)) {
     const what = call.args.length === 0 ? 'all groups' : call.args.join(', ')
     await watchCluster(call, {
       what,
-      frame: async cluster => frameLines(await judge(cluster, await measure(call, cluster)), io.stdout.size.columns)
+      frame: async cluster => frameLines(await measure(cluster), io.stdout.size.columns)
     })
     return ExitCode.ok
   }
-  const found = await withCluster(call, async cluster => judge(cluster, await measure(call, cluster)))
-  if (options.json) printJson(io.stdout, found.map(toJson))
-  else if (found.length === 0) io.stderr.line(NO_GROUPS)
-  else {
-    for (const [index, table] of tables(found, io.stdout.size.columns).entries()) {
+  const { groups, missingBrokers } = await withCluster(call, measure)
+  for (const notice of partialNotice(missingBrokers)) io.stderr.line(`streambus: ${notice}`)
+  if (options.json)
+    printJson(
+      io.stdout,
+      groups.map(group => toJson(group, missingBrokers))
+    )
+  else if (groups.length > 0) {
+    for (const [index, table] of tables(groups, io.stdout.size.columns).entries()) {
       const [title = '', ...lines] = table
       if (index > 0) io.stdout.line('')
       io.stdout.line(bold(io.stdout, title))
       for (const line of lines) io.stdout.line(line)
     }
-  }
+  } else if (missingBrokers.length === 0) io.stderr.line(NO_GROUPS)
   return ExitCode.ok
 }
 
-/** Without it the lag is told all the same. */
-const ADMIN_MS = 3_000
+/** Timeout for the admin API. Lag is still reported without it. */
+const ADMIN_MS = 5_000
 
-const NO_GROUPS = 'no groups yet; one begins when a consumer joins it or commits offsets for it'
+const NO_GROUPS = 'no consumer groups; a group is created when a consumer joins it or commits offsets'
 
-function frameLines(found: readonly JudgedGroup[], columns: number): string[] {
-  if (found.length === 0) return [NO_GROUPS]
-  return tables(found, columns).flatMap((table, index) => (index === 0 ? table : ['', ...table]))
+function frameLines({ groups, missingBrokers }: Measurement, columns: number): readonly string[] {
+  const notice = partialNotice(missingBrokers)
+  if (groups.length === 0) return notice.length > 0 ? notice : [NO_GROUPS]
+  return [...notice, ...tables(groups, columns).flatMap((table, index) => (index === 0 ? table : ['', ...table]))]
 }
 
 interface LagOptions extends WatchOptions, AdminOption {}
 
 interface JudgedGroup extends GroupLag {
-  /** Without what consumers are never given, if the broker tells of that. */
-  readonly unread: number
+  /** The records that a consumer would receive, like `lag` in the admin API; null if unknown. */
+  readonly unread: number | null
   readonly standing: Standing
 }
 
-/**
- * Adds how each group gets on: as the broker says on its admin port, else as its members and unread records tell. The
- * port is looked for once.
- */
-function judgeOf(call: Call<LagOptions>) {
+interface Measurement {
+  /** The largest lag first, after the groups whose lag is unknown. */
+  readonly groups: readonly JudgedGroup[]
+  readonly missingBrokers: readonly number[]
+}
+
+/** Reads lag through the Kafka protocol, and adds the admin API's evaluation if there is an admin port. */
+function measurer(call: Call<LagOptions>): (cluster: ClusterClient) => Promise<Measurement> {
   const { io, options } = call
   let port: Promise<AdminPort> | null = null
-  const ask = async (cluster: ClusterClient, found: readonly GroupLag[]): Promise<ReadonlyMap<string, Seen>> => {
+  const evaluate = async (cluster: ClusterClient, found: readonly GroupLag[]): Promise<ReadonlyMap<string, Seen>> => {
     port ??= findAdminPort(call)
     const { address } = await port
     if (address === null || found.length === 0) return new Map()
     const { clusterId } = await cluster.metadata([])
     const groupIds = found.map(({ group }) => group.groupId)
-    return seenGroups({ address, timeoutMs: Math.min(options.timeout, ADMIN_MS), groupIds, clusterId })
+    return findAdminGroups({ address, timeoutMs: Math.min(options.timeout, ADMIN_MS) }, { groupIds, clusterId })
   }
-  return async (cluster: ClusterClient, found: readonly GroupLag[]): Promise<JudgedGroup[]> => {
-    const seen = await ask(cluster, found).catch((error: Error): ReadonlyMap<string, Seen> => {
-      if (options.verbose) io.stderr.line(`without the admin port: ${error.message}`)
+  return async cluster => {
+    const missing = new MissingBrokers()
+    const found = await readLag(call, cluster, missing)
+    const seen = await evaluate(cluster, found).catch((error: Error): ReadonlyMap<string, Seen> => {
+      if (options.verbose) io.stderr.line(`continuing without the admin port: ${error.message}`)
       return new Map()
     })
-    const judged: JudgedGroup[] = []
+    const groups: JudgedGroup[] = []
     for (const each of found) {
-      const known = seen.get(each.group.groupId) ?? null
-      const lagSeconds = known?.lagSeconds ?? (await unreadSeconds(cluster, each, io.clock.wallMs()))
-      const { group, totalLag } = each
-      const unread = Math.max(0, totalLag - (known?.hiddenOffsets ?? 0))
+      const { group, totalLag, deletedLag } = each
+      const known = seen.get(group.groupId) ?? null
+      const lagSeconds =
+        totalLag === null ? null : (known?.lagSeconds ?? (await unreadSeconds(cluster, each, io.clock.wallMs())))
+      const unread = totalLag === null ? null : Math.max(0, totalLag - deletedLag - (known?.hiddenOffsets ?? 0))
       const status = statusOf({ unread, members: group.members.length, state: group.state }, known)
-      judged.push({ ...each, unread, standing: { lagSeconds, status } })
+      groups.push({ ...each, unread, standing: { lagSeconds, status } })
     }
-    return judged
+    return { groups, missingBrokers: missing.ids }
   }
 }
 
-/** The named groups, which must exist, or all; the largest total first. */
-async function measure({ io, args }: Call, cluster: ClusterClient): Promise<GroupLag[]> {
+/** The named groups, which must exist, or all groups. */
+async function readLag({ io, args }: Call, cluster: ClusterClient, missing: MissingBrokers): Promise<GroupLag[]> {
   const named = [...new Set(args)]
   const ids =
-    named.length > 0 ? named : (await listGroups(cluster)).filter(hasCommittedOffsets).map(each => each.groupId)
+    named.length > 0
+      ? named
+      : (await listGroups(cluster, missing)).filter(hasCommittedOffsets).map(each => each.groupId)
   const groups: GroupDescription[] = []
   for (const described of await describeGroups(cluster, ids)) {
     if (described.group !== null) groups.push(described.group)
     else if (named.length > 0) throw described.error
-    // One that ended since it was listed is no trouble.
+    // A group that was deleted since it was listed is not an error.
     else if (!isUnknownGroup(described)) io.stderr.line(`streambus: ${described.error.message}`)
   }
-  const found = await lagOfGroups(cluster, groups)
-  return found.sort((a, b) => b.totalLag - a.totalLag || (a.group.groupId < b.group.groupId ? -1 : 1))
+  const rank = ({ totalLag }: GroupLag): number => totalLag ?? Number.MAX_SAFE_INTEGER
+  const found = await lagOfGroups(cluster, groups, missing)
+  return found.sort((a, b) => rank(b) - rank(a) || (a.group.groupId < b.group.groupId ? -1 : 1))
 }
 
-function toJson({ group, partitions, totalLag, unread, standing }: JudgedGroup) {
+function toJson(
+  { group, partitions, totalLag, knownLag, unread, standing }: JudgedGroup,
+  missingBrokers: readonly number[]
+) {
   return {
     group: group.groupId,
     state: group.state,
     totalLag,
+    knownLag,
     unread,
+    missingBrokers,
     members: group.members.length,
     ...standing,
     partitions: [...partitions].sort(byLag).map(({ owner, ...partition }) => ({
@@ -126,8 +153,8 @@ function byLag(a: { readonly lag: number | null }, b: { readonly lag: number | n
   return (b.lag ?? -1) - (a.lag ?? -1)
 }
 
-/** Only where transactions make it another number. */
-const UNREAD = { title: 'UNREAD', value: (row: JudgedGroup) => row.unread, align: 'right' } as const
+/** Shown only if it differs from the total lag. */
+const UNREAD = { title: 'UNREAD', value: (row: JudgedGroup) => row.unread ?? UNKNOWN, align: 'right' } as const
 
 /** Totals by group, then partitions. Names are cut so that numbers stay within `columns`. */
 function tables(found: readonly JudgedGroup[], columns?: number): string[][] {
@@ -140,11 +167,12 @@ function tables(found: readonly JudgedGroup[], columns?: number): string[][] {
       { title: 'STATE', value: row => row.group.state },
       { title: 'MEMBERS', value: row => row.group.members.length, align: 'right' },
       { title: 'PARTITIONS', value: row => row.partitions.length, align: 'right', drops: true },
-      { title: 'TOTAL LAG', value: row => row.totalLag, align: 'right' },
+      { title: 'TOTAL LAG', value: row => row.totalLag ?? UNKNOWN, align: 'right' },
       ...(found.some(({ totalLag, unread }) => unread !== totalLag) ? [UNREAD] : []),
       {
         title: 'LARGEST',
-        value: row => row.partitions.reduce((most, { lag }) => Math.max(most, lag ?? 0), 0),
+        value: row =>
+          row.totalLag === null ? UNKNOWN : row.partitions.reduce((most, { lag }) => Math.max(most, lag ?? 0), 0),
         align: 'right',
         drops: true
       },
@@ -161,8 +189,8 @@ function tables(found: readonly JudgedGroup[], columns?: number): string[][] {
       { title: 'TOPIC', value: row => row.topic, cuts: true },
       { title: 'PARTITION', value: row => row.partition, align: 'right' },
       { title: 'COMMITTED', value: row => row.committed ?? '-', align: 'right' },
-      { title: 'END', value: row => row.end ?? '-', align: 'right' },
-      { title: 'LAG', value: row => row.lag ?? '-', align: 'right' },
+      { title: 'END', value: row => row.end ?? UNKNOWN, align: 'right' },
+      { title: 'LAG', value: lagText, align: 'right' },
       { title: 'CLIENT', value: row => row.owner?.clientId ?? '-', cuts: true },
       { title: '', value: row => row.note, wraps: true }
     ],
@@ -174,5 +202,5 @@ function tables(found: readonly JudgedGroup[], columns?: number): string[][] {
 
 function behindText({ lagSeconds, status }: Standing): string {
   if (status === 'up-to-date') return '0s'
-  return lagSeconds === null ? '-' : formatDuration(lagSeconds * 1000)
+  return lagSeconds === null ? UNKNOWN : formatDuration(lagSeconds * 1000)
 }

@@ -1,10 +1,11 @@
 // `streambus group list`: lists consumer groups, optionally by state and type.
+
+import { describeGroups, listGroups, MissingBrokers } from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
-import { describeGroups } from '../group/describe-groups.ts'
-import { listGroups } from '../group/list-groups.ts'
 import type { Call } from '../io.ts'
+import { partialNotice } from '../output/partial.ts'
 import { type Column, printJson, printTable } from '../output/table.ts'
 import { UsageError } from '../usage-error.ts'
 import { isWatching, printedLines, type WatchOptions, watchCluster } from '../watch-cluster.ts'
@@ -39,13 +40,15 @@ export async function groupList(call: Call<GroupListOptions>): Promise<number> {
   const { io, options } = call
   const isState = filterOf(options.state, '--state', STATES)
   const isType = filterOf(options.type, '--type', TYPES)
+  let missing = new MissingBrokers()
   const look = async (cluster: ClusterClient): Promise<Row[]> => {
-    const listed = (await listGroups(cluster)).filter(({ type }) => isType(type))
+    missing = new MissingBrokers()
+    const listed = (await listGroups(cluster, missing)).filter(({ type }) => isType(type))
     const ids = listed.map(({ groupId }) => groupId)
     const groups = new Map((await describeGroups(cluster, ids)).map(({ groupId, group }) => [groupId, group]))
     const rows = listed.map(({ groupId, state, type, protocolType }) => {
       const group = groups.get(groupId)
-      // Brokers before Kafka 2.6 list no states.
+      // Brokers before Kafka 2.6 do not list states.
       const known = state || (group?.state ?? '')
       return { group: groupId, state: known, type, protocolType, members: group?.members.length ?? null }
     })
@@ -54,10 +57,14 @@ export async function groupList(call: Call<GroupListOptions>): Promise<number> {
   const lines = (rows: readonly Row[]) =>
     rows.length === 0 ? [noneText(options)] : printedLines(io.stdout, sink => printTable(sink, COLUMNS, rows))
   if (isWatching(call)) {
-    await watchCluster(call, { what: 'groups', frame: async cluster => lines(await look(cluster)) })
+    await watchCluster(call, {
+      what: 'groups',
+      frame: cluster => look(cluster).then(rows => [...partialNotice(missing.ids), ...lines(rows)])
+    })
     return ExitCode.ok
   }
   const rows = await withCluster(call, look)
+  for (const notice of partialNotice(missing.ids)) io.stderr.line(`streambus: ${notice}`)
   if (options.json) printJson(io.stdout, rows)
   else if (rows.length === 0) io.stderr.line(noneText(options))
   else printTable(io.stdout, COLUMNS, rows)
@@ -73,12 +80,11 @@ const COLUMNS: readonly Column<Row>[] = [
 ]
 
 function noneText({ state, type }: GroupListOptions): string {
-  if (state !== undefined || type !== undefined)
-    return 'no group of that state and type; `streambus group list` shows all'
-  return 'no groups yet; one begins when a consumer joins it or commits offsets for it'
+  if (state !== undefined || type !== undefined) return 'no groups match; `streambus group list` lists all groups'
+  return 'no consumer groups; a group is created when a consumer joins it or commits offsets'
 }
 
-/** Upper and lower case are the same; several values by commas or by repeating. Throws UsageError. */
+/** Case-insensitive; values may be comma-separated or repeated. Throws UsageError. */
 function filterOf(
   wanted: readonly string[] | undefined,
   option: string,
@@ -89,7 +95,7 @@ function filterOf(
   const names = new Map(allowed.map(name => [name.toLowerCase(), name]))
   for (const value of values) {
     if (names.has(value.toLowerCase())) continue
-    throw new UsageError(`${option} is '${value}'; one or more of ${allowed.join(', ')} are expected`)
+    throw new UsageError(`${option} is '${value}'; expected one or more of ${allowed.join(', ')}`)
   }
   const chosen = new Set(values.map(value => value.toLowerCase()))
   return value => chosen.has(value.toLowerCase())

@@ -1,10 +1,17 @@
 // `streambus group reset-offsets`: shows new offsets for a group without members, and commits them with --execute.
+
+import {
+  commitOffsets,
+  describeGroups,
+  fetchCommitted,
+  type GroupDescription,
+  isUnknownGroup,
+  type PartitionOffset
+} from '@streambus/client'
 import { Errors } from '@streambus/protocol'
 import { BrokerError, type ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
-import { commitOffsets, fetchCommitted, type PartitionOffset } from '../group/committed-offsets.ts'
-import { describeGroups, type GroupDescription, isUnknownGroup } from '../group/describe-groups.ts'
 import { formatOffset, type OffsetsFile, readOffsetsFile } from '../group/offsets-file.ts'
 import { planReset, type ResetPlan, type ResetRow } from '../group/reset-plan.ts'
 import { parseTarget, type ResetTarget, type TargetOptions } from '../group/reset-target.ts'
@@ -21,11 +28,11 @@ export interface GroupResetOptions extends TargetOptions {
   readonly dryRun?: boolean
 }
 
-/** Everything the command line says, checked before a broker is asked. */
+/** The validated command line. */
 interface Order {
   readonly groupId: string
   readonly target: ResetTarget
-  /** Null: what the group has committed, or what the file names. */
+  /** Null: the group's committed partitions, or those in the file. */
   readonly topics: TopicSelection | null
   readonly file: OffsetsFile
 }
@@ -60,33 +67,29 @@ export async function groupResetOffsets(call: ResetCall): Promise<number> {
 async function readOrder({ io, args, options }: ResetCall): Promise<Order> {
   const groupId = args[0] as string
   const { topic: texts, allTopics = false } = options
-  if (options.execute && options.dryRun)
-    throw new UsageError('--execute and --dry-run exclude each other; give one of them')
+  if (options.execute && options.dryRun) throw new UsageError('--execute and --dry-run are mutually exclusive')
   if (options.export && options.json) {
-    throw new UsageError('--export prints CSV and --json JSON; give one of them')
+    throw new UsageError('--export (CSV) and --json are mutually exclusive')
   }
   const target = parseTarget(options, io.clock.wallMs())
   if (target.kind === 'current' && options.execute) {
-    throw new UsageError(
-      '--export alone changes nothing, so there is nothing to --execute; say where the offsets should go'
-    )
+    throw new UsageError('--execute requires a target, such as --to-earliest; --export alone changes nothing')
   }
-  if (texts !== undefined && allTopics)
-    throw new UsageError('--topic and --all-topics exclude each other; give one of them')
+  if (texts !== undefined && allTopics) throw new UsageError('--topic and --all-topics are mutually exclusive')
   if (target.kind === 'file') {
     if (texts !== undefined)
-      throw new UsageError('--topic and --from-file exclude each other: the file names the topics')
+      throw new UsageError('--topic and --from-file are mutually exclusive: the file lists the topics')
     return { groupId, target, topics: null, file: await readOffsetsFile(target.path, groupId) }
   }
   if (texts === undefined && !allTopics) {
     throw new UsageError(
-      'nothing says which topics: give --topic TOPIC, --topic TOPIC:0,1,2, or --all-topics for all that the group has committed'
+      'specify the topics: --topic TOPIC, --topic TOPIC:0,1,2, or --all-topics for all topics with committed offsets'
     )
   }
   return { groupId, target, topics: texts === undefined ? null : parseTopics(texts), file: NO_FILE }
 }
 
-/** Throws BrokerError NON_EMPTY_GROUP while somebody is in the group. Returns whether the group does not exist yet. */
+/** Throws NON_EMPTY_GROUP if the group has members. Returns true if the group does not exist yet. */
 async function requireNoMembers(cluster: ClusterClient, groupId: string): Promise<boolean> {
   const [described] = await describeGroups(cluster, [groupId])
   if (described === undefined || isUnknownGroup(described)) return true
@@ -96,7 +99,7 @@ async function requireNoMembers(cluster: ClusterClient, groupId: string): Promis
   throw new BrokerError(
     Errors.NON_EMPTY_GROUP,
     `group ${groupId}`,
-    `has ${members.length} member(s) and is ${state}; offsets can be reset only while nobody is in it: stop ${namesOf(members)}, wait until they have left (a crashed one, until its session times out), then try again`
+    `has ${members.length} member(s) and is ${state}; offsets can be reset only for an inactive group: stop ${namesOf(members)}, wait until they have left (for a crashed consumer, until its session times out), then retry`
   )
 }
 
@@ -115,16 +118,16 @@ async function makePlan(cluster: ClusterClient, { groupId, target, topics, file 
   const skipsMissing = topics === null && !isFile
   const plan = await planReset(cluster, { target, partitions, committed, fromFile: file.offsets, skipsMissing })
   const warnings = [...plan.warnings]
-  if (file.otherCount > 0) warnings.push(`${file.otherCount} line(s) of the file are for other groups and left out`)
+  if (file.otherCount > 0) warnings.push(`ignored ${file.otherCount} line(s) of the file that belong to other groups`)
   return { rows: plan.rows, warnings } satisfies ResetPlan
 }
 
 function nothingToDo(groupId: string, isFile: boolean, { otherCount }: OffsetsFile): UsageError {
   if (!isFile) {
-    return new UsageError(`--all-topics: group ${groupId} has committed nothing; name the topics with --topic TOPIC`)
+    return new UsageError(`--all-topics: group ${groupId} has no committed offsets; specify topics with --topic TOPIC`)
   }
   const others = otherCount > 0 ? `, only ${otherCount} line(s) for other groups` : ''
-  return new UsageError(`--from-file holds no offsets for group ${groupId}${others}`)
+  return new UsageError(`--from-file contains no offsets for group ${groupId}${others}`)
 }
 
 function partitionsOf(offsets: readonly PartitionOffset[]): Map<string, number[]> {
@@ -159,7 +162,7 @@ function report({ io, args, options }: ResetCall, rows: readonly ResetRow[]): vo
   )
   const group = printable(args[0] as string)
   if (isDone) io.stderr.line(`group ${group}: ${rows.length} offset(s) committed`)
-  else io.stderr.line('dry run: nothing was changed; the same with --execute commits the new offsets')
+  else io.stderr.line('dry run: nothing was changed; add --execute to commit the new offsets')
 }
 
 function changeText({ old, new: taken }: ResetRow): string {

@@ -1,11 +1,10 @@
 // `streambus produce`: sends records from files or standard input to a topic.
 import { randomInt } from 'node:crypto'
 import { decodeText, TextError } from '@streambus/base'
-import { initProducerIdApi } from '@streambus/protocol'
+import { Producer } from '@streambus/client'
 import type { CodecName } from '@streambus/protocol/records'
 import type { ClusterClient, TopicMetadata } from '@streambus/wire-client'
 import type { AdminOption } from '../admin-port.ts'
-import { check } from '../answers.ts'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
@@ -13,10 +12,8 @@ import { formatCount } from '../output/format.ts'
 import { Progress } from '../output/progress.ts'
 import { printJson } from '../output/table.ts'
 import { troubleTeller } from '../output/trouble.ts'
-import type { Identity } from '../produce/batch-writer.ts'
 import { InputError } from '../produce/input-error.ts'
 import { type InputFormat, type LineRules, lineRecords, type RecordTaker } from '../produce/line-records.ts'
-import { Producer } from '../produce/producer.ts'
 import { openSources, readAll, type Source } from '../produce/source.ts'
 import { TextLines } from '../produce/text-lines.ts'
 import { withUnconfirmed } from '../produce/unconfirmed.ts'
@@ -45,26 +42,23 @@ export interface ProduceOptions extends AdminOption {
   readonly keyMessage?: string
 }
 
-/** The request wants one although there is no transaction; Java's default. */
-const TRANSACTION_TIMEOUT_MS = 60_000
-
-/** A topic that the broker creates on demand is unknown for a moment; one that it does not create stays so. */
+/** An auto-created topic is briefly unknown; without auto-creation it stays unknown. */
 const CREATION_RETRY = { totalMs: 5000, pauseMs: 50, pauseMsMax: 500 }
 
-/** How long a partition may refuse what it gets when --timeout does not say; as in the Java client. */
+/** Default retry timeout, like the Java client's delivery.timeout.ms. */
 const GIVE_UP_MS = 120_000
 
 interface Counters {
   records: number
   bytes: number
   isInterrupted: boolean
-  /** Null while it is opened. */
+  /** Null until it is open. */
   producer: Producer | null
 }
 
 /**
- * Sends all sources, one after the other. On an interrupt what was read is still sent, unless there is trouble. Throws
- * InterruptedError when something is not confirmed then.
+ * Sends all sources in order. An interrupt flushes the records read so far without retries, and throws InterruptedError
+ * if any remain unacknowledged.
  */
 export async function produce(call: Call<ProduceOptions>): Promise<number> {
   const { io, args, options } = call
@@ -72,7 +66,7 @@ export async function produce(call: Call<ProduceOptions>): Promise<number> {
   refuseContradictions(options)
   const sources = openSources(io, options.file ?? [])
   if (io.stdin.isTTY && sources.some(({ stream }) => stream === io.stdin)) {
-    io.stderr.line('every line that you type is a record; Ctrl-D ends')
+    io.stderr.line('each line you type is sent as a record; press Ctrl-D to finish')
   }
   const counters: Counters = { records: 0, bytes: 0, isInterrupted: false, producer: null }
   const progress = new Progress({
@@ -84,7 +78,7 @@ export async function produce(call: Call<ProduceOptions>): Promise<number> {
   const undo = io.onInterrupt(() => {
     counters.isInterrupted = true
     for (const { stream } of sources) stream.destroy()
-    counters.producer?.hurry()
+    counters.producer?.beginShutdown()
   })
   try {
     const producer = await withCluster(
@@ -96,7 +90,7 @@ export async function produce(call: Call<ProduceOptions>): Promise<number> {
           for (const source of sources)
             if (!counters.isInterrupted) await sendSource(call, opened, { source, counters })
         } catch (error) {
-          // What is wrong with a line is no fault of those before it.
+          // An invalid line must not discard the records before it.
           await opened.flush()
           throw error
         }
@@ -109,7 +103,7 @@ export async function produce(call: Call<ProduceOptions>): Promise<number> {
     report(call, producer, { topic, counters, summary: progress.summary(), elapsedMs: progress.elapsedMs })
   } catch (error) {
     const { records, producer, isInterrupted } = counters
-    throw withUnconfirmed(error, { read: records, confirmed: producer?.confirmedRecords ?? 0, isInterrupted })
+    throw withUnconfirmed(error, { read: records, confirmed: producer?.ackedRecords ?? 0, isInterrupted })
   } finally {
     progress.stop()
     undo()
@@ -119,27 +113,21 @@ export async function produce(call: Call<ProduceOptions>): Promise<number> {
 }
 
 async function openProducer(call: Call<ProduceOptions>, cluster: ClusterClient, topic: string): Promise<Producer> {
-  const { io, options } = call
+  const { options } = call
   const headers = parsePairs(options.header ?? [], '--header')
   const metadata = await cluster.retry(() => cluster.topic(topic, { createMissing: true }), CREATION_RETRY)
-  const partitionCount = metadata.partitions.length
-  return new Producer({
-    cluster,
-    clock: io.clock,
+  return Producer.open(cluster, {
     topic,
-    partitionCount,
-    firstPartition: randomInt(partitionCount),
-    fixedPartition: fixedPartition(options, metadata),
-    keepsPartitions: options.keepPartitions === true,
+    firstPartition: randomInt(metadata.partitions.length),
+    partition: fixedPartition(options, metadata),
     acks: options.acks === 'all' ? -1 : options.acks === '1' ? 1 : 0,
-    identity: options.acks === 'all' ? await requestIdentity(cluster) : null,
     codec: options.compression,
     headers: headers.map(({ name, value }) => ({ key: name, value: Buffer.from(value) })),
     batchBytes: options.batchBytes,
     lingerMs: options.linger,
     timeoutMs: options.timeout,
-    giveUpMs: options.isTimeoutGiven === true ? options.timeout : GIVE_UP_MS,
-    onTrouble: troubleTeller(call, 'the broker refuses writes')
+    retryTimeoutMs: options.isTimeoutGiven === true ? options.timeout : GIVE_UP_MS,
+    onRetry: troubleTeller(call, 'the broker rejects writes')
   })
 }
 
@@ -147,18 +135,6 @@ function fixedPartition({ partition }: ProduceOptions, { partitions, name }: Top
   if (partition === undefined) return null
   if (partition < partitions.length) return partition
   throw new UsageError(`--partition is ${partition}; topic ${name} has partitions 0 … ${partitions.length - 1}`)
-}
-
-async function requestIdentity(cluster: ClusterClient): Promise<Identity> {
-  return cluster.retry(async () => {
-    const connection = await cluster.any()
-    const answer = await connection.send(initProducerIdApi, {
-      transactionalId: null,
-      transactionTimeoutMs: TRANSACTION_TIMEOUT_MS
-    })
-    check('producer id', answer)
-    return { producerId: answer.producerId, producerEpoch: answer.producerEpoch }
-  })
 }
 
 async function sendSource(
@@ -180,7 +156,11 @@ async function sendSource(
   const take: RecordTaker = (givenKey, given, extras) => {
     const key = givenKey === null ? null : (encode?.key?.(givenKey) ?? givenKey)
     const value = given === null ? null : (encode?.value?.(given) ?? given)
-    producer.append(key, value, extras)
+    producer.append(
+      key,
+      value,
+      options.keepPartitions || extras?.partition == null ? extras : { ...extras, partition: null }
+    )
     counters.records++
     counters.bytes += (value?.length ?? 0) + (key?.length ?? 0)
   }
@@ -193,7 +173,7 @@ async function sendSource(
     if (counters.isInterrupted) return
     if (!isOfInput(error)) throw error
     const sent = counters.records - before
-    throw new InputError(`${source.name}: ${error.message}. The ${formatCount(sent)} records before it are sent`)
+    throw new InputError(`${source.name}: ${error.message}. The ${formatCount(sent)} records before it were sent`)
   }
 }
 
@@ -227,7 +207,7 @@ async function sendLines(
   })
   for await (const chunk of stream as AsyncIterable<Buffer>) {
     lines.push(chunk)
-    if (producer.isFull) await producer.room()
+    if (producer.isFull) await producer.drained()
   }
   lines.end()
   records.end()
@@ -236,28 +216,28 @@ async function sendLines(
 function refuseContradictions(options: ProduceOptions): void {
   const { key, keySeparator, format, raw, keepPartitions, partition, null: nullText } = options
   if ((options.message !== undefined && !options.schema) || (options.keyMessage !== undefined && !options.keySchema)) {
-    throw new UsageError('--message needs --schema, and --key-message needs --key-schema')
+    throw new UsageError('--message requires --schema, and --key-message requires --key-schema')
   }
   if (key !== undefined && keySeparator !== undefined) {
-    throw new UsageError('--key and --key-separator exclude each other: the key is fixed, or in the line')
+    throw new UsageError('--key and --key-separator are mutually exclusive')
   }
   if (keySeparator !== undefined && format === 'json') {
-    throw new UsageError('--key-separator and --format json exclude each other: the object says what the key is')
+    throw new UsageError('--key-separator and --format json are mutually exclusive: each JSON object contains its key')
   }
   if (nullText !== undefined && (format === 'json' || raw)) {
-    throw new UsageError('--null is for lines of text: JSON has a null of its own, and with --raw there is no line')
+    throw new UsageError('--null cannot be combined with --format json, which has its own null, or with --raw')
   }
   if (raw && format !== 'raw') {
-    throw new UsageError(`--raw and --format ${format} exclude each other: a whole file is one record, or has many`)
+    throw new UsageError(`--raw and --format ${format} are mutually exclusive: --raw sends a whole file as one record`)
   }
   if (keepPartitions && (format !== 'json' || partition !== undefined)) {
-    throw new UsageError('--keep-partitions is for --format json without --partition: the lines say where records were')
+    throw new UsageError('--keep-partitions requires --format json and cannot be combined with --partition')
   }
 }
 
 function separatorOf({ keySeparator }: ProduceOptions): Buffer | null {
   if (keySeparator === undefined) return null
-  if (keySeparator === '') throw new UsageError('--key-separator is empty; at least one character is expected')
+  if (keySeparator === '') throw new UsageError('--key-separator must not be empty')
   return unescape(keySeparator)
 }
 

@@ -1,4 +1,4 @@
-// `streambus quorum describe`: prints who agrees on the metadata, and how far each of them is.
+// `streambus quorum describe`: prints the metadata quorum's voters and observers with their lag.
 import { Errors } from '@streambus/protocol'
 import { BrokerError } from '@streambus/wire-client'
 import { readQuorum } from '../brokers/quorum-state.ts'
@@ -11,7 +11,8 @@ import { printFacts, printJson, printTable } from '../output/table.ts'
 export async function quorumDescribe(call: Call): Promise<number> {
   const { io, options } = call
   const quorum = await withCluster(call, readQuorum)
-  if (quorum === null) throw new BrokerError(Errors.UNSUPPORTED_VERSION, 'quorum', 'this cluster does not tell of it')
+  if (quorum === null)
+    throw new BrokerError(Errors.UNSUPPORTED_VERSION, 'quorum', 'the cluster does not support DescribeQuorum')
   if (options.json) {
     printJson(io.stdout, quorum)
     return ExitCode.ok
@@ -19,22 +20,22 @@ export async function quorumDescribe(call: Call): Promise<number> {
   const { leaderId, epoch, highWatermark, voters, observers } = quorum
   const needed = Math.floor(voters.length / 2) + 1
   printFacts(io.stdout, [
-    ['leader', leaderId < 0 ? 'none: nothing can be changed now' : `broker ${leaderId}, in term ${epoch}`],
-    ['votes', `${voters.length}, of which ${needed} have to be there`],
-    ['agreed up to', highWatermark]
+    ['leader', leaderId < 0 ? 'none: metadata changes are unavailable' : `broker ${leaderId}, epoch ${epoch}`],
+    ['voters', `${voters.length}, of which ${needed} must be live`],
+    ['high watermark', highWatermark]
   ])
   const nowMs = io.clock.wallMs()
   const ago = (atMs: number): string => (atMs < 0 ? '-' : `${formatDuration(Math.max(0, nowMs - atMs))} ago`)
   const roleOf = (id: number): string =>
-    id === leaderId ? 'leads' : voters.some(each => each.id === id) ? 'votes' : 'follows'
+    id === leaderId ? 'leader' : voters.some(each => each.id === id) ? 'voter' : 'observer'
   printTable(
     io.stdout,
     [
       { title: 'BROKER', value: row => row.id, align: 'right' },
       { title: 'ROLE', value: row => roleOf(row.id) },
-      { title: 'BEHIND', value: row => row.behind ?? '?', align: 'right' },
-      { title: 'HEARD OF', value: row => ago(row.heardMs), align: 'right' },
-      { title: 'HAD EVERYTHING', value: row => ago(row.caughtUpMs), align: 'right' },
+      { title: 'LAG', value: row => row.behind ?? '?', align: 'right' },
+      { title: 'LAST FETCH', value: row => ago(row.heardMs), align: 'right' },
+      { title: 'LAST CAUGHT UP', value: row => ago(row.caughtUpMs), align: 'right' },
       { title: 'DIRECTORY', value: row => row.directoryId, cuts: true, drops: true }
     ],
     [...voters, ...observers]

@@ -1,7 +1,8 @@
 // `streambus quota remove`: removes all quotas of a user, a client id, or the pair.
+
+import { check } from '@streambus/client'
 import { alterClientQuotasApi } from '@streambus/protocol'
-import { check } from '../answers.ts'
-import { withCluster } from '../cluster.ts'
+import { withController } from '../controller.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { printJson } from '../output/table.ts'
@@ -10,7 +11,7 @@ import { allQuotas, type EntityOptions, entityOf, entityText, isSame } from '../
 export async function quotaRemove(call: Call<EntityOptions>): Promise<number> {
   const { io, options } = call
   const entity = entityOf(options)
-  return withCluster(call, async cluster => {
+  return withController(call, async cluster => {
     const found = (await allQuotas(cluster)).find(each => isSame(each.entity, entity))
     if (found === undefined) {
       io.stderr.line(`${entityText(entity)} has no quota`)

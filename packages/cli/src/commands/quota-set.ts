@@ -1,7 +1,8 @@
 // `streambus quota set`: limits what a user or a client id may use.
+
+import { check } from '@streambus/client'
 import { alterClientQuotasApi } from '@streambus/protocol'
-import { check } from '../answers.ts'
-import { withCluster } from '../cluster.ts'
+import { withController } from '../controller.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { printJson } from '../output/table.ts'
@@ -21,7 +22,7 @@ export async function quotaSet(call: Call<QuotaSetOptions>): Promise<number> {
   const entity = entityOf(options)
   const ops = opsOf(options)
   const request = { entries: [{ entity, ops }], validateOnly: false }
-  const { entries } = await withCluster(call, cluster =>
+  const { entries } = await withController(call, cluster =>
     cluster.retry(async () => (await cluster.controller()).send(alterClientQuotasApi, request))
   )
   for (const entry of entries) check(`quota of ${entityText(entity)}`, entry)
@@ -42,8 +43,8 @@ function opsOf({ produce, fetch, requests, changes }: QuotaSetOptions) {
     if (text === undefined) return []
     const value = text.trim() === '' ? Number.NaN : Number(text)
     if (Number.isFinite(value) && value > 0) return [{ key, value, remove: false }]
-    throw new UsageError(`${option} is '${text}'; a number above 0 is expected`)
+    throw new UsageError(`${option} is '${text}'; expected a number greater than 0`)
   })
-  if (ops.length === 0) throw new UsageError('say how much: --produce, --fetch, --requests or --changes')
+  if (ops.length === 0) throw new UsageError('specify a quota: --produce, --fetch, --requests or --changes')
   return ops
 }

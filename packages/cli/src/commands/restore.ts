@@ -24,7 +24,7 @@ export type RestoreOptions = ClusterRestoreOptions
 
 const NAMED_MAX = 10
 
-/** Copies a backup into empty log directories, and reads them from end to end. Starts nothing. */
+/** Copies a backup into empty log directories and verifies them. Does not start a broker. */
 export async function restore(call: Call<RestoreOptions>): Promise<number> {
   const source = path.resolve(call.args[0] as string)
   const manifest = readManifest(source)
@@ -36,8 +36,8 @@ export async function restore(call: Call<RestoreOptions>): Promise<number> {
 async function restoreBroker(call: Call<RestoreOptions>, source: string, manifest: BrokerManifest): Promise<number> {
   const { io, options } = call
   if ((options.brokers ?? options.nodeId ?? options.restoreId) !== undefined) {
-    const wayOut = 'restore it without them, let other brokers join, and run `streambus cluster reassign`'
-    throw new UsageError(`--brokers, --node-id and --restore-id need a backup made with --cluster: ${wayOut}`)
+    const wayOut = 'restore without these options, add the other brokers, and run `streambus cluster reassign`'
+    throw new UsageError(`--brokers, --node-id and --restore-id require a backup made with --cluster: ${wayOut}`)
   }
   const targets = targetsOf(manifest, options.logDirs)
   const copies = manifest.logDirs.map(({ name }, index) => ({
@@ -57,7 +57,7 @@ async function restoreBroker(call: Call<RestoreOptions>, source: string, manifes
     for (const each of copies) keepMetadataModes(each)
     return { copied: done, damage: found, own: ownCluster }
   }).catch((error: unknown) => {
-    // So that the next attempt finds them empty again.
+    // Leave the directories empty for the next attempt.
     clearAway(targets)
     throw error
   })
@@ -73,17 +73,17 @@ async function restoreBroker(call: Call<RestoreOptions>, source: string, manifes
   return damage.length > 0 ? ExitCode.damaged : ExitCode.ok
 }
 
-/** Null, with a reason in `damage`, when its metadata cannot be read: the broker will say what can be done. */
+/** Returns null and adds to `damage` if the metadata is unreadable; the broker prints the remedy on startup. */
 async function ownClusterOf(directories: readonly string[], damage: string[]): Promise<OwnCluster | null> {
   try {
     return await foundOwnCluster({ disk: nodeDisk, clock: nodeClock, prng: nodePrng, directories })
   } catch (error) {
-    damage.push(`the metadata: ${(error as Error).message}`)
+    damage.push(`metadata: ${(error as Error).message}`)
     return null
   }
 }
 
-/** The metadata, which has the credentials, and meta.properties were written anew with our umask. */
+/** The metadata, which contains credentials, and meta.properties were rewritten with this process's umask. */
 function keepMetadataModes({ from, to }: CopiedDirectory): void {
   for (const name of [METADATA_DIRECTORY, 'meta.properties', 'meta.properties.copy'].filter(each =>
     fs.existsSync(`${from}/${each}`)
@@ -97,22 +97,24 @@ function keepMetadataModes({ from, to }: CopiedDirectory): void {
 function tellOfOthers({ stdout }: Io, { clusterId, others, missing, missingId }: OwnCluster): void {
   if (others.length === 0) return
   stdout.line(
-    `it is a cluster of its own now, ${clusterId}, without broker ${others.join(', ')}: they can join it, empty`
+    `restored as the new single-broker cluster ${clusterId}; broker ${others.join(', ')} can join it with empty log directories`
   )
   if (missing.length === 0) return
   const some = missing.length > NAMED_MAX ? ', …' : ''
   stdout.line(
-    `${missing.length} partitions were on other brokers only: ${missing.slice(0, NAMED_MAX).join(', ')}${some}`
+    `${missing.length} partitions had replicas only on other brokers: ${missing.slice(0, NAMED_MAX).join(', ')}${some}`
   )
-  stdout.line(`they are offline; to begin them again, empty, start with --set log.dirs.lost=${missingId}`)
+  stdout.line(`they are offline; to recreate them empty, start with --set log.dirs.lost=${missingId}`)
 }
 
-/** As many empty directories as were copied. Throws UsageError. */
+/** One empty target per log directory in the backup. Throws UsageError. */
 function targetsOf({ logDirs }: BrokerManifest, given: string | undefined): readonly string[] {
   const targets = given === undefined ? logDirs.map(each => each.path) : namedDirectories(given)
   if (targets.length !== logDirs.length || new Set(targets).size !== targets.length) {
     const places = logDirs.map(each => each.path).join(', ')
-    throw new UsageError(`--log-dirs: the backup has ${logDirs.length} log directories (${places}); name as many`)
+    throw new UsageError(
+      `--log-dirs: the backup has ${logDirs.length} log directories (${places}); specify the same number`
+    )
   }
   requireEmpty(targets)
   return targets

@@ -1,4 +1,4 @@
-// `streambus schema register`: makes a file the next version of a subject, or only says whether it could be.
+// `streambus schema register`: registers a file as the next version of a subject, or checks its compatibility.
 import fs from 'node:fs'
 import path from 'node:path'
 import { decodeText } from '@streambus/base'
@@ -21,7 +21,8 @@ export async function schemaRegister(call: Call<Options>): Promise<number> {
   const { io, args, options } = call
   const [subject = '', file = ''] = args
   const schemaType = TYPES[path.extname(file).toLowerCase()]
-  if (schemaType === undefined) throw new UsageError(`${file} is none of ${Object.keys(TYPES).join(', ')}`)
+  if (schemaType === undefined)
+    throw new UsageError(`${file} must have one of the extensions ${Object.keys(TYPES).join(', ')}`)
   const schema = readText(file)
   if (schema.trim() === '') throw new Error(`${file} is empty`)
   const registry = await SchemaRegistry.of(call)

@@ -16,7 +16,7 @@ export async function schemaTypes(call: Call<AdminOption & { readonly key?: bool
   const types = typeScriptOf({ schemaType, schema, references }, `${topic}${options.key ? ' key' : ''}`)
   if (types === null) {
     throw new Error(
-      `${subject} is Protobuf, whose own tools write types: streambus schema show ${subject} > ${topic}.proto`
+      `${subject} is a Protobuf schema; export it and generate types with protoc: streambus schema show ${subject} > ${topic}.proto`
     )
   }
   if (options.json) printJson(io.stdout, { subject, version, types })

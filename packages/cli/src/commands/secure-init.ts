@@ -1,4 +1,4 @@
-// `streambus secure init`: makes certificates and an administrator for a broker, and says how to use them.
+// `streambus secure init`: creates certificates and an administrator, and prints how to use them.
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { printJson } from '../output/table.ts'
@@ -20,7 +20,7 @@ export async function secureInit({ io, options }: Call<SecureInitOptions>): Prom
   const files = filesIn(directory)
   const hosts = certificateHosts(files.broker)
   for (const host of hostsWithoutCertificate(files.broker, named)) {
-    io.stderr.line(`${files.broker} is not for ${host}: --renew makes one that is`)
+    io.stderr.line(`${files.broker} does not cover ${host}: issue a new certificate with --renew`)
   }
   const settings = {
     listeners: 'SASL_SSL://:9092',
@@ -31,11 +31,14 @@ export async function secureInit({ io, options }: Call<SecureInitOptions>): Prom
     printJson(io.stdout, { directory: files.directory, made, hosts, settings })
     return ExitCode.ok
   }
-  io.stderr.line(made.length === 0 ? `${files.directory} has everything` : `${files.directory}: ${made.join(', ')}`)
+  io.stderr.line(
+    made.length === 0 ? `${files.directory}: all files already exist` : `${files.directory}: ${made.join(', ')}`
+  )
   io.stderr.line(`The certificate is for ${hosts.join(', ')}`)
-  io.stdout.line('# settings of the broker; it takes them at its next start')
+  io.stdout.line('# broker settings; restart the broker to apply them')
   for (const [name, value] of Object.entries(settings)) io.stdout.line(`${name}=${value}`)
-  io.stderr.line('\nClients connect so:')
+  io.stderr.line(`
+To connect:`)
   const reachable = { bootstrap: `${hosts[0] ?? 'localhost'}:9092`, consoleUrl: settings['admin.listener'] }
   for (const line of clientHints(files, reachable)) io.stderr.line(`  ${line}`)
   return ExitCode.ok

@@ -1,4 +1,4 @@
-// `streambus start`: runs a broker in this process until it is told to stop.
+// `streambus start`: runs a broker in this process until it is signalled to stop.
 import { existsSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import type { RunOptions } from '@streambus/broker'
@@ -20,10 +20,10 @@ export interface StartOptions {
   readonly secure?: boolean
 }
 
-/** Runs a broker in this process until it is told to stop; its exit code is ours. */
+/** Resolves to the broker's exit code. */
 export async function start({ io, options }: Call<StartOptions>): Promise<number> {
   collectYoungGarbage(`${process.execArgv.join(' ')} ${io.env['NODE_OPTIONS']}`)
-  // The process that has started this one is gone, perhaps without a word.
+  // Shut down when the parent process exits, even if it was killed.
   if (options.withParent === true) process.once('disconnect', () => process.kill(process.pid, 'SIGTERM'))
   try {
     const plain = givenSettings(options)
@@ -48,16 +48,16 @@ async function startSeveral(count: number, given: RunOptions, io: Io): Promise<n
   ])
   const config = await startConfig({ ...given, environment: io.env, readFile: file => readFileSync(file) })
   const plans = planBrokers(count, config)
-  // Whoever had one broker before looks for its topics.
+  // A user who ran a single broker before would look for its topics.
   const own = config.values['log.dirs'].find(directory => existsSync(path.join(directory, 'meta.properties')))
   if (own !== undefined) {
-    const wayOut = 'to make a cluster of that one, let others join it (docs/DEPLOY.md, "Several brokers")'
+    const wayOut = 'to grow that broker into a cluster, start the other brokers with --join'
     io.stderr.line(`the topics of the single broker in ${own} are not in this cluster: ${wayOut}`)
   }
   return runBrokers(plans, given, io)
 }
 
-/** What the flags say, in the names of settings. */
+/** Converts the flags into settings. */
 export function givenSettings(options: StartOptions): RunOptions {
   const flags: Record<string, string> = Object.create(null) as Record<string, string>
   for (const { name, value } of parsePairs(options.set ?? [], '--set')) flags[name] = value

@@ -1,4 +1,5 @@
-// `streambus top`: shows live throughput, latency, lag and disk use of a broker.
+// `streambus top`: shows live throughput, latency, lag and disk usage of a cluster and one of its brokers.
+
 import { adminUrl } from '../admin-address.ts'
 import { type AdminOption, requireAdminPort } from '../admin-port.ts'
 import { ExitCode } from '../exit-codes.ts'
@@ -7,6 +8,7 @@ import type { Call } from '../io.ts'
 import { formatTimestamp } from '../output/format.ts'
 import { printJson } from '../output/table.ts'
 import { roomFor, watch } from '../output/watch.ts'
+import { sampleCluster } from '../top/cluster.ts'
 import { momentAfter, momentOf } from '../top/moments.ts'
 import { type Reading, readingOf } from '../top/reading.ts'
 import { type ScreenSize, screenOf } from '../top/screen.ts'
@@ -16,22 +18,22 @@ export interface TopOptions extends AdminOption, InternalOption {
   readonly once?: boolean
 }
 
-/** How long the first look at what grows takes. */
+/** Interval between the first two scrapes. */
 const FIRST_MS = 1_000
 
-/**
- * What a broker does now, from its metrics: again and again on a terminal, else once. Rates are those between two
- * scrapes.
- */
+/** Refreshes on a terminal, and prints once otherwise. Rates are computed between two scrapes. */
 export async function top(call: Call<TopOptions>): Promise<number> {
   const { io, options } = call
   const address = await requireAdminPort(call)
   const scraped = { address, clock: io.clock, timeoutMs: options.timeout }
   let before = await momentOf(scraped)
+  let sample = await sampleCluster(scraped)
   const read = async (): Promise<Reading> => {
     const after = await momentAfter(before, scraped)
-    const reading = readingOf({ before, after })
+    const next = await sampleCluster(scraped)
+    const reading = readingOf({ before, after }, { before: sample, after: next })
     before = after
+    sample = next
     return reading
   }
   await new Promise<void>(resolve => void io.clock.after(Math.min(FIRST_MS, options.interval), resolve))
@@ -51,7 +53,7 @@ export async function top(call: Call<TopOptions>): Promise<number> {
   await watch({
     io,
     intervalMs: options.interval,
-    frame: async () => screenOf(await read(), title(`  Ctrl-C ends this; every ${options.interval} ms`), room()),
+    frame: async () => screenOf(await read(), title(`  Ctrl-C to exit; every ${options.interval} ms`), room()),
     abort() {}
   })
   return ExitCode.ok

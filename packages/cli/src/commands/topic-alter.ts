@@ -1,9 +1,10 @@
 // `streambus topic alter`: changes the settings of a topic and adds partitions.
+
+import { check } from '@streambus/client'
 import { createPartitionsApi } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
-import { check } from '../answers.ts'
-import { withCluster } from '../cluster.ts'
 import { alterConfigs, type ConfigChange, DELETE, ResourceType, SET } from '../config-resource.ts'
+import { withController } from '../controller.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { keptByTopic } from '../kept.ts'
@@ -29,10 +30,10 @@ export async function topicAlter(call: Call<TopicAlterOptions>): Promise<number>
   ]
   const { partitions, dryRun: validateOnly = false } = options
   if (changes.length === 0 && partitions === undefined) {
-    throw new UsageError('nothing to change: give --partitions, --config or --delete-config')
+    throw new UsageError('nothing to change: specify --partitions, --config or --delete-config')
   }
   const done: string[] = []
-  const keeps = await withCluster(call, async cluster => {
+  const keeps = await withController(call, async cluster => {
     if (changes.length > 0) {
       await alterConfigs(cluster, { resource: { type: ResourceType.topic, name }, changes, validateOnly })
       done.push(`${changes.length} setting(s)`)
@@ -47,13 +48,13 @@ export async function topicAlter(call: Call<TopicAlterOptions>): Promise<number>
     printJson(io.stdout, { name, changed: done, dryRun: validateOnly, keptAtMost: keeps?.kept ?? null })
     return ExitCode.ok
   }
-  const deleted = (options.deleteConfig ?? []).map(setting => `${setting} back to its default`)
+  const deleted = (options.deleteConfig ?? []).map(setting => `${setting} reset to default`)
   const what = [
     ...settings.map(settingText),
     ...deleted,
     ...(partitions === undefined ? [] : [`${partitions} partitions`])
   ]
-  io.stdout.line(`topic ${name}: ${validateOnly ? 'possible' : 'changed'}: ${what.join(', ')}`)
+  io.stdout.line(`topic ${name}: ${validateOnly ? 'valid (dry run)' : 'changed'}: ${what.join(', ')}`)
   if (keeps?.text) printIndented(io.stdout, `keeps ${keeps.text}`)
   return ExitCode.ok
 }

@@ -1,7 +1,7 @@
 // `streambus topic create`: creates one or more topics.
-import { type CreateTopicsResponse, createTopicsApi, Errors } from '@streambus/protocol'
-import { check } from '../answers.ts'
-import { withCluster } from '../cluster.ts'
+import { check, createTopics } from '@streambus/client'
+import { type CreateTopicsResponse, Errors } from '@streambus/protocol'
+import { withController } from '../controller.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { type KeptByTopic, keptByTopic } from '../kept.ts'
@@ -16,34 +16,24 @@ export interface TopicCreateOptions {
   readonly dryRun?: boolean
 }
 
-/** Creates all named topics or reports the first refusal after printing what was done. */
+/** Creates the named topics, prints the results, then throws the first error. */
 export async function topicCreate(call: Call<TopicCreateOptions>): Promise<number> {
   const { args, options } = call
   const configs = parseSettings(options.config ?? [], '--config')
-  const request = {
-    topics: args.map(name => ({
-      name,
-      // −1 leaves the choice to the broker (KIP-464).
-      numPartitions: options.partitions ?? -1,
-      replicationFactor: options.replicationFactor ?? -1,
-      assignments: [],
-      configs
-    })),
-    timeoutMs: options.timeout,
-    validateOnly: options.dryRun ?? false
-  }
+  const { partitions, replicationFactor, timeout: timeoutMs, dryRun: validateOnly = false } = options
+  const newTopics = args.map(name => ({ name, partitions, replicationFactor, configs }))
   const isTolerated = (code: number): boolean =>
     options.ifNotExists === true && code === Errors.TOPIC_ALREADY_EXISTS.code
-  const { topics, kept } = await withCluster(call, async cluster => {
-    const answer = await cluster.retry(async () => (await cluster.controller()).send(createTopicsApi, request))
-    const created = options.dryRun ? [] : answer.topics.filter(({ errorCode }) => errorCode === 0)
+  const { topics, kept } = await withController(call, async cluster => {
+    const results = await createTopics(cluster, newTopics, { timeoutMs, validateOnly })
+    const created = options.dryRun ? [] : results.filter(({ errorCode }) => errorCode === 0)
     const found = new Map<string, KeptByTopic>()
     for (const { name } of created) {
-      // The topic is there, whether or not this is told.
+      // The topic exists even if its retention cannot be read.
       const each = await keptByTopic(cluster, name).catch(() => null)
       if (each !== null) found.set(name, each)
     }
-    return { topics: answer.topics, kept: found }
+    return { topics: results, kept: found }
   })
   const done = topics.filter(({ errorCode }) => errorCode === 0 || isTolerated(errorCode))
   report(call, done, { kept, settings: configs.map(settingText) })
@@ -70,8 +60,8 @@ function report(
     )
   } else {
     for (const { name, errorCode, numPartitions } of done) {
-      const verb = options.dryRun ? 'could be created' : 'created'
-      io.stdout.line(`topic ${name} ${errorCode === 0 ? `${verb}, ${numPartitions} partition(s)` : 'exists already'}`)
+      const verb = options.dryRun ? 'can be created' : 'created'
+      io.stdout.line(`topic ${name} ${errorCode === 0 ? `${verb}, ${numPartitions} partition(s)` : 'already exists'}`)
       if (errorCode === 0 && settings.length > 0) printIndented(io.stdout, settings.join(', '))
       const text = kept.get(name)?.text
       if (text) printIndented(io.stdout, `keeps ${text}`)

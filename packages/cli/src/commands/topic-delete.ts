@@ -1,15 +1,16 @@
 // `streambus topic delete`: deletes one or more topics.
+
+import { check } from '@streambus/client'
 import { deleteTopicsApi, Errors, ZERO_UUID } from '@streambus/protocol'
-import { check } from '../answers.ts'
-import { withCluster } from '../cluster.ts'
+import { withController } from '../controller.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { printJson } from '../output/table.ts'
 
-/** Deletes all named topics or reports the first refusal after printing what was done. */
+/** Deletes the named topics, prints the results, then throws the first error. */
 export async function topicDelete(call: Call<{ readonly ifExists?: boolean }>): Promise<number> {
   const { io, args, options } = call
-  const { responses } = await withCluster(call, cluster =>
+  const { responses } = await withController(call, cluster =>
     cluster.retry(async () => {
       const controller = await cluster.controller()
       const isByName = controller.requireVersion(deleteTopicsApi) <= 5

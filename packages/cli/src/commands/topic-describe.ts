@@ -1,4 +1,6 @@
 // `streambus topic describe`: prints the partitions, offsets, settings and retention of topics.
+
+import { EARLIEST, LATEST, listOffsets } from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
 import { describeConfigs, ResourceType } from '../config-resource.ts'
@@ -6,7 +8,6 @@ import { isChanged } from '../config-source.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { keptOf, keptText } from '../kept.ts'
-import { EARLIEST, LATEST, listOffsets } from '../offsets.ts'
 import { bold, printFacts, printJson, printTable } from '../output/table.ts'
 import type { Sink } from '../sink.ts'
 

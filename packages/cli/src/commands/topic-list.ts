@@ -5,7 +5,7 @@ import type { InternalOption } from '../internal-topics.ts'
 import type { Call } from '../io.ts'
 import { printJson, printTable } from '../output/table.ts'
 
-/** All topics by name. Internal ones only when asked for. */
+/** All topics by name; internal topics only with --internal. */
 export async function topicList(call: Call<InternalOption>): Promise<number> {
   const { io, options } = call
   const { topics } = await withCluster(call, cluster => cluster.retry(() => cluster.metadata(null)))
@@ -20,7 +20,7 @@ export async function topicList(call: Call<InternalOption>): Promise<number> {
     }))
     .sort((a, b) => (a.name < b.name ? -1 : 1))
   if (options.json) printJson(io.stdout, rows)
-  else if (rows.length === 0) io.stderr.line('no topics yet; create one with `streambus topic create NAME`')
+  else if (rows.length === 0) io.stderr.line('no topics; create one with `streambus topic create NAME`')
   else {
     printTable(
       io.stdout,

@@ -1,10 +1,9 @@
-// `streambus txn abort`: aborts open transactions after asking for confirmation.
-import { Errors, initProducerIdApi } from '@streambus/protocol'
+// `streambus txn abort`: aborts open transactions after confirmation.
+import { initProducerId } from '@streambus/client'
+import { Errors } from '@streambus/protocol'
 import { BrokerError, type ClusterClient } from '@streambus/wire-client'
-import { check } from '../answers.ts'
 import { withCluster } from '../cluster.ts'
 import { confirm } from '../confirm.ts'
-import { fromCoordinators } from '../coordinators.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { printable } from '../output/format.ts'
@@ -24,12 +23,12 @@ export interface TxnAbortOptions extends HangingOptions {
   readonly yes?: boolean
 }
 
-/** Those of the named ids, or with --hanging those that no coordinator knows. Asks before, unless --yes. */
+/** Aborts the transactions of the named ids, or with --hanging all hanging ones. Prompts unless --yes is given. */
 export async function txnAbort(call: Call<TxnAbortOptions>): Promise<number> {
   const { args, options } = call
-  if (options.hanging && args.length > 0) throw new UsageError('--hanging finds transactions by itself; name no ids')
-  if (!options.hanging && args.length === 0) throw new UsageError('name transactional ids, or give --hanging')
-  if (!options.hanging && options.topic !== undefined) throw new UsageError('--topic goes with --hanging only')
+  if (options.hanging && args.length > 0) throw new UsageError('transactional ids and --hanging are mutually exclusive')
+  if (!options.hanging && args.length === 0) throw new UsageError('specify transactional ids, or --hanging')
+  if (!options.hanging && options.topic !== undefined) throw new UsageError('--topic requires --hanging')
   return withCluster(call, cluster => (options.hanging ? abortAllHanging(call, cluster) : abortNamed(call, cluster)))
 }
 
@@ -74,23 +73,18 @@ async function abortAllHanging({ io, options }: Call<TxnAbortOptions>, cluster: 
   return ExitCode.ok
 }
 
-/** Throws BrokerError unless it has a transaction that is open and not decided yet. */
+/** Throws BrokerError unless the transaction is in state Ongoing. */
 function openOf(id: string, described: readonly TransactionDescription[]): TransactionDescription {
   const found = described.find(({ transactionalId }) => transactionalId === id)
   if (found === undefined) throw unknownTransaction(id)
   if (found.state === 'Ongoing') return found
-  const why = isOpen(found) ? `is ending already: ${found.state}` : `has no open transaction: ${found.state}`
+  const why = isOpen(found) ? `is already completing: ${found.state}` : `has no open transaction: ${found.state}`
   throw new BrokerError(Errors.INVALID_TXN_STATE, `transactional id ${id}`, why)
 }
 
-/** Like a new producer with this id: the coordinator aborts what the old one has left open. */
+/** InitProducerId bumps the epoch, which makes the coordinator abort the open transaction. */
 async function fence(cluster: ClusterClient, { transactionalId, timeoutMs }: TransactionDescription): Promise<void> {
-  const request = { transactionalId, transactionTimeoutMs: timeoutMs, producerId: -1, producerEpoch: -1 }
-  const ask: Parameters<typeof fromCoordinators<void>>[2] = async connection => {
-    check(`transactional id ${transactionalId}`, await connection.send(initProducerIdApi, request))
-    return []
-  }
-  await fromCoordinators(cluster, [transactionalId], ask, 'transaction')
+  await cluster.retry(() => initProducerId(cluster, transactionalId, timeoutMs))
 }
 
 function nothingDone(io: Call['io']): number {

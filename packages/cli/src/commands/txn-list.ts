@@ -21,7 +21,7 @@ export interface TxnListOptions extends WatchOptions {
 }
 
 interface Row extends ListedTransaction {
-  /** Of an open transaction; null: none is open. */
+  /** Age of the open transaction; null if none is open. */
   readonly openMs: number | null
   readonly partitions: number
 }
@@ -47,7 +47,7 @@ export async function txnList(call: Call<TxnListOptions>): Promise<number> {
   return ExitCode.ok
 }
 
-/** Only what is open has an age, so only that is asked for. */
+/** Describes only open transactions, because only they have an age. */
 async function withAges(cluster: ClusterClient, listed: readonly ListedTransaction[], nowMs: number): Promise<Row[]> {
   const open = listed.filter(isOpen).map(({ transactionalId }) => transactionalId)
   const described = new Map((await describeTransactions(cluster, open)).map(each => [each.transactionalId, each]))
@@ -68,12 +68,12 @@ const COLUMNS: readonly Column<Row>[] = [
 ]
 
 function noneText({ state, open }: TxnListOptions): string {
-  if (open) return 'no transaction is open'
-  if (state !== undefined) return 'no transactional id in that state; `streambus txn list` shows all'
-  return 'no transactional ids yet; a producer with a transactional.id begins one'
+  if (open) return 'no open transactions'
+  if (state !== undefined) return 'no transactional ids match; `streambus txn list` lists all of them'
+  return 'no transactional ids; one is created when a producer with a transactional.id starts'
 }
 
-/** Upper and lower case are the same; several values by commas or by repeating. Throws UsageError. */
+/** Case-insensitive; values may be comma-separated or repeated. Throws UsageError. */
 function statesOf({ state = [] }: TxnListOptions): string[] {
   const names = new Map(TRANSACTION_STATES.map(name => [name.toLowerCase(), name]))
   return state
@@ -81,6 +81,6 @@ function statesOf({ state = [] }: TxnListOptions): string[] {
     .map(text => {
       const name = names.get(text.trim().toLowerCase())
       if (name !== undefined) return name
-      throw new UsageError(`--state is '${text}'; one or more of ${TRANSACTION_STATES.join(', ')} are expected`)
+      throw new UsageError(`--state is '${text}'; expected one or more of ${TRANSACTION_STATES.join(', ')}`)
     })
 }

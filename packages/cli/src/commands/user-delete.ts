@@ -1,5 +1,5 @@
-// `streambus user delete`: takes a user's passwords away.
-import { withCluster } from '../cluster.ts'
+// `streambus user delete`: deletes a user's SCRAM credentials.
+import { withController } from '../controller.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { printJson } from '../output/table.ts'
@@ -8,10 +8,10 @@ import { deleteUser, describeUsers } from '../users.ts'
 export async function userDelete(call: Call): Promise<number> {
   const { io, args, options } = call
   const [name = ''] = args
-  return withCluster(call, async cluster => {
+  return withController(call, async cluster => {
     const [user] = await describeUsers(cluster, [name])
     if (user === undefined) {
-      io.stderr.line(`there is no user ${name}`)
+      io.stderr.line(`user ${name} does not exist`)
       return ExitCode.failure
     }
     await deleteUser(cluster, user)

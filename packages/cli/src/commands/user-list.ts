@@ -12,7 +12,7 @@ export async function userList(call: Call): Promise<number> {
     a.name < b.name ? -1 : 1
   )
   if (options.json) printJson(io.stdout, users)
-  else if (users.length === 0) io.stderr.line('no users; `streambus user add NAME` adds one')
+  else if (users.length === 0) io.stderr.line('no users; add one with `streambus user add NAME`')
   else {
     printTable(
       io.stdout,

@@ -1,4 +1,4 @@
-// `streambus user set-password`: gives a user another password.
+// `streambus user set-password`: changes a user's password.
 import type { Call } from '../io.ts'
 import { type PasswordOptions, setUserPassword } from '../set-user-password.ts'
 

@@ -13,14 +13,14 @@ export async function verifyAuditLog({ io, args, options }: Call): Promise<numbe
   const report = verifyAudit(filesOf(path))
   const { lines, lastSequence, lastHash, problem } = report
   if (options.json) printJson(io.stdout, report)
-  else if (problem === null) io.stdout.line(`${lines} events, unchanged; the last is ${lastSequence}, ${lastHash}`)
-  else io.stdout.line(`${problem}; ${lines} events before are unchanged`)
+  else if (problem === null) io.stdout.line(`${lines} events verified; the last is ${lastSequence}, ${lastHash}`)
+  else io.stdout.line(`${problem}; the ${lines} events before it are verified`)
   return problem === null ? ExitCode.ok : ExitCode.damaged
 }
 
 function* filesOf(path: string): Generator<AuditFile, void> {
   const [folder, own] = [dirname(path), basename(path)]
-  // Also behind a gap: a file that somebody has removed is missing in the chain.
+  // Include files after a gap in the numbering, so that a deleted file shows as a break in the chain.
   const numbers = readdirSync(folder).flatMap(name => {
     const number = name.startsWith(`${own}.`) ? name.slice(own.length + 1) : ''
     return /^[1-9]\d*$/.test(number) ? [Number(number)] : []
@@ -28,7 +28,7 @@ function* filesOf(path: string): Generator<AuditFile, void> {
   for (const number of [...numbers.toSorted((a, b) => b - a), 0]) {
     const name = number === 0 ? path : `${path}.${number}`
     const lines = readFileSync(name, 'utf8').split('\n')
-    // A line that is being written, or was cut short by a crash, is no event yet.
+    // The last line may be incomplete, because it is being written or was torn by a crash.
     yield { name, lines: lines.slice(0, -1) }
   }
 }

@@ -23,7 +23,7 @@ export interface VerifyLogOptions {
   readonly progress?: boolean
 }
 
-/** Nobody reads the output any more: there is no point in going on. */
+/** Stops the check when the reader closes stdout. */
 class OutputClosed extends Error {
   override readonly name = 'OutputClosed'
 }
@@ -87,6 +87,6 @@ function sayWhoHolds(io: Io, { kind, directory }: VerifyTarget): boolean {
   const holder = lockHolder(logDirectory)
   if (holder === null) return false
   const what = `${logDirectory} is in use by ${holder}`
-  io.stderr.line(`streambus: ${what}: figures of the last segment of each partition may move while they are checked`)
+  io.stderr.line(`streambus: ${what}: each partition's active segment may change during the check`)
   return true
 }

@@ -19,7 +19,7 @@ export class OutputBuffer {
     if (bytes.length > this.#chunk.length - this.#used) {
       this.flush()
       if (bytes.length > this.#chunk.length) {
-        // A copy: it may be a view of a buffer that is used again.
+        // Copy, because the caller may reuse the buffer.
         this.#sink.write(Buffer.from(bytes))
         return
       }
@@ -37,7 +37,7 @@ export class OutputBuffer {
     this.bytes(Buffer.from(text))
   }
 
-  /** Hands everything to the sink. The rest of the chunk is used on, so small flushes do not cost a chunk each. */
+  /** Writes everything to the sink. The rest of the chunk is reused, so small flushes do not allocate. */
   flush(): void {
     if (this.#used === 0) return
     this.#sink.write(this.#chunk.subarray(0, this.#used))

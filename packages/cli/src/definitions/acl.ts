@@ -3,14 +3,16 @@ import type { Command } from 'commander'
 import { collect, type Definition, examples, lazy } from './define.ts'
 
 const WORDS = `
-
-A principal is a name (alice is User:alice), or '*' for everybody. Operations: all, read, write, create, delete, alter,
-describe, describe-configs, alter-configs, idempotent-write, cluster-action.`
+A principal is a username (alice means User:alice), or '*' for all users. Operations: all, read, write, create, delete,
+alter, describe, describe-configs, alter-configs, idempotent-write, cluster-action.`
 
 /** `streambus acl list|add|remove|test` */
 export function defineAcl(definition: Definition): void {
-  const acl = definition.program.command('acl').description('access rules: who may do what')
-  acl.addHelpText('after', examples([['streambus acl test alice write --topic orders', 'may she, and by which rule?']]))
+  const acl = definition.program.command('acl').description('list, add, remove and test ACLs')
+  acl.addHelpText(
+    'after',
+    examples([['streambus acl test alice write --topic orders', 'shows the decision and the matching ACL']])
+  )
   defineList(definition, acl)
   defineAdd(definition, acl)
   defineRemove(definition, acl)
@@ -19,31 +21,31 @@ export function defineAcl(definition: Definition): void {
 
 function withResources(command: Command): Command {
   return command
-    .option('-t, --topic <topic>', 'a topic; may be given several times', collect)
-    .option('-g, --group <group>', 'a consumer group; may be given several times', collect)
-    .option('--transactional-id <id>', 'a transactional id; may be given several times', collect)
-    .option('--subject <subject>', 'a schema subject; may be given several times', collect)
-    .option('--cluster', 'the cluster itself')
+    .option('-t, --topic <topic>', 'a topic (repeatable)', collect)
+    .option('-g, --group <group>', 'a consumer group (repeatable)', collect)
+    .option('--transactional-id <id>', 'a transactional id (repeatable)', collect)
+    .option('--subject <subject>', 'a schema subject (repeatable)', collect)
+    .option('--cluster', 'the cluster resource')
 }
 
 function defineList(definition: Definition, acl: Command): void {
   withResources(acl.command('list [principal]'))
-    .description('list the rules, all or those about a principal or a resource')
+    .description('list ACLs, optionally filtered by principal or resource')
     .action(lazy(definition, async () => (await import('../commands/acl-list.ts')).aclList))
     .addHelpText(
       'after',
       examples([
         ['streambus acl list', ''],
-        ['streambus acl list --topic orders', 'every rule that applies to it, also by a prefix or *']
+        ['streambus acl list --topic orders', 'includes prefixed and wildcard ACLs that match']
       ])
     )
 }
 
 function defineAdd(definition: Definition, acl: Command): void {
   withResources(acl.command('add <principal> <operation...>'))
-    .description('allow a principal operations on resources, or deny them')
-    .option('--prefix', 'the names are what names of resources begin with')
-    .option('--deny', 'deny instead of allow; wins over every rule that allows')
+    .description('add ACLs that allow or deny operations on resources')
+    .option('--prefix', 'match resource names by prefix (pattern type PREFIXED)')
+    .option('--deny', 'deny instead of allow; a deny ACL overrides every allow ACL')
     .option('--host <address>', 'only for requests from this IP address')
     .action(lazy(definition, async () => (await import('../commands/acl-add.ts')).aclAdd))
     .addHelpText(
@@ -52,29 +54,29 @@ function defineAdd(definition: Definition, acl: Command): void {
         ['streambus acl add alice write --topic orders', 'to produce'],
         ['streambus acl add bob read --topic orders --group billing', 'to consume'],
         ['streambus acl add ops all --topic "*" --group "*" --cluster', ''],
-        ['streambus acl add team read --topic team- --prefix', 'all topics that begin with team-']
+        ['streambus acl add team read --topic team- --prefix', 'all topics with the prefix team-']
       ])}${WORDS}`
     )
 }
 
 function defineRemove(definition: Definition, acl: Command): void {
   withResources(acl.command('remove <principal> [operation...]'))
-    .description('remove rules about a principal: all, or those for some operations or resources')
-    .option('-y, --yes', 'do not ask for confirmation')
+    .description('remove the ACLs of a principal, optionally filtered by operation or resource')
+    .option('-y, --yes', 'skip the confirmation prompt')
     .action(lazy(definition, async () => (await import('../commands/acl-remove.ts')).aclRemove))
     .addHelpText(
       'after',
       examples([
-        ['streambus acl remove alice write --topic orders', 'shows what would go, and asks'],
-        ['streambus acl remove alice --yes', 'everything about alice']
+        ['streambus acl remove alice write --topic orders', 'lists the matching ACLs and prompts'],
+        ['streambus acl remove alice --yes', 'all ACLs of alice']
       ])
     )
 }
 
 function defineTest(definition: Definition, acl: Command): void {
   withResources(acl.command('test <principal> <operation>'))
-    .description('may a principal do this? Names the rule that decides; exits with 1 if not')
-    .option('--host <address>', 'as if the request came from this IP address')
+    .description('test whether a principal is authorized and print the deciding ACL; exit code 1 if denied')
+    .option('--host <address>', 'the client IP address to test with')
     .action(lazy(definition, async () => (await import('../commands/acl-test.ts')).aclTest))
     .addHelpText('after', `${examples([['streambus acl test alice write --topic orders', '']])}${WORDS}`)
 }

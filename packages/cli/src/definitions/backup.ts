@@ -6,35 +6,34 @@ const BROKERS_MAX = 1_000
 export function defineBackup(definition: Definition): void {
   definition.program
     .command('backup <directory>')
-    .description('copy all data of a cluster, or of a broker on this machine, into a new directory, while it runs')
-    .option('--cluster', 'back up the whole cluster, over the network')
+    .description('back up a running cluster, or a broker on this machine, into a new directory')
+    .option('--cluster', 'back up the whole cluster over the network')
     .option(
       '--log-dirs <directories>',
-      'its log directories, if the broker is stopped; otherwise the broker names them'
+      'log directories of a stopped broker (default: those that the running broker reports)'
     )
-    .option('--no-verify', 'do not read the copy from end to end afterwards')
+    .option('--no-verify', 'skip verification of the backup')
     .option('--progress', 'show progress on stderr even if it is not a terminal')
     .action(lazy(definition, async () => (await import('../commands/backup.ts')).backup))
     .addHelpText(
       'after',
       `${examples([
-        ['streambus backup --cluster /backup/$(date +%F)', 'of the running cluster'],
-        ['streambus backup /backup/$(date +%F)', 'of the running broker'],
-        ['streambus backup /backup/last --log-dirs /var/lib/streambus', 'of a stopped broker']
+        ['streambus backup --cluster /backup/$(date +%F)', 'a running cluster'],
+        ['streambus backup /backup/$(date +%F)', 'a running broker'],
+        ['streambus backup /backup/last --log-dirs /var/lib/streambus', 'a stopped broker']
       ])}
 
-The backup has every record that was acknowledged before it began, whole transactions, the committed offsets of groups,
-topics, settings, schemas, users, ACLs and quotas. It does not have the configuration file. Keep it on another disk.
-
-Without --cluster it copies the files of one broker: of one of several, only the partitions with a replica there.
-With --cluster it retries for 60 s, or for --timeout, while a partition has no leader.`
+A backup contains every record acknowledged before it started, whole transactions, committed offsets, topics, settings,
+schemas, users, ACLs and quotas. It does not contain the configuration file. Store it on a separate disk.
+Without --cluster, the command copies one broker's files, so it covers only partitions with a replica on that broker.
+With --cluster, it retries a leaderless partition for 60 s, or for --timeout.`
     )
   definition.program
     .command('restore <backup>')
-    .description('copy a backup into empty log directories, on which brokers can start')
+    .description('restore a backup into empty log directories')
     .option(
       '--log-dirs <directories>',
-      'the new log directories, separated by commas (default for a backup of one broker: the original ones)'
+      'comma-separated target log directories (default for a single-broker backup: the original paths)'
     )
     .option(
       '--brokers <number>',
@@ -42,7 +41,10 @@ With --cluster it retries for 60 s, or for --timeout, while a partition has no l
       whole('--brokers', 1, BROKERS_MAX)
     )
     .option('--node-id <id>', 'restore only this broker of a cluster backup', whole('--node-id', 0))
-    .option('--restore-id <text>', 'with --node-id: the same for all brokers of one restore, and new for each restore')
+    .option(
+      '--restore-id <text>',
+      'with --node-id: an id that all brokers of one restore share; use a new one for each restore'
+    )
     .option('--progress', 'show progress on stderr even if it is not a terminal')
     .action(lazy(definition, async () => (await import('../commands/restore.ts')).restore))
     .addHelpText(
@@ -53,10 +55,9 @@ With --cluster it retries for 60 s, or for --timeout, while a partition has no l
         ['streambus restore /backup/all --log-dirs data --node-id 2 --restore-id a', 'only broker 2, into data']
       ])}
 
-Nothing is overwritten: move old data away first. Run this as the user that runs the broker, because the files will
-belong to you. The command prints how to start what it has restored.
-
-A cluster backup becomes a new cluster. The backup of one of several brokers becomes a cluster of one, which others can
-join with empty directories; leave out cluster.join for it.`
+Existing data is never overwritten: move it away first. Run the command as the broker's OS user, who must own the files.
+The command prints how to start the restored brokers.
+A cluster backup is restored as a new cluster. A backup of one cluster member is restored as a single-broker cluster:
+start it without cluster.join, and let other brokers join it with empty log directories.`
     )
 }

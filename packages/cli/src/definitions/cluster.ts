@@ -6,8 +6,8 @@ import { type Definition, examples, INTERNAL_OPTION, lazy, whole, withWatch } fr
 export function defineCluster(definition: Definition): void {
   const cluster = definition.program
     .command('cluster')
-    .description('brokers and the copies they keep: how they are, and who has what')
-  cluster.addHelpText('after', examples([['streambus cluster status', 'whether all is well, and what to do']]))
+    .description('inspect brokers, reassign partitions, elect leaders and decommission brokers')
+  cluster.addHelpText('after', examples([['streambus cluster status', 'shows problems and their remedies']]))
   defineStatus(definition, cluster)
   defineReassign(definition, cluster)
   defineElect(definition, cluster)
@@ -21,15 +21,13 @@ export function defineCluster(definition: Definition): void {
 
   cluster
     .command('health')
-    .description(
-      'health of the broker, and partitions without a leader or with missing copies; exit code 1 when not healthy'
-    )
+    .description("check the broker's health, and for offline or under-replicated partitions; exit code 1 if unhealthy")
     .action(lazy(definition, async () => (await import('../commands/cluster-health.ts')).clusterHealth))
     .addHelpText(
       'after',
       examples([
         ['streambus cluster health', ''],
-        ['streambus cluster health -b broker1:9092 --admin none', 'for a broker of Apache Kafka']
+        ['streambus cluster health -b broker1:9092 --admin none', 'for an Apache Kafka broker']
       ])
     )
 
@@ -44,14 +42,14 @@ export function defineCluster(definition: Definition): void {
 function defineStatus(definition: Definition, cluster: Command): void {
   const command = cluster
     .command('status')
-    .description('say whether all is well with brokers, copies and metadata, and what to do when it is not')
+    .description('show the state of brokers, replicas and the metadata quorum, with a remedy for each problem')
   withWatch(command)
     .action(lazy(definition, async () => (await import('../commands/cluster-status.ts')).clusterStatus))
     .addHelpText(
       'after',
       examples([
         ['streambus cluster status', ''],
-        ['streambus cluster status --watch', 'while partitions move, or a broker is restarted']
+        ['streambus cluster status --watch', 'during a reassignment or a rolling restart']
       ])
     )
 }
@@ -59,41 +57,40 @@ function defineStatus(definition: Definition, cluster: Command): void {
 function defineReassign(definition: Definition, cluster: Command): void {
   cluster
     .command('reassign [topic...]')
-    .description('give topics more or fewer copies, or other brokers; without an option, spread them evenly')
-    .option('--all', 'every topic')
-    .option('--replicas <n>', 'so many copies of each partition', whole('--replicas', 1, 32_767))
-    .option('--brokers <ids>', 'on these brokers only, such as 1,2,3')
-    .option('--cancel', 'call moves back that are under way')
-    .option('--throttle <rate>', 'bytes per second that each broker may copy, such as 20MB; none takes the limit back')
-    .option('--dry-run', 'only show the plan')
-    .option('-y, --yes', 'do not ask for confirmation')
-    .option('-w, --watch', 'wait until everything has moved')
+    .description('reassign partitions: change the replication factor or the brokers (default: balance replicas evenly)')
+    .option('--all', 'all topics')
+    .option('--replicas <n>', 'the new replication factor', whole('--replicas', 1, 32_767))
+    .option('--brokers <ids>', 'place replicas only on these brokers, such as 1,2,3')
+    .option('--cancel', 'cancel reassignments in progress')
+    .option('--throttle <rate>', "replication throttle per broker in bytes per second, such as 20MB; 'none' removes it")
+    .option('--dry-run', 'print the plan without executing it')
+    .option('-y, --yes', 'skip the confirmation prompt')
+    .option('-w, --watch', 'wait until the reassignment completes')
     .action(lazy(definition, async () => (await import('../commands/cluster-reassign.ts')).clusterReassign))
     .addHelpText(
       'after',
       `${examples([
-        ['streambus cluster reassign --all --replicas 3', 'after a single broker has become a cluster'],
-        ['streambus cluster reassign --all', 'after brokers were added'],
+        ['streambus cluster reassign --all --replicas 3', 'after growing a single broker into a cluster'],
+        ['streambus cluster reassign --all', 'after adding brokers'],
         ['streambus cluster reassign orders --brokers 2,3 --watch', ''],
-        ['streambus cluster reassign --throttle 50MB', 'also while partitions move']
+        ['streambus cluster reassign --throttle 50MB', 'also applies to a reassignment in progress']
       ])}
-
-Clients go on meanwhile: new copies catch up first, then the old ones go.`
+Partitions stay available: new replicas catch up and join the ISR before the old ones are removed.`
     )
 }
 
 function defineElect(definition: Definition, cluster: Command): void {
   cluster
     .command('elect [topic...]')
-    .description('let the first replica of each partition lead, which happens by itself as well')
-    .option('--unclean', 'let whoever is there lead partitions without a leader; records may be lost')
-    .option('-y, --yes', 'do not ask for confirmation')
+    .description('run a preferred leader election (automatic with auto.leader.rebalance.enable)')
+    .option('--unclean', 'run an unclean leader election for offline partitions; records may be lost')
+    .option('-y, --yes', 'skip the confirmation prompt')
     .action(lazy(definition, async () => (await import('../commands/cluster-elect.ts')).clusterElect))
     .addHelpText(
       'after',
       examples([
         ['streambus cluster elect', ''],
-        ['streambus cluster elect orders --unclean', 'when the brokers with the latest records are lost']
+        ['streambus cluster elect orders --unclean', 'when all in-sync replicas are lost']
       ])
     )
 }
@@ -101,15 +98,17 @@ function defineElect(definition: Definition, cluster: Command): void {
 function defineLeave(definition: Definition, cluster: Command): void {
   cluster
     .command('leave <broker>')
-    .description('move the partitions of a broker to others, and take it out of the cluster')
-    .option('--unclean', 'also when only this broker has some partitions, and it is lost: they begin anew')
-    .option('--dry-run', 'only show the plan')
-    .option('-y, --yes', 'do not ask for confirmation')
+    .description('decommission a broker: reassign its partitions, then unregister it')
+    .option(
+      '--unclean',
+      'proceed even if the broker is lost and held the only replica of a partition; its records are lost'
+    )
+    .option('--dry-run', 'print the plan without executing it')
+    .option('-y, --yes', 'skip the confirmation prompt')
     .action(lazy(definition, async () => (await import('../commands/cluster-leave.ts')).clusterLeave))
     .addHelpText(
       'after',
-      `${examples([['streambus cluster leave 3', 'whether it runs or is dead']])}
-
-Call it again if it was interrupted. A broker that runs ends by itself when it is out.`
+      `${examples([['streambus cluster leave 3', 'works for a running or a failed broker']])}
+If the command is interrupted, run it again to resume. A running broker shuts down once it is unregistered.`
     )
 }

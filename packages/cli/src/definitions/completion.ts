@@ -7,7 +7,7 @@ export function defineCompletion(definition: Definition): void {
   const { program } = definition
   program
     .command('completion')
-    .description('print a script with which the shell completes commands, options and topics')
+    .description('print a shell completion script for commands, options, topics and groups')
     .addArgument(new Argument('<shell>').choices(['bash', 'zsh', 'fish']))
     .action(lazy(definition, async () => (await import('../commands/completion.ts')).completion))
     .addHelpText(
@@ -19,7 +19,7 @@ export function defineCompletion(definition: Definition): void {
       ])
     )
 
-  // What the scripts call: the words typed so far, the last one possibly empty. `--` keeps options unread.
+  // The scripts pass the words typed so far; the last may be empty. `--` stops option parsing.
   program
     .command('complete', { hidden: true })
     .argument('[word...]')

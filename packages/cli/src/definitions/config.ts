@@ -2,8 +2,8 @@
 import { type Definition, examples, lazy, SETTINGS_HELP } from './define.ts'
 
 const NOUNS =
-  "KIND is 'topic', 'group' or 'broker'. NAME is a topic, a consumer group, or the id of a broker; 'broker default'\n" +
-  'means all brokers. Settings of a group apply to members that speak the consumer protocol.'
+  `KIND is 'topic', 'group' or 'broker'. NAME is a topic, a consumer group or a broker id; 'broker default'
+` + 'means all brokers. Group settings apply to members that use the consumer protocol (KIP-848).'
 
 /** `config describe|set|delete` */
 export function defineConfig(definition: Definition): void {
@@ -22,7 +22,7 @@ export function defineConfig(definition: Definition): void {
   config
     .command('set <kind> <name> <setting=value...>')
     .description('change settings')
-    .option('--dry-run', 'check only, change nothing')
+    .option('--dry-run', 'validate without changing anything')
     .action(lazy(definition, async () => (await import('../commands/config-set.ts')).configSet))
     .addHelpText(
       'after',
@@ -31,8 +31,8 @@ export function defineConfig(definition: Definition): void {
 
   config
     .command('delete <kind> <name> <setting...>')
-    .description('set settings back to their default')
-    .option('--dry-run', 'check only, change nothing')
+    .description('reset settings to their defaults')
+    .option('--dry-run', 'validate without changing anything')
     .action(lazy(definition, async () => (await import('../commands/config-delete.ts')).configDelete))
     .addHelpText('after', `${examples([['streambus config delete topic orders retention.ms', '']])}\n\n${NOUNS}`)
 }

@@ -2,35 +2,35 @@
 import { Option } from 'commander'
 import { collect, type Definition, examples, lazy, whole } from './define.ts'
 
-/** `consume`. The end of the log ends it by default: a command in a pipe should finish. */
+/** `consume`. It exits at the log end by default, so that a pipeline finishes. */
 export function defineConsume(definition: Definition): void {
   definition.program
     .command('consume <topic>')
-    .description('print records; stops at the end unless --follow is given')
+    .description('print the records of a topic; exits at the log end unless --follow is given')
     .option('-o, --offset <offset>', 'beginning, end, N (that offset), -N (the last N of each partition)', 'beginning')
     .option(
       '-t, --timestamp <time>',
-      'start with the first record at or after this time: 2026-11-01T12:00Z, 2h (ago), or seconds or ms since 1970'
+      'start at the first record at or after this time: 2026-11-01T12:00Z, 2h (ago), or Unix time in seconds or ms'
     )
-    .option('-p, --partition <n>', 'only this partition; may be given several times', collect)
-    .option('-g, --group <name>', 'read as a member of this consumer group: continue from its offsets, and commit')
+    .option('-p, --partition <n>', 'read only this partition (repeatable)', collect)
+    .option('-g, --group <name>', 'join this consumer group: resume from its committed offsets, and commit')
     .option('-n, --count <n>', 'stop after this many records', whole('-n', 1))
-    .option('-F, --follow', 'wait for new records at the end, until interrupted')
-    .option('-e, --exit-at-end', 'stop at the end as it was when the command began (the default)')
+    .option('-F, --follow', 'wait for new records until interrupted')
+    .option('-e, --exit-at-end', 'exit at the end offsets found when the command started (the default)')
     .addOption(
       new Option(
         '--format <format>',
-        'raw: value and newline, byte for byte; json: one object per line (same as --json)'
+        "raw: the value's bytes and a newline; json: one object per line (same as --json)"
       )
         .choices(['raw', 'json'])
         .default('raw')
     )
-    .option('--schema', 'print keys and values that have a schema as JSON; asks the schema registry')
-    .option('--logical-types', 'as --schema, with decimals, dates, times and UUIDs as people write them')
+    .option('--schema', 'decode keys and values with the schema registry and print them as JSON')
+    .option('--logical-types', 'like --schema, and print decimals, dates, times and UUIDs in readable form')
     .option('--keys', 'print the key and a tab before the value')
-    .option('--null <text>', 'text to print for a key or value that is null (default: nothing)')
+    .option('--null <text>', 'text to print for a null key or value (default: empty)')
     .option('--headers', 'print headers as name=value,… and a tab before the value')
-    .option('--print-offsets', 'print partition, offset, time and tabs before the value')
+    .option('--print-offsets', 'print the partition, offset and timestamp, tab-separated, before the value')
     .option('--progress', 'show progress on stderr even if it is not a terminal')
     .action(lazy(definition, async () => (await import('../commands/consume.ts')).consume))
     .addHelpText(
@@ -40,17 +40,20 @@ export function defineConsume(definition: Definition): void {
         ['streambus consume orders -o end --follow', 'only new records'],
         ['streambus consume orders -o -10', 'the last ten of each partition'],
         ['streambus consume orders -t 2026-11-01T00:00:00Z -n 100 --json', ''],
-        ['streambus consume orders --group audit --follow', 'continues from the offsets of the group'],
+        ['streambus consume orders --group audit --follow', "resumes from the group's committed offsets"],
         ['streambus consume orders --schema', 'Avro, Protobuf and JSON Schema as JSON'],
-        ['streambus consume orders -t 15m', 'the last quarter of an hour'],
-        ['streambus consume orders -p 0 -o 1234 -n 1 --print-offsets --keys --headers', 'one record with all its parts']
+        ['streambus consume orders -t 15m', 'the last 15 minutes'],
+        [
+          'streambus consume orders -p 0 -o 1234 -n 1 --print-offsets --keys --headers',
+          'one record with all its fields'
+        ]
       ])}
 
-With --group, reading starts at the committed offsets of the group, or where there are none at --offset or --timestamp.
-Offsets are committed every five seconds, at the end and at Ctrl-C, as far as standard output has taken the records.
-Other members of the group get other partitions.
-Records of a partition are in order; partitions are mixed as they arrive.
-In JSON, a key, value or header that is not UTF-8 text is in keyBase64 or valueBase64.
+With --group, consumption starts at the group's committed offsets, or at --offset or --timestamp where there are none.
+Offsets of records written to stdout are committed every five seconds, on exit and on Ctrl-C. The group's partitions are
+shared with its other members.
+Records are ordered within a partition; partitions are interleaved.
+In JSON, a key, value or header that is not valid UTF-8 appears as keyBase64 or valueBase64.
 A time without a zone is UTC. After Ctrl-C the exit code is 0 with --follow and 130 without it.`
     )
 }

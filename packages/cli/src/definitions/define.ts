@@ -5,14 +5,14 @@ import type { Body, Call, GlobalOptions, Io } from '../io.ts'
 const INTERVAL_MS_MIN = 100
 const INTERVAL_MS_MAX = 3_600_000
 
-/** What every `defineX` gets: the tree to add to, and where the chosen body goes. */
+/** What every `defineX` receives: the command tree, and the slot for the selected command's body. */
 export interface Definition {
   readonly io: Io
   readonly program: Command
   readonly run: {
     exitCode: number
     body: (() => Promise<number>) | null
-    /** False where a command does its work whether or not anybody can read what it says. */
+    /** False for a command that succeeds even if stdout cannot be written. */
     isOutputNeeded: boolean
   }
 }
@@ -38,7 +38,7 @@ export function lazy<Options>(definition: Definition, load: () => Promise<Body<O
   }
 }
 
-/** What --command-config and -X say; nothing is loaded for who gives neither. */
+/** Settings from --command-config and -X. The parser is loaded only if one of them is given. */
 async function clientOptions(
   { io, program }: Definition,
   { commandConfig, X: pairs = [] }: GlobalOptions
@@ -59,42 +59,42 @@ export function examples(rows: readonly (readonly [command: string, meaning: str
   return `\nExamples:\n${lines.join('\n')}`
 }
 
-/** Of commands that change settings. */
+/** Help text for commands that change settings. */
 export const SETTINGS_HELP = `
 
-Times and sizes can have units: 90m, 12h, 3d; 512MiB, 5GB. retention.bytes is a limit for each partition, not for the
-topic. The command prints what was set and how long the topic keeps records.`
+Times and sizes accept units: 90m, 12h, 3d; 512MiB, 5GB. retention.bytes applies per partition, not per topic.
+The command prints the new settings and the topic's effective retention.`
 
-/** Of commands that list topics. */
+/** Option of commands that list topics. */
 export const INTERNAL_OPTION = ['--internal', 'include internal topics, such as __consumer_offsets'] as const
 
-/** For options that may be given several times. */
+/** Parser for repeatable options. */
 export function collect(value: string, previous: readonly string[] = []): readonly string[] {
   return [...previous, value]
 }
 
-/** For options whose value is a whole number within `min` … `max`. */
+/** Parser for integer options in the range `min` … `max`. */
 export function whole(option: string, min: number, max: number = Number.MAX_SAFE_INTEGER) {
   return (text: string): number => {
     const value = /^[+-]?\d+$/.test(text) ? Number(text) : Number.NaN
     if (Number.isSafeInteger(value) && value >= min && value <= max) return value
     const limit = max === Number.MAX_SAFE_INTEGER ? `${min} or more` : `${min} … ${max}`
-    throw new InvalidArgumentError(`${option} takes a whole number, ${limit}.`)
+    throw new InvalidArgumentError(`${option} must be an integer, ${limit}.`)
   }
 }
 
-/** For options that are a time, 1 ms to 24 days (what a timer holds). */
+/** Parser for durations from 1 ms to 24 days, the longest timer that Node supports. */
 export function milliseconds(option: string) {
   return whole(option, 1, 2 ** 31 - 1)
 }
 
-/** The options of commands that can look again and again. */
+/** Adds --watch and --interval. */
 export function withWatch(command: Command): Command {
   return command
-    .option('-w, --watch', 'refresh until Ctrl-C (needs a terminal)')
+    .option('-w, --watch', 'refresh until Ctrl-C (requires a terminal)')
     .option(
       '--interval <ms>',
-      'with --watch: time between refreshes (default: 2000)',
+      'with --watch: refresh interval (default: 2000)',
       whole('--interval', INTERVAL_MS_MIN, INTERVAL_MS_MAX)
     )
 }

@@ -5,7 +5,7 @@ import { collect, type Definition, examples, lazy, withWatch } from './define.ts
 /** `group list|describe|lag|reset-offsets|delete` */
 export function defineGroup(definition: Definition): void {
   const group = definition.program.command('group').description('consumer groups: members, offsets and lag')
-  group.addHelpText('after', examples([['streambus group lag', 'how far behind every group is']]))
+  group.addHelpText('after', examples([['streambus group lag', 'the lag of every group']]))
   defineList(definition, group)
   defineDescribe(definition, group)
   defineLag(definition, group)
@@ -17,16 +17,8 @@ function defineList(definition: Definition, group: Command): void {
   const command = group
     .command('list')
     .description('list all groups')
-    .option(
-      '--state <state>',
-      'only groups in this state, such as Stable or Empty; may be given several times',
-      collect
-    )
-    .option(
-      '--type <type>',
-      'only groups of this type: classic, consumer, share, streams; may be given several times',
-      collect
-    )
+    .option('--state <state>', 'only groups in this state, such as Stable or Empty (repeatable)', collect)
+    .option('--type <type>', 'only groups of this type: classic, consumer, share or streams (repeatable)', collect)
   withWatch(command)
     .action(lazy(definition, async () => (await import('../commands/group-list.ts')).groupList))
     .addHelpText(
@@ -34,7 +26,7 @@ function defineList(definition: Definition, group: Command): void {
       examples([
         ['streambus group list', ''],
         ['streambus group list --state Empty', 'groups without members'],
-        ["streambus group list --json | jq -r '.[].group'", 'just the names']
+        ["streambus group list --json | jq -r '.[].group'", 'names only']
       ])
     )
 }
@@ -43,7 +35,7 @@ function defineDescribe(definition: Definition, group: Command): void {
   const command = group
     .command('describe <group...>')
     .description('show state, members, committed offsets and lag of groups')
-    .option('--members', 'show the members and their partitions instead of offsets')
+    .option('--members', 'show members and their assignments instead of offsets')
     .option('--state', 'show only state, assignor, coordinator and number of members')
   withWatch(command)
     .action(lazy(definition, async () => (await import('../commands/group-describe.ts')).groupDescribe))
@@ -51,15 +43,17 @@ function defineDescribe(definition: Definition, group: Command): void {
       'after',
       `${examples([
         ['streambus group describe billing', ''],
-        ['streambus group describe billing --members', 'who has which partitions']
-      ])}\n\nOf assignments that are not those of consumers (Kafka Connect, …) only the size is shown.`
+        ['streambus group describe billing --members', "each member's assignment"]
+      ])}
+
+For protocols other than the consumer's, such as Kafka Connect's, only the size of an assignment is shown.`
     )
 }
 
 function defineLag(definition: Definition, group: Command): void {
   const command = group
     .command('lag [group...]')
-    .description('show how many records groups are behind, in total and by partition (default: all groups)')
+    .description('show consumer lag per group and partition (default: all groups)')
   withWatch(command)
     .action(lazy(definition, async () => (await import('../commands/group-lag.ts')).groupLag))
     .addHelpText(
@@ -70,40 +64,38 @@ function defineLag(definition: Definition, group: Command): void {
         ["streambus group lag --json | jq '.[] | {group, totalLag}'", '']
       ])}
 
-Lag is the number of offsets between the committed one and the end of the log, as Kafka's tools count. Where
-transactions write, UNREAD is how many records consumers will get of them. BEHIND is how long the oldest unread record
-has waited. '-' means unknown, for example because nothing was committed. For a StreamBus broker the status also says
-which groups have stopped and which ones catch up.`
+Lag is the log end offset minus the committed offset, as in Kafka's tools. UNREAD excludes transaction markers and
+aborted records, which consumers never receive. BEHIND is the age of the oldest unread record. '-' means that there is
+no committed offset. '?' means unknown, for example because a partition is offline; in JSON both are null. With
+StreamBus, STATUS also shows whether a group has stopped or is catching up.`
     )
 }
 
 function defineReset(definition: Definition, group: Command): void {
   group
     .command('reset-offsets <group>')
-    .description(
-      'change the committed offsets of a group without members; with --execute, otherwise it only shows the changes'
-    )
-    .option('-t, --topic <topic[:0,1,…]>', 'a topic, or some of its partitions; may be given several times', collect)
+    .description('reset the committed offsets of an inactive group; a dry run unless --execute is given')
+    .option('-t, --topic <topic[:0,1,…]>', 'a topic, or some of its partitions (repeatable)', collect)
     .option('--all-topics', 'every partition for which the group has committed an offset')
-    .option('--to-earliest', 'to the start of the log')
-    .option('--to-latest', 'to the end of the log')
+    .option('--to-earliest', 'to the log start offset')
+    .option('--to-latest', 'to the log end offset')
     .option('--to-offset <n>', 'to this offset')
-    .option('--shift-by <n>', 'this many records forward, or back if negative')
+    .option('--shift-by <n>', 'forward by this many offsets, or backward if negative')
     .option(
       '--to-datetime <time>',
-      'to the first record at or after this time: 2026-11-01T12:00Z (UTC without a zone), 2h (ago), or seconds or ms since 1970'
+      'to the first record at or after this time: 2026-11-01T12:00Z (UTC without a zone), 2h (ago), or Unix time in seconds or ms'
     )
     .option(
       '--by-duration <duration>',
       'to the first record that is not older than this: 90m, 2h30m, 7d, or ISO 8601 such as PT1H'
     )
-    .option('--from-file <file>', 'to the offsets in a file with lines topic,partition,offset, as --export prints them')
+    .option('--from-file <file>', 'to the offsets in a CSV file (topic,partition,offset), as printed by --export')
     .option(
       '--export',
-      'print lines topic,partition,offset with the new offsets, or without a target with the current ones'
+      'print the new offsets as CSV (topic,partition,offset), or the current offsets if no target is given'
     )
-    .option('--dry-run', 'only show the changes (the default)')
-    .option('--execute', 'make the changes')
+    .option('--dry-run', 'print the changes without committing them (the default)')
+    .option('--execute', 'commit the new offsets')
     .action(lazy(definition, async () => (await import('../commands/group-reset-offsets.ts')).groupResetOffsets))
     .addHelpText(
       'after',
@@ -116,22 +108,22 @@ function defineReset(definition: Definition, group: Command): void {
         ['streambus group reset-offsets billing --from-file saved.csv --execute', 'restores them']
       ])}
 
-An offset outside the log becomes its start or end, with a warning. A time after the last record means the end.
-Stop the members of the group first: while it has some, only they can commit.`
+An out-of-range offset is clamped to the log start or end, with a warning. A time after the last record means the end.
+Stop the group's consumers first: while a group has members, only they can commit.`
     )
 }
 
 function defineDelete(definition: Definition, group: Command): void {
   group
     .command('delete <group...>')
-    .description('delete groups without members, and their committed offsets')
-    .option('-y, --yes', 'do not ask for confirmation')
+    .description('delete inactive groups and their committed offsets')
+    .option('-y, --yes', 'skip the confirmation prompt')
     .option('--if-exists', 'do not fail if a group does not exist')
     .action(lazy(definition, async () => (await import('../commands/group-delete.ts')).groupDelete))
     .addHelpText(
       'after',
       examples([
-        ['streambus group delete billing', 'asks first; cannot be undone'],
+        ['streambus group delete billing', 'prompts first; cannot be undone'],
         ['streambus group delete billing audit --yes', '']
       ])
     )

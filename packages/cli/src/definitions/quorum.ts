@@ -3,20 +3,17 @@ import { type Definition, examples, lazy } from './define.ts'
 
 /** `quorum describe` */
 export function defineQuorum(definition: Definition): void {
-  const quorum = definition.program
-    .command('quorum')
-    .description('the brokers that agree on topics, settings and leaders')
+  const quorum = definition.program.command('quorum').description('inspect the metadata quorum')
   quorum.addHelpText('after', examples([['streambus quorum describe', '']]))
 
   quorum
     .command('describe')
-    .description('show who leads the metadata, who votes on them, and how far each broker is')
+    .description('show the active controller, voters, observers and their replication lag')
     .action(lazy(definition, async () => (await import('../commands/quorum-describe.ts')).quorumDescribe))
     .addHelpText(
       'after',
       `${examples([['streambus quorum describe', '']])}
-
-Changes need more than half of the votes. Brokers get and lose their vote by themselves: of three brokers three vote,
-and never more than five. \`streambus cluster leave\` takes out one that will not come back.`
+Metadata changes require a majority of the voters. Voters are chosen automatically: an odd number of brokers, at most
+five. Use \`streambus cluster leave\` to remove a broker that will not return.`
     )
 }

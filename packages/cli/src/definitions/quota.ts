@@ -4,35 +4,35 @@ import { type Definition, examples, lazy } from './define.ts'
 
 const SHARED = `
 
-Of several quotas the most special one holds: for a user with a client id, for a user, for a client id; names before
---each-user and --each-client. Clients that use more wait; nothing is lost. What ten seconds allow may come at once.`
+The most specific quota applies: user and client id, then user, then client id; a named quota overrides --each-user and
+--each-client. Clients over their quota are throttled and lose no data. A burst may use up to ten seconds of quota.`
 
 /** `streambus quota list|set|remove` */
 export function defineQuota(definition: Definition): void {
-  const quota = definition.program.command('quota').description('quotas: how much users and clients may use')
-  quota.addHelpText('after', examples([['streambus quota set --user alice --produce 10MB', 'a second']]))
+  const quota = definition.program.command('quota').description('list, set and remove client quotas')
+  quota.addHelpText('after', examples([['streambus quota set --user alice --produce 10MB', 'bytes per second']]))
   quota
     .command('list')
     .description('list all quotas')
     .action(lazy(definition, async () => (await import('../commands/quota-list.ts')).quotaList))
     .addHelpText('after', examples([['streambus quota list', '']]))
   withEntity(quota.command('set'))
-    .description('limit what a user, a client id, or each of them may use')
-    .option('--produce <size>', 'bytes a second that it may write, such as 500kB or 10MB')
-    .option('--fetch <size>', 'bytes a second that it may read')
-    .option('--requests <percent>', "share of the broker's time, in percent")
-    .option('--changes <number>', 'partitions a second that it may create or delete')
+    .description('set quotas for a user, a client id, or their defaults')
+    .option('--produce <size>', 'produce rate in bytes per second, such as 500kB or 10MB')
+    .option('--fetch <size>', 'fetch rate in bytes per second')
+    .option('--requests <percent>', "share of the broker's request time, in percent")
+    .option('--changes <number>', 'partitions created or deleted per second (controller_mutation_rate)')
     .action(lazy(definition, async () => (await import('../commands/quota-set.ts')).quotaSet))
     .addHelpText(
       'after',
       `${examples([
         ['streambus quota set --user alice --produce 10MB --fetch 50MB', ''],
-        ['streambus quota set --each-user --produce 1MB', 'everybody who has no quota by name'],
+        ['streambus quota set --each-user --produce 1MB', 'the default for users without their own quota'],
         ['streambus quota set --client-id batch --requests 20', '']
       ])}${SHARED}`
     )
   withEntity(quota.command('remove'))
-    .description('remove all quotas of a user, a client id, or the pair')
+    .description('remove all quotas of a user, a client id, or a user and client id pair')
     .action(lazy(definition, async () => (await import('../commands/quota-remove.ts')).quotaRemove))
     .addHelpText('after', examples([['streambus quota remove --user alice', '']]))
 }
@@ -40,7 +40,7 @@ export function defineQuota(definition: Definition): void {
 function withEntity(command: Command): Command {
   return command
     .option('-u, --user <name>', 'this user')
-    .addOption(new Option('--each-user', 'each user who has no quota by name').conflicts('user'))
-    .option('--client-id <id>', 'this client id; with a user: only this client id of that user')
-    .addOption(new Option('--each-client', 'each client id that has no quota by name').conflicts('clientId'))
+    .addOption(new Option('--each-user', 'the default for users without their own quota').conflicts('user'))
+    .option('--client-id <id>', "this client id; with a user, only that user's connections")
+    .addOption(new Option('--each-client', 'the default for client ids without their own quota').conflicts('clientId'))
 }

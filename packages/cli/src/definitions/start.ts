@@ -3,27 +3,30 @@ import { Option } from 'commander'
 import { collect, type Definition, examples, lazy, whole } from './define.ts'
 
 const BROKERS_MAX = 9
-const FILE_HELP = 'STREAMBUS_CONFIG can name the file instead of --config.'
+const FILE_HELP = 'STREAMBUS_CONFIG is an alternative to --config.'
 
-/** `start`. Every setting can be given with --set; the three that every first hour needs have flags of their own. */
+/** `start`. --set accepts every setting; the most common ones also have their own flags. */
 export function defineStart(definition: Definition): void {
   definition.program
     .command('start')
-    .description('run a broker until Ctrl-C or a signal stops it (a second one ends it at once)')
-    .option('--config <file>', "file with settings, in YAML or as Apache Kafka's server.properties")
-    .option('--set <key=value>', 'a setting, such as num.partitions=4; may be given several times', collect)
-    .option('--listeners <list>', 'addresses for clients, such as PLAINTEXT://127.0.0.1:9092')
-    .option('--admin-listener <host:port>', 'address of metrics, health and the admin API')
-    .option('--log-dirs <directories>', 'directories for the data, separated by commas')
-    .option('--join <host:port,…>', 'brokers whose cluster a new broker joins; the port between brokers is 9093')
+    .description('run a broker; Ctrl-C or SIGTERM starts a graceful shutdown, and a second signal exits immediately')
+    .option('--config <file>', "configuration file, in YAML or Kafka's server.properties format")
+    .option('--set <key=value>', 'a setting, such as num.partitions=4 (repeatable)', collect)
+    .option('--listeners <list>', 'client listeners, such as PLAINTEXT://127.0.0.1:9092')
+    .option('--admin-listener <host:port>', 'listener for metrics, health checks, the admin API and the console')
+    .option('--log-dirs <directories>', 'comma-separated log directories')
+    .option('--join <host:port,…>', 'join the cluster of these brokers; the default inter-broker port is 9093')
     .option(
       '--brokers <number>',
-      'so many brokers on this machine, as one cluster; ports count up by 100',
+      'run a local cluster of this many brokers; ports increase by 100 per broker',
       whole('--brokers', 1, BROKERS_MAX)
     )
     .addOption(new Option('--with-parent').hideHelp())
-    .option('--secure', 'ask clients for TLS and a name; the first start makes certificates and an administrator')
-    .option('--require-data', 'do not start if a log directory is empty, for example because its disk is not mounted')
+    .option(
+      '--secure',
+      'require TLS and SASL authentication; the first start creates certificates and an administrator'
+    )
+    .option('--require-data', 'fail to start if a log directory is empty, for example because its disk is not mounted')
     .action(
       lazy(definition, async () => {
         definition.run.isOutputNeeded = false
@@ -35,12 +38,15 @@ export function defineStart(definition: Definition): void {
       `${examples([
         ['streambus start', '127.0.0.1:9092, admin port 8080, data in ./data'],
         ['streambus start --config broker.yaml', ''],
-        ['streambus start --config server.properties', 'the log names settings without an effect'],
+        ['streambus start --config server.properties', 'settings that have no effect are logged'],
         ['streambus start --log-dirs /var/lib/streambus --set num.partitions=4', ''],
-        ['streambus start --join broker-1', 'a further broker of the cluster of broker-1'],
-        ['streambus start --brokers 3', 'a cluster on one machine: 9092, 9192, 9292, data in ./data/1 …'],
-        ['streambus start --secure', 'with TLS and users; says how clients connect'],
+        ['streambus start --join broker-1', 'adds a broker to the cluster of broker-1'],
+        ['streambus start --brokers 3', 'a local cluster: 9092, 9192, 9292, data in ./data/1 …'],
+        ['streambus start --secure', 'with TLS and SASL; prints the client settings'],
         ['STREAMBUS_NUM_PARTITIONS=4 streambus start', 'every setting is also an environment variable']
-      ])}\n\nOptions win over the environment, which wins over the file.\n${FILE_HELP}`
+      ])}
+
+Options override environment variables, which override the configuration file.
+${FILE_HELP}`
     )
 }

@@ -7,8 +7,10 @@ const INTERVAL_MS = 2000
 export function defineTop(definition: Definition): void {
   definition.program
     .command('top')
-    .description('show live what a broker does: throughput, latency, requests, topics, lag, disk')
-    .option('--interval <ms>', 'time between refreshes', milliseconds('--interval'), INTERVAL_MS)
+    .description(
+      "show the cluster's throughput, disk usage and lag live, and one broker's latency, requests and topics"
+    )
+    .option('--interval <ms>', 'refresh interval', milliseconds('--interval'), INTERVAL_MS)
     .option(...INTERNAL_OPTION)
     .option('--once', 'print once and exit (the default without a terminal)')
     .action(lazy(definition, async () => (await import('../commands/top.ts')).top))
@@ -17,7 +19,7 @@ export function defineTop(definition: Definition): void {
       examples([
         ['streambus top', ''],
         ['streambus top -b broker1:9092 --interval 500', ''],
-        ['streambus top --json', 'one reading for scripts; rates are per second']
+        ['streambus top --json', 'one sample for scripts; rates are per second']
       ])
     )
 }

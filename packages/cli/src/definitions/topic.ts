@@ -6,7 +6,7 @@ const PARTITIONS_MAX = 100_000
 
 /** `topic list|create|describe|delete|alter` */
 export function defineTopic(definition: Definition): void {
-  const topic = definition.program.command('topic').description('list, create, describe, delete and change topics')
+  const topic = definition.program.command('topic').description('list, create, describe, delete and alter topics')
   topic.addHelpText('after', examples([['streambus topic create orders --partitions 3', '']]))
   defineReaders(definition, topic)
   defineCreate(definition, topic)
@@ -20,11 +20,11 @@ function defineReaders(definition: Definition, topic: Command): void {
     .description('list all topics')
     .option(...INTERNAL_OPTION)
     .action(lazy(definition, async () => (await import('../commands/topic-list.ts')).topicList))
-    .addHelpText('after', examples([["streambus topic list --json | jq -r '.[].name'", 'just the names']]))
+    .addHelpText('after', examples([["streambus topic list --json | jq -r '.[].name'", 'names only']]))
 
   topic
     .command('describe <name...>')
-    .description('show partitions, leaders, offsets and changed settings of topics')
+    .description('show partitions, leaders, replicas, offsets and setting overrides of topics')
     .action(lazy(definition, async () => (await import('../commands/topic-describe.ts')).topicDescribe))
     .addHelpText('after', examples([['streambus topic describe orders', '']]))
 }
@@ -35,19 +35,23 @@ function defineCreate(definition: Definition, topic: Command): void {
     .description('create topics')
     .option(
       '-p, --partitions <n>',
-      'number of partitions (default: as the broker is set)',
+      "number of partitions (default: the broker's num.partitions)",
       whole('-p', 1, PARTITIONS_MAX)
     )
-    .option('-r, --replication-factor <n>', 'number of copies (default: as the broker is set)', whole('-r', 1, 100))
-    .option('-c, --config <name=value>', 'a setting of the topic; may be given several times', collect)
-    .option('--if-not-exists', 'do not fail if a topic exists already')
-    .option('--dry-run', 'check only, change nothing')
+    .option(
+      '-r, --replication-factor <n>',
+      "replication factor (default: the broker's default.replication.factor)",
+      whole('-r', 1, 100)
+    )
+    .option('-c, --config <name=value>', 'a topic setting (repeatable)', collect)
+    .option('--if-not-exists', 'do not fail if a topic already exists')
+    .option('--dry-run', 'validate without changing anything')
     .action(lazy(definition, async () => (await import('../commands/topic-create.ts')).topicCreate))
     .addHelpText(
       'after',
       examples([
         ['streambus topic create orders --partitions 3', ''],
-        ['streambus topic create clicks -c retention.ms=3d -c retention.bytes=5GB', '5 GB in each partition']
+        ['streambus topic create clicks -c retention.ms=3d -c retention.bytes=5GB', '5 GB per partition']
       ]) + SETTINGS_HELP
     )
 }
@@ -65,15 +69,15 @@ function defineAlter(definition: Definition, topic: Command): void {
   topic
     .command('alter <name>')
     .description('add partitions or change settings')
-    .option('-p, --partitions <n>', 'new number of partitions; it can only grow', whole('-p', 1, PARTITIONS_MAX))
-    .option('-c, --config <name=value>', 'a setting to change; may be given several times', collect)
-    .option('--delete-config <name>', 'a setting to set back to its default; may be given several times', collect)
-    .option('--dry-run', 'check only, change nothing')
+    .option('-p, --partitions <n>', 'new partition count; it can only increase', whole('-p', 1, PARTITIONS_MAX))
+    .option('-c, --config <name=value>', 'a setting to change (repeatable)', collect)
+    .option('--delete-config <name>', 'a setting to reset to its default (repeatable)', collect)
+    .option('--dry-run', 'validate without changing anything')
     .action(lazy(definition, async () => (await import('../commands/topic-alter.ts')).topicAlter))
     .addHelpText(
       'after',
       examples([
-        ['streambus topic alter orders --partitions 6', 'later records with the same key may go to another partition'],
+        ['streambus topic alter orders --partitions 6', 'existing keys may map to different partitions afterwards'],
         ['streambus topic alter orders -c retention.ms=12h --delete-config segment.ms', '']
       ]) + SETTINGS_HELP
     )

@@ -4,11 +4,8 @@ import { collect, type Definition, examples, lazy, withWatch } from './define.ts
 
 /** `txn list|describe|find-hanging|abort` */
 export function defineTxn(definition: Definition): void {
-  const txn = definition.program.command('txn').description('transactions: list them, and end those that hang')
-  txn.addHelpText(
-    'after',
-    examples([['streambus txn find-hanging', 'what keeps readers of committed records waiting']])
-  )
+  const txn = definition.program.command('txn').description('list, describe and abort transactions')
+  txn.addHelpText('after', examples([['streambus txn find-hanging', 'finds what blocks read_committed consumers']]))
   defineList(definition, txn)
   defineDescribe(definition, txn)
   defineFindHanging(definition, txn)
@@ -18,12 +15,8 @@ export function defineTxn(definition: Definition): void {
 function defineList(definition: Definition, txn: Command): void {
   const command = txn
     .command('list')
-    .description('list all transactional ids, with their state')
-    .option(
-      '--state <state>',
-      'only ids in this state, such as Ongoing or CompleteAbort; may be given several times',
-      collect
-    )
+    .description('list transactional ids and their states')
+    .option('--state <state>', 'only ids in this state, such as Ongoing or CompleteAbort (repeatable)', collect)
     .option('--open', 'only ids with an open transaction')
   withWatch(command)
     .action(lazy(definition, async () => (await import('../commands/txn-list.ts')).txnList))
@@ -31,7 +24,7 @@ function defineList(definition: Definition, txn: Command): void {
       'after',
       examples([
         ['streambus txn list', ''],
-        ['streambus txn list --open --watch', 'what is going on now']
+        ['streambus txn list --open --watch', 'follows open transactions live']
       ])
     )
 }
@@ -47,12 +40,8 @@ function defineDescribe(definition: Definition, txn: Command): void {
 function defineFindHanging(definition: Definition, txn: Command): void {
   txn
     .command('find-hanging')
-    .description('find transactions that are open in a partition, but unknown to their coordinator')
-    .option(
-      '-t, --topic <topic[:0,1,…]>',
-      'only this topic, or some of its partitions; may be given several times',
-      collect
-    )
+    .description('find hanging transactions: open in a partition, but unknown to their coordinator')
+    .option('-t, --topic <topic[:0,1,…]>', 'only this topic, or some of its partitions (repeatable)', collect)
     .action(lazy(definition, async () => (await import('../commands/txn-find-hanging.ts')).txnFindHanging))
     .addHelpText(
       'after',
@@ -61,31 +50,27 @@ function defineFindHanging(definition: Definition, txn: Command): void {
         ['streambus txn find-hanging --topic orders:0', '']
       ])}
 
-Nobody ends such a transaction, so consumers with isolation.level=read_committed stop where it begins, for ever.
-\`streambus txn abort --hanging\` ends it.`
+A hanging transaction never completes, so it blocks the last stable offset and all read_committed consumers.
+Abort it with \`streambus txn abort --hanging\`.`
     )
 }
 
 function defineAbort(definition: Definition, txn: Command): void {
   txn
     .command('abort [id...]')
-    .description('abort the open transactions of transactional ids, or those that hang')
-    .option('--hanging', 'abort what `streambus txn find-hanging` finds')
-    .option(
-      '-t, --topic <topic[:0,1,…]>',
-      'with --hanging: only in this topic or partition; may be given several times',
-      collect
-    )
-    .option('-y, --yes', 'do not ask for confirmation')
+    .description('abort the open transactions of transactional ids, or hanging transactions')
+    .option('--hanging', 'abort the transactions that `streambus txn find-hanging` reports')
+    .option('-t, --topic <topic[:0,1,…]>', 'with --hanging: only in this topic or partition (repeatable)', collect)
+    .option('-y, --yes', 'skip the confirmation prompt')
     .action(lazy(definition, async () => (await import('../commands/txn-abort.ts')).txnAbort))
     .addHelpText(
       'after',
       `${examples([
-        ['streambus txn abort billing-1', 'asks first; cannot be undone'],
+        ['streambus txn abort billing-1', 'prompts first; cannot be undone'],
         ['streambus txn abort --hanging --topic orders', '']
       ])}
 
-Consumers that read committed records never see the records of an aborted transaction. A producer that still uses the
-id is fenced: it has to start again.`
+read_committed consumers never see the records of an aborted transaction. A producer that still uses the transactional
+id is fenced and must be restarted.`
     )
 }

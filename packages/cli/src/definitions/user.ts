@@ -4,15 +4,15 @@ import { type Definition, examples, lazy } from './define.ts'
 
 const PASSWORD_HELP = `
 
-The password is asked for on the terminal. In scripts it is the first line of standard input. It is never an argument:
-others on the machine can see those.`
+On a terminal the command prompts for the password; otherwise it reads the first line of stdin. The password is never
+an argument, because other local users can see arguments.`
 
 /** `streambus user list|add|set-password|delete` */
 export function defineUser(definition: Definition): void {
-  const user = definition.program.command('user').description('users and their passwords (SCRAM)')
+  const user = definition.program.command('user').description('manage SCRAM users and passwords')
   user
     .command('list')
-    .description('list the users')
+    .description('list SCRAM users')
     .action(lazy(definition, async () => (await import('../commands/user-list.ts')).userList))
     .addHelpText('after', examples([['streambus user list', '']]))
   withPassword(user.command('add <name>').description('add a user with a password'))
@@ -20,8 +20,8 @@ export function defineUser(definition: Definition): void {
     .addHelpText(
       'after',
       `${examples([
-        ['streambus user add alice', 'asks for the password'],
-        ['streambus user add alice --generate', 'makes one and prints it'],
+        ['streambus user add alice', 'prompts for the password'],
+        ['streambus user add alice --generate', 'generates a password and prints it'],
         ['streambus user add alice < password.txt', '']
       ])}${PASSWORD_HELP}`
     )
@@ -30,11 +30,11 @@ export function defineUser(definition: Definition): void {
     .addHelpText('after', `${examples([['streambus user set-password alice', '']])}${PASSWORD_HELP}`)
   user
     .command('delete <name>')
-    .description('delete a user: new connections are refused, open ones stay open')
+    .description('delete a user; new connections fail to authenticate, and existing ones stay open')
     .action(lazy(definition, async () => (await import('../commands/user-delete.ts')).userDelete))
     .addHelpText('after', examples([['streambus user delete alice', '']]))
 }
 
 function withPassword(command: Command): Command {
-  return command.option('--generate', 'make a password of 32 characters and print it')
+  return command.option('--generate', 'generate a 32-character password and print it')
 }

@@ -5,13 +5,13 @@ import { type Definition, examples, lazy } from './define.ts'
 export function defineVerifyAudit(definition: Definition): void {
   definition.program
     .command('verify-audit <file>')
-    .description('check that nobody has changed the audit log; exit code 4 when somebody has')
+    .description("verify the audit log's hash chain; exit code 4 if the log was tampered with")
     .action(lazy(definition, async () => (await import('../commands/verify-audit.ts')).verifyAuditLog))
     .addHelpText(
       'after',
-      `${examples([['streambus verify-audit /var/log/streambus/audit.log', 'with its older files: audit.log.1, .2, …']])}
+      `${examples([['streambus verify-audit /var/log/streambus/audit.log', 'includes the rotated files audit.log.1, .2, …']])}
 
-Every line has a hash over itself and all lines before it. The last number and hash are printed: note them elsewhere now
-and then, because lines cut off at the end leave no other trace.`
+Each line's hash covers that line and all earlier ones. The command prints the last sequence number and hash. Record
+them elsewhere regularly, because truncation at the end of the log is otherwise undetectable.`
     )
 }

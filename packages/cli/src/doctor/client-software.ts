@@ -1,5 +1,5 @@
 // Recognises a client's Kafka library and its version from the name and version that the client reports.
-/** A library that speaks Kafka, told from what a client says it is (KIP-511). */
+/** A Kafka client library, identified by the software name and version that the client reports (KIP-511). */
 export interface ClientSoftware {
   /** The library underneath: bindings of librdkafka are librdkafka. */
   readonly library: string
@@ -14,7 +14,7 @@ const UNDERNEATH = /-(?:lib)?rdkafka-v?(\d.*)$/
 /** Confluent numbers its builds of the Java client by its platform: 7.5.0-ccs is 3.5. */
 const CONFLUENT_BUILD = /-(?:ccs|ce)$/
 
-/** Null when the version cannot be told. */
+/** Null if the version cannot be parsed. */
 export function softwareOf(name: string, version: string): ClientSoftware | null {
   const underneath = UNDERNEATH.exec(version)?.[1]
   if (underneath !== undefined) return software('librdkafka', underneath)

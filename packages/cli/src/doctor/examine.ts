@@ -1,4 +1,5 @@
 // Runs all checks of `doctor` on the gathered facts, in the order of the report, and counts the results.
+
 import type { Finding, State } from './finding.ts'
 import type { Gathered } from './gathered.ts'
 import { judgeClients } from './judge-clients.ts'
@@ -7,7 +8,7 @@ import { judgeConfig } from './judge-config.ts'
 import { judgeGroups } from './judge-groups.ts'
 import { judgeLimits } from './judge-limits.ts'
 import { judgeAdvertised } from './judge-listeners.ts'
-import { judgeAdminIdentity, judgeBootstrap, judgeHealth, judgeOpenPorts } from './judge-ports.ts'
+import { judgeAdminIdentity, judgeBootstrap, judgeHealth, judgeOpenPorts, judgeScope } from './judge-ports.ts'
 import { judgeRequests } from './judge-requests.ts'
 import { judgeRuntime } from './judge-runtime.ts'
 import { judgeDisks, judgePartitions } from './judge-storage.ts'
@@ -28,10 +29,11 @@ const JUDGES: readonly ((gathered: Gathered) => Finding[])[] = [
   judgeConfig,
   judgeTopics,
   judgeGroups,
-  judgeClients
+  judgeClients,
+  judgeScope
 ]
 
-/** Every check, in the order in which people should read them. Pure. */
+/** Runs every check, in report order. Pure. */
 export function examine(gathered: Gathered): Finding[] {
   return JUDGES.flatMap(judge => judge(gathered))
 }

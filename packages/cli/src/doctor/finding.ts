@@ -1,14 +1,14 @@
 // The result of one `doctor` check (ok, warning, failed or skipped), and helpers to create it.
-/** Skipped: what was to be judged could not be looked at, or does not exist there. */
+/** Skipped: the data for the check is unavailable, or the check does not apply. */
 export type State = 'ok' | 'warning' | 'failed' | 'skipped'
 
-/** What one check says: a line of the report. */
+/** One line of the report. */
 export interface Finding {
   readonly check: string
   readonly state: State
-  /** What was found: values with the range that is allowed. */
+  /** The observed values and their expected range. */
   readonly found: string
-  /** What to do about it; empty when there is nothing to do. */
+  /** The remedy; empty if no action is needed. */
   readonly wayOut: string
 }
 
@@ -24,7 +24,6 @@ export function failed(check: string, found: string, wayOut: string): Finding {
   return { check, state: 'failed', found, wayOut }
 }
 
-/** `why` is all there is to say. */
 export function skipped(check: string, why: string, wayOut = ''): Finding {
   return { check, state: 'skipped', found: why, wayOut }
 }
@@ -34,23 +33,23 @@ export interface Levels {
   readonly failed: number
 }
 
-/** For checks that only metrics answer. */
+/** For checks that depend on metrics. */
 export function withoutMetrics(check: string): Finding {
-  return skipped(check, 'needs the metrics of the admin port, which were not read')
+  return skipped(check, 'requires metrics from the admin port, which are unavailable')
 }
 
-/** The state of a value that is bad when it is high; from each level on. */
+/** The state of a value for which higher is worse. Thresholds are inclusive. */
 export function stateAbove(value: number, levels: Levels): State {
   if (value >= levels.failed) return 'failed'
   return value >= levels.warning ? 'warning' : 'ok'
 }
 
-/** A finding whose state is computed; the way out is left out when it is ok. */
+/** A finding with a computed state. The remedy is omitted if the state is ok. */
 export function judged(check: string, state: State, { found, wayOut }: Pick<Finding, 'found' | 'wayOut'>): Finding {
   return { check, state, found, wayOut: state === 'ok' ? '' : wayOut }
 }
 
-/** `items`, the first few of them by name. */
+/** Lists the first few items. */
 export function listed(items: readonly string[], max = 5): string {
-  return items.length <= max ? items.join(', ') : `${items.slice(0, max).join(', ')}, … (${items.length} in all)`
+  return items.length <= max ? items.join(', ') : `${items.slice(0, max).join(', ')}, … (${items.length} in total)`
 }

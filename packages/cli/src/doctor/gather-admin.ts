@@ -1,30 +1,46 @@
 // Collects facts for `doctor` from a broker's admin port: its health and two scrapes of its metrics.
+
 import type { Clock } from '@streambus/base'
 import type { AdminAddress } from '../admin-address.ts'
 import { getJson } from '../admin-http.ts'
+import { listAdminGroups, topicHeadrooms } from '../group/admin-groups.ts'
 import { momentAfter, momentOf, NEW_MS_MAX } from '../top/moments.ts'
 import type { Moment } from '../top/rates.ts'
 import { attempt } from './attempt.ts'
-import type { AdminFacts, HealthFacts, PortFacts } from './gathered.ts'
+import type { AdminFacts, GroupFacts, HealthFacts, PortFacts } from './gathered.ts'
+import { HEADROOM_SECONDS_MIN } from './judge-groups.ts'
 
 export interface AdminOptions {
   readonly address: AdminAddress
   readonly clock: Clock
-  /** For each request. */
+  /** Timeout per request. */
   readonly limitMs: number
-  /** Between the two scrapes. */
+  /** Interval between the two scrapes. */
   readonly intervalMs: number
 }
 
-/** Asks the admin port for its health, its ports, and twice for its metrics. Never rejects. */
+/** Reads the broker's health, its ports, the cluster's groups and two scrapes of its metrics. Never rejects. */
 export async function gatherAdmin(options: AdminOptions): Promise<AdminFacts> {
   const { address, clock, limitMs, intervalMs } = options
-  const [health, ports, metrics] = await Promise.all([
+  const [health, ports, groups, metrics] = await Promise.all([
     attempt('/health', () => healthOf(options), { clock, limitMs: 2 * limitMs }),
     attempt('/api/v1/cluster', () => portsOf(options), { clock, limitMs: 2 * limitMs }),
+    attempt('/api/v1/groups', () => groupsOf(options), { clock, limitMs: 2 * limitMs }),
     attempt('/metrics', () => metricsOf(options), { clock, limitMs: 2 * limitMs + intervalMs + NEW_MS_MAX })
   ])
-  return { address, health, ports, metrics }
+  return { address, health, ports, groups, metrics }
+}
+
+async function groupsOf({ address, limitMs: timeoutMs }: AdminOptions): Promise<GroupFacts | null> {
+  const { groups, missingBrokers } = await listAdminGroups({ address, timeoutMs })
+  if (missingBrokers === null) return null
+  const headrooms = []
+  for (const { group, headroomSeconds } of groups) {
+    if (headroomSeconds === null || headroomSeconds >= HEADROOM_SECONDS_MIN) continue
+    for (const [topic, seconds] of await topicHeadrooms({ address, timeoutMs }, group))
+      headrooms.push({ group, topic, seconds })
+  }
+  return { groups, headrooms, missingBrokers }
 }
 
 async function portsOf({ address, limitMs }: AdminOptions): Promise<readonly PortFacts[]> {
@@ -55,7 +71,7 @@ function newLogDirs(directories: unknown): readonly string[] {
   return (directories as Record<string, unknown>[]).filter(each => each['new'] === true).map(({ path }) => String(path))
 }
 
-/** Of the verbose answer, or of the plain one, in which 'ok' or a message stands. */
+/** Parses a check from the verbose response, or from the plain one, where it is 'ok' or a message. */
 function checkOf(value: unknown): { readonly status: string; readonly message: string } {
   if (typeof value === 'object' && value !== null) {
     const { status, message } = value as Record<string, unknown>
@@ -67,7 +83,7 @@ function checkOf(value: unknown): { readonly status: string; readonly message: s
 }
 
 function notOurs(): Error {
-  return new Error("its answer to /health has no checks: is this StreamBus's admin port?")
+  return new Error('the /health response has no checks, so this is not a StreamBus admin port')
 }
 
 async function metricsOf(options: AdminOptions): Promise<{ readonly before: Moment; readonly after: Moment }> {

@@ -1,5 +1,6 @@
 // Collects facts for `doctor` through the Kafka protocol, from every broker at its advertised address.
 import type { Clock } from '@streambus/base'
+import { check } from '@streambus/client'
 import {
   describeClusterApi,
   describeConfigsApi,
@@ -8,7 +9,6 @@ import {
   metadataApi
 } from '@streambus/protocol'
 import { type Address, type ClientSecurity, Connection, WireError, type WireFailure } from '@streambus/wire-client'
-import { check } from '../answers.ts'
 import { ResourceType } from '../config-resource.ts'
 import { isChanged } from '../config-source.ts'
 import { type Attempt, attempt } from './attempt.ts'
@@ -26,22 +26,22 @@ import { speaksTls } from './probe-tls.ts'
 export interface KafkaOptions {
   readonly bootstrap: readonly Address[]
   readonly clock: Clock
-  /** For each connection and each request. */
+  /** Timeout per connection and request. */
   readonly limitMs: number
   readonly security?: ClientSecurity | null
 }
 
 const CLIENT_ID = 'streambus-doctor'
-/** More brokers than this are not looked at one by one. */
+/** At most this many brokers are probed. */
 const BROKERS_MAX = 100
-/** More topics than this are not asked for their settings. */
+/** Settings are read for at most this many topics. */
 const TOPICS_MAX = 1_000
-/** What is worth judging of a topic. */
+/** The topic settings that are checked. */
 const TOPIC_SETTINGS = ['flush.policy', 'min.insync.replicas', 'retention.ms', 'retention.bytes', 'cleanup.policy']
-/** A port that may be of something else. */
+/** Failures that suggest another protocol on the port. */
 const STRANGERS: ReadonlySet<WireFailure> = new Set(['not-kafka', 'tls-peer', 'closed', 'request-timeout'])
 
-/** Looks at every bootstrap address, then at every broker that the first one to answer tells of. Never rejects. */
+/** Probes every bootstrap address, then every broker in the first metadata response. Never rejects. */
 export async function gatherKafka(
   options: KafkaOptions
 ): Promise<Pick<Gathered, 'bootstrap' | 'metadata' | 'brokers'>> {
@@ -65,7 +65,7 @@ async function visit<T>(
   const startedMs = clock.monotonicMs()
   const limit = { clock, limitMs: limitMs + 1000 }
   const opened = await attempt(
-    'the connection',
+    'connecting',
     () =>
       Connection.open({
         address,
@@ -84,7 +84,7 @@ async function visit<T>(
   }
   const port = { address, answered: { value: clock.monotonicMs() - startedMs, error: null }, isTls: false }
   try {
-    return { port, result: await attempt('the requests', () => run(opened.value), { clock, limitMs: 3 * limitMs }) }
+    return { port, result: await attempt('requests', () => run(opened.value), { clock, limitMs: 3 * limitMs }) }
   } finally {
     opened.value.destroy()
   }
@@ -98,7 +98,7 @@ async function clusterOf(connection: Connection, { clock, limitMs }: KafkaOption
   const known = topics
     .filter(({ isInternal }) => !isInternal)
     .map(({ name, partitions }) => ({ name: name ?? '', replicas: partitions[0]?.replicaNodes.length ?? 0 }))
-  // An older Apache Kafka does not tell.
+  // Older Apache Kafka versions do not report fenced brokers.
   const away = await attempt('DescribeCluster', () => awayOf(connection), { clock, limitMs })
   return {
     clusterId,
@@ -166,7 +166,7 @@ async function identityOf(connection: Connection) {
   return { clusterId, ids: brokers.map(({ nodeId }) => nodeId) }
 }
 
-/** Throws BrokerError; INVALID_REQUEST when it is not this broker who answers. */
+/** Throws BrokerError: INVALID_REQUEST if a different broker responds. */
 async function settingsOf(connection: Connection, id: number): Promise<Settings> {
   const resource = { resourceType: ResourceType.broker, resourceName: String(id), configurationKeys: null }
   const { results } = await connection.send(describeConfigsApi, { resources: [resource] })

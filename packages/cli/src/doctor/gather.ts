@@ -6,13 +6,13 @@ import { gatherKafka, type KafkaOptions } from './gather-kafka.ts'
 import type { FileFacts, Gathered } from './gathered.ts'
 
 export interface GatherOptions extends KafkaOptions, Pick<AdminOptions, 'intervalMs'> {
-  /** Null: there is none to look at. */
+  /** Null if there is no admin port. */
   readonly admin: AdminOptions['address'] | null
   /** A configuration file, already read. */
   readonly file: { readonly path: string; readonly bytes: Uint8Array } | null
 }
 
-/** Looks at everything at once; what cannot be looked at says why and holds up nothing else. Never rejects. */
+/** Runs all probes concurrently. A failed probe records its error and blocks no other. Never rejects. */
 export async function gather(options: GatherOptions): Promise<Gathered> {
   const { admin, file, clock, limitMs } = options
   const [kafka, adminFacts, fileFacts] = await Promise.all([
@@ -27,7 +27,7 @@ async function readConfig(
   { path, bytes }: NonNullable<GatherOptions['file']>,
   limit: Pick<KafkaOptions, 'clock' | 'limitMs'>
 ): Promise<FileFacts> {
-  // The environment here is not that of the broker.
+  // This process's environment is not the broker's.
   const load = (): Promise<Config> => startConfig({ configFile: path, environment: {}, readFile: () => bytes })
   return { path, config: await attempt(path, load, limit) }
 }

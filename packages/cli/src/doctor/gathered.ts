@@ -4,29 +4,29 @@ import type { Address } from '@streambus/wire-client'
 import type { Interval } from '../top/rates.ts'
 import type { Attempt } from './attempt.ts'
 
-// What the checks judge. Everything in here was looked at from where the operator is.
+// The input of the checks, as observed from the operator's machine.
 
 export interface Gathered {
   /** Every address of --bootstrap. */
   readonly bootstrap: readonly KafkaPort[]
-  /** Null: no bootstrap address answers. */
+  /** Null if no bootstrap address responds. */
   readonly metadata: Attempt<ClusterFacts> | null
-  /** Every broker in the metadata, looked at under the address that it advertises. */
+  /** Every broker in the metadata, probed at its advertised address. */
   readonly brokers: readonly BrokerFacts[]
-  /** Null: there is none to look at. */
+  /** Null if there is no admin port. */
   readonly admin: AdminFacts | null
-  /** Why there is none, in words that follow 'the admin port'. */
+  /** Why there is no admin port, worded to follow 'the admin port'. */
   readonly adminMissing?: string | null
   /** Null: no --config. */
   readonly file: FileFacts | null
 }
 
-/** An address, and what became of a connection and ApiVersions. */
+/** An address, and the result of connecting and sending ApiVersions. */
 export interface KafkaPort {
   readonly address: Address
-  /** Milliseconds from the connect to the answer. */
+  /** Milliseconds from connecting to the response. */
   readonly answered: Attempt<number>
-  /** It did not answer, and speaks TLS. */
+  /** The port did not respond to Kafka requests, but completes a TLS handshake. */
   readonly isTls: boolean
 }
 
@@ -34,14 +34,14 @@ export interface ClusterFacts {
   readonly clusterId: string | null
   readonly brokers: readonly { readonly id: number; readonly address: Address; readonly isAway?: boolean }[]
   readonly partitions: readonly PartitionFacts[]
-  /** Those with settings of their own; not the internal ones. */
+  /** Non-internal topics with setting overrides. */
   readonly topics: Attempt<readonly TopicFacts[]>
 }
 
 export interface TopicFacts {
   readonly name: string
   readonly replicas: number
-  /** What was set on the topic, of the settings that are judged. */
+  /** The topic's overrides among the checked settings. */
   readonly settings: Settings
 }
 
@@ -56,11 +56,11 @@ export interface PartitionFacts {
 
 export interface BrokerFacts extends KafkaPort {
   readonly id: number
-  /** The cluster knows that it is not there. Default: it does not say so. */
+  /** The broker is fenced. Default: false. */
   readonly isAway?: boolean
-  /** Who answers under the address; null when nobody does. */
+  /** The cluster and broker ids reported at this address; null if it is unreachable. */
   readonly identity: Attempt<{ readonly clusterId: string | null; readonly ids: readonly number[] }> | null
-  /** Values in force by name, without those that are hidden or not set; an error when another broker answers. */
+  /** Effective values by name, without sensitive or unset ones; an error if a different broker responds. */
   readonly settings: Attempt<Settings> | null
   readonly logDirectories: Attempt<readonly LogDirectoryFacts[]> | null
 }
@@ -69,7 +69,7 @@ export type Settings = ReadonlyMap<string, string>
 
 export interface LogDirectoryFacts {
   readonly path: string
-  /** Kafka's name of an error; null: none. */
+  /** Kafka's error name; null if there is no error. */
   readonly error: string | null
   /** −1: not known. */
   readonly totalBytes: number
@@ -83,20 +83,30 @@ export interface AdminFacts {
   readonly ports?: Attempt<readonly PortFacts[]>
   /** Two scrapes, one after the other. */
   readonly metrics: Attempt<Interval>
+  /** The groups of the whole cluster. The value is null for an older release, whose metrics are checked instead. */
+  readonly groups?: Attempt<GroupFacts | null>
+}
+
+export interface GroupFacts {
+  /** Null values are unknown. */
+  readonly groups: readonly { readonly group: string; readonly lag: number | null; readonly status: string | null }[]
+  /** Time until retention may delete unread records, at least for the groups at risk. */
+  readonly headrooms: readonly { readonly group: string; readonly topic: string; readonly seconds: number }[]
+  readonly missingBrokers: readonly number[]
 }
 
 export interface PortFacts extends Address {
   readonly name: string
-  /** Both are `none` when there is none. */
+  /** Encryption and authentication are `none` if disabled. */
   readonly encryption: string
   readonly authentication: string
 }
 
 export interface HealthFacts {
   readonly status: string
-  /** As the broker gives it, in seconds of RFC 3339; '' when it gives none. */
+  /** The broker's time in RFC 3339, to the second; '' if it is not reported. */
   readonly timestamp: string
-  /** The wall clock here, before the request and after the answer. */
+  /** The local wall clock before the request and after the response. */
   readonly sentMs: number
   readonly receivedMs: number
   /** Log directories that had no data before the broker started. */

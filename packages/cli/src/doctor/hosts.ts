@@ -1,16 +1,16 @@
 // Parses listener addresses and recognises loopback and wildcard hosts.
-/** True for hosts that mean the machine of whoever connects. */
+/** Whether the host is a loopback name or address. */
 export function isLoopback(host: string): boolean {
   const plain = host.toLowerCase().replace(/^::ffff:/, '')
   return plain === 'localhost' || plain === '::1' || /^127(\.\d{1,3}){3}$/.test(plain)
 }
 
-/** True for hosts that name no machine: addresses to listen on, never to connect to. */
+/** Whether the host is a wildcard bind address, which clients cannot connect to. */
 export function isWildcard(host: string): boolean {
   return ['', '0.0.0.0', '::', '0:0:0:0:0:0:0:0'].includes(host)
 }
 
-/** The names and hosts of `listeners` and its like: NAME://host:port, … */
+/** The names and hosts in a listener list: NAME://host:port, … */
 export function listenersOf(text: string): { readonly name: string; readonly host: string }[] {
   return text
     .split(',')

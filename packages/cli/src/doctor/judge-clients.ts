@@ -1,4 +1,4 @@
-// `doctor` check: connected client libraries with known problems, and clients that the broker cannot understand.
+// `doctor` check: client versions with known problems, and requests that the broker cannot parse.
 import { formatCount } from '../output/format.ts'
 import { gauge, type Moment } from '../top/rates.ts'
 import { softwareOf } from './client-software.ts'
@@ -7,12 +7,12 @@ import type { Gathered } from './gathered.ts'
 import { problemsOf, type Sign } from './known-clients.ts'
 
 const CHECK = 'clients'
-/** The last version of ApiVersions whose client does not say what it is. */
+/** The last ApiVersions version without a client software name. */
 const NAMELESS_VERSION_MAX = 2
 /** What KafkaJS reads only with a codec that the application registers. */
 const NEEDS_CODEC: ReadonlySet<string> = new Set(['snappy', 'lz4', 'zstd'])
 
-/** What the clients at the broker are, what is known of their versions, and whom the broker could not understand. */
+/** Checks connected client versions against known problems, and reports unsupported requests. */
 export function judgeClients({ admin }: Gathered): Finding[] {
   const now = admin?.metrics.value?.after
   if (!now) return [withoutMetrics(CHECK)]
@@ -27,7 +27,9 @@ export function judgeClients({ admin }: Gathered): Finding[] {
   ]
   if (found.length > 0) return found
   const names = connected.map(({ name, version, connections }) => `${name} ${version} (${connections})`)
-  return [ok(CHECK, names.length === 0 ? 'no client says what it is' : `no known problems in ${listed(names)}`)]
+  return [
+    ok(CHECK, names.length === 0 ? 'no client reports its software name' : `no known problems in ${listed(names)}`)
+  ]
 }
 
 interface ConnectedClient {
@@ -53,7 +55,7 @@ function signsOf(now: Moment): ReadonlySet<Sign> {
   return signs
 }
 
-/** Old clients and KafkaJS do not say what they are; what goes wrong with KafkaJS shows elsewhere. */
+/** KafkaJS and old clients report no software name, so their problems are inferred from other metrics. */
 function judgeNameless(now: Moment): Finding[] {
   const nameless = requests(now, 'ApiVersions', version => version <= NAMELESS_VERSION_MAX)
   if (nameless === 0) return []
@@ -62,38 +64,38 @@ function judgeNameless(now: Moment): Finding[] {
     .filter(({ labels, value }) => value > 0 && NEEDS_CODEC.has(labels['codec'] ?? ''))
     .map(({ labels }) => labels['codec'] ?? '')
   if (codecs.length > 0) {
-    const what = `some do not say what they are, as KafkaJS does not; there are batches in ${codecs.join(', ')}, which KafkaJS cannot read by itself (tulios/kafkajs#1475)`
-    found.push(warning(CHECK, what, 'register the codecs where KafkaJS is used, or set compression.type=gzip'))
+    const what = `some clients report no software name and may be KafkaJS, which needs an extra codec to read the batches compressed with ${codecs.join(', ')} (tulios/kafkajs#1475)`
+    found.push(warning(CHECK, what, 'register the codecs in KafkaJS, or set compression.type=gzip'))
   }
   const outOfOrder = gauge(now, 'streambus_producer_out_of_order_total') ?? 0
   if (outOfOrder > 0) {
-    const what = `${formatCount(outOfOrder)} batches came out of order, and some clients do not say what they are: idempotent producers of KafkaJS before 2.0.0 do so when they send concurrently (tulios/kafkajs#598)`
+    const what = `${formatCount(outOfOrder)} batches arrived out of order, and some clients report no software name: idempotent KafkaJS producers before 2.0.0 cause this when they send concurrently (tulios/kafkajs#598)`
     found.push(warning(CHECK, what, 'upgrade KafkaJS to 2.0.0 or later'))
   }
   return found
 }
 
 const MISUNDERSTOOD: Readonly<Record<string, readonly [found: string, wayOut: string]>> = {
-  malformed: ['could not be read', 'find who connects: TLS, HTTP or a scanner on the Kafka port looks like this'],
-  unknown_api: ['ask for an API that is not served', 'KNOWN-GAPS.md lists what is not; the log names the client'],
+  malformed: ['were malformed', 'identify the client: TLS, HTTP or a port scanner on the Kafka port causes this'],
+  unknown_api: ['used an unsupported API', 'KNOWN-GAPS.md lists the unsupported APIs; the broker log names the client'],
   unsupported_version: [
-    'speak a version that is not served',
-    'upgrade clients from before Kafka 2.1; the log names them'
+    'used an unsupported API version',
+    'upgrade clients older than Kafka 2.1; the broker log names them'
   ]
 }
 
-/** Counters since the start. */
+/** Uses counters since startup. */
 function judgeMisunderstood(now: Moment): Finding[] {
   const found = Object.entries(MISUNDERSTOOD).flatMap(([reason, [what, wayOut]]) => {
     const count = refused(now, reason)
-    return count === 0 ? [] : [warning(CHECK, `${formatCount(count)} requests since the start ${what}`, wayOut)]
+    return count === 0 ? [] : [warning(CHECK, `${formatCount(count)} requests since startup ${what}`, wayOut)]
   })
   const tooLong = gauge(now, 'streambus_connections_closed_total', ({ reason }) => reason === 'frame_size') ?? 0
   if (tooLong === 0) return found
-  const what = `${formatCount(tooLong)} connections since the start were closed for the length of their first bytes`
+  const what = `${formatCount(tooLong)} connections since startup were closed for an invalid frame size`
   return [
     ...found,
-    warning(CHECK, what, 'find who connects with TLS or HTTP, or sends more than socket.request.max.bytes')
+    warning(CHECK, what, 'identify clients that use TLS or HTTP on this port, or exceed socket.request.max.bytes')
   ]
 }
 

@@ -1,4 +1,4 @@
-// `doctor` check: the difference between the broker's clock and the clock of this machine.
+// `doctor` check: clock skew between the broker and this machine.
 import { formatDuration, formatSeconds } from '../output/format.ts'
 import { gauge } from '../top/rates.ts'
 import { type Finding, failed, ok, skipped, warning } from './finding.ts'
@@ -7,21 +7,21 @@ import type { Gathered, HealthFacts } from './gathered.ts'
 const CHECK = 'clock'
 const WARN_MS = 1_000
 const FAIL_MS = 60_000
-/** What a broker's timestamp leaves out. */
+/** The resolution of the broker's timestamp. */
 const RESOLUTION_MS = 1_000
 const STEPS = 'streambus_retention_clock_steps_total'
 const SYNCHRONIZE = 'synchronize both clocks (chrony, systemd-timesyncd)'
 
-/** The broker's clock against the one here, and what the broker says of its own. */
+/** Checks clock skew, and clock steps that the broker has detected. */
 export function judgeClock({ admin }: Gathered): Finding[] {
   const health = admin?.health.value
-  if (!health) return [skipped(CHECK, 'needs the admin port, which was not read')]
+  if (!health) return [skipped(CHECK, 'requires the admin port, which is unavailable')]
   return [judgeOffset(health), ...judgeSteps(admin)]
 }
 
 /**
- * By how much the broker's clock is surely off, in milliseconds: positive when it is ahead. 0 for whatever the time of
- * the request and the resolution of the timestamp explain. Null: the timestamp cannot be read.
+ * The minimum skew in milliseconds, positive if the broker is ahead. Skew within the request's duration and the
+ * timestamp's resolution counts as 0. Null if the timestamp is invalid.
  */
 export function offsetMs({ timestamp, sentMs, receivedMs }: HealthFacts): number | null {
   const from = Date.parse(timestamp)
@@ -34,11 +34,12 @@ export function offsetMs({ timestamp, sentMs, receivedMs }: HealthFacts): number
 
 function judgeOffset(health: HealthFacts): Finding {
   const offset = offsetMs(health)
-  if (offset === null) return skipped(CHECK, `the broker's time cannot be read: '${health.timestamp}'`)
+  if (offset === null) return skipped(CHECK, `the broker's timestamp is invalid: '${health.timestamp}'`)
   const size = Math.abs(offset)
-  if (size <= WARN_MS) return ok(CHECK, `the broker's agrees with the one here (within ${formatSeconds(WARN_MS)})`)
-  const found = `the broker's is ${formatSeconds(size)} ${offset > 0 ? 'ahead of' : 'behind'} the one here (expected within ${formatSeconds(WARN_MS)})`
-  return (size > FAIL_MS ? failed : warning)(CHECK, `${found}: retention and timestamps go by it`, SYNCHRONIZE)
+  if (size <= WARN_MS)
+    return ok(CHECK, `clock skew between the broker and this machine is below ${formatSeconds(WARN_MS)}`)
+  const found = `the broker's clock is ${formatSeconds(size)} ${offset > 0 ? 'ahead of' : 'behind'} this machine's (expected within ${formatSeconds(WARN_MS)})`
+  return (size > FAIL_MS ? failed : warning)(CHECK, `${found}: retention and timestamps depend on it`, SYNCHRONIZE)
 }
 
 function judgeSteps(admin: Gathered['admin']): Finding[] {
@@ -49,22 +50,24 @@ function judgeSteps(admin: Gathered['admin']): Finding[] {
   const steps = gauge(now, STEPS, ({ direction }) => direction !== 'off') ?? 0
   const wasOff = (gauge(now, STEPS, ({ direction }) => direction === 'off') ?? 0) > 0
   if (behind > 0 && wasOff && steps === 0) {
-    const passed = `${formatDuration(behind * 1000)} passed since the broker's last run, as its clock says`
-    found.push(ok(CHECK, `${passed}: retention goes by that once it has lasted (log.retention.clock.patience.ms)`))
+    const passed = `by its clock, the broker was down for ${formatDuration(behind * 1000)}`
+    found.push(ok(CHECK, `${passed}: retention accepts the new time after log.retention.clock.patience.ms`))
   } else if (behind > 0) {
     const ahead = formatSeconds(behind * 1000)
     const what =
       steps > 0
-        ? `the broker's jumped ahead by ${ahead}; retention waits to see whether that lasts`
-        : `the broker's is ${ahead} ahead of other brokers' clocks; retention goes by theirs`
-    const wayOut = 'set it right before log.retention.clock.patience.ms is over, or records are deleted'
+        ? `the broker's clock jumped ahead by ${ahead}; retention ignores the jump until it persists`
+        : `the broker's clock is ${ahead} ahead of the other brokers'; retention uses their time`
+    const wayOut = 'correct it before log.retention.clock.patience.ms expires, or records will be deleted early'
     found.push(warning(CHECK, what, steps > 0 ? wayOut : SYNCHRONIZE))
   }
-  if (steps > 0) found.push(warning(CHECK, `the broker's stepped ${steps} times since the start`, SYNCHRONIZE))
+  if (steps > 0) found.push(warning(CHECK, `the broker's clock stepped ${steps} times since startup`, SYNCHRONIZE))
   const refused = gauge(now, 'streambus_invalid_records_total', ({ reason }) => reason === 'timestamp') ?? 0
   if (refused > 0) {
-    const what = `${refused} batches were refused since the start for their timestamps (log.message.timestamp.*.max.ms)`
-    found.push(warning(CHECK, what, 'look at the clocks of the producers: they date records in the future or far past'))
+    const what = `${refused} batches were rejected since startup for invalid timestamps (log.message.timestamp.*.max.ms)`
+    found.push(
+      warning(CHECK, what, "check the producers' clocks: their timestamps are in the future or too far in the past")
+    )
   }
   return found
 }

@@ -1,44 +1,44 @@
-// `doctor` check: unknown, dangerous or differing settings in the configuration file and the running brokers.
+// `doctor` check: unknown, unsafe or differing settings in the configuration file and the running brokers.
 import { type Config, ConfigErrors } from '@streambus/broker'
 import { type Danger, dangersOf } from './config-rules.ts'
 import { type Finding, failed, ok, skipped, warning } from './finding.ts'
 import type { BrokerFacts, FileFacts, Gathered, Settings } from './gathered.ts'
 
 const CHECK = 'config'
-/** What Kafka shows for "no limit", and the number that it is here. */
+/** Kafka's value for "unlimited", which is MAX_SAFE_INTEGER here. */
 const LONG_MAX_TEXT = '9223372036854775807'
 const AUTHORIZER = 'authorizer.class.name'
 /** Stored and shown, without an effect in this version. */
 const WITHOUT_EFFECT = ['max.incremental.fetch.session.cache.slots'] as const
 
-/** The configuration file, if there is one, and the settings in force of every broker. */
+/** Checks the configuration file, if given, and every broker's effective settings. */
 export function judgeConfig({ file, brokers }: Gathered): Finding[] {
   const ofFile = file === null ? [] : judgeFile(file, brokers)
   const ofBrokers = brokers.flatMap(judgeBroker)
   const found = [...ofFile, ...ofBrokers, ...judgeAuthorizers(brokers)]
-  return found.length > 0 ? found : [skipped(CHECK, 'no broker answers, and no file was named with --config')]
+  return found.length > 0 ? found : [skipped(CHECK, 'no broker responds, and --config is not given')]
 }
 
 function judgeBroker({ id, settings }: BrokerFacts): Finding[] {
   if (settings === null) return []
   const where = `broker ${id}`
-  // The check of advertised addresses says who answered instead.
+  // The advertised-listener check reports which broker responded instead.
   if (settings.error !== null)
     return [skipped(CHECK, `${where} does not describe its settings: ${settings.error.message}`)]
   return judgeSettings(where, settings.value)
 }
 
-/** `said`: what another line says already, of the broker with these settings. */
+/** `said` lists findings already reported for the running broker. */
 function judgeSettings(where: string, settings: Settings, said: readonly Danger[] = []): Finding[] {
   const dangers = dangersOf(settings).filter(({ found }) => !said.some(danger => danger.found === found))
   if (dangers.length === 0 && said.length > 0) return []
-  if (dangers.length === 0) return [ok(CHECK, `${where}: none of its ${settings.size} settings is dangerous`)]
+  if (dangers.length === 0) return [ok(CHECK, `${where}: none of its ${settings.size} settings is unsafe`)]
   return dangers.map(({ state, found, wayOut }) => {
     return (state === 'failed' ? failed : warning)(CHECK, `${where}: ${found}`, wayOut)
   })
 }
 
-/** The rules are the cluster's; whether clients are held to them is a setting of each broker. */
+/** ACLs are cluster-wide, but each broker's own setting decides whether it enforces them. */
 function judgeAuthorizers(brokers: readonly BrokerFacts[]): Finding[] {
   const known = brokers.filter(({ settings }) => settings?.value)
   const hasOne = ({ settings }: BrokerFacts): boolean => (settings?.value?.get(AUTHORIZER) ?? '') !== ''
@@ -47,8 +47,8 @@ function judgeAuthorizers(brokers: readonly BrokerFacts[]): Finding[] {
   return known
     .filter(broker => !hasOne(broker))
     .map(({ id }) => {
-      const found = `broker ${id} has no ${AUTHORIZER}, and broker ${model.id} has: everybody may do everything with the partitions that broker ${id} leads`
-      return warning(CHECK, found, `start broker ${id} with the settings about access that broker ${model.id} has`)
+      const found = `broker ${id} has no ${AUTHORIZER}, unlike broker ${model.id}: ACLs are not enforced for the partitions that broker ${id} leads`
+      return warning(CHECK, found, `restart broker ${id} with the authorizer settings of broker ${model.id}`)
     })
 }
 
@@ -68,32 +68,34 @@ function problemsOf(error: Error): readonly string[] {
   return error instanceof ConfigErrors ? error.problems : [error.message]
 }
 
-/** The problem ends with its way out, behind a colon, where it has one. */
+/** The problem text includes its remedy, if there is one. */
 function fileProblem(path: string, problem: string): Finding {
   const named = problem.includes(path) ? problem : `${path}: ${problem}`
-  return failed(CHECK, named, 'correct it: a broker does not start with this file')
+  return failed(CHECK, named, 'correct it: a broker cannot start with this file')
 }
 
-/** What the broker with this file's node.id runs with instead. */
+/** Compares the file with the running broker that has its node.id. */
 function compare(path: string, config: Config, brokers: readonly BrokerFacts[]): Finding[] {
   const id = config.values['node.id']
   const running = brokers.find(broker => broker.id === id)?.settings?.value
-  if (!running) return [skipped(CHECK, `${path} is for broker ${id} (node.id), which does not describe its settings`)]
+  if (!running) return [skipped(CHECK, `${path} is for broker ${id} (node.id), whose settings are unavailable`)]
   const settings = settingsOf(config)
   const differing = [...config.sources.keys()].flatMap(name => {
     const [wanted, inForce] = [settings.get(name), running.get(name)]
     if (wanted === undefined || inForce === undefined || isSame(wanted, inForce)) return []
-    const found = `${name} is ${wanted} in ${path}, and ${inForce} in broker ${id}`
-    return [warning(CHECK, found, 'start the broker again with this file, or see what overrides it (config describe)')]
+    const found = `${name} is ${wanted} in ${path}, but ${inForce} on broker ${id}`
+    return [
+      warning(CHECK, found, 'restart the broker with this file, or find the override with `streambus config describe`')
+    ]
   })
-  return differing.length > 0 ? differing : [ok(CHECK, `broker ${id} runs with what ${path} says`)]
+  return differing.length > 0 ? differing : [ok(CHECK, `the settings of broker ${id} match ${path}`)]
 }
 
 function isSame(a: string, b: string): boolean {
   return a === b || (a !== '' && b !== '' && Number(a) === Number(b))
 }
 
-/** As DescribeConfigs would show them; those that are not set are left out. */
+/** Formatted like DescribeConfigs; unset settings are omitted. */
 function settingsOf({ values }: Config): Settings {
   const entries = Object.entries(values).filter(([, value]) => value !== null && value !== undefined)
   return new Map(entries.map(([name, value]) => [name, textOf(value)]))

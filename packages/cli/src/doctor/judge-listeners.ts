@@ -6,15 +6,15 @@ import { isLoopback, isWildcard, listenersOf } from './hosts.ts'
 import { troubleOf } from './judge-ports.ts'
 
 const CHECK = 'advertised'
-const SET = 'set advertised.listeners to a name or address of that broker that its clients reach'
+const SET = 'set advertised.listeners to a host that clients can reach'
 
-/** Can clients use the addresses that the brokers tell them, as seen from here. */
+/** Checks from this machine whether the advertised listeners are usable. */
 export function judgeAdvertised({ brokers, bootstrap, metadata }: Gathered): Finding[] {
-  if (metadata === null) return [skipped(CHECK, 'no broker answers')]
+  if (metadata === null) return [skipped(CHECK, 'no broker responds')]
   if (metadata.error !== null) {
-    return [failed(CHECK, `the metadata cannot be read: ${metadata.error.message}`, 'look into the log of the broker')]
+    return [failed(CHECK, `the Metadata request failed: ${metadata.error.message}`, 'check the broker log')]
   }
-  if (brokers.length === 0) return [failed(CHECK, 'the metadata names no brokers', 'look into the log of the broker')]
+  if (brokers.length === 0) return [failed(CHECK, 'the metadata lists no brokers', 'check the broker log')]
   const isRemote = bootstrap.some(({ address, answered }) => answered.error === null && !isLoopback(address.host))
   return brokers.map(broker => judgeBroker(broker, { brokers, isRemote, clusterId: metadata.value.clusterId }))
 }
@@ -29,49 +29,49 @@ interface Cluster {
 function judgeBroker(broker: BrokerFacts, cluster: Cluster): Finding {
   const { id, address, answered } = broker
   const says = `broker ${id} advertises ${formatAddress(address)}`
-  if (isWildcard(address.host)) return failed(CHECK, `${says}, which is not the address of a machine`, SET)
+  if (isWildcard(address.host)) return failed(CHECK, `${says}, which is a wildcard address`, SET)
   const twin = cluster.brokers.find(other => other.id !== id && isSame(other.address, address))
-  if (twin !== undefined) return failed(CHECK, `${says}, and so does broker ${twin.id}`, `${SET}, each one of its own`)
+  if (twin !== undefined) return failed(CHECK, `${says}, and so does broker ${twin.id}`, `${SET}, unique per broker`)
   if (isLoopback(address.host) && cluster.isRemote) {
     return failed(CHECK, `${says}: clients on other machines would connect to themselves`, SET)
   }
   if (answered.error !== null && broker.isAway === true) {
-    const wayOut = `start it again; if it will not come back, \`streambus cluster leave ${id}\` replaces its copies`
-    return failed(CHECK, `broker ${id} is away`, wayOut)
+    const wayOut = `restart it; if it will not return, \`streambus cluster leave ${id}\` replaces its replicas`
+    return failed(CHECK, `broker ${id} is down`, wayOut)
   }
   if (answered.error !== null) {
     const { found } = troubleOf(answered.error, broker)
-    return failed(CHECK, `${says}, which ${found}`, `${SET}; clients can bootstrap and nothing else`)
+    return failed(CHECK, `${says}, which ${found}`, `${SET}; clients can bootstrap, but cannot produce or consume`)
   }
   return stranger(broker, cluster, says) ?? loopback(broker, says) ?? ok(CHECK, `${says}, reachable from here`)
 }
 
-/** Null: it is this broker who answers there, as far as it can be told. */
+/** Null if the expected broker appears to respond at the address. */
 function stranger({ id, identity, settings }: BrokerFacts, { clusterId }: Cluster, says: string): Finding | null {
   const found = identity?.value
   if (found && clusterId !== null && found.clusterId !== null && found.clusterId !== clusterId) {
-    return failed(CHECK, `${says}, where a broker of another cluster (${found.clusterId}) answers`, SET)
+    return failed(CHECK, `${says}, but a broker of another cluster (${found.clusterId}) responds there`, SET)
   }
   if (found && !found.ids.includes(id))
-    return failed(CHECK, `${says}, where a broker answers that does not know it`, SET)
+    return failed(CHECK, `${says}, but the broker that responds there does not list it`, SET)
   // Only a broker itself describes its settings.
   const refusal = settings?.error?.message ?? ''
   if (!refusal.includes('INVALID_REQUEST')) return null
-  return failed(CHECK, `${says}, where another broker answers: ${refusal}`, SET)
+  return failed(CHECK, `${says}, but a different broker responds there: ${refusal}`, SET)
 }
 
-/** Others could connect to a broker that tells them to connect to themselves. */
+/** Warns about a broker that accepts remote connections but advertises loopback. */
 function loopback({ address, settings }: BrokerFacts, says: string): Finding | null {
   if (!isLoopback(address.host)) return null
   const hosts = tellingLoopback(settings?.value ?? new Map())
   if (hosts.every(host => isLoopback(host))) return null
-  const found = `${says} although it listens on ${hosts.map(host => host || 'every interface').join(', ')}`
+  const found = `${says} although it listens on ${hosts.map(host => host || 'all interfaces').join(', ')}`
   return warning(CHECK, `${found}: clients on other machines would connect to themselves`, SET)
 }
 
 /**
- * Hosts of the listeners whose clients may be told a loopback address. A StreamBus tells one to others only when
- * advertised.listeners has it: else each client is told the address that it has reached.
+ * Hosts of the listeners that may advertise loopback. StreamBus does so only if advertised.listeners says so; otherwise
+ * it advertises the address that the client connected to.
  */
 function tellingLoopback(settings: Settings): string[] {
   const listeners = listenersOf(settings.get('listeners') ?? '')

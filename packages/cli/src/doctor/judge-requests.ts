@@ -5,9 +5,9 @@ import { type Finding, ok, warning, withoutMetrics } from './finding.ts'
 import type { Gathered } from './gathered.ts'
 
 const CHECK = 'requests'
-const READ_LOG = 'the log of the broker says why'
+const READ_LOG = 'the broker log has the cause'
 
-/** Requests that the broker itself failed: those that ended a connection since its start, and errors it gives now. */
+/** Reports handler failures since startup, and the current rate of broker-side errors. */
 export function judgeRequests({ admin }: Gathered): Finding[] {
   const interval = admin?.metrics.value
   if (!interval) return [withoutMetrics(CHECK)]
@@ -15,7 +15,7 @@ export function judgeRequests({ admin }: Gathered): Finding[] {
     ({ value }) => value > 0
   )
   const broken = failures.map(({ labels, value }) => {
-    const found = `${formatCount(value)} requests of ${labels['api']} failed since the start and ended their connections`
+    const found = `${formatCount(value)} ${labels['api']} requests failed since startup and closed their connections`
     return warning(CHECK, found, `${READ_LOG}; please report it`)
   })
   const errors = (interval.after.scrape.get('streambus_request_errors_total') ?? [])
@@ -27,8 +27,8 @@ export function judgeRequests({ admin }: Gathered): Finding[] {
         each => each['api'] === api && each['error'] === error
       )
       if (now === null || now === 0) return []
-      return [warning(CHECK, `${api} is answered with ${error} ${now.toFixed(1)} times a second`, READ_LOG)]
+      return [warning(CHECK, `${api} fails with ${error} ${now.toFixed(1)} times per second`, READ_LOG)]
     })
   const found = [...broken, ...errors]
-  return found.length > 0 ? found : [ok(CHECK, "none fail through the broker's fault")]
+  return found.length > 0 ? found : [ok(CHECK, 'no broker-side errors')]
 }

@@ -1,32 +1,32 @@
-// `doctor` check: disk space, inodes, slow syncs, disk errors, and offline or under-replicated partitions.
+// `doctor` check: disk space, inodes, slow fsyncs, disk errors, and offline or under-replicated partitions.
 import { formatBytes } from '../output/format.ts'
 import { gauge, type Moment } from '../top/rates.ts'
 import { type Finding, failed, listed, ok, skipped, warning } from './finding.ts'
 import type { BrokerFacts, Gathered, LogDirectoryFacts, Settings } from './gathered.ts'
 
 const CHECK = 'disk'
-/** As the broker caps its two settings: a small disk is not refused below its whole size. */
+/** The broker caps its two free-space thresholds at these shares, so that small disks stay writable. */
 const WARN_SHARE_MAX = 0.15
 const REFUSE_SHARE_MAX = 0.05
-/** Without those settings, as with Apache Kafka. */
+/** The threshold for brokers without those settings, such as Apache Kafka. */
 const FREE_SHARE_MIN = 0.1
 const INODES_SHARE = { warning: 0.1, failed: 0.02 } as const
 const SYNC_SECONDS = { warning: 5, failed: 30 } as const
-const MAKE_ROOM = 'make room: shorter retention, fewer topics, or a larger disk'
+const MAKE_ROOM = 'free disk space: shorten retention, delete topics, or enlarge the disk'
 
-/** Log directories of every broker, then what metrics say of those of the broker behind the admin port. */
+/** Checks every broker's log directories, then the disk metrics of the admin port's broker. */
 export function judgeDisks({ brokers, admin }: Gathered): Finding[] {
   const spaces = brokers.flatMap(broker => judgeBroker(broker))
   const now = admin?.metrics.value?.after
   const begun = (admin?.health.value?.newLogDirs ?? []).map(path =>
-    ok(CHECK, `${path} had no data when the broker started: if there should be data, its disk was not mounted`)
+    ok(CHECK, `${path} was empty at startup: if it should contain data, its disk was not mounted`)
   )
-  const seen = spaces.length === 0 ? [skipped(CHECK, 'no broker answers')] : spaces
+  const seen = spaces.length === 0 ? [skipped(CHECK, 'no broker responds')] : spaces
   const paths = brokers.flatMap(({ logDirectories }) => logDirectories?.value?.map(({ path }) => path) ?? [])
   return [...seen, ...begun, ...(now ? judgeMetrics(withPlaces(now, paths)) : [])]
 }
 
-/** With whole paths: metrics name a directory as `log.dirs` does, perhaps from where the broker was started. */
+/** Replaces the `log_dir` labels, which may be relative paths, with absolute ones. */
 function withPlaces(moment: Moment, paths: readonly string[]): Moment {
   const placeOf = (name: string): string => {
     const [place, other] = paths.filter(path => path.endsWith(`/${name.replace(/^(?:\.\/)+/, '')}`))
@@ -47,7 +47,7 @@ function withPlaces(moment: Moment, paths: readonly string[]): Moment {
 function judgeBroker({ id, logDirectories, settings }: BrokerFacts): Finding[] {
   if (logDirectories === null) return []
   if (logDirectories.error !== null) {
-    return [skipped(CHECK, `broker ${id} does not describe its log directories: ${logDirectories.error.message}`)]
+    return [skipped(CHECK, `DescribeLogDirs failed for broker ${id}: ${logDirectories.error.message}`)]
   }
   return logDirectories.value.map(directory =>
     judgeSpace(`broker ${id}, ${directory.path}`, directory, settings?.value)
@@ -57,18 +57,18 @@ function judgeBroker({ id, logDirectories, settings }: BrokerFacts): Finding[] {
 function judgeSpace(where: string, directory: LogDirectoryFacts, settings: Settings | null | undefined): Finding {
   const { error, totalBytes, usableBytes } = directory
   if (error !== null) {
-    const wayOut = 'mount or repair it and start the broker again; log.dirs.lost accepts the loss'
+    const wayOut = 'mount or repair it and restart the broker, or accept the loss with log.dirs.lost'
     return failed(CHECK, `${where} is offline (${error})`, wayOut)
   }
-  if (totalBytes <= 0 || usableBytes < 0) return skipped(CHECK, `${where}: the broker does not know its free space`)
+  if (totalBytes <= 0 || usableBytes < 0) return skipped(CHECK, `${where}: the broker does not report free space`)
   const { warnBelow, refuseBelow } = limitsOf(totalBytes, settings)
   const share = Math.round((usableBytes / totalBytes) * 100)
   const found = `${where}: ${formatBytes(usableBytes)} of ${formatBytes(totalBytes)} free (${share} %)`
   if (usableBytes < refuseBelow) {
-    return failed(CHECK, `${found}: producers are refused below ${formatBytes(refuseBelow)}`, MAKE_ROOM)
+    return failed(CHECK, `${found}: writes are rejected below ${formatBytes(refuseBelow)}`, MAKE_ROOM)
   }
   if (usableBytes < warnBelow) {
-    const limit = refuseBelow > 0 ? `, and producers are refused below ${formatBytes(refuseBelow)}` : ''
+    const limit = refuseBelow > 0 ? `, and writes are rejected below ${formatBytes(refuseBelow)}` : ''
     return warning(CHECK, `${found}: expected above ${formatBytes(warnBelow)}${limit}`, MAKE_ROOM)
   }
   return ok(CHECK, found)
@@ -80,7 +80,7 @@ function limitsOf(totalBytes: number, settings: Settings | null | undefined) {
   const warn = settings?.get('log.dir.free.warn.bytes')
   if (refuse === undefined || warn === undefined) return { warnBelow: totalBytes * FREE_SHARE_MIN, refuseBelow: 0 }
   const refuseBelow = Math.min(Number(refuse), totalBytes * REFUSE_SHARE_MAX)
-  // Near the refusal is worth a word even when log.dir.free.warn.bytes=0.
+  // Warn near the rejection threshold even with log.dir.free.warn.bytes=0.
   return { refuseBelow, warnBelow: Math.max(Math.min(Number(warn), totalBytes * WARN_SHARE_MAX), refuseBelow * 1.5) }
 }
 
@@ -93,8 +93,8 @@ function judgeRefusals({ scrape }: Moment): Finding[] {
   return refused.map(({ labels }) =>
     failed(
       CHECK,
-      `producers of ${labels['log_dir']} are refused now (reason ${labels['reason']})`,
-      labels['reason'] === 'stall' ? 'look at the device: its syncs do not end' : MAKE_ROOM
+      `writes to ${labels['log_dir']} are being rejected (reason ${labels['reason']})`,
+      labels['reason'] === 'stall' ? 'check the device: fsync calls do not complete' : MAKE_ROOM
     )
   )
 }
@@ -102,18 +102,14 @@ function judgeRefusals({ scrape }: Moment): Finding[] {
 function judgeSyncs({ scrape }: Moment): Finding[] {
   const running = scrape.get('streambus_log_dir_sync_running_seconds') ?? []
   const slow = running.filter(({ value }) => value >= SYNC_SECONDS.warning)
-  const wayOut = 'look at the device and what else uses it (iostat, dmesg)'
+  const wayOut = 'check the device and its other users (iostat, dmesg)'
   const stuck = slow.map(({ labels, value }) => {
-    const found = `${labels['log_dir']}: a sync has been under way for ${value.toFixed(1)} s (expected below ${SYNC_SECONDS.warning} s)`
+    const found = `${labels['log_dir']}: an fsync has been running for ${value.toFixed(1)} s (expected below ${SYNC_SECONDS.warning} s)`
     return (value >= SYNC_SECONDS.failed ? failed : warning)(CHECK, found, wayOut)
   })
   const stalled = (scrape.get('streambus_log_dir_stalls_total') ?? []).filter(({ value }) => value > 0)
   const past = stalled.map(({ labels, value }) =>
-    warning(
-      CHECK,
-      `${labels['log_dir']}: ${value} syncs took longer than log.dir.stall.warn.ms since the start`,
-      wayOut
-    )
+    warning(CHECK, `${labels['log_dir']}: ${value} fsyncs exceeded log.dir.stall.warn.ms since startup`, wayOut)
   )
   return [...stuck, ...past]
 }
@@ -124,7 +120,7 @@ function judgeInodes({ scrape }: Moment): Finding[] {
   )
   return (scrape.get('streambus_log_dir_total_inodes') ?? []).flatMap(({ labels, value: total }) => {
     const left = free.get(labels['log_dir'])
-    // Some filesystems make inodes as needed and say 0.
+    // Filesystems that allocate inodes dynamically report 0.
     if (left === undefined || !(total > 0)) return []
     const found = `${labels['log_dir']}: ${left} of ${total} inodes free`
     if (left >= total * INODES_SHARE.warning) return [ok(CHECK, found)]
@@ -140,8 +136,8 @@ function judgeErrors({ scrape }: Moment): Finding[] {
   return errors.map(({ labels, value }) =>
     warning(
       CHECK,
-      `${labels['op']} failed ${value} times with ${labels['code']} since the start`,
-      'look at the device (dmesg) and the log of the broker'
+      `${labels['op']} failed ${value} times with ${labels['code']} since startup`,
+      'check the device (dmesg) and the broker log'
     )
   )
 }
@@ -150,32 +146,38 @@ function judgeDamage(now: Moment): Finding[] {
   const damaged = gauge(now, 'streambus_log_corruptions_total') ?? 0
   if (damaged === 0) return []
   const wayOut =
-    'the log of the broker names the files; `streambus verify-log DIRECTORY` on the stopped broker says more'
-  return [warning(CHECK, `damage was found in files ${damaged} times since the start`, wayOut)]
+    'the broker log names the files; run `streambus verify-log DIRECTORY` on the stopped broker for details'
+  return [warning(CHECK, `corruption was detected ${damaged} times since startup`, wayOut)]
 }
 
-/** Partitions nobody can use, and those with fewer copies than they should have. */
+/** Reports offline and under-replicated partitions. */
 export function judgePartitions({ metadata, admin }: Gathered): Finding[] {
   const partitions = metadata?.value?.partitions
-  if (partitions === undefined) return [skipped('partitions', 'the metadata could not be read')]
+  if (partitions === undefined) return [skipped('partitions', 'metadata is unavailable')]
   const leaderless = partitions.filter(({ leaderId }) => leaderId < 0).map(({ name }) => name)
   const lagging = partitions.filter(({ inSync, replicas }) => inSync < replicas).map(({ name }) => name)
   const now = admin?.metrics.value?.after
   const offline = now ? (gauge(now, 'streambus_offline_partitions') ?? 0) : 0
   const found: Finding[] = []
   if (leaderless.length > 0) {
-    found.push(failed('partitions', `without a leader: ${listed(leaderless)}`, 'start the brokers that hold them'))
+    found.push(
+      failed('partitions', `offline (no leader): ${listed(leaderless)}`, 'start the brokers that host their replicas')
+    )
   }
   if (offline > 0) {
-    const wayOut = 'the log of the broker says why; damaged files are set aside, never deleted'
+    const wayOut = 'the broker log has the cause; corrupt files are quarantined, never deleted'
     found.push(
-      failed('partitions', `${offline} are offline on the broker: damaged, or their directory is missing`, wayOut)
+      failed(
+        'partitions',
+        `${offline} are offline on the broker: they are corrupt, or their directory is missing`,
+        wayOut
+      )
     )
   }
   if (lagging.length > 0) {
     found.push(
-      warning('partitions', `not all replicas are in sync: ${listed(lagging)}`, 'start or mend the brokers that lag')
+      warning('partitions', `under-replicated: ${listed(lagging)}`, 'start or repair the brokers that are out of sync')
     )
   }
-  return found.length > 0 ? found : [ok('partitions', `all ${partitions.length} have a leader and all their copies`)]
+  return found.length > 0 ? found : [ok('partitions', `all ${partitions.length} have a leader and a full ISR`)]
 }

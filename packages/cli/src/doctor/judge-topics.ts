@@ -1,16 +1,15 @@
-// `doctor` check: dangerous settings of single topics.
+// `doctor` check: unsafe topic settings.
 import { type Finding, ok, skipped, warning } from './finding.ts'
 import type { Gathered, TopicFacts } from './gathered.ts'
 
 const CHECK = 'topics'
 
-/** What is dangerous in the settings of single topics. */
 export function judgeTopics({ metadata }: Gathered): Finding[] {
   const topics = metadata?.value?.topics
-  if (topics === undefined) return [skipped(CHECK, 'the metadata could not be read')]
-  if (topics.error !== null) return [skipped(CHECK, `their settings cannot be read: ${topics.error.message}`)]
+  if (topics === undefined) return [skipped(CHECK, 'metadata is unavailable')]
+  if (topics.error !== null) return [skipped(CHECK, `DescribeConfigs failed: ${topics.error.message}`)]
   const found = topics.value.flatMap(judgeTopic)
-  return found.length > 0 ? found : [ok(CHECK, `${topics.value.length} with settings of their own, none is dangerous`)]
+  return found.length > 0 ? found : [ok(CHECK, `${topics.value.length} with setting overrides, none unsafe`)]
 }
 
 function judgeTopic({ name, replicas, settings }: TopicFacts): Finding[] {
@@ -21,14 +20,14 @@ function judgeTopic({ name, replicas, settings }: TopicFacts): Finding[] {
     found.push(warning(CHECK, what, `add replicas with \`streambus cluster reassign ${name} --replicas ${least}\``))
   }
   if (settings.get('flush.policy') === 'os') {
-    const what = `${name}: flush.policy=os: acks=all is answered before the disk has it`
-    found.push(warning(CHECK, what, 'set it to synced, unless you accept that a power cut takes records'))
+    const what = `${name}: flush.policy=os: acks=all is acknowledged before fsync`
+    found.push(warning(CHECK, what, 'set it to synced, unless you accept losing records on power loss'))
   }
   const isDeleted = (settings.get('cleanup.policy') ?? 'delete').includes('delete')
   const none = ['retention.ms', 'retention.bytes'].find(key => settings.get(key) === '0')
   if (isDeleted && none !== undefined) {
-    const what = `${name}: ${none}=0: records are deleted as soon as their segment ends`
-    found.push(warning(CHECK, what, 'set it to what you need; -1 means no limit'))
+    const what = `${name}: ${none}=0: records are deleted as soon as their segment rolls`
+    found.push(warning(CHECK, what, 'set it to the retention you need; -1 means unlimited'))
   }
   return found
 }

@@ -1,12 +1,12 @@
 // Known problems of Kafka client libraries by version, each with its source.
 import { type ClientSoftware, compareVersions, parseVersion, type Version } from './client-software.ts'
 
-/** What the broker has seen of its clients; some problems need more than a version to be likely. */
+/** Client behavior that the broker has observed; some problems apply only if it is present. */
 export type Sign = 'idempotence' | 'consumer-protocol' | 'unsupported-version'
 
 export interface ClientProblem {
   readonly library: string
-  /** From the first to before the second version, each. */
+  /** Affected ranges: from the first version, up to but excluding the second. */
   readonly versions: readonly (readonly [from: string, before: string])[]
   readonly problem: string
   readonly fixedIn: string
@@ -20,7 +20,7 @@ export const CLIENT_PROBLEMS: readonly ClientProblem[] = [
   {
     library: 'librdkafka',
     versions: [['1.0.0', '2.3.0']],
-    problem: 'an idempotent producer ends with "sequence desynchronization" after a lost connection',
+    problem: 'an idempotent producer fails with "sequence desynchronization" after a lost connection',
     fixedIn: '2.3.0',
     source: 'confluentinc/librdkafka#4438',
     sign: 'idempotence'
@@ -28,7 +28,7 @@ export const CLIENT_PROBLEMS: readonly ClientProblem[] = [
   {
     library: 'librdkafka',
     versions: [['2.2.0', '2.5.0']],
-    problem: 'an idempotent producer ends with "Unable to reconstruct MessageSet" when it repeats a large batch',
+    problem: 'an idempotent producer fails with "Unable to reconstruct MessageSet" when it retries a large batch',
     fixedIn: '2.5.0',
     source: 'confluentinc/librdkafka#4736',
     sign: 'idempotence'
@@ -36,21 +36,21 @@ export const CLIENT_PROBLEMS: readonly ClientProblem[] = [
   {
     library: 'librdkafka',
     versions: [['1.6.0', '2.6.1']],
-    problem: 'consumers with cooperative-sticky may loop for ever in an assignment, with a busy processor',
+    problem: 'cooperative-sticky consumers may loop forever during assignment, at full CPU',
     fixedIn: '2.6.1',
     source: 'confluentinc/librdkafka#4783'
   },
   {
     library: 'librdkafka',
     versions: [['2.10.0', '2.10.1']],
-    problem: 'after all brokers were down, as one broker is in a restart, clients may not come back',
+    problem: 'clients may not reconnect after all brokers were down, as when a single broker restarts',
     fixedIn: '2.10.1',
     source: 'confluentinc/librdkafka#5088'
   },
   {
     library: 'librdkafka',
     versions: [['2.2.0', '2.13.2']],
-    problem: 'with enable.partition.eof, reading in batches moves the position one too far, and commits it',
+    problem: 'with enable.partition.eof, batch consumption advances the position one offset too far, and commits it',
     fixedIn: '2.13.2',
     source: 'confluentinc/librdkafka#4844'
   },
@@ -65,7 +65,7 @@ export const CLIENT_PROBLEMS: readonly ClientProblem[] = [
   {
     library: 'librdkafka',
     versions: [['2.12.0', '2.15.0']],
-    problem: 'with group.protocol=consumer a member that exceeds max.poll.interval.ms ends with INVALID_REQUEST',
+    problem: 'with group.protocol=consumer, a member that exceeds max.poll.interval.ms fails with INVALID_REQUEST',
     fixedIn: '2.15.0',
     source: 'confluentinc/librdkafka#5541',
     sign: 'consumer-protocol'
@@ -77,7 +77,7 @@ export const CLIENT_PROBLEMS: readonly ClientProblem[] = [
       ['4.0.0', '4.0.2'],
       ['4.1.0', '4.1.2']
     ],
-    problem: 'a producer whose batch expires while it is sent may put its records into another topic',
+    problem: 'a producer whose batch expires in flight may write its records to another topic',
     fixedIn: '3.9.2, 4.0.2, 4.1.2 or 4.2.0',
     source: 'KAFKA-19012, CVE-2026-35554'
   },
@@ -87,7 +87,7 @@ export const CLIENT_PROBLEMS: readonly ClientProblem[] = [
       ['3.0.0', '3.0.1'],
       ['3.1.0', '3.1.1']
     ],
-    problem: 'producers are not idempotent by default although their documentation says so',
+    problem: 'producers are not idempotent by default, contrary to the documentation',
     fixedIn: '3.0.1, 3.1.1 or 3.2.0',
     source: 'KAFKA-13598'
   },
@@ -95,14 +95,14 @@ export const CLIENT_PROBLEMS: readonly ClientProblem[] = [
     library: 'sarama',
     versions: [['1.0.0', '1.46.0']],
     problem:
-      'it does not negotiate versions, and requests were closed for theirs: Config.Version does not fit this broker',
+      'it does not negotiate API versions, and the broker has rejected unsupported ones: Config.Version does not match this broker',
     fixedIn: '1.46.0, or another Config.Version',
     source: 'IBM/sarama#1916',
     sign: 'unsupported-version'
   }
 ]
 
-/** The known problems of a version of a library, as far as the signs make them likely. */
+/** The known problems of a library version that apply to the observed behavior. */
 export function problemsOf({ library, version }: ClientSoftware, signs: ReadonlySet<Sign>): ClientProblem[] {
   return CLIENT_PROBLEMS.filter(problem => {
     if (problem.library !== library || (problem.sign !== undefined && !signs.has(problem.sign))) return false

@@ -14,10 +14,10 @@ const COLORS: Record<State, Parameters<typeof styleText>[0]> = {
   skipped: 'dim'
 }
 
-/** Text in fewer columns would be hard to read. */
+/** Minimum width of the text column. */
 const MIN = 30
 
-/** One line per finding (state, check, what was found, the way out), then the sum. */
+/** One line per finding (state, check, observation, remedy), then the totals. */
 export function printReport(sink: Sink, findings: readonly Finding[]): void {
   const width = Math.max(...findings.map(({ check }) => check.length))
   for (const { check, state, found, wayOut } of findings) {

@@ -15,7 +15,7 @@ export function dumpOffsetIndex(file: DumpFile, report: Report): void {
     const position = bytes.readInt32BE(at + 4)
     report.item('entry', { offset: file.baseOffset + relative, position })
     if (relative <= last.offset || position <= last.position)
-      report.problem(at, 'the entry does not rise above the one before')
+      report.problem(at, 'the entry is not greater than the previous one')
     last.offset = relative
     last.position = position
   })
@@ -29,7 +29,7 @@ export function dumpTimeIndex(file: DumpFile, report: Report): void {
     const relative = bytes.readInt32BE(at + 8)
     report.item('entry', { timestamp, time: formatTimestamp(timestamp), offset: file.baseOffset + relative })
     if (timestamp < last.timestamp || relative < last.offset)
-      report.problem(at, 'the entry does not rise above the one before')
+      report.problem(at, 'the entry is not greater than the previous one')
     last.timestamp = timestamp
     last.offset = relative
   })
@@ -48,7 +48,7 @@ function dumpEntries(
   while (usedBytes > 0 && bytes[usedBytes - 1] === 0) usedBytes--
   const count = Math.ceil(usedBytes / entryBytes)
   for (let entry = 0; entry < count; entry++) {
-    if ((entry + 1) * entryBytes > bytes.length) report.problem(entry * entryBytes, 'the last entry is cut off')
+    if ((entry + 1) * entryBytes > bytes.length) report.problem(entry * entryBytes, 'the last entry is truncated')
     else visit(bytes, entry * entryBytes)
   }
   report.end({ file: path, bytes: bytes.length, counts: { entries: count } })

@@ -40,7 +40,7 @@ export interface SegmentOptions {
   readonly values: boolean
 }
 
-/** A length above this is damage, not a batch: no broker takes one so large. */
+/** A larger length indicates corruption: no broker accepts such a batch. */
 const BATCH_BYTES_MAX = 1024 * 1024 * 1024
 const DECOMPRESSED_BYTES_MAX = 1024 * 1024 * 1024
 /** Types of control records; from the third on only metadata logs have them (KIP-595, KIP-630, KIP-853). */
@@ -91,12 +91,12 @@ export class SegmentDump {
     }
   }
 
-  /** Where the next whole batch begins, at any byte; what lies before it is left out. */
+  /** Scans byte by byte for the next valid batch, and reports the skipped range. */
   #skipToBatch(file: DiskFile, from: number, fileBytes: number, atLeastBytes = 0): number {
     if (this.#isZeroToEnd(file, from, fileBytes)) return fileBytes
     const next = findValidBatch(file, { from: from + atLeastBytes, until: fileBytes }, 0)
     const until = next < 0 ? fileBytes : next
-    // What a recovery cut off may begin in the middle of a batch.
+    // A tail that recovery truncated may start in the middle of a batch.
     if (until > from) this.#report.item('skipped', { position: from, bytes: until - from })
     return until
   }
@@ -111,15 +111,15 @@ export class SegmentDump {
       return 0
     }
     if (leftBytes < HEADER_BYTES)
-      return this.#refuse(at, `${leftBytes} bytes are too few for a batch header; cut off by a crash?`)
+      return this.#refuse(at, `${leftBytes} bytes are too few for a batch header; possibly a torn write`)
     const magic = readMagic(this.#buffer, 0)
     if (magic !== MAGIC)
-      return this.#refuse(at, `magic at byte +${MAGIC_AT} is ${magic}, only format ${MAGIC} can be read`)
+      return this.#refuse(at, `magic at byte +${MAGIC_AT} is ${magic}; only record format ${MAGIC} is supported`)
     const sizeBytes = PREFIX_BYTES + this.#buffer.readInt32BE(LENGTH_AT)
     if (sizeBytes < HEADER_BYTES || sizeBytes > BATCH_BYTES_MAX)
-      return this.#refuse(at, `batch size ${sizeBytes} is not possible`)
+      return this.#refuse(at, `invalid batch size ${sizeBytes}`)
     if (sizeBytes > leftBytes) {
-      return this.#refuse(at, `batch of ${sizeBytes} bytes, only ${leftBytes} are there; cut off by a crash?`)
+      return this.#refuse(at, `batch of ${sizeBytes} bytes, but only ${leftBytes} remain; possibly a torn write`)
     }
     if (sizeBytes > this.#buffer.length) this.#buffer = Buffer.allocUnsafe(sizeBytes)
     file.read(this.#buffer.subarray(0, sizeBytes), at)
@@ -156,14 +156,14 @@ export class SegmentDump {
     if (!isCrcRight) {
       this.#report.problem(
         position,
-        `CRC is ${readCrc(batch, 0)}, of the bytes it is ${computeCrc(batch, 0, batch.length)}`
+        `stored CRC is ${readCrc(batch, 0)}, computed CRC is ${computeCrc(batch, 0, batch.length)}`
       )
     }
     const baseOffset = readBaseOffset(batch, 0)
     if (baseOffset < this.#nextOffset) {
       this.#report.problem(
         position,
-        `base offset ${baseOffset} is below ${this.#nextOffset}, where the last batch ended`
+        `base offset ${baseOffset} is below ${this.#nextOffset}, where the previous batch ended`
       )
     }
     // Compaction may leave fewer records than offsets, never more.
@@ -195,7 +195,7 @@ export class SegmentDump {
     }
     const expected = readRecordCount(batch, 0)
     if (count !== expected && !this.#report.isBroken)
-      this.#report.problem(position, `${count} records, the header says ${expected}`)
+      this.#report.problem(position, `${count} records, but the header declares ${expected}`)
   }
 }
 
@@ -222,7 +222,7 @@ function batchFacts(
     ...producer,
     ...(isTransactional(batch, 0) ? { isTransactional: true } : {}),
     ...(isControl(batch, 0) ? { isControl: true } : {}),
-    // Only compaction sets it: when the tombstones in here may go (KIP-534).
+    // Set only by compaction: the time after which the batch's tombstones may be removed (KIP-534).
     ...((readAttributes(batch, 0) & DELETE_HORIZON_BIT) === 0
       ? {}
       : { deleteHorizon: formatTimestamp(readBaseTimestamp(batch, 0)) }),

@@ -31,8 +31,8 @@ export function dumpTransactionIndex({ path }: DumpFile, report: Report): void {
       lastOffset,
       lastStableOffset: Number(bytes.readBigInt64BE(at + 26))
     })
-    if (version !== 0) report.problem(at, `version is ${version}, only 0 is known`)
-    if (lastOffset <= lastMarker) report.problem(at, 'the entry does not rise above the one before')
+    if (version !== 0) report.problem(at, `version is ${version}; only 0 is supported`)
+    if (lastOffset <= lastMarker) report.problem(at, 'the entry is not greater than the previous one')
     lastMarker = lastOffset
     entries++
   }
@@ -40,7 +40,7 @@ export function dumpTransactionIndex({ path }: DumpFile, report: Report): void {
     const { endOffset, maxTimestampMs, maxTimestampOffset, logBytes, crc, computedCrc } = seal
     const maxTime = formatTimestamp(maxTimestampMs)
     report.item('seal', { endOffset, maxTime, maxTimestampOffset, logBytes, isValid: crc === computedCrc })
-    if (crc !== computedCrc) report.problem(bytes.length - 4, `CRC is ${crc}, of the bytes it is ${computedCrc}`)
+    if (crc !== computedCrc) report.problem(bytes.length - 4, `stored CRC is ${crc}, computed CRC is ${computedCrc}`)
   }
   report.end({ file: path, bytes: bytes.length, counts: { entries } })
 }

@@ -1,4 +1,4 @@
-// Finds the log files under the paths given to `dump-log`, and tells their kind from their names.
+// Finds the log files under the paths given to `dump-log`, and classifies them by name.
 import { readdirSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { classifyFileName, type StoredFileKind, type StoredFileName } from '@streambus/storage-log/verify'
@@ -9,7 +9,7 @@ export interface DumpFile {
   readonly kind: StoredFileKind
   /** From the name: the offset that entries of indexes are relative to. */
   readonly baseOffset: number
-  /** For what a recovery cut off: where in the segment it was. Null for any other file. */
+  /** For a tail that recovery truncated: its position in the segment. Null for any other file. */
   readonly tornPosition: number | null
 }
 
@@ -17,7 +17,7 @@ export interface DumpFile {
 export function findFiles(paths: readonly string[]): DumpFile[] {
   return paths.flatMap(path => {
     const files = statOrRefuse(path).isDirectory() ? inDirectory(path, true) : [describe(path)]
-    if (files.length === 0) throw new UsageError(`${path} holds no files of a log`)
+    if (files.length === 0) throw new UsageError(`${path} contains no log files`)
     return files
   })
 }

@@ -7,7 +7,7 @@ export type Fact = string | number | boolean | null | Record<string, unknown> | 
 export interface Verdict {
   readonly file: string
   readonly bytes: number
-  /** What the file has of them, such as batches and records, or entries. */
+  /** Item counts, such as batches and records. */
   readonly counts: Readonly<Record<string, number>>
 }
 
@@ -52,7 +52,7 @@ export class Report {
     this.#sink.line(`${indent}${text.join(' ')}`)
   }
 
-  /** Something is damaged; the file's verdict will say so. */
+  /** Records corruption for the file's verdict. */
   problem(position: number, message: string): void {
     this.#problems.push(`byte ${position}: ${message}`)
     if (this.#quiet || this.#json) return

@@ -15,7 +15,7 @@ interface FileFindings {
 
 export interface VerifyOutputOptions {
   readonly json: boolean
-  /** Only what is not sound, and the summary. */
+  /** Print only problems and the summary. */
   readonly quiet: boolean
   /** Null: everything. Else only findings and verdicts of this file. */
   onlyPath: string | null
@@ -57,7 +57,7 @@ export class VerifyOutput {
     if (finding.severity === 'warning') found.warnings++
     if (finding.code === 'unreadable' && finding.severity === 'damage') this.#totals.unreadable++
     else if (finding.severity === 'damage') found.damage++
-    // What matters stays when there is too much.
+    // When the limit is reached, corruption findings replace less severe ones.
     if (found.kept.length < FINDINGS_MAX) found.kept.push(finding)
     else if (finding.severity === 'damage') {
       const lesser = found.kept.findIndex(each => each.severity !== 'damage')
@@ -88,7 +88,7 @@ export class VerifyOutput {
     this.#line(`${printable(directory)}: ${offsets}, ${counts}, ${formatBytes(bytes)}: ${verdict}\n`)
   }
 
-  /** Findings about what is no file that was read, such as leftovers. */
+  /** Prints findings about files that were not read, such as leftovers. */
   #flush(): void {
     for (const path of this.#findings.keys()) {
       this.#print({ path, kind: 'other', bytes: -1, counts: {} }, this.#take(path))
@@ -143,7 +143,7 @@ export class VerifyOutput {
       const word = severity === 'damage' ? 'DAMAGED' : severity
       this.#line(`  ${word}: ${printable(path)}${where}: ${printable(message)}${behind(nextOffset)}`)
     }
-    if (found.omitted > 0) this.#line(`  … and ${formatCount(found.omitted)} more findings of this file`)
+    if (found.omitted > 0) this.#line(`  … and ${formatCount(found.omitted)} more findings for this file`)
     if (file.bytes < 0 || (this.#options.quiet && found.isSound)) return
     const counts = Object.entries(file.counts).map(([name, count]) => `${formatCount(count)} ${name}`)
     const verdict = found.isSound ? 'sound' : 'DAMAGED'
@@ -157,5 +157,5 @@ export class VerifyOutput {
 
 function behind(nextOffset: number | null | undefined): string {
   if (nextOffset === undefined) return ''
-  return nextOffset === null ? '; no readable record follows' : `; readable again from offset ${nextOffset} on`
+  return nextOffset === null ? '; no readable record follows' : `; readable again from offset ${nextOffset}`
 }

@@ -19,8 +19,7 @@ export function findTarget(path: string): VerifyTarget {
   // The name of a partition is in the name of its directory.
   const whole = /^\.{1,2}$/.test(basename(trimmed)) || !trimmed.includes('/') ? resolve(trimmed) : trimmed
   if (statOrRefuse(whole).isDirectory()) return { ...kindOf(whole), directory: whole, onlyPath: null }
-  if (classifyFileName(basename(whole)) === null)
-    throw new UsageError(`${path} is not a file of a log or of a log directory`)
+  if (classifyFileName(basename(whole)) === null) throw new UsageError(`${path} is not a log file or checkpoint`)
   const directory = dirname(whole)
   return { ...kindOf(directory), directory, onlyPath: whole }
 }
@@ -32,7 +31,7 @@ function kindOf(directory: string): { readonly kind: VerifyTarget['kind'] } {
   const hasPartitions = entries.some(entry => entry.isDirectory() && parsePartitionDirectoryName(entry.name) !== null)
   if (hasPartitions || kinds.includes('offset-checkpoint')) return { kind: 'log-directory' }
   if (parsePartitionDirectoryName(basename(directory)) !== null) return { kind: 'partition' }
-  throw new UsageError(`${directory} is neither a partition's directory nor a log directory: no log files are in it`)
+  throw new UsageError(`${directory} contains no log files, so it is neither a partition directory nor a log directory`)
 }
 
 function statOrRefuse(path: string): Stats {

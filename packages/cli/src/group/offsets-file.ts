@@ -1,11 +1,11 @@
 // Reads and writes offsets in the CSV format of Kafka's `kafka-consumer-groups` tool.
 import { open } from 'node:fs/promises'
 import { decodeText } from '@streambus/base'
+import type { PartitionOffset } from '@streambus/client'
 import { dropEmptyEnd, saidSeparator, separatorsFor, splitRow } from '../csv.ts'
 import { parseWhole, UsageError } from '../usage-error.ts'
-import type { PartitionOffset } from './committed-offsets.ts'
 
-/** A line per partition: over a million of them. */
+/** Enough for over a million partitions. */
 const FILE_BYTES_MAX = 64 << 20
 const COLUMNS_MIN = 3
 const PARTITION_MAX = 2 ** 31 - 1
@@ -27,7 +27,7 @@ async function readText(path: string): Promise<string> {
     const file = await open(path)
     try {
       const { size } = await file.stat()
-      if (size > FILE_BYTES_MAX) throw new UsageError(`has ${size} bytes; at most ${FILE_BYTES_MAX} are read`)
+      if (size > FILE_BYTES_MAX) throw new UsageError(`has ${size} bytes; the limit is ${FILE_BYTES_MAX}`)
       return decodeText(await file.readFile())
     } finally {
       await file.close()
@@ -38,9 +38,9 @@ async function readText(path: string): Promise<string> {
 }
 
 /**
- * The CSV that `kafka-consumer-groups --export` writes, also as spreadsheets save it again, with semicolons or tabs:
- * three columns, or four with the group in front; empty rows and a row of titles are passed over. A partition may come
- * once. Throws UsageError that names file and line.
+ * Parses the CSV of `kafka-consumer-groups --export`, also with semicolons or tabs: three columns, or four with the
+ * group first. Empty rows and a header row are skipped. Throws UsageError with the file and line, also for a duplicate
+ * partition.
  */
 export function parseOffsets(
   text: string,
@@ -59,27 +59,27 @@ export function parseOffsets(
     separator ??= said ?? separatorsFor(line, count => count >= COLUMNS_MIN)[0] ?? ','
     if (said !== null) continue
     const found = splitColumns(line, separator)
-    if (found === null) throw new UsageError(`${where}: a column begins with a quote and has no end`)
+    if (found === null) throw new UsageError(`${where}: unterminated quote`)
     if (isFirst && found.some(column => column.toLowerCase() === 'offset')) {
       titles = found.map(column => column.toLowerCase())
       continue
     }
     const columns = inOrder(found, titles)
     if (columns.length !== COLUMNS_MIN && columns.length !== 4) {
-      throw new UsageError(`${where} has ${columns.length} column(s): '${line.slice(0, 100)}'; ${EXPECTED} is expected`)
+      throw new UsageError(`${where} has ${columns.length} column(s): '${line.slice(0, 100)}'; expected ${EXPECTED}`)
     }
     if (columns.length === 4 && columns[0] !== groupId) {
       otherCount++
       continue
     }
     const [topic = '', partitionText = '', offsetText = ''] = columns.slice(-3)
-    if (topic === '') throw new UsageError(`${where}: the topic is empty; ${EXPECTED} is expected`)
+    if (topic === '') throw new UsageError(`${where}: the topic is empty; expected ${EXPECTED}`)
     const partition = parseWhole(withoutPoint(partitionText), `${where}: partition`, { min: 0, max: PARTITION_MAX })
     const offset = parseWhole(withoutPoint(offsetText), `${where}: offset`, { min: 0, max: Number.MAX_SAFE_INTEGER })
     const before = lineOf.get(`${topic}-${partition}`)
     if (before !== undefined) {
       throw new UsageError(
-        `${where}: partition ${partition} of ${topic} was on line ${before} already; keep one of them`
+        `${where}: partition ${partition} of ${topic} is already on line ${before}; remove one of them`
       )
     }
     lineOf.set(`${topic}-${partition}`, index + 1)
@@ -99,7 +99,7 @@ function splitColumns(line: string, separator: string): string[] | null {
   return columns && dropEmptyEnd(columns, COLUMNS_MIN).map(column => column.trim())
 }
 
-/** As the titles say, when they name all that is needed; else as they are. */
+/** Reorders the columns by the header row, if it names all required ones. */
 function inOrder(columns: readonly string[], titles: readonly string[]): readonly string[] {
   const isNamed = ['topic', 'partition', 'offset'].every(name => titles.includes(name))
   if (!isNamed || columns.length !== titles.length) return columns

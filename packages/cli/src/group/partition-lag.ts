@@ -1,9 +1,9 @@
 // Computes the lag of groups in each partition, from committed offsets and the ends of the logs.
+
+import type { GroupDescription, MemberDescription, MissingBrokers, PartitionOffset } from '@streambus/client'
+import { EARLIEST, fetchCommitted, LATEST, type LogOffsets, logOffsets } from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
-import { EARLIEST, LATEST, type LogOffsets, logOffsets } from '../offsets.ts'
-import type { PartitionOffset } from './committed-offsets.ts'
-import { fetchCommitted } from './committed-offsets.ts'
-import type { GroupDescription, GroupMember } from './describe-groups.ts'
+import { UNKNOWN } from '../output/partial.ts'
 
 /** One partition of one group. */
 export interface PartitionLag {
@@ -11,32 +11,40 @@ export interface PartitionLag {
   readonly partition: number
   /** Null: nothing committed. */
   readonly committed: number | null
-  /** Null: the partition does not exist any more, or has no leader. */
+  /** Null if the partition is deleted or unavailable. */
   readonly end: number | null
-  /** Records from the committed offset to the end, as Kafka's tools count them; null when one of them is not known. */
+  /** `end` − `committed`, as in Kafka's tools; null if either is missing. */
   readonly lag: number | null
-  /** What is odd about the numbers, in words; empty when nothing is. */
+  /** Explains unusual or missing values; otherwise empty. */
   readonly note: string
-  readonly owner: GroupMember | null
+  readonly owner: MemberDescription | null
 }
 
 export interface GroupLag {
   readonly group: GroupDescription
   /** By topic and partition. */
   readonly partitions: readonly PartitionLag[]
-  /** The sum of what is known. */
-  readonly totalLag: number
+  /** Null if a partition with a committed offset is unavailable. */
+  readonly totalLag: number | null
+  /** The lag of the available partitions: a lower bound. */
+  readonly knownLag: number
+  /** The part of `knownLag` that is below the log start, so that it can no longer be consumed. */
+  readonly deletedLag: number
 }
 
 /** Lag of all partitions that the groups have committed or are assigned. In the order of `groups`. */
-export async function lagOfGroups(cluster: ClusterClient, groups: readonly GroupDescription[]): Promise<GroupLag[]> {
+export async function lagOfGroups(
+  cluster: ClusterClient,
+  groups: readonly GroupDescription[],
+  missing: MissingBrokers
+): Promise<GroupLag[]> {
   const ids = groups.map(({ groupId }) => groupId)
-  // Ends are asked for last: who commits meanwhile must not seem to be ahead of the log.
+  // Read the log ends last, or a concurrent commit could appear to be beyond them.
   const committed = new Map((await fetchCommitted(cluster, ids)).map(({ groupId, offsets }) => [groupId, offsets]))
   const wanted = groups.map(group => wantedOf(group, committed.get(group.groupId) ?? []))
   const partitions = union(wanted)
-  const starts = await logOffsets(cluster, partitions, EARLIEST)
-  const ends = await logOffsets(cluster, partitions, LATEST)
+  const starts = await logOffsets(cluster, partitions, EARLIEST, missing)
+  const ends = await logOffsets(cluster, partitions, LATEST, missing)
   return groups.map((group, index) => groupLag(group, wanted[index] ?? [], { starts, ends }))
 }
 
@@ -44,7 +52,7 @@ interface Wanted {
   readonly topic: string
   readonly partition: number
   committed: number | null
-  owner: GroupMember | null
+  owner: MemberDescription | null
 }
 
 function wantedOf({ members }: GroupDescription, committed: readonly PartitionOffset[]): Wanted[] {
@@ -88,21 +96,34 @@ function groupLag(
   wanted: readonly Wanted[],
   { starts, ends }: { readonly starts: LogOffsets; readonly ends: LogOffsets }
 ): GroupLag {
-  const partitions = wanted.map(({ topic, partition, committed, owner }) => {
+  let [knownLag, deletedLag, isComplete] = [0, 0, true]
+  const partitions = wanted.map(({ topic, partition, committed, owner }): PartitionLag => {
+    if (ends.isUnavailable(topic, partition)) {
+      isComplete &&= committed === null
+      return { topic, partition, committed, end: null, lag: null, note: 'offline, or its leader is unreachable', owner }
+    }
     const log = { start: starts.get(topic, partition), end: ends.get(topic, partition) }
-    return { topic, partition, committed, end: log.end, ...lagOf(committed, log), owner }
+    const { lag, note } = lagOf(committed, log)
+    knownLag += lag ?? 0
+    if (lag !== null && committed !== null) deletedLag += Math.max(0, (log.start ?? 0) - committed)
+    return { topic, partition, committed, end: log.end, lag, note, owner }
   })
-  return { group, partitions, totalLag: partitions.reduce((total, { lag }) => total + (lag ?? 0), 0) }
+  return { group, partitions, totalLag: isComplete ? knownLag : null, knownLag, deletedLag }
 }
 
-/** How far behind, and what is odd. Never negative: above the end there is nothing to read. Pure. */
+/** One partition's lag, which is never negative. Pure. */
 export function lagOf(
   committed: number | null,
   { start, end }: { readonly start: number | null; readonly end: number | null }
 ): { readonly lag: number | null; readonly note: string } {
-  if (end === null) return { lag: null, note: 'no such partition, or no leader' }
+  if (end === null) return { lag: null, note: 'the partition does not exist' }
   if (committed === null) return { lag: null, note: '' }
   if (committed > end) return { lag: 0, note: 'committed above the end' }
   const lost = Math.max(0, (start ?? 0) - committed)
   return { lag: end - committed, note: lost > 0 ? `${lost} below the log start` : '' }
+}
+
+/** A partition's lag for tables: '-' without a committed offset, '?' if it is unknown. */
+export function lagText({ committed, lag }: PartitionLag): string | number {
+  return lag ?? (committed === null ? '-' : UNKNOWN)
 }

@@ -1,8 +1,9 @@
-// Computes the new offset of each partition for `group reset-offsets`, kept within the partition's log.
+// Computes the new offset of each partition for `group reset-offsets`, clamped to the partition's log.
+
+import type { PartitionOffset } from '@streambus/client'
+import { EARLIEST, LATEST, LogOffsets, logOffsets, type Partitions } from '@streambus/client'
 import { Errors } from '@streambus/protocol'
 import { BrokerError, type ClusterClient } from '@streambus/wire-client'
-import { EARLIEST, LATEST, LogOffsets, logOffsets, type Partitions } from '../offsets.ts'
-import type { PartitionOffset } from './committed-offsets.ts'
 import { byTopicAndPartition } from './partition-lag.ts'
 import type { ResetTarget } from './reset-target.ts'
 
@@ -13,7 +14,7 @@ export interface ResetRow {
   /** Null: nothing committed. */
   readonly old: number | null
   readonly new: number
-  /** What was asked for, before it was brought into the log. */
+  /** The requested offset, before clamping. */
   readonly wanted: number
   readonly start: number
   readonly end: number
@@ -22,24 +23,23 @@ export interface ResetRow {
 export interface ResetPlan {
   /** By topic and partition. */
   readonly rows: readonly ResetRow[]
-  /** What the user should know, a sentence each. */
   readonly warnings: readonly string[]
 }
 
 export interface PlanOptions {
   readonly target: ResetTarget
   readonly partitions: Partitions
-  /** Of the whole group. */
+  /** All committed offsets of the group. */
   readonly committed: readonly PartitionOffset[]
-  /** What the file says; empty for the other targets. */
+  /** Offsets from --from-file; empty for the other targets. */
   readonly fromFile: readonly PartitionOffset[]
-  /** Partitions that are gone are left out with a warning instead of an error. */
+  /** Skip missing partitions with a warning instead of failing. */
   readonly skipsMissing: boolean
 }
 
 /**
- * What a reset would do: each partition's new offset, within its log as in Kafka's tool. Changes nothing. Throws
- * BrokerError for partitions that are not there, Error for one that cannot be shifted.
+ * Each partition's new offset, clamped as in Kafka's tool. Changes nothing. Throws BrokerError for a missing partition,
+ * and Error for --shift-by without a committed offset.
  */
 export async function planReset(cluster: ClusterClient, options: PlanOptions): Promise<ResetPlan> {
   const { target, partitions, skipsMissing } = options
@@ -56,13 +56,13 @@ export async function planReset(cluster: ClusterClient, options: PlanOptions): P
       const end = ends.get(topic, partition)
       if (start === null || end === null) {
         if (!skipsMissing) throw missing(topic, partition)
-        warnings.push(`partition ${partition} of ${topic} does not exist any more or has no leader; it is left out`)
+        warnings.push(`skipped partition ${partition} of ${topic}: it no longer exists or has no leader`)
         continue
       }
       const place = { topic, partition, start, end, old: committed.get(topic, partition) }
       const wanted = wantedOffset(target, place, lookUp)
       if (wanted === null) continue
-      // What is only copied is copied as it is.
+      // Exported offsets are not clamped.
       const taken = target.kind === 'current' ? wanted : Math.min(Math.max(wanted, start), end)
       const row = { ...place, wanted, new: taken }
       rows.push(row)
@@ -80,7 +80,7 @@ interface Place {
   readonly old: number | null
 }
 
-/** Null: nothing is known of it, and it is left out. */
+/** Null if the partition has no target offset and is skipped. */
 function wantedOffset(
   target: ResetTarget,
   { topic, partition, start, end, old }: Place,
@@ -96,11 +96,11 @@ function wantedOffset(
     case 'shift':
       if (old !== null) return old + target.by
       throw new Error(
-        `--shift-by has nothing to shift: the group has committed nothing in partition ${partition} of ${topic}; leave it out with --topic ${topic}:…, or give --to-offset`
+        `--shift-by: the group has no committed offset in partition ${partition} of ${topic}; exclude it with --topic ${topic}:…, or use --to-offset`
       )
     case 'time': {
       const found = times?.get(topic, partition) ?? -1
-      // Nothing is that young: whatever comes next is.
+      // No record is that recent, so use the log end.
       return found < 0 ? end : found
     }
     case 'file':
@@ -117,11 +117,11 @@ function offsetsOf(all: readonly PartitionOffset[]): LogOffsets {
 }
 
 function missing(topic: string, partition: number): BrokerError {
-  const detail = `does not exist or has no leader; \`streambus topic describe ${topic}\` shows what there is`
+  const detail = `does not exist or has no leader; see \`streambus topic describe ${topic}\``
   return new BrokerError(Errors.UNKNOWN_TOPIC_OR_PARTITION, `partition ${partition} of topic ${topic}`, detail)
 }
 
 function clampText({ topic, partition, wanted, new: taken, start }: ResetRow): string {
   const [side, end] = wanted < start ? ['below', 'start'] : ['above', 'end']
-  return `partition ${partition} of ${topic}: offset ${wanted} is ${side} the ${end} of the log; ${taken} is taken instead`
+  return `partition ${partition} of ${topic}: offset ${wanted} is ${side} the log ${end} offset; using ${taken} instead`
 }

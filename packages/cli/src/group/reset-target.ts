@@ -1,8 +1,8 @@
-// Parses the options of `group reset-offsets` that say where the offsets should go.
+// Parses the target options of `group reset-offsets`.
 import { parseDuration, parseTime } from '../time-text.ts'
 import { parseWhole, UsageError } from '../usage-error.ts'
 
-/** Where offsets are to go. `file` says it for each partition; `current` leaves them where they are. */
+/** `file` has an offset per partition; `current` keeps the committed offsets. */
 export type ResetTarget =
   | { readonly kind: 'earliest' }
   | { readonly kind: 'latest' }
@@ -33,7 +33,7 @@ const ALL = [
   '--from-file FILE'
 ].join(', ')
 
-/** The one target that was given; `current` for --export alone. Durations count back from `nowMs`. UsageError else. */
+/** Exactly one target must be given, except with --export, which defaults to `current`. Throws UsageError. */
 export function parseTarget(options: TargetOptions, nowMs: number): ResetTarget {
   const { toOffset, shiftBy, toDatetime, byDuration, fromFile } = options
   const { MIN_SAFE_INTEGER: min, MAX_SAFE_INTEGER: max } = Number
@@ -58,15 +58,13 @@ export function parseTarget(options: TargetOptions, nowMs: number): ResetTarget 
   if (fromFile !== undefined) given.push(['--from-file', () => ({ kind: 'file', path: fromFile })])
   const [first, second] = given
   if (first === undefined && options.export) return { kind: 'current' }
-  if (first === undefined) throw new UsageError(`nothing says where the offsets should go: give one of ${ALL}`)
-  if (second !== undefined) throw new UsageError(`${first[0]} and ${second[0]} exclude each other; give one of them`)
+  if (first === undefined) throw new UsageError(`specify a target: one of ${ALL}`)
+  if (second !== undefined) throw new UsageError(`${first[0]} and ${second[0]} are mutually exclusive`)
   return first[1]()
 }
 
 function ago(text: string, nowMs: number): number {
   const timestampMs = nowMs - parseDuration(text, '--by-duration')
   if (timestampMs >= 0) return timestampMs
-  throw new UsageError(
-    `--by-duration is '${text}', which is before 1970; --to-earliest goes back as far as there are records`
-  )
+  throw new UsageError(`--by-duration is '${text}', which reaches before 1970; use --to-earliest`)
 }

@@ -1,15 +1,16 @@
-// Rates how well a group keeps up, from its lag, its members and the broker's own judgement.
+// Derives a group's status from its lag, its members and the broker's evaluation.
 const TEXTS = {
   'up-to-date': 'up to date',
-  'no-members': 'nobody reads: no members',
-  stopped: 'stopped: commits nothing',
+  'no-members': 'inactive: no members',
+  stopped: 'stopped: not committing',
   stuck: 'stuck: commits the same offset',
-  'went-back': 'went back to older records',
+  'went-back': 'rewound to older records',
   'falling-behind': 'falling behind',
   'catching-up': 'catching up',
   'keeping-up': 'keeping up',
   rebalancing: 'rebalancing',
-  reading: 'has members'
+  reading: 'has members',
+  unknown: 'lag unknown'
 } as const
 
 export type Status = keyof typeof TEXTS
@@ -20,20 +21,20 @@ export interface Standing {
   readonly status: Status
 }
 
-/** What the broker has seen of a group over time; its admin port tells it. */
+/** The coordinator's evaluation of a group, from the admin API. Null values are unknown. */
 export interface Seen {
-  /** Of the lag, what consumers are never given: markers of transactions, and aborted records. */
-  readonly hiddenOffsets: number
+  /** Transaction markers and aborted records in the lag, which consumers never receive. */
+  readonly hiddenOffsets: number | null
   readonly lagSeconds: number | null
   /** Burrow's: OK, WARN, STOP, STALL, REWIND. */
-  readonly status: string
+  readonly status: string | null
   readonly trend: 'growing' | 'steady' | 'shrinking' | null
 }
 
-/** What the Kafka protocol tells of a group, or a metric does. */
+/** A group's state, from the Kafka protocol or from metrics. */
 export interface Reading {
-  /** Records that are left to read, as far as that is known. */
-  readonly unread: number
+  /** Records left to consume; null if unknown. */
+  readonly unread: number | null
   /** Null: not known. */
   readonly members: number | null
   /** Kafka's name; empty: not known. */
@@ -44,14 +45,15 @@ export function statusText(status: Status): string {
   return TEXTS[status]
 }
 
-/** `seen` is null where only the Kafka protocol tells of a group. Pure. */
+/** `seen` is null without the admin API. Pure. */
 export function statusOf({ unread, members, state }: Reading, seen: Pick<Seen, 'status' | 'trend'> | null): Status {
+  if (unread === null) return 'unknown'
   if (unread === 0) return 'up-to-date'
   if (members === 0) return 'no-members'
   if (/Rebalance|Assigning|Reconciling/.test(state)) return 'rebalancing'
   if (seen === null) return 'reading'
   const troubles: Readonly<Record<string, Status>> = { STOP: 'stopped', STALL: 'stuck', REWIND: 'went-back' }
-  const trouble = troubles[seen.status]
+  const trouble = troubles[seen.status ?? '']
   if (trouble !== undefined) return trouble
   if (seen.trend === 'shrinking') return 'catching-up'
   return seen.trend === 'growing' || seen.status === 'WARN' ? 'falling-behind' : 'keeping-up'

@@ -13,7 +13,7 @@ export function parseTopics(texts: readonly string[]): TopicSelection {
   for (const text of texts) {
     const colon = text.indexOf(':')
     const topic = colon < 0 ? text : text.slice(0, colon)
-    if (topic === '') throw new UsageError(`--topic is '${text}'; TOPIC or TOPIC:0,1,2 is expected`)
+    if (topic === '') throw new UsageError(`--topic is '${text}'; expected TOPIC or TOPIC:0,1,2`)
     const partitions = colon < 0 ? null : parsePartitions(text.slice(colon + 1), text)
     const before = selection.get(topic)
     const isAll = partitions === null || before === null
@@ -26,7 +26,7 @@ function parsePartitions(list: string, text: string): number[] {
   return list.split(',').map(part => parseWhole(part, `--topic ${text}: partition`, { min: 0, max: PARTITION_MAX }))
 }
 
-/** The partitions that are there. Throws UsageError for one that is not, BrokerError for a topic that is not. */
+/** Throws UsageError for an unknown partition, and BrokerError for an unknown topic. */
 export async function resolveTopics(cluster: ClusterClient, selection: TopicSelection): Promise<Map<string, number[]>> {
   const resolved = new Map<string, number[]>()
   for (const [name, wanted] of selection) {
@@ -34,7 +34,7 @@ export async function resolveTopics(cluster: ClusterClient, selection: TopicSele
     const all = partitions.map(({ partitionIndex }) => partitionIndex).sort((a, b) => a - b)
     const missing = wanted?.find(partition => !all.includes(partition))
     if (missing !== undefined) {
-      throw new UsageError(`--topic names partition ${missing}; topic ${name} has partitions 0 … ${all.length - 1}`)
+      throw new UsageError(`--topic lists partition ${missing}, but topic ${name} has partitions 0 … ${all.length - 1}`)
     }
     resolved.set(name, wanted === null ? all : [...wanted])
   }

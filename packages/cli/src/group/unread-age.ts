@@ -1,11 +1,9 @@
-// Measures how long unread records have waited by reading their timestamps, for brokers that do not report it.
-import { fetchApi } from '@streambus/protocol'
+// Measures the age of unread records from their timestamps, for brokers that do not report lag in seconds.
+import { fetchPartition, walkRecords } from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
-import { walkRecords } from '../consume/walk-records.ts'
 import type { GroupLag, PartitionLag } from './partition-lag.ts'
 
-const TOPIC_ID_SINCE = 13
-/** One batch of each is read. The partitions with most to read are looked at, and of them so many. */
+/** One batch is read from each of at most this many partitions, those with the largest lag. */
 const PARTITIONS_MAX = 50
 
 /** Seconds since the oldest unread record of a group was written; null: not known. */
@@ -28,20 +26,9 @@ async function writtenMs(
   { topic, partition, committed }: PartitionLag
 ): Promise<number | null> {
   if (committed === null) return null
-  const { connection, topicId } = await cluster.leader(topic, partition)
-  const isById = connection.requireVersion(fetchApi) >= TOPIC_ID_SINCE
-  // A broker gives one whole batch, however little is asked for.
-  const partitions = [{ partition, fetchOffset: committed, partitionMaxBytes: 1 }]
-  const answer = await connection.send(fetchApi, {
-    maxWaitMs: 0,
-    minBytes: 0,
-    maxBytes: 1,
-    topics: [isById ? { topicId, partitions } : { topic, partitions }],
-    forgottenTopicsData: []
-  })
+  const { records } = await fetchPartition(cluster, { topic, partition, offset: committed, bytesMax: 1 })
   let found: number | null = null
-  const records = answer.responses.flatMap(each => each.partitions)[0]?.records ?? Buffer.alloc(0)
-  walkRecords(records, ({ offset, timestamp }) => {
+  walkRecords(records ?? Buffer.alloc(0), ({ offset, timestamp }) => {
     if (offset < committed) return true
     found = timestamp
     return false

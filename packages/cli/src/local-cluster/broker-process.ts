@@ -1,4 +1,4 @@
-// One broker of several on this machine: a process that is started again when it ends by itself.
+// One broker process of a local cluster, restarted if it exits.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
@@ -6,14 +6,14 @@ import { fileURLToPath } from 'node:url'
 import type { Clock, Timer } from '@streambus/base'
 
 const MAIN = fileURLToPath(new URL('../../bin/streambus.js', import.meta.url))
-/** Long enough to see what a cluster does without it. */
+/** Long enough to observe a failover. */
 const RESTART_MS = 2_000
 
 export interface BrokerProcessOptions {
   readonly clock: Clock
-  /** Of `streambus start`. */
+  /** Arguments of `streambus start`. */
   readonly args: readonly string[]
-  /** A line of its log, or about it. */
+  /** Receives the broker's log lines and notices about the process. */
   readonly say: (line: string) => void
 }
 
@@ -30,7 +30,7 @@ export class BrokerProcess {
   /** Resolves with its ready line, or with its exit code when it cannot start. */
   async start(): Promise<string | number> {
     const { args, say, clock } = this.#options
-    // A group of its own: Ctrl-C reaches all processes of the terminal's, and the brokers are to stop one by one.
+    // A separate process group: Ctrl-C signals the terminal's whole group, but the brokers must stop one at a time.
     const child = spawn(process.execPath, [...process.execArgv, MAIN, 'start', ...args, '--with-parent'], {
       detached: true,
       stdio: ['ignore', 'pipe', 'pipe', 'ipc']
@@ -48,13 +48,13 @@ export class BrokerProcess {
     void ended.then(([code, signal]) => {
       this.#child = null
       if (this.#isStopping) return
-      say(`ended (${signal ?? `exit code ${code}`}), and starts again in ${RESTART_MS / 1000} s`)
+      say(`exited (${signal ?? `exit code ${code}`}); restarting in ${RESTART_MS / 1000} s`)
       this.#restart = clock.after(RESTART_MS, () => void this.start())
     })
     return first
   }
 
-  /** In order. Resolves when it has ended; fine when it has before. */
+  /** Shuts the broker down gracefully. Resolves when it has exited. */
   async stop(): Promise<void> {
     this.#isStopping = true
     this.#restart?.cancel()

@@ -1,32 +1,30 @@
-// Decides the settings of several brokers on one machine, from those of a single one.
+// Derives the settings of a local cluster's brokers from those of a single broker.
 import path from 'node:path'
 import type { Config } from '@streambus/broker/config'
 import { UsageError } from '../usage-error.ts'
 
 export interface BrokerPlan {
   readonly nodeId: number
-  /** Beside what was given for all; these win. */
+  /** Overrides of the shared settings. */
   readonly settings: Readonly<Record<string, string>>
 }
 
-/** From a port of one broker to that of the next: 9092, 9192, 9292. */
+/** Port increment per broker: 9092, 9192, 9292. */
 export const PORT_STEP = 100
 
-/**
- * Each has ports and a folder of its own, and all know each other. Throws UsageError when one set of settings cannot be
- * made to fit them all.
- */
+/** Each broker gets its own ports and log directory. Throws UsageError if the settings cannot be shared. */
 export function planBrokers(count: number, config: Config): readonly BrokerPlan[] {
   const { listeners, advertised, protocols, adminListener, values, sources } = config
   const [listener] = listeners
   if (listener === undefined || listeners.length > 1) {
-    throw new UsageError('--brokers takes one listener, whose port the other brokers count up from')
+    throw new UsageError("--brokers requires exactly one listener, from which the other brokers' ports are derived")
   }
   const { name, host, port } = listener
   const highest = Math.max(port + 1, adminListener?.port ?? 0) + (count - 1) * PORT_STEP
-  if (port === 0 || highest > 65_535) throw new UsageError(`--brokers ${count} needs ports that count up from ${port}`)
+  if (port === 0 || highest > 65_535)
+    throw new UsageError(`--brokers ${count} requires a fixed listener port with room above it, not ${port}`)
   const asksWho = protocols.some(protocol => protocol !== 'PLAINTEXT') || values['authorizer.class.name'] !== ''
-  // Nobody is asked there: where clients are, the port is for this machine.
+  // The inter-broker listener is unauthenticated, so it binds to loopback when client listeners are secured.
   const peerHost = asksWho ? '127.0.0.1' : host
   const peersOf = Array.from({ length: count }, (_, i) => port + 1 + i * PORT_STEP)
   const seeds = peersOf.map(peer => addressOf(peerHost || '127.0.0.1', peer)).join(',')

@@ -13,7 +13,7 @@ export async function runBrokers(plans: readonly BrokerPlan[], given: RunOptions
     const flags = { ...(io.stderr.isTty && { 'log.format': 'text' }), ...given.flags, ...settings }
     const args = Object.entries(flags).flatMap(([name, value]) => ['--set', `${name}=${value}`])
     const file = given.configFile === undefined ? [] : ['--config', given.configFile]
-    // JSON lines say themselves whose they are.
+    // JSON log lines already carry the broker id.
     const say = (line: string): void => io.stderr.line(line.startsWith('{') ? line : `broker ${nodeId}: ${line}`)
     return new BrokerProcess({ clock: io.clock, args: [...file, ...args], say })
   })
@@ -29,7 +29,7 @@ export async function runBrokers(plans: readonly BrokerPlan[], given: RunOptions
     io.stdout.line(readyLine(result))
     await stopped.promise
   }
-  // The first one last: it has the console.
+  // Stop the first broker last, because it serves the console.
   for (const broker of brokers.toReversed()) await broker.stop()
   undo()
   return typeof result === 'number' ? result : ExitCode.ok

@@ -1,4 +1,4 @@
-// Formats numbers, bytes, durations and times for people, and makes foreign text safe to print.
+// Formats numbers, bytes, durations and times for display, and makes untrusted text safe to print.
 const BYTE_UNITS = ['B', 'kB', 'MB', 'GB', 'TB'] as const
 
 /** 1234567 → '1,234,567' */

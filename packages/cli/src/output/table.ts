@@ -8,16 +8,16 @@ export interface Column<Row> {
   readonly title: string
   readonly value: (row: Row) => string | number
   readonly align?: 'right'
-  /** Its values lose their middle where the table would be too wide. */
+  /** Values may be truncated in the middle if the table is too wide. */
   readonly cuts?: true
-  /** It is left out where the table would be too wide without it being so, the last such column first. */
+  /** The column may be omitted if the table is too wide; later columns are omitted first. */
   readonly drops?: true
-  /** For the last column: its text goes on in further lines where the table would be too wide. */
+  /** For the last column: text wraps if the table is too wide. */
   readonly wraps?: true
 }
 
 const GAP = 2
-/** A cell is not cut to fewer characters than this, and rather a column goes than that it gets less than the other. */
+/** Minimum and preferred width of a truncated cell. Droppable columns are omitted to keep the preferred width. */
 const CUT_MIN = 8
 const CUT_WANTED = 14
 /** Text in a narrower column would be hard to read. */

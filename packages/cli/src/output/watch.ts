@@ -16,22 +16,21 @@ export interface WatchOptions {
   readonly intervalMs: number
   /** The text to show now, line by line. */
   readonly frame: () => Promise<readonly string[]>
-  /** Ends what `frame` waits for; called once, at the interrupt. */
+  /** Cancels a pending `frame`; called once, on interrupt. */
   readonly abort: () => void
 }
 
 /** Throws UsageError unless something can be refreshed in place. */
 export function requireTerminal({ stdout }: Io, isJson: boolean): void {
-  if (isJson)
-    throw new UsageError('--watch and --json exclude each other; call it in a loop to get JSON again and again')
+  if (isJson) throw new UsageError('--watch and --json are mutually exclusive; run the command in a loop instead')
   if (stdout.canRedraw) return
-  if (stdout.isTty) throw new UsageError('--watch needs a terminal whose text can be replaced; TERM is dumb')
-  throw new UsageError('--watch needs a terminal on standard output; without --watch it prints once and ends')
+  if (stdout.isTty) throw new UsageError('--watch requires a terminal that supports redrawing; TERM is dumb')
+  throw new UsageError('--watch requires a terminal on standard output; omit it to print once')
 }
 
 /**
- * Shows `frame` again and again in the same place until it is interrupted; the last one stays. Errors that may pass are
- * shown above the last frame, others are thrown, and so is any error of the first frame.
+ * Redraws `frame` in place until interrupted. Retriable errors are shown above the last frame; other errors, and any
+ * error of the first frame, are thrown.
  */
 export async function watch({ io, intervalMs, frame, abort }: WatchOptions): Promise<void> {
   const { stdout } = io

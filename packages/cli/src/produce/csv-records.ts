@@ -19,12 +19,12 @@ export class CsvRecords {
   readonly #take: Take
   readonly #nullText: string | null
   #separator: string | null
-  /** Of the first row; the others have as many. */
+  /** The column count of the first row, which all rows must have. */
   #columnCount = 0
-  /** By the titles; behind the key unless they say otherwise. */
+  /** True if the header row puts the value before the key. */
   #isValueFirst = false
   #line = 0
-  /** A row whose quoted column goes on in the next line, and where it began. */
+  /** A row whose quoted column continues on the next line, and its first line number. */
   #open: { readonly text: string; readonly line: number } | null = null
 
   constructor(rules: CsvRules, take: Take) {
@@ -55,7 +55,7 @@ export class CsvRecords {
 
   end(): void {
     if (this.#open === null) return
-    throw new InputError(`line ${this.#open.line}: a column begins with a quote and has no end`)
+    throw new InputError(`line ${this.#open.line}: unterminated quote`)
   }
 
   #takeRow(row: readonly string[], line: number): void {
@@ -65,7 +65,7 @@ export class CsvRecords {
     if (columns.length > COLUMNS_MAX || columns.length !== this.#columnCount) {
       const before = isFirst ? '' : `, the first row has ${this.#columnCount}`
       throw new InputError(
-        `line ${line} has ${columns.length} column(s)${before}; a value, or a key and a value, are expected, in quotes if they hold the separator`
+        `line ${line} has ${columns.length} column(s)${before}; expected a value, or a key and a value, quoted if they contain the separator`
       )
     }
     const titles = columns.map(column => column.trim().toLowerCase()).join()
@@ -86,10 +86,10 @@ export class CsvRecords {
     const found = separatorsFor(row, count => count === COLUMNS_MAX)
     if (found.length > 1) {
       throw new InputError(
-        `line ${this.#line}: ${found.map(each => JSON.stringify(each)).join(' or ')} may separate key and value; say which with -K`
+        `line ${this.#line}: the separator is ambiguous (${found.map(each => JSON.stringify(each)).join(' or ')}); choose one with -K`
       )
     }
-    // With too many columns it is refused for them, and not taken for one column.
+    // A row with too many columns must be rejected, not treated as one column.
     return found[0] ?? separatorsFor(row, count => count > COLUMNS_MAX)[0] ?? null
   }
 }

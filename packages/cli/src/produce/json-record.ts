@@ -1,7 +1,7 @@
 // Parses records from lines of JSON, as `consume --json` prints them.
 
+import type { Header } from '@streambus/client'
 import { parseMoment } from '../time-text.ts'
-import type { Header } from './batch-writer.ts'
 import { InputError } from './input-error.ts'
 
 export interface JsonRecord {
@@ -10,7 +10,7 @@ export interface JsonRecord {
   readonly headers: readonly Header[]
   /** Null: now. */
   readonly timestamp: number | null
-  /** Where it was; null when that is not said. */
+  /** The record's original partition; null if absent. */
   readonly partition: number | null
 }
 
@@ -20,12 +20,12 @@ const NAMES = new Set(
 const HEADER_NAMES = new Set(['name', 'value', 'valueBase64'])
 const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}(?:==)?|[A-Za-z0-9+/]{3}=?)?$/
 
-/** Throws InputError that says what is wrong. */
+/** Throws InputError. */
 export function parseJsonRecord(text: string): JsonRecord {
   const record = objectOf(parse(text), 'the line')
   refuseUnknown(record, NAMES)
   if (!('value' in record) && !('valueBase64' in record)) {
-    throw new InputError('has neither "value" nor "valueBase64"; null as value deletes the key in a compacted topic')
+    throw new InputError('has neither "value" nor "valueBase64"; use "value": null for a tombstone')
   }
   const { headers = [] } = record
   if (!Array.isArray(headers)) throw new InputError('"headers" is not a list of {"name": …, "value": …}')
@@ -55,7 +55,7 @@ function objectOf(value: unknown, what: string): Record<string, unknown> {
 function refuseUnknown(record: Record<string, unknown>, known: ReadonlySet<string>): void {
   const unknown = Object.keys(record).find(name => !known.has(name))
   if (unknown === undefined) return
-  throw new InputError(`has ${JSON.stringify(unknown)}, which is none of ${[...known].join(', ')}`)
+  throw new InputError(`has the unknown field ${JSON.stringify(unknown)}; expected one of ${[...known].join(', ')}`)
 }
 
 function headerOf(value: unknown): Header {
@@ -75,11 +75,14 @@ function bytesOf(record: Record<string, unknown>, name: string): Buffer | null {
   }
   if (text === null) return null
   if (typeof text === 'string' && text.isWellFormed()) return Buffer.from(text)
-  if (typeof text === 'string') throw new InputError(`"${name}" has half of a surrogate pair, which UTF-8 cannot hold`)
-  throw new InputError(`"${name}" is not text; convert it, for example with jq -c '.${name} |= tojson'`)
+  if (typeof text === 'string')
+    throw new InputError(`"${name}" contains an unpaired surrogate, which UTF-8 cannot encode`)
+  throw new InputError(`"${name}" is not a string; convert it, for example with jq -c '.${name} |= tojson'`)
 }
 
-/** Beside `time`, as `consume` prints it, a number is in milliseconds whatever it looks like, and −1 is no time. */
+/**
+ * If `time` is present, as in the output of `consume`, a numeric timestamp is always in milliseconds; −1 means none.
+ */
 function timestampOf(record: Record<string, unknown>): number | null {
   const { timestamp = null, time = null } = record
   if (typeof timestamp === 'number' && (time !== null || timestamp < 0)) return wholeOf(record, 'timestamp', -1)
@@ -89,7 +92,7 @@ function timestampOf(record: Record<string, unknown>): number | null {
   if (timestampMs !== null) return timestampMs
   const name = timestamp === null ? 'time' : 'timestamp'
   throw new InputError(
-    `"${name}" is ${JSON.stringify(said)}; a time such as 2026-11-01T12:00Z, or seconds or milliseconds since 1970 are expected`
+    `"${name}" is ${JSON.stringify(said)}; expected a time such as 2026-11-01T12:00Z, or Unix time in seconds or milliseconds`
   )
 }
 
@@ -97,5 +100,5 @@ function wholeOf(record: Record<string, unknown>, name: string, min: number): nu
   const value = record[name] ?? null
   if (value === null) return null
   if (Number.isSafeInteger(value) && (value as number) >= min) return value as number
-  throw new InputError(`"${name}" is ${JSON.stringify(value)}; a whole number of ${min} or more is expected`)
+  throw new InputError(`"${name}" is ${JSON.stringify(value)}; expected an integer of ${min} or more`)
 }

@@ -1,6 +1,6 @@
 // Turns lines of input into records, for the formats raw, JSON and CSV.
 import { isUtf8 } from 'node:buffer'
-import type { RecordExtras } from './batch-writer.ts'
+import type { RecordExtras } from '@streambus/client'
 import { CsvRecords } from './csv-records.ts'
 import { InputError } from './input-error.ts'
 import { parseJsonRecord } from './json-record.ts'
@@ -17,7 +17,7 @@ export interface LineRules {
   readonly nullText: Buffer | null
   /** Lines are JSON documents, so a blank one is no record. */
   readonly skipsBlankLines?: boolean
-  /** Gets what the user should know of the input, a sentence each. */
+  /** Receives warnings about the input. */
   readonly notice: (text: string) => void
 }
 
@@ -48,7 +48,8 @@ function jsonRecords({ key }: LineRules, take: RecordTaker): LineRecords {
         const record = parseJsonRecord(text)
         take(record.key ?? key, record.value, record)
       } catch (error) {
-        throw error instanceof InputError ? new InputError(`line ${line}: ${error.message}`) : error
+        const isInvalid = error instanceof InputError || error instanceof RangeError
+        throw isInvalid ? new InputError(`line ${line}: ${error.message}`) : error
       }
     },
     end() {}
@@ -71,13 +72,11 @@ function rawRecords({ key, separator, nullText, notice, skipsBlankLines }: LineR
   const lookForQuotes = (text: Buffer, at: number): void => {
     const closing = text[0] === QUOTE ? text.indexOf(QUOTE, 1) : -1
     if (closing > at) {
-      throw new InputError(
-        `line ${line} begins with a quoted column that holds the separator; --format csv reads such columns`
-      )
+      throw new InputError(`line ${line} starts with a quoted column that contains the separator; use --format csv`)
     }
     if (Number(closing !== -1 && closing === at - 1) + Number(isQuoted(text.subarray(at + 1))) <= quotesMax) return
     hasQuotes = true
-    notice(`line ${line} has a column in quotes, which are sent too; --format csv takes them off`)
+    notice(`line ${line} has a quoted column, and the quotes are sent as data; --format csv removes them`)
   }
   const withKey = (text: Buffer): void => {
     const at = text.indexOf(separator as Buffer)
@@ -96,7 +95,7 @@ function rawRecords({ key, separator, nullText, notice, skipsBlankLines }: LineR
       if (skipsBlankLines === true && orNull(text) !== null && text.every(byte => BLANKS.has(byte))) return
       if (line === 1 && isConsumed(text)) {
         notice(
-          'these lines are what `consume --json` prints, and are sent as text; --format json makes records of them'
+          'the input looks like the output of `consume --json`, but is sent as plain text; use --format json to restore the records'
         )
       }
       isLastEmpty = end === start
@@ -110,8 +109,8 @@ function rawRecords({ key, separator, nullText, notice, skipsBlankLines }: LineR
 
 function noKey(line: number, separator: Buffer): InputError {
   const text = separator.toString()
-  const hint = text === 't' ? "; is a tab meant? The shell has taken the backslash away: write -K '\\t'" : ''
-  return new InputError(`line ${line} has no key: the separator ${JSON.stringify(text)} is not in it${hint}`)
+  const hint = text === 't' ? "; for a tab, quote the backslash: -K '\\t'" : ''
+  return new InputError(`line ${line} has no key: the separator ${JSON.stringify(text)} is missing${hint}`)
 }
 
 function isQuoted(text: Buffer): boolean {

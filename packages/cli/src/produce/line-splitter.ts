@@ -1,6 +1,6 @@
 // Splits a stream of bytes into lines, whatever other bytes they hold.
 const NEWLINE = 0x0a
-/** A line longer than this is not a record any broker takes; refused instead of filling the memory. */
+/** No broker accepts a longer record, so longer lines are rejected instead of buffered. */
 const LINE_BYTES_MAX = 64 * 1024 * 1024
 
 /** Gets `bytes[start, end)`; valid only during the call. */
@@ -48,7 +48,7 @@ export class LineSplitter {
     this.#partsBytes += part.length
     if (this.#partsBytes > this.#lineBytesMax) {
       throw new RangeError(
-        `a line is longer than ${this.#lineBytesMax} bytes; is this a text file? --raw sends a whole file as one record`
+        `a line is longer than ${this.#lineBytesMax} bytes; for a binary file, --raw sends the whole file as one record`
       )
     }
     this.#parts.push(part)

@@ -39,7 +39,7 @@ export async function readAll({ name, stream }: Source): Promise<Buffer> {
 
 function mustBeReadable(path: string): void {
   try {
-    if (statSync(path).isDirectory()) throw new UsageError(`--file ${path} is a directory; a file is expected`)
+    if (statSync(path).isDirectory()) throw new UsageError(`--file ${path} is a directory`)
   } catch (error) {
     if (error instanceof UsageError) throw error
     throw new UsageError(`--file ${path} cannot be read: ${(error as NodeJS.ErrnoException).code}`)

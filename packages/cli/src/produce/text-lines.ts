@@ -7,7 +7,7 @@ const CARRIAGE_RETURN = 0x0d
 
 export interface TextLinesOptions {
   readonly take: LineTaker
-  /** Gets what the user should know of the input, a sentence each; each kind of thing once. */
+  /** Receives warnings about the input, each kind once. */
   readonly notice: (text: string) => void
   /** Lines are bytes: nothing is taken off or converted. */
   readonly isBinary: boolean
@@ -60,10 +60,10 @@ export class TextLines {
     const endsInReturn = end > start && bytes[end - 1] === CARRIAGE_RETURN
     if (this.#line === 1 && endsInReturn && !hasControls(bytes.subarray(start, end - 1))) {
       this.#isWindows = true
-      this.#options.notice('lines end in CRLF, as on Windows, and are sent without it; --binary keeps the CR')
+      this.#options.notice('lines end in CRLF; the CR is removed unless --binary is given')
     }
     if (this.#line === 1 && isOldMac(bytes.subarray(start, end))) {
-      this.#options.notice('line 1 holds carriage returns; if they are its line ends, save the input with LF')
+      this.#options.notice('line 1 contains carriage returns; if they are line endings, convert the input to LF')
     }
     if (this.#looksForEncoding && !(this.#isPlain && this.#wasPlain)) this.#lookForEncoding(bytes.subarray(start, end))
     if (endsInReturn && this.#looksForReturns && !this.#isWindows) this.#lookForReturns(bytes.subarray(start, end - 1))
@@ -86,7 +86,7 @@ export class TextLines {
     this.#looksForReturns = false
     if (hasControls(line)) return
     this.#options.notice(
-      `line ${this.#line} ends in CRLF, unlike the first, and is sent with the CR; give all lines the same end`
+      `line ${this.#line} ends in CRLF, unlike the first, and is sent with the CR; use consistent line endings`
     )
   }
 }

@@ -1,14 +1,14 @@
-// Adds to an error how many records `produce` has read but not had confirmed.
+// Adds the number of unacknowledged records to an error of `produce`.
 import { InterruptedError } from '../interrupted-error.ts'
 import { formatCount } from '../output/format.ts'
 
-/** The error, with how many records it leaves without an answer; some of them may be stored all the same. */
+/** Some of the unacknowledged records may have been stored anyway. */
 export function withUnconfirmed(
   error: unknown,
   counts: { readonly read: number; readonly confirmed: number; readonly isInterrupted: boolean }
 ): unknown {
   const unconfirmed = counts.read - counts.confirmed
-  const what = `${formatCount(unconfirmed)} of ${formatCount(counts.read)} records that were read are not confirmed`
+  const what = `${formatCount(unconfirmed)} of ${formatCount(counts.read)} records were not acknowledged`
   if (counts.isInterrupted) return new InterruptedError(`interrupted: ${what}`, { cause: error })
   if (error instanceof Error && unconfirmed > 0) error.message += `; ${what}`
   return error

@@ -1,7 +1,8 @@
-// Reads quotas from a cluster, and names whom they are for.
+// Reads client quotas, and parses and formats their entities.
+
+import { check } from '@streambus/client'
 import { describeClientQuotasApi } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
-import { check } from '../answers.ts'
 import { printable } from '../output/format.ts'
 import { UsageError } from '../usage-error.ts'
 
@@ -12,7 +13,7 @@ export interface EntityOptions {
   readonly eachClient?: boolean
 }
 
-/** The name is null for each that has none of its own. */
+/** A null name is the default entity. */
 export interface EntityPart {
   readonly entityType: string
   readonly entityName: string | null
@@ -29,14 +30,14 @@ export async function allQuotas(cluster: ClusterClient): Promise<readonly Quotas
   return answer.entries ?? []
 }
 
-/** Throws UsageError when the options name nobody. */
+/** Throws UsageError if the options select no entity. */
 export function entityOf({ user, eachUser, clientId, eachClient }: EntityOptions): EntityPart[] {
   const entity: EntityPart[] = []
   if (user !== undefined || eachUser === true) entity.push({ entityType: 'user', entityName: user ?? null })
   if (clientId !== undefined || eachClient === true) {
     entity.push({ entityType: 'client-id', entityName: clientId ?? null })
   }
-  if (entity.length === 0) throw new UsageError('say for whom: --user, --each-user, --client-id or --each-client')
+  if (entity.length === 0) throw new UsageError('specify an entity: --user, --each-user, --client-id or --each-client')
   return entity
 }
 

@@ -1,13 +1,13 @@
 // Turns records that were written with schemas into JSON, and JSON into such records.
 import { isUtf8 } from 'node:buffer'
+import { CorruptBatchError, walkRecords } from '@streambus/client'
 import type { RecordView } from '@streambus/protocol/records'
 import { type CodecOptions, type RecordCodec, recordCodec } from '@streambus/schema-registry/codec'
-import { DamagedBatch, walkRecords } from '../consume/walk-records.ts'
 import { InputError } from '../produce/input-error.ts'
 import type { RegisteredSchema, SchemaRegistry } from './registry.ts'
 
 const ID_BYTES = 5
-/** Distinct warnings of one run. */
+/** Maximum number of distinct warnings per run. */
 const WARNINGS_MAX = 20
 
 /** The parts of a record that are printed. */
@@ -48,8 +48,8 @@ export class ReadSchemas {
         return true
       })
     } catch (error) {
-      // Told when it is printed.
-      if (!(error instanceof DamagedBatch)) throw error
+      // The consumer reports the corrupt batch when it reaches it.
+      if (!(error instanceof CorruptBatchError)) throw error
     }
     for (const id of missing) this.#codecs.set(id, await this.#codecOf(id))
   }
@@ -67,7 +67,7 @@ export class ReadSchemas {
     try {
       return recordCodec({ schemaType, schema, references }, { ...this.#options, warn })
     } catch (error) {
-      warn(`${(error as Error).message}; its records are printed as they are`)
+      warn(`${(error as Error).message}; its records are printed undecoded`)
       return null
     }
   }
@@ -79,8 +79,8 @@ export class ReadSchemas {
     try {
       return Buffer.from(codec.decode(bytes.subarray(ID_BYTES)))
     } catch (error) {
-      const text = `offset ${offset} does not fit schema ${id} (${(error as Error).message})`
-      if (!this.#failed.has(id)) this.#options.warn?.(`${text}; such records are printed as they are`)
+      const text = `offset ${offset} does not match schema ${id} (${(error as Error).message})`
+      if (!this.#failed.has(id)) this.#options.warn?.(`${text}; such records are printed undecoded`)
       this.#failed.add(id)
       return bytes
     }
@@ -96,7 +96,7 @@ export async function fieldEncoder(
   const found = await registry.version(`${topic}-${field}`, 'latest')
   const { id, schemaType = 'AVRO', schema } = found
   if (options.message !== undefined && schemaType !== 'PROTOBUF') {
-    throw new InputError(`a message can be chosen in a Protobuf schema only, and schema ${id} is ${schemaType}`)
+    throw new InputError(`a message type applies only to Protobuf, but schema ${id} is ${schemaType}`)
   }
   const codec = recordCodec({ schemaType, schema, references: await registry.referenced(found) }, options)
   const prefix = Buffer.alloc(ID_BYTES)
@@ -107,7 +107,7 @@ export async function fieldEncoder(
       return Buffer.concat([prefix, codec.encode(json.toString('utf8'))])
     } catch (error) {
       const cause = error instanceof SyntaxError ? 'it is not one complete JSON value: ' : ''
-      throw new InputError(`a ${field} does not fit schema ${id}: ${cause}${(error as Error).message}`)
+      throw new InputError(`a ${field} does not match schema ${id}: ${cause}${(error as Error).message}`)
     }
   }
 }

@@ -6,7 +6,7 @@ import type { SchemaReference, SchemaRegistry } from './registry.ts'
 export async function referenceOf(text: string, registry: SchemaRegistry): Promise<SchemaReference> {
   const [, name, subject, version] = /^(.+)=(.+?)(?::(\d+))?$/.exec(text) ?? []
   if (name === undefined || subject === undefined) {
-    throw new UsageError(`--reference is NAME=SUBJECT or NAME=SUBJECT:VERSION, not ${text}`)
+    throw new UsageError(`--reference must be NAME=SUBJECT or NAME=SUBJECT:VERSION, not ${text}`)
   }
   // The number is kept: what is registered later does not change this schema.
   const found = await registry.version(subject, version === undefined ? 'latest' : Number(version))

@@ -1,4 +1,4 @@
-// Asks the schema registry of a broker, on its admin port.
+// A client for the schema registry on a broker's admin port.
 import type { AdminAddress } from '../admin-address.ts'
 import { askJson } from '../admin-http.ts'
 import { type AdminOption, requireAdminPort } from '../admin-port.ts'
@@ -20,7 +20,7 @@ export interface SchemaReference {
   readonly version: number
 }
 
-/** Where a token is taken from: on the command line others could read it. */
+/** An environment variable, because other users can read command-line arguments. */
 const TOKEN = 'STREAMBUS_ADMIN_TOKEN'
 
 export class SchemaRegistry {
@@ -38,15 +38,15 @@ export class SchemaRegistry {
     return new SchemaRegistry(await requireAdminPort(call), call)
   }
 
-  /** Throws an error with what the registry says when it refuses. */
+  /** Throws with the registry's message on an error status. */
   async ask<T>(path: string, body?: unknown): Promise<T> {
     const headers = this.#token === undefined ? {} : { Authorization: `Bearer ${this.#token}` }
     const { status, json } = await askJson(this.#address, { path, body, headers }, this.#timeoutMs)
     if (status < 400) return json as T
-    const { message = `the answer is ${status}` } = json as { readonly message?: string }
+    const { message = `HTTP status ${status}` } = json as { readonly message?: string }
     throw new Error(
       status === 401
-        ? `the admin port wants a token or a user: set ${TOKEN}, or name a user of admin.users with --command-config`
+        ? `the admin port requires authentication: set ${TOKEN}, or pass a user from admin.users with --command-config`
         : message
     )
   }

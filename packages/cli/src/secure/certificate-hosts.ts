@@ -14,7 +14,7 @@ export function certificateHosts(file: string): readonly string[] {
   })
 }
 
-/** Those of `hosts` that clients cannot use, because the certificate is for others. */
+/** The `hosts` that the certificate does not cover. */
 export function hostsWithoutCertificate(file: string, hosts: readonly string[]): readonly string[] {
   const certificate = certificateIn(file)
   if (certificate === null) return []

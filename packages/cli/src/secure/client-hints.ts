@@ -1,9 +1,9 @@
-// What to give to clients of a secured broker. No secret is shown: they are read from their files.
+// Connection examples for a secured broker. They reference secret files instead of printing secrets.
 import { ADMIN, type SecureFiles } from './make-files.ts'
 
 /** Where clients reach the broker. */
 export interface Reachable {
-  /** Null: no listener takes a password. */
+  /** Null if no listener accepts passwords. */
   readonly bootstrap: string | null
   /** Default: SCRAM-SHA-512. */
   readonly mechanism?: string

@@ -1,4 +1,4 @@
 // The directory with keys and passwords that `streambus start --secure` makes.
 
-/** In the first log directory: whoever keeps the data keeps them, too. */
+/** Inside the first log directory, so that it persists with the data. */
 export const SECURE_DIRECTORY = '.secure'

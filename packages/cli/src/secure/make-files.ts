@@ -1,4 +1,4 @@
-// Makes what a broker with TLS and users needs: an authority, a certificate, an administrator and a token.
+// Creates the files of a secured broker: a CA, a certificate, an administrator and an admin token.
 import { randomBytes } from 'node:crypto'
 import fs from 'node:fs'
 import path from 'node:path'
@@ -51,10 +51,10 @@ export function filesIn(directory: string): SecureFiles {
 
 export interface FileWish {
   readonly directory: string
-  /** Under which clients reach the broker. */
+  /** Host names and addresses that clients use. */
   readonly hosts: readonly string[]
   readonly nowMs: number
-  /** A new certificate for the broker, also if there is one, whose names it then has as well. */
+  /** Issue a new broker certificate even if one exists, keeping its names. */
   readonly isRenewal: boolean
   /** For the client settings. Default: the one that they have, or SCRAM-SHA-512. */
   readonly mechanism?: string | undefined
@@ -62,14 +62,14 @@ export interface FileWish {
 
 type Write = (file: string, text: string) => void
 
-/** What exists stays. Returns the names of the files that were written. Rejects with the system's errors. */
+/** Existing files are kept. Returns the names of the files written. Rejects with filesystem errors. */
 export async function makeFiles(wish: FileWish): Promise<readonly string[]> {
   const { directory, hosts, nowMs: fromMs, isRenewal } = wish
   const files = filesIn(directory)
   const made: string[] = []
   fs.mkdirSync(files.directory, { recursive: true, mode: 0o700 })
   const write = (file: string, text: string, mode = ONLY_ME): void => {
-    // A new file in place of the old one, so that a broker never reads half of it, and with these rights.
+    // Write and rename, so that a broker never reads a partial file and the mode always applies.
     fs.writeFileSync(`${file}.new`, text, { mode })
     fs.renameSync(`${file}.new`, file)
     made.push(path.basename(file))
@@ -82,7 +82,7 @@ export async function makeFiles(wish: FileWish): Promise<readonly string[]> {
   }
   if (!isThere(files.broker) || isRenewal) {
     const authority = readAuthority(files)
-    // Clients go on that use a name which nobody has thought of today.
+    // Keep the old names, which clients may still use.
     const all = [...new Set([...certificateHosts(files.broker), ...hosts])]
     const commonName = all[0] ?? 'broker'
     const server = makeCertificate({ commonName, authority, hosts: all, fromMs, days: SERVER_DAYS })
@@ -96,7 +96,7 @@ export async function makeFiles(wish: FileWish): Promise<readonly string[]> {
   return made
 }
 
-/** Settings of clients name other files: after a restore these may be elsewhere. */
+/** Client settings contain absolute paths, which change after a restore. */
 function findAgain(files: SecureFiles, write: Write, wanted: string | undefined): void {
   const all = [files.password, files.clientProperties, files.kcat]
   if (!all.every(file => fs.existsSync(file))) return
@@ -129,7 +129,7 @@ async function makeAdmin(files: SecureFiles, write: Write, mechanism: string): P
   write(files.password, password)
   write(files.clientProperties, forJava(files, password, mechanism))
   write(files.kcat, forKcat(files, password, mechanism))
-  // Last: where it is, the others are.
+  // Written last: its presence means that the other files exist.
   write(files.users, users)
 }
 

@@ -1,4 +1,4 @@
-// The settings that make a broker ask for TLS and a name.
+// The settings that make a broker require TLS and authentication.
 import fs from 'node:fs'
 import os from 'node:os'
 import { type Config, NO_DYNAMIC_SETTINGS, resolveListener, superUsersOf } from '@streambus/broker/config'
@@ -31,7 +31,9 @@ export function secureSettings(config: Config, files: SecureFiles): Readonly<Rec
   }
 }
 
-/** Listeners that stay open to everybody, with the reason: somebody has given their protocol under another name. */
+/**
+ * Listeners that stay unauthenticated because listener.security.protocol.map sets their protocol, each with a remedy.
+ */
 export function openListeners(config: Config): readonly string[] {
   const { listeners, protocols } = config
   const map = 'listener.security.protocol.map'
@@ -39,9 +41,10 @@ export function openListeners(config: Config): readonly string[] {
     if (name === 'PLAINTEXT') return []
     const text = `${name}://${host}:${port}`
     const clientAuth = resolveListener(config, NO_DYNAMIC_SETTINGS, name)['ssl.client.auth']
-    if (protocols[i] === 'PLAINTEXT') return [`${text} speaks no TLS and asks for no name: give it SASL_SSL in ${map}`]
+    if (protocols[i] === 'PLAINTEXT')
+      return [`${text} has neither TLS nor authentication: map it to SASL_SSL in ${map}`]
     const isAnybody = protocols[i] === 'SSL' && clientAuth !== 'required'
-    return isAnybody ? [`${text} asks for no name: make it SASL_SSL, or set ssl.client.auth=required`] : []
+    return isAnybody ? [`${text} does not authenticate clients: use SASL_SSL, or set ssl.client.auth=required`] : []
   })
 }
 
@@ -56,7 +59,7 @@ export function lackingSuperUsers({ values }: Config, files: SecureFiles): reado
   )
 }
 
-/** A listener and a mechanism with which `admin` can log in; null: no listener takes a password over TLS. */
+/** A listener port and SASL mechanism for `admin`; null if no listener accepts passwords over TLS. */
 export function passwordLogin(config: Config): { readonly port: number; readonly mechanism: string } | null {
   for (const [at, { name, port }] of config.listeners.entries()) {
     if (config.protocols[at] !== 'SASL_SSL') continue
@@ -67,7 +70,7 @@ export function passwordLogin(config: Config): { readonly port: number; readonly
   return null
 }
 
-/** Wherever the broker listens. */
+/** Security settings that are independent of the listeners. */
 export function settingsFor(files: SecureFiles): Readonly<Record<string, string>> {
   return {
     'ssl.keystore.location': files.broker,
@@ -77,7 +80,7 @@ export function settingsFor(files: SecureFiles): Readonly<Record<string, string>
     'super.users': `User:${ADMIN}`,
     'admin.tokens.file': files.token,
     'admin.users': `${ADMIN}:admin`,
-    // It asks nobody for a name; the admin port serves the same.
+    // The registry's own port is unauthenticated; the admin port serves the same API.
     [REGISTRY]: 'none',
     ...(fs.existsSync(files.strict) && STRICT_SETTINGS)
   }
@@ -92,17 +95,17 @@ const STRICT_SETTINGS = {
   [ADMIN_CLIENT_AUTH]: 'none'
 }
 
-/** What was given with a protocol, or turned off, stays. */
+/** A listener with an explicit scheme, or a disabled one, is unchanged. */
 function overTls(listener: string): string {
   return /:\/\/|^(none)?$/i.test(listener) ? listener : `https://${listener}`
 }
 
-/** Every name and address under which somebody may reach a broker with these settings. */
+/** Every name and address that clients may use to reach the broker. */
 export function hostsOf(config: Pick<Config, 'listeners' | 'advertised'>): readonly string[] {
   return [...new Set([...toldHosts(config), os.hostname(), 'localhost', '127.0.0.1', '::1'])]
 }
 
-/** Those that the settings name. */
+/** The hosts in `listeners` and `advertised.listeners`. */
 export function toldHosts({ listeners, advertised }: Pick<Config, 'listeners' | 'advertised'>): readonly string[] {
   const known = [...advertised, ...listeners].map(({ host }) => host).filter(host => !/^(|0\.0\.0\.0|::)$/.test(host))
   return [...new Set(known)]

@@ -1,4 +1,4 @@
-// Adds to the settings of a broker that is being started what `start --secure` promises.
+// Adds the settings of `start --secure` to a broker's configuration.
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import type { RunOptions } from '@streambus/broker'
@@ -19,8 +19,8 @@ import {
 } from './secure-settings.ts'
 
 /**
- * The files are in the first log directory: whoever keeps the data keeps them, too. Rejects with ConfigErrors, and with
- * the system's errors.
+ * The generated files are in the first log directory, so they persist with the data. Rejects with ConfigErrors and
+ * filesystem errors.
  */
 export async function securedStart(given: RunOptions, io: Io): Promise<RunOptions> {
   const load = (options: RunOptions): Promise<Config> =>
@@ -36,17 +36,19 @@ export async function securedStart(given: RunOptions, io: Io): Promise<RunOption
   const result = await load(secured())
   if (made.length > 0) sayHowClientsConnect(result, files, io)
   if (result.schemaRegistryListener !== null && !result.values['schema.registry.login.required']) {
-    io.stderr.line('Still open to everybody: schema.registry.listener: set schema.registry.login.required=true')
+    io.stderr.line('Still unauthenticated: schema.registry.listener: set schema.registry.login.required=true')
   }
-  for (const open of openListeners(config)) io.stderr.line(`Still open to everybody: ${open}`)
+  for (const open of openListeners(config)) io.stderr.line(`Still unauthenticated: ${open}`)
   const lacking = lackingSuperUsers(result, files)
   if (lacking.length > 0) {
-    io.stderr.line(`super.users lacks ${lacking.join(' and ')}, so only what ACLs allow works with that login`)
+    io.stderr.line(
+      `super.users lacks ${lacking.join(' and ')}, so that principal has only the permissions that ACLs grant`
+    )
   }
   if (!config.sources.has('ssl.keystore.location')) {
     for (const host of hostsWithoutCertificate(files.broker, toldHosts(config))) {
       const wayOut = `streambus secure init --dir ${files.directory} --renew --host ${host}`
-      io.stderr.line(`Clients refuse ${host}, because the certificate is not for it: ${wayOut}`)
+      io.stderr.line(`Clients will reject ${host}, because the certificate does not cover it: ${wayOut}`)
     }
   }
   return secured()
@@ -54,10 +56,10 @@ export async function securedStart(given: RunOptions, io: Io): Promise<RunOption
 
 /** Prints only the logins that work with the operator's own settings. */
 function sayHowClientsConnect(config: Config, files: SecureFiles, io: Io): void {
-  io.stderr.line(`TLS and users are on; what clients need is in ${files.directory}:`)
+  io.stderr.line(`TLS and SASL authentication are enabled; client credentials are in ${files.directory}:`)
   const [host = 'localhost'] = hostsOf(config)
   const { values, adminListener } = config
-  if (values['scram.users.file'] !== files.users) return io.stderr.line('  the users are those of scram.users.file')
+  if (values['scram.users.file'] !== files.users) return io.stderr.line('  users are defined in scram.users.file')
   const login = passwordLogin(config)
   const hasRole = values['admin.users'].some(each => each.startsWith(`${ADMIN}:`))
   const clientAuth = resolveListener(config, NO_DYNAMIC_SETTINGS, 'ADMIN')['ssl.client.auth']

@@ -5,14 +5,14 @@ export interface Sample {
   readonly value: number
 }
 
-/** What a scrape says, by the name in front of the labels. */
+/** Samples by metric name. */
 export type Scrape = ReadonlyMap<string, readonly Sample[]>
 
 const LINE = /^([a-zA-Z_:][\w:]*)(?:\{(.*)\})?[ \t]+(\S+)/
 const LABEL = /([a-zA-Z_]\w*)="((?:\\.|[^"\\])*)"/g
 const ESCAPES: Readonly<Record<string, string>> = { '\\\\': '\\', '\\"': '"', '\\n': '\n' }
 
-/** Prometheus' text format 0.0.4; comments and lines that are none are left out. */
+/** Parses Prometheus text format 0.0.4, skipping comments and invalid lines. */
 export function parseExposition(text: string): Scrape {
   const scrape = new Map<string, Sample[]>()
   for (const line of text.split('\n')) {

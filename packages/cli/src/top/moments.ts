@@ -4,7 +4,7 @@ import type { AdminAddress } from '../admin-address.ts'
 import { gauge, type Moment } from './rates.ts'
 import { scrapeMetrics } from './scrape.ts'
 
-/** How long to wait for other numbers than the last ones, and how often to look. */
+/** Timeout and poll interval for a fresh scrape. */
 export const NEW_MS_MAX = 1_500
 const LOOK_MS = 100
 
@@ -14,7 +14,7 @@ export interface Scraped {
   readonly timeoutMs: number
 }
 
-/** The metrics now, with the moment at which the broker took them, by its own clock if it tells. */
+/** Scrapes the metrics. The timestamp is the broker's uptime if it reports one. */
 export async function momentOf({ address, clock, timeoutMs }: Scraped): Promise<Moment> {
   const scrape = await scrapeMetrics(address, timeoutMs)
   const uptime = gauge({ atMs: 0, scrape }, 'streambus_broker_uptime_seconds')
@@ -22,8 +22,8 @@ export async function momentOf({ address, clock, timeoutMs }: Scraped): Promise<
 }
 
 /**
- * The metrics at a moment later than `before`: for a second or so (`metrics.cache.ms`) a broker answers with what it
- * has. Gives up after a while; there are no rates between two equal moments.
+ * A scrape newer than `before`. The broker caches metrics for `metrics.cache.ms`, so this polls; after the timeout it
+ * returns the cached scrape, which yields no rates.
  */
 export async function momentAfter(before: Moment, scraped: Scraped): Promise<Moment> {
   const { clock } = scraped

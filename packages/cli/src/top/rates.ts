@@ -12,18 +12,18 @@ export interface Interval {
   readonly after: Moment
 }
 
-/** Which of a metric's lines are meant. */
+/** Selects a metric's samples by label. */
 export type Matching = (labels: Sample['labels']) => boolean
 
 const ALL: Matching = () => true
 
-/** The sum of a gauge's lines now; null: there are none. */
+/** The sum of a gauge's samples; null if there are none. */
 export function gauge({ scrape }: Moment, name: string, matching = ALL): number | null {
   const found = (scrape.get(name) ?? []).filter(({ labels }) => matching(labels))
   return found.length === 0 ? null : found.reduce((sum, { value }) => sum + value, 0)
 }
 
-/** How much a counter grew per second. A counter that fell has begun anew, with its process. Null: there is none. */
+/** A counter's increase per second, allowing for a reset. Null if the counter is absent. */
 export function rate({ before, after }: Interval, name: string, matching = ALL): number | null {
   const now = gauge(after, name, matching)
   const then = gauge(before, name, matching) ?? 0
@@ -33,8 +33,8 @@ export function rate({ before, after }: Interval, name: string, matching = ALL):
 }
 
 /**
- * The quantile of what a histogram observed between the two, as Prometheus' histogram_quantile estimates it: linear
- * within its bucket. Null: nothing was observed. Above the largest bound it is that bound.
+ * A histogram's quantile over the interval, interpolated like Prometheus' histogram_quantile and capped at the largest
+ * bound. Null if nothing was observed.
  */
 export function quantile(interval: Interval, name: string, share: number): number | null {
   const buckets = growthOf(interval, `${name}_bucket`)

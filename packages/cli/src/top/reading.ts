@@ -1,10 +1,20 @@
-// Computes the values that `top` shows from two scrapes of a broker's metrics.
+// Computes the values that `top` shows from two scrapes of a broker's metrics and two samples of the admin API.
+import type { AdminGroup } from '../group/admin-groups.ts'
 import { isInternalTopic } from '../internal-topics.ts'
+import { type ClusterReading, type ClusterSample, clusterReadingOf } from './cluster.ts'
 import { gauge, type Interval, type Moment, quantile, rate } from './rates.ts'
 
-/** What `top` shows; null wherever the broker has no such metric, or nothing happened. Rates are per second. */
+/**
+ * `cluster`, `groups` and `missingBrokers` cover the whole cluster; the other fields describe the scraped broker. Null
+ * values are unknown. Rates are per second.
+ */
 export interface Reading {
+  readonly cluster: ClusterReading | null
+  readonly missingBrokers: readonly number[]
+  /** False if the admin API is unavailable, so that `groups` has only the groups that this broker coordinates. */
+  readonly hasAllGroups: boolean
   readonly broker: {
+    readonly id: number | null
     readonly version: string
     readonly uptimeSeconds: number | null
     readonly connections: number | null
@@ -19,10 +29,10 @@ export interface Reading {
   readonly requests: readonly RequestRate[]
   readonly errorsPerSecond: number | null
   readonly disk: {
-    /** Records; what else is on the disk does not count. */
+    /** Log data only. */
     readonly usedBytes: number | null
     readonly availableBytes: number | null
-    /** 0 … 1, of the log directory with the least, whoever uses the rest: as `doctor` says it. */
+    /** Free share (0 … 1) of the fullest log directory's filesystem, as in `doctor`. */
     readonly freeShare: number | null
   }
   readonly topics: readonly TopicReading[]
@@ -40,7 +50,6 @@ export interface TopicReading {
   readonly topic: string
   readonly bytesIn: number
   readonly bytesOut: number
-  /** One that the broker keeps for itself. */
   readonly isInternal: boolean
 }
 
@@ -51,20 +60,28 @@ export interface RequestRate {
 
 export interface GroupReading {
   readonly group: string
-  readonly lag: number
+  readonly lag: number | null
   readonly lagSeconds: number | null
-  /** Burrow's: OK, WARN, STOP, STALL, REWIND. */
+  /** Burrow's: OK, WARN, STOP, STALL, REWIND; '-' if unknown. */
   readonly status: string
-  /** Null: the broker does not tell. */
+  /** Null if the broker does not report it. */
   readonly members: number | null
 }
 
-export function readingOf(interval: Interval): Reading {
+export function readingOf(interval: Interval, samples?: { before: ClusterSample; after: ClusterSample }): Reading {
   const { after } = interval
+  const cluster = samples === undefined ? null : clusterReadingOf(samples.before, samples.after)
+  const listed = samples?.after.groups ?? null
+  const down = cluster?.brokers.filter(({ isMissing }) => isMissing).map(({ id }) => id) ?? []
+  const id = after.scrape.get('streambus_broker_info')?.[0]?.labels['broker_id']
   const busy = rate(interval, 'nodejs_eventloop_time_seconds_total', ({ state }) => state === 'active')
   const idle = rate(interval, 'nodejs_eventloop_time_seconds_total', ({ state }) => state === 'idle')
   return {
+    cluster,
+    missingBrokers: [...new Set([...down, ...(listed?.missingBrokers ?? [])])].sort((a, b) => a - b),
+    hasAllGroups: listed?.missingBrokers != null,
     broker: {
+      id: id === undefined ? null : Number(id),
       version: after.scrape.get('streambus_build_info')?.[0]?.labels['version'] ?? '?',
       uptimeSeconds: gauge(after, 'streambus_broker_uptime_seconds'),
       connections: gauge(after, 'streambus_broker_connections'),
@@ -83,7 +100,7 @@ export function readingOf(interval: Interval): Reading {
       freeShare: freeShareOf(interval)
     },
     topics: topicsOf(interval),
-    groups: groupsOf(interval)
+    groups: (listed?.groups.map(groupReadingOf) ?? groupsOf(interval)).sort(byLag)
   }
 }
 
@@ -92,7 +109,7 @@ function freeShareOf({ after }: Interval): number | null {
     const of = (name: string): number => gauge(after, name, ({ log_dir: found }) => found === directory) ?? 0
     return of('streambus_log_dir_free_bytes') / of('streambus_log_dir_total_bytes')
   })
-  // Of a directory that is offline nothing is known.
+  // An offline directory has no figures.
   const known = shares.filter(Number.isFinite)
   return known.length === 0 ? null : Math.min(...known)
 }
@@ -128,7 +145,17 @@ function topicsOf(interval: Interval): Reading['topics'] {
     .sort((a, b) => b.bytesIn + b.bytesOut - a.bytesIn - a.bytesOut)
 }
 
-/** The largest lag first. The one without a name stands for no groups at all. */
+function groupReadingOf({ group, lag, lagSeconds, status, members }: AdminGroup): GroupReading {
+  return { group, lag, lagSeconds, status: status ?? '-', members }
+}
+
+/** Unknown lag first, then the largest. */
+function byLag(a: GroupReading, b: GroupReading): number {
+  const rank = ({ lag }: GroupReading): number => lag ?? Number.MAX_SAFE_INTEGER
+  return rank(b) - rank(a) || (a.group < b.group ? -1 : 1)
+}
+
+/** The groups in the broker's own metrics. The series without a group name is a placeholder. */
 function groupsOf({ after }: Interval): GroupReading[] {
   const { scrape } = after
   const seconds = new Map<string, number>()
@@ -146,7 +173,6 @@ function groupsOf({ after }: Interval): GroupReading[] {
       const members = gauge(after, 'streambus_consumer_group_members', labels => labels['group'] === group)
       return { group, lag, lagSeconds: seconds.get(group) ?? null, status: status.get(group) ?? '-', members }
     })
-    .sort((a, b) => b.lag - a.lag || (a.group < b.group ? -1 : 1))
 }
 
 function labelsOf(after: Moment, name: string, label: string): string[] {

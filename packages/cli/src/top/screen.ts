@@ -1,7 +1,10 @@
 // Lays out the values of `top` as lines for a terminal.
+
 import { statusOf, statusText } from '../group/standing.ts'
 import { formatBytes, formatCount, formatDuration, formatSeconds } from '../output/format.ts'
+import { partialNotice, UNKNOWN } from '../output/partial.ts'
 import { type Column, renderTable } from '../output/table.ts'
+import type { BrokerReading } from './cluster.ts'
 import type { Flow, GroupReading, Reading } from './reading.ts'
 
 /** Rows of each list. */
@@ -9,11 +12,11 @@ const ROWS_MAX = 8
 const NONE = '-'
 
 export interface ScreenSize {
-  /** Names are cut so that numbers stay within it. */
+  /** Names are truncated so that numbers fit within this width. */
   readonly columns?: number
-  /** Lists are shortened so that each of them has some of it. */
+  /** Lists are shortened to share this height. */
   readonly rows?: number
-  /** Also topics that the broker keeps for itself. */
+  /** Include internal topics. */
   readonly internal?: boolean
 }
 
@@ -27,7 +30,7 @@ export function screenOf(reading: Reading, title: string, size: ScreenSize = {})
     { rows: topics.length, show: lines => list(TOPIC_COLUMNS, topics, { lines, columns }) },
     { rows: reading.groups.length, show: lines => list(GROUP_COLUMNS, reading.groups, { lines, columns }) }
   ]
-  const none = ['no requests', 'no topic has traffic', 'no consumer groups']
+  const none = ['no requests', 'no topic traffic', 'no consumer groups']
   // An empty line before each, and a line of titles.
   const lines = sharesOf(
     lists.map(each => Math.min(each.rows, ROWS_MAX + 1)),
@@ -41,11 +44,11 @@ export function screenOf(reading: Reading, title: string, size: ScreenSize = {})
 
 interface List {
   readonly rows: number
-  /** In so many lines below the titles. */
+  /** Renders the list in this many lines below its header. */
   readonly show: (lines: number) => string[]
 }
 
-/** Gives `room` lines away one by one, in turn, to those that still want one; each gets one at least. */
+/** Distributes `room` lines round-robin among the lists that need more; each gets at least one. */
 function sharesOf(wanted: readonly number[], room: number): number[] {
   const shares = wanted.map(count => Math.min(count, 1))
   const sum = (counts: readonly number[]): number => counts.reduce((total, count) => total + count, 0)
@@ -60,15 +63,27 @@ function sharesOf(wanted: readonly number[], room: number): number[] {
   return shares
 }
 
-function headOf({ broker, disk, errorsPerSecond, produce, consume }: Reading, title: string): string[] {
+function headOf(reading: Reading, title: string): string[] {
+  const { broker, disk, errorsPerSecond, produce, consume, cluster, missingBrokers, hasAllGroups } = reading
+  const brokers = cluster?.brokers ?? []
+  const clusterLines =
+    cluster === null || brokers.length < 2
+      ? []
+      : [
+          ...renderTable(BROKER_COLUMNS, [...brokers, { ...NO_BROKER, ...cluster.total }]),
+          '',
+          `broker ${broker.id ?? UNKNOWN} only: process, latency, requests and topics${hasAllGroups ? '' : ', and groups'}`
+        ]
   return [
     title,
+    ...partialNotice(missingBrokers),
     '',
+    ...clusterLines,
     facts([
       ['version', broker.version],
       ['up', broker.uptimeSeconds === null ? NONE : formatDuration(broker.uptimeSeconds * 1000)],
       ['connections', count(broker.connections)],
-      ['requests under way', count(broker.activeRequests)],
+      ['requests in flight', count(broker.activeRequests)],
       ['errors', perSecond(errorsPerSecond)]
     ]),
     facts([
@@ -84,6 +99,22 @@ function headOf({ broker, disk, errorsPerSecond, produce, consume }: Reading, ti
     ])
   ]
 }
+
+/** The row of totals has no id. */
+type BrokerRow = Omit<BrokerReading, 'id'> & { readonly id: number | null }
+
+const NO_BROKER = { id: null, isMissing: false, leaders: null, underReplicated: null, usedBytes: null }
+
+const BROKER_COLUMNS: readonly Column<BrokerRow>[] = [
+  { title: 'BROKER', value: row => row.id ?? 'all', align: 'right' },
+  { title: 'STATE', value: row => (row.id === null ? '' : row.isMissing ? 'DOWN' : 'up') },
+  { title: 'LEADERS', value: row => count(row.leaders), align: 'right' },
+  { title: 'UNDER-REPLICATED', value: row => count(row.underReplicated), align: 'right' },
+  { title: 'MESSAGES IN/S', value: row => perSecond(row.messagesIn), align: 'right' },
+  { title: 'IN/S', value: row => bytes(row.bytesIn), align: 'right' },
+  { title: 'OUT/S', value: row => bytes(row.bytesOut), align: 'right' },
+  { title: 'DISK', value: row => bytes(row.usedBytes), align: 'right' }
+]
 
 const FLOW_COLUMNS: readonly Column<Flow & { readonly name: string }>[] = [
   { title: '', value: row => row.name },
@@ -104,15 +135,15 @@ const TOPIC_COLUMNS: readonly Column<Reading['topics'][number]>[] = [
   { title: 'OUT/S', value: row => bytes(row.bytesOut), align: 'right' }
 ]
 
-/** In the words of `group lag`. */
+/** Uses the same wording as `group lag`. */
 function groupStatus({ lag, members, status }: GroupReading): string {
-  if (status === '-') return NONE
+  if (status === '-' && lag !== null) return NONE
   return statusText(statusOf({ unread: lag, members, state: '' }, { status, trend: null }))
 }
 
 const GROUP_COLUMNS: readonly Column<GroupReading>[] = [
   { title: 'GROUP', value: row => row.group, cuts: true },
-  { title: 'LAG', value: row => formatCount(row.lag), align: 'right' },
+  { title: 'LAG', value: row => (row.lag === null ? UNKNOWN : formatCount(row.lag)), align: 'right' },
   {
     title: 'BEHIND',
     value: row => (row.lagSeconds === null ? NONE : formatDuration(row.lagSeconds * 1000)),

@@ -1,7 +1,8 @@
-// Finds transactions that are open in a partition and unknown to every coordinator, so that nobody will end them.
+// Finds and aborts hanging transactions: open in a partition, but unknown to every coordinator (KIP-664).
+
+import { check } from '@streambus/client'
 import { describeProducersApi, Errors, errorByCode, writeTxnMarkersApi } from '@streambus/protocol'
 import { BrokerError, type ClusterClient, type Connection } from '@streambus/wire-client'
-import { check } from '../answers.ts'
 import { describeTransactions, isOpen, listTransactions } from './list-transactions.ts'
 
 /** Partitions named in one request. */
@@ -15,9 +16,9 @@ export interface OpenTransaction {
   readonly producerEpoch: number
   /** −1: this producer has never ended a transaction here. */
   readonly coordinatorEpoch: number
-  /** Readers of committed records stop here. */
+  /** The last stable offset cannot advance beyond this offset. */
   readonly startOffset: number
-  /** Of its last record. */
+  /** Timestamp of the transaction's last record. */
   readonly lastTimestampMs: number
 }
 
@@ -38,7 +39,7 @@ export async function findHanging(cluster: ClusterClient, searched: Searched): P
   const expected = await coordinated(cluster, [...new Set(open.map(({ producerId }) => producerId))])
   const suspects = open.filter(each => !expected.has(placeOf(each)))
   if (suspects.length === 0) return []
-  // One that its coordinator has ended between the two looks has its marker by now.
+  // A transaction that completed between the two requests has its marker by now.
   const again = new Map<string, number[]>()
   for (const { topic, partition } of suspects) again.set(topic, [...(again.get(topic) ?? []), partition])
   const stillOpen = new Set(
@@ -47,12 +48,12 @@ export async function findHanging(cluster: ClusterClient, searched: Searched): P
   return suspects.filter(each => stillOpen.has(`${placeOf(each)} ${each.startOffset}`))
 }
 
-/** Ends a transaction in one partition, as its coordinator would. Throws BrokerError. */
+/** Writes an abort marker to one partition, as the coordinator would. Throws BrokerError. */
 export function abortHanging(cluster: ClusterClient, transaction: OpenTransaction): Promise<void> {
   const { topic, partition, producerId, producerEpoch, coordinatorEpoch } = transaction
   const place = { name: topic, partitionIndexes: [partition] }
   const marker = { producerId, producerEpoch, transactionResult: false, topics: [place] }
-  // An epoch of −1 would be refused; none is older than 0.
+  // The leader would reject epoch −1; 0 is the lowest valid epoch.
   const request = { markers: [{ ...marker, coordinatorEpoch: Math.max(0, coordinatorEpoch) }] }
   return cluster.retry(async () => {
     const { connection } = await cluster.leader(topic, partition)
@@ -91,7 +92,7 @@ async function openTransactions(cluster: ClusterClient, searched: Searched): Pro
 
 type Place = readonly [topic: string, partition: number]
 
-/** Partitions without a leader are left out: nothing can be said of them now. */
+/** Offline partitions are skipped. */
 async function byLeader(cluster: ClusterClient, searched: Searched) {
   const { topics } = await cluster.metadata([...searched.keys()])
   const byNode = new Map<number, Place[]>()

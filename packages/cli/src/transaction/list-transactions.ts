@@ -1,4 +1,6 @@
 // Lists the transactional ids of all brokers, and describes some of them.
+
+import { check, fromCoordinators } from '@streambus/client'
 import {
   type DescribeTransactionsResponse,
   describeTransactionsApi,
@@ -7,8 +9,6 @@ import {
   listTransactionsApi
 } from '@streambus/protocol'
 import { BrokerError, type ClusterClient } from '@streambus/wire-client'
-import { check } from '../answers.ts'
-import { fromCoordinators } from '../coordinators.ts'
 
 export interface ListedTransaction {
   readonly transactionalId: string
@@ -39,7 +39,7 @@ export const TRANSACTION_STATES = [
   'Dead'
 ]
 
-/** Its records are not readable yet for whoever reads committed ones only. */
+/** Whether the transaction still blocks read_committed consumers. */
 export function isOpen({ state }: Pick<ListedTransaction, 'state'>): boolean {
   return state === 'Ongoing' || state.startsWith('Prepare')
 }
@@ -63,7 +63,7 @@ export async function listTransactions(
   })
 }
 
-/** In no order; ids that nobody knows are left out. Throws BrokerError. */
+/** In no particular order; unknown ids are omitted. Throws BrokerError. */
 export function describeTransactions(
   cluster: ClusterClient,
   transactionalIds: readonly string[]
@@ -77,7 +77,7 @@ export function describeTransactions(
 }
 
 export function unknownTransaction(transactionalId: string): BrokerError {
-  const detail = 'does not exist; `streambus txn list` shows those that do'
+  const detail = 'does not exist; `streambus txn list` lists the ids'
   return new BrokerError(Errors.TRANSACTIONAL_ID_NOT_FOUND, `transactional id ${transactionalId}`, detail)
 }
 

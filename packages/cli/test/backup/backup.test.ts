@@ -139,11 +139,11 @@ describe('a backup of one of several brokers', () => {
     await cli(['produce', 'orders', ...at], 'one\ntwo\n')
     const backup = path.join(place(), 'b')
     const copied = await cli(['backup', backup, '--log-dirs', `${dataDir}/1`])
-    expect(copied).toMatch(/everything that broker 1 has/)
+    expect(copied).toMatch(/all data of broker 1/)
     const data = path.join(place(), 'data')
     const said = await cli(['restore', backup, '--log-dirs', data])
-    expect(said).toMatch(/a cluster of its own now, \S+, without broker 2, 3/)
-    expect(said).toMatch(/2 partitions were on other brokers only: elsewhere-\d, elsewhere-\d/)
+    expect(said).toMatch(/single-broker cluster \S+; broker 2, 3 can join/)
+    expect(said).toMatch(/2 partitions had replicas only on other brokers: elsewhere-\d, elsewhere-\d/)
     const lost = /log\.dirs\.lost=(\S+)/.exec(said)?.[1] ?? ''
 
     const config = { 'node.id': 1, 'cluster.listener': `127.0.0.1:${await freePort()}` }
@@ -185,7 +185,7 @@ describe('backup and restore', () => {
     const restore = await run(['restore', empty, '--log-dirs', `${empty}/x`])
     expect([restore.exitCode, restore.stderr]).toEqual([2, expect.stringContaining('backup.json')])
     const backup = await run(['backup', `${empty}/b`, '--log-dirs', empty])
-    expect([backup.exitCode, backup.stderr]).toEqual([2, expect.stringContaining('is not a log directory')])
+    expect([backup.exitCode, backup.stderr]).toEqual([2, expect.stringContaining('s log directory')])
     expect(fs.readdirSync(empty)).toEqual([])
   })
 

@@ -1,26 +1,9 @@
 // A transactional producer for backup tests, and the check that its transactions are whole.
+
 import { nodeClock } from '@streambus/base/node'
-import {
-  addOffsetsToTxnApi,
-  addPartitionsToTxnApi,
-  endTxnApi,
-  fetchApi,
-  initProducerIdApi,
-  produceApi,
-  txnOffsetCommitApi
-} from '@streambus/protocol'
-import {
-  forEachRecord,
-  isControl,
-  RecordBatchBuilder,
-  readLastOffset,
-  readProducerId,
-  walkBatches
-} from '@streambus/protocol/records'
-import { ClusterClient, Connection, parseBootstrap, sleep } from '@streambus/wire-client'
+import { createClient, readPartition, TransactionalProducer, withClient } from '@streambus/client'
+import { type ClusterClient, sleep } from '@streambus/wire-client'
 import { expect } from 'vitest'
-import { check } from '../../src/answers.ts'
-import { findCoordinators } from '../../src/coordinators.ts'
 import { run } from '../fake-io.ts'
 
 export async function cli(args: readonly string[], stdin = ''): Promise<string> {
@@ -42,7 +25,7 @@ export class Transfers {
   constructor(bootstrap: string, of: { id: string; topics: readonly string[]; first?: number }) {
     this.id = of.id
     this.#topics = of.topics
-    this.#cluster = clientOf(bootstrap)
+    this.#cluster = createClient({ bootstrap, clientId: 'transfers', retry: QUICKLY })
     this.#done = this.#run(of.first ?? 0)
   }
 
@@ -61,10 +44,8 @@ export class Transfers {
   async #run(first: number): Promise<void> {
     for (let number = first; !this.#isOver; number++) {
       try {
-        const request = { transactionalId: this.id, transactionTimeoutMs: 600_000 }
-        const producer = await (await this.#coordinator('transaction')).send(initProducerIdApi, request)
-        check('InitProducerId', producer)
-        for (let sequence = 0; !this.#isOver; sequence++, number++) await this.#transfer(producer, sequence, number)
+        const producer = await TransactionalProducer.open(this.#cluster, this.id, 600_000)
+        for (; !this.#isOver; number++) await this.#transfer(producer, number)
       } catch (error) {
         this.#lastError = error
         this.#cluster.forget()
@@ -73,89 +54,23 @@ export class Transfers {
     }
   }
 
-  async #transfer(of: { producerId: number; producerEpoch: number }, baseSequence: number, number: number) {
-    const { id } = this
-    const producer = { transactionalId: id, producerId: of.producerId, producerEpoch: of.producerEpoch }
-    const coordinator = await this.#coordinator('transaction')
-    const adding = {
-      v3AndBelowTransactionalId: id,
-      v3AndBelowProducerId: of.producerId,
-      v3AndBelowProducerEpoch: of.producerEpoch,
-      v3AndBelowTopics: this.#topics.map(name => ({ name, partitions: [0] }))
-    }
-    await this.#cluster.retry(async () => {
-      const added = await coordinator.send(addPartitionsToTxnApi, adding, { version: 3 })
-      const errorCode = added.resultsByTopicV3AndBelow[0]?.resultsByPartition[0]?.partitionErrorCode ?? -1
-      check('AddPartitionsToTxn', { errorCode })
-    }, QUICKLY)
-    const record = { key: Buffer.from(id), value: Buffer.from(`${number}`), headers: [], timestamp: Date.now() }
-    const records = new RecordBatchBuilder().append(record).build({ ...producer, baseSequence, isTransactional: true })
-    for (const name of this.#topics) {
-      const topicData = [{ name, partitionData: [{ index: 0, records }] }]
-      const { connection } = await this.#cluster.leader(name, 0)
-      const request = { transactionalId: id, acks: -1, timeoutMs: 30_000, topicData }
-      const { responses } = await connection.send(produceApi, request, { version: 9 })
-      check('Produce', responses[0]?.partitionResponses[0] ?? { errorCode: -1 })
-    }
-    const group = await this.#coordinator('group')
-    check('AddOffsetsToTxn', await coordinator.send(addOffsetsToTxnApi, { ...producer, groupId: id }, { version: 3 }))
-    const partitions = [{ partitionIndex: 0, committedOffset: number, committedMetadata: '' }]
-    const offsets = { ...producer, groupId: id, topics: [{ name: this.#topics[0] as string, partitions }] }
-    const committed = await group.send(txnOffsetCommitApi, offsets, { version: 2 })
-    check('TxnOffsetCommit', committed.topics[0]?.partitions[0] ?? { errorCode: -1 })
-    check('EndTxn', await coordinator.send(endTxnApi, { ...producer, committed: true }, { version: 3 }))
+  async #transfer(producer: TransactionalProducer, number: number): Promise<void> {
+    const record = { key: Buffer.from(this.id), value: Buffer.from(`${number}`), headers: [], timestamp: Date.now() }
+    for (const topic of this.#topics) await producer.send(topic, 0, [record])
+    await producer.sendOffsets(this.id, [{ topic: this.#topics[0] as string, partition: 0, offset: number }])
+    await producer.commit()
     this.acknowledged.push(number)
-  }
-
-  async #coordinator(of: 'group' | 'transaction'): Promise<Connection> {
-    const [found] = await findCoordinators(this.#cluster, [this.id], of)
-    return this.#cluster.node(found?.nodeId ?? -1)
   }
 }
 
 const QUICKLY = { totalMs: 2_000, pauseMs: 1, pauseMsMax: 20 }
 
-function clientOf(bootstrap: string): ClusterClient {
-  return new ClusterClient({
-    bootstrap: parseBootstrap(bootstrap),
-    clock: nodeClock,
-    open: address => Connection.open({ address, clientId: 'transfers' })
+/** The numbers that a read_committed consumer receives. */
+function numbersIn(bootstrap: string, topic: string, id: string): Promise<number[]> {
+  return withClient({ bootstrap, clientId: 'transfers' }, async cluster => {
+    const records = await readPartition(cluster, { topic, partition: 0, offset: 0, isCommitted: true })
+    return records.filter(({ key }) => String(key) === id).map(({ value }) => Number(value))
   })
-}
-
-/** As a read_committed consumer gets them. */
-async function numbersIn(bootstrap: string, topic: string, id: string): Promise<number[]> {
-  const cluster = clientOf(bootstrap)
-  const numbers: number[] = []
-  try {
-    for (let fetchOffset = 0; ; ) {
-      const result = await cluster.retry(async () => {
-        const { connection, topicId } = await cluster.leader(topic, 0)
-        const topics = [{ topic, topicId, partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 1 << 20 }] }]
-        const request = { maxWaitMs: 0, minBytes: 0, isolationLevel: 1, topics, forgottenTopicsData: [] }
-        const found = (await connection.send(fetchApi, request)).responses[0]?.partitions[0]
-        check('Fetch', found ?? { errorCode: -1 })
-        return found
-      })
-      const { records, abortedTransactions } = result ?? {}
-      if (records == null || records.length === 0) return numbers
-      const aborted = new Set(abortedTransactions)
-      walkBatches(records, (at, sizeBytes) => {
-        const batch = records.subarray(at, at + sizeBytes)
-        fetchOffset = readLastOffset(batch, 0) + 1
-        const own = [...aborted].find(
-          each => each.producerId === readProducerId(batch, 0) && each.firstOffset < fetchOffset
-        )
-        if (own !== undefined && isControl(batch, 0)) aborted.delete(own)
-        if (own !== undefined || isControl(batch, 0)) return
-        forEachRecord(batch, {}, ({ key, value }) => {
-          if (key?.toString() === id) numbers.push(Number(value?.toString()))
-        })
-      })
-    }
-  } finally {
-    await cluster.destroy()
-  }
 }
 
 /** Each transaction is in all topics and the group's offset, or in none; and the same id can write more. */

@@ -23,20 +23,22 @@ test('when all copies are there and up to date, there is nothing to say', () => 
 
 test('each trouble comes with its way out, the worst first', () => {
   expect(said(state([3], [{ inSync: [1, 2] }, { leader: -1, replicas: [3], inSync: [3] }]))).toEqual([
-    expect.stringMatching(/^1 partition cannot be read or written: t-1: start broker 3; .*elect --unclean/),
-    expect.stringMatching(/^broker 3 is away, with a copy of 2 partitions: .*cluster leave 3/),
-    expect.stringMatching(/^1 of 3 votes .*: start broker 3$/),
-    expect.stringMatching(/^1 topic would be lost with one disk: t: .*reassign t --replicas 2/)
+    expect.stringMatching(/^1 partition offline: t-1: start broker 3; .*elect --unclean/),
+    expect.stringMatching(/^broker 3 is down, with replicas of 2 partitions: .*cluster leave 3/),
+    expect.stringMatching(/^1 of 3 voters down.*: start broker 3$/),
+    expect.stringMatching(
+      /^1 topic with replication factor 1 would be lost with one disk: t: .*reassign t --replicas 2/
+    )
   ])
-  expect(said(state([], [{ inSync: [1, 3] }]))).toEqual([expect.stringMatching(/^broker 2 is not up to date .*t-0/)])
+  expect(said(state([], [{ inSync: [1, 3] }]))).toEqual([expect.stringMatching(/^broker 2 is out of sync .*t-0/)])
   const damaged = [{ topic: 't', index: 0, broker: 2 }]
   expect(said({ ...state([], [{}]), damaged })).toEqual([
-    expect.stringMatching(/^broker 2 has damaged records in .*t-0/)
+    expect.stringMatching(/^broker 2 has corrupt records in .*t-0/)
   ])
   expect(said({ ...state([], [{ leader: 2, inSync: [2] }]), damaged })[0]).toMatch(
-    /^1 partition cannot be read: t-0; only broker 2 .*: bring the disk back .*stop broker 2, .*elect --unclean/
+    /^1 partition cannot be read: t-0; broker 2 is the only in-sync .*: restore the disk .*stop broker 2, .*elect --unclean/
   )
-  expect(said(state([], [{}], -1))).toEqual([expect.stringMatching(/^nobody leads the metadata/)])
+  expect(said(state([], [{}], -1))).toEqual([expect.stringMatching(/^no metadata quorum: voters 1, 2, 3 have/)])
   expect(said(state([], [{ replicas: [1, 2, 9] }]))).toEqual([expect.stringMatching(/^broker 9 .*leave 9/)])
 })
 
@@ -44,7 +46,7 @@ test('two brokers are told that one of them cannot be replaced', () => {
   const { quorum, brokers, ...rest } = state([], [{ replicas: [1, 2], inSync: [1, 2] }])
   const voters = quorum?.voters.slice(0, 1) ?? []
   const two = { ...rest, brokers: brokers.slice(0, 2), quorum: quorum && { ...quorum, voters } }
-  expect(said(two)).toEqual([expect.stringMatching(/^while broker 1 is away, nobody takes over .*: let a third/)])
+  expect(said(two)).toEqual([expect.stringMatching(/^broker 1 is the only voter .*: add a third/)])
 })
 
 test('the speed of moves is read as people write it', () => {
@@ -55,6 +57,6 @@ test('the speed of moves is read as people write it', () => {
 test('a broker that was given up is not told to start on its old data', () => {
   const { quorum, ...rest } = state([3], [])
   const voters = quorum?.voters.slice(0, 1) ?? []
-  expect(said({ ...rest, quorum: quorum && { ...quorum, voters } })[0]).toMatch(/start it again, on an empty log.dirs/)
-  expect(said(state([3], []))[0]).toMatch(/start it again; /)
+  expect(said({ ...rest, quorum: quorum && { ...quorum, voters } })[0]).toMatch(/restart it, with empty log.dirs/)
+  expect(said(state([3], []))[0]).toMatch(/restart it; /)
 })

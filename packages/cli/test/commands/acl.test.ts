@@ -18,7 +18,7 @@ const cli = (...args: string[]) => run(['-b', broker.bootstrap, 'acl', ...args])
 const printed = async (...args: string[]) => (await cli(...args)).stdout.toString()
 
 test('rules are added, listed, tested and removed', async () => {
-  expect((await cli('list')).stderr).toBe('no access rules\n')
+  expect((await cli('list')).stderr).toBe('no ACLs\n')
   expect(await printed('add', 'alice', 'write,create', '--topic', 'orders')).toBe(
     'User:alice may write topic orders\nUser:alice may create topic orders\n'
   )
@@ -41,15 +41,15 @@ test('rules are added, listed, tested and removed', async () => {
   expect(await printed('test', 'alice', 'alter', '--cluster')).toMatch(/allow.everyone.if.no.acl.found is false/)
   expect((await cli('remove', 'alice')).exitCode).toBe(2)
   expect(await printed('remove', 'alice', 'create', '--yes')).toBe('removed: User:alice may create topic orders\n')
-  expect((await cli('remove', 'alice', 'read', '--yes')).stderr).toBe('no such rules\n')
+  expect((await cli('remove', 'alice', 'read', '--yes')).stderr).toBe('no matching ACLs\n')
   expect(JSON.parse(await printed('list', 'bob', '--json'))).toHaveLength(3)
 })
 
 test.each([
-  [['add', 'alice', 'write'], /say for what/],
-  [['add', 'alice', 'wrote', '--topic', 't'], /'wrote' is no operation/],
+  [['add', 'alice', 'write'], /specify a resource/],
+  [['add', 'alice', 'wrote', '--topic', 't'], /'wrote' is not an operation/],
   [['add', 'alice', 'write', '--topic', 't', '--host', 'db'], /neither an IP address/],
-  [['test', 'alice', 'write', '--topic', 't', '--cluster'], /test one operation on one resource/]
+  [['test', 'alice', 'write', '--topic', 't', '--cluster'], /exactly one operation and one resource/]
 ])('%j is refused', async (args, message) => {
   expect(await cli(...args)).toMatchObject({ exitCode: 2, stderr: expect.stringMatching(message) })
 })

@@ -41,18 +41,18 @@ test('a topic of one copy gets three, and a broker that dies is taken out', { ti
   expect((await cli('cluster', 'reassign', 'orders', '--brokers', '1,1', '--yes')).exitCode).toBe(2)
   const unknown = await cli('cluster', 'reassign', 'orders', '--brokers', '1,9', '--throttle', '1MB', '--yes')
   expect(unknown.exitCode).toBe(2)
-  expect(unknown.stderr).not.toContain('at most')
+  expect(unknown.stderr).not.toContain('throttle set')
   const wrong = await cli('cluster', 'reassign', 'orders', '--cancel', '--throttle', 'fast')
   expect(wrong).toMatchObject({ exitCode: 2, stderr: expect.stringContaining("--throttle is 'fast'") })
   const limited = await cli('cluster', 'reassign', 'orders', '--brokers', '1', '--throttle', '50MB', '--yes')
-  expect(limited).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('at most 50.0 MB per second each') })
-  expect((await cli('cluster', 'reassign', '--throttle', 'none')).stderr).toContain('as fast as they can')
+  expect(limited).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('throttle set to 50.0 MB per second') })
+  expect((await cli('cluster', 'reassign', '--throttle', 'none')).stderr).toContain('throttle removed')
   const moved = await cli('cluster', 'reassign', 'orders', '--replicas', '3', '--yes', '--watch')
-  expect(moved.stdout.toString()).toMatch(/3 partitions moved\n$/)
-  expect((await cli('cluster', 'status')).stdout.toString()).toContain('all is well')
-  expect((await cli('cluster', 'reassign', '--all')).stdout.toString()).toContain('nothing to move')
+  expect(moved.stdout.toString()).toMatch(/3 partitions reassigned\n$/)
+  expect((await cli('cluster', 'status')).stdout.toString()).toMatch(/state: +healthy/)
+  expect((await cli('cluster', 'reassign', '--all')).stdout.toString()).toContain('nothing to reassign')
   const fewer = await cli('cluster', 'reassign', 'orders', '--brokers', '1,2', '--dry-run')
-  expect(fewer.stderr).toContain('3 partitions will have fewer copies: each needs a broker of its own')
+  expect(fewer.stderr).toContain('3 partitions will have fewer replicas: each replica needs its own broker')
   await (brokers[2] as SpawnedBroker).kill()
   const isAway = async () => {
     const { brokers: seen, findings } = (await json('cluster', 'status')) as Status
@@ -73,34 +73,48 @@ test('a topic of one copy gets three, and a broker that dies is taken out', { ti
     expect(voters.length + observers.length).toBe(2)
   }
   await vi.waitFor(hasLeft, { timeout: 60_000, interval: 200 })
-  // Of two brokers one votes: the other one does as soon as that has left.
+  // Two brokers have one voter; the other broker becomes the voter when it leaves.
   expect(await json('cluster', 'leave', '1', '--yes')).toMatchObject({ broker: 1, wasMember: true })
   expect((await cli('topic', 'create', 'later')).exitCode).toBe(0)
   expect(await json('quorum', 'describe')).toMatchObject({ leaderId: 2, voters: [{ id: 2 }] })
 })
 
-test('while nobody leads the metadata, commands that change the cluster say so, and what to do', async () => {
-  const cluster = await startCluster(3)
+test('without a metadata quorum, every command that needs the controller names the unreachable voters', async () => {
+  const cluster = await startCluster(3, { memory: true, topics: ['orders'] })
   try {
     const [first, ...others] = cluster.brokers
+    const command = (line: string) => run(['-b', first?.bootstrap ?? '', '--admin', 'none', ...line.split(' ')])
     await Promise.all(others.map(broker => broker.kill()))
-    const isUnled = async () => {
-      const { stdout } = await run(['-b', first?.bootstrap ?? '', 'cluster', 'status'])
-      expect(stdout.toString()).toContain('nobody leads the metadata')
-    }
-    await vi.waitFor(isUnled, { timeout: 60_000, interval: 200 })
-    const planned = await run(['-b', first?.bootstrap ?? '', 'cluster', 'reassign', '--all', '--dry-run'])
-    expect(planned.stderr).not.toContain('nobody leads')
-    for (const args of [
-      ['elect', '--unclean'],
-      ['reassign', '--all'],
-      ['leave', '3']
-    ]) {
-      const refused = await run(['-b', first?.bootstrap ?? '', 'cluster', ...args, '--yes'])
-      expect(refused.exitCode).not.toBe(0)
-      expect(refused.stderr).toMatch(/nobody leads the metadata.*start more than half of those that vote/s)
+    const explanation = /no metadata quorum: 1 of 3 voters reachable.*unreachable: broker 2, 3.*start at least 1 of/s
+    const isLost = async () => expect((await command('cluster status')).stdout.toString()).toMatch(explanation)
+    await vi.waitFor(isLost, { timeout: 60_000, interval: 200 })
+    const changes = [
+      'cluster elect --unclean --yes',
+      'cluster reassign --all --yes',
+      'cluster reassign --throttle 1MB',
+      'cluster leave 3 --yes',
+      'topic create later',
+      'topic alter orders --partitions 2',
+      'topic delete orders',
+      'config set topic orders retention.ms=1d',
+      'config delete topic orders retention.ms',
+      'feature set transaction.version=1',
+      'quota set --user ann --produce 1MB',
+      'user add ann --generate'
+    ]
+    const [planned, health, ...outcomes] = await Promise.all(
+      ['cluster reassign --all --dry-run', 'cluster health', ...changes].map(command)
+    )
+    expect(planned?.stderr).not.toContain('quorum')
+    expect([health?.exitCode, health?.stdout.toString()]).toEqual([1, expect.stringMatching(explanation)])
+    for (const [index, { exitCode, stderr }] of outcomes.entries()) {
+      expect([changes[index], exitCode === 0, stderr]).toEqual([
+        changes[index],
+        false,
+        expect.stringMatching(explanation)
+      ])
     }
   } finally {
-    await Promise.all(cluster.brokers.map(broker => broker.kill()))
+    await cluster.stop()
   }
 }, 300_000)

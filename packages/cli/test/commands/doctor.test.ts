@@ -54,7 +54,7 @@ describe('doctor', () => {
     const { stdout, exitCode } = await run(['doctor', '--interval', '20', '-b', broker.bootstrap, '--admin', admin])
     const lines = stdout.toString().trimEnd().split('\n')
     expect(exitCode).toBe(0)
-    expect(lines[0]).toMatch(/^ok +kafka port +127\.0\.0\.1:\d+ speaks Kafka, answered in \d+ ms$/)
+    expect(lines[0]).toMatch(/^ok +kafka port +127\.0\.0\.1:\d+ speaks Kafka, responded in \d+ ms$/)
     expect(lines.at(-1)).toMatch(/^0 failed, \d+ warnings?, \d+ ok, \d+ skipped$/)
   })
 
@@ -89,7 +89,7 @@ describe('doctor', () => {
     expect(report.status).toBe('warning')
     const found = report.checks.filter(({ state }) => state === 'warning').map(each => each.found)
     expect(found).toContainEqual(expect.stringContaining('log.flush.policy=os'))
-    expect(found).toContainEqual(`num.partitions is 7 in ${file}, and 1 in broker 0`)
+    expect(found).toContainEqual(`num.partitions is 7 in ${file}, but 1 on broker 0`)
     fs.writeFileSync(file, 'num.partition: 7\n')
     expect((await examine('-b', broker.bootstrap, '--config', file, '--admin', 'none')).exitCode).toBe(1)
   })

@@ -13,7 +13,7 @@ const out = async (...args: string[]) => (await cli(...args)).stdout.toString()
 
 test('features are listed, lowered and raised', async () => {
   expect(await out('list')).toMatch(/^FEATURE +LEVEL +SUPPORTED\n(.+\n)+transaction\.version +2 +0 to 2\n$/)
-  expect(await out('set', 'transaction.version=0', '--dry-run')).toBe('possible: transaction.version=0\n')
+  expect(await out('set', 'transaction.version=0', '--dry-run')).toBe('valid (dry run): transaction.version=0\n')
   expect(await out('set', 'transaction.version=0')).toBe('set: transaction.version=0\n')
   expect(await out('list')).toMatch(/transaction\.version +off/)
   const set = JSON.parse(await out('set', 'transaction.version=2', 'group.version=1', '--json')) as unknown
@@ -30,7 +30,7 @@ test('features are listed, lowered and raised', async () => {
 
 test.each([
   ['transaction.version=7', 1, /7 is outside 0…2/],
-  ['transaction.version=two', 2, /a whole number/],
+  ['transaction.version=two', 2, /expected an integer/],
   ['transaction.version', 2, /NAME=VALUE/]
 ])('%s is refused', async (pair, exitCode, message) => {
   expect(await cli('set', pair)).toMatchObject({ exitCode, stderr: expect.stringMatching(message) })

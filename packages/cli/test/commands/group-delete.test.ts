@@ -44,7 +44,7 @@ describe('group delete', () => {
     await rig.commit('idle', 'orders', { 0: 1 })
     const { exitCode, stdout, stderr } = await rig.cli(['group', 'delete', 'busy', 'idle', 'nope', '--yes'])
     expect([exitCode, stdout.toString()]).toEqual([1, 'group idle deleted\n'])
-    expect(stderr).toMatch(/^streambus: group busy: still has members .* try again.*; not deleted either: nope/)
+    expect(stderr).toMatch(/^streambus: group busy: still has members .* retry.*; also not deleted: nope/)
     expect(await groups()).toContain('busy')
   })
 

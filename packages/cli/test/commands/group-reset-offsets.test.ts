@@ -121,8 +121,8 @@ describe('group reset-offsets', () => {
       'TOPIC   PARTITION  OLD  NEW  CHANGE  LAG\norders          0    4   10      +6    0\n'
     )
     expect(dry.stderr).toBe(
-      'streambus: warning: partition 0 of orders: offset 99 is above the end of the log; 10 is taken instead\n' +
-        'dry run: nothing was changed; the same with --execute commits the new offsets\n'
+      'streambus: warning: partition 0 of orders: offset 99 is above the log end offset; using 10 instead\n' +
+        'dry run: nothing was changed; add --execute to commit the new offsets\n'
     )
     expect(await committed()).toBe('orders,0,4\norders,1,12\n')
     const real = await rig.cli(['group', 'reset-offsets', 'g', '--topic', 'orders:0', '--to-offset', '9', '--execute'])
@@ -161,7 +161,7 @@ describe('group reset-offsets', () => {
     const { stdout, stderr } = await rig.cli(['group', 'reset-offsets', 'g', '--from-file', name, '--export'])
     expect([stdout.toString(), stderr]).toEqual([
       'orders,0,1\n',
-      'streambus: warning: 1 line(s) of the file are for other groups and left out\n'
+      'streambus: warning: ignored 1 line(s) of the file that belong to other groups\n'
     ])
   })
 
@@ -197,19 +197,22 @@ describe('group reset-offsets', () => {
 describe('group reset-offsets refuses', () => {
   const TO = '--to-latest'
   it.each([
-    [['--topic', 'orders'], 'nothing says where the offsets should go: give one of --to-earliest'],
-    [[TO], 'nothing says which topics: give --topic'],
-    [['--topic', 'orders', '--all-topics', TO], '--topic and --all-topics exclude each other'],
-    [['--topic', 'orders', TO, '--to-earliest'], '--to-earliest and --to-latest exclude each other'],
-    [['--topic', 'orders', TO, '--execute', '--dry-run'], '--execute and --dry-run exclude each other'],
+    [['--topic', 'orders'], 'specify a target: one of --to-earliest'],
+    [[TO], 'specify the topics: --topic'],
+    [['--topic', 'orders', '--all-topics', TO], '--topic and --all-topics are mutually exclusive'],
+    [['--topic', 'orders', TO, '--to-earliest'], '--to-earliest and --to-latest are mutually exclusive'],
+    [['--topic', 'orders', TO, '--execute', '--dry-run'], '--execute and --dry-run are mutually exclusive'],
     [['--topic', 'orders', '--export', '--execute'], '--export alone changes nothing'],
-    [['--topic', 'orders', TO, '--export', '--json'], '--export prints CSV and --json JSON'],
-    [['--topic', 'orders:1,3', TO], '--topic names partition 3; topic orders has partitions 0 … 2'],
-    [['--topic', 'orders', '--to-offset', '-1'], "--to-offset is '-1'; a whole number of 0 … 9007199254740991"],
+    [['--topic', 'orders', TO, '--export', '--json'], '--export (CSV) and --json are mutually exclusive'],
+    [['--topic', 'orders:1,3', TO], '--topic lists partition 3, but topic orders has partitions 0 … 2'],
+    [
+      ['--topic', 'orders', '--to-offset', '-1'],
+      "--to-offset is '-1'; expected an integer in the range 0 … 9007199254740991"
+    ],
     [['--topic', 'orders', '--shift-by', 'some'], "--shift-by is 'some'"],
     [['--topic', 'orders', '--to-datetime', 'noon'], "--to-datetime is 'noon'"],
-    [['--topic', 'orders', '--by-duration', '99999d'], "--by-duration is '99999d', which is before 1970"],
-    [['--topic', 'orders', '--from-file', 'x'], '--topic and --from-file exclude each other'],
+    [['--topic', 'orders', '--by-duration', '99999d'], "--by-duration is '99999d', which reaches before 1970"],
+    [['--topic', 'orders', '--from-file', 'x'], '--topic and --from-file are mutually exclusive'],
     [['--from-file', '/does/not/exist'], '--from-file /does/not/exist: ENOENT']
   ])('%j', async (args, message) => {
     const { exitCode, stderr, stdout } = await rig.cli(['group', 'reset-offsets', 'g', ...args])
@@ -227,11 +230,11 @@ describe('group reset-offsets refuses', () => {
     const empty = await rig.cli(['group', 'reset-offsets', 'g', '--from-file', file('x,orders,0,1')])
     expect([empty.exitCode, empty.stderr]).toEqual([2, expect.stringContaining('only 1 line(s) for other groups')])
     const none = await rig.cli(['group', 'reset-offsets', 'none', '--all-topics', TO])
-    expect([none.exitCode, none.stderr]).toEqual([2, expect.stringContaining('group none has committed nothing')])
+    expect([none.exitCode, none.stderr]).toEqual([2, expect.stringContaining('group none has no committed offsets')])
   })
 
   it('to shift what was never committed', async () => {
     const { exitCode, stderr } = await rig.cli(['group', 'reset-offsets', 'g', '--topic', 'orders', '--shift-by', '1'])
-    expect([exitCode, stderr]).toEqual([1, expect.stringContaining('nothing in partition 2 of orders')])
+    expect([exitCode, stderr]).toEqual([1, expect.stringContaining('no committed offset in partition 2 of orders')])
   })
 })

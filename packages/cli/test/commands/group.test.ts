@@ -55,8 +55,8 @@ describe('group list', () => {
   })
 
   it.each([
-    [['--state', 'Sleeping'], /--state is 'Sleeping'; one or more of .*Stable/],
-    [['--type', 'new'], /--type is 'new'; one or more of classic, consumer/]
+    [['--state', 'Sleeping'], /--state is 'Sleeping'; expected one or more of .*Stable/],
+    [['--type', 'new'], /--type is 'new'; expected one or more of classic, consumer/]
   ])('refuses %j', async (filter, message) => {
     const { exitCode, stderr } = await rig.cli(['group', 'list', ...filter])
     expect([exitCode, stderr]).toEqual([2, expect.stringMatching(message)])
@@ -97,7 +97,7 @@ describe('group describe', () => {
     const { exitCode, stderr } = await rig.cli(['group', 'describe', 'busy', 'nope'])
     expect([exitCode, stderr]).toEqual([
       1,
-      expect.stringContaining('group nope: does not exist; `streambus group list`')
+      expect.stringContaining('group nope: does not exist (GROUP_ID_NOT_FOUND); `streambus group list`')
     ])
   })
 
@@ -117,7 +117,7 @@ describe('group lag', () => {
     ])
     expect(rows[1]?.partitions.map(({ lag }) => lag)).toEqual([9, null])
     const text = await rig.text('group', 'lag', 'idle')
-    expect(text).toMatch(/\nidle +Empty +0 +2 +17 +16 +\S+ +nobody reads: no members\n\nGROUP /)
+    expect(text).toMatch(/\nidle +Empty +0 +2 +17 +16 +\S+ +inactive: no members\n\nGROUP /)
     expect(text).toMatch(/\nidle +orders +1 +4 +20 +16 +-\nidle +orders +0 +9 +10 +1 +-\n/)
   })
 
@@ -186,10 +186,10 @@ describe('group lag', () => {
   })
 
   it.each([
-    [['--watch'], /--watch needs a terminal/],
-    [['--watch', '--json'], /--watch and --json exclude/],
-    [['--interval', '500'], /give --watch too/],
-    [['--watch', '--interval', '5'], /--interval takes a whole number, 100 … 3600000/]
+    [['--watch'], /--watch requires a terminal/],
+    [['--watch', '--json'], /--watch and --json are mutually exclusive/],
+    [['--interval', '500'], /--interval requires --watch/],
+    [['--watch', '--interval', '5'], /--interval must be an integer, 100 … 3600000/]
   ])('refuses %j', async (args, message) => {
     const { exitCode, stderr } = await rig.cli(['group', 'lag', ...args])
     expect([exitCode, stderr]).toEqual([2, expect.stringMatching(message)])
@@ -216,11 +216,11 @@ describe('group lag --watch', () => {
     const { exitCode, stdout, stderr } = await outcome
     const frames = stdout.toString().split('\u001b[J').slice(0, -1)
     expect([exitCode, stderr, frames.length]).toEqual([0, '', 2])
-    expect(
-      frames[0]?.startsWith('\u001b[2J\u001b[H2023-11-14T22:13:20.000Z  Ctrl-C ends this; every 500 ms: idle')
-    ).toBe(true)
+    expect(frames[0]?.startsWith('\u001b[2J\u001b[H2023-11-14T22:13:20.000Z  Ctrl-C to exit; every 500 ms: idle')).toBe(
+      true
+    )
     expect(frames[1]?.startsWith('\u001b[H2023-11-14T22:13:2')).toBe(true)
-    expect(frames[1]).toMatch(/\nidle +Empty +0 +2 +17 +\S+ +nobody reads: no members/)
+    expect(frames[1]).toMatch(/\nidle +Empty +0 +2 +17 +\S+ +inactive: no members/)
   })
 
   it('ends at once, also while a broker does not answer', async () => {
@@ -252,7 +252,7 @@ describe('a broker without groups', () => {
       expect(await fresh.json('group', 'lag')).toEqual([])
       expect(await fresh.cli(['group', 'lag'])).toMatchObject({
         exitCode: 0,
-        stderr: expect.stringMatching(/^no groups/)
+        stderr: expect.stringMatching(/^no consumer groups/)
       })
       expect(await fresh.cli(['group', 'describe', 'x'])).toMatchObject({ exitCode: 1 })
     } finally {

@@ -35,7 +35,7 @@ it('doctor skips what only metrics tell, and says why', async () => {
     check: 'metrics',
     state: 'skipped',
     found: `${admin}/metrics: metrics are off, because metrics.enabled is false`,
-    wayOut: 'set metrics.enabled=true and start it again'
+    wayOut: 'set metrics.enabled=true and restart the broker'
   })
   expect(checks.filter(({ state }) => state === 'failed')).toEqual([])
   expect(exitCode).toBe(0)

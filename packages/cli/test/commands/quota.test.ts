@@ -26,8 +26,8 @@ test('quotas are set, listed and removed', async () => {
 })
 
 test.each([
-  [['set', '--produce', '1MB'], /say for whom/],
-  [['set', '--user', 'a'], /say how much/],
+  [['set', '--produce', '1MB'], /specify an entity/],
+  [['set', '--user', 'a'], /specify a quota/],
   [['set', '--user', 'a', '--requests', 'many'], /--requests is 'many'/],
   [['set', '--user', 'a', '--each-user', '--produce', '1'], /cannot be used with/]
 ])('%j is refused', async (args, message) => {

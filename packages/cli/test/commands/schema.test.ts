@@ -52,7 +52,9 @@ test('what is not compatible is told, and registers nothing', async () => {
 })
 
 test('mistakes are named', async () => {
-  expect((await schema('register', 'x', 'order.txt')).stderr).toContain('order.txt is none of .avsc, .json, .proto')
+  expect((await schema('register', 'x', 'order.txt')).stderr).toContain(
+    'order.txt must have one of the extensions .avsc, .json, .proto'
+  )
   expect((await schema('types', 'nothing')).stderr).toContain("subject 'nothing-value' not found")
   const proto = write('m.proto', 'syntax = "proto3"; message M { int32 id = 1; }')
   await schema('register', 'm-value', proto)
@@ -108,7 +110,7 @@ test('records are written from JSON and read as JSON, whatever they are written 
     expect(JSON.parse(asJson.stdout.toString())).toMatchObject({ value: line })
     expect((await run(['consume', topic, '-n', '1', ...at])).stdout[0]).toBe(0)
     const wrong = await run(['produce', topic, '--schema', ...at], { stdin: Buffer.from(`${line}\n{"id":\n`) })
-    expect([wrong.exitCode, wrong.stderr]).toEqual([1, expect.stringContaining('does not fit schema')])
+    expect([wrong.exitCode, wrong.stderr]).toEqual([1, expect.stringContaining('does not match schema')])
   }
 })
 

@@ -15,14 +15,14 @@ const begin = (transactionalId: string, partitions: readonly number[]) =>
   beginTransaction(broker.bootstrap, { transactionalId, topic: 'orders', partitions })
 
 test('transactions are listed, described and aborted by their ids', async () => {
-  expect((await cli('list')).stderr).toMatch(/no transactional ids yet/)
+  expect((await cli('list')).stderr).toMatch(/no transactional ids;/)
   await begin('billing', [0, 1])
   expect((await cli('list', '--open')).stdout.toString()).toMatch(
     /^ID +STATE +OPEN FOR +PARTITIONS +PRODUCER +COORDINATOR\nbilling +Ongoing +\S+ +2 +0 +0\n$/
   )
   expect(await json('list', '--state', 'empty')).toEqual([])
   expect((await cli('list', '--state', 'strange')).stderr).toMatch(
-    /--state is 'strange'; one or more of Empty, Ongoing/
+    /--state is 'strange'; expected one or more of Empty, Ongoing/
   )
   expect((await cli('describe', 'billing')).stdout.toString()).toMatch(
     /state: +Ongoing\nlast transaction: .* ago\ntimeout: +10m\npartitions: +orders:0,1\nproducer: +0, epoch 0\n/
@@ -61,9 +61,9 @@ test('a transaction that its coordinator does not know is found and aborted', as
 })
 
 test.each([
-  [['abort'], /name transactional ids, or give --hanging/],
-  [['abort', 'billing', '--hanging'], /name no ids/],
-  [['abort', 'billing', '--topic', 'orders'], /--topic goes with --hanging only/]
+  [['abort'], /specify transactional ids, or --hanging/],
+  [['abort', 'billing', '--hanging'], /mutually exclusive/],
+  [['abort', 'billing', '--topic', 'orders'], /--topic requires --hanging/]
 ])('refuses %j', async (args, message) => {
   expect(await cli(...args)).toMatchObject({ exitCode: 2, stderr: expect.stringMatching(message) })
 })

@@ -84,22 +84,22 @@ test('a user gets a password, comes in with it by every mechanism, and is delete
   const changed = { ...scram, 'sasl.password': String(stdout).trim() }
   expect(await secured(1, changed, 'topic', 'list')).toMatchObject({ exitCode: 0 })
   expect((await secured(1, scram, 'topic', 'list')).stderr.replaceAll('\n', ' ')).toMatch(
-    /refuses the name "ann" or its password/
+    /invalid username "ann" or password/
   )
   expect(await open(['user', 'delete', 'ann'])).toMatchObject({ exitCode: 0 })
   expect(await secured(1, changed, 'topic', 'list')).toMatchObject({ exitCode: 3 })
 })
 
 test.each([
-  ['another authority', 1, { 'ssl.ca.location': 'stranger.pem' }, /whom this client does not trust: name the CA/],
+  ['another authority', 1, { 'ssl.ca.location': 'stranger.pem' }, /untrusted CA: set ssl/],
   ['a certificate for another name', 2, {}, /certificate is for other names .*b\.example/],
   ['a certificate that has expired', 3, {}, /certificate has expired/],
-  ['a port without TLS', 0, {}, /does it speak TLS there/],
+  ['a port without TLS', 0, {}, /does not use TLS/],
   [
     'a mechanism that is not offered',
     1,
     { 'sasl.mechanism': 'OAUTHBEARER', 'sasl.oauthbearer.token': 'x' },
-    /offer OAUTHB.*, but PLAIN/
+    /enable OAUTHB.* one of PLAIN/
   ]
 ])('what is wrong is said with the way out: %s', async (_, listener, more: Record<string, string>, problem) => {
   const protocol = more['sasl.mechanism'] === undefined ? 'SSL' : 'SASL_SSL'

@@ -36,10 +36,10 @@ test('the audit log says who changed what and who was refused what, and shows wh
   ])
   const verify = () => run(['verify-audit', file])
   expect(await verify()).toMatchObject({ exitCode: 0 })
-  expect((await verify()).stdout.toString()).toMatch(/^6 events, unchanged; the last is 6, [0-9a-f]{64}\n$/)
+  expect((await verify()).stdout.toString()).toMatch(/^6 events verified; the last is 6, [0-9a-f]{64}\n$/)
   writeFileSync(file, text.replace('"outcome":"denied"', '"outcome":"allowed"'))
   expect(await verify()).toMatchObject({ exitCode: 4 })
-  expect((await verify()).stdout.toString()).toMatch(/audit.log:5 was changed.*; 4 events before are unchanged/)
+  expect((await verify()).stdout.toString()).toMatch(/audit.log:5 was changed.*; the 4 events before it are verified/)
 })
 
 test('a file between others that somebody has removed is missed', async () => {

@@ -26,7 +26,7 @@ describe('a damaged batch', () => {
     await damagedSecond()
     const { exitCode, stdout, stderr } = await run(['consume', 't', '-b', kafka.bootstrap, ...args])
     expect([exitCode, stdout.toString()]).toEqual([1, 'a\nb\n'])
-    expect(stderr).toMatch(/^streambus: partition 0 of t is damaged at offset 2 .* --partition 0 --offset 5\n$/)
+    expect(stderr).toMatch(/^streambus: partition 0 of t is corrupt at offset 2 .* --partition 0 --offset 5\n$/)
     const behind = await run(['consume', 't', '-b', kafka.bootstrap, '--partition', '0', '--offset', '5'])
     expect([behind.exitCode, behind.stdout.toString()]).toEqual([0, 'f\n'])
   })

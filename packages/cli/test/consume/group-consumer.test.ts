@@ -71,7 +71,7 @@ describe('consume --group', () => {
     await rig.commit('follows', 'follows', { 0: 99, 1: 2 })
     const outcome = await follow(['follows', '--group', 'follows'], printed => printed >= 12)
     expect([outcome.exitCode, linesOf(outcome)]).toEqual([0, ['a1', 'a2', 'a3', 'b3']])
-    expect(outcome.stderr).toContain('partition 0 of follows has offsets 0 … 3, the group was at 99')
+    expect(outcome.stderr).toContain('partition 0 of follows has offsets 0 … 3, but the group was at 99')
     expect(await committed('follows')).toBe('follows,0,3\nfollows,1,3\n')
     expect(await rig.json('group', 'describe', 'follows')).toMatchObject([{ state: 'Empty' }])
   })

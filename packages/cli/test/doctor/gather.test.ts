@@ -62,7 +62,7 @@ describe('gathering', () => {
         logDirectories: { error: { failure: 'unsupported' } }
       }
     ])
-    expect(admin?.health.error?.message).toContain(`no answer within ${LIMIT_MS} ms`)
+    expect(admin?.health.error?.message).toContain(`no response within ${LIMIT_MS} ms`)
     expect(admin?.metrics.error).not.toBeNull()
   })
 
@@ -106,7 +106,7 @@ describe('an attempt', () => {
     const clock = new ManualClock()
     const pending = attempt('it', () => new Promise<never>(() => {}), { clock, limitMs: 100 })
     clock.advance(100)
-    expect((await pending).error?.message).toBe('it: no result within 100 ms')
+    expect((await pending).error?.message).toBe('it: timed out after 100 ms')
   })
 
   it('keeps results and errors, also those that are thrown at once', async () => {

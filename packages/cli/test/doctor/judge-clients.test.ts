@@ -80,10 +80,10 @@ describe('clients', () => {
   })
 
   it.each([
-    ['streambus_request_parse_errors_total{reason="malformed"} 2', /could not be read/],
-    ['streambus_request_parse_errors_total{reason="unknown_api"} 2', /not served/],
-    ['streambus_request_parse_errors_total{reason="unsupported_version"} 2', /not served/],
-    ['streambus_connections_closed_total{listener="L",reason="frame_size"} 2', /first bytes/]
+    ['streambus_request_parse_errors_total{reason="malformed"} 2', /malformed/],
+    ['streambus_request_parse_errors_total{reason="unknown_api"} 2', /unsupported API/],
+    ['streambus_request_parse_errors_total{reason="unsupported_version"} 2', /unsupported API/],
+    ['streambus_connections_closed_total{listener="L",reason="frame_size"} 2', /frame size/]
   ])('that were not understood are counted: %s', (text, found) => {
     expect(judge(text)).toMatchObject([{ state: 'warning', found: expect.stringMatching(found) }])
     expect(judge(text.replace(/\d$/, '0'))).toMatchObject([{ state: 'ok' }])

@@ -58,7 +58,7 @@ describe('the clock', () => {
       'streambus_retention_clock_behind_seconds 28800\nstreambus_retention_clock_steps_total{direction="off"} 1'
     expect(judgeClock(gathered({ admin: admin(off) }))).toMatchObject([
       { state: 'ok' },
-      { state: 'ok', found: expect.stringMatching(/8h passed since the broker's last run/) }
+      { state: 'ok', found: expect.stringMatching(/was down for 8h/) }
     ])
     const jumped = `${off}\nstreambus_retention_clock_steps_total{direction="forward"} 1`
     expect(judgeClock(gathered({ admin: admin(jumped) }))).toMatchObject([
@@ -69,7 +69,7 @@ describe('the clock', () => {
   })
 
   it.each([
-    ['streambus_retention_clock_behind_seconds 700', /700 s ahead of other brokers/],
+    ['streambus_retention_clock_behind_seconds 700', /700 s ahead of the other brokers/],
     ['streambus_retention_clock_steps_total{direction="forward"} 2', /stepped 2 times/],
     ['streambus_invalid_records_total{reason="timestamp"} 4', /4 batches/]
   ])('%s is a warning', (text, found) => {

@@ -67,7 +67,7 @@ describe('settings', () => {
   it('of a flush policy tell how much a power cut takes', () => {
     expect(dangers({ 'log.flush.policy': 'os', 'log.flush.interval.ms': '200' })[0]?.found).toContain('200 ms')
     expect(dangers({ 'log.flush.policy': 'os', 'log.flush.interval.ms': '9223372036854775807' })[0]?.found).toContain(
-      'half a minute'
+      'up to 30 s'
     )
   })
 })
@@ -108,7 +108,7 @@ describe('the configuration', () => {
     expect(findings).toMatchObject([
       { state: 'ok', found: expect.stringMatching(/^b\.yaml: none/) },
       { state: 'warning', found: 'b.yaml: max.incremental.fetch.session.cache.slots has no effect in this version' },
-      { state: 'warning', found: 'num.partitions is 4 in b.yaml, and 3 in broker 0' },
+      { state: 'warning', found: 'num.partitions is 4 in b.yaml, but 3 on broker 0' },
       { state: 'ok', found: expect.stringMatching(/^broker 0: none/) }
     ])
   })
@@ -133,7 +133,7 @@ it('a broker without the authorizer that others have is named', () => {
     judgeConfig(gathered({ brokers })).filter(({ state }) => state === 'warning')
   expect(warnings(has(0, 'a.B'), has(1, ''), broker({ id: 2, settings: broken('away') }))).toEqual([
     expect.objectContaining({
-      found: expect.stringMatching(/^broker 1 has no authorizer\.class\.name, and broker 0 has/)
+      found: expect.stringMatching(/^broker 1 has no authorizer\.class\.name, unlike broker 0/)
     })
   ])
   expect(warnings(has(0, 'a.B'), has(1, 'a.B'))).toEqual([])

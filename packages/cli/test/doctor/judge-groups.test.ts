@@ -39,6 +39,6 @@ streambus_consumer_group_status{group="g",status="STOP"} 0`
     const [finding] = judge('streambus_consumer_group_status{group="a\\"b\\\\c d",status="STOP"} 1')
     const stream = new PassThrough()
     printReport(new Sink(stream), [finding as Finding])
-    expect(String(stream.read())).toContain(`. Look at its consumers: streambus group describe 'a"b\\c d'\n`)
+    expect(String(stream.read())).toContain(`. Check its consumers: streambus group describe 'a"b\\c d'\n`)
   })
 })

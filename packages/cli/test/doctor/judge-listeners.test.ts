@@ -23,12 +23,12 @@ describe('advertised addresses', () => {
       { state: 'failed', found: expect.stringContaining('cannot be resolved') }
     ])
     expect(judgeAdvertised(gathered({ brokers: [broker({ answered, isAway: true })] }))).toMatchObject([
-      { state: 'failed', found: 'broker 0 is away', wayOut: expect.stringContaining('start it') }
+      { state: 'failed', found: 'broker 0 is down', wayOut: expect.stringContaining('start it') }
     ])
   })
 
   it.each([
-    ['that name no machine', [broker({ address: { host: '0.0.0.0', port: 9092 } })], /is not the address of a machine/],
+    ['that name no machine', [broker({ address: { host: '0.0.0.0', port: 9092 } })], /is a wildcard address/],
     [
       'that two brokers share',
       [broker(), broker({ id: 1, identity: there({ clusterId: 'c', ids: [1] }) })],
@@ -40,11 +40,11 @@ describe('advertised addresses', () => {
       [broker({ identity: there({ clusterId: 'd', ids: [0] }) })],
       /another cluster \(d\)/
     ],
-    ['where a stranger answers', [broker({ identity: there({ clusterId: 'c', ids: [4] }) })], /does not know it/],
+    ['where a stranger answers', [broker({ identity: there({ clusterId: 'c', ids: [4] }) })], /does not list it/],
     [
       'where another broker answers',
       [broker({ settings: broken('this is broker 4 (INVALID_REQUEST)') })],
-      /another broker/
+      /a different broker/
     ]
   ])('%s are failed', (_, brokers, found) => {
     const [finding] = judgeAdvertised(gathered({ brokers }))
@@ -62,7 +62,7 @@ describe('advertised addresses', () => {
       )
     expect(judge('PLAINTEXT://127.0.0.1:9092')).toMatchObject([{ state: 'ok' }])
     expect(judge('PLAINTEXT://:9092')).toMatchObject([
-      { state: 'warning', found: expect.stringContaining('every interface') }
+      { state: 'warning', found: expect.stringContaining('all interfaces') }
     ])
     // A StreamBus tells each client the address that it has reached, unless it is told to say another one.
     const admin = { 'admin.listener': ':8080' }

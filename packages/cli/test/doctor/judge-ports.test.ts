@@ -14,11 +14,11 @@ describe('the Kafka port', () => {
   })
 
   it.each<[WireFailure, RegExp]>([
-    ['refused', /nothing listens/],
+    ['refused', /nothing is listening/],
     ['http-peer', /HTTP port/],
     ['tls-peer', /TLS port/],
     ['not-kafka', /does not speak Kafka/],
-    ['request-timeout', /does not answer ApiVersions/],
+    ['request-timeout', /does not respond to ApiVersions/],
     ['unresolved', /cannot be resolved/]
   ])('that is %s is named as such, with a way out', (failure, found) => {
     const answered = broken(new WireError(failure, ADDRESS, 'what the client said'))

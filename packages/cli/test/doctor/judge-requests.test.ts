@@ -13,7 +13,7 @@ describe('requests', () => {
 
   it('that the broker fails now are warned of, not those of yesterday or of clients', () => {
     expect(judge(error('server', 7), error('server', 5))).toMatchObject([
-      { state: 'warning', found: 'Produce is answered with E 2.0 times a second' }
+      { state: 'warning', found: 'Produce fails with E 2.0 times per second' }
     ])
     expect(judge(error('server', 5), error('server', 5))).toMatchObject([{ state: 'ok' }])
     expect(judge(error('client', 7), error('client', 5))).toMatchObject([{ state: 'ok' }])

@@ -55,15 +55,15 @@ describe('what metrics say of disks', () => {
     const brokers = [broker({ logDirectories: there([directory]) })]
     const metrics = 'streambus_log_dir_stalls_total{log_dir="./data"} 2'
     expect(judgeDisks(gathered({ brokers, admin: admin(metrics) })).at(-1)).toMatchObject({
-      found: expect.stringContaining('/srv/ann/data: 2 syncs')
+      found: expect.stringContaining('/srv/ann/data: 2 fsyncs')
     })
   })
 
   it.each([
-    ['streambus_log_dir_writes_refused{log_dir="/d",reason="stall"} 1', 'failed', /refused now \(reason stall\)/],
+    ['streambus_log_dir_writes_refused{log_dir="/d",reason="stall"} 1', 'failed', /being rejected \(reason stall\)/],
     ['streambus_log_dir_sync_running_seconds{log_dir="/d"} 6', 'warning', /6\.0 s/],
     ['streambus_log_dir_sync_running_seconds{log_dir="/d"} 40', 'failed', /40\.0 s/],
-    ['streambus_log_dir_stalls_total{log_dir="/d"} 2', 'warning', /2 syncs/],
+    ['streambus_log_dir_stalls_total{log_dir="/d"} 2', 'warning', /2 fsyncs/],
     [
       'streambus_log_dir_total_inodes{log_dir="/d"} 1000\nstreambus_log_dir_free_inodes{log_dir="/d"} 500',
       'ok',
@@ -80,7 +80,7 @@ describe('what metrics say of disks', () => {
       /5 of/
     ],
     ['streambus_storage_errors_total{op="sync",code="EIO"} 1', 'warning', /sync failed 1 times with EIO/],
-    ['streambus_log_corruptions_total{reason="range"} 1', 'warning', /damage/]
+    ['streambus_log_corruptions_total{reason="range"} 1', 'warning', /corruption/]
   ])('%s', (text, state, found) => {
     const [, ...findings] = judgeDisks(gathered({ brokers: [], admin: admin(text) }))
     expect(findings).toMatchObject([{ state, found: expect.stringMatching(found) }])
@@ -107,8 +107,8 @@ describe('partitions', () => {
 
   it('are ok with a leader and all copies, else named', () => {
     expect(judge(0, 2)).toMatchObject([{ state: 'ok' }])
-    expect(judge(-1, 2)).toMatchObject([{ state: 'failed', found: 'without a leader: t-0' }])
-    expect(judge(0, 1)).toMatchObject([{ state: 'warning', found: 'not all replicas are in sync: t-0' }])
+    expect(judge(-1, 2)).toMatchObject([{ state: 'failed', found: 'offline (no leader): t-0' }])
+    expect(judge(0, 1)).toMatchObject([{ state: 'warning', found: 'under-replicated: t-0' }])
     expect(judge(0, 2, 'streambus_offline_partitions 3')).toMatchObject([{ state: 'failed' }])
     expect(judgePartitions(gathered({ metadata: null }))).toMatchObject([{ state: 'skipped' }])
   })

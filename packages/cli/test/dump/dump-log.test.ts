@@ -74,9 +74,9 @@ describe('damage', () => {
   }
   it.each([
     ['a flipped bit', () => [flipped(), batch(102, 1)], 'CRC'],
-    ['a batch that is cut off', () => [batch(100, 2), batch(102, 2).subarray(0, 70)], 'only 70 are there'],
+    ['a batch that is cut off', () => [batch(100, 2), batch(102, 2).subarray(0, 70)], 'only 70 remain'],
     ['a header that is cut off', () => [batch(100, 2), batch(102, 2).subarray(0, 20)], 'too few'],
-    ['a size of nonsense', () => [withByte(8, 0x7f)], 'not possible'],
+    ['a size of nonsense', () => [withByte(8, 0x7f)], 'invalid batch size'],
     ['an old format', () => [withByte(16, 1)], 'magic'],
     ['offsets that go back', () => [batch(102, 2), batch(101, 1)], 'below 104'],
     ['an offset below the name', () => [batch(99, 1)], 'below 100'],

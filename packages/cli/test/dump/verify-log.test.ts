@@ -88,7 +88,7 @@ describe('damage', () => {
     })
     const { stdout } = await run(['verify-log', partition])
     expect(stdout.toString()).toContain(`DAMAGED: ${segment} at byte 0: batch at offset 0: CRC is`)
-    expect(stdout.toString()).toContain('; readable again from offset 2 on')
+    expect(stdout.toString()).toContain('; readable again from offset 2')
     expect(stdout.toString()).toContain('DAMAGED in 1 file')
   })
 

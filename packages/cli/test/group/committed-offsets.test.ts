@@ -1,7 +1,7 @@
+import { commitOffsets, fetchCommitted } from '@streambus/client'
 import { Errors, findCoordinatorApi, offsetCommitApi, offsetFetchApi } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
 import { describe, expect, it } from 'vitest'
-import { commitOffsets, fetchCommitted } from '../../src/group/committed-offsets.ts'
 
 interface FetchBody {
   readonly groupId?: string
@@ -81,7 +81,7 @@ describe('committing', () => {
   })
 
   it.each([
-    ['a member has joined meanwhile', Errors.UNKNOWN_MEMBER_ID.code],
+    ['a member has joined in the meantime', Errors.UNKNOWN_MEMBER_ID.code],
     ['COORDINATOR_LOAD_IN_PROGRESS', Errors.COORDINATOR_LOAD_IN_PROGRESS.code]
   ])('throws where %s', async (message, code) => {
     await expect(commitOffsets(scripted(9, [code, code]).cluster, 'a', OFFSETS)).rejects.toThrow(message)

@@ -1,3 +1,4 @@
+import { describeGroups, isUnknownGroup } from '@streambus/client'
 import {
   type ConsumerGroupDescribeResponse,
   consumerGroupDescribeApi,
@@ -9,7 +10,6 @@ import {
 } from '@streambus/protocol'
 import { BrokerError, type ClusterClient } from '@streambus/wire-client'
 import { describe, expect, it } from 'vitest'
-import { describeGroups, isUnknownGroup } from '../../src/group/describe-groups.ts'
 
 interface Script {
   readonly findVersion: number

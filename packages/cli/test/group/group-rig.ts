@@ -1,17 +1,9 @@
 // Starts a broker in memory, runs commands against it and creates consumer groups, for tests.
-import {
-  type ApiSchema,
-  errorByCode,
-  findCoordinatorApi,
-  type Input,
-  joinGroupApi,
-  leaveGroupApi,
-  offsetCommitApi,
-  syncGroupApi
-} from '@streambus/protocol'
+import { commitOffsets, coordinatorOf, createClient } from '@streambus/client'
+import { errorByCode, joinGroupApi, leaveGroupApi, syncGroupApi } from '@streambus/protocol'
 import { encodeAssignment } from '@streambus/protocol/consumer-protocol'
 import { startBroker, type TestBroker } from '@streambus/testkit'
-import { Connection, parseBootstrap } from '@streambus/wire-client'
+import type { ClusterClient } from '@streambus/wire-client'
 import { type Outcome, type RunOptions, run } from '../fake-io.ts'
 
 const SESSION_TIMEOUT_MS = 30_000
@@ -19,22 +11,20 @@ const SESSION_TIMEOUT_MS = 30_000
 /** A broker in memory, the command line against it, and groups made by hand. */
 export class GroupRig {
   readonly broker: TestBroker
-  readonly #connection: Connection
+  readonly #cluster: ClusterClient
 
-  private constructor(broker: TestBroker, connection: Connection) {
+  private constructor(broker: TestBroker, cluster: ClusterClient) {
     this.broker = broker
-    this.#connection = connection
+    this.#cluster = cluster
   }
 
   static async start(): Promise<GroupRig> {
     const broker = await startBroker({ memory: true, config: { 'group.initial.rebalance.delay.ms': '0' } })
-    const address = parseBootstrap(broker.bootstrap)[0]
-    if (address === undefined) throw new Error('the broker listens nowhere')
-    return new GroupRig(broker, await Connection.open({ address, clientId: 'tester' }))
+    return new GroupRig(broker, createClient({ bootstrap: broker.bootstrap, clientId: 'tester' }))
   }
 
   async stop(): Promise<void> {
-    this.#connection.destroy()
+    await this.#cluster.destroy()
     await this.broker.stop()
   }
 
@@ -64,15 +54,12 @@ export class GroupRig {
 
   /** Commits without being a member. */
   async commit(groupId: string, topic: string, offsets: Readonly<Record<number, number>>): Promise<void> {
-    const partitions = Object.entries(offsets).map(([partition, committedOffset]) => ({
-      partitionIndex: Number(partition),
-      committedOffset,
-      committedMetadata: ''
+    const commits = Object.entries(offsets).map(([partition, offset]) => ({
+      topic,
+      partition: Number(partition),
+      offset
     }))
-    await this.#coordinator(groupId)
-    const body = { groupId, memberId: '', topics: [{ name: topic, partitions }] }
-    const answer = await this.#connection.send(offsetCommitApi, body, { version: 9 })
-    for (const { errorCode } of answer.topics.flatMap(each => each.partitions)) expectNone(errorCode)
+    for (const { error } of await commitOffsets(this.#cluster, groupId, commits)) throw error
   }
 
   /** Joins a classic group alone and takes what is given. Returns how to leave. */
@@ -80,7 +67,7 @@ export class GroupRig {
     groupId: string,
     member: { readonly assignment: Buffer; readonly protocolType?: string; readonly instanceId?: string }
   ): Promise<() => Promise<void>> {
-    await this.#coordinator(groupId)
+    const coordinator = await this.#cluster.retry(() => coordinatorOf(this.#cluster, groupId))
     const { assignment, protocolType = 'consumer', instanceId: groupInstanceId = null } = member
     const request = {
       groupId,
@@ -91,12 +78,12 @@ export class GroupRig {
       protocols: [{ name: 'range', metadata: Buffer.alloc(0) }]
     }
     // The first answer only names the member (KIP-394); static members are let in at once.
-    const first = await this.#send(joinGroupApi, { ...request, memberId: '' })
+    const first = await coordinator.send(joinGroupApi, { ...request, memberId: '' })
     const joined =
-      first.errorCode === 0 ? first : await this.#send(joinGroupApi, { ...request, memberId: first.memberId })
+      first.errorCode === 0 ? first : await coordinator.send(joinGroupApi, { ...request, memberId: first.memberId })
     expectNone(joined.errorCode)
     const { memberId, generationId } = joined
-    const synced = await this.#send(syncGroupApi, {
+    const synced = await coordinator.send(syncGroupApi, {
       groupId,
       generationId,
       memberId,
@@ -107,21 +94,8 @@ export class GroupRig {
     })
     expectNone(synced.errorCode)
     return async () => {
-      await this.#send(leaveGroupApi, { groupId, memberId: '', members: [{ memberId, groupInstanceId }] })
+      await coordinator.send(leaveGroupApi, { groupId, memberId: '', members: [{ memberId, groupInstanceId }] })
     }
-  }
-
-  /** The first call makes the offsets topic, which takes a moment. */
-  async #coordinator(groupId: string): Promise<void> {
-    for (let attempt = 0; attempt < 100; attempt++) {
-      const { coordinators } = await this.#send(findCoordinatorApi, { key: '', coordinatorKeys: [groupId] })
-      if (coordinators[0]?.errorCode === 0) return
-    }
-    throw new Error(`group ${groupId} has no coordinator`)
-  }
-
-  #send<Req, Res>(api: ApiSchema<Req, Res>, body: Input<Req>): Promise<Res> {
-    return this.#connection.send(api, body)
   }
 }
 

@@ -32,14 +32,14 @@ describe('a file of offsets', () => {
   })
 
   it.each([
-    ['orders,"0,5', 'line 1: a column begins with a quote and has no end'],
-    ['orders,0', "line 1 has 2 column(s): 'orders,0'; topic,partition,offset"],
+    ['orders,"0,5', 'line 1: unterminated quote'],
+    ['orders,0', "line 1 has 2 column(s): 'orders,0'; expected topic,partition,offset"],
     ['a,b,c,d,e', 'line 1 has 5 column(s)'],
-    ['\norders,x,5', "line 2: partition is 'x'; a whole number of 0 … 2147483647"],
-    ['orders,0,-1', "line 1: offset is '-1'; a whole number of 0 … 9007199254740991"],
+    ['\norders,x,5', "line 2: partition is 'x'; expected an integer in the range 0 … 2147483647"],
+    ['orders,0,-1', "line 1: offset is '-1'; expected an integer in the range 0 … 9007199254740991"],
     ['orders,0,', "line 1: offset is ''"],
     [',0,5', 'line 1: the topic is empty'],
-    ['orders,0,5\norders,0,6', 'line 2: partition 0 of orders was on line 1 already']
+    ['orders,0,5\norders,0,6', 'line 2: partition 0 of orders is already on line 1']
   ])('%j is refused with its line', (text, message) => {
     expect(() => parseOffsets(text, PLACE)).toThrow(`--from-file f.csv, ${message}`)
   })

@@ -16,7 +16,7 @@ describe('--topic', () => {
     ['', "--topic is ''"],
     [':1', "--topic is ':1'"],
     ['a:', "--topic a:: partition is ''"],
-    ['a:1,x', "--topic a:1,x: partition is 'x'; a whole number of 0 … 2147483647"]
+    ['a:1,x', "--topic a:1,x: partition is 'x'; expected an integer in the range 0 … 2147483647"]
   ])('%j is refused', (text, message) => {
     expect(() => parseTopics([text])).toThrow(message)
   })

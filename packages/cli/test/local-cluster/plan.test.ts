@@ -40,9 +40,9 @@ test('the port between brokers stays on this machine where clients have to say w
 })
 
 test('refuses what cannot be counted up', async () => {
-  await expect(plan(3, { listeners: 'PLAINTEXT://:0' })).rejects.toThrow('--brokers 3 needs ports that count up from 0')
+  await expect(plan(3, { listeners: 'PLAINTEXT://:0' })).rejects.toThrow('--brokers 3 requires a fixed listener port')
   const two = { listeners: 'PLAINTEXT://:1,SSL://:2' }
-  await expect(plan(3, two)).rejects.toThrow('--brokers takes one listener')
+  await expect(plan(3, two)).rejects.toThrow('--brokers requires exactly one listener')
 })
 
 test('each broker has its own audit log', async () => {

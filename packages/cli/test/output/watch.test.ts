@@ -81,7 +81,7 @@ it.each([
   [{ isTTY: true }, 'xterm', null],
   [{ isTTY: true }, undefined, null],
   [{ isTTY: true }, 'dumb', 'TERM is dumb'],
-  [{}, 'xterm', 'needs a terminal on standard output']
+  [{}, 'xterm', 'requires a terminal on standard output']
 ])('needs a terminal whose text can be replaced: %j, TERM=%s', (stream, term, problem) => {
   const io = { stdout: new Sink(Object.assign(new PassThrough(), stream), term) } as Io
   const required = (): void => requireTerminal(io, false)

@@ -53,7 +53,7 @@ describe('a line', () => {
 
   it('without a key is named, and an empty one has nothing to name', () => {
     expect(() => readAll('a:b\nc\n', { separator: ':' })).toThrow('line 2 has no key')
-    expect(() => readAll('a\tb\n', { separator: 't' })).toThrow("write -K '\\t'")
+    expect(() => readAll('a\tb\n', { separator: 't' })).toThrow("backslash: -K '\\t'")
     expect(readAll('a:b\n\n \t\n', { separator: ':' })).toEqual({ records: [['a', 'b']], notices: [] })
   })
 
@@ -112,7 +112,7 @@ describe('text', () => {
   it.each([
     ['a\nb\r\n', 'line 2 ends in CRLF, unlike the first'],
     [Buffer.from('a\nm\xfcller\n', 'latin1'), 'line 2 is not UTF-8'],
-    ['a\rb\r', 'line 1 holds carriage returns'],
+    ['a\rb\r', 'line 1 contains carriage returns'],
     [Buffer.from('hello\n', 'utf16le'), 'line 1 looks like UTF-16 without a byte-order mark']
   ])('%j is sent as it is, with a word', (input, notice) => {
     expect(readAll(input).notices).toEqual([expect.stringContaining(notice)])
@@ -158,9 +158,9 @@ describe('CSV', () => {
   it.each([
     ['a,b\nc,d,e\n', 'line 2 has 3 column(s)'],
     ['a,b\nc\n', 'line 2 has 1 column(s), the first row has 2'],
-    ['a,b,c\n', 'line 1 has 3 column(s); a value, or a key and a value, are expected'],
-    ['a,b;c\n', 'say which with -K'],
-    ['a,b\nc,"d\ne\n', 'line 2: a column begins with a quote and has no end']
+    ['a,b,c\n', 'line 1 has 3 column(s); expected a value, or a key and a value'],
+    ['a,b;c\n', 'choose one with -K'],
+    ['a,b\nc,"d\ne\n', 'line 2: unterminated quote']
   ])('%j is refused', (text, reason) => {
     expect(() => read(text)).toThrow(reason)
   })
@@ -169,9 +169,9 @@ describe('CSV', () => {
 describe('JSON', () => {
   it.each([
     ['{"key":"a"}', 'line 1: has neither "value" nor'],
-    ['{"value":"a","vaule":"b"}', 'has "vaule"'],
-    ['{"value":"\\ud800"}', '"value" has half of a surrogate pair'],
-    ['{"value":{"a":1}}', '"value" is not text; convert it'],
+    ['{"value":"a","vaule":"b"}', 'unknown field "vaule"'],
+    ['{"value":"\\ud800"}', '"value" contains an unpaired surrogate'],
+    ['{"value":{"a":1}}', '"value" is not a string; convert it'],
     ['{"valueBase64":"*"}', 'is not Base64'],
     ['{"value":"a","timestamp":"now"}', '"timestamp" is "now"'],
     ['[1]', 'is not an object'],

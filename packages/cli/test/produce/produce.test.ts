@@ -45,7 +45,7 @@ describe('a broker that refuses', () => {
     expect(exitCode).toBe(0)
     expect(values()).toEqual(LINES)
     const [first = '', last, ...others] = said(stderr)
-    expect(first).toMatch(/^streambus: the broker refuses writes: .*\(KAFKA_STORAGE_ERROR\); trying again$/)
+    expect(first).toMatch(/^streambus: the broker rejects writes: .*\(KAFKA_STORAGE_ERROR\); retrying$/)
     expect([last, others]).toEqual([expect.stringContaining('sent to t: 2,000 records'), []])
   })
 
@@ -65,13 +65,13 @@ describe('a broker that refuses', () => {
     expect(exitCode).toBe(1)
     const unsent = (2000 - values().length).toLocaleString('en')
     expect(said(stderr).at(-1)).toMatch(
-      new RegExp(`KAFKA_STORAGE_ERROR\\); ${unsent} of 2,000 records that were read are not confirmed$`)
+      new RegExp(`KAFKA_STORAGE_ERROR\\); ${unsent} of 2,000 records were not acknowledged$`)
     )
   })
 
   it.each([
-    ['refuses', FULL, 'the broker refuses writes'],
-    ['is away', Array.from({ length: 2000 }, (): Fate => 'drop'), 'the broker is away']
+    ['refuses', FULL, 'the broker rejects writes'],
+    ['is away', Array.from({ length: 2000 }, (): Fate => 'drop'), 'the broker is unreachable']
   ])('when it %s an interrupt ends it at once, with what is not confirmed', async (_, fates, what) => {
     kafka = await FakeKafka.start(fates)
     const { exitCode, stderr } = await run(['produce', 't', '-b', kafka.bootstrap], {
@@ -82,7 +82,7 @@ describe('a broker that refuses', () => {
     expect(exitCode).toBe(130)
     expect(said(stderr)).toEqual([
       expect.stringContaining(what),
-      'streambus: interrupted: 2,000 of 2,000 records that were read are not confirmed'
+      'streambus: interrupted: 2,000 of 2,000 records were not acknowledged'
     ])
   })
 

@@ -35,9 +35,9 @@ test('what is made lets its administrator in, and nobody else', async () => {
     }
     expect(broker.adminUrl).toMatch(/^https:/)
     expect(await schemas('--command-config', files.clientProperties)).toMatchObject({ exitCode: 0 })
-    expect((await schemas('-X', 'security.protocol=SSL')).stderr).toMatch(/name the CA with ssl\.ca\.location/)
+    expect((await schemas('-X', 'security.protocol=SSL')).stderr).toMatch(/untrusted CA: set ssl\.ca\.location/)
     const stranger = ['--command-config', files.clientProperties, '-X', 'sasl.password=x']
-    expect((await schemas(...stranger)).stderr).toMatch(/admin port wants a/)
+    expect((await schemas(...stranger)).stderr).toMatch(/admin port requires/)
   } finally {
     await broker.stop()
   }
@@ -102,8 +102,8 @@ test('listeners that stay open are named', async () => {
   }
   const open = openListeners(await loadConfig({ flags }))
   expect(open).toEqual([
-    expect.stringMatching(/^INSIDE:.* speaks no TLS and asks for no name/),
-    expect.stringMatching(/^SSL:.* asks for no name/)
+    expect.stringMatching(/^INSIDE:.* has neither TLS nor authentication/),
+    expect.stringMatching(/^SSL:.* does not authenticate clients/)
   ])
   expect(openListeners(await loadConfig({ flags: { ...flags, 'ssl.client.auth': 'required' } }))).toHaveLength(1)
 })
@@ -134,7 +134,7 @@ test('a new certificate has the names of the old one, and those that are given',
     // Without --renew the old one stays, and so do its names.
     const ignored = await init('--host', 'new.example.com')
     expect(ignored.hosts).toEqual(first.hosts)
-    expect(ignored.stderr).toMatch(/not for new\.example\.com.*--renew/)
+    expect(ignored.stderr).toMatch(/not cover new\.example\.com.*--renew/)
     expect((await init('--renew', '--host', 'new.example.com')).hosts).toEqual([...first.hosts, 'new.example.com'])
   } finally {
     place.remove()

@@ -38,7 +38,9 @@ test('a name that clients are told and the certificate lacks is said, with the w
   await secured({ listeners: 'SASL_SSL://127.0.0.1:9092' })
   const told = { listeners: 'SASL_SSL://:9092', 'advertised.listeners': 'SASL_SSL://broker.example.com:9092' }
   const { said } = await secured(told)
-  expect(said).toMatch(/not for it: streambus secure init --dir \S+\.secure --renew --host broker\.example\.com\n/)
+  expect(said).toMatch(
+    /does not cover it: streambus secure init --dir \S+\.secure --renew --host broker\.example\.com\n/
+  )
   expect(
     await run(['secure', 'init', '--dir', `${directory.path}/.secure`, '--renew', '--host', 'broker.example.com'])
   ).toMatchObject({ exitCode: 0 })
@@ -72,7 +74,7 @@ test.each([
   })
   const broker = await startBroker({ config: flags })
   try {
-    expect([said.includes('kcat -b'), said.includes('browser'), said.includes('Still open')]).toEqual([
+    expect([said.includes('kcat -b'), said.includes('browser'), said.includes('Still unauthenticated')]).toEqual([
       hasPasswordListener,
       true,
       false
@@ -124,7 +126,7 @@ test('only new setups get the strict defaults', async () => {
   rmSync(`${directory.path}/.secure/strict`)
   const earlier = await secured(registry)
   expect(earlier.config.values).toMatchObject({ 'admin.acl.required': false, 'super.users': 'User:admin', ...registry })
-  expect(earlier.said).toContain('Still open to everybody: schema.registry.listener')
+  expect(earlier.said).toContain('Still unauthenticated: schema.registry.listener')
 })
 
 test("the start names the principals of --secure that the operator's super.users leaves out", async () => {

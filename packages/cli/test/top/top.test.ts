@@ -106,9 +106,9 @@ ${groups}`
     expect(text).toContain('disk 250 B used, 750 B free (18 %)')
     expect(text).toMatch(/produce +1,234/)
     expect(text).toMatch(/Fetch +200\nProduce +2\.0/)
-    expect(text).toMatch(/g9 +9 +- +-\ng8 +8 +1h 1m +stopped: commits nothing/)
+    expect(text).toMatch(/g9 +9 +- +-\ng8 +8 +1h 1m +stopped: not committing/)
     expect(text).toContain('… 2 more')
-    expect(text).toContain('no topic has traffic')
+    expect(text).toContain('no topic traffic')
   })
 
   const many = (metric: string, label: string, count: number, value: number): string =>
@@ -126,7 +126,7 @@ ${groups}`
     const reading = readingOf(between('', metrics.join('\n')))
     const lines = screenOf(reading, 'title', { columns: 80, rows: 23 })
     expect(lines).toHaveLength(23)
-    // Of each list something.
+    // Every list gets some rows.
     expect(lines.filter(line => line.startsWith('…'))).toHaveLength(3)
     for (const start of ['api-', 'topic-', 'group-'])
       expect(lines.filter(line => line.startsWith(start))).not.toEqual([])
@@ -169,7 +169,7 @@ describe('the command', () => {
     metrics = 'prometheus_build_info{version="2.42.0"} 1\nprocess_cpu_seconds_total 5\n'
     const { exitCode, stdout, stderr } = await run(['top', '--once', '--admin', admin])
     expect([exitCode, stdout.toString()]).toEqual([3, ''])
-    expect(stderr).toContain(`http://${admin}/metrics has metrics, but not those of a broker`)
+    expect(stderr).toContain(`http://${admin}/metrics is not a broker's endpoint`)
   })
 
   test('prints once, without escapes, on a terminal that knows none', async () => {

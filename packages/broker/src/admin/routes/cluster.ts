@@ -64,6 +64,12 @@ function describeReport(report: BrokerReport): object {
     version: report.version,
     started_at: new Date(report.startedWallMs).toISOString(),
     connections: report.connections,
+    traffic: report.traffic && {
+      messages_in: report.traffic.recordsIn,
+      messages_out: report.traffic.recordsOut,
+      bytes_in: report.traffic.bytesIn,
+      bytes_out: report.traffic.bytesOut
+    },
     leader_partitions: report.led,
     under_replicated_partitions: report.underReplicated,
     under_min_isr_partitions: report.underMinIsr,

@@ -39,6 +39,8 @@ export function summariseGroup(of: GroupLagView): object {
     unknown_partitions: of.unknownPartitions,
     hidden_offsets: of.hiddenOffsets,
     lag_seconds: of.lagSeconds,
+    // JSON has no infinity.
+    retention_headroom_seconds: of.headroomSeconds === Number.POSITIVE_INFINITY ? null : of.headroomSeconds,
     status: of.status,
     trend: trend && { direction: trend.direction, records_per_second: trend.recordsPerSecond }
   }

@@ -21,7 +21,7 @@ import { WireSource } from './wire-source.ts'
 
 /** Longer than a failover by session timeout, with a coordinator that has to load. */
 const PATIENCE_MS = 60_000
-/** The size of the backup is not known beforehand, so room is checked for so much at a time. */
+/** The backup's size is unknown in advance, so free space is checked in steps of this size. */
 const ROOM_STEP_BYTES = 64 * 1024 * 1024
 
 export interface ClusterBackup {
@@ -32,7 +32,7 @@ export interface ClusterBackup {
 
 type BackupCall = Call<{ readonly progress?: boolean; readonly verify?: boolean }>
 
-/** `prepare` creates `target`. Rejects with DamagedError when the cluster serves, or the disk keeps, damaged data. */
+/** `prepare` creates `target`. Rejects with DamagedError if the cluster serves, or the disk stores, corrupt data. */
 export function backupCluster(call: BackupCall, target: string, prepare: () => void): Promise<ClusterBackup> {
   const { io, options } = call
   return withCluster(call, async cluster => {
@@ -78,9 +78,9 @@ function copyReadableSecure(directory: string, target: string): boolean {
 }
 
 function giveUp(error: unknown): never {
-  if (error instanceof DamagedBatch) throw new DamagedError(`${error.message}; there is no backup`)
+  if (error instanceof DamagedBatch) throw new DamagedError(`${error.message}; no backup was made`)
   if (!(error instanceof TryAgain)) throw error
-  const wayOut = '`streambus cluster status` says what is wrong with the cluster'
+  const wayOut = 'run `streambus cluster status` to diagnose the cluster'
   throw new Error(`no backup was made: ${error.message}; ${wayOut}`, { cause: error })
 }
 

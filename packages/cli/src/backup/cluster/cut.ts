@@ -127,7 +127,7 @@ function requireUnchanged(of: {
     const { topic, index, leaderEpoch } = partition
     const now = after.get(topic.name)
     if (now?.topicId !== topic.topicId || now.partitions[index]?.leaderEpoch !== leaderEpoch)
-      throw new TryAgain(`${nameOf(partition)} got another leader, or was deleted, during the cut`)
+      throw new TryAgain(`${nameOf(partition)} changed its leader, or was deleted, during the cut`)
   }
 }
 

@@ -69,7 +69,7 @@ export class PartitionCopy {
   append(batches: Buffer, { untilOffset, isOld }: AppendLimits): Appended {
     walkBatches(batches, (at, sizeBytes) => {
       if (computeCrc(batches, at, at + sizeBytes) === readCrc(batches, at)) return
-      throw new DamagedBatch(`${this.#name}: the batch at offset ${readBaseOffset(batches, at)} has a wrong checksum`)
+      throw new DamagedBatch(`${this.#name}: CRC mismatch in the batch at offset ${readBaseOffset(batches, at)}`)
     })
     let hasGap = false
     let end = 0

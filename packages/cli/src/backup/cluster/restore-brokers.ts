@@ -4,7 +4,7 @@ import { type Clock, type Disk, type Prng, readWhole } from '@streambus/base'
 import { planRestore, type RestorePlan, writeRestoredMetadata } from '@streambus/broker/restored-metadata'
 import { LogDirectory, writeTopicId } from '@streambus/storage-log'
 import { DamagedError } from '../../damaged-error.ts'
-import { type ClusterManifest } from '../manifest.ts'
+import type { ClusterManifest } from '../manifest.ts'
 import { restorePartition } from './restore-partition.ts'
 import { METADATA_FILE, partitionPath } from './save.ts'
 
@@ -30,7 +30,7 @@ export function readMetadata({ disk, backup, manifest }: SavedCluster): Buffer {
   const path = `${backup}/${METADATA_FILE}`
   if (!disk.exists(path)) throw new DamagedError(`${path} is missing`)
   const records = readWhole(disk, path)
-  if (crc32(records) !== manifest.metadataChecksum) throw new DamagedError(`${path} has a wrong checksum`)
+  if (crc32(records) !== manifest.metadataChecksum) throw new DamagedError(`${path} has a checksum mismatch`)
   return records
 }
 

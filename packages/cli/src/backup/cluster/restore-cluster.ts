@@ -24,11 +24,11 @@ export interface ClusterRestoreOptions extends LogDirsOption {
 }
 
 interface Layout {
-  /** Of the whole new cluster. */
+  /** All brokers of the new cluster. */
   readonly brokerIds: readonly number[]
   /** As given with --log-dirs. */
   readonly roots: readonly string[]
-  /** Of the brokers that are restored here. */
+  /** Log directories of the brokers that are restored on this machine. */
   readonly logDirs: ReadonlyMap<number, readonly string[]>
 }
 
@@ -69,11 +69,11 @@ function layoutOf(manifest: ClusterManifest, options: ClusterRestoreOptions): La
   const { brokers, nodeId, restoreId } = options
   const roots = namedDirectories(options.logDirs ?? '')
   if (roots.length === 0 || new Set(roots).size < roots.length)
-    throw new UsageError('--log-dirs: name the directories to restore this cluster backup into, each once')
+    throw new UsageError('--log-dirs: a cluster backup requires target directories, without duplicates')
   const brokerIds = brokers === undefined ? manifest.brokerIds : Array.from({ length: brokers }, (_, at) => at + 1)
   if ((nodeId === undefined) !== (restoreId === undefined)) {
-    const why = 'the same text for all brokers of one restore, and another for the next restore'
-    throw new UsageError(`--node-id and --restore-id go together; the restore id is ${why}`)
+    const why = 'the same for all brokers of one restore, and different for each restore'
+    throw new UsageError(`--node-id and --restore-id require each other; the restore id must be ${why}`)
   }
   if (nodeId !== undefined && !brokerIds.includes(nodeId))
     throw new UsageError(`--node-id ${nodeId}: the restored cluster has brokers ${brokerIds.join(', ')}`)
@@ -111,9 +111,13 @@ function print(
   if (reducedCount > 0)
     io.stdout.line(`partitions whose replication factor is reduced to ${brokerIds.length}: ${reducedCount}`)
   if (droppedSettings.length > 0)
-    io.stdout.line(`the dynamic settings of broker ${droppedSettings.join(', ')} are left out: there is no such broker`)
+    io.stdout.line(
+      `the dynamic settings of broker ${droppedSettings.join(', ')} were dropped: the new cluster has no such broker`
+    )
   if (brokerIds.length === 1) return io.stdout.line(startHint(roots))
   if (startsTogether(layout)) return io.stdout.line(`${startHint(roots)} --brokers ${brokerIds.length}`)
   for (const directories of logDirs.values()) io.stdout.line(`${startHint(directories)} --join HOST:PORT,…`)
-  io.stdout.line(`--join names the cluster.listener of each broker; the others wait for broker ${plan.founder.nodeId}`)
+  io.stdout.line(
+    `--join lists each broker's cluster.listener; the other brokers wait for broker ${plan.founder.nodeId}`
+  )
 }

@@ -5,7 +5,7 @@ import type { Clock, Disk } from '@streambus/base'
 import { HEADER_BYTES, readBaseOffset, readLastOffset, readSizeInBytes, walkBatches } from '@streambus/protocol/records'
 import { AppendRefused, type Log } from '@streambus/storage-log'
 import { DamagedError } from '../../damaged-error.ts'
-import { type SavedPartition } from '../manifest.ts'
+import type { SavedPartition } from '../manifest.ts'
 import { abortOpenTransactions, openOfflineLog } from '../offline-log.ts'
 
 const READ_BYTES = 4 * 1024 * 1024
@@ -56,7 +56,7 @@ export async function restorePartition(options: RestorePartitionOptions): Promis
   } catch (error) {
     for (const log of logs) log.closeUnclean()
     const isCorrupt = error instanceof AppendRefused && error.errorName === 'CORRUPT_MESSAGE'
-    throw isCorrupt ? new DamagedError(`${path} has a damaged batch`, { cause: error }) : error
+    throw isCorrupt ? new DamagedError(`${path} has a corrupt batch`, { cause: error }) : error
   }
 }
 
@@ -82,7 +82,7 @@ export async function readSaved(
       if (batches.length === 0) {
         wanted = read.length < HEADER_BYTES ? 0 : readSizeInBytes(read, 0)
         if (wanted > buffer.length && position + wanted <= saved.bytes) continue
-        throw new DamagedError(`${path} has no whole batch at byte ${position}`)
+        throw new DamagedError(`${path} has no complete batch at byte ${position}`)
       }
       checksum = crc32(batches, checksum)
       visit(batches)
@@ -90,7 +90,7 @@ export async function readSaved(
       onBytes(batches.length)
       await setImmediate()
     }
-    if (checksum !== saved.checksum) throw new DamagedError(`${path} has a wrong checksum`)
+    if (checksum !== saved.checksum) throw new DamagedError(`${path} has a checksum mismatch`)
   } finally {
     file.close()
   }

@@ -1,5 +1,6 @@
 // Reads a running cluster for a backup, over its client listeners.
 import { randomUUID } from 'node:crypto'
+import { check } from '@streambus/client'
 import {
   type ApiSchema,
   Errors,
@@ -11,7 +12,6 @@ import {
   offsetForLeaderEpochApi
 } from '@streambus/protocol'
 import { type ClusterClient, isRetriable, WireError } from '@streambus/wire-client'
-import { check } from '../../answers.ts'
 import {
   type BackupSource,
   type Bounds,
@@ -46,7 +46,7 @@ export class WireSource implements BackupSource {
         this.#brokerIds = (await this.#cluster.metadata([])).brokers.map(({ nodeId }) => nodeId)
       try {
         const response = await this.#send(this.#brokerIds[0] ?? -1, exportMetadataApi, { includeRecords })
-        check('the metadata of the cluster', response)
+        check('cluster metadata', response)
         return { ...response, records: Buffer.from(response.records) }
       } catch (error) {
         this.#brokerIds.shift()

@@ -2,43 +2,38 @@
 import type { Clock } from '@streambus/base'
 import { type CodecName, RecordBatchBuilder } from '@streambus/protocol/records'
 import type { SealedBatch } from './partition-sender.ts'
+import type { ProducerId } from './producer-id.ts'
 
 export interface Header {
   readonly key: string
   readonly value: Buffer | null
 }
 
-/** What a record may bring of its own. */
+/** Optional fields of a record. */
 export interface RecordExtras {
-  /** Behind those that all records have. */
+  /** Appended to the producer's common headers. */
   readonly headers: readonly Header[]
-  /** Null: now. */
+  /** Null for the current time. */
   readonly timestamp: number | null
-  /** Where it was before; counts only when partitions are kept. */
+  /** Null lets the producer choose. */
   readonly partition: number | null
-}
-
-/** Who we are to brokers that recognise repeated batches (KIP-98). */
-export interface Identity {
-  readonly producerId: number
-  readonly producerEpoch: number
 }
 
 export interface BatchWriterOptions {
   readonly codec: CodecName
   /** Null: without idempotence. */
-  readonly identity: Identity | null
-  /** Of every record. */
+  readonly identity: ProducerId | null
+  /** Added to every record. */
   readonly headers: readonly Header[]
   readonly clock: Clock
 }
 
-/** Sequences go from 0 to 2^31 − 1 and start again. */
+/** Sequence numbers wrap at 2^31. */
 const SEQUENCES = 2 ** 31
 /** Lengths, deltas and attributes of a record take at most this much beside key, value and headers. */
 const RECORD_OVERHEAD_BYTES = 32
 
-/** The open batch of one partition. Numbers batches in the order in which they are sealed. */
+/** The open batch of one partition. Assigns sequence numbers in the order in which batches are sealed. */
 export class BatchWriter {
   readonly #options: BatchWriterOptions
   readonly #builder = new RecordBatchBuilder()
@@ -59,20 +54,20 @@ export class BatchWriter {
     return this.#builder.sizeInBytes
   }
 
-  /** At most what `sizeBytes` would be after `append`. */
+  /** An upper bound for `sizeBytes` after `append`. */
   sizeWith(key: Buffer | null, value: Buffer | null, extras?: RecordExtras): number {
     const ownBytes = extras === undefined ? 0 : sizeOf(extras.headers)
     return this.#builder.sizeInBytes + this.#overheadBytes + ownBytes + (value?.length ?? 0) + (key?.length ?? 0)
   }
 
-  /** Takes copies. */
+  /** Copies the buffers. */
   append(key: Buffer | null, value: Buffer | null, extras?: RecordExtras): void {
     const { headers: common, clock } = this.#options
     const headers = extras === undefined || extras.headers.length === 0 ? common : [...common, ...extras.headers]
     this.#builder.append({ key, value, headers, timestamp: extras?.timestamp ?? clock.wallMs() })
   }
 
-  /** Makes a batch of everything appended and starts anew. */
+  /** Builds a batch from the appended records and resets the writer. */
   seal(): SealedBatch {
     const { codec, identity } = this.#options
     const recordCount = this.#builder.recordCount

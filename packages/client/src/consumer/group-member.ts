@@ -1,5 +1,5 @@
 // One member of a classic consumer group: joins, sends heartbeats, commits offsets and leaves.
-import type { Clock, Timer } from '@streambus/base'
+import type { Timer } from '@streambus/base'
 import {
   Errors,
   errorByCode,
@@ -17,35 +17,34 @@ import {
   encodeSubscription
 } from '@streambus/protocol/consumer-protocol'
 import { BrokerError, type ClusterClient, type Connection, type RetryPolicy } from '@streambus/wire-client'
-import { check } from '../answers.ts'
-import { findCoordinators } from '../coordinators.ts'
+import { check } from '../check.ts'
+import { findCoordinator } from '../coordinators.ts'
 import { ASSIGNOR_NAMES, type AssignorName, assign } from './assignors.ts'
 
 export interface GroupMemberOptions {
   readonly cluster: ClusterClient
-  readonly clock: Clock
   readonly groupId: string
   readonly topic: string
-  /** How long a coordinator is looked for that does not answer, or is not there. */
+  /** Retry policy for an unavailable coordinator. */
   readonly retry: RetryPolicy
-  /** The partitions are no longer ours, or soon will not be; `join` again. */
+  /** Called when the assignment is revoked; the caller must `join` again. */
   readonly onRebalance: () => void
 }
 
 const SESSION_TIMEOUT_MS = 45_000
 const HEARTBEAT_MS = 3000
-/** How long the others wait for our last output. */
+/** How long the group waits for this member to finish processing. */
 const REBALANCE_TIMEOUT_MS = 60_000
-/** An answer to JoinGroup comes when all have joined. */
-const JOIN_ANSWER_MS = REBALANCE_TIMEOUT_MS + 10_000
+/** The JoinGroup response arrives only after all members have joined. */
+const JOIN_RESPONSE_MS = REBALANCE_TIMEOUT_MS + 10_000
 /** Later versions name topics by id. */
 const COMMIT_VERSION_MAX = 9
 const LEAVE_MANY_VERSION = 3
 const PROTOCOL_TYPE = 'consumer'
 const LANE = 'group'
 
-/** Errors of SyncGroup, Heartbeat and OffsetCommit after which one joins again; after the last, as somebody new. */
-const MUST_JOIN: ReadonlySet<number> = new Set([
+/** Errors that require a rejoin; UNKNOWN_MEMBER_ID also resets the member id. */
+const REJOIN_ERRORS: ReadonlySet<number> = new Set([
   Errors.REBALANCE_IN_PROGRESS.code,
   Errors.ILLEGAL_GENERATION.code,
   Errors.UNKNOWN_MEMBER_ID.code
@@ -57,28 +56,28 @@ export class GroupMember {
   #generationId = -1
   #heartbeat: Timer | null = null
   #isLeaving = false
-  /** Null: to be asked for. */
+  /** Null until it is looked up. */
   #coordinatorId: number | null = null
 
   constructor(options: GroupMemberOptions) {
     this.#options = options
   }
 
-  /** Resolves to the partitions that this member has from now on. Rejects with what does not pass. */
+  /** Resolves to this member's new assignment. Rejects with a fatal error. */
   async join(): Promise<number[]> {
     this.#heartbeat?.cancel()
     for (;;) {
       const joined = await this.#coordinate(connection => this.#join(connection))
       const assignment = joined && (await this.#coordinate(connection => this.#sync(connection, joined)))
       if (!assignment) continue
-      this.#beatLater()
-      // No bytes at all are no partitions.
+      this.#scheduleHeartbeat()
+      // An empty buffer is an empty assignment.
       const partitions = assignment.length === 0 ? [] : decodeAssignment(assignment).partitions
       return partitions.flatMap(({ topic, partitions: own }) => (topic === this.#options.topic ? own : []))
     }
   }
 
-  /** Resolves to false when the group has moved on without us, and nothing was committed. */
+  /** Resolves to false if the commit was rejected because the group has rebalanced. */
   async commit(offsets: ReadonlyMap<number, number>): Promise<boolean> {
     if (offsets.size === 0) return true
     if (this.#memberId === '') return false
@@ -89,17 +88,17 @@ export class GroupMember {
     return this.#coordinate(async connection => {
       const version = Math.min(connection.requireVersion(offsetCommitApi), COMMIT_VERSION_MAX)
       const body = { ...this.#identity(), topics: [{ name: topic, partitions }] }
-      const answer = await connection.send(offsetCommitApi, body, { version })
-      for (const { partitionIndex, errorCode } of answer.topics.flatMap(each => each.partitions)) {
-        // During a rebalance a commit still counts; the coordinator says so when it does not.
-        if (MUST_JOIN.has(errorCode)) return this.#lose(errorCode)
+      const response = await connection.send(offsetCommitApi, body, { version })
+      for (const { partitionIndex, errorCode } of response.topics.flatMap(each => each.partitions)) {
+        // A commit during a rebalance is valid unless the coordinator rejects it.
+        if (REJOIN_ERRORS.has(errorCode)) return this.#lose(errorCode)
         check(`group ${groupId}, partition ${partitionIndex} of ${topic}`, { errorCode })
       }
       return true
     })
   }
 
-  /** The others need not wait until our session has timed out. Never rejects. */
+  /** Leaves the group, so that it need not wait for the session timeout. Never rejects. */
   async leave(): Promise<void> {
     this.#isLeaving = true
     this.#heartbeat?.cancel()
@@ -107,7 +106,7 @@ export class GroupMember {
     const { groupId } = this.#options
     const memberId = this.#memberId
     try {
-      // Its own connection: on the other an answer to JoinGroup may be due.
+      // A separate connection, because a JoinGroup may be pending on the other one.
       const connection = await this.#connect('leave')
       const isMany = connection.requireVersion(leaveGroupApi) >= LEAVE_MANY_VERSION
       const members = [{ memberId, groupInstanceId: null }]
@@ -119,15 +118,15 @@ export class GroupMember {
 
   async #connect(lane: string): Promise<Connection> {
     const { cluster, groupId } = this.#options
-    this.#coordinatorId ??= (await findCoordinators(cluster, [groupId]))[0]?.nodeId ?? null
-    return cluster.node(this.#coordinatorId ?? -1, lane)
+    this.#coordinatorId ??= await findCoordinator(cluster, groupId)
+    return cluster.node(this.#coordinatorId, lane)
   }
 
-  #coordinate<T>(ask: (connection: Connection) => Promise<T>): Promise<T> {
+  #coordinate<T>(send: (connection: Connection) => Promise<T>): Promise<T> {
     const { cluster, retry } = this.#options
     return cluster.retry(async () => {
       try {
-        return await ask(await this.#connect(LANE))
+        return await send(await this.#connect(LANE))
       } catch (error) {
         this.#coordinatorId = null
         throw error
@@ -141,11 +140,11 @@ export class GroupMember {
     return { groupId, memberId: this.#memberId, generationId: generation, generationIdOrMemberEpoch: generation }
   }
 
-  /** Null: to be tried again at once. */
+  /** Null means that the request must be repeated immediately. */
   async #join(connection: Connection): Promise<JoinGroupResponse | null> {
     const { groupId, topic } = this.#options
     const metadata = encodeSubscription({ version: 1, topics: [topic], ownedPartitions: [] })
-    const answer = await connection.send(
+    const response = await connection.send(
       joinGroupApi,
       {
         groupId,
@@ -155,32 +154,32 @@ export class GroupMember {
         protocolType: PROTOCOL_TYPE,
         protocols: ASSIGNOR_NAMES.map(name => ({ name, metadata }))
       },
-      { timeoutMs: JOIN_ANSWER_MS }
+      { timeoutMs: JOIN_RESPONSE_MS }
     )
-    const { errorCode } = answer
+    const { errorCode } = response
     if (errorCode === Errors.MEMBER_ID_REQUIRED.code) {
-      this.#memberId = answer.memberId
+      this.#memberId = response.memberId
       return null
     }
-    if (MUST_JOIN.has(errorCode)) {
+    if (REJOIN_ERRORS.has(errorCode)) {
       this.#memberId = ''
       return null
     }
     if (errorCode === Errors.INCONSISTENT_GROUP_PROTOCOL.code) {
-      const detail = `its members share none of the assignors ${ASSIGNOR_NAMES.join(', ')}, or it is no group of consumers; read with another --group, or without`
+      const detail = `its members support none of the assignors ${ASSIGNOR_NAMES.join(', ')}, or it is not a consumer group`
       throw new BrokerError(errorByCode(errorCode), `group ${groupId}`, detail)
     }
-    check(`group ${groupId}`, answer)
-    this.#memberId = answer.memberId
-    this.#generationId = answer.generationId
-    return answer
+    check(`group ${groupId}`, response)
+    this.#memberId = response.memberId
+    this.#generationId = response.generationId
+    return response
   }
 
-  /** Null: the group has moved on meanwhile. */
+  /** Null if the group has started another rebalance. */
   async #sync(connection: Connection, joined: JoinGroupResponse): Promise<Buffer | null> {
     const { generationId, memberId, protocolName, leader, skipAssignment } = joined
     const isLeader = leader === memberId && !skipAssignment
-    const answer = await connection.send(
+    const response = await connection.send(
       syncGroupApi,
       {
         ...this.#identity(),
@@ -189,17 +188,17 @@ export class GroupMember {
         protocolName,
         assignments: isLeader ? await this.#assign(joined) : []
       },
-      { timeoutMs: JOIN_ANSWER_MS }
+      { timeoutMs: JOIN_RESPONSE_MS }
     )
-    if (MUST_JOIN.has(answer.errorCode)) {
-      if (answer.errorCode === Errors.UNKNOWN_MEMBER_ID.code) this.#memberId = ''
+    if (REJOIN_ERRORS.has(response.errorCode)) {
+      if (response.errorCode === Errors.UNKNOWN_MEMBER_ID.code) this.#memberId = ''
       return null
     }
-    check(`group ${this.#options.groupId}`, answer)
-    return answer.assignment
+    check(`group ${this.#options.groupId}`, response)
+    return response.assignment
   }
 
-  /** For all members: we lead. */
+  /** Computes all members' assignments, as the group leader. */
   async #assign({ members, protocolName }: JoinGroupResponse) {
     const subscribers = members.map(({ memberId, metadata }) => ({
       memberId,
@@ -214,28 +213,28 @@ export class GroupMember {
     }))
   }
 
-  /** Goes on whatever else waits: reading, or a slow reader of our output. */
-  #beatLater(): void {
+  /** Heartbeats run independently of fetching and processing. */
+  #scheduleHeartbeat(): void {
     const generationId = this.#generationId
-    this.#heartbeat = this.#options.clock.after(HEARTBEAT_MS, () => void this.#beat(generationId))
+    this.#heartbeat = this.#options.cluster.clock.after(HEARTBEAT_MS, () => void this.#sendHeartbeat(generationId))
   }
 
-  async #beat(generationId: number): Promise<void> {
+  async #sendHeartbeat(generationId: number): Promise<void> {
     const isOver = (): boolean => generationId !== this.#generationId || this.#isLeaving
     try {
       const connection = await this.#connect(LANE)
       const { errorCode } = await connection.send(heartbeatApi, this.#identity())
       if (errorCode === Errors.NOT_COORDINATOR.code) this.#coordinatorId = null
-      if (!isOver() && MUST_JOIN.has(errorCode)) {
+      if (!isOver() && REJOIN_ERRORS.has(errorCode)) {
         this.#lose(errorCode)
         return
       }
     } catch {
-      // The session lasts longer than a broker takes to start.
+      // Keep trying: the session timeout is longer than a broker restart.
       this.#coordinatorId = null
       this.#options.cluster.forget()
     }
-    if (!isOver()) this.#beatLater()
+    if (!isOver()) this.#scheduleHeartbeat()
   }
 
   #lose(errorCode: number): false {

@@ -1,10 +1,9 @@
 // Reads the committed offsets of groups, and commits offsets for groups without members.
 import { Errors, errorByCode, offsetCommitApi, offsetFetchApi } from '@streambus/protocol'
 import { BrokerError, type ClusterClient, type Connection } from '@streambus/wire-client'
-import { check } from '../answers.ts'
+import { check } from '../check.ts'
 import { fromCoordinators } from '../coordinators.ts'
 
-/** A partition and an offset in it. */
 export interface PartitionOffset {
   readonly topic: string
   readonly partition: number
@@ -16,14 +15,14 @@ export interface GroupOffsets {
   readonly offsets: readonly PartitionOffset[]
 }
 
-/** Later versions name topics by id, which tells nothing about topics that are gone. */
+/** Later versions identify topics by id, which does not work for deleted topics. */
 const NAMES_VERSION_MAX = 9
 const MANY_GROUPS_VERSION = 8
 const WHOLE_GROUP_VERSION = 2
 
-/** Everything that the groups have committed, also in topics that are gone. Nothing for a group that does not exist. */
+/** All committed offsets of the groups, including those of deleted topics. Empty for an unknown group. */
 export function fetchCommitted(cluster: ClusterClient, groupIds: readonly string[]): Promise<GroupOffsets[]> {
-  return fromCoordinators(cluster, groupIds, (connection, { keys: asked }) => fetchFrom(connection, asked))
+  return fromCoordinators(cluster, groupIds, (connection, { keys: requested }) => fetchFrom(connection, requested))
 }
 
 async function fetchFrom(connection: Connection, groupIds: readonly string[]): Promise<GroupOffsets[]> {
@@ -32,8 +31,8 @@ async function fetchFrom(connection: Connection, groupIds: readonly string[]): P
     throw new Error('the broker cannot list all offsets of a group (OffsetFetch v2, Kafka 0.10.2); use a newer broker')
   }
   if (version >= MANY_GROUPS_VERSION) {
-    const asked = groupIds.map(groupId => ({ groupId, topics: null }))
-    const { groups } = await connection.send(offsetFetchApi, { topics: [], groups: asked }, { version })
+    const requested = groupIds.map(groupId => ({ groupId, topics: null }))
+    const { groups } = await connection.send(offsetFetchApi, { topics: [], groups: requested }, { version })
     return groups.map(({ groupId, topics, errorCode }) => groupOffsets(groupId, topics, errorCode))
   }
   const found: GroupOffsets[] = []
@@ -46,6 +45,11 @@ async function fetchFrom(connection: Connection, groupIds: readonly string[]): P
     found.push(groupOffsets(groupId, topics, errorCode))
   }
   return found
+}
+
+interface TopicCommit {
+  readonly name: string
+  readonly partitions: { partitionIndex: number; committedOffset: number; committedMetadata: string }[]
 }
 
 interface TopicOffsets {
@@ -70,8 +74,8 @@ function groupOffsets(groupId: string, topics: readonly TopicOffsets[], errorCod
 }
 
 /**
- * Commits for a group without members. Returns those that were refused with their error; the others are durable. Throws
- * BrokerError when all of it is refused because somebody has joined meanwhile.
+ * Commits for an inactive group. Returns the rejected offsets with their errors; the others are durable. Throws
+ * BrokerError if a member has joined in the meantime.
  */
 export async function commitOffsets(
   cluster: ClusterClient,
@@ -81,17 +85,17 @@ export async function commitOffsets(
   const byPartition = new Map(offsets.map(each => [`${each.topic}-${each.partition}`, each]))
   return fromCoordinators(cluster, [groupId], async connection => {
     const version = Math.min(connection.requireVersion(offsetCommitApi), NAMES_VERSION_MAX)
-    const body = { groupId, memberId: '', topics: byTopic(offsets) }
+    const body = { groupId, memberId: '', topics: offsetsByTopic(offsets) }
     const { topics } = await connection.send(offsetCommitApi, body, { version })
     return topics.flatMap(({ name, partitions }) =>
       partitions.flatMap(({ partitionIndex, errorCode }) => {
         const offset = byPartition.get(`${name}-${partitionIndex}`)
         if (errorCode === 0 || offset === undefined) return []
         const isJoined = errorCode === Errors.UNKNOWN_MEMBER_ID.code
-        const detail = isJoined ? 'a member has joined meanwhile; stop it and try again' : null
+        const detail = isJoined ? 'a member has joined in the meantime; stop it and retry' : null
         const what = `group ${groupId}, partition ${partitionIndex} of ${name}`
         const error = new BrokerError(errorByCode(errorCode), what, detail)
-        // The whole commit is repeated: writing the same offset again changes nothing.
+        // Retrying the whole commit is safe, because it is idempotent.
         if (isJoined || error.retriable) throw error
         return [{ ...offset, error }]
       })
@@ -99,7 +103,8 @@ export async function commitOffsets(
   })
 }
 
-function byTopic(offsets: readonly PartitionOffset[]) {
+/** Offsets in the form that OffsetCommit and TxnOffsetCommit take. */
+export function offsetsByTopic(offsets: readonly PartitionOffset[]): TopicCommit[] {
   const topics = Map.groupBy(offsets, ({ topic }) => topic)
   return [...topics].map(([name, partitions]) => ({
     name,

@@ -1,47 +1,46 @@
-/** Reads the partitions that a consumer group gives to this member, and commits what was written. */
-import type { Clock, Timer } from '@streambus/base'
+/** Consumes the partitions that a group assigns to this member, and commits the processed offsets. */
+import type { Timer } from '@streambus/base'
 import { type ClusterClient, sleep } from '@streambus/wire-client'
-import { fetchCommitted } from '../group/committed-offsets.ts'
-import { EARLIEST, LATEST, listOffsets } from '../offsets.ts'
-import type { Sink } from '../sink.ts'
+import { fetchCommitted } from '../admin/committed-offsets.ts'
+import { EARLIEST, LATEST, listOffsets } from '../admin/list-offsets.ts'
 import { Consumer, type ConsumerOptions } from './consumer.ts'
-import type { Fetched } from './fetch-lane.ts'
 import { GroupMember } from './group-member.ts'
+import type { Fetched } from './leader-fetcher.ts'
 import { type Range, resolveRanges, type Start } from './positions.ts'
 
 type Deliver = ConsumerOptions['deliver']
 
 export interface GroupConsumerOptions
-  extends Pick<ConsumerOptions, 'stopsAtEnd' | 'isDone' | 'giveUpMs' | 'onTrouble'> {
+  extends Pick<ConsumerOptions, 'stopsAtEnd' | 'isDone' | 'retryTimeoutMs' | 'onRetry'> {
   readonly cluster: ClusterClient
-  readonly clock: Clock
   readonly groupId: string
   readonly topic: string
-  /** All of the topic. */
+  /** All partitions of the topic. */
   readonly partitions: readonly number[]
-  /** Where the group has committed nothing. */
+  /** The start position for partitions without a committed offset. */
   readonly start: Start
   readonly makeDeliver: (ranges: ReadonlyMap<number, Range>) => Deliver
-  readonly output: Sink
-  /** Resolves when the user has had enough; `isDone` says so then. */
+  /** Resolves to true once the delivered records are processed, so that their offsets can be committed. */
+  readonly flush: () => Promise<boolean>
+  /** Resolves when the caller interrupts the consumer; `isDone` must return true from then on. */
   readonly interrupted: Promise<void>
-  /** Gets what the user should know, a sentence each. */
+  /** Receives warnings. */
   readonly notice: (text: string) => void
 }
 
 const COMMIT_MS = 5000
-/** How long output that nobody takes holds up who has interrupted. */
-const OUTPUT_GRACE_MS = 1000
-/** Partitions that other members have yet to give up come with the next rebalance, which they learn by a heartbeat. */
+/** How long a blocked delivery may delay an interrupt. */
+const FLUSH_GRACE_MS = 1000
+/** Other members learn of a rebalance by heartbeat, and revoke their partitions only then. */
 const REBALANCE_WAIT_MS = 7000
 
 export class GroupConsumer {
   readonly #options: GroupConsumerOptions
   readonly #member: GroupMember
-  /** Of the partitions that we have: up to where the output was taken, and what the coordinator knows of that. */
-  readonly #written = new Map<number, number>()
+  /** Processed and committed offsets of the assigned partitions. */
+  readonly #processed = new Map<number, number>()
   readonly #committed = new Map<number, number>()
-  /** Where partitions began that had no commit then. */
+  /** Resolved start offsets of partitions that had no committed offset. */
   readonly #starts = new Map<number, number>()
   #ends: ReadonlyMap<number, Range> = new Map()
   #isRebalancing = false
@@ -50,13 +49,12 @@ export class GroupConsumer {
 
   constructor(options: GroupConsumerOptions) {
     this.#options = options
-    const { cluster, clock, groupId, topic, giveUpMs } = options
+    const { cluster, groupId, topic, retryTimeoutMs } = options
     this.#member = new GroupMember({
       cluster,
-      clock,
       groupId,
       topic,
-      retry: { totalMs: giveUpMs, pauseMs: 50, pauseMsMax: 1000 },
+      retry: { totalMs: retryTimeoutMs, pauseMs: 50, pauseMsMax: 1000 },
       onRebalance: () => {
         this.#isRebalancing = true
         this.#wake?.()
@@ -64,11 +62,11 @@ export class GroupConsumer {
     })
   }
 
-  /** Resolves at the end or when `isDone`, after it has committed and left. Rejects with errors that do not pass. */
+  /** Resolves at the end or when `isDone`, after committing and leaving the group. Rejects with a fatal error. */
   async run(): Promise<void> {
     const { cluster, topic, partitions, start } = this.#options
     this.#ends = await resolveRanges(cluster, topic, { start: { kind: 'end' }, partitions })
-    // What comes while we join is still read.
+    // Resolve the end before joining, so that records produced during the join are read.
     if (start.kind === 'end') for (const [partition, { end }] of this.#ends) this.#starts.set(partition, end)
     try {
       while (await this.#readOnce());
@@ -79,17 +77,17 @@ export class GroupConsumer {
     }
   }
 
-  /** From one rebalance to the next. False: that was all. */
+  /** Consumes for one generation. Returns true if the member must rejoin. */
   async #readOnce(): Promise<boolean> {
     const { isDone, interrupted } = this.#options
     this.#isRebalancing = false
-    this.#written.clear()
+    this.#processed.clear()
     this.#committed.clear()
     const partitions = await Promise.race([this.#member.join(), interrupted])
     if (!partitions || isDone()) return false
     const ranges = await this.#rangesOf(partitions)
-    for (const [partition, { next }] of ranges) this.#written.set(partition, next)
-    this.#commitLater()
+    for (const [partition, { next }] of ranges) this.#processed.set(partition, next)
+    this.#scheduleCommit()
     if (ranges.size === 0) await this.#waitForPartitions()
     else await this.#read(ranges)
     if (isDone() || !this.#isRebalancing) return false
@@ -98,47 +96,42 @@ export class GroupConsumer {
   }
 
   async #read(ranges: ReadonlyMap<number, Range>): Promise<void> {
-    const { cluster, clock, groupId, topic, stopsAtEnd, giveUpMs, onTrouble } = this.#options
+    const { cluster, topic, stopsAtEnd, retryTimeoutMs, onRetry } = this.#options
     const { isDone, interrupted, makeDeliver } = this.#options
     const deliver = makeDeliver(ranges)
     const consumer = new Consumer({
       cluster,
-      clock,
       topic,
       ranges,
       stopsAtEnd,
-      giveUpMs,
-      onTrouble,
+      retryTimeoutMs,
+      onRetry,
       isDone: () => isDone() || this.#isRebalancing,
-      wayOn: (partition, next) =>
-        `streambus group reset-offsets ${groupId} --topic ${topic}:${partition} --to-offset ${next} --execute`,
       deliver: fetched => this.#deliver(deliver, fetched, ranges)
     })
     const reading = consumer.run()
-    // It may end after the race, with nobody looking.
+    // It may reject after the race is decided.
     reading.catch(() => {})
-    await Promise.race([reading, interrupted.then(() => sleep(clock, OUTPUT_GRACE_MS))])
+    await Promise.race([reading, interrupted.then(() => sleep(cluster.clock, FLUSH_GRACE_MS))])
   }
 
   async #deliver(deliver: Deliver, fetched: Fetched, ranges: ReadonlyMap<number, Range>): Promise<void> {
-    const { output } = this.#options
     try {
       await deliver(fetched)
     } finally {
       const { next } = ranges.get(fetched.partition) as Range
-      await output.flushed()
-      if (!output.isBroken) this.#written.set(fetched.partition, next)
+      if (await this.#options.flush()) this.#processed.set(fetched.partition, next)
     }
   }
 
   async #waitForPartitions(): Promise<void> {
-    const { stopsAtEnd, interrupted, clock, notice, groupId } = this.#options
+    const { stopsAtEnd, interrupted, cluster, notice, groupId } = this.#options
     const changed = new Promise<void>(resolve => {
       this.#wake = resolve
     })
     const ends = [changed, interrupted]
-    await Promise.race(stopsAtEnd ? [...ends, sleep(clock, REBALANCE_WAIT_MS)] : ends)
-    if (stopsAtEnd && !this.#isRebalancing) notice(`the other members of group ${groupId} have all partitions`)
+    await Promise.race(stopsAtEnd ? [...ends, sleep(cluster.clock, REBALANCE_WAIT_MS)] : ends)
+    if (stopsAtEnd && !this.#isRebalancing) notice(`all partitions are assigned to other members of group ${groupId}`)
   }
 
   async #rangesOf(partitions: readonly number[]): Promise<Map<number, Range>> {
@@ -163,29 +156,29 @@ export class GroupConsumer {
     )
   }
 
-  /** Retention has gone on without the group, or the topic was made anew. */
+  /** Resets an out-of-range offset to the log start, as after retention or a recreated topic. */
   #within(log: { readonly first: number; readonly end: number }, wanted: number, partition: number): number {
     if (wanted >= log.first && wanted <= log.end) return wanted
     const { notice, topic } = this.#options
     notice(
-      `partition ${partition} of ${topic} has offsets ${log.first} … ${log.end}, the group was at ${wanted}; it goes on at ${log.first}`
+      `partition ${partition} of ${topic} has offsets ${log.first} … ${log.end}, but the group was at ${wanted}; resuming at ${log.first}`
     )
     return log.first
   }
 
-  #commitLater(): void {
+  #scheduleCommit(): void {
     this.#commitTimer?.cancel()
-    this.#commitTimer = this.#options.clock.after(COMMIT_MS, () => void this.#commitAgain())
+    this.#commitTimer = this.#options.cluster.clock.after(COMMIT_MS, () => void this.#autoCommit())
   }
 
-  async #commitAgain(): Promise<void> {
-    // What fails the next one takes along, or the last one says what is wrong.
+  async #autoCommit(): Promise<void> {
+    // The next commit includes these offsets, and the final commit reports a persistent error.
     await this.#commit().catch(() => {})
-    if (!this.#isRebalancing && !this.#options.isDone()) this.#commitLater()
+    if (!this.#isRebalancing && !this.#options.isDone()) this.#scheduleCommit()
   }
 
   async #commit(): Promise<void> {
-    const changed = new Map([...this.#written].filter(([partition, next]) => this.#committed.get(partition) !== next))
+    const changed = new Map([...this.#processed].filter(([partition, next]) => this.#committed.get(partition) !== next))
     if (!(await this.#member.commit(changed))) return
     for (const [partition, next] of changed) this.#committed.set(partition, next)
   }
@@ -195,7 +188,9 @@ export class GroupConsumer {
     try {
       await this.#commit()
     } catch (error) {
-      notice(`what was printed last is not committed, and group ${groupId} gets it again: ${(error as Error).message}`)
+      notice(
+        `the final offset commit failed, so group ${groupId} will receive the last records again: ${(error as Error).message}`
+      )
     }
   }
 }

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { BatchQueue } from '../../src/produce/batch-queue.ts'
+import { BatchQueue } from '../../src/producer/batch-queue.ts'
 
 type Event = 'push' | 'send' | 'take' | 'lose-answer' | 'lose-request'
 const EVENTS: readonly Event[] = ['push', 'send', 'take', 'lose-answer', 'lose-request']

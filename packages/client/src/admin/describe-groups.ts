@@ -2,26 +2,26 @@
 import {
   type ConsumerGroupDescribeResponse,
   consumerGroupDescribeApi,
+  DecodeError,
   type DescribeGroupsResponse,
   describeGroupsApi,
   Errors,
   errorByCode
 } from '@streambus/protocol'
-import type { TopicPartitions } from '@streambus/protocol/consumer-protocol'
+import { decodeAssignment, type TopicPartitions } from '@streambus/protocol/consumer-protocol'
 import { BrokerError, type ClusterClient, type Connection } from '@streambus/wire-client'
 import { fromCoordinators } from '../coordinators.ts'
-import { readAssignment } from './assignment.ts'
 
-export interface GroupMember {
+export interface MemberDescription {
   readonly memberId: string
   readonly instanceId: string | null
   readonly clientId: string
   /** As Kafka's tools print it, with Java's slash in front. */
   readonly host: string
-  /** Null: a protocol that we cannot read; `assignmentBytes` is all that is known. */
+  /** Null for a protocol other than the consumer's, for which only `assignmentBytes` is known. */
   readonly assignment: readonly TopicPartitions[] | null
   readonly assignmentBytes: number
-  /** Consumer protocol only: where the member is to arrive, and with which epoch it is there. */
+  /** Consumer protocol only: the target assignment and the member epoch. */
   readonly target: readonly TopicPartitions[] | null
   readonly epoch: number | null
 }
@@ -39,40 +39,38 @@ export interface GroupDescription {
   /** Consumer protocol only. */
   readonly epoch: number | null
   readonly assignmentEpoch: number | null
-  readonly members: readonly GroupMember[]
+  readonly members: readonly MemberDescription[]
 }
 
-/** The group, or why it cannot be told about: usually GROUP_ID_NOT_FOUND. */
+/** A group's description, or its error: usually GROUP_ID_NOT_FOUND. */
 export type Described =
   | { readonly groupId: string; readonly group: GroupDescription; readonly error: null }
   | { readonly groupId: string; readonly group: null; readonly error: BrokerError }
 
-type ClassicAnswer = DescribeGroupsResponse['groups'][number]
-type ConsumerAnswer = ConsumerGroupDescribeResponse['groups'][number]
+type ClassicResponse = DescribeGroupsResponse['groups'][number]
+type ConsumerResponse = ConsumerGroupDescribeResponse['groups'][number]
 
 /**
- * Describes groups of both protocols, in no order. Brokers that know the consumer protocol (KIP-848) are asked for that
- * first, because DescribeGroups shows such groups as dead. Errors of single groups are left to the caller, after those
- * that may pass were tried again.
+ * Describes groups of both protocols, in no particular order. ConsumerGroupDescribe (KIP-848) goes first, because
+ * DescribeGroups reports such groups as dead. Retriable errors are retried; other errors are returned per group.
  */
 export function describeGroups(cluster: ClusterClient, groupIds: readonly string[]): Promise<Described[]> {
-  return fromCoordinators(cluster, groupIds, async (connection, { nodeId, keys: asked }) => {
-    const consumer = await describeConsumer(connection, asked)
+  return fromCoordinators(cluster, groupIds, async (connection, { nodeId, keys: requested }) => {
+    const consumer = await describeConsumer(connection, requested)
     const found = consumer
       .filter(({ errorCode }) => errorCode !== Errors.GROUP_ID_NOT_FOUND.code)
-      .map(answer => describedOf(answer, () => fromConsumer(answer, nodeId)))
+      .map(response => describedOf(response, () => fromConsumer(response, nodeId)))
     const known = new Set(found.map(({ groupId }) => groupId))
-    const rest = asked.filter(groupId => !known.has(groupId))
+    const rest = requested.filter(groupId => !known.has(groupId))
     if (rest.length === 0) return found
     const { groups } = await connection.send(describeGroupsApi, { groups: rest })
-    return [...found, ...groups.map(answer => describedClassic(answer, nodeId))]
+    return [...found, ...groups.map(response => describedClassic(response, nodeId))]
   })
 }
 
 /** The error of a group that does not exist. */
 export function unknownGroup(groupId: string): BrokerError {
-  const detail = 'does not exist; `streambus group list` shows those that do'
-  return new BrokerError(Errors.GROUP_ID_NOT_FOUND, `group ${groupId}`, detail)
+  return new BrokerError(Errors.GROUP_ID_NOT_FOUND, `group ${groupId}`, 'does not exist')
 }
 
 export function isUnknownGroup({ error }: Described): boolean {
@@ -82,23 +80,23 @@ export function isUnknownGroup({ error }: Described): boolean {
 async function describeConsumer(
   connection: Connection,
   groupIds: readonly string[]
-): Promise<readonly ConsumerAnswer[]> {
+): Promise<readonly ConsumerResponse[]> {
   if (connection.versionOf(consumerGroupDescribeApi) === null) return []
   const request = { groupIds: [...groupIds], includeAuthorizedOperations: false }
   const { groups } = await connection.send(consumerGroupDescribeApi, request)
-  // A broker that speaks the API but has the protocol switched off refuses it for each group.
+  // A broker with the consumer protocol disabled returns this error for each group.
   return groups.filter(({ errorCode }) => errorCode !== Errors.UNSUPPORTED_VERSION.code)
 }
 
-function describedClassic(answer: ClassicAnswer, nodeId: number): Described {
-  const { groupId, errorCode, groupState } = answer
+function describedClassic(response: ClassicResponse, nodeId: number): Described {
+  const { groupId, errorCode, groupState } = response
   const isUnknown = errorCode === Errors.GROUP_ID_NOT_FOUND.code || (errorCode === 0 && groupState === 'Dead')
   if (isUnknown) return { groupId, group: null, error: unknownGroup(groupId) }
-  return describedOf(answer, () => fromClassic(answer, nodeId))
+  return describedOf(response, () => fromClassic(response, nodeId))
 }
 
 function describedOf(
-  { groupId, errorCode, errorMessage }: ClassicAnswer | ConsumerAnswer,
+  { groupId, errorCode, errorMessage }: ClassicResponse | ConsumerResponse,
   group: () => GroupDescription
 ): Described {
   if (errorCode === 0) return { groupId, group: group(), error: null }
@@ -107,8 +105,8 @@ function describedOf(
   return { groupId, group: null, error }
 }
 
-function fromClassic(answer: ClassicAnswer, coordinator: number): GroupDescription {
-  const { groupId, groupState, protocolType, protocolData } = answer
+function fromClassic(response: ClassicResponse, coordinator: number): GroupDescription {
+  const { groupId, groupState, protocolType, protocolData } = response
   const isConsumer = protocolType === 'consumer' || protocolType === ''
   return {
     groupId,
@@ -119,7 +117,7 @@ function fromClassic(answer: ClassicAnswer, coordinator: number): GroupDescripti
     coordinator,
     epoch: null,
     assignmentEpoch: null,
-    members: answer.members.map(({ memberId, groupInstanceId, clientId, clientHost, memberAssignment }) => ({
+    members: response.members.map(({ memberId, groupInstanceId, clientId, clientHost, memberAssignment }) => ({
       memberId,
       instanceId: groupInstanceId,
       clientId,
@@ -132,8 +130,8 @@ function fromClassic(answer: ClassicAnswer, coordinator: number): GroupDescripti
   }
 }
 
-function fromConsumer(answer: ConsumerAnswer, coordinator: number): GroupDescription {
-  const { groupId, groupState, assignorName, groupEpoch, assignmentEpoch } = answer
+function fromConsumer(response: ConsumerResponse, coordinator: number): GroupDescription {
+  const { groupId, groupState, assignorName, groupEpoch, assignmentEpoch } = response
   return {
     groupId,
     type: 'consumer',
@@ -143,7 +141,7 @@ function fromConsumer(answer: ConsumerAnswer, coordinator: number): GroupDescrip
     coordinator,
     epoch: groupEpoch,
     assignmentEpoch,
-    members: answer.members.map(({ memberId, instanceId, clientId, clientHost, ...member }) => ({
+    members: response.members.map(({ memberId, instanceId, clientId, clientHost, ...member }) => ({
       memberId,
       instanceId,
       clientId,
@@ -156,9 +154,26 @@ function fromConsumer(answer: ConsumerAnswer, coordinator: number): GroupDescrip
   }
 }
 
-function topicPartitions({ topicPartitions: all }: ConsumerAnswer['members'][number]['assignment']): TopicPartitions[] {
+function topicPartitions({
+  topicPartitions: all
+}: ConsumerResponse['members'][number]['assignment']): TopicPartitions[] {
   return all.map(({ topicName, partitions }) => ({
     topic: topicName,
     partitions: [...partitions].sort((a, b) => a - b)
   }))
+}
+
+/**
+ * A classic group member's assignment, with sorted partitions. Empty during a rebalance; null if it cannot be decoded.
+ */
+export function readAssignment(assignment: Buffer): readonly TopicPartitions[] | null {
+  if (assignment.length === 0) return []
+  try {
+    return decodeAssignment(assignment).partitions.map(({ topic, partitions }) => {
+      return { topic, partitions: partitions.toSorted((a, b) => a - b) }
+    })
+  } catch (error) {
+    if (error instanceof DecodeError) return null
+    throw error
+  }
 }

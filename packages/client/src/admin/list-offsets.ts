@@ -1,12 +1,12 @@
-// Asks partition leaders for the offsets at a given time, or for the first or next ones.
-import { Errors, errorByCode, listOffsetsApi, type MetadataResponse } from '@streambus/protocol'
+// Looks up offsets by timestamp, and log start and end offsets, from partition leaders.
+
+import { Errors, errorByCode, listOffsetsApi } from '@streambus/protocol'
 import { BrokerError, type ClusterClient } from '@streambus/wire-client'
+import type { MissingBrokers } from './missing-brokers.ts'
 
 /** Special timestamps of ListOffsets. */
 export const LATEST = -1
 export const EARLIEST = -2
-
-export type ErrorEntry = (typeof Errors)[keyof typeof Errors]
 
 /**
  * The offset of the first record at or after `timestampMs` (or EARLIEST, LATEST), by partition; −1 when there is no
@@ -21,9 +21,9 @@ export async function listOffsets(
     const byLeader = await groupByLeader(cluster, topic, options.partitions)
     const offsets = new Map<number, number>()
     for (const [nodeId, partitions] of byLeader) {
-      const answers = await ask(cluster, nodeId, new Map([[topic, partitions]]), options.timestampMs)
-      for (const { partition, errorCode, offset } of answers) {
-        if (errorCode !== 0) throw refused(topic, partition, errorCode)
+      const responses = await send(cluster, nodeId, new Map([[topic, partitions]]), options.timestampMs)
+      for (const { partition, errorCode, offset } of responses) {
+        if (errorCode !== 0) throw partitionError(topic, partition, errorCode)
         offsets.set(partition, offset)
       }
     }
@@ -31,7 +31,7 @@ export async function listOffsets(
   })
 }
 
-/** Partitions by the id of their leader. Throws BrokerError for one without leader. */
+/** Partitions by leader id. Throws BrokerError for an offline partition. */
 export async function groupByLeader(
   cluster: ClusterClient,
   topic: string,
@@ -50,9 +50,19 @@ export async function groupByLeader(
 /** Partitions by topic. */
 export type Partitions = ReadonlyMap<string, readonly number[]>
 
-/** Offsets of partitions; those that do not exist or have no leader are not in it. */
+/** Offsets by topic and partition. */
 export class LogOffsets {
   readonly #byTopic = new Map<string, Map<number, number>>()
+  /** Partitions that exist, but are offline or have an unreachable leader, as `topic-partition`. */
+  readonly #unavailable = new Set<string>()
+
+  markUnavailable(topic: string, partition: number): void {
+    this.#unavailable.add(`${topic}-${partition}`)
+  }
+
+  isUnavailable(topic: string, partition: number): boolean {
+    return this.#unavailable.has(`${topic}-${partition}`)
+  }
 
   set(topic: string, partition: number, offset: number): void {
     const partitions = this.#byTopic.get(topic)
@@ -66,42 +76,42 @@ export class LogOffsets {
 }
 
 /**
- * Offsets by time in many topics, one request per leader: the first record at or after `timestampMs`, −1 when there is
- * none; or EARLIEST, LATEST. Topics and partitions that are not there are left out. Throws BrokerError.
+ * Like `listOffsets`, for several topics. Deleted and offline partitions have no offset. With `missing`, unreachable
+ * leaders and the replicas of offline partitions are recorded there instead of failing the request. Throws BrokerError.
  */
-export function logOffsets(cluster: ClusterClient, wanted: Partitions, timestampMs: number): Promise<LogOffsets> {
+export function logOffsets(
+  cluster: ClusterClient,
+  wanted: Partitions,
+  timestampMs: number,
+  missing?: MissingBrokers
+): Promise<LogOffsets> {
   return cluster.retry(async () => {
     const found = new LogOffsets()
     if (wanted.size === 0) return found
     const { topics } = await cluster.metadata([...wanted.keys()])
-    for (const [nodeId, asked] of byLeader(topics, wanted)) {
-      for (const { topic, partition, errorCode, offset } of await ask(cluster, nodeId, asked, timestampMs)) {
+    const partitions = topics.flatMap(({ name, partitions: all }) => {
+      const indexes = new Set(wanted.get(name ?? ''))
+      return all.filter(each => indexes.has(each.partitionIndex)).map(each => ({ ...each, topic: name ?? '' }))
+    })
+    for (const [leaderId, led] of Map.groupBy(partitions, each => each.leaderId)) {
+      const byTopic = [...Map.groupBy(led, each => each.topic)]
+      const indexes = new Map(byTopic.map(([topic, own]) => [topic, own.map(each => each.partitionIndex)]))
+      const list = (): Promise<readonly Result[]> => send(cluster, leaderId, indexes, timestampMs)
+      if (leaderId < 0)
+        missing?.add(led.flatMap(each => (each.offlineReplicas.length > 0 ? each.offlineReplicas : each.replicaNodes)))
+      const results = leaderId < 0 ? null : await (missing?.request(leaderId, list) ?? list())
+      if (results === null) for (const { topic, partitionIndex } of led) found.markUnavailable(topic, partitionIndex)
+      for (const { topic, partition, errorCode, offset } of results ?? []) {
         if (errorCode === 0) found.set(topic, partition, offset)
-        // Deleted between the two requests.
-        else if (errorCode !== Errors.UNKNOWN_TOPIC_OR_PARTITION.code) throw refused(topic, partition, errorCode)
+        // The topic was deleted between the two requests.
+        else if (errorCode !== Errors.UNKNOWN_TOPIC_OR_PARTITION.code) throw partitionError(topic, partition, errorCode)
       }
     }
     return found
   })
 }
 
-function byLeader(topics: MetadataResponse['topics'], wanted: Partitions): Map<number, Map<string, number[]>> {
-  const leaders = new Map<number, Map<string, number[]>>()
-  for (const { name, partitions } of topics) {
-    const asked = new Set(wanted.get(name ?? ''))
-    for (const { partitionIndex, leaderId } of partitions) {
-      if (name === null || leaderId < 0 || !asked.has(partitionIndex)) continue
-      const ofLeader = leaders.get(leaderId) ?? new Map<string, number[]>()
-      const list = ofLeader.get(name)
-      if (list === undefined) ofLeader.set(name, [partitionIndex])
-      else list.push(partitionIndex)
-      leaders.set(leaderId, ofLeader)
-    }
-  }
-  return leaders
-}
-
-interface Answer {
+interface Result {
   readonly topic: string
   readonly partition: number
   readonly errorCode: number
@@ -109,12 +119,12 @@ interface Answer {
 }
 
 /** One request to one leader. */
-async function ask(
+async function send(
   cluster: ClusterClient,
   nodeId: number,
   wanted: Partitions,
   timestamp: number
-): Promise<readonly Answer[]> {
+): Promise<readonly Result[]> {
   const connection = await cluster.node(nodeId)
   const { topics } = await connection.send(listOffsetsApi, {
     replicaId: -1,
@@ -128,6 +138,6 @@ async function ask(
   )
 }
 
-function refused(topic: string, partition: number, errorCode: number): BrokerError {
+function partitionError(topic: string, partition: number, errorCode: number): BrokerError {
   return new BrokerError(errorByCode(errorCode), `partition ${partition} of ${topic}`)
 }

@@ -1,7 +1,7 @@
 import type { TopicPartitions } from '@streambus/protocol/consumer-protocol'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { ASSIGNOR_NAMES, assign, type Subscriber } from '../../src/consume/assignors.ts'
+import { ASSIGNOR_NAMES, assign, type Subscriber } from '../../src/consumer/assignors.ts'
 
 function member(
   memberId: string,

@@ -1,0 +1,49 @@
+// Lists the groups of all brokers.
+
+import { listGroupsApi } from '@streambus/protocol'
+import type { ClusterClient } from '@streambus/wire-client'
+import { check } from '../check.ts'
+import type { MissingBrokers } from './missing-brokers.ts'
+
+export interface ListedGroup {
+  readonly groupId: string
+  /** 'consumer', 'connect', …; empty for a group that only stores offsets. */
+  readonly protocolType: string
+  /** Empty for brokers before Kafka 2.6. */
+  readonly state: string
+  /** Lower case: 'classic', 'consumer', 'share', 'streams'. */
+  readonly type: string
+}
+
+const OFFSETS_TOPIC = '__consumer_offsets'
+
+/**
+ * The groups of all brokers, sorted by id. With `missing`, unavailable coordinators are recorded there instead of
+ * failing the request. Throws BrokerError.
+ */
+export function listGroups(cluster: ClusterClient, missing?: MissingBrokers): Promise<ListedGroup[]> {
+  return cluster.retry(async () => {
+    const { brokers, topics } = await cluster.metadata(missing === undefined ? [] : [OFFSETS_TOPIC])
+    // The groups of an offline offsets partition have no coordinator that would list them.
+    for (const { leaderId, replicaNodes } of topics[0]?.partitions ?? []) if (leaderId < 0) missing?.add(replicaNodes)
+    const lists = brokers.map(({ nodeId }) => {
+      const list = (): Promise<ListedGroup[]> => groupsOf(cluster, nodeId)
+      return missing?.request(nodeId, list) ?? list()
+    })
+    return (await Promise.all(lists)).flatMap(list => list ?? []).sort((a, b) => (a.groupId < b.groupId ? -1 : 1))
+  })
+}
+
+async function groupsOf(cluster: ClusterClient, nodeId: number): Promise<ListedGroup[]> {
+  const response = await (await cluster.node(nodeId)).send(listGroupsApi, { statesFilter: [], typesFilter: [] })
+  check(`groups of broker ${nodeId}`, response)
+  return response.groups.map(({ groupId, protocolType, groupState, groupType }) => {
+    // Brokers that do not report a type have only classic groups.
+    return { groupId, protocolType, state: groupState, type: groupType.toLowerCase() || 'classic' }
+  })
+}
+
+/** Whether OffsetFetch applies: share groups store their progress elsewhere. */
+export function hasCommittedOffsets({ type }: ListedGroup): boolean {
+  return type !== 'share'
+}

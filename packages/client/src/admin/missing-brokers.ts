@@ -1,0 +1,28 @@
+// Lets a request to several brokers return a partial result, and records which brokers it lacks.
+import { WireError } from '@streambus/wire-client'
+
+export class MissingBrokers {
+  readonly #ids = new Set<number>()
+
+  /** Sorted. Empty if the result is complete. */
+  get ids(): number[] {
+    return [...this.#ids].sort((a, b) => a - b)
+  }
+
+  add(nodeIds: readonly number[]): void {
+    for (const nodeId of nodeIds) this.#ids.add(nodeId)
+  }
+
+  /** Null if the broker is unreachable, or was found missing before. Error responses are thrown. */
+  async request<T>(nodeId: number, send: () => Promise<T>): Promise<T | null> {
+    if (this.#ids.has(nodeId)) return null
+    try {
+      return await send()
+    } catch (error) {
+      const isDown = error instanceof WireError && (error.retriable || error.failure === 'advertised-unreachable')
+      if (!isDown) throw error
+      this.#ids.add(nodeId)
+      return null
+    }
+  }
+}

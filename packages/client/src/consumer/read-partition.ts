@@ -1,0 +1,104 @@
+// Reads one partition with one Fetch request at a time, optionally as a read_committed consumer.
+import { type FetchResponse, fetchApi } from '@streambus/protocol'
+import {
+  type BatchRecord,
+  isControl,
+  isTransactional,
+  readLastOffset,
+  readProducerId,
+  readRecords,
+  walkBatches
+} from '@streambus/protocol/records'
+import type { ClusterClient, Connection } from '@streambus/wire-client'
+import { check } from '../check.ts'
+
+export type PartitionResponse = FetchResponse['responses'][number]['partitions'][number]
+
+interface PartitionRead {
+  readonly topic: string
+  readonly partition: number
+  readonly offset: number
+  /** `isolation.level=read_committed`. */
+  readonly isCommitted?: boolean
+  /** The leader returns at least one whole batch, however small this is. Default: 1 MiB. */
+  readonly bytesMax?: number
+}
+
+/** First version of Fetch that identifies topics by id (KIP-516). */
+const TOPIC_ID_VERSION = 13
+const FETCH_BYTES = 1 << 20
+/** A control record's key is a version and a type, 16 bits each. */
+const MARKER_TYPE_AT = 2
+const ABORT_MARKER = 0
+
+/** Identifies a topic as the connection's Fetch version requires. */
+export function fetchTopic(
+  connection: Connection,
+  topic: string,
+  topicId: string
+): { readonly topic: string } | { readonly topicId: string } {
+  return connection.requireVersion(fetchApi) >= TOPIC_ID_VERSION ? { topicId } : { topic }
+}
+
+/** Sends one Fetch to the leader, without waiting for new records. Throws BrokerError and WireError. */
+export async function fetchPartition(cluster: ClusterClient, read: PartitionRead): Promise<PartitionResponse> {
+  const { topic, partition, offset, isCommitted = false, bytesMax = FETCH_BYTES } = read
+  const { connection, topicId } = await cluster.leader(topic, partition)
+  const partitions = [{ partition, fetchOffset: offset, partitionMaxBytes: bytesMax }]
+  const response = await connection.send(fetchApi, {
+    maxWaitMs: 0,
+    minBytes: 0,
+    maxBytes: bytesMax,
+    isolationLevel: isCommitted ? 1 : 0,
+    topics: [{ ...fetchTopic(connection, topic, topicId), partitions }],
+    forgottenTopicsData: []
+  })
+  check(`topic ${topic}`, response)
+  const result = response.responses[0]?.partitions[0]
+  check(`partition ${partition} of ${topic} at offset ${offset}`, result)
+  return result
+}
+
+/** The records from `offset` to the high watermark, or to the last stable offset with `isCommitted`. Retries. */
+export async function readPartition(cluster: ClusterClient, read: PartitionRead): Promise<BatchRecord[]> {
+  const found: BatchRecord[] = []
+  for (let { offset } = read; ; ) {
+    const from = offset
+    const response = await cluster.retry(() => fetchPartition(cluster, { ...read, offset: from }))
+    const records = response.records ?? Buffer.alloc(0)
+    walkBatches(records, at => {
+      offset = readLastOffset(records, at) + 1
+    })
+    for (const batch of committedBatches(response)) {
+      if (isControl(batch, 0)) continue
+      for (const record of readRecords(batch)) if (record.offset >= from) found.push(record)
+    }
+    if (offset >= (read.isCommitted ? response.lastStableOffset : response.highWatermark)) return found
+  }
+}
+
+/** The batches of a response, without the aborted transactions that it lists. Commit markers are included. */
+export function committedBatches({
+  records,
+  abortedTransactions
+}: Pick<PartitionResponse, 'records' | 'abortedTransactions'>): Buffer[] {
+  if (records === null) return []
+  const pending = (abortedTransactions ?? []).toSorted((a, b) => a.firstOffset - b.firstOffset)
+  const abortedProducers = new Set<number>()
+  const batches: Buffer[] = []
+  walkBatches(records, (at, sizeBytes) => {
+    const batch = records.subarray(at, at + sizeBytes)
+    const producerId = readProducerId(batch, 0)
+    while (pending[0] !== undefined && pending[0].firstOffset <= readLastOffset(batch, 0)) {
+      abortedProducers.add(pending[0].producerId)
+      pending.shift()
+    }
+    if (isAbortMarker(batch)) abortedProducers.delete(producerId)
+    else if (!isTransactional(batch, 0) || !abortedProducers.has(producerId)) batches.push(batch)
+  })
+  return batches
+}
+
+function isAbortMarker(batch: Buffer): boolean {
+  return isControl(batch, 0) && readRecords(batch)[0]?.key?.readInt16BE(MARKER_TYPE_AT) === ABORT_MARKER
+}

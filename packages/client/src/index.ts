@@ -1,0 +1,30 @@
+export {
+  commitOffsets,
+  fetchCommitted,
+  type PartitionOffset
+} from './admin/committed-offsets.ts'
+export {
+  describeGroups,
+  type GroupDescription,
+  isUnknownGroup,
+  type MemberDescription,
+  readAssignment,
+  unknownGroup
+} from './admin/describe-groups.ts'
+export { hasCommittedOffsets, listGroups } from './admin/list-groups.ts'
+export { EARLIEST, LATEST, LogOffsets, listOffsets, logOffsets, type Partitions } from './admin/list-offsets.ts'
+export { MissingBrokers } from './admin/missing-brokers.ts'
+export { createTopic, createTopics, deleteTopic, type NewTopic } from './admin/topics.ts'
+export { check } from './check.ts'
+export { type ClientOptions, createClient, withClient } from './connect.ts'
+export { Consumer, CorruptPartitionsError } from './consumer/consumer.ts'
+export { GroupConsumer } from './consumer/group-consumer.ts'
+export type { Fetched } from './consumer/leader-fetcher.ts'
+export { type Range, resolveRanges, type Start, StartOutOfRangeError, startOffset } from './consumer/positions.ts'
+export { committedBatches, fetchPartition, readPartition } from './consumer/read-partition.ts'
+export { CorruptBatchError, walkRecords } from './consumer/walk-records.ts'
+export { coordinatorOf, findCoordinator, findCoordinators, fromCoordinators } from './coordinators.ts'
+export { BatchWriter, type Header, type RecordExtras } from './producer/batch-writer.ts'
+export { Producer } from './producer/producer.ts'
+export { initProducerId, type ProducerId } from './producer/producer-id.ts'
+export { TransactionalProducer } from './producer/transactional-producer.ts'

@@ -1,0 +1,80 @@
+// Keeps one partition's batches in order while several are in flight, and resends them after a failure.
+import { assert } from '@streambus/base'
+
+/**
+ * After a failure, nothing is sent until all in-flight batches have completed; then the unacknowledged ones are resent
+ * in order. With their sequence numbers, that writes each batch exactly once and in order.
+ *
+ * push → waiting → `next` → in flight → `succeeded` (removed) or `failed` (waiting again after `rewind`)
+ */
+export class BatchQueue<Batch> {
+  readonly #inFlightMax: number
+  /** In order: batches in flight or acknowledged ahead of an earlier one, then those waiting. */
+  readonly #batches: Batch[] = []
+  readonly #acked = new Set<Batch>()
+  /** The number of `#batches` sent since the last rewind. */
+  #sent = 0
+  #inFlight = 0
+  #hasFailed = false
+
+  constructor(inFlightMax: number) {
+    assert(inFlightMax > 0, 'a queue that sends nothing never empties')
+    this.#inFlightMax = inFlightMax
+  }
+
+  /** The number of unacknowledged batches. */
+  get count(): number {
+    return this.#batches.length - this.#acked.size
+  }
+
+  /** A failure came back and `rewind` has not been called since. */
+  get hasFailed(): boolean {
+    return this.#hasFailed
+  }
+
+  /** Time to `rewind`. */
+  get mustRewind(): boolean {
+    return this.#hasFailed && this.#inFlight === 0
+  }
+
+  get hasNext(): boolean {
+    return !this.#hasFailed && this.#inFlight < this.#inFlightMax && this.#sent < this.#batches.length
+  }
+
+  push(batch: Batch): void {
+    this.#batches.push(batch)
+  }
+
+  /** The batch to send now, or null. */
+  next(): Batch | null {
+    if (!this.hasNext) return null
+    const batch = this.#batches[this.#sent] as Batch
+    this.#sent++
+    this.#inFlight++
+    return batch
+  }
+
+  succeeded(batch: Batch): void {
+    this.#inFlight--
+    this.#acked.add(batch)
+    while (this.#batches.length > 0 && this.#acked.delete(this.#batches[0] as Batch)) {
+      this.#batches.shift()
+      this.#sent--
+    }
+  }
+
+  failed(): void {
+    this.#inFlight--
+    this.#hasFailed = true
+  }
+
+  /** Queues all unacknowledged batches again. */
+  rewind(): void {
+    assert(this.mustRewind, 'only after a failure, with nothing in flight')
+    const left = this.#batches.filter(batch => !this.#acked.has(batch))
+    this.#batches.splice(0, this.#batches.length, ...left)
+    this.#acked.clear()
+    this.#sent = 0
+    this.#hasFailed = false
+  }
+}
