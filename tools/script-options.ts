@@ -18,3 +18,8 @@ export function exitWithUsage(usage: string, problem = `invalid arguments: ${pro
   console.error(`${problem}\n${usage}`)
   process.exit(2)
 }
+
+/** For scripts inside packages, where the linter forbids `console`. */
+export function printLine(line: string): void {
+  process.stdout.write(`${line}\n`)
+}

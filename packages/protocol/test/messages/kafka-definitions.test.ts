@@ -17,27 +17,24 @@ const BELOW_KAFKAS_FLOOR = new Set([
   'DeleteTopicsResponse'
 ])
 
-// Versions that are in Kafka's trunk but not in 4.3. With the definitions of a release, only earlier ones are compared.
+// Versions that are in Kafka's trunk but not in 4.3. Trunk also changed their older fields.
 const FIRST_UNRELEASED: Readonly<Record<string, number>> = { TxnOffsetCommitRequest: 6, TxnOffsetCommitResponse: 6 }
 
 // Tagged fields that only StreamBus brokers send to each other.
 const OWN_FIELDS = /^FetchResponse\.responses\.partitions\.compaction\b/
 
-test.skipIf(definitionsMissing !== null).each(tables.map(table => [table.name, table] as const))(
+test.skipIf(definitionsMissing !== null).for(tables.map(table => [table.name, table] as const))(
   '%s is what Kafka defines, field by field',
-  (name, table) => {
+  ([name, table], { skip }) => {
     const definition = readDefinition(name)
     const valid = parseVersions(definition.validVersions)
-    const isClipped = FIRST_UNRELEASED[name] === valid.max + 1
-    const versions = isClipped ? { ...table.versions, max: valid.max } : table.versions
-    expect(versions.max).toBeLessThanOrEqual(valid.max)
+    skip(FIRST_UNRELEASED[name] === valid.max + 1, "needs the definitions of Kafka's trunk")
+    expect(table.versions.max).toBeLessThanOrEqual(valid.max)
     if (!BELOW_KAFKAS_FLOOR.has(name)) expect(table.versions.min).toBe(valid.min)
     const flexible = parseVersions(definition.flexibleVersions)
     expect(table.flexibleFrom).toBe(flexible.max < flexible.min ? Number.POSITIVE_INFINITY : flexible.min)
-    const rows = rowsOfTable(table.fields, versions)
-      .filter(({ path }) => !OWN_FIELDS.test(`${name}.${path}`))
-      .filter(row => !isClipped || row.versions !== 'never')
-    expect(rows).toEqual(rowsOfDefinition(definition, versions))
+    const rows = rowsOfTable(table.fields, table.versions).filter(({ path }) => !OWN_FIELDS.test(`${name}.${path}`))
+    expect(rows).toEqual(rowsOfDefinition(definition, table.versions))
   }
 )
 

@@ -1,6 +1,6 @@
 // Cuts the power at every step of recorded log workloads and checks each recovery (`npm run test:long crash`).
 
-import { exitWithUsage, parseOptions } from '../../../../tools/script-options.ts'
+import { exitWithUsage, parseOptions, printLine } from '../../../../tools/script-options.ts'
 import type { Recording } from './driver.ts'
 import { countImages, type Failure, parseCuts, printCuts, replayCuts, sweep } from './sweep.ts'
 import { record, WORKLOADS, type Workload } from './workloads.ts'
@@ -46,12 +46,12 @@ process.exitCode = values.cut === undefined ? sweepAll() : lookAgain(names[0] as
 
 function lookAgain(name: string, cuts: string): number {
   const failure = replayCuts(record(WORKLOADS[name] as Workload, seed), parseCuts(cuts))
-  console.log(failure === null ? 'nothing is wrong with it' : `${failure.step}: ${failure.message}`)
+  printLine(failure === null ? 'nothing is wrong with it' : `${failure.step}: ${failure.message}`)
   return failure === null ? 0 : 1
 }
 
 function sweepAll(): number {
-  console.log(`seed ${seed}`)
+  printLine(`seed ${seed}`)
   const startedMs = performance.now()
   const kinds = new Map<string, number>()
   let images = 0
@@ -62,8 +62,8 @@ function sweepAll(): number {
   }
   const seconds = (performance.now() - startedMs) / 1000
   const failures = [...kinds.values()].reduce((sum, count) => sum + count, 0)
-  console.log(`${images} images, ${(images / seconds).toFixed(0)} per second, ${failures} failures`)
-  for (const [kind, count] of kinds) console.log(`  ${count} × ${kind}`)
+  printLine(`${images} images, ${(images / seconds).toFixed(0)} per second, ${failures} failures`)
+  for (const [kind, count] of kinds) printLine(`  ${count} × ${kind}`)
   return failures === 0 ? 0 : 1
 }
 
@@ -80,7 +80,7 @@ function sweepOne(name: string, runSeed: number, kinds: Map<string, number>): nu
   const onFailure = (failure: Failure): void => show(name, runSeed, failure, kinds)
   const share = Math.min(1, imagesPerTrace / countImages(recording))
   const images = sweep(recording, { seed: runSeed, share, onFailure })
-  console.log(`${name}, seed ${runSeed}: ${recording.trace.operations.length} operations, ${images} images`)
+  printLine(`${name}, seed ${runSeed}: ${recording.trace.operations.length} operations, ${images} images`)
   return images
 }
 
@@ -91,8 +91,8 @@ function show(name: string, runSeed: number, failure: Failure, kinds: Map<string
   const known = kinds.get(kind) ?? 0
   kinds.set(kind, known + 1)
   if (known > 0 || kinds.size > FAILURES_SHOWN) return
-  console.log(`FAILED ${name}, ${step}: ${message}`)
-  if (isBeyondJournal) console.log('  (names were lost in an order that a journal would not allow)')
+  printLine(`FAILED ${name}, ${step}: ${message}`)
+  if (isBeyondJournal) printLine('  (names were lost in an order that a journal would not allow)')
   const cut = cuts.length === 0 ? '' : ` --cut ${printCuts(cuts)}`
-  console.log(`  npm run test:long crash -- --workload ${name} --seed ${runSeed}${cut}`)
+  printLine(`  npm run test:long crash -- --workload ${name} --seed ${runSeed}${cut}`)
 }

@@ -1,5 +1,6 @@
 // Runs the model-based test with many seeds, and shortens a failing run to its essential steps.
 import fc from 'fast-check'
+import { printLine } from '../../../../tools/script-options.ts'
 import { run } from './runner.ts'
 import { runs as anyRun, type Run } from './step.ts'
 
@@ -34,12 +35,12 @@ export function findFailure({ runs, seed, steps, path }: ModelOptions): { report
 
 /** Returns the exit code. */
 export function modelRuns(options: ModelOptions): number {
-  console.log(`seed ${options.seed}`)
+  printLine(`seed ${options.seed}`)
   const startedMs = performance.now()
   const failure = findFailure(options)
   const seconds = (performance.now() - startedMs) / 1000
-  if (failure !== null) console.log(failure.report)
-  console.log(
+  if (failure !== null) printLine(failure.report)
+  printLine(
     `${options.runs} runs of up to ${options.steps} steps, ${seconds.toFixed(1)} s: ${failure === null ? 'nothing is wrong' : 'FAILED'}`
   )
   return failure === null ? 0 : 1
