@@ -33,7 +33,9 @@ export async function getText(address: AdminAddress, path: string, timeoutMs: nu
 
 export interface Question {
   readonly path: string
-  /** Sent as JSON, with POST. */
+  /** Default: POST with a body, GET without. */
+  readonly method?: 'PUT' | 'DELETE' | undefined
+  /** Sent as JSON. */
   readonly body?: unknown
   readonly headers?: Readonly<Record<string, string>>
 }
@@ -75,7 +77,7 @@ async function request(address: AdminAddress, question: Question, timeoutMs: num
     headers,
     timeout: timeoutMs,
     agent: false,
-    method: body === undefined ? 'GET' : 'POST'
+    method: question.method ?? (body === undefined ? 'GET' : 'POST')
   }
   const trust = security?.tls ?? { checksHostName: true, checksCertificate: true }
   const { request: open } = isTls ? (await import('node:https')).default : http

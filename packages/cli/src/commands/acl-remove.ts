@@ -5,7 +5,8 @@ import {
   PATTERN_CODES,
   PERMISSION_CODES,
   principalOf,
-  RESOURCE_CODES
+  RESOURCE_CODES,
+  WILDCARD
 } from '@streambus/broker/access-rules'
 import { check } from '@streambus/client'
 import { deleteAclsApi } from '@streambus/protocol'
@@ -18,6 +19,11 @@ import { printJson } from '../output/table.ts'
 
 export interface AclRemoveOptions extends ResourceOptions {
   readonly yes?: boolean
+  /** Without it, an omitted `prefix`, `deny` or `host` matches any value. */
+  readonly exact?: boolean
+  readonly prefix?: boolean
+  readonly deny?: boolean
+  readonly host?: string
 }
 
 /** Matches resource names exactly: `--topic orders` does not remove wildcard ACLs. */
@@ -50,8 +56,12 @@ function chosenBy({ args, options }: Call<AclRemoveOptions>): (rule: AclRule) =>
   const principal = principalOf(name)
   const operations = new Set(words.flatMap(word => word.split(',')).map(operationOf))
   const resources = resourcesOf(options)
+  const { exact = false, prefix = false, deny = false, host } = options
   return rule =>
     rule.principal === principal &&
+    (!(exact || prefix) || rule.patternType === (prefix && rule.resourceType !== 'CLUSTER' ? 'PREFIXED' : 'LITERAL')) &&
+    (!(exact || deny) || rule.permission === (deny ? 'DENY' : 'ALLOW')) &&
+    (!(exact || host !== undefined) || rule.host === (host ?? WILDCARD)) &&
     (operations.size === 0 || operations.has(rule.operation)) &&
     (resources.length === 0 ||
       resources.some(({ type, name: resource }) => rule.resourceType === type && rule.resourceName === resource))

@@ -1,29 +1,34 @@
 // `streambus schema register`: registers a file as the next version of a subject, or checks its compatibility.
 import fs from 'node:fs'
 import path from 'node:path'
+import { buffer } from 'node:stream/consumers'
 import { decodeText } from '@streambus/base'
 import type { AdminOption } from '../admin-port.ts'
 import { ExitCode } from '../exit-codes.ts'
-import type { Call } from '../io.ts'
+import type { Call, Io } from '../io.ts'
 import { printIndented, printJson } from '../output/table.ts'
 import { referenceOf } from '../schema/reference.ts'
 import { SchemaRegistry } from '../schema/registry.ts'
 import { UsageError } from '../usage-error.ts'
 
 const TYPES: Readonly<Record<string, string>> = { '.avsc': 'AVRO', '.json': 'JSON', '.proto': 'PROTOBUF' }
+const STDIN = '-'
 
 interface Options extends AdminOption {
   readonly dryRun?: boolean
+  readonly type?: string
   readonly reference?: readonly string[]
 }
 
 export async function schemaRegister(call: Call<Options>): Promise<number> {
   const { io, args, options } = call
-  const [subject = '', file = ''] = args
-  const schemaType = TYPES[path.extname(file).toLowerCase()]
-  if (schemaType === undefined)
-    throw new UsageError(`${file} must have one of the extensions ${Object.keys(TYPES).join(', ')}`)
-  const schema = readText(file)
+  const [subject = '', source = ''] = args
+  const file = source === STDIN ? 'standard input' : source
+  const schemaType = options.type?.toUpperCase() ?? TYPES[path.extname(source).toLowerCase()]
+  if (schemaType === undefined) {
+    throw new UsageError(`${file} must have one of the extensions ${Object.keys(TYPES).join(', ')}, or pass --type`)
+  }
+  const schema = await readText(io, source)
   if (schema.trim() === '') throw new Error(`${file} is empty`)
   const registry = await SchemaRegistry.of(call)
   const references = await Promise.all((options.reference ?? []).map(text => referenceOf(text, registry)))
@@ -46,9 +51,9 @@ export async function schemaRegister(call: Call<Options>): Promise<number> {
   return ExitCode.ok
 }
 
-function readText(file: string): string {
+async function readText({ stdin }: Io, file: string): Promise<string> {
   try {
-    return decodeText(fs.readFileSync(file)).replace(/\r\n?/g, '\n')
+    return decodeText(file === STDIN ? await buffer(stdin) : fs.readFileSync(file)).replace(/\r\n?/g, '\n')
   } catch (error) {
     throw new UsageError(`${file} cannot be read: ${(error as Error).message}`)
   }

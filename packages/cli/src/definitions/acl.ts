@@ -62,6 +62,10 @@ function defineAdd(definition: Definition, acl: Command): void {
 function defineRemove(definition: Definition, acl: Command): void {
   withResources(acl.command('remove <principal> [operation...]'))
     .description('remove the ACLs of a principal, optionally filtered by operation or resource')
+    .option('--exact', 'only the ACLs that acl add creates with the same arguments')
+    .option('--prefix', 'only prefixed ACLs')
+    .option('--deny', 'only deny ACLs')
+    .option('--host <address>', 'only ACLs for this IP address')
     .option('-y, --yes', 'skip the confirmation prompt')
     .action(lazy(definition, async () => (await import('../commands/acl-remove.ts')).aclRemove))
     .addHelpText(

@@ -1,9 +1,10 @@
 // Arguments and help of the `streambus schema` commands.
+import { type Command, Option } from 'commander'
 import { collect, type Definition, examples, lazy, whole } from './define.ts'
 
 const SUBJECTS = "A topic's subjects are TOPIC-value for its values and TOPIC-key for its keys."
 
-/** `schema list|show|register|types` */
+/** `schema list|show|register|compatibility|delete|types` */
 export function defineSchema(definition: Definition): void {
   const schema = definition.program.command('schema').description('manage schemas in the schema registry')
   schema.addHelpText('after', `${examples([['streambus schema types orders > orders.ts', '']])}\n\n${SUBJECTS}`)
@@ -23,7 +24,14 @@ export function defineSchema(definition: Definition): void {
 
   schema
     .command('register <subject> <file>')
-    .description('register a file (.avsc, .json, .proto) as the next version of a subject')
+    .description('register a file (.avsc, .json, .proto, or - for standard input) as the next version of a subject')
+    .addOption(
+      new Option('--type <format>', 'the schema format (default: from the file extension)').choices([
+        'avro',
+        'json',
+        'protobuf'
+      ])
+    )
     .option(
       '--reference <name=subject>',
       'a schema reference: the name used in the file, and SUBJECT or SUBJECT:VERSION (repeatable)',
@@ -40,10 +48,29 @@ export function defineSchema(definition: Definition): void {
         'If the admin port requires a token, set STREAMBUS_ADMIN_TOKEN; if it requires a user, pass --command-config.'
     )
 
+  defineChanges(definition, schema)
+
   schema
     .command('types <topic>')
     .description("generate TypeScript types from a topic's schema (Avro, JSON Schema)")
     .option('--key', 'use the key schema instead of the value schema')
     .action(lazy(definition, async () => (await import('../commands/schema-types.ts')).schemaTypes))
     .addHelpText('after', examples([['streambus schema types orders > orders.ts', '']]))
+}
+
+function defineChanges(definition: Definition, schema: Command): void {
+  schema
+    .command('compatibility [subject]')
+    .description("show or change the compatibility level of a subject, or the registry's default")
+    .option('--set <level>', 'NONE, BACKWARD, FORWARD or FULL; the last three also with _TRANSITIVE')
+    .addOption(new Option('--reset', 'remove the configuration, so that the default applies').conflicts('set'))
+    .action(lazy(definition, async () => (await import('../commands/schema-compatibility.ts')).schemaCompatibility))
+    .addHelpText('after', examples([['streambus schema compatibility orders-value --set FULL', '']]))
+
+  schema
+    .command('delete <subject>')
+    .description('soft-delete a subject or one version; consumers can still fetch the schemas by id')
+    .option('--number <n>', 'only this version', whole('--number', 1))
+    .action(lazy(definition, async () => (await import('../commands/schema-delete.ts')).schemaDelete))
+    .addHelpText('after', examples([['streambus schema delete orders-value --number 2', '']]))
 }

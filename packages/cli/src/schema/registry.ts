@@ -39,9 +39,9 @@ export class SchemaRegistry {
   }
 
   /** Throws with the registry's message on an error status. */
-  async ask<T>(path: string, body?: unknown): Promise<T> {
+  async ask<T>(path: string, body?: unknown, method?: 'PUT' | 'DELETE'): Promise<T> {
     const headers = this.#token === undefined ? {} : { Authorization: `Bearer ${this.#token}` }
-    const { status, json } = await askJson(this.#address, { path, body, headers }, this.#timeoutMs)
+    const { status, json } = await askJson(this.#address, { path, body, headers, method }, this.#timeoutMs)
     if (status < 400) return json as T
     const { message = `HTTP status ${status}` } = json as { readonly message?: string }
     throw new Error(
