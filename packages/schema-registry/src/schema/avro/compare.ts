@@ -129,7 +129,7 @@ function fieldRequirements(
   return sources.map(({ type }) => resolves(field.type, type, `${path}/type`))
 }
 
-/** The branches of each union by name, and by full name or alias after a dot, so that wide unions compare in linear time. */
+/** The branches of each union by name, and by full name or alias after a dot, so that wide unions compare quickly. */
 const BRANCHES = new WeakMap<AvroUnion, ReadonlyMap<string, readonly { readonly branch: AvroType }[]>>()
 
 /** The branches that the name rule does not exclude, those that match the writer's full name first. */
