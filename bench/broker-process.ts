@@ -91,8 +91,7 @@ export class BrokerProcess {
 
   /** Processor time that it has used since its start. */
   cpuMs(): number {
-    const fields = fs.readFileSync(`/proc/${this.pid}/stat`, 'latin1').split(') ').at(-1)?.split(' ') ?? []
-    return (Number(fields[11]) + Number(fields[12])) * MS_PER_TICK
+    return cpuMsOf(this.pid)
   }
 
   /** Stops it as an operator does and removes its data. Throws when it does not end with code 0. */
@@ -134,4 +133,9 @@ async function becomesReady(child: ChildProcess, address: Address): Promise<void
     await sleep(2)
   }
   throw new Error(`the broker was not ready after ${READY_MS_MAX} ms`)
+}
+
+export function cpuMsOf(pid: number): number {
+  const fields = fs.readFileSync(`/proc/${pid}/stat`, 'latin1').split(') ').at(-1)?.split(' ') ?? []
+  return (Number(fields[11]) + Number(fields[12])) * MS_PER_TICK
 }

@@ -5,6 +5,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'bench/console': 'Console performance in a real browser',
   'bench/groups': 'Consumer groups',
   'bench/kafka': 'Comparison with Apache Kafka',
+  'bench/lag': 'The freshness and cost of cluster-wide lag',
   'bench/overhead': 'The CPU cost of metrics',
   'bench/schemas': 'The schema registry with many subjects',
   'bench/scrape': 'The cost of scraping many series',

@@ -1,9 +1,8 @@
-// Brokers of a cluster end in several ways while real clients read in groups (`npm run test:failover:groups`).
-
+// Brokers fail in several ways while real clients consume in groups (`npm run test:long failover-groups`).
 import path from 'node:path'
-import { parseArgs } from 'node:util'
 import { findCoordinator } from '@streambus/client'
 import { createTopics, SeededPrng, startCluster, tempDir } from '@streambus/testkit'
+import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
 import { Cleanup } from '../durability/cleanup.ts'
 import { ENDS } from './ends.ts'
 import { allInSync, clientOf } from './partitions.ts'
@@ -17,7 +16,17 @@ const SETTLE_MS = 2_000
 /** librdkafka takes so long to forget that it could not reach a broker, which may be the next one to lead. */
 const REST_MS = 10_000
 
-const { values } = parseArgs({
+const USAGE = `usage: npm run test:long failover-groups -- [options]
+
+Reports how long consumer groups pause when a broker fails, and any records that they miss.
+
+  --client NAME  repeatable; of ${Object.keys(READERS).join(', ')} (default: all)
+  --how FAULT    ${Object.keys(ENDS).join(', ')} (default kill)
+  --times N      the number of faults (default 100)
+  --seed N       the random seed (default: from the clock)
+  --verbose      prints each step`
+
+const { values } = parseOptions(USAGE, {
   options: {
     client: { type: 'string', multiple: true, default: Object.keys(READERS) },
     how: { type: 'string', default: 'kill' },
@@ -29,11 +38,7 @@ const { values } = parseArgs({
 const end = ENDS[values.how]
 const [times, seed] = [Number(values.times), Number(values.seed)]
 if (end === undefined || !values.client.every(name => name in READERS) || !Number.isSafeInteger(times + seed)) {
-  const known = Object.keys(READERS).join('|')
-  console.error(
-    `usage: [--client ${known}]... [--how ${Object.keys(ENDS).join('|')}] [--times N] [--seed N] [--verbose]`
-  )
-  process.exit(2)
+  exitWithUsage(USAGE)
 }
 
 const cleanup = new Cleanup()

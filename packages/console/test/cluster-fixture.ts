@@ -105,7 +105,7 @@ async function createTopics({ brokers }: TestCluster, assignments: Assignments):
     const connection = await Connection.open({ address, clientId: 'console-fixture' })
     const response = await connection
       .send(createTopicsApi, { topics, timeoutMs: TIMEOUT_MS, validateOnly: false })
-      .finally(() => connection.close())
+      .finally(() => connection.destroy())
     const failed = response.topics.find(({ errorCode }) => ![0, Errors.TOPIC_ALREADY_EXISTS.code].includes(errorCode))
     if (failed !== undefined) throw new Error(`topic ${failed.name} was not created: ${failed.errorMessage}`)
   }

@@ -13,6 +13,11 @@ export interface ClusterBroker {
   readonly adminUrl: string
   /** Neither stopped nor paused. */
   readonly isRunning: boolean
+  /**
+   * Undefined for a broker in memory.
+   * @internal
+   */
+  readonly pid?: number
   /** Like `kill -9`. Does nothing if the broker is not running. */
   kill(): Promise<void>
   /** Graceful shutdown: leadership has moved when this resolves. Does nothing if the broker is not running. */
@@ -41,6 +46,9 @@ export async function processBroker(nodeId: number, options: ClusterBrokerOption
     nodeId,
     bootstrap: broker.bootstrap,
     adminUrl: broker.adminUrl,
+    get pid() {
+      return broker.pid
+    },
     get isRunning() {
       return broker.isRunning && !isPaused
     },

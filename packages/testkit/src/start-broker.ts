@@ -129,6 +129,8 @@ async function start(
     config,
     disk,
     clock,
+    // Temporary data is never reopened, so its history need not be stored.
+    ...(temporary !== null && { historyBackend: null }),
     // A worker thread cannot access an in-memory disk.
     ...(isMemory ? { compaction: inlineRunner(disk, clock) } : {}),
     prng,

@@ -16,7 +16,7 @@ async function createTopics(cluster: SimCluster): Promise<TopicRef[]> {
   const topics: TopicRef[] = []
   for (const [at, replicas] of [[1], [2, 3], [4, 5, 2]].entries()) {
     const topic = await cluster.admin.createTopic({ name: `rf${at + 1}`, assignment: [replicas] })
-    await cluster.produce({ topic, index: 0 }, [...'0123456789'])
+    await cluster.produce({ topic, index: 0 }, '0123456789'.split(''))
     topics.push(topic)
   }
   return topics
@@ -148,7 +148,7 @@ test('a stalled and a slow group get their status and trend from remote partitio
   withSimCluster(FIVE, async cluster => {
     const [rf1] = await createTopics(cluster)
     for (let step = 0; step < 12; step++) {
-      await cluster.produce({ topic: rf1!, index: 0 }, [...'0123456789'])
+      await cluster.produce({ topic: rf1!, index: 0 }, '0123456789'.split(''))
       for (const id of GROUPS) await commit(cluster, id, { rf1: 2 })
       for (const id of GROUPS) await commit(cluster, `slow-${id}`, { rf1: step })
       await cluster.sleep(7_000)

@@ -85,8 +85,7 @@ export function produceHandler(dependencies: ProduceDependencies): Handler<Produ
 /** Appends a batch of the broker's own PartitionWriter as a request with acks=all would. The caller checks the ACLs. */
 export async function produceBatch(
   dependencies: Omit<ProduceDependencies, 'tellLeaders'>,
-  topic: string,
-  index: number,
+  { topic, index }: { readonly topic: string; readonly index: number },
   records: Buffer,
   timeoutMs: number
 ): Promise<ProduceResult> {

@@ -18,7 +18,7 @@ export async function fromLeaders<Item extends PartitionId, Result>(
   items: readonly Item[],
   request: (leader: number, page: readonly Item[]) => Promise<readonly (Result | null)[] | null>
 ): Promise<(Result | null)[]> {
-  const results = new Array<Result | null>(items.length).fill(null)
+  const results = items.map((): Result | null => null)
   const byLeader = Map.groupBy(items.keys(), at => partitionIn(image, items[at] as Item)?.leader ?? -1)
   byLeader.delete(-1)
   const collect = async ([leader, positions]: [number, number[]]): Promise<void> => {

@@ -56,7 +56,10 @@ export function createDataAccess(options: DataAccessOptions): DataAccess {
     probe: SILENT_PARTITION_PROBE
   }
   const localReader = new LocalReader(partitions)
-  const localWriter = new LocalWriter({ partitions, produce: (...request) => produceBatch(produce, ...request) })
+  const localWriter = new LocalWriter({
+    partitions,
+    produce: (topic, index, ...batch) => produceBatch(produce, { topic, index }, ...batch)
+  })
   const handlers = {
     ...partitionRpcHandlers(localReader, localWriter),
     ...offsetResetHandlers(groups, image),

@@ -4,6 +4,7 @@ import type { MetricKey } from '@streambus/metrics'
 /** Tests, below `packages/`, that move what an ordinary scenario does not: errors, short waits, other brokers. */
 const BY_TEST: Readonly<Record<string, readonly MetricKey[]>> = {
   'broker/test/observability/bind-lag.test.ts': ['consumerGroupLostRecords'],
+  'cli/test/cluster-lag.test.ts': ['consumerGroupLagUnknownPartitions'],
   'testkit/test/schemas/validation.test.ts': ['schemaIdFailures'],
   'broker/test/observability/bind-state.test.ts': [
     'recoveryRemaining',
