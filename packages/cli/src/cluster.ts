@@ -30,17 +30,17 @@ export async function withCluster<T>(
     if (isStopped()) throw error
     sayTryingAgain(call, error)
   }
-  try {
-    return await withClient({ ...clientOptions(call), onRetry }, run)
-  } catch (error) {
-    const cause = !isStopped() && mayLackQuorum(error) ? await findQuorumError(call) : null
-    if (cause instanceof Error) (error as Error).message += `; ${cause.message}`
-    throw error
-  }
+  return withClient({ ...clientOptions(call), onRetry }, run)
+}
+
+/** Appends the diagnosis to a command's error if a lost metadata quorum caused it. */
+export async function explainQuorumLoss(call: Call<unknown>, error: Error): Promise<void> {
+  const cause = mayLackQuorum(error) ? await findQuorumError(call) : null
+  if (cause instanceof Error) error.message += `; ${cause.message}`
 }
 
 /** Null if the cluster has a quorum; 'unknown' if it cannot be checked, for example without permission. */
-export function findQuorumError(call: Call): Promise<BrokerError | null | 'unknown'> {
+export function findQuorumError(call: Call<unknown>): Promise<BrokerError | null | 'unknown'> {
   const options = { ...clientOptions(call), ...PROBE }
   return withClient(options, quorumError).catch(() => 'unknown' as const)
 }
@@ -52,7 +52,7 @@ function mayLackQuorum(error: unknown): boolean {
   return error instanceof BrokerError && QUORUM_SYMPTOMS.has(error.errorName) && !isExplained
 }
 
-function clientOptions({ io, options }: Call): ClientOptions {
+function clientOptions({ io, options }: Call<unknown>): ClientOptions {
   return {
     bootstrap: bootstrapAddresses(options.bootstrap),
     clientId: CLIENT_ID,

@@ -33,7 +33,11 @@ export function lazy<Options>(definition: Definition, load: () => Promise<Body<O
         args: command.args,
         options: { ...options, ...(await clientOptions(definition, options)), isTimeoutGiven }
       }
-      return body(call)
+      return body(call).catch(async (error: Error) => {
+        const isFromCluster = error.name === 'BrokerError' || error.name === 'WireError'
+        if (isFromCluster) await (await import('../cluster.ts')).explainQuorumLoss(call, error)
+        throw error
+      })
     }
   }
 }

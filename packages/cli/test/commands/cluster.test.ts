@@ -86,6 +86,8 @@ test('without a metadata quorum, every command that needs the controller names t
     const command = (line: string) => run(['-b', first?.bootstrap ?? '', '--admin', 'none', ...line.split(' ')])
     await Promise.all(others.map(broker => broker.kill()))
     const explanation = /no metadata quorum: 1 of 3 voters reachable.*unreachable: broker 2, 3.*start at least 1 of/s
+    // The survivor may not have noticed the loss yet.
+    expect((await command('topic create early')).stderr).toMatch(explanation)
     const isLost = async () => expect((await command('cluster status')).stdout.toString()).toMatch(explanation)
     await vi.waitFor(isLost, { timeout: 60_000, interval: 200 })
     const changes = [
