@@ -3,7 +3,7 @@
 import { errors, RegistryError } from '../errors.ts'
 import { metadataOf, ruleSetOf } from '../log/contract.ts'
 import { referencesOf } from '../log/records.ts'
-import type { SchemaRequest } from '../registry/lookup.ts'
+import type { SchemaRequest } from '../registry/parsed-schemas.ts'
 import { SCHEMA_TYPES } from '../registry/parsed-schemas.ts'
 import type { Registered } from '../registry/register.ts'
 import type { JsonObject } from '../schema/json-text.ts'

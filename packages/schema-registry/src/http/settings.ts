@@ -1,5 +1,7 @@
 // The `/config` and `/mode` routes, for the registry, a context or a subject.
+
 import { errors } from '../errors.ts'
+import { updateMode } from '../registry/delete.ts'
 import {
   configInScope,
   deleteConfig,
@@ -8,8 +10,7 @@ import {
   modeNamed,
   ownConfig,
   ownMode,
-  updateConfig,
-  updateMode
+  updateConfig
 } from '../registry/settings.ts'
 import type { Json } from '../schema/json-text.ts'
 import { isValidSubject, normalizeSubject } from '../subject-name.ts'

@@ -1,9 +1,10 @@
 // `/subjects` and `/compatibility`: the versions of a subject.
 import { errors, RegistryError } from '../errors.ts'
 import { deleteSubject, deleteVersion } from '../registry/delete.ts'
-import { inheritContract, Lookup } from '../registry/lookup.ts'
+import { inheritContract } from '../registry/inheritance.ts'
+import { Lookup } from '../registry/lookup.ts'
 import { Registration } from '../registry/register.ts'
-import { configInScope, rulesFor } from '../registry/settings.ts'
+import { rulesFor } from '../registry/settings.ts'
 import type { Json, JsonObject } from '../schema/json-text.ts'
 import { isSerialized } from '../schema/protobuf/format.ts'
 import type { RegistryState, SchemaVersion } from '../state.ts'
@@ -176,7 +177,7 @@ class SubjectRoutes {
       const registration = new Registration(registry.schemas, state)
       const candidate = registration.candidate(request, subject, call.flag('normalize'))
       registration.validate(candidate, subject)
-      const inherited = inheritContract(request, state.latest(subject), configInScope(state, subject))
+      const inherited = inheritContract(state, subject, request)
       return registration.problems(candidate.parsed, subject, compared, inherited)
     })
     probe.compatibilityChecked(rulesFor(state, subject).level, problems.length === 0)

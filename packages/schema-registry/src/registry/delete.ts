@@ -1,11 +1,64 @@
-// Soft deletes, after which ids still resolve, and hard deletes. A referenced version cannot be deleted.
+// Removes versions: soft deletes, after which ids still resolve, hard deletes, and the purge before an import.
+import { errors, type RegistryError } from '../errors.ts'
+import type { Mode, RegistryRecord } from '../log/records.ts'
+import type { RegistryState, SchemaVersion } from '../state.ts'
+import { contextOf, contextPrefix, GLOBAL_CONTEXT, parseSubject } from '../subject-name.ts'
+import { type Decision, tombstoneOf } from './decision.ts'
+import { modeInScope, readOnly } from './settings.ts'
 
-import { errors } from '../errors.ts'
-import type { RegistryRecord } from '../log/records.ts'
-import type { RegistryState } from '../state.ts'
-import { contextPrefix } from '../subject-name.ts'
-import type { Decision } from './decision.ts'
-import { rejectIfReadOnly } from './settings.ts'
+type Removal = 'soft-version' | 'soft-subject' | 'hard-version' | 'hard-subject' | 'purge'
+
+interface Target extends SchemaVersion {
+  readonly isReadOnly: boolean
+  readonly referrers: readonly SchemaVersion[]
+}
+
+interface Obstacle {
+  readonly blocks: readonly Removal[]
+  readonly isPresent: (target: Target) => boolean
+  readonly error: (target: Target) => RegistryError
+}
+
+const isLive = ({ isDeleted }: SchemaVersion): boolean => !isDeleted
+const isDeleted = (version: SchemaVersion): boolean => !isLive(version)
+const outside = ({ referrers, subject }: Target) => referrers.filter(other => other.subject !== subject)
+const referenced = ({ subject, version }: Target): RegistryError => errors.referenceExists(subject, version)
+
+/**
+ * What keeps one version from being removed; the first obstacle is the response. A soft-deleted referrer can be
+ * restored, so it blocks a hard delete. Referrers within a subject go together with it.
+ */
+const OBSTACLES: readonly Obstacle[] = [
+  { blocks: ['soft-version'], isPresent: isDeleted, error: of => errors.versionSoftDeleted(of.subject, of.version) },
+  { blocks: ['soft-subject'], isPresent: isDeleted, error: of => errors.subjectSoftDeleted(of.subject) },
+  {
+    blocks: ['purge'],
+    isPresent: isLive,
+    error: () => errors.notPermitted('live subjects could collide with an import; delete them, or add ?force=true')
+  },
+  {
+    blocks: ['soft-version', 'soft-subject', 'hard-version', 'hard-subject'],
+    isPresent: of => of.isReadOnly,
+    error: of => readOnly(of.subject)
+  },
+  { blocks: ['soft-version'], isPresent: of => of.referrers.some(isLive), error: referenced },
+  { blocks: ['soft-subject'], isPresent: of => outside(of).some(isLive), error: referenced },
+  { blocks: ['hard-version', 'purge'], isPresent: of => of.referrers.length > 0, error: referenced },
+  { blocks: ['hard-subject'], isPresent: of => outside(of).length > 0, error: referenced },
+  { blocks: ['hard-version'], isPresent: isLive, error: of => errors.versionNotSoftDeleted(of.subject, of.version) },
+  { blocks: ['hard-subject'], isPresent: isLive, error: of => errors.subjectNotSoftDeleted(of.subject) }
+]
+
+/** Throws RegistryError. */
+function checkRemoval(state: RegistryState, removal: Removal, versions: readonly SchemaVersion[]): void {
+  const obstacles = OBSTACLES.filter(({ blocks }) => blocks.includes(removal))
+  for (const each of versions) {
+    const isReadOnly = modeInScope(state, each.subject).startsWith('READONLY')
+    const target = { ...each, isReadOnly, referrers: state.referrers(each.subject, each.version) }
+    const obstacle = obstacles.find(({ isPresent }) => isPresent(target))
+    if (obstacle !== undefined) throw obstacle.error(target)
+  }
+}
 
 /** The result lists the deleted versions. */
 export function deleteSubject(
@@ -13,23 +66,17 @@ export function deleteSubject(
   subject: string,
   isPermanent: boolean
 ): Decision<readonly number[]> {
-  if (!state.hasSubject(subject, true)) throw errors.subjectNotFound(subject)
-  if (!isPermanent && !state.hasSubject(subject, false)) throw errors.subjectSoftDeleted(subject)
-  rejectIfReadOnly(state, subject)
-  const versions = state.versions(subject).filter(({ isDeleted }) => isPermanent || !isDeleted)
-  for (const { version, isDeleted } of versions) {
-    // References within the subject do not block the delete, because all its versions are deleted together.
-    if (isReferredTo(state, { subject, version }, { isPermanent, except: subject }))
-      throw errors.referenceExists(subject, version)
-    if (isPermanent && !isDeleted) throw errors.subjectNotSoftDeleted(subject)
+  const all = state.versions(subject)
+  const versions = isPermanent || !all.some(isLive) ? all : all.filter(isLive)
+  const last = versions.at(-1)
+  if (last === undefined) throw errors.subjectNotFound(subject)
+  checkRemoval(state, isPermanent ? 'hard-subject' : 'soft-subject', versions)
+  return {
+    records: isPermanent
+      ? hardDelete(state, subject, versions)
+      : [{ kind: 'delete-subject', subject, version: last.version }],
+    answer: versions.map(({ version }) => version)
   }
-  const numbers = versions.map(({ version }) => version)
-  if (!isPermanent)
-    return { records: [{ kind: 'delete-subject', subject, version: numbers.at(-1) ?? 0 }], answer: numbers }
-  const gone = numbers
-    .toReversed()
-    .map((version): RegistryRecord => ({ kind: 'schema', subject, version, value: null }))
-  return { records: [...gone, ...settingsOf(state, subject)], answer: numbers }
 }
 
 export function deleteVersion(
@@ -40,16 +87,10 @@ export function deleteVersion(
   const found = wanted === -1 ? state.latest(subject) : state.version(subject, wanted)
   if (found === undefined)
     throw state.hasSubject(subject, true) ? errors.versionNotFound(wanted) : errors.subjectNotFound(subject)
-  const { version, isDeleted } = found
-  if (!isPermanent && isDeleted) throw errors.versionSoftDeleted(subject, version)
-  rejectIfReadOnly(state, subject)
-  if (isReferredTo(state, found, { isPermanent, except: null })) throw errors.referenceExists(subject, version)
-  if (!isPermanent)
-    return { records: [{ kind: 'schema', subject, version, value: { ...found, isDeleted: true } }], answer: version }
-  if (!isDeleted) throw errors.versionNotSoftDeleted(subject, version)
-  const isLast = state.versions(subject).length === 1
-  const gone: RegistryRecord = { kind: 'schema', subject, version, value: null }
-  return { records: [gone, ...(isLast ? settingsOf(state, subject) : [])], answer: version }
+  checkRemoval(state, isPermanent ? 'hard-version' : 'soft-version', [found])
+  const { version } = found
+  const softDelete: RegistryRecord = { kind: 'schema', subject, version, value: { ...found, isDeleted: true } }
+  return { records: isPermanent ? hardDelete(state, subject, [found]) : [softDelete], answer: version }
 }
 
 export function deleteContext(state: RegistryState, context: string): Decision<null> {
@@ -57,19 +98,32 @@ export function deleteContext(state: RegistryState, context: string): Decision<n
   return { records: [{ kind: 'context', context, isThere: false }], answer: null }
 }
 
-/** Soft-deleted schemas can be restored, so their references block a hard delete. */
-function isReferredTo(
+/** Entering IMPORT mode purges the scope unless it is forced, because imported ids and versions could collide. */
+export function updateMode(
   state: RegistryState,
-  { subject, version }: { readonly subject: string; readonly version: number },
-  { isPermanent, except }: { readonly isPermanent: boolean; readonly except: string | null }
-): boolean {
-  return state.referrers(subject, version).some(other => (isPermanent || !other.isDeleted) && other.subject !== except)
+  subject: string | null,
+  { mode, isForced }: { readonly mode: Mode | null; readonly isForced: boolean }
+): Decision<null> {
+  const entersImport = mode === 'IMPORT' && modeInScope(state, subject) !== mode
+  const purged = entersImport && !isForced ? purge(state, subject) : []
+  return { records: [...purged, { kind: 'mode', subject, value: mode }], answer: null }
 }
 
-/** Tombstones for the mode and config of a hard-deleted subject. */
-function settingsOf(state: RegistryState, subject: string): RegistryRecord[] {
-  return [
-    ...(state.mode(subject) === undefined ? [] : [{ kind: 'mode', subject, value: null } as const]),
-    ...(state.config(subject) === undefined ? [] : [{ kind: 'config', subject, value: null } as const])
-  ]
+/** `scope`: a subject, a context, or null for the default context. */
+function purge(state: RegistryState, scope: string | null): RegistryRecord[] {
+  const name = scope ?? ''
+  const isContext = parseSubject(name).subject === ''
+  const subjects = isContext ? [...state.subjectNames].filter(each => contextOf(each) === contextOf(name)) : [name]
+  const versions = subjects.flatMap(subject => state.versions(subject))
+  // The global context has no subjects of its own, but its mode applies to all.
+  const affected = isContext && contextOf(name) === GLOBAL_CONTEXT ? [...state.subjectNames] : subjects
+  checkRemoval(state, 'purge', [...affected.flatMap(subject => state.versions(subject).filter(isLive)), ...versions])
+  return [...versions.map(tombstoneOf), { kind: 'clear-subject', subject: scope }]
+}
+
+/** A subject's mode and config go with its last version. */
+function hardDelete(state: RegistryState, subject: string, versions: readonly SchemaVersion[]): RegistryRecord[] {
+  const isLast = versions.length === state.versions(subject).length
+  const settings = (['mode', 'config'] as const).filter(kind => isLast && state[kind](subject) !== undefined)
+  return [...versions.toReversed().map(tombstoneOf), ...settings.map(kind => ({ kind, subject, value: null }))]
 }

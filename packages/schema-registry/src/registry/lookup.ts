@@ -1,32 +1,16 @@
 // Finds a registered schema, also if the request spells it differently.
 
 import { RegistryError } from '../errors.ts'
-import {
-  type Metadata,
-  mergeMetadata,
-  mergeRuleSets,
-  type RuleSet,
-  sameContract,
-  withoutVersion
-} from '../log/contract.ts'
+import { sameContract, withoutVersion } from '../log/contract.ts'
 import { guidOf } from '../log/guid.ts'
 import type { SchemaReference } from '../log/records.ts'
-import { type Json, type JsonObject, writeJson } from '../schema/json-text.ts'
+import { type Json, writeJson } from '../schema/json-text.ts'
 import type { ParsedSchema } from '../schema/parsed-schema.ts'
 import type { RegistryState, SchemaVersion } from '../state.ts'
 import { contextOf, contextPrefix, DEFAULT_CONTEXT, relativeTo } from '../subject-name.ts'
-import type { ParsedSchemas, SchemaText } from './parsed-schemas.ts'
+import { inheritContract } from './inheritance.ts'
+import type { ParsedSchemas, SchemaRequest, SchemaText } from './parsed-schemas.ts'
 import { configInScope } from './settings.ts'
-
-/** A schema as clients send it. */
-export interface SchemaRequest extends SchemaText {
-  /** 0: the next one. −1: the latest one, if it is this schema. */
-  readonly version: number
-  /** Negative: the registry chooses. */
-  readonly id: number
-  readonly metadata: Metadata | null
-  readonly ruleSet: RuleSet | null
-}
 
 /** A parsed request, with the text that would be stored. */
 export interface Candidate {
@@ -87,16 +71,12 @@ export class Lookup {
   /** The version of a subject that has this schema; the latest, if several do. */
   find(request: SchemaRequest, subject: string, options: LookupOptions): SchemaVersion | null {
     const verbatim = this.verbatim(request, subject, options)
-    if (verbatim !== null) return verbatim
-    if (this.isOversizedAndNew(request, subject)) return null
+    if (verbatim !== null || this.isOversizedAndNew(request, subject)) return verbatim
     const candidate = this.candidate(request, subject, options.isNormalized)
-    const found = this.match(candidate, subject, options.withDeleted)
-    if (found !== null) return found
-    // A registration would have inherited the metadata and rules that the request omits.
-    const latest = this.#state.latest(subject)
-    if (latest === undefined) return null
-    const inherited = inheritContract(candidate.request, latest, configInScope(this.#state, subject))
-    return this.match({ ...candidate, request: inherited }, subject, options.withDeleted)
+    // The request as it was sent, and as a registration would have completed it.
+    const spellings = [candidate.request]
+    if (this.#state.hasSubject(subject, false)) spellings.push(inheritContract(this.#state, subject, candidate.request))
+    return firstFound(spellings, each => this.match({ ...candidate, request: each }, subject, options.withDeleted))
   }
 
   match(candidate: Candidate, subject: string, withDeleted: boolean): SchemaVersion | null {
@@ -116,15 +96,12 @@ export class Lookup {
 
   /** Searches the other contexts too if the subject is not qualified. */
   inAnyContext<T>(subject: string, find: (subject: string) => T | null): T | null {
-    const found = find(subject)
-    if (found !== null || contextOf(subject) !== DEFAULT_CONTEXT) return found
-    for (const context of this.#state.contexts.slice(1)) {
-      // A schema cannot be parsed in a context that lacks its references.
-      const name = `${contextPrefix(context)}${subject}`
-      const elsewhere = this.#state.hasSubject(name, true) ? nullIfRejected(() => find(name)) : null
-      if (elsewhere !== null) return elsewhere
-    }
-    return null
+    const others = contextOf(subject) === DEFAULT_CONTEXT ? this.#state.contexts.slice(1) : []
+    const namesakes = others
+      .map(each => `${contextPrefix(each)}${subject}`)
+      .filter(name => this.#state.hasSubject(name, true))
+    // A schema cannot be parsed in a context that lacks its references.
+    return find(subject) ?? firstFound(namesakes, name => nullIfRejected(() => find(name)))
   }
 
   /** Compares everything but the text. A request may inline its references. */
@@ -148,6 +125,14 @@ export class Lookup {
   }
 }
 
+function firstFound<Key, T>(keys: readonly Key[], find: (key: Key) => T | null): T | null {
+  for (const key of keys) {
+    const found = find(key)
+    if (found !== null) return found
+  }
+  return null
+}
+
 function nullIfRejected<T>(find: () => T | null): T | null {
   try {
     return find()
@@ -164,23 +149,4 @@ function orderedReferences(references: readonly SchemaReference[]): SchemaRefere
   return [...distinct.values()].toSorted(
     (left, right) => left.subject.localeCompare(right.subject) || left.version - right.version
   )
-}
-
-/** Inherits omitted metadata and rules from the previous version, and applies the config's defaults and overrides. */
-export function inheritContract(
-  request: SchemaRequest,
-  before: SchemaVersion | undefined,
-  config: JsonObject
-): SchemaRequest {
-  const { defaultMetadata, overrideMetadata, defaultRuleSet, overrideRuleSet } = config as Record<
-    string,
-    JsonObject | undefined
-  >
-  const metadata = mergeMetadata(defaultMetadata ?? null, request.metadata ?? before?.metadata ?? null)
-  const ruleSet = mergeRuleSets(defaultRuleSet ?? null, request.ruleSet ?? before?.ruleSet ?? null)
-  return {
-    ...request,
-    metadata: mergeMetadata(metadata, overrideMetadata ?? null),
-    ruleSet: mergeRuleSets(ruleSet, overrideRuleSet ?? null)
-  }
 }

@@ -1,6 +1,7 @@
 // Parses schemas with their references, and keeps the results in an LRU cache.
 
 import { errors } from '../errors.ts'
+import type { Metadata, RuleSet } from '../log/contract.ts'
 import type { SchemaReference } from '../log/records.ts'
 import { avroFormat } from '../schema/avro/format.ts'
 import { jsonFormat } from '../schema/json/format.ts'
@@ -30,6 +31,16 @@ export interface SchemaText {
   readonly schemaType: SchemaType
   readonly schema: string
   readonly references: readonly SchemaReference[]
+}
+
+/** A schema as clients send it. */
+export interface SchemaRequest extends SchemaText {
+  /** 0: the next one. −1: the latest one, if it is this schema. */
+  readonly version: number
+  /** Negative: the registry chooses. */
+  readonly id: number
+  readonly metadata: Metadata | null
+  readonly ruleSet: RuleSet | null
 }
 
 /** A schema with the texts of its references. */

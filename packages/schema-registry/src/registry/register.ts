@@ -1,7 +1,5 @@
 // Registers a schema as the next version of a subject, unless it is already registered or is rejected.
 
-import { errors } from '../errors.ts'
-import { versionIn, withVersion } from '../log/contract.ts'
 import { guidOf } from '../log/guid.ts'
 import type { RegistryRecord } from '../log/records.ts'
 import { compatibilityProblems } from '../schema/compatibility.ts'
@@ -11,8 +9,9 @@ import type { RegistryState, SchemaVersion } from '../state.ts'
 import { contextOf } from '../subject-name.ts'
 import { admit, type Proposal } from './admission.ts'
 import { type Decision, tombstoneOf } from './decision.ts'
-import { type Candidate, inheritContract, Lookup, type SchemaRequest } from './lookup.ts'
-import { type ParsedSchemas, rejectingInvalid } from './parsed-schemas.ts'
+import { inheritContract, inheritText, numbered } from './inheritance.ts'
+import { type Candidate, Lookup } from './lookup.ts'
+import { type ParsedSchemas, rejectingInvalid, type SchemaRequest } from './parsed-schemas.ts'
 import { configInScope, modeInScope, rulesFor } from './settings.ts'
 
 export interface RegisterOptions {
@@ -45,9 +44,10 @@ export class Registration {
     const mode = modeInScope(this.#state, subject)
     const isImport = mode === 'IMPORT'
     const versions = this.#state.versions(subject)
-    const latest = this.#state.latest(subject)
     const next = (versions.at(-1)?.version ?? 0) + 1
-    const request = isImport ? given : this.#complete(given, { subject, latest, next })
+    const request = isImport
+      ? given
+      : numbered(inheritContract(this.#state, subject, inheritText(this.#state, subject, given)), next)
     const verbatim = this.#ifWanted(this.#lookup.verbatim(request, subject, options), request)
     if (verbatim !== null) return { records: [], answer: registered(verbatim) }
     const candidate = this.candidate(request, subject, options.isNormalized)
@@ -106,25 +106,6 @@ export class Registration {
     const rules = rulesFor(this.#state, subject)
     const problems = rejectingInvalid(schema.type, () => compatibilityProblems(schema, earlier, rules))
     return problems.length === 0 ? [] : [...problems, `{compatibility: '${rules.level}'}`]
-  }
-
-  /** Fills in what the request omits from the latest version. */
-  #complete(
-    given: SchemaRequest,
-    {
-      subject,
-      latest,
-      next
-    }: { readonly subject: string; readonly latest: SchemaVersion | undefined; readonly next: number }
-  ): SchemaRequest {
-    const config = configInScope(this.#state, subject)
-    const isEmpty = given.schema.trim() === ''
-    if (isEmpty && latest === undefined) throw errors.invalidSchema('the request has no schema')
-    const text = isEmpty && latest !== undefined ? latest : given
-    const { schemaType, schema, references } = text
-    const request = inheritContract({ ...given, schemaType, schema, references }, latest, config)
-    const isVersioned = given.version !== 0 || versionIn(request.metadata) !== undefined
-    return isVersioned ? { ...request, metadata: withVersion(request.metadata, next) } : request
   }
 
   /** Null unless `found` has the id and version that the request specifies. */

@@ -2,7 +2,7 @@
 
 import { errors, RegistryError } from '../errors.ts'
 import { metadataOf, ruleSetOf } from '../log/contract.ts'
-import { MODES, type Mode, type RegistryRecord } from '../log/records.ts'
+import { MODES, type Mode } from '../log/records.ts'
 import { COMPATIBILITY_LEVELS, type CompatibilityLevel, type CompatibilityRules } from '../schema/compatibility.ts'
 import type { Json, JsonObject } from '../schema/json-text.ts'
 import { member } from '../schema/json-text.ts'
@@ -134,32 +134,6 @@ export function modeNamed(value: Json | undefined): Mode | null {
   return mode
 }
 
-/** IMPORT requires an empty scope, because imported ids and versions could conflict with existing ones. */
-export function updateMode(
-  state: RegistryState,
-  subject: string | null,
-  { mode, isForced }: { readonly mode: Mode | null; readonly isForced: boolean }
-): Decision<null> {
-  const records: RegistryRecord[] = []
-  if (mode === 'IMPORT' && modeInScope(state, subject) !== 'IMPORT' && !isForced) {
-    if (state.hasSubject(subject ?? '', false))
-      throw errors.notPermitted('live subjects could collide with an import; delete them, or add ?force=true')
-    const isWhole = parseSubject(subject ?? '').subject === ''
-    const names = isWhole
-      ? [...state.subjectNames].filter(name => contextOf(name) === contextOf(subject ?? ''))
-      : [subject ?? '']
-    for (const name of names) {
-      for (const { version } of state.versions(name)) {
-        if (state.referrers(name, version).length > 0) throw errors.referenceExists(name, version)
-        records.push({ kind: 'schema', subject: name, version, value: null })
-      }
-    }
-    records.push({ kind: 'clear-subject', subject })
-  }
-  records.push({ kind: 'mode', subject, value: mode })
-  return { records, answer: null }
-}
-
 export function deleteMode(state: RegistryState, subject: string | null, isRecursive: boolean): Decision<Mode | null> {
   const old = ownMode(state, subject)
   if (old === undefined && !isRecursive) throw errors.subjectNotFound(subject ?? '')
@@ -169,7 +143,7 @@ export function deleteMode(state: RegistryState, subject: string | null, isRecur
   return { records: scopes.map(scope => ({ kind: 'mode', subject: scope, value: null })), answer: old ?? null }
 }
 
-export function rejectIfReadOnly(state: RegistryState, subject: string | null): void {
+function rejectIfReadOnly(state: RegistryState, subject: string | null): void {
   if (modeInScope(state, subject).startsWith('READONLY')) throw readOnly(subject)
 }
 
