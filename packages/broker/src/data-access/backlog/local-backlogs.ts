@@ -157,7 +157,8 @@ export class LocalBacklogs {
     // Records that were deleted meanwhile are still inside the measured range.
     if (unread === null || log.logStartOffset !== logStartOffset) return 'records'
     const { record, nextOffset, untilOffset } = unread
-    if (nextOffset >= (record === null ? untilOffset : endOffset)) return 'nothing'
+    // The search may be an earlier one, which says nothing about the records appended since.
+    if (nextOffset >= endOffset && (record !== null || nextOffset >= untilOffset)) return 'nothing'
     const isOpen = lastStableOffset < highWatermark && nextOffset >= lastStableOffset
     return isOpen && record !== null ? 'open-transaction' : 'records'
   }

@@ -151,3 +151,15 @@ test('the lag of a group is how many records it will still get, if what is open 
   }
   await fc.assert(fc.asyncProperty(fc.array(STEPS, { minLength: 10, maxLength: 40 }), run), { numRuns: 30 })
 })
+
+test('records behind a trailing marker are lag, also when no time is left to read the log', async () => {
+  await write(1)
+  await end(true)
+  await commit(1)
+  expect(await lagAfter(0)).toEqual([0, 0, 'OK', false])
+  await write(5)
+  await end(true)
+  const query = { group: 'g', topic: 't', partition: 0, committedOffset: 1 }
+  const [backlog] = await plane.lag.services.measureBacklogs([query], { withAges: true, budgetMs: 0 })
+  expect(backlog?.records).toBeGreaterThanOrEqual(5)
+})
