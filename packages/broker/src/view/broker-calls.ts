@@ -6,6 +6,12 @@ import type { RpcName } from '../inter-broker/table.ts'
 
 /** Rows in one RPC. They share a connection with Raft's heartbeats, so a message stays below about 1 MB. */
 export const PAGE_ROWS = 4_000
+const ROW_TEXT_LENGTH = 256
+
+/** What a row with so much text counts as. Clients choose ids of up to 32 KiB, and commit metadata of 4 KiB. */
+export function rowsOf(textLength: number): number {
+  return 1 + Math.floor(textLength / ROW_TEXT_LENGTH)
+}
 
 type Handlers<Services> = { readonly [Name in keyof Services]: (...request: never[]) => Promise<unknown> }
 

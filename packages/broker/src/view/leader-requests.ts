@@ -1,6 +1,6 @@
 // Sends requests about many partitions to their leaders: all leaders concurrently, and each one page by page.
 import type { PartitionId } from '../data-access/backlog/backlog.ts'
-import { PAGE_ROWS } from './broker-calls.ts'
+import { PAGE_ROWS, rowsOf } from './broker-calls.ts'
 
 interface Placement {
   /** −1: none. */
@@ -13,7 +13,7 @@ export interface TopicLookup {
 }
 
 /** One result for each item, in order; null where the partition has no leader or its leader did not respond. */
-export async function fromLeaders<Item extends PartitionId, Result>(
+export async function fromLeaders<Item extends PartitionId & { readonly group?: string }, Result>(
   image: TopicLookup,
   items: readonly Item[],
   request: (leader: number, page: readonly Item[]) => Promise<readonly (Result | null)[] | null>
@@ -22,8 +22,7 @@ export async function fromLeaders<Item extends PartitionId, Result>(
   const byLeader = Map.groupBy(items.keys(), at => partitionIn(image, items[at] as Item)?.leader ?? -1)
   byLeader.delete(-1)
   const collect = async ([leader, positions]: [number, number[]]): Promise<void> => {
-    for (let from = 0; from < positions.length; from += PAGE_ROWS) {
-      const page = positions.slice(from, from + PAGE_ROWS)
+    for (const page of pagesOf(positions, at => rowsOf(items[at]?.group?.length ?? 0))) {
       const response = await request(
         leader,
         page.map(at => items[at] as Item)
@@ -34,6 +33,14 @@ export async function fromLeaders<Item extends PartitionId, Result>(
   }
   await Promise.all(Array.from(byLeader, collect))
   return results
+}
+
+function* pagesOf(positions: readonly number[], rowsAt: (at: number) => number): Generator<number[]> {
+  for (let end = 0; end < positions.length; ) {
+    const start = end
+    for (let rows = 0; rows < PAGE_ROWS && end < positions.length; end++) rows += rowsAt(positions[end] as number)
+    yield positions.slice(start, end)
+  }
 }
 
 /** The brokers to blame for missing results: each partition's leader, or its replicas if it has none. Sorted. */

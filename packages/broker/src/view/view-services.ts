@@ -2,7 +2,7 @@
 import type { TimelineEvent } from '../coordinator/group/timeline.ts'
 import type { HangingTransaction } from '../coordinator/transaction/hanging.ts'
 import type { PartitionId } from '../data-access/backlog/backlog.ts'
-import { PAGE_ROWS } from './broker-calls.ts'
+import { PAGE_ROWS, rowsOf } from './broker-calls.ts'
 import type { BrokerView, GroupDetails, GroupView, LogView, TransactionView } from './broker-view.ts'
 import { clientListeners } from './client-listeners.ts'
 import type { GroupLagView } from './lag/lag-view.ts'
@@ -94,20 +94,30 @@ export function viewServices(options: ViewServicesOptions): ViewServices {
   return {
     listGroupLags: whileRunning(async (after: string | null) => {
       const groups = await view.groups()
-      const page = pageOf(groups, after, ({ group, partitions }) => [group.groupId, 1 + partitions.length])
+      const page = pageOf(groups, after, each => [each.group.groupId, rowsOfGroup(each)])
       return { ...page, shards: view.loadedShards().groups }
     }),
     describeGroupLag: ofGroup(groupId => view.group(groupId)),
     describeGroupMembers: ofGroup(groupId => view.groupDetails(groupId)),
     listGroupEvents: whileRunning((groupId: string) => view.groupEvents(groupId)),
     listTransactions: whileRunning((after: string | null) => {
-      const page = pageOf([...view.transactions()], after, each => [each.transactionalId, 1 + each.partitions.size])
+      const page = pageOf([...view.transactions()], after, ({ transactionalId: id, partitions }) => [
+        id,
+        rowsOf(id.length) + partitions.size
+      ])
       return { ...page, shards: view.loadedShards().transactions }
     }),
     listHangingTransactions: whileRunning(() => view.hangingTransactions()),
     describeLeaderLogs: whileRunning((ids: readonly PartitionId[]) => ids.map(id => view.leaderLog(id))),
     describeBroker: whileRunning((withChecks: boolean) => reportOf(options, withChecks))
   }
+}
+
+function rowsOfGroup({ group: { groupId }, partitions }: GroupLagView): number {
+  return partitions.reduce(
+    (rows, { metadata }) => rows + rowsOf(groupId.length + metadata.length),
+    rowsOf(groupId.length)
+  )
 }
 
 function pageOf<Item>(
