@@ -33,7 +33,7 @@ export class ClusterSampler {
       fetchP99: p99(intervals ?? [], 'fetchBuckets'),
       diskUsed: missing.length > 0 ? Number.NaN : sum(directories.map(({ usedBytes }) => usedBytes)),
       // The fullest directory is the one that will reject writes.
-      diskFree: free.length === 0 ? Number.NaN : Math.min(...free)
+      diskFree: missing.length > 0 || free.length === 0 ? Number.NaN : Math.min(...free)
     }
   }
 

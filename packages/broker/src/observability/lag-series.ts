@@ -29,20 +29,35 @@ class Rest {
   count = 0
   /** Null: unknown, because a part is. */
   lag: number | null = 0
-  lagSeconds: number | null = null
-  headroomSeconds = Number.POSITIVE_INFINITY
-  newlyLostRecords = 0
+  #lagSeconds = 0
+  #isAgeKnown = true
+  #headroomSeconds = Number.POSITIVE_INFINITY
+  #newlyLostRecords = 0
+
+  /** These three report a problem in a known part even while another one is unknown. */
+  get lagSeconds(): number | null {
+    return this.#isAgeKnown || this.#lagSeconds > 0 ? this.#lagSeconds : null
+  }
+
+  get headroomSeconds(): number | null {
+    return this.lag !== null || Number.isFinite(this.#headroomSeconds) ? this.#headroomSeconds : null
+  }
+
+  get newlyLostRecords(): number | null {
+    return this.lag !== null || this.#newlyLostRecords > 0 ? this.#newlyLostRecords : null
+  }
 
   add(lag: number | null, lagSeconds: number | null): void {
     this.count++
     this.lag = lag === null || this.lag === null ? null : this.lag + lag
-    if (lagSeconds !== null) this.lagSeconds = Math.max(this.lagSeconds ?? 0, lagSeconds)
+    this.#isAgeKnown &&= lagSeconds !== null
+    this.#lagSeconds = Math.max(this.#lagSeconds, lagSeconds ?? 0)
   }
 
   addTopic({ lag, lagSeconds, headroomSeconds, newlyLostRecords }: GroupTopicLag): void {
     this.add(lag, lagSeconds)
-    this.headroomSeconds = Math.min(this.headroomSeconds, headroomSeconds ?? Number.POSITIVE_INFINITY)
-    this.newlyLostRecords += newlyLostRecords ?? 0
+    this.#headroomSeconds = Math.min(this.#headroomSeconds, headroomSeconds ?? Number.POSITIVE_INFINITY)
+    this.#newlyLostRecords += newlyLostRecords ?? 0
   }
 }
 
@@ -151,7 +166,9 @@ export class LagSeries {
     if (rest.lag !== null) this.#lag.child(OVERFLOW_LABEL).set(rest.lag)
     if (rest.lagSeconds !== null) this.#seconds.child(OVERFLOW_LABEL).set(rest.lagSeconds)
     const status = worstOf(groups.map(each => each.status ?? 'OK'))
-    for (const each of STATUSES) this.#status.child(OVERFLOW_LABEL, each).set(each === status ? 1 : 0)
+    if (status !== 'OK' || rest.lag !== null) {
+      for (const each of STATUSES) this.#status.child(OVERFLOW_LABEL, each).set(each === status ? 1 : 0)
+    }
     for (const family of [this.#members, this.#lag, this.#unknown, this.#info, this.#seconds, this.#status]) {
       family.noteDropped(groups.length)
     }
@@ -174,8 +191,8 @@ export class LagSeries {
     const other = [OVERFLOW_LABEL, OVERFLOW_LABEL] as const
     if (rest.lag !== null) this.#topicLag.child(...other).set(rest.lag)
     if (rest.lagSeconds !== null) this.#topicSeconds.child(...other).set(rest.lagSeconds)
-    this.#headroom.child(...other).set(rest.headroomSeconds)
-    this.#lost.child(...other).set(rest.newlyLostRecords)
+    if (rest.headroomSeconds !== null) this.#headroom.child(...other).set(rest.headroomSeconds)
+    if (rest.newlyLostRecords !== null) this.#lost.child(...other).set(rest.newlyLostRecords)
     for (const family of [this.#topicLag, this.#topicSeconds, this.#headroom, this.#lost]) {
       family.noteDropped(rest.count)
     }

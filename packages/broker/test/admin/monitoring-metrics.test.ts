@@ -119,3 +119,10 @@ test('the highest lag is that of a single group', async () => {
     cells.consumerGroupLag.child(group).set(lag)
   expect(await read()).toMatchObject({ groups: { max_lag: 9 } })
 })
+
+test('the highest lag is null while the lag of a group is unknown', async () => {
+  const { cells, read } = setup()
+  cells.consumerGroupLag.child('a').set(0)
+  cells.consumerGroupLagUnknownPartitions.child('b').set(1)
+  expect(await read()).toMatchObject({ groups: { max_lag: null } })
+})

@@ -21,7 +21,11 @@ test('sums the brokers, and leaves a gap instead of a partial sum', () => {
   expect(both).toMatchObject({ recordsIn: 20, diskUsed: 20, diskFree: 1, fetchP99: Number.NaN })
   expect(both.produceP99).toBeCloseTo(0.00492, 5)
   expect(sample([report(1, 200)], [{ isFenced: false }]).recordsIn, 'a live broker is missing').toBeNaN()
-  expect(sample([report(1, 300)], [{ isFenced: true }])).toMatchObject({ recordsIn: 10, diskUsed: Number.NaN })
+  expect(sample([report(1, 300)], [{ isFenced: true }])).toMatchObject({
+    recordsIn: 10,
+    diskUsed: Number.NaN,
+    diskFree: Number.NaN
+  })
   sample([report(1, 400), report(2, 5_000)])
   expect(sample([report(1, 500), report(2, 7, 1)]).recordsIn, 'a restart resets the counters').toBeNaN()
 })

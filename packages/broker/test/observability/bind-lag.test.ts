@@ -81,7 +81,7 @@ test('unknown lag has no series, and is not added to the other groups as 0', asy
   const series = (await metrics.render())
     .split('\n')
     .filter(line => /^streambus_consumer_group_(\w+_)?(lag|status)\b|unknown_partitions\{/.test(line))
-  expect(series.filter(line => !line.includes('status{group="__other__"')).toSorted()).toEqual([
+  expect(series.filter(line => !line.includes('status{group=""')).toSorted()).toEqual([
     'streambus_consumer_group_lag_unknown_partitions{group="__other__"} 1',
     'streambus_consumer_group_lag_unknown_partitions{group="a"} 1',
     // The placeholder of an empty family.
@@ -175,4 +175,12 @@ test('what has not changed since the last scrape is not made again', async () =>
   await metrics.render()
   expect(cells.consumerGroupLag.child('a')).toBe(cell)
   expect(cells.consumerGroupLag.droppedCount).toBe(1)
+})
+
+test('the other groups are not shown as 0 s behind and OK while one of them is unknown', async () => {
+  const { metrics, view } = setup({ groupsMax: 1 })
+  const partitions = [pairLag(group('b', [0]).partitions[0]!, null, null, 0)]
+  view.groupLags = [group('a', [9]), group('b', [], { partitions, ...sumOf(partitions) }), group('c', [0])]
+  const series = (await metrics.render()).split('\n').filter(line => line.includes(`{group="${OVERFLOW_LABEL}"`))
+  expect(series.filter(line => /lag_seconds|status|lost/.test(line))).toEqual([])
 })

@@ -84,14 +84,15 @@ function sections(cells: Cells, view: BrokerView): object {
   }
 }
 
-function sum(family: Cells['activeResources'] | Cells['connectionsThrottled']): number {
+function sum(family: Cells['activeResources' | 'connectionsThrottled' | 'consumerGroupLagUnknownPartitions']): number {
   let total = 0
   for (const { cell } of family.children()) total += cell.value
   return total
 }
 
 /** Of a single group: groups beyond the limit of series are added up, and each of them lags less than the others. */
-function maxLag({ consumerGroupLag }: Cells): number {
+function maxLag({ consumerGroupLag, consumerGroupLagUnknownPartitions }: Cells): number | null {
+  if (sum(consumerGroupLagUnknownPartitions) > 0) return null
   let highest = 0
   for (const { labels, cell } of consumerGroupLag.children()) {
     if (labels['group'] !== OVERFLOW_LABEL) highest = Math.max(highest, cell.value)
