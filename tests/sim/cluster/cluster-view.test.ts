@@ -202,3 +202,66 @@ test('every broker lists the transactional ids of all coordinators', () =>
     }
     expect(await everywhere(cluster, ids)).toEqual([GROUPS, []])
   }))
+
+test('a list of groups is never complete without the groups of a coordinator that has just moved', () =>
+  withSimCluster(FIVE, async cluster => {
+    await createTopics(cluster)
+    for (const id of GROUPS) await commit(cluster, id, { rf3: 0 })
+    await cluster.healed()
+    const view = cluster.machine(1).running!.clusterView
+    for (const id of [2, 3, 4, 5]) {
+      await view.groups()
+      const stopped = cluster.stop('graceful', id)
+      for (let poll = 0; poll < 10; poll++) {
+        await cluster.sleep(50)
+        const { value, missingBrokers } = await view.groups()
+        if (missingBrokers.length === 0) expect(value.map(({ group }) => group.groupId)).toEqual(GROUPS)
+      }
+      await stopped
+      cluster.start(id)
+      await cluster.healed()
+    }
+  }))
+
+const WITH_METRICS = { ...FIVE, settings: { ...FIVE.settings, 'metrics.enabled': 'true' } }
+
+async function exportedLags(cluster: SimCluster, groupId: string): Promise<number[]> {
+  const pattern = new RegExp(`^streambus_consumer_group_lag\\{group="${groupId}".*\\} (\\S+)$`, 'gm')
+  const texts = await Promise.all([...cluster.machines.values()].map(({ broker }) => broker?.metrics.render() ?? ''))
+  return Array.from(texts.join('\n').matchAll(pattern), ([, value]) => Number(value))
+}
+
+test('an isolated coordinator neither reports nor exports its stale lag', () =>
+  withSimCluster(WITH_METRICS, async cluster => {
+    const assignment = [[4, 5, 2]]
+    const orders = { topic: await cluster.admin.createTopic({ name: 'orders', assignment }), index: 0 }
+    for (const id of GROUPS) await commit(cluster, id, { orders: 0 })
+    await cluster.healed()
+    const groupId = GROUPS[(offsetsLeaders(cluster).indexOf(4) + 3) % 5]!
+    cluster.isolate(4)
+    await cluster.sleep(5_000)
+    await cluster.produce(orders, [...'0123456789'])
+    await cluster.sleep(2_000)
+    expect(await exportedLags(cluster, groupId)).toEqual([10])
+    const view = cluster.machine(4).running!.clusterView
+    expect(await view.group(groupId)).toEqual({ value: null, missingBrokers: [4] })
+    expect(await view.topics(['orders'])).toMatchObject({
+      value: [{ partitions: [{ log: null }] }],
+      missingBrokers: [4]
+    })
+    cluster.reconnect()
+    await cluster.healed()
+    await cluster.sleep(2_000)
+    expect(await everywhere(cluster, lags)).toEqual({ a: 10, b: 10, c: 10, d: 10, e: 10, missingBrokers: [] })
+  }))
+
+test('the survivors of a lost quorum keep reporting their groups, which no other broker can have taken over', () =>
+  withSimCluster(FIVE, async cluster => {
+    await createTopics(cluster)
+    for (const id of GROUPS) await commit(cluster, id, { rf1: 0 })
+    await cluster.healed()
+    const groupId = GROUPS[(offsetsLeaders(cluster).indexOf(2) + 3) % 5]!
+    await cluster.stop('kill', 3, 4, 5)
+    await cluster.sleep(10_000)
+    expect(await everywhere(cluster, lags)).toMatchObject({ [groupId]: 10, missingBrokers: [3, 4, 5] })
+  }))

@@ -56,6 +56,15 @@ export class Membership {
     })
   }
 
+  /** See Peers. */
+  get mayBeFenced(): boolean {
+    if (!this.#quorumLoss.isLost) return false
+    const { quorum, network, memberId } = this.#options
+    const { voters } = quorum.status
+    const others = voters.map(peerIdOf).filter(id => id !== memberId && network.lastContactOf(id) !== 'gone')
+    return others.length > voters.length / 2
+  }
+
   start(): void {
     this.#timer = this.#options.clock.after(TICK_MS, () => {
       this.#options.liveness.pauses.tick()

@@ -287,6 +287,10 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     return typeof heard === 'number' && clock.monotonicMs() - heard <= sessionTimeoutMs()
   }
 
+  mayBeFenced(): boolean {
+    return this.#components?.membership.mayBeFenced ?? false
+  }
+
   isUpToDate(): Promise<boolean> {
     return this.#connected.client.isUpToDate()
   }

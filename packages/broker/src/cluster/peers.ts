@@ -82,4 +82,6 @@ export interface Peers extends OtherBrokers {
   lastContactMs(brokerId: number): number | null
   /** Whether the last contact with another broker is within the session timeout. */
   isInContact(brokerId: number): boolean
+  /** This broker has lost the controller, and a majority of voters may have moved its leaderships to other brokers. */
+  mayBeFenced(): boolean
 }

@@ -23,10 +23,16 @@ export class QuorumLossDetector {
   #lastContactMs: number
   /** The time without contact at which the next report is due. It doubles, because clients may reconnect. */
   #nextMs = 0
+  #isLost = false
 
   constructor(options: QuorumLossOptions) {
     this.#options = options
     this.#lastContactMs = options.clock.monotonicMs()
+  }
+
+  /** True from the first report until there is contact with a controller again. */
+  get isLost(): boolean {
+    return this.#isLost
   }
 
   /** Called on each membership tick. */
@@ -37,11 +43,13 @@ export class QuorumLossDetector {
     const silentMs = nowMs - this.#lastContactMs
     if (silentMs <= sessionTimeoutMs() || !mayHaveOthers()) {
       this.#nextMs = sessionTimeoutMs()
+      this.#isLost = false
       return
     }
     // The failover is not complete before that.
     if (silentMs < this.#nextMs + ELECTED_MS) return
     this.#nextMs = silentMs * 2
+    this.#isLost = true
     onQuorumLost()
   }
 }

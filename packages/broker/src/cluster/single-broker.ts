@@ -29,6 +29,7 @@ export function singleBroker(clock: Clock): Peers {
     isUpToDate: async () => true,
     leadersSettled: () => null,
     lastContactMs: () => null,
-    isInContact: () => false
+    isInContact: () => false,
+    mayBeFenced: () => false
   }
 }

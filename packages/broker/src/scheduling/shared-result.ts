@@ -33,6 +33,11 @@ export class SharedResult<T> {
     if (this.#last !== null && clock.monotonicMs() - this.#last.atMs >= youngMs) this.#last = null
   }
 
+  /** The next caller does not get the last result. */
+  drop(): void {
+    this.#last = null
+  }
+
   async #compute(): Promise<T> {
     const { clock, compute } = this.#options
     const value = await compute()

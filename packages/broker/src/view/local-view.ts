@@ -47,7 +47,7 @@ export interface LocalParts {
   readonly controller: Commands
   readonly metadata: MetadataStore
   readonly quorum: MetadataQuorum
-  readonly peers: Pick<Peers, 'isInContact' | 'network'>
+  readonly peers: Pick<Peers, 'isInContact' | 'mayBeFenced' | 'network'>
   readonly settingsOf: (topic: TopicImage) => { readonly minInsyncReplicas: MinInSyncSetting }
   readonly partitions: PartitionSet
   readonly directories: readonly LogDirectory[]
@@ -134,12 +134,17 @@ export class LocalView implements BrokerView {
     this.startedMonotonicMs = options.startedMonotonicMs
   }
 
+  /** Null also while this broker may be fenced: its groups and leader logs would be stale, and its lag too low. */
+  get #authoritative(): LocalParts | null {
+    return this.#parts?.peers.mayBeFenced() ? null : this.#parts
+  }
+
   groups(): Promise<readonly GroupLagView[]> {
-    return this.#parts?.lag.groups.all() ?? Promise.resolve([])
+    return this.#authoritative?.lag.groups.all() ?? Promise.resolve([])
   }
 
   async group(groupId: string): Promise<GroupView | null> {
-    const lag = (await this.#parts?.lag.groups.one(groupId)) ?? null
+    const lag = (await this.#authoritative?.lag.groups.one(groupId)) ?? null
     const details = await this.groupDetails(groupId)
     return lag && details && { ...details, lag }
   }
@@ -155,11 +160,11 @@ export class LocalView implements BrokerView {
   }
 
   coordinatesGroup(groupId: string): boolean {
-    return (this.#parts?.coordinators.groups.runtime.shardOf(groupId) ?? null) !== null
+    return (this.#authoritative?.coordinators.groups.runtime.shardOf(groupId) ?? null) !== null
   }
 
   loadedShards(): ReturnType<BrokerView['loadedShards']> {
-    const { groups, transactions } = this.#parts?.coordinators ?? {}
+    const { groups, transactions } = this.#authoritative?.coordinators ?? {}
     return {
       groups: groups?.runtime.activePartitions() ?? [],
       transactions: transactions?.runtime.activePartitions() ?? []
@@ -167,7 +172,7 @@ export class LocalView implements BrokerView {
   }
 
   leaderLog({ topic, partition }: PartitionId): LogView | null {
-    const leader = this.#parts?.partitions.leader(topic, partition)
+    const leader = this.#authoritative?.partitions.leader(topic, partition)
     return typeof leader === 'object' ? logViewOf(leader.replica) : null
   }
 

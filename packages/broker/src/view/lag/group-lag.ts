@@ -38,12 +38,18 @@ interface Measured extends Snapshot {
   readonly backlogs: readonly (Backlog | null)[]
 }
 
+interface Round {
+  /** The shards that were loaded when it began. */
+  readonly shards: WeakSet<GroupShard>
+  readonly views: readonly GroupLagView[]
+}
+
 /** Lag is computed on demand and time-sliced. */
 export class GroupLag implements GroupListener {
   readonly #options: GroupLagOptions
   readonly #commits: CommitTracker
   readonly #samples = new Map<string, LagSamples>()
-  readonly #round: SharedResult<readonly GroupLagView[]>
+  readonly #round: SharedResult<Round>
   /** The next round starts with this group, because the last round's budget ended there. */
   #first: string | null = null
   #isSampling = false
@@ -87,9 +93,13 @@ export class GroupLag implements GroupListener {
     this.#commits.stop()
   }
 
-  /** Up to a second old, but without the groups that have left this broker since. */
+  /** Up to a second old, but with every shard that is loaded now, and without the groups that have left since. */
   async all(): Promise<readonly GroupLagView[]> {
-    const views = await this.#round.get()
+    const { shards, views } = await this.#round.get()
+    if (!Array.from(this.#options.shards()).every(shard => shards.has(shard))) {
+      this.#round.drop()
+      return this.all()
+    }
     const isHere = ({ group }: GroupLagView): boolean => this.#isHere(group.groupId)
     return views.every(isHere) ? views : views.filter(isHere)
   }
@@ -106,14 +116,15 @@ export class GroupLag implements GroupListener {
     return count
   }
 
-  async #computeRound(): Promise<readonly GroupLagView[]> {
+  async #computeRound(): Promise<Round> {
+    const shards = new WeakSet(this.#options.shards())
     const ids = this.#groupIds()
     const from = Math.max(0, this.#first === null ? 0 : ids.indexOf(this.#first))
     const groups = await this.#measure([...ids.slice(from), ...ids.slice(0, from)], FULL)
     const cutShort = groups.findIndex(({ backlogs }) => backlogs.some(backlog => backlog?.isEstimate))
     // A group that is too large for one round must not starve the others.
     this.#first = groups[cutShort === 0 ? 1 : cutShort]?.group.groupId ?? null
-    return this.#viewsOf(groups)
+    return { shards, views: await this.#viewsOf(groups) }
   }
 
   async #measure(groupIds: readonly string[], options: MeasureOptions): Promise<Measured[]> {
