@@ -84,10 +84,10 @@ function quoted(why: string): readonly string[] {
 }
 
 const CAUSES: readonly (readonly [string, Partial<CertificateWish>, Partial<Visit>])[] = [
-  ['wrong name or password', {}, { password: 'wrong' }],
-  ['it lacks the CA', {}, { ca: 'others.pem' }],
-  ['the certificate has run out', { days: -0.5 }, {}],
-  ['the certificate is not for the name', { hosts: ['b.example'] }, {}]
+  ['wrong username or password', {}, { password: 'wrong' }],
+  ['the client lacks the CA', {}, { ca: 'others.pem' }],
+  ['the certificate has expired', { days: -0.5 }, {}],
+  ['host name verification fails', { hosts: ['b.example'] }, {}]
 ]
 
 test.each(CAUSES)(

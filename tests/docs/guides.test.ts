@@ -14,7 +14,7 @@ const root = fileURLToPath(new URL('../..', import.meta.url))
 
 const OF_CLIENTS: ReadonlySet<string> = new Set(['auto.offset.reset', 'request.timeout.ms', 'socket.timeout.ms'])
 
-describe.each(['OPERATIONS.md', 'DEPLOY.md', 'MONITORING.md', 'SECURITY.md', 'SCHEMAS.md', 'API.md', 'CLI.md'])(
+describe.each(['OPERATIONS.md', 'CLUSTER.md', 'DEPLOY.md', 'MONITORING.md', 'SECURITY.md', 'SCHEMAS.md', 'API.md', 'CLI.md'])(
   'docs/%s',
   name => {
     const file = path.join(root, 'docs', name)
