@@ -14,48 +14,53 @@ const root = fileURLToPath(new URL('../..', import.meta.url))
 
 const OF_CLIENTS: ReadonlySet<string> = new Set(['auto.offset.reset', 'request.timeout.ms', 'socket.timeout.ms'])
 
-describe.each(['OPERATIONS.md', 'CLUSTER.md', 'DEPLOY.md', 'MONITORING.md', 'SECURITY.md', 'SCHEMAS.md', 'API.md', 'CLI.md'])(
-  'docs/%s',
-  name => {
-    const file = path.join(root, 'docs', name)
-    const guide = fs.readFileSync(file, 'utf8')
-    const prose = guide.replaceAll(/^```\w*\n.*?\n```$/gms, '')
+describe.each([
+  'OPERATIONS.md',
+  'CLUSTER.md',
+  'DEPLOY.md',
+  'MONITORING.md',
+  'SECURITY.md',
+  'SCHEMAS.md',
+  'API.md',
+  'CLI.md'
+])('docs/%s', name => {
+  const file = path.join(root, 'docs', name)
+  const guide = fs.readFileSync(file, 'utf8')
+  const prose = guide.replaceAll(/^```\w*\n.*?\n```$/gms, '')
 
-    test('lists its parts', () => {
-      const listed = [...guide.matchAll(/^- \[(.*?)\]\(#/gm)].map(([, title]) => `## ${title}`)
-      const parts = headingsOf(guide).filter(heading => heading.startsWith('## '))
-      if (name !== 'CLI.md') expect(listed).toEqual(parts)
-    })
+  test('lists its parts', () => {
+    const listed = [...guide.matchAll(/^- \[(.*?)\]\(#/gm)].map(([, title]) => `## ${title}`)
+    const parts = headingsOf(guide).filter(heading => heading.startsWith('## '))
+    if (name !== 'CLI.md') expect(listed).toEqual(parts)
+  })
 
-    test('names settings that there are, with their defaults', async () => {
-      const { values } = await loadConfig({})
-      const ofTopics = Object.fromEntries(settingsReference().topic.map(({ name: setting }) => [setting, null]))
-      const all: Readonly<Record<string, unknown>> = { ...ofTopics, ...values }
-      const prefixes =
-        'admin|log|max|metrics|queued|output|socket|request|tracing|shutdown|auto\\.create|delete\\.topic'
-      const named = [...prose.matchAll(new RegExp(`\`((?:${prefixes})(?:\\.[a-z]+)+)(?:=\\w+)?\``, 'g'))]
-      const unknown = named.map(([, setting = '']) => setting).filter(setting => !(setting in all))
-      expect(unknown.filter(setting => !OF_CLIENTS.has(setting))).toEqual([])
-      for (const [setting = '', shown] of rowsBelow(guide, 'Setting')) {
-        expect(shown, setting).toBe(String(all[setting.replaceAll('`', '')]))
-      }
-    })
+  test('names settings that there are, with their defaults', async () => {
+    const { values } = await loadConfig({})
+    const ofTopics = Object.fromEntries(settingsReference().topic.map(({ name: setting }) => [setting, null]))
+    const all: Readonly<Record<string, unknown>> = { ...ofTopics, ...values }
+    const prefixes = 'admin|log|max|metrics|queued|output|socket|request|tracing|shutdown|auto\\.create|delete\\.topic'
+    const named = [...prose.matchAll(new RegExp(`\`((?:${prefixes})(?:\\.[a-z]+)+)(?:=\\w+)?\``, 'g'))]
+    const unknown = named.map(([, setting = '']) => setting).filter(setting => !(setting in all))
+    expect(unknown.filter(setting => !OF_CLIENTS.has(setting))).toEqual([])
+    for (const [setting = '', shown] of rowsBelow(guide, 'Setting')) {
+      expect(shown, setting).toBe(String(all[setting.replaceAll('`', '')]))
+    }
+  })
 
-    test('names events, alerts and metrics that there are', () => {
-      const events = loggedEvents(root)
-      const named = [...guide.matchAll(/event="(\w+)"/g)].map(([, event = '']) => event)
-      expect(named.filter(event => !events.has(event))).toEqual([])
-      const alerts = new Set(rules.alerts.map(({ alert }) => alert))
-      const runbooks = [...guide.matchAll(/runbooks\/(\w+)\.md/g)].map(([, alert = '']) => alert)
-      expect(runbooks.filter(alert => alert !== 'README' && !alerts.has(alert))).toEqual([])
-      const inBlocks = blocksOf(guide).filter(({ language }) => language === 'promql')
-      const lines = inBlocks.flatMap(({ text }) => text.split('\n')).filter(line => !/^(#|$)/.test(line))
-      const inTables = rowsBelow(guide, 'Number').map(cells => cells.at(-1)?.replaceAll('`', '') ?? '')
-      const queries = [...lines, ...inTables]
-      expect(queries.flatMap(query => checkPromql(query, context).map(problem => `${query}: ${problem}`))).toEqual([])
-    })
-  }
-)
+  test('names events, alerts and metrics that there are', () => {
+    const events = loggedEvents(root)
+    const named = [...guide.matchAll(/event="(\w+)"/g)].map(([, event = '']) => event)
+    expect(named.filter(event => !events.has(event))).toEqual([])
+    const alerts = new Set(rules.alerts.map(({ alert }) => alert))
+    const runbooks = [...guide.matchAll(/runbooks\/(\w+)\.md/g)].map(([, alert = '']) => alert)
+    expect(runbooks.filter(alert => alert !== 'README' && !alerts.has(alert))).toEqual([])
+    const inBlocks = blocksOf(guide).filter(({ language }) => language === 'promql')
+    const lines = inBlocks.flatMap(({ text }) => text.split('\n')).filter(line => !/^(#|$)/.test(line))
+    const inTables = rowsBelow(guide, 'Number').map(cells => cells.at(-1)?.replaceAll('`', '') ?? '')
+    const queries = [...lines, ...inTables]
+    expect(queries.flatMap(query => checkPromql(query, context).map(problem => `${query}: ${problem}`))).toEqual([])
+  })
+})
 
 describe('commands of docs/OPERATIONS.md', () => {
   let broker: TestBroker

@@ -1,7 +1,7 @@
 // Interface for files and directories, so that tests can replace the real disk.
 /**
  * The disk as a parameter. Small writes and reads are synchronous on purpose: a 16 KB write into the page
- * cache costs 4 µs on the event loop and 18 µs through the thread pool (measured, see bench/RESULTS.md).
+ * cache costs 4 µs on the event loop and 18 µs through the thread pool.
  * Only `sync` waits for the device, so only `sync` is asynchronous.
  */
 export interface DiskFile {

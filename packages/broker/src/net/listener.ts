@@ -17,7 +17,7 @@ import type { Turns } from './turns.ts'
 const SWEEP_MS = 1_000
 /**
  * Shared by all connections. Several frames of a busy producer fit: with 64 KiB, which most frames just miss, each
- * frame cost two reads and a copy (0.42× the bare ceiling instead of 0.55×, bench/RESULTS.md).
+ * frame cost two reads and a copy (0.42× the bare ceiling instead of 0.55×).
  */
 const SCRATCH_BYTES = 256 * 1024
 const BACKLOG = 1_024
