@@ -183,6 +183,6 @@ class WideDecoder {
   }
 
   #problem(reason: string): string {
-    return `damaged ${this.#encoding.slice(0, 6).toUpperCase()} text: ${reason}. Save the file as UTF-8`
+    return `invalid ${this.#encoding.slice(0, 6).toUpperCase()} text: ${reason}. Save the file as UTF-8`
   }
 }

@@ -78,10 +78,10 @@ test('bytes of a code page are refused with their place and what they may have m
 
 test('cut or damaged UTF-16 and UTF-32 are refused by name', () => {
   expect(problemOf(Buffer.from([0xff, 0xfe, 0x61]))).toBe(
-    'damaged UTF-16 text: it ends within a character. Save the file as UTF-8'
+    'invalid UTF-16 text: it ends within a character. Save the file as UTF-8'
   )
   expect(problemOf(Buffer.from([0xff, 0xfe, 0, 0xd8]))).toContain('it has bytes that are not characters')
-  expect(problemOf(Buffer.from([0xff, 0xfe, 0, 0, 0, 0, 0x11, 0]))).toContain('damaged UTF-32 text')
+  expect(problemOf(Buffer.from([0xff, 0xfe, 0, 0, 0, 0, 0x11, 0]))).toContain('invalid UTF-32 text')
 })
 
 test('zeros in UTF-8 text do not make it UTF-16, and a second mark goes like the first', () => {

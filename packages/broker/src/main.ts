@@ -50,7 +50,7 @@ export interface RunOptions {
 export async function runBroker(options: RunOptions): Promise<number> {
   const output = lineOutput(STDOUT)
   const errors = lineOutput(STDERR, lines =>
-    log?.warn('log lines were lost, because nothing read them', { event: 'log_lines_lost', lines })
+    log?.warn('log lines were dropped because the log output was not being read', { event: 'log_lines_lost', lines })
   )
   let log: Log | null = null
   try {
@@ -123,7 +123,7 @@ function createBroker(config: Config, errors: LineOutput): Created {
     onLine: level => lines.written(level)
   })
   const die = (code: number) => (error: unknown) => {
-    log.fatal('the broker stops because of a fatal error', {
+    log.fatal('the broker is exiting because of a fatal error', {
       event: 'fatal',
       err: error instanceof Error ? error : new Error(String(error))
     })
@@ -185,7 +185,7 @@ function withPlaces(config: Config): Config {
 function warnOfNames({ logDirs }: Addresses, log: Log): void {
   for (const { path: directory } of logDirs.filter(({ path }) => !keepsNames(path))) {
     const message =
-      'the file system of a log directory cannot sync directories: a power cut may take new files and their records'
+      'the file system of a log directory cannot fsync directories: a power loss may lose new files and their records'
     log.warn(message, { event: 'no_directory_sync', log_dir: path.resolve(directory) })
   }
 }

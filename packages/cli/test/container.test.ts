@@ -32,7 +32,7 @@ test('a broker that joins others, also with --secure, is found as it starts', as
   expect((await configOf(['start', '--secure', ...flags], {})).values['log.dirs']).toEqual(['/a'])
   const joins = { STREAMBUS_CLUSTER_JOIN: 'broker-1', STREAMBUS_LISTENERS: 'SASL_SSL://:9092' }
   expect((await configOf(['start', '--secure'], joins)).listeners).toMatchObject([{ port: 9092 }])
-  await expect(configOf(['start'], joins)).rejects.toThrow('clients have to say who they are')
+  await expect(configOf(['start'], joins)).rejects.toThrow('client listeners require authentication')
 })
 
 test('without an admin port a broker is well while it takes connections', async () => {

@@ -200,7 +200,7 @@ function ofDisk(free: Points): Finding[] {
 function ofHanging(hanging: readonly HangingFacts[]): Finding[] {
   const first = hanging[0]
   if (first === undefined) return []
-  const count = hanging.length === 1 ? 'A transaction hangs' : `${hanging.length} transactions hang`
+  const count = hanging.length === 1 ? 'A transaction is hanging' : `${hanging.length} transactions are hanging`
   return [
     {
       severity: 'warning',

@@ -125,5 +125,5 @@ describe('the disk', () => {
 test('a transaction that nobody will end', () => {
   const place = { topic: 'orders', partition: 1, firstOffset: 7 }
   const hanging = [{ ...place, producerId: 4, producerEpoch: 0, lastTimestampMs: NOW_MS }]
-  expect(titles({ hanging })).toEqual(['warning: A transaction hangs in orders'])
+  expect(titles({ hanging })).toEqual(['warning: A transaction is hanging in orders'])
 })

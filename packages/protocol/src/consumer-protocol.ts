@@ -96,7 +96,8 @@ export function encodeAssignment(
 function decode<T>(codec: MessageCodec<T>, data: Buffer, versionMax: number): T & { readonly version: number } {
   const reader = new WireReader(data)
   const declared = reader.int16()
-  if (declared < 0) throw new DecodeError(`version ${declared} is negative, known are 0 … ${VERSION_MAX}`, 0)
+  if (declared < 0)
+    throw new DecodeError(`version ${declared} is negative, supported versions are 0 … ${VERSION_MAX}`, 0)
   const version = Math.min(declared, versionMax)
   return { version, ...codec.decode(reader, version) }
 }

@@ -19,14 +19,14 @@ export class RaftError extends Error {
 }
 
 const SAYS: Readonly<Record<RaftError['code'], string>> = {
-  'not-leader': 'this node does not lead',
-  'handing-over': 'the leader is handing over; try again',
-  busy: 'too much is waiting to be committed; try again',
+  'not-leader': 'this node is not the leader',
+  'handing-over': 'a leadership transfer is in progress; try again',
+  busy: 'too many uncommitted proposals; try again',
   'too-large': 'the command is larger than commandBytesMax',
   'no-room': 'the disk of the leader is full; free space and try again',
-  'not-ready': 'the leader has not committed anything yet; try again',
-  'change-pending': 'another change of members is under way; try again',
-  'not-caught-up': 'the new member lacks too many entries to vote; try again',
-  senseless: 'the members would not change, or nobody would be left to vote',
-  unknown: 'this node stopped leading before the command was committed: it may be applied, or never be'
+  'not-ready': 'the leader has not committed an entry in its term yet; try again',
+  'change-pending': 'another membership change is in progress; try again',
+  'not-caught-up': 'the new member is too far behind to become a voter; try again',
+  senseless: 'the membership change has no effect, or would leave no voter',
+  unknown: 'this node lost leadership before the command was committed: it may or may not be applied'
 }

@@ -44,7 +44,7 @@ export class EpochCache {
     this.#hasFile = !isBlank(bytes)
     const { rows, problem } = this.#hasFile ? parseCheckpoint(bytes, 2) : { rows: [], problem: null }
     this.wasIntact = this.#hasFile && problem === null && this.#load(rows)
-    this.problem = problem ?? (this.wasIntact || !this.#hasFile ? null : 'its epochs and offsets do not rise')
+    this.problem = problem ?? (this.wasIntact || !this.#hasFile ? null : 'its epochs and offsets do not increase')
   }
 
   /** −1 when nothing was ever written. */

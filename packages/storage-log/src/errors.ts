@@ -83,7 +83,7 @@ export class RecordsGone extends Error {
   override readonly name = 'RecordsGone'
 
   constructor(path: string, position: number) {
-    super(`${path} was cut before its records from byte ${position} on had been read`)
+    super(`${path} was truncated before its records from byte ${position} were read`)
   }
 }
 

@@ -73,12 +73,12 @@ function isFiller(bytes: Buffer): boolean {
 }
 
 function checkedEnd(bytes: Buffer, at: number, batch: StoredBatch, epochMin: number): number {
-  if (bytes.length - at < HEADER_BYTES) throw refused('a header is cut off')
+  if (bytes.length - at < HEADER_BYTES) throw refused('a batch header is truncated')
   batch.read(bytes, at)
   const end = at + batch.sizeBytes
   if (!batch.isPlausible || end > bytes.length) throw refused('the bytes are not a whole batch')
   if (batch.leaderEpoch < epochMin) throw refused(`epoch ${batch.leaderEpoch} comes after ${epochMin}`)
-  if (computeCrc(bytes, at, end) !== batch.crc) throw refused(`the batch at offset ${batch.baseOffset} is damaged`)
+  if (computeCrc(bytes, at, end) !== batch.crc) throw refused(`the batch at offset ${batch.baseOffset} is corrupt`)
   return end
 }
 

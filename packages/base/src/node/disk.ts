@@ -20,9 +20,9 @@ function messageOf(what: string, code: string, why = meaningOf(code)): string {
 /** Of the codes that whoever runs the broker can do something about. */
 function meaningOf(code: string): string | null {
   if (code === 'ENOSPC') return 'the disk is full'
-  if (code === 'EDQUOT') return `the disk quota of ${userName()} is used up`
+  if (code === 'EDQUOT') return `the disk quota of ${userName()} is exceeded`
   if (code === 'EROFS') return 'the file system is read-only'
-  return code === 'EACCES' || code === 'EPERM' ? `${userName()} may not do this: check who owns it` : null
+  return code === 'EACCES' || code === 'EPERM' ? `permission denied for ${userName()}: check the owner and mode` : null
 }
 
 function attempt<T>(operation: string, path: string, run: () => T): T {

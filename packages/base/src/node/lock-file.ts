@@ -72,7 +72,9 @@ function openDatabase(path: string, options: { readonly timeout?: number; readon
   // Loaded by who locks, not by every thread that reads a file.
   const sqlite = quietly(() => process.getBuiltinModule('node:sqlite'))
   if (sqlite === undefined) {
-    throw new Error(`this Node has no node:sqlite, which locks ${path}: use Node as nodejs.org builds it`)
+    throw new Error(
+      `this Node.js build lacks node:sqlite, which is needed to lock ${path}: use an official build from nodejs.org`
+    )
   }
   try {
     return new sqlite.DatabaseSync(path, options)
@@ -103,6 +105,6 @@ function heldBy(path: string, holder: string): DiskError {
 
 function notLockable(path: string, cause: unknown): DiskError {
   const reason = cause instanceof Error ? cause.message : String(cause)
-  const message = `${path} cannot be locked: ${reason}. log.dirs must be on a file system that is writable and has locks`
+  const message = `${path} cannot be locked: ${reason}. log.dirs must be on a writable file system with locks`
   return new DiskError({ code: 'ENOLCK', operation: 'lock', path, cause, message })
 }

@@ -16,10 +16,14 @@ export function refusal(route: Route, tokens: TokenCheck, authorization: string 
   const access = route.access ?? 'open'
   if (access === 'open' || (access === 'token-if-set' && !tokens.isConfigured)) return null
   if (!tokens.isConfigured) {
-    return failure(403, 'tokens_not_configured', 'this route is off until admin.tokens or admin.tokens.file is set')
+    return failure(
+      403,
+      'tokens_not_configured',
+      'this route is disabled until admin.tokens or admin.tokens.file is set'
+    )
   }
   if (tokens.accepts(authorization)) return null
-  const message = 'send Authorization: Bearer TOKEN with a token of admin.tokens or admin.tokens.file'
+  const message = 'send Authorization: Bearer TOKEN with a token from admin.tokens or admin.tokens.file'
   return { ...failure(401, 'unauthorized', message), headers: ASK_FOR_TOKEN }
 }
 

@@ -16,7 +16,7 @@ export async function readJson(request: IncomingMessage): Promise<Body> {
   }
   const bytes = await readLimited(request, BODY_BYTES_MAX)
   if (bytes === null) {
-    return { refusal: failure(413, 'body_too_large', `the body may have at most ${BODY_BYTES_MAX} bytes`) }
+    return { refusal: failure(413, 'body_too_large', `the request body exceeds the limit of ${BODY_BYTES_MAX} bytes`) }
   }
   try {
     return { value: JSON.parse(bytes.toString('utf8')) as unknown }

@@ -19,17 +19,19 @@ const CATALOGUE: readonly Definition[] = Object.values(catalogue)
 export function detailedQuery(query: URLSearchParams): DetailedQuery | AdminResponse {
   const unknown = [...query.keys()].find(name => !(PARAMETERS as readonly string[]).includes(name))
   if (unknown !== undefined) {
-    return refused('unknown_parameter', `there is no parameter ${shown(unknown)}; there are ${PARAMETERS.join(', ')}`)
+    return refused(
+      'unknown_parameter',
+      `unknown parameter ${shown(unknown)}; the parameters are ${PARAMETERS.join(', ')}`
+    )
   }
   const asked = { family: query.getAll('family'), topic: query.getAll('topic'), group: query.getAll('group') }
   for (const name of PARAMETERS) {
     const count = asked[name].length
     if (count > VALUES_MAX) {
-      const message = `${name} is given ${count} times, at most ${VALUES_MAX} are allowed; NAME* stands for many`
+      const message = `${name} is given ${count} times, at most ${VALUES_MAX} are allowed; use PREFIX* to match many`
       return refused('too_many_values', message)
     }
-    if (asked[name].includes(''))
-      return refused('empty_value', `${name} is empty; it is a name, or the start of one and *`)
+    if (asked[name].includes('')) return refused('empty_value', `${name} is empty; specify a name or PREFIX*`)
   }
   const families = familiesOf(asked.family)
   return 'status' in families ? families : filtered(families, asked)
@@ -44,7 +46,7 @@ function familiesOf(asked: readonly string[]): ReadonlySet<MetricKey> | AdminRes
     for (const key of keys) found.add(key)
   }
   if (found.size > 0) return found
-  return refused('no_family', 'family is missing: name at least one of those below, or the start of some and *')
+  return refused('no_family', 'family is missing: specify at least one of the families below, or PREFIX*')
 }
 
 function filtered(
@@ -63,12 +65,12 @@ function filtered(
 function refusedFamily(text: string): AdminResponse {
   const known = CATALOGUE.find(({ name }) => name === text)
   if (known === undefined) {
-    return refused('unknown_family', `family=${shown(text)}: no family below has this name or begins like that`)
+    return refused('unknown_family', `family=${shown(text)}: no family below has this name or prefix`)
   }
   const why =
     known.cardinality === 'A'
       ? 'does not grow with topics or groups, so /metrics always has it'
-      : 'is a counter, and only /metrics has counters; beyond its limits they are added up in __other__'
+      : 'is a counter, and only /metrics has counters; beyond its limits they are aggregated in __other__'
   return refused('family_not_detailed', `family=${text} ${why}`)
 }
 

@@ -135,7 +135,7 @@ function checkNetwork(view: BrokerView): CheckResult {
   const problems = listeners.map(({ name, isListening, connections, connectionsMax }): CheckResult => {
     if (!isListening) return { state: 'error', message: `listener ${name} is closed` }
     const message = `listener ${name} has ${connections} of at most ${connectionsMax} connections`
-    if (connections >= connectionsMax) return { state: 'degraded', message: `${message}: new connections are refused` }
+    if (connections >= connectionsMax) return { state: 'degraded', message: `${message}: new connections are rejected` }
     return connections >= connectionsMax * CONNECTIONS_WARN ? warn(message) : OK
   })
   const result = joined(problems.filter(({ state }) => state !== 'ok'))

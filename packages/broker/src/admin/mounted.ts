@@ -60,12 +60,12 @@ export async function answerMounted(
   if (READING.has(method)) return api.handle({ ...asked, body: '' })
   const isLookup = method === 'POST' && api.isLookup?.(given.path) === true
   if (!isLookup && tokens.isConfigured && !tokens.accepts(authorization)) {
-    return api.refuse(401, 'send Authorization: Bearer TOKEN with a token of admin.tokens or admin.tokens.file')
+    return api.refuse(401, 'send Authorization: Bearer TOKEN with a token from admin.tokens or admin.tokens.file')
   }
   if (method !== 'DELETE' && !CONTENT_TYPE.test(request.headers['content-type'] ?? '')) {
     return api.refuse(415, 'HTTP 415 Unsupported Media Type: send Content-Type: application/json')
   }
   const body = await readLimited(request, api.bodyBytesMax)
-  if (body === null) return api.refuse(413, `the body may have ${api.bodyBytesMax} bytes`)
+  if (body === null) return api.refuse(413, `the request body exceeds the limit of ${api.bodyBytesMax} bytes`)
   return api.handle({ ...asked, body: body.toString('utf8') })
 }

@@ -181,14 +181,14 @@ export class AdminServer {
   #reportNoTls({ remoteAddress }: Socket, reason: string): void {
     const { log, repeated } = this.#options
     const host = clientText(String(remoteAddress))
-    const message = `${this.#title}: a client did not come in through TLS`
+    const message = `${this.#title}: TLS handshake failed`
     const fields = { event: 'admin_tls_failed', client_host: host, reason }
     repeated.remind(`admin-tls ${host} ${reason}`, { log, level: 'warn', message, fields })
   }
 
   #reportFull(): void {
     const { log, repeated } = this.#options
-    const message = `${this.#title}: more than ${this.#limits.connections} connections; those longest without a request are closed`
+    const message = `${this.#title}: more than ${this.#limits.connections} connections; closing the longest idle`
     const fields = { event: 'admin_connections_full' }
     repeated.remind('admin-connections', { log, level: 'warn', message, fields })
   }
@@ -277,7 +277,7 @@ export class AdminServer {
         const { log, repeated } = this.#options
         repeated.write('admin-failed', { log, level: 'error', message: 'admin request failed', fields })
       }
-      return failure(500, 'internal_error', 'the broker failed to answer; its log has the reason', {
+      return failure(500, 'internal_error', 'internal error; see the broker log for the cause', {
         correlation_id: id
       })
     }
@@ -292,7 +292,7 @@ export class AdminServer {
     const isVital = found.kind === 'route' && found.route.isVital === true
     if (!isVital && this.#underWay > this.#limits.inFlight) {
       this.#limited.requests.add(1)
-      const busy = failure(503, 'too_many_requests', `${this.#limits.inFlight} requests are under way; try again`)
+      const busy = failure(503, 'too_many_requests', `${this.#limits.inFlight} requests are in flight; try again`)
       return { ...busy, headers: { 'Retry-After': '1' } }
     }
     const route = found.kind === 'route' ? found.route : null
@@ -313,7 +313,7 @@ export class AdminServer {
     }
     if (found.kind === 'wrong-method') {
       const allow = found.allow.join(', ')
-      const refused = failure(405, 'method_not_allowed', `this path takes ${allow}`, { allow: found.allow })
+      const refused = failure(405, 'method_not_allowed', `this path allows only ${allow}`, { allow: found.allow })
       return { ...refused, headers: { Allow: allow } }
     }
     const { params } = found
@@ -352,7 +352,7 @@ export class AdminServer {
     if (typeof role !== 'string') return role
     const rights = rightsOf(role, route)
     if (route === null || route.access === undefined || route.access === 'open' || rights.accepts('')) return rights
-    return failure(403, 'forbidden', `the role ${role} is not enough for this; admin.users has the roles`)
+    return failure(403, 'forbidden', `the role ${role} does not permit this request; roles are assigned in admin.users`)
   }
 
   #accessOf(exchange: Exchange): HttpAccess | undefined {
@@ -398,7 +398,7 @@ export class AdminServer {
   #reportRefused({ caller, method, path, status, correlationId }: AdminVisit): void {
     const { log, repeated } = this.#options
     const fields = { event: 'admin_refused', ...caller, method, path, status, correlation_id: correlationId }
-    const line = { log, level: 'warn', message: `${this.#title}: a request was refused`, fields } as const
+    const line = { log, level: 'warn', message: `${this.#title}: a request was denied`, fields } as const
     repeated.remind(`admin-refused ${caller.client_host} ${status} ${caller.user ?? ''}`, line)
   }
 
@@ -445,13 +445,13 @@ function isAudited(found: Target, method = '', answered: string): boolean {
 
 /** Also for browsers: who types the address without https gets there. */
 function toHttps({ headers: { host = '' }, url = '' }: IncomingMessage): AdminResponse {
-  const answer = failure(307, 'tls_needed', 'this port speaks TLS: use https')
+  const answer = failure(307, 'tls_needed', 'this port requires TLS: use https')
   if (!/^[\w.:[\]-]+$/.test(host) || !url.startsWith('/')) return answer
   return { ...answer, headers: { Location: `https://${host}${url}` } }
 }
 
 function reconnect(): AdminResponse {
-  const answer = failure(503, 'tls_outdated', 'the broker has loaded its dynamic TLS settings: connect again')
+  const answer = failure(503, 'tls_outdated', 'the broker has loaded its dynamic TLS settings: reconnect')
   return { ...answer, headers: { Connection: 'close', 'Retry-After': '0' } }
 }
 

@@ -96,7 +96,7 @@ function readText(disk: Disk, path: string): { readonly text: string } | { reado
     const file = disk.open(path, { readOnly: true })
     try {
       const sizeBytes = file.sizeBytes()
-      if (sizeBytes > FILE_BYTES_MAX) return { problem: `has ${sizeBytes} bytes; at most ${FILE_BYTES_MAX}` }
+      if (sizeBytes > FILE_BYTES_MAX) return { problem: `has ${sizeBytes} bytes; the limit is ${FILE_BYTES_MAX}` }
       const bytes = Buffer.alloc(sizeBytes)
       return { text: textOf(bytes.subarray(0, file.read(bytes, 0))) }
     } finally {

@@ -216,5 +216,5 @@ function membersIn(survey: Survey): readonly Member[] {
 function isStranger(response: Welcome | Error): response is Error {
   if (!(response instanceof Error)) return false
   const { code, message } = (response.cause ?? response) as NodeJS.ErrnoException
-  return code === 'ECONNRESET' || (code === undefined && message !== 'no answer')
+  return code === 'ECONNRESET' || (code === undefined && message !== 'no response')
 }

@@ -72,7 +72,9 @@ export function clusterNotes(cluster: ClusterConfig, given: Pick<ReadonlySet<Set
   const unused = listener === null ? NEED_LISTENER.filter(name => given.has(name)) : []
   if (unused.length > 0) notes.push(`these settings have no effect without a cluster.listener: ${unused.join(', ')}`)
   if (given.has('leader.replication.throttled.rate')) {
-    notes.push('leader.replication.throttled.rate has no effect: follower.replication.throttled.rate limits moves')
+    notes.push(
+      'leader.replication.throttled.rate has no effect: follower.replication.throttled.rate throttles reassignments'
+    )
   }
   if (mappedAddress !== undefined) {
     const mismatch = `${seedSetting} has ${mappedAddress} for this broker, which listens on port ${listener?.port}`
@@ -117,12 +119,15 @@ function listenerOf(input: ClusterInput, hasSeeds: boolean, problems: string[]):
   const { values, controller } = input
   const text = values['cluster.listener']
   if (text === 'none') {
-    if (hasSeeds) problems.push('cluster.listener is none, and a broker that joins others needs one: leave it out')
+    if (hasSeeds)
+      problems.push(
+        'cluster.listener is none, but a broker needs an inter-broker listener to join a cluster: remove the setting'
+      )
     return null
   }
   const [ca, caKey] = ['cluster.ssl.ca.location', 'cluster.ssl.ca.key.location'] as const
   if ((values[ca] === '') !== (values[caKey] === '') && !input.willHaveClusterCa) {
-    problems.push(`${ca} and ${caKey} belong together: set both or neither`)
+    problems.push(`${ca} and ${caKey} must be set together: set both or neither`)
   }
   const demand = hasAuthority(input) ? null : securityDemand(input)
   if (demand !== null) {
@@ -149,8 +154,8 @@ function besideClients(input: ClusterInput, hasSeeds: boolean, problems: string[
   const asksWho = protocols.some(protocol => protocol !== 'PLAINTEXT') || values['authorizer.class.name'] !== ''
   if (asksWho && !hasAuthority(input)) {
     if (!hasSeeds) return null
-    const wayOut = `${AUTHORITY}, or set cluster.listener to an address that only the other brokers reach`
-    problems.push(`clients have to say who they are, and nobody is asked at the port between brokers: ${wayOut}`)
+    const wayOut = `${AUTHORITY}, or set cluster.listener to an address that only the other brokers can reach`
+    problems.push(`client listeners require authentication, but the inter-broker listener does not: ${wayOut}`)
   }
   const { host = '', port = 0 } = listeners[0] ?? {}
   const isFree = port > 0 && port < PORT_MAX && !portsTaken.includes(port + 1)
@@ -165,9 +170,9 @@ function securityDemand({ kafka, listeners, protocols, securedController }: Clus
   if (securedController !== null) return securedController
   const given = (name: string): string => kafka.get(name)?.text.trim().toUpperCase() ?? ''
   const named = protocols[listeners.findIndex(({ name }) => name === given('inter.broker.listener.name'))]
-  if (named !== undefined && named !== 'PLAINTEXT') return `inter.broker.listener.name asks for ${named}`
+  if (named !== undefined && named !== 'PLAINTEXT') return `inter.broker.listener.name requires ${named}`
   const protocol = given('security.inter.broker.protocol')
-  return protocol === '' || protocol === 'PLAINTEXT' ? null : `security.inter.broker.protocol asks for ${protocol}`
+  return protocol === '' || protocol === 'PLAINTEXT' ? null : `security.inter.broker.protocol requires ${protocol}`
 }
 
 function hasAuthority({ values, willHaveClusterCa }: ClusterInput): boolean {

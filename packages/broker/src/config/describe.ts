@@ -90,7 +90,7 @@ function describeIgnored(name: string, text: string): DescribedSetting {
     isSensitive,
     source,
     type: kafkaTypeCode(name),
-    documentation: 'A setting of Apache Kafka. It has no effect here.',
+    documentation: 'An Apache Kafka setting that has no effect in StreamBus.',
     synonyms: [{ name, value, source }]
   }
 }

@@ -72,7 +72,7 @@ export function dynamicProblem(name: string, text: string | null): string | null
     return ofListener.setting.dynamic === 'no' ? notDynamic(name) : textProblem(name, ofListener.setting, text)
   }
   if (!isSettingName(name)) {
-    if (isKafkaSetting(name)) return `${name} is a setting of Apache Kafka that has no effect here`
+    if (isKafkaSetting(name)) return `${name} is an Apache Kafka setting that has no effect here`
     return `${name} is not a broker setting${didYouMean(name, SETTING_NAMES)}`
   }
   const setting = SETTINGS[name] as Setting<unknown>
@@ -81,7 +81,7 @@ export function dynamicProblem(name: string, text: string | null): string | null
 }
 
 function notDynamic(name: string): string {
-  return `${name} cannot be changed while the broker runs: set it in its configuration and restart it`
+  return `${name} cannot be changed at run time: set it in the configuration and restart the broker`
 }
 
 function textProblem(name: string, { parse, isSensitive, redact }: Setting<unknown>, text: string): string | null {

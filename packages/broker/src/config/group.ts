@@ -55,10 +55,10 @@ export function groupConfigsProblem(own: ReadonlyMap<string, string>, broker: Co
     if ('problem' in parsed) return `${name} is "${text}": must be ${parsed.problem}`
     const { value } = parsed
     if (min !== undefined && value < broker[min]) {
-      return `${name} is ${value}: must be at least ${broker[min]}, which is ${min}`
+      return `${name} is ${value}: must be at least ${broker[min]} (${min})`
     }
     if (max !== undefined && value > broker[max]) {
-      return `${name} is ${value}: must be at most ${broker[max]}, which is ${max}`
+      return `${name} is ${value}: must be at most ${broker[max]} (${max})`
     }
   }
   const heartbeatMs = groupValue('consumer.heartbeat.interval.ms', own, broker)

@@ -137,7 +137,7 @@ interface Asked {
 const PROMISES: readonly Asked[] = [
   {
     names: /^ssl\.(engine\.factory\.class|provider)$|^security\.providers$/,
-    what: 'TLS by code of your own',
+    what: 'a custom TLS provider',
     except: /^(|null|SunJSSE|org\.apache\.kafka\.common\.security\.ssl\.DefaultSslEngineFactory)$/
   },
   {
@@ -146,17 +146,20 @@ const PROMISES: readonly Asked[] = [
     except: /^(|PKIX|SunX509|NewSunX509)$/i
   },
   { names: /^ssl\.protocol$/, what: 'a protocol older than TLS 1.2', except: /^(|TLS|TLSv1\.[23])$/i },
-  { names: /^ssl\.allow\.(dn|san)\.changes$/, what: 'a check of the names in a new certificate', except: /^(|true)$/i },
+  { names: /^ssl\.allow\.(dn|san)\.changes$/, what: 'a name check on reloaded certificates', except: /^(|true)$/i },
   { names: /^(sasl\.kerberos|delegation\.token)\./, what: 'Kerberos or delegation tokens' },
   {
     names: /^principal\.builder\.class$|^sasl\.(server\.callback\.handler|oauthbearer\.jwt\.validator)\.class$/,
-    what: 'authentication by code of your own',
+    what: 'a custom authentication class',
     except: new RegExp(String.raw`^(|null|org\.apache\.kafka\.common\.security\.[a-z.]+\.(${BUILT_IN_CLASSES}))$`)
   },
-  { names: /^max\.connection\.creation\.rate$|^max\.connections\.per\.ip\.overrides$/, what: 'limits per address' },
+  {
+    names: /^max\.connection\.creation\.rate$|^max\.connections\.per\.ip\.overrides$/,
+    what: 'connection rate limits or per-address overrides'
+  },
   { names: /^client\.quota\.callback\.class$/, what: 'quotas' },
-  { names: /^(create\.topic|alter\.config)\.policy\.class\.name$/, what: 'policies of its own' },
-  { names: /^config\.providers($|\.)/, what: 'values from other places' },
+  { names: /^(create\.topic|alter\.config)\.policy\.class\.name$/, what: 'a custom policy class' },
+  { names: /^config\.providers($|\.)/, what: 'configuration providers' },
   { names: /^remote\.log\.storage\.system\.enable$/, what: 'remote storage' },
   { names: /^transaction\.two\.phase\.commit\.enable$/, what: 'two-phase commit' }
 ]
@@ -185,7 +188,7 @@ export function promiseOf(name: string, text: string): string | null {
   const promise = PROMISES.find(({ names }) => names.test(plain))
   if ((promise?.except ?? ASKS_FOR_NOTHING).test(text.trim())) return null
   const isControllerAlone = plain === 'process.roles' && !/broker/i.test(text)
-  return promise?.what ?? (isControllerAlone ? 'a controller without a broker' : null)
+  return promise?.what ?? (isControllerAlone ? 'a controller-only node' : null)
 }
 
 /** Kafka's code for the type of a setting; that of text for what is in no list. */

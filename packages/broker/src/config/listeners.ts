@@ -75,12 +75,12 @@ export function parseListeners(
   const fits = ({ name, port }: ListenerAddress): boolean =>
     listeners.some(listener => listener.name === name && listener.port === port)
   const advertised = isPreset ? all.filter(fits) : all
-  if (settings.listeners.length === 0) problems.push('listeners is empty: give at least one, NAME://host:port')
+  if (settings.listeners.length === 0) problems.push('listeners is empty: set at least one, NAME://host:port')
   const protocols = protocolsOf(settings['listener.security.protocol.map'], listeners, problems)
   checkPorts(listeners, problems)
   for (const { name } of advertised) {
     if (listeners.some(listener => listener.name === name)) continue
-    problems.push(`advertised.listeners has ${name}, which is not in listeners: give both or neither`)
+    problems.push(`advertised.listeners has ${name}, which is not in listeners: add it there, or remove it here`)
   }
   const left = opened.find(({ name }) => without.has(name))
   // A node with the broker role alone names the controller listener without opening it. One that the map does not
@@ -93,7 +93,7 @@ export function parseListeners(
     protocols,
     advertised: listeners.map(listener => advertisedFor(listener, advertised, problems)),
     controller: left ?? null,
-    securedController: at < 0 ? null : `listener ${named[at]?.name} asks for ${spoken[at]}`
+    securedController: at < 0 ? null : `listener ${named[at]?.name} requires ${spoken[at]}`
   }
 }
 
@@ -103,8 +103,8 @@ function advertisedFor(listener: ListenerAddress, advertised: readonly ListenerA
   if (!ANY_HOST.has(host)) return { host, port }
   if (own !== undefined && host !== '') {
     problems.push(
-      `advertised.listeners has ${name}://${host}:${port}, an address that clients cannot connect to: ` +
-        'give a name or address of this machine that they reach, or leave it out'
+      `advertised.listeners has ${name}://${host}:${port}, an address that clients cannot connect to: use a host ` +
+        'name or address that they can reach, or remove the entry'
     )
   }
   // Clients are told the address at which they have reached the broker.
@@ -122,7 +122,7 @@ function parseAll(setting: string, texts: readonly string[], problems: string[])
         `${setting} has "${text}": must be NAME://host:port, such as PLAINTEXT://127.0.0.1:9092; port 0 … 65535`
       )
     } else if (found.some(listener => listener.name === upper)) {
-      problems.push(`${setting} has ${upper} twice: give each listener a name of its own`)
+      problems.push(`${setting} has ${upper} twice: give each listener a unique name`)
     } else found.push({ name: upper, ...address })
   }
   return found
@@ -155,7 +155,7 @@ function protocolsOf(
     const protocol = known.get(name)
     if (protocol === undefined) {
       problems.push(
-        `listeners has ${name}, whose protocol is not known: name it PLAINTEXT or add ${name}:PLAINTEXT to ` +
+        `listeners has ${name}, whose protocol is unknown: name it PLAINTEXT or add ${name}:PLAINTEXT to ` +
           'listener.security.protocol.map'
       )
     }

@@ -194,9 +194,11 @@ const ROLES_OF_KAFKA = ['process.roles', 'controller.listener.names']
 function notesOn(ignored: readonly string[], { seeds, seedSetting }: ClusterConfig): readonly string[] {
   const isUsed = (name: string): boolean => name === seedSetting || (seeds.length > 0 && ROLES_OF_KAFKA.includes(name))
   const names = ignored.filter(name => !isUsed(name))
-  const notes = names.length === 0 ? [] : [`these settings of Apache Kafka have no effect here: ${names.join(', ')}`]
+  const notes = names.length === 0 ? [] : [`these Apache Kafka settings have no effect here: ${names.join(', ')}`]
   if (seeds.length === 0 && names.some(name => /^(process\.roles$|controller\.|zookeeper\.)/.test(name))) {
-    notes.push('a broker is its own controller: it needs no listener for one, no quorum and no ZooKeeper')
+    notes.push(
+      'the controller is built into every broker: no controller listener, separate quorum or ZooKeeper is needed'
+    )
   }
   return notes
 }
@@ -251,7 +253,7 @@ function checkPort(
   problems: string[]
 ): void {
   const same = others.find(({ host, port }) => port !== 0 && port === address?.port && host === address.host)
-  if (same !== undefined) problems.push(`${name} has the port of ${same.owner}: give it another one`)
+  if (same !== undefined) problems.push(`${name} uses the same port as ${same.owner}: choose another port`)
 }
 
 /** Spans are made of the times that metrics take of requests. */
@@ -262,16 +264,17 @@ function checkTracing(values: ConfigValues, problems: string[]): void {
   }
   if (values['metrics.enabled'] || endpoint === '') return
   problems.push(
-    `tracing.otlp.endpoint is "${endpoint}" while metrics.enabled is false: requests are not timed then; leave one of them out`
+    `tracing.otlp.endpoint is "${endpoint}", but tracing requires metrics.enabled=true: remove one of the two ` +
+      'settings'
   )
 }
 
 function checkDirectories(directories: readonly string[], problems: string[]): void {
-  if (directories.length === 0) problems.push('log.dirs is empty: give at least one directory')
+  if (directories.length === 0) problems.push('log.dirs is empty: set at least one directory')
   const seen = new Set<string>()
   for (const directory of directories) {
     const plain = directory.replace(/^(\.\/)+(?=.)|(?<=.)\/+$/g, '')
-    if (seen.has(plain)) problems.push(`log.dirs has ${directory} twice: give each directory once`)
+    if (seen.has(plain)) problems.push(`log.dirs has ${directory} twice: list each directory once`)
     seen.add(plain)
   }
 }

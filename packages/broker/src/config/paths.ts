@@ -15,16 +15,16 @@ export function plainPath(
   if (/^\[|\]$/.test(path))
     return { problem: 'it begins or ends with a bracket: separate directories with commas only' }
   if (/\p{Cc}/u.test(path)) return { problem: 'it has a line break or another control character: remove it' }
-  if (/^\$|\$\{|^%\w+%/.test(path)) return { problem: 'variables are not replaced here: write the whole path' }
+  if (/^\$|\$\{|^%\w+%/.test(path)) return { problem: 'variables are not expanded: use the full path' }
   if (!isWindows && /^[A-Za-z]:([\\/]|$)|^\\\\/.test(path)) {
-    return { problem: 'it is a path of Windows, and this is another system' }
+    return { problem: 'it is a Windows path, but this system is not Windows' }
   }
-  if (/^\w{2,}:\/\//.test(path)) return { problem: 'it is an address, not a directory of this machine' }
+  if (/^\w{2,}:\/\//.test(path)) return { problem: 'it is a URL, not a local directory' }
   if (path.includes(';') || (!isWindows && /^\/.*:\//.test(path))) {
     return { problem: 'it looks like several paths: separate them with commas' }
   }
   if (path !== '~' && !path.startsWith('~/')) return { path }
   if (home === undefined || home === '')
-    return { problem: 'the home directory is not known (HOME): write the whole path' }
+    return { problem: 'the home directory is unknown (HOME is not set): use the full path' }
   return { path: home.replace(/\/+$/, '') + path.slice(1) }
 }

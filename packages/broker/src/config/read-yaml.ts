@@ -27,7 +27,7 @@ export async function readYaml(path: string, text: string, problems: string[]): 
   if (first === undefined || problems.length > 0) return []
   if (second !== undefined) {
     const { line } = lines.linePos(second.contents?.range?.[0] ?? 0)
-    problems.push(`${path} holds two documents, the second from line ${line} on: remove the --- between them`)
+    problems.push(`${path} contains two YAML documents, the second from line ${line}: remove the --- between them`)
     return []
   }
   return new Reader(yaml, { path, lines, problems, document: first }).read()
@@ -70,7 +70,7 @@ class Reader {
     const { document, path, problems } = this.#source
     const root = this.#resolved(document.contents as Node)
     if (this.#yaml.isMap(root)) this.#map(root, '', 0)
-    else problems.push(`${path}: must hold settings, one "name: value" a line`)
+    else problems.push(`${path}: must contain settings, one "name: value" per line`)
     return this.#entries
   }
 
@@ -91,7 +91,7 @@ class Reader {
         continue
       }
       const text = this.#textOf(value, 0)
-      if (text === null) this.#source.problems.push(`${name} has no value (${where}): give one or remove the line`)
+      if (text === null) this.#source.problems.push(`${name} has no value (${where}): set one or remove the line`)
       else this.#entries.push({ name, text, where, ...this.#decimalOf(value) })
     }
   }

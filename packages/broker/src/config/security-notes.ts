@@ -15,7 +15,9 @@ export function securityNotes(
   if (orphans.length > 0)
     notes.push(`these settings belong to no client listener of this broker: ${orphans.join(', ')}`)
   if (controller !== null && cluster.listener === null && values['cluster.listener'] === 'auto') {
-    notes.push(`listener ${controller.name} stays closed: other brokers can join only with cluster.ssl.ca.location`)
+    notes.push(
+      `listener ${controller.name} is not opened: other brokers can join only if cluster.ssl.ca.location is set`
+    )
   }
   return notes
 }
@@ -34,7 +36,7 @@ export function clientAuthWarnings(
   return config.listeners.flatMap(({ name }, at) => {
     const own = `listener.name.${name.toLowerCase()}.${plain}`
     if (config.protocols[at] !== 'SASL_SSL' || given.includes(own)) return []
-    const effect = `the SASL_SSL listener ${name} asks for no client certificate`
+    const effect = `the SASL_SSL listener ${name} does not request a client certificate`
     return [`${effect}, because a global ${plain} does not apply to it (KIP-684): set ${own}=${global}, or =none`]
   })
 }

@@ -98,7 +98,7 @@ export function string(
 
 /** A pattern of names, as its text; one that cannot be compiled is refused with the reason. */
 export function pattern(options: Common<string>): Setting<string> {
-  const allowed = 'a regular expression in the syntax of RE2'
+  const allowed = 'a regular expression in RE2 syntax'
   const base = setting('string', options, { allowed, read: text => text, format: value => value })
   return {
     ...base,

@@ -76,7 +76,7 @@ export function sortEntries(entries: readonly Entry[], rules: Rules, findings: F
     const known = given.get(alias.name)
     if (known === undefined) add(alias.name, entry)
     else if (known.text.trim() !== entry.text.trim()) {
-      findings.notes.push(`${entry.name} (${entry.where}) does not count beside ${alias.name} (${known.where})`)
+      findings.notes.push(`${entry.name} (${entry.where}) is overridden by ${alias.name} (${known.where})`)
     }
   }
   for (const [promise, asking] of promised) findings.problems.push(brokenPromise(promise, asking))
@@ -89,9 +89,9 @@ function reportTwice(
   { isLastInForce }: Rules,
   { problems, notes }: Findings
 ): void {
-  const places = `${name} is given twice (${known.where}, ${entry.where})`
+  const places = `${name} is set twice (${known.where}, ${entry.where})`
   if (!isLastInForce) problems.push(`${places}: remove one`)
-  else if (known.text !== entry.text) notes.push(`${places}: the last one counts`)
+  else if (known.text !== entry.text) notes.push(`${places}: the last value is used`)
 }
 
 /** Numbers may be written in YAML's ways; everything else is the text as written. */
@@ -105,10 +105,10 @@ function brokenPromise(promise: string, asking: readonly Entry[]): string {
   const [first] = asking
   const names = [...new Set(asking.map(({ name }) => name))]
   const listed = names.length > 3 ? `${names.slice(0, 3).join(', ')} and ${names.length - 3} more` : names.join(', ')
-  const verb = names.length === 1 ? 'asks' : 'ask'
+  const verb = names.length === 1 ? 'requires' : 'require'
   return (
-    `${listed} (${first?.where ?? ''}) ${verb} for ${promise}, which this broker does not have: ` +
-    `remove ${names.length === 1 ? 'it' : 'them'}, and do not count on it (docs/SECURITY.md, KNOWN-GAPS.md)`
+    `${listed} (${first?.where ?? ''}) ${verb} ${promise}, which this broker does not support: remove ` +
+    `${names.length === 1 ? 'it' : 'them'} (see docs/SECURITY.md and KNOWN-GAPS.md)`
   )
 }
 
@@ -137,6 +137,6 @@ function hintFor(name: string): string {
   const instead = ELSEWHERE.get(name)
   if (instead !== undefined) return `: ${instead}`
   const [ancestor] = isTopicSettingName(name) ? TOPIC_SETTINGS[name].ancestors : []
-  if (ancestor !== undefined) return ` of the broker: ${ancestor.name} is what topics start from`
+  if (ancestor !== undefined) return ` of the broker: the default for topics is ${ancestor.name}`
   return didYouMean(name, [...SETTING_NAMES, ...KAFKA_SETTING_NAMES])
 }

@@ -81,7 +81,7 @@ export function readEnvironment(
   for (const [variable, text] of Object.entries(environment)) {
     const ofKafka = kafkaSecurityName(variable, text ?? '')
     if (ofKafka !== null && environment[environmentName(ofKafka)] === undefined) {
-      findings.problems.push(`environment variable ${variable} is not read: rename it to ${environmentName(ofKafka)}`)
+      findings.problems.push(`environment variable ${variable} is ignored: rename it to ${environmentName(ofKafka)}`)
     }
     if (text === undefined || !variable.startsWith(environmentName('')) || isForeign(variable, text)) continue
     const rest = variable.slice(environmentName('').length)

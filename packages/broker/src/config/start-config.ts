@@ -25,7 +25,7 @@ export function startConfig(input: StartInput): Promise<Config> {
   const file =
     configFile === undefined ? read(variable(FILE_VARIABLE), FILE_VARIABLE) : read(configFile.trim(), '--config')
   if (configFile !== undefined && file === undefined)
-    throw new ConfigErrors(['--config is empty: give the path of a file'])
+    throw new ConfigErrors(['--config is empty: specify the path of a file'])
   return loadConfig({
     ...(defaults === undefined ? {} : { defaults }),
     ...(file === undefined ? {} : { filePath: file.path, fileText: file.text }),
@@ -43,7 +43,7 @@ function textOf(path: string, said: string, readFile: StartInput['readFile']): s
     const { code = 'error' } = error as NodeJS.ErrnoException
     const hint =
       code === 'EISDIR'
-        ? 'it is a directory, which Docker makes where the file of a mount is missing'
+        ? 'it is a directory, which Docker creates when the source file of a bind mount is missing'
         : 'check the path and its permissions'
     throw new ConfigErrors([`${said} ${path}: cannot be read (${code}); ${hint}`])
   }

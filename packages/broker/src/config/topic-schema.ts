@@ -23,7 +23,7 @@ const THROTTLED = {
   allowed: '* or a comma-separated list of partition:broker'
 } as const
 const LOCAL = { default: -2, min: -2 } as const
-const NO_REMOTE = 'No effect: there is no remote storage.'
+const NO_REMOTE = 'No effect: remote storage is not supported.'
 
 const SCHEMAS = {
   values: ['none', 'id', 'payload'],
@@ -41,12 +41,12 @@ export const TOPIC_SETTINGS = {
   'compression.type': from('compression.type'),
   'compression.zstd.level': from('compression.zstd.level'),
   'confluent.key.schema.validation': own(
-    boolean({ default: false, doc: 'As streambus.key.schema.validation=id, under the name that Confluent has for it.' })
+    boolean({ default: false, doc: "Confluent's name for streambus.key.schema.validation=id." })
   ),
   'confluent.value.schema.validation': own(
     boolean({
       default: false,
-      doc: 'As streambus.value.schema.validation=id, under the name that Confluent has for it.'
+      doc: "Confluent's name for streambus.value.schema.validation=id."
     })
   ),
   'delete.retention.ms': from('log.cleaner.delete.retention.ms'),
@@ -55,11 +55,17 @@ export const TOPIC_SETTINGS = {
   'flush.ms': from('log.flush.interval.ms'),
   'flush.policy': from('log.flush.policy'),
   'follower.replication.throttled.replicas': own(
-    list({ ...THROTTLED, doc: 'No effect: follower.replication.throttled.rate is for every partition that moves.' })
+    list({
+      ...THROTTLED,
+      doc: 'No effect: follower.replication.throttled.rate applies to every partition being reassigned.'
+    })
   ),
   'index.interval.bytes': from('log.index.interval.bytes'),
   'leader.replication.throttled.replicas': own(
-    list({ ...THROTTLED, doc: 'No effect: follower.replication.throttled.rate is for every partition that moves.' })
+    list({
+      ...THROTTLED,
+      doc: 'No effect: follower.replication.throttled.rate applies to every partition being reassigned.'
+    })
   ),
   'local.retention.bytes': own(long({ ...LOCAL, doc: NO_REMOTE })),
   'local.retention.ms': own(long({ ...LOCAL, doc: NO_REMOTE })),
@@ -77,7 +83,7 @@ export const TOPIC_SETTINGS = {
   'remote.storage.enable': own(boolean({ default: false, doc: NO_REMOTE })),
   'retention.bytes': from('log.retention.bytes'),
   'retention.ms': fromFirst<number>(
-    { ...SETTINGS['log.retention.ms'], doc: 'How long records are kept; -1: for ever.' },
+    { ...SETTINGS['log.retention.ms'], doc: 'How long records are retained. -1: no limit.' },
     [
       { name: 'log.retention.ms', unitMs: 1 },
       { name: 'log.retention.minutes', unitMs: MINUTE_MS },
@@ -89,7 +95,7 @@ export const TOPIC_SETTINGS = {
   'segment.jitter.ms': fromFirst<number>(
     {
       ...SETTINGS['log.roll.jitter.ms'],
-      doc: 'Each log takes a random time up to this off segment.ms, so that they do not all start a segment at once.'
+      doc: 'Maximum random jitter subtracted from segment.ms, so that logs do not all roll at once.'
     },
     [
       { name: 'log.roll.jitter.ms', unitMs: 1 },
@@ -99,18 +105,23 @@ export const TOPIC_SETTINGS = {
   'segment.ms': fromFirst<number>(
     {
       ...SETTINGS['log.roll.ms'],
-      doc: 'Age at which a log starts a new segment. A topic that does not set it starts one at a quarter of its retention.ms at the latest.'
+      doc: 'Age at which a log rolls a new segment. A topic that does not set it rolls at a quarter of its retention.ms if that is shorter.'
     },
     [
       { name: 'log.roll.ms', unitMs: 1 },
       { name: 'log.roll.hours', unitMs: HOUR_MS }
     ]
   ),
-  'streambus.key.schema.validation': own(oneOf({ ...SCHEMAS, doc: 'The same for keys, whose subject is TOPIC-key.' })),
+  'streambus.key.schema.validation': own(
+    oneOf({
+      ...SCHEMAS,
+      doc: 'Schema validation of record keys against the subject TOPIC-key, with the modes of streambus.value.schema.validation.'
+    })
+  ),
   'streambus.value.schema.validation': own(
     oneOf({
       ...SCHEMAS,
-      doc: 'Records are refused when their value has no schema id of the subject TOPIC-value (id), or does not fit that schema (payload).'
+      doc: 'Schema validation of record values. id: reject a value without a schema id of the subject TOPIC-value. payload: also reject a value that does not match that schema.'
     })
   ),
   'unclean.leader.election.enable': from('unclean.leader.election.enable')

@@ -73,7 +73,7 @@ export function topicConfigProblem(name: string, text: string): string | null {
   if (!isTopicSettingName(name)) {
     const descendant = TOPIC_SETTING_NAMES.find(own => startsFrom(own, name))
     const hint =
-      descendant === undefined ? didYouMean(name, TOPIC_SETTING_NAMES) : `: a topic has ${descendant} instead`
+      descendant === undefined ? didYouMean(name, TOPIC_SETTING_NAMES) : `: the topic setting is ${descendant}`
     return `${name} is not a topic setting${hint}`
   }
   const parsed = TOPIC_SETTINGS[name].setting.parse(text)

@@ -377,7 +377,7 @@ export class Controller {
     if (count <= 0) {
       return refuse(
         'INVALID_PARTITIONS',
-        `topic ${name} has ${firstIndex} partitions already, so it cannot have ${partitionCount}`
+        `topic ${name} already has ${firstIndex} partitions, so it cannot have ${partitionCount}`
       )
     }
     const tooMany = this.#countRefusal(count)

@@ -89,7 +89,7 @@ async function read(options: CopiedMetadataOptions, { path, properties }: Home) 
   const identity = { cluster: clusterId, id: `${nodeId}-${directoryId}` }
   const { storage, stored, pieces } = await DiskStorage.open({ ...options, directory, identity, onFatal })
   storage.closeUnclean()
-  if (stored.recoverTo !== null) throw new Error(`${directory} lacks what only other brokers have`)
+  if (stored.recoverTo !== null) throw new Error(`${directory} lacks entries that only other brokers have`)
   const codec = new RecordCodec()
   const state = new MetadataState()
   state.restore(pieces.flatMap(piece => codec.decodeAll(piece)))

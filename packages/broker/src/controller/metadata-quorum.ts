@@ -376,7 +376,7 @@ export class MetadataQuorum implements MetadataStream {
           follower.onCommitted({ index, records: this.#codec.decodeAll(command) })
         } catch (error) {
           if (error instanceof NewerMetadata) return fail(error)
-          const reason = `entry ${index} cannot be understood: ${(error as Error).message}`
+          const reason = `entry ${index} cannot be decoded: ${(error as Error).message}`
           const path = `${this.#options.home.directory}/log`
           const corrupt = new LogCorrupt({ path, position: 0, reason, quarantined: null })
           fail(withRemedy(this.#options.home.directory, corrupt) as Error)

@@ -74,7 +74,7 @@ function replayBatches(buffer: Buffer, { at: { path, position }, expected, visit
       try {
         if (value !== null) visit(value)
       } catch (error) {
-        fail(at, `the metadata record at offset ${offset} cannot be understood: ${(error as Error).message}`)
+        fail(at, `the metadata record at offset ${offset} cannot be decoded: ${(error as Error).message}`)
       }
     })
     expected.offset = readLastOffset(batch, 0) + 1
@@ -88,7 +88,7 @@ function batchProblem(batch: Buffer, expected: { offset: number; leaderEpoch: nu
   if (baseOffset !== expected.offset) return `base offset ${baseOffset}, expected ${expected.offset}`
   const crc = computeCrc(batch, 0, batch.length)
   if (crc !== readCrc(batch, 0)) {
-    return `the CRC of the batch at offset ${baseOffset} is ${readCrc(batch, 0)}, of its bytes it is ${crc}`
+    return `the CRC of the batch at offset ${baseOffset} is ${readCrc(batch, 0)}, but the computed CRC is ${crc}`
   }
   const leaderEpoch = readLeaderEpoch(batch, 0)
   return leaderEpoch < expected.leaderEpoch ? `leader epoch ${leaderEpoch} after ${expected.leaderEpoch}` : null

@@ -224,16 +224,21 @@ class ProduceCall {
     const records = field === null ? NO_RECORDS : withoutSurplus(field)
     const acks = this.#acks
     if (acks !== 0 && acks !== 1 && acks !== -1) {
-      return this.#refused(index, Errors.INVALID_REQUIRED_ACKS.code, `acks is ${acks}; allowed are -1 (all), 0 and 1`)
+      return this.#refused(index, Errors.INVALID_REQUIRED_ACKS.code, `acks is ${acks}; it must be -1 (all), 0 or 1`)
     }
     const key = `${topic}/${index}`
-    if (this.#seen.has(key)) return this.#refused(index, Errors.INVALID_REQUEST.code, `${key} is in the request twice`)
+    if (this.#seen.has(key))
+      return this.#refused(index, Errors.INVALID_REQUEST.code, `${key} appears twice in the request`)
     this.#seen.add(key)
     if (!this.#context.access.isAllowed('WRITE', 'TOPIC', topic)) {
-      return this.#refused(index, Errors.TOPIC_AUTHORIZATION_FAILED.code, `not allowed to write to topic ${topic}`)
+      return this.#refused(index, Errors.TOPIC_AUTHORIZATION_FAILED.code, `not authorized to write to topic ${topic}`)
     }
     if (INTERNAL_TOPICS.has(topic)) {
-      return this.#refused(index, Errors.INVALID_TOPIC_EXCEPTION.code, `${topic} is written by the broker only`)
+      return this.#refused(
+        index,
+        Errors.INVALID_TOPIC_EXCEPTION.code,
+        `${topic} is an internal topic that clients cannot write to`
+      )
     }
     const leader = this.#dependencies.partitions.leader(topic, index)
     if (typeof leader === 'string') return this.#notLed({ topic, index }, leader)
@@ -319,7 +324,8 @@ class ProduceCall {
       return this.#refused(index, Errors.INVALID_RECORD.code, 'records are missing or shorter than a batch header')
     }
     if (isTransactional(records, 0) && !this.#ownsTransaction()) {
-      const message = 'a transactional batch needs a transactional id in the request that its producer may write with'
+      const message =
+        'a transactional batch requires a transactional id in the request, and the Write permission on that id'
       return this.#refused(index, Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code, message)
     }
     if (this.#acks === -1 && leader.inSyncCount < leader.minInSync) {

@@ -78,7 +78,7 @@ function refusalOf(access: Access, keyType: number, key: string): Coordinator | 
 }
 
 function unknownType(keyType: number): Coordinator {
-  const errorMessage = `coordinators of type ${keyType} are not served; groups (0) and transactions (1) are`
+  const errorMessage = `coordinator type ${keyType} is not supported; use 0 (group) or 1 (transaction)`
   return { ...NOWHERE, errorCode: Errors.INVALID_REQUEST.code, errorMessage }
 }
 

@@ -36,13 +36,16 @@ export function exportMetadataHandler({
     api: exportMetadataApi,
     async handle({ includeRecords }, { access, session }) {
       if (!access.isAllowed('CLUSTER_ACTION', 'CLUSTER', CLUSTER_NAME)) {
-        return refusal('CLUSTER_AUTHORIZATION_FAILED', 'a backup needs ClusterAction on the cluster')
+        return refusal('CLUSTER_AUTHORIZATION_FAILED', 'a backup requires ClusterAction on the cluster')
       }
       if (!(await isUpToDate())) return refusal('NOT_CONTROLLER', 'the metadata quorum has no leader')
       // No other API discloses credentials, so "no authorizer" does not open this one to every user.
       const superUsers = superUsersOf(settings()['super.users'])
       if (!hasAuthorizer && !superUsers.has(session.principal) && (superUsers.size > 0 || hasSecrets(image))) {
-        return refusal('CLUSTER_AUTHORIZATION_FAILED', 'without an authorizer, a backup needs one of super.users')
+        return refusal(
+          'CLUSTER_AUTHORIZATION_FAILED',
+          'without an authorizer, a backup requires a principal in super.users'
+        )
       }
       const values = settings()
       const topics = Array.from(image.topics(), ({ name, id: topicId, configs, partitions }) => {

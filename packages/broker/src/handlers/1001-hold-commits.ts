@@ -24,10 +24,12 @@ export function holdCommitsHandler({
     api: holdCommitsApi,
     async handle({ holdId, release }, { access }) {
       if (!access.isAllowed('CLUSTER_ACTION', 'CLUSTER', CLUSTER_NAME)) {
-        return response('CLUSTER_AUTHORIZATION_FAILED', 'a backup needs ClusterAction on the cluster')
+        return response('CLUSTER_AUTHORIZATION_FAILED', 'a backup requires ClusterAction on the cluster')
       }
       if (release)
-        return hold.release(holdId) ? response('NONE') : response('REQUEST_TIMED_OUT', 'the hold has expired')
+        return hold.release(holdId)
+          ? response('NONE')
+          : response('REQUEST_TIMED_OUT', "the backup's hold on commits has expired")
       // Before the hold: a shard that loads later may have a commit with only some of its markers.
       runtime.adopt()
       const shards = runtime.activePartitions().flatMap(partitionIndex => {
@@ -38,7 +40,7 @@ export function holdCommitsHandler({
       if (result === 'held') return { ...response('NONE'), shards }
       const reason =
         result === 'busy'
-          ? 'another backup holds the commits'
+          ? 'another backup is holding commits'
           : 'the markers of a committed transaction are not written yet; one of its partitions may be offline'
       return response('REQUEST_TIMED_OUT', reason)
     }

@@ -129,7 +129,7 @@ function wishOf([topic, ...others]: SameName): NewTopic | Refusal {
   for (const { name: key, value } of topic.configs) {
     if (configs.has(key)) return invalid(`${key} is set twice for topic ${name}`)
     if (value === null)
-      return { errorCode: Errors.INVALID_CONFIG.code, errorMessage: `${key} is null; leave it out for the default` }
+      return { errorCode: Errors.INVALID_CONFIG.code, errorMessage: `${key} is null; omit it to use the default` }
     configs.set(key, storedText('topic', key, value))
   }
   return { name, partitionCount, replicationFactor, assignments, configs }
@@ -140,7 +140,7 @@ function assignmentsOf(topic: TopicRequest): (readonly number[])[] | Refusal | n
   const { assignments, numPartitions, replicationFactor } = topic
   if (assignments.length === 0) return null
   if (numPartitions !== -1 || replicationFactor !== -1) {
-    return invalid('with replica assignments, the numbers of partitions and replicas must be -1')
+    return invalid('with replica assignments, the partition count and the replication factor must be -1')
   }
   const byIndex = new Map(assignments.map(({ partitionIndex, brokerIds }) => [partitionIndex, brokerIds]))
   const replicas: (readonly number[])[] = []

@@ -83,7 +83,7 @@ function repeats(wishes: readonly Wish[], found: readonly (TopicImage | undefine
 function malformed({ name, topicId }: Wish): Refusal | null {
   const isNamed = name !== null
   const isIdentified = topicId !== ZERO_UUID
-  if (isNamed === isIdentified) return invalid('a topic is named either by its name or by its id')
+  if (isNamed === isIdentified) return invalid('specify either the topic name or the topic id, not both')
   return null
 }
 
@@ -116,6 +116,6 @@ function disabled({ apiVersion }: RequestContext): Refusal {
   const error = apiVersion < DISABLED_SINCE ? Errors.INVALID_REQUEST : Errors.TOPIC_DELETION_DISABLED
   return {
     errorCode: error.code,
-    errorMessage: 'deleting topics is turned off; set delete.topic.enable=true to allow it'
+    errorMessage: 'topic deletion is disabled; set delete.topic.enable=true to allow it'
   }
 }

@@ -121,11 +121,10 @@ function ruleOf(creation: CreateAclsRequest['creations'][number]): AclRule | Ref
   const patternType = wordOf(PATTERN_CODES, creation.resourcePatternType)
   const operation = wordOf(OPERATION_CODES, creation.operation)
   const permission = wordOf(PERMISSION_CODES, creation.permissionType)
-  if (resourceType === undefined) return invalid(`resource type ${creation.resourceType} is none that a rule can have`)
-  if (patternType === undefined)
-    return invalid(`pattern type ${creation.resourcePatternType} is none that a rule can have`)
-  if (operation === undefined) return invalid(`operation ${creation.operation} is none that a rule can have`)
-  if (permission === undefined) return invalid(`permission ${creation.permissionType} is none that a rule can have`)
+  if (resourceType === undefined) return invalid(`resource type ${creation.resourceType} is not valid in an ACL`)
+  if (patternType === undefined) return invalid(`pattern type ${creation.resourcePatternType} is not valid in an ACL`)
+  if (operation === undefined) return invalid(`operation ${creation.operation} is not valid in an ACL`)
+  if (permission === undefined) return invalid(`permission ${creation.permissionType} is not valid in an ACL`)
   const { resourceName, principal, host } = creation
   return { resourceType, resourceName, patternType, principal, host, operation, permission }
 }

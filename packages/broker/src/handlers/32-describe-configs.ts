@@ -48,7 +48,7 @@ export function describeConfigsHandler(
         const target = repeated.has(resourceKey(resource))
           ? invalid('the resource appears twice in the request')
           : i >= RESOURCES_MAX
-            ? invalid(`a request may describe at most ${RESOURCES_MAX} resources; ask for the others in another one`)
+            ? invalid(`a request may describe at most ${RESOURCES_MAX} resources; split the request`)
             : resolveResource(resource, { ...dependencies, access, operation: 'DESCRIBE_CONFIGS' })
         if ('errorCode' in target) return { ...named, ...target, configs: [] }
         const rows = wanted(rowsFor(dependencies, target), resource)
@@ -86,7 +86,7 @@ const PROTOCOL_VERSION_ROW: DescribedSetting = {
   isSensitive: false,
   source: ConfigSource.default,
   type: STRING_TYPE,
-  documentation: 'The version of Apache Kafka that this broker is like, for tools that ask for it. It cannot be set.',
+  documentation: 'The Apache Kafka version that this broker is compatible with, for tools that query it. Read-only.',
   synonyms: [{ ...PROTOCOL_VERSION, source: ConfigSource.default }]
 }
 

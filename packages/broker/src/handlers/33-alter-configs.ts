@@ -22,7 +22,7 @@ function replacementOf({ configs }: ResourceRequest): Pick<ConfigAlteration, 'op
   const operations = new Map<string, ConfigOperation>()
   for (const { name, value } of configs) {
     if (operations.has(name)) return invalid(`${name} appears twice for one resource`)
-    if (value === null) return invalid(`${name} is null; leave it out to go back to its default`)
+    if (value === null) return invalid(`${name} is null; omit it to restore its default`)
     operations.set(name, { name, do: 'set', value })
   }
   return { operations: [...operations.values()], isReplacement: true }

@@ -17,7 +17,7 @@ export const saslAuthenticateHandler: Handler<SaslAuthenticateRequest, SaslAuthe
     const { authentication = null } = context.session
     const outcome = (await authentication?.authenticate(Buffer.from(authBytes))) ?? null
     if (outcome === null) {
-      const errorMessage = 'SaslAuthenticate came without a SaslHandshake before it.'
+      const errorMessage = 'SaslAuthenticate was received before SaslHandshake.'
       return { errorCode: Errors.ILLEGAL_SASL_STATE.code, errorMessage, authBytes: NOTHING }
     }
     const { reply, lifetimeMs } = outcome

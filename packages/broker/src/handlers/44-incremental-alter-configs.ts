@@ -40,8 +40,10 @@ function changeOf({ configs }: ResourceRequest): Pick<ConfigAlteration, 'operati
 function operationOf({ name, configOperation, value }: ResourceRequest['configs'][number]): ConfigOperation | Refusal {
   const operation = OPERATIONS[configOperation]
   if (operation === undefined) {
-    return invalid(`${name}: operation ${configOperation} is none of 0 (set), 1 (delete), 2 (append), 3 (subtract)`)
+    return invalid(`${name}: operation ${configOperation} is not one of 0 (set), 1 (delete), 2 (append), 3 (subtract)`)
   }
   if (operation === 'delete') return { name, do: operation }
-  return value === null ? invalid(`${name} is null; delete (1) takes a setting back`) : { name, do: operation, value }
+  return value === null
+    ? invalid(`${name} is null; use delete (1) to restore its default`)
+    : { name, do: operation, value }
 }

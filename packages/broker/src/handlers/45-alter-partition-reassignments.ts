@@ -25,7 +25,9 @@ export function alterPartitionReassignmentsHandler({
     if (partition === undefined || replicas === null) return null
     const count = originalReplicas(partition).length
     if (replicas.length === count) return null
-    const errorMessage = `the partition has ${count} replicas, and the request wants ${replicas.length} without allowing that`
+    const errorMessage =
+      `the reassignment would change the replication factor from ${count} to ${replicas.length}, which the ` +
+      'request does not allow'
     return { errorCode: Errors.INVALID_REPLICATION_FACTOR.code, errorMessage }
   }
   return {

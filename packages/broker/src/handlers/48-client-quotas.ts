@@ -89,9 +89,9 @@ function problemOf(components: readonly Component[]): Refusal | null {
     if (!TYPES.includes(entityType) && entityType !== 'ip') {
       return { errorCode: Errors.UNSUPPORTED_VERSION.code, errorMessage: `unsupported entity type ${entityType}` }
     }
-    if (matchType === EXACT && match === null) return invalid('a match by name needs a name')
-    if (matchType !== EXACT && match !== null) return invalid('only a match by name has a name')
-    if (![EXACT, DEFAULT, ANY].includes(matchType)) return invalid(`match type ${matchType} is none`)
+    if (matchType === EXACT && match === null) return invalid('an exact match requires an entity name')
+    if (matchType !== EXACT && match !== null) return invalid('only an exact match may have an entity name')
+    if (![EXACT, DEFAULT, ANY].includes(matchType)) return invalid(`unknown match type ${matchType}`)
   }
   return null
 }

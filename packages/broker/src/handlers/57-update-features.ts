@@ -103,7 +103,7 @@ function problemOf(
   const isDowngrade = allowDowngrade || DOWNGRADES.has(upgradeType)
   if (!isDowngrade && upgradeType !== UPGRADE) return `the upgrade type ${upgradeType} is not 1, 2 or 3`
   if (level > present && isDowngrade) return `${name} is ${present}: ${level} would not be a downgrade`
-  if (level < present && !isDowngrade) return `${name} is ${present}: ${level} has to be asked for as a downgrade`
+  if (level < present && !isDowngrade) return `${name} is ${present}: ${level} must be requested as a downgrade`
   if (feature === METADATA) return level > present ? null : `${name} cannot be lowered`
   return feature === TRANSACTIONS ? null : `${name} cannot be changed`
 }

@@ -26,7 +26,7 @@ export function describeClusterHandler(dependencies: {
       const { clusterId, controllerId } = image
       if (endpointType !== BROKERS) {
         const error = endpointType === CONTROLLERS ? Errors.UNSUPPORTED_ENDPOINT_TYPE : Errors.INVALID_REQUEST
-        const errorMessage = `endpoint type ${endpointType}: this listener answers for brokers (1)`
+        const errorMessage = `endpoint type ${endpointType} is not supported: this listener is a broker endpoint (1)`
         return { errorCode: error.code, errorMessage, endpointType, clusterId, controllerId: -1, brokers: [] }
       }
       const shown = [...image.brokers.values()].filter(({ isFenced }) => includeFencedBrokers || !isFenced)

@@ -37,22 +37,20 @@ export function resolveResource(request: NamedResource, options: ResolveOptions)
   if (denied !== null) return denied
   if (resourceType === ResourceTypes.TOPIC) {
     if (image.topicByName(name) !== undefined) return { resource: 'topic', name }
-    if (name === '') return invalid('topics have no common default; give the name of one')
+    if (name === '') return invalid('a topic name is required: topics have no default resource')
     const problem = nameProblem(name)
     if (problem !== null) return { errorCode: Errors.INVALID_TOPIC_EXCEPTION.code, errorMessage: problem }
     return { errorCode: Errors.UNKNOWN_TOPIC_OR_PARTITION.code, errorMessage: `topic ${name} does not exist` }
   }
   if (resourceType === ResourceTypes.BROKER) {
     if (name === '' || name === String(nodeId)) return { resource: 'broker', name }
-    return invalid(
-      `broker "${name}": this is broker ${nodeId}; ask for "${nodeId}", or for "" to see the default of all brokers`
-    )
+    return invalid(`broker "${name}": this is broker ${nodeId}; use "${nodeId}", or "" for the cluster-wide defaults`)
   }
   if (resourceType === ResourceTypes.GROUP) {
     if (name !== '') return { resource: 'group', name }
-    return invalid('groups have no common default of their own; give the name of one, or change the broker settings')
+    return invalid('a group id is required: to change the default for all groups, change the broker settings')
   }
-  return invalid(`resource type ${resourceType} is not served; only topics (2), brokers (4) and groups (32) are`)
+  return invalid(`resource type ${resourceType} is not supported; only topics (2), brokers (4) and groups (32) are`)
 }
 
 /** Settings of brokers and of what is not listed belong to the cluster. */

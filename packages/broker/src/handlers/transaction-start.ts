@@ -77,7 +77,7 @@ export class TransactionStart {
       const message = `epoch ${producer.producerEpoch} is older than ${knownEpoch}: the transaction has ended`
       throw new AppendRefused('INVALID_PRODUCER_EPOCH', message)
     } else {
-      const message = `the first batch of a transaction has sequence 0, not ${baseSequence}`
+      const message = `the first batch of a transaction must have sequence 0, not ${baseSequence}`
       throw new AppendRefused('OUT_OF_ORDER_SEQUENCE_NUMBER', message)
     }
   }

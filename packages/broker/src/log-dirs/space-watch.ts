@@ -113,5 +113,5 @@ function refusalText(limitBytes: number): string {
 }
 
 function limitText(setting: string, limitBytes: number): string {
-  return `${setting} wants (${Math.floor(limitBytes)})`
+  return `${setting} requires (${Math.floor(limitBytes)})`
 }

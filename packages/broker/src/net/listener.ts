@@ -194,13 +194,14 @@ export class Listener {
 
   /** Ends all connections, also those that wait for an answer. Clients may come again. */
   dismiss(): void {
-    for (const connection of this.#connections) connection.close('policy', 'other brokers lead by now')
+    for (const connection of this.#connections)
+      connection.close('policy', 'this broker lost contact with the active controller')
   }
 
   /** Closes port and connections before it returns; answers under way are lost. */
   disconnect(): void {
     this.#server.close()
-    for (const connection of this.#connections) connection.close('shutdown', 'broker ends')
+    for (const connection of this.#connections) connection.close('shutdown', 'broker is exiting')
   }
 
   #onConnection(socket: net.Socket, brokerId: number | null = null): void {
@@ -283,11 +284,11 @@ export class Listener {
       const entryMs = nowMs - (connection.enteringSinceMs ?? nowMs)
       const isReading = connection.pendingCount === 0 && !connection.isBackpressured
       if (entryMs > limits.entryMs) {
-        connection.close('timeout', `the client has not proved who it is within ${limits.entryMs} ms`)
+        connection.close('timeout', `the client did not authenticate within ${limits.entryMs} ms`)
       } else if (connection.isMidFrame && isReading && quietMs > stallMs) {
         connection.close('timeout', `a request stayed incomplete for ${Math.round(quietMs)} ms`)
       } else if (connection.keepsDeletedMs(nowMs) > DELETED_KEPT_MS) {
-        connection.close('timeout', `an answer from a deleted file was not read within ${DELETED_KEPT_MS} ms`)
+        connection.close('timeout', `a response from a deleted segment was not read within ${DELETED_KEPT_MS} ms`)
       } else if (!connection.owesAnswer && quietMs > limits.idleMs) {
         connection.close('idle', `idle for ${Math.round(quietMs)} ms`)
       }

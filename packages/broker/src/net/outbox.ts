@@ -205,7 +205,10 @@ export class Outbox implements AnswerHolder {
   }
 
   evict(): void {
-    this.owner.close('memory', 'it left its answers unread the longest while others needed memory')
+    this.owner.close(
+      'memory',
+      'the response memory limit (output.bytes.max) was reached, and this client was the slowest reader'
+    )
   }
 
   #isPlain(answer: PendingAnswer | undefined): boolean {
@@ -288,7 +291,7 @@ export class Outbox implements AnswerHolder {
       onFailure: error => {
         if (error instanceof AssertionError) throw error
         // The length is promised, so the answer cannot end any earlier.
-        this.owner.close('write', `the records of an answer cannot be read: ${(error as Error).message}`)
+        this.owner.close('write', `the records of a response cannot be read: ${(error as Error).message}`)
       }
     })
     this.#late.goOn()

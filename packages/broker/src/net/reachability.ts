@@ -11,7 +11,7 @@ const WAIT_MS = 2_000
 export function unreachableBecause(address: { host: string; port: number }, clock: Clock): Promise<string | null> {
   const { promise, resolve } = Promise.withResolvers<string | null>()
   const socket = net.connect(address)
-  const timer = clock.after(WAIT_MS, () => resolve(`no answer within ${WAIT_MS} ms`))
+  const timer = clock.after(WAIT_MS, () => resolve(`no response within ${WAIT_MS} ms`))
   socket.once('connect', () => resolve(null))
   socket.once('error', error => resolve((error as NodeJS.ErrnoException).code ?? error.message))
   return promise.finally(() => {

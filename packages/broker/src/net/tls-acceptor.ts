@@ -85,11 +85,11 @@ export class TlsAcceptor implements Door {
     socket.once('secure', () => {
       const own = requestCert ? socket.getPeerX509Certificate() : undefined
       const problem = own === undefined ? null : verifyProblem(socket)
-      if (problem !== null) return end(`the client's certificate is refused: ${problem}`)
-      if (own === undefined && rejectUnauthorized) return end('the client has no certificate, and needs one')
+      if (problem !== null) return end(`the client's certificate is rejected: ${problem}`)
+      if (own === undefined && rejectUnauthorized) return end('the client has no certificate, but one is required')
       const principal = own === undefined ? null : principalOf(own as X509Certificate)
       if (own !== undefined && principal === null) {
-        return end("the client's certificate is refused: its subject matches no rule of ssl.principal.mapping.rules")
+        return end("the client's certificate is rejected: its subject matches no rule of ssl.principal.mapping.rules")
       }
       end(null)
       this.#count(socket)

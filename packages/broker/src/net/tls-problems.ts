@@ -12,8 +12,8 @@ export interface Shown {
   readonly nowMs: number
 }
 
-const REFUSED = 'the client refuses the certificate of this broker'
-const LEFT = 'the client saw the certificate of this broker and left without a request'
+const REFUSED = "the client rejected this broker's certificate"
+const LEFT = "the client disconnected after receiving this broker's certificate, without sending a request"
 
 /** For clients that say that they refuse the certificate, in whatever words. */
 function refusal(shown: Shown): string {
@@ -27,11 +27,11 @@ export function silentRefusal(shown: Shown): string {
 
 function whyDistrusted({ certificate: pem, name, address, nowMs }: Shown): string {
   const needsAuthority = 'it lacks the CA that signed it (ssl.ca.location, ssl.truststore.location)'
-  if (pem === undefined) return `${needsAuthority}, or uses another host name, or the certificate has run out`
+  if (pem === undefined) return `${needsAuthority}, or uses another host name, or the certificate has expired`
   const certificate = new X509Certificate(pem)
   const endMs = Date.parse(certificate.validTo)
-  if (nowMs > endMs) return `it ran out on ${certificate.validTo}`
-  const names = (certificate.subjectAltName ?? 'nobody').replaceAll(/(DNS|IP Address):/g, '')
+  if (nowMs > endMs) return `it expired on ${certificate.validTo}`
+  const names = (certificate.subjectAltName ?? 'no host name').replaceAll(/(DNS|IP Address):/g, '')
   if (name !== null && certificate.checkHost(name) === undefined) {
     return `it is for ${names}, and the client connects to ${name}`
   }
@@ -42,18 +42,21 @@ function whyDistrusted({ certificate: pem, name, address, nowMs }: Shown): strin
 
 /** By the name of OpenSSL's error. */
 const PROBLEMS: readonly (readonly [RegExp, string])[] = [
-  [/PEER_DID_NOT_RETURN_A_CERTIFICATE/, 'the client has no certificate, and ssl.client.auth=required asks for one'],
+  [/PEER_DID_NOT_RETURN_A_CERTIFICATE/, 'the client has no certificate, but ssl.client.auth is required'],
   [
     /WRONG_VERSION_NUMBER|HTTP_REQUEST|PACKET_LENGTH/,
-    'the client does not speak TLS: it needs security.protocol=SSL or SASL_SSL'
+    'the client does not use TLS: it needs security.protocol=SSL or SASL_SSL'
   ],
-  [/UNSUPPORTED_PROTOCOL|ALERT_PROTOCOL_VERSION/, 'the client speaks no version of TLS that ssl.enabled.protocols has'],
+  [
+    /UNSUPPORTED_PROTOCOL|ALERT_PROTOCOL_VERSION/,
+    'the client supports none of the TLS versions in ssl.enabled.protocols'
+  ],
   [/NO_SHARED_CIPHER|ALERT_HANDSHAKE_FAILURE/, 'client and broker have no cipher in common']
 ]
 
-/** Whether it was about who the client is, by what is said of it here and in tls-door.ts. */
+/** Whether the client failed to authenticate. Matches the messages of this file and of tls-acceptor.ts. */
 export function isAboutClient(problem: string): boolean {
-  return /the client('s certificate is refused| has no certificate)/.test(problem)
+  return /the client('s certificate is rejected| has no certificate)/.test(problem)
 }
 
 export function handshakeProblem({ code = '', message }: NodeJS.ErrnoException, shown: Shown): string {
@@ -62,6 +65,6 @@ export function handshakeProblem({ code = '', message }: NodeJS.ErrnoException, 
   }
   const known = PROBLEMS.find(([pattern]) => pattern.test(code))
   if (known !== undefined) return known[1]
-  if (code === 'ECONNRESET' || code === 'EPIPE') return 'the client went away during the TLS handshake'
+  if (code === 'ECONNRESET' || code === 'EPIPE') return 'the client disconnected during the TLS handshake'
   return `TLS failed: ${code || message}`
 }

@@ -149,13 +149,13 @@ function ruleOf(codes: RuleCodes): string {
     operation: wordOf(OPERATION_CODES, codes.operation),
     permission: wordOf(PERMISSION_CODES, codes.permissionType)
   }
-  if (Object.values(rule).includes(undefined)) return `a rule that cannot be, of ${principal} for ${resourceName}`
+  if (Object.values(rule).includes(undefined)) return `an invalid ACL of ${principal} for ${resourceName}`
   return ruleText({ ...rule, resourceName, principal, host } as AclRule)
 }
 
 function filterText({ principalFilter, resourceNameFilter }: DeleteAclsRequest['filters'][number]): string {
   const resource = resourceNameFilter === null || resourceNameFilter === WILDCARD ? 'everything' : resourceNameFilter
-  return `rules of ${principalFilter ?? 'everybody'} for ${resource}`
+  return `ACLs of ${principalFilter ?? 'all principals'} for ${resource}`
 }
 
 const createAcls = words<CreateAclsRequest, CreateAclsResponse>(
@@ -218,7 +218,7 @@ const incrementalAlterConfigs = words<IncrementalAlterConfigsRequest, AlterConfi
 
 const alterConfigs = words<AlterConfigsRequest, AlterConfigsResponse>(function* ({ resources }, context) {
   for (const { configs, ...owner } of resources) {
-    yield [ownerText(owner), `${ownerText(owner)}: all settings of its own replaced`]
+    yield [ownerText(owner), `${ownerText(owner)}: all configuration overrides replaced`]
     for (const config of configs) yield [ownerText(owner), `${ownerText(owner)}: ${configText(config, context)}`]
   }
 }, configVerdicts)
@@ -272,7 +272,10 @@ const reassign = words<AlterPartitionReassignmentsRequest, AlterPartitionReassig
     for (const { name, partitions } of topics) {
       for (const { partitionIndex, replicas } of partitions) {
         const place = `${name}-${partitionIndex}`
-        yield [place, `${place}: ${replicas === null ? 'move cancelled' : `to brokers ${replicas.join(', ')}`}`]
+        yield [
+          place,
+          `${place}: ${replicas === null ? 'reassignment cancelled' : `reassigned to brokers ${replicas.join(', ')}`}`
+        ]
       }
     }
   },
@@ -281,7 +284,7 @@ const reassign = words<AlterPartitionReassignmentsRequest, AlterPartitionReassig
 
 const electLeaders = words<ElectLeadersRequest, ElectLeadersResponse>(
   function* ({ electionType, topicPartitions }) {
-    const whom = electionType === 1 ? 'any replica that is there may lead' : 'its first replica shall lead'
+    const whom = electionType === 1 ? 'unclean leader election' : 'preferred leader election'
     if (topicPartitions === null) yield [-1, `every partition: ${whom}`]
     for (const { topic, partitions } of topicPartitions ?? []) {
       for (const index of partitions) yield [`${topic}-${index}`, `${topic}-${index}: ${whom}`]
@@ -356,10 +359,10 @@ export const CHANGES: ReadonlyMap<string, ChangeWords> = new Map([
   ['AlterPartitionReassignments', reassign],
   [
     'UnregisterBroker',
-    words<UnregisterBrokerRequest>(({ brokerId }) => [[brokerId, `broker ${brokerId}: taken out of the cluster`]])
+    words<UnregisterBrokerRequest>(({ brokerId }) => [[brokerId, `broker ${brokerId}: unregistered`]])
   ],
-  ['AddRaftVoter', voter('gets a vote')],
-  ['RemoveRaftVoter', voter('loses its vote')],
+  ['AddRaftVoter', voter('added as a voter')],
+  ['RemoveRaftVoter', voter('removed as a voter')],
   // It changes nothing, but discloses credentials.
   [
     'ExportMetadata',
@@ -372,5 +375,5 @@ export const CHANGES: ReadonlyMap<string, ChangeWords> = new Map([
 
 /** `text: refused, ERROR`, for parts of a request that were. */
 export function refusedText(text: string, errorCode: number): string {
-  return errorCode === 0 ? text : `${text}: refused, ${errorByCode(errorCode).name}`
+  return errorCode === 0 ? text : `${text}: rejected, ${errorByCode(errorCode).name}`
 }

@@ -236,7 +236,7 @@ export class Replica {
       position: 0,
       reason: `offsets ${lost.fromOffset} to ${lost.untilOffset - 1} are missing from its files`,
       quarantined: null,
-      way: `Bring back another replica, or accept the loss by deleting the records before offset ${lost.untilOffset + 1}`
+      way: `Restart another replica, or accept the loss by deleting the records before offset ${lost.untilOffset + 1}`
     })
   }
 

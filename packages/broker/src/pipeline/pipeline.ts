@@ -74,7 +74,7 @@ export class Pipeline {
       if (refusal !== null) return exchange.close('policy', refusal, nameOf(header, handler?.api.name ?? ''))
       if (handler === undefined) {
         this.#options.probe.refused('unknown-api')
-        const reason = `API key ${header.apiKey} is not served here`
+        const reason = `API key ${header.apiKey} is not supported`
         return exchange.close('unsupported', reason, nameOf(header, `key ${header.apiKey}`))
       }
       const { accepted, request: codec } = handler.api
@@ -162,7 +162,7 @@ export class Pipeline {
     this.#options.probe.finished(context, isUnanswered || answer instanceof Encoded ? answer.body : answer)
     if (isUnanswered && answer.closesConnection) {
       const { name } = handler.api
-      exchange.close('policy', `${name} failed, and its client wanted no answer`, nameOf(context, name))
+      exchange.close('policy', `${name} failed, and the client expects no response (acks=0)`, nameOf(context, name))
     } else {
       exchange.onSent = context
       exchange.respond(parts)

@@ -50,7 +50,7 @@ export class RegistryWorker {
 
   stop(): void {
     void this.#worker?.terminate()
-    this.#failAll('the broker stops: try again')
+    this.#failAll('the broker is shutting down: try again')
   }
 
   #watch(isBusy: boolean): void {
@@ -69,7 +69,7 @@ export class RegistryWorker {
     const lost = (error: Error): void => {
       if (this.#worker !== worker) return
       this.#probe.bug(error)
-      this.#failAll('the registry thread has ended; the log of the broker has the reason')
+      this.#failAll('the registry thread has exited; see the broker log for the cause')
     }
     worker.on('message', (message: FromWorker) => this.#received(worker, message))
     worker.on('error', lost)

@@ -100,7 +100,7 @@ describe('diagnostics', () => {
     const second = await get('event-loop')
     expect([second.status, await second.json()]).toMatchObject([
       409,
-      { error: 'diagnosis_under_way', message: expect.stringMatching(/cpu-profile is under way/) }
+      { error: 'diagnosis_under_way', message: expect.stringMatching(/cpu-profile is in progress/) }
     ])
     leaving.abort()
     await outcome

@@ -97,7 +97,7 @@ describe('brokerChecks', () => {
     expect(await network({ connections: 90 })).toEqual({ state: 'warning', message })
     expect(await network({ connections: 100 })).toMatchObject({
       state: 'degraded',
-      message: expect.stringMatching(/refused/)
+      message: expect.stringMatching(/rejected/)
     })
     fixture.view.currentListeners = []
     expect(await fixture.run('network')).toMatchObject({ state: 'error', message: 'no listener is open' })

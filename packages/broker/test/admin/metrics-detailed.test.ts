@@ -206,7 +206,7 @@ describe('refused, in words that say the way out:', () => {
       'an unknown parameter',
       'family=streambus_topic_size_bytes&topics=a',
       'unknown_parameter',
-      'there is no parameter topics'
+      'unknown parameter topics'
     ],
     [
       'a filter without effect',

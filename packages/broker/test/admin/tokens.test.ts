@@ -90,7 +90,7 @@ test('says what is wrong with its file without showing it, and accepts none of i
   const short = setup({ file: `${FILED}\nhunter2\n` }).tokens.problem()
   expect(short).toBe('admin.tokens.file /secrets/tokens: line 2 must be 16 to 256 letters, digits and - . _ ~ + /')
   expect(setup({ file: 'x'.repeat(70_000) }).tokens.problem()).toBe(
-    'admin.tokens.file /secrets/tokens has 70000 bytes; at most 65536'
+    'admin.tokens.file /secrets/tokens has 70000 bytes; the limit is 65536'
   )
   const { tokens, disk, clock, problems } = setup({ listed: [LISTED], file: FILED })
   expect(tokens.accepts(`Bearer ${FILED}`)).toBe(true)

@@ -62,7 +62,7 @@ test('brokers with the same authority talk, and nobody else does', async () => {
     expect(heard).toEqual(['hello'])
     expect(refused).toEqual([
       `3: ${address} SELF_SIGNED_CERT_IN_CHAIN`,
-      '1: 127.0.0.1 the certificate is that of no member',
+      '1: 127.0.0.1 the certificate does not belong to a cluster member',
       '1: 127.0.0.1 ERR_SSL_WRONG_VERSION_NUMBER'
     ])
   } finally {

@@ -38,7 +38,7 @@ test('brokers to join may come without a port', async () => {
   expect(seeds).toEqual(['a:9093', 'b:7000', '[::1]:9193'])
   expect(advertised).toBe('me:9093')
   expect(await problemOf({ 'cluster.join': 'a/b' })).toContain('cluster.join has "a/b": must be host:port')
-  expect(await problemOf({ 'cluster.join': 'a', 'cluster.listener': 'none' })).toContain('leave it out')
+  expect(await problemOf({ 'cluster.join': 'a', 'cluster.listener': 'none' })).toContain('remove the setting')
 })
 
 const OF_KAFKA = {
@@ -60,7 +60,7 @@ test("Kafka's voters are the brokers that belong together", async () => {
   })
   expect(notes).toEqual([])
   const secret = { ...voters, 'listener.security.protocol.map': 'CONTROLLER:SSL' }
-  expect(await problemOf(secret)).toContain('listener CONTROLLER asks for SSL')
+  expect(await problemOf(secret)).toContain('listener CONTROLLER requires SSL')
 })
 
 test('a single controller of Kafka is this broker, unless it only has the other role', async () => {

@@ -37,8 +37,8 @@ describe('what may change at run time', () => {
     ['log.retention.ms', '5', null],
     ['log.retention.ms', null, null],
     ['log.retention.ms', 'x', 'log.retention.ms is "x": must be a whole number from -1 to 9223372036854775807'],
-    ['log.dirs', '/x', 'log.dirs cannot be changed while the broker runs: set it in its configuration and restart it'],
-    ['log.dirs', null, 'log.dirs cannot be changed while the broker runs: set it in its configuration and restart it'],
+    ['log.dirs', '/x', 'log.dirs cannot be changed at run time: set it in the configuration and restart the broker'],
+    ['log.dirs', null, 'log.dirs cannot be changed at run time: set it in the configuration and restart the broker'],
     ['log.retention', '5', 'log.retention is not a broker setting (did you mean log.retention.ms?)'],
     ['__proto__', '5', '__proto__ is not a broker setting']
   ])('%s to %j', (name, text, problem) => {
@@ -67,7 +67,7 @@ describe('as the protocol shows them', () => {
       isSensitive: false,
       source: 2,
       type: 3,
-      documentation: 'Largest record batch, as it arrives and as it is stored.',
+      documentation: 'Maximum size of a record batch, both as received and as stored.',
       synonyms: [
         { name, value: '4000', source: 2 },
         { name, value: '3000', source: 3 },

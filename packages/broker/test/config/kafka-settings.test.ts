@@ -41,9 +41,9 @@ log.retention.hours=168
     expect(listeners).toEqual([{ name: 'PLAINTEXT', host: '', port: 9092 }])
     expect(advertised).toEqual([{ host: 'localhost', port: 9092 }])
     expect(notes).toEqual([
-      'these settings of Apache Kafka have no effect here: controller.listener.names, ' +
+      'these Apache Kafka settings have no effect here: controller.listener.names, ' +
         'controller.quorum.bootstrap.servers, inter.broker.listener.name, num.io.threads, process.roles',
-      'a broker is its own controller: it needs no listener for one, no quorum and no ZooKeeper'
+      'the controller is built into every broker: no controller listener, separate quorum or ZooKeeper is needed'
     ])
   })
 
@@ -54,28 +54,28 @@ log.retention.hours=168
     expect((await load('broker.id=-1\nnode.id=3')).values['node.id']).toBe(3)
     const both = await load('log.dir=/a\nlog.dirs=/b')
     expect(both.values['log.dirs']).toEqual(['/b'])
-    expect(both.notes[0]).toContain('log.dir (server.properties line 1) does not count beside log.dirs')
+    expect(both.notes[0]).toContain('log.dir (server.properties line 1) is overridden by log.dirs')
   })
 
   test('that was extended at its end', async () => {
     const { values, notes } = await load('num.partitions=1\nnum.partitions=6')
     expect(values['num.partitions']).toBe(6)
     expect(notes).toEqual([
-      'num.partitions is given twice (server.properties line 1, server.properties line 2): the last one counts'
+      'num.partitions is set twice (server.properties line 1, server.properties line 2): the last value is used'
     ])
   })
 })
 
 test.each([
-  ['ssl.engine.factory.class=a.b.C', 'ssl.engine.factory.class', 'TLS by code of your own'],
+  ['ssl.engine.factory.class=a.b.C', 'ssl.engine.factory.class', 'a custom TLS provider'],
   ['sasl.kerberos.service.name=kafka', 'sasl.kerberos.service.name', 'Kerberos or delegation tokens'],
-  ['principal.builder.class=a.b.C', 'principal.builder.class', 'authentication by code of your own'],
-  ['process.roles=controller', 'process.roles', 'a controller without a broker']
+  ['principal.builder.class=a.b.C', 'principal.builder.class', 'a custom authentication class'],
+  ['process.roles=controller', 'process.roles', 'a controller-only node']
 ])('%s promises what this broker does not do', async (text, names, promise) => {
   const problems = await problemsOf(text)
   expect(problems).toHaveLength(1)
   expect(problems[0]).toContain(`${names} (server.properties line 1)`)
-  expect(problems[0]).toContain(`for ${promise}, which this broker does not have`)
+  expect(problems[0]).toContain(`requires ${promise}, which this broker does not support`)
 })
 
 test('settings without an effect are shown, secrets apart, and cannot be changed', async () => {
@@ -90,7 +90,7 @@ test('settings without an effect are shown, secrets apart, and cannot be changed
   })
   expect(rows.find(({ name }) => name === 'password.encoder.secret')).toMatchObject({ value: null, isSensitive: true })
   expect(dynamicProblem('num.io.threads', '9')).toBe(
-    'num.io.threads is a setting of Apache Kafka that has no effect here'
+    'num.io.threads is an Apache Kafka setting that has no effect here'
   )
 })
 

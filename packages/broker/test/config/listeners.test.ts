@@ -59,7 +59,7 @@ describe('addresses', () => {
   )
 
   test('there is at least one', () => {
-    expect(parse('').problems).toEqual(['listeners is empty: give at least one, NAME://host:port'])
+    expect(parse('').problems).toEqual(['listeners is empty: set at least one, NAME://host:port'])
   })
 })
 
@@ -111,7 +111,7 @@ describe('advertised addresses', () => {
 
   test('one without a listener is refused', () => {
     expect(parse('PLAINTEXT://a:1', 'OTHER://b:2').problems).toEqual([
-      'advertised.listeners has OTHER, which is not in listeners: give both or neither'
+      'advertised.listeners has OTHER, which is not in listeners: add it there, or remove it here'
     ])
   })
 })
@@ -119,7 +119,7 @@ describe('advertised addresses', () => {
 describe('names and protocols', () => {
   test('a name other than PLAINTEXT needs its protocol', () => {
     expect(parse('INSIDE://a:1').problems).toEqual([
-      'listeners has INSIDE, whose protocol is not known: name it PLAINTEXT or add INSIDE:PLAINTEXT to ' +
+      'listeners has INSIDE, whose protocol is unknown: name it PLAINTEXT or add INSIDE:PLAINTEXT to ' +
         'listener.security.protocol.map'
     ])
   })
@@ -147,7 +147,7 @@ describe('names and protocols', () => {
 
   test('names and ports are used once, free ports apart', () => {
     expect(parse('PLAINTEXT://a:1,PLAINTEXT://b:2').problems).toEqual([
-      'listeners has PLAINTEXT twice: give each listener a name of its own'
+      'listeners has PLAINTEXT twice: give each listener a unique name'
     ])
     const map = 'A:PLAINTEXT,B:PLAINTEXT'
     expect(parse('A://h:1,B://h:1', '', map).problems).toEqual([

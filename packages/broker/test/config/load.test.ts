@@ -105,7 +105,7 @@ describe('errors', () => {
       flags: { 'num.partitions': '4', 'min.isr': '2', 'log.flush.policy': 'never' }
     })
     expect(problems).toEqual([
-      'cluster.id has no value (b.yaml line 3): give one or remove the line',
+      'cluster.id has no value (b.yaml line 3): set one or remove the line',
       'log.retentoin.ms (b.yaml line 2) is not a setting (did you mean log.retention.ms?)',
       'environment variable STREAMBUS_LOG_RETENTON_MS is not a setting (did you mean STREAMBUS_LOG_RETENTION_MS?)',
       'environment variable STREAMBUS_PORT is not a setting',
@@ -124,7 +124,7 @@ describe('errors', () => {
   test.each([
     ['port', 'is not a setting: use listeners'],
     ['advertised.host.name', 'is not a setting: use advertised.listeners'],
-    ['retention.ms', 'is not a setting of the broker: log.retention.ms is what topics start from'],
+    ['retention.ms', 'is not a setting of the broker: the default for topics is log.retention.ms'],
     ['num.io.thread', 'is not a setting (did you mean num.io.threads?)'],
     ['LOG_DIRS', 'is not a setting (did you mean log.dirs?)']
   ])('%s has a hint', async (name, hint) => {
@@ -132,15 +132,15 @@ describe('errors', () => {
   })
 
   test.each([
-    ['a list at the top', '- a\n- b', /must hold settings, one "name: value" a line/],
-    ['text at the top', 'hello', /must hold settings/],
+    ['a list at the top', '- a\n- b', /must contain settings, one "name: value" per line/],
+    ['text at the top', 'hello', /must contain settings/],
     ['broken YAML', 'a: [', /^c\.yaml line 1: /],
     [
       'a key twice',
       'num.partitions: 1\nnum.partitions: 2',
-      /^num\.partitions is given twice \(c\.yaml line 1, c\.yaml line 2\): remove one$/
+      /^num\.partitions is set twice \(c\.yaml line 1, c\.yaml line 2\): remove one$/
     ],
-    ['a setting nested and dotted', 'num.partitions: 1\nnum: {partitions: 2}', /^num\.partitions is given twice/],
+    ['a setting nested and dotted', 'num.partitions: 1\nnum: {partitions: 2}', /^num\.partitions is set twice/],
     ['a map as a value', 'num.partitions: {a: 1}', /^num\.partitions\.a \(c\.yaml line 1\) is not a setting/],
     ['maps in a list', 'log.dirs: [{a: 1}]', /^log\.dirs has no value/],
     ['an alias that is not there', 'node.id: *x', /line 1: there is no anchor/],
@@ -200,19 +200,19 @@ describe('the admin listener', () => {
 
 test('directories are given once each, and there is one', async () => {
   expect(await problemsOf({ flags: { 'log.dirs': '/a,/b,/a/' } })).toEqual([
-    'log.dirs has /a/ twice: give each directory once'
+    'log.dirs has /a/ twice: list each directory once'
   ])
   expect(await problemsOf({ flags: { 'log.dirs': './data,data' } })).toEqual([
-    'log.dirs has data twice: give each directory once'
+    'log.dirs has data twice: list each directory once'
   ])
-  expect(await problemsOf({ flags: { 'log.dirs': ' , ' } })).toEqual(['log.dirs is empty: give at least one directory'])
+  expect(await problemsOf({ flags: { 'log.dirs': ' , ' } })).toEqual(['log.dirs is empty: set at least one directory'])
 })
 
 test('traces are not possible without the times that metrics take', async () => {
   const flags = { 'tracing.otlp.endpoint': 'http://h:4318' }
   expect(await problemsOf({ flags })).toEqual([])
   expect(await problemsOf({ flags: { ...flags, 'metrics.enabled': 'false' } })).toEqual([
-    'tracing.otlp.endpoint is "http://h:4318" while metrics.enabled is false: requests are not timed then; leave one of them out'
+    'tracing.otlp.endpoint is "http://h:4318", but tracing requires metrics.enabled=true: remove one of the two settings'
   ])
 })
 

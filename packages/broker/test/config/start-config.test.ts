@@ -44,7 +44,7 @@ describe('which file counts', () => {
       'STREAMBUS_CONFIG /no.yaml: cannot be read (ENOENT); check the path and its permissions'
     ])
     expect((await problemsOf({}, {}, '/dir'))[0]).toContain('--config /dir: cannot be read (EISDIR); it is a directory')
-    expect(await problemsOf({}, {}, ' ')).toEqual(['--config is empty: give the path of a file'])
+    expect(await problemsOf({}, {}, ' ')).toEqual(['--config is empty: specify the path of a file'])
   })
 
   test("the addresses that an image advertises do not outlive the user's listeners", async () => {
@@ -84,12 +84,8 @@ describe('a file as editors and Windows save it', () => {
   test.each([
     ['a code page', Buffer.from(text, 'latin1'), /^\/a\.yaml: not UTF-8 text: byte 0xfc in line 1 .*"zürich"/],
     ['a tab', 'log:\n\tdirs: /a', /^\/a\.yaml line 2 begins with a tab: use spaces$/],
-    ['two documents', `${text}---\nnode.id: 1`, /^\/a\.yaml holds two documents, the second from line 6 on/],
-    [
-      'one key twice',
-      'log.dirs: /a\nlog: {dirs: /b}',
-      /^log\.dirs is given twice \(\/a\.yaml line 1, \/a\.yaml line 2\)/
-    ]
+    ['two documents', `${text}---\nnode.id: 1`, /^\/a\.yaml contains two YAML documents, the second from line 6/],
+    ['one key twice', 'log.dirs: /a\nlog: {dirs: /b}', /^log\.dirs is set twice \(\/a\.yaml line 1, \/a\.yaml line 2\)/]
   ])('%s is refused by name and line', async (_, content, problem) => {
     const problems = await problemsOf({ '/a.yaml': content }, {}, '/a.yaml')
     expect(problems).toHaveLength(1)

@@ -155,8 +155,8 @@ describe('validation', () => {
     ['local.retention.ms', '-3', 'from -2'],
     ['remote.storage.enable', 'TRUE', 'this broker has no remote storage'],
     ['retention.m', '5', 'retention.m is not a topic setting (did you mean retention.ms?)'],
-    ['log.retention.ms', '5', 'log.retention.ms is not a topic setting: a topic has retention.ms instead'],
-    ['retention.hours', '5', 'retention.hours is not a topic setting: a topic has retention.ms instead'],
+    ['log.retention.ms', '5', 'log.retention.ms is not a topic setting: the topic setting is retention.ms'],
+    ['retention.hours', '5', 'retention.hours is not a topic setting: the topic setting is retention.ms'],
     ['__proto__', '1', '__proto__ is not a topic setting'],
     ['constructor', '1', 'constructor is not a topic setting']
   ])('%s=%s', (name, value, message) => {

@@ -92,17 +92,17 @@ describe('paths', () => {
       'log.dirs': ['/srv/ann/data', '/srv/data'],
       'admin.tokens.file': '/srv/ann/tokens'
     })
-    expect(await problemOf({ flags })).toContain('log.dirs has "~/data": the home directory is not known')
+    expect(await problemOf({ flags })).toContain('log.dirs has "~/data": the home directory is unknown')
   })
 
   test.each([
     ['"/data', 'it begins or ends with a quote'],
-    ['$HOME/data', 'variables are not replaced here'],
-    ['/srv/${NAME}', 'variables are not replaced here'],
-    ['C:\\kafka', 'it is a path of Windows'],
+    ['$HOME/data', 'variables are not expanded'],
+    ['/srv/${NAME}', 'variables are not expanded'],
+    ['C:\\kafka', 'it is a Windows path'],
     ['/a;/b', 'it looks like several paths'],
     ['/a:/b', 'it looks like several paths'],
-    ['s3://bucket/data', 'it is an address'],
+    ['s3://bucket/data', 'it is a URL'],
     ['[/a]', 'it begins or ends with a bracket'],
     ['/a\nb', 'it has a line break']
   ])('%j is refused by name', async (text, problem) => {

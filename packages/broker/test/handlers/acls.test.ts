@@ -62,10 +62,10 @@ test('rules are created once, found by filters, and deleted', async () => {
 })
 
 test.each([
-  [{ operation: 1 }, 'operation 1 is none that a rule can have'],
-  [{ permissionType: 1 }, 'permission 1 is none that a rule can have'],
-  [{ resourcePatternType: 2 }, 'pattern type 2 is none that a rule can have'],
-  [{ resourceName: '' }, 'the name of the resource is empty'],
+  [{ operation: 1 }, 'operation 1 is not valid in an ACL'],
+  [{ permissionType: 1 }, 'permission 1 is not valid in an ACL'],
+  [{ resourcePatternType: 2 }, 'pattern type 2 is not valid in an ACL'],
+  [{ resourceName: '' }, 'the resource name is empty'],
   [{ resourceType: 4 }, 'the only name for the CLUSTER resource is kafka-cluster'],
   [{ principal: 'ann' }, 'principal "ann" has no type'],
   [{ host: 'db.example' }, 'host "db.example" is neither an IP address nor *'],

@@ -72,7 +72,7 @@ describe('DescribeConfigs', () => {
       { name: 'retention.ms', value: '5', source: 1 },
       { name: 'log.retention.hours', value: '168', source: 5 }
     ])
-    expect(configs[0]?.documentation).toBe('How long records are kept; -1: for ever.')
+    expect(configs[0]?.documentation).toBe('How long records are retained. -1: no limit.')
   })
 
   test('keys select; unknown ones are left out, and an empty list is all', async () => {

@@ -82,7 +82,7 @@ test('levels that are in force already can be asked for, as tools do for a whole
 })
 
 test.each<[Update, RegExp]>([
-  [[NAME, 1, UP], /is 2: 1 has to be asked for as a downgrade/],
+  [[NAME, 1, UP], /is 2: 1 must be requested as a downgrade/],
   [[NAME, 3, UP], /3 is outside 0…2/],
   [[NAME, -1, DOWN], /-1 is outside 0…2/],
   [[NAME, 1, 9], /upgrade type 9/],

@@ -66,8 +66,8 @@ test('the older request replaces all of them', async () => {
 })
 
 test.each([
-  [SESSION, '44999', 'at least 45000, which is group.consumer.min.session.timeout.ms'],
-  [SESSION, '60001', 'at most 60000, which is group.consumer.max.session.timeout.ms'],
+  [SESSION, '44999', 'at least 45000 (group.consumer.min.session.timeout.ms)'],
+  [SESSION, '60001', 'at most 60000 (group.consumer.max.session.timeout.ms)'],
   [HEARTBEAT, 'soon', 'a whole number'],
   ['consumer.session.timeout', '50000', 'did you mean consumer.session.timeout.ms?']
 ])('%s=%s is refused as Kafka does, with what is allowed', async (name, value, message) => {

@@ -243,6 +243,6 @@ test('the time for which a slow reader keeps a deleted file', async () => {
   clock.advance(1_000 + 60_000)
   expect(reasons).toEqual([])
   clock.advance(1_000)
-  expect(reasons).toEqual([expect.stringMatching(/deleted file/)])
+  expect(reasons).toEqual([expect.stringMatching(/deleted segment/)])
   await until(() => released.mock.calls.length === 1)
 })

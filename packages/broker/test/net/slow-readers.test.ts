@@ -80,7 +80,7 @@ test('an answer that cannot be read to its end ends its connection', async () =>
   socket.write(frame('large'))
   await once(socket, 'close')
   expect([counts.get('error write'), afterWrite]).toEqual([1, 1])
-  expect(reasons).toEqual(['write: the records of an answer cannot be read: the disk is gone'])
+  expect(reasons).toEqual(['write: the records of a response cannot be read: the disk is gone'])
 })
 
 test('a peer that goes in the middle of an answer leaves nothing behind', async () => {
@@ -132,7 +132,9 @@ test('above the limit the connection is closed that has waited longest', async (
     clients.push(client)
   }
   await until(() => listener.connectionCount === 4)
-  expect(reasons).toEqual(['memory: it left its answers unread the longest while others needed memory'])
+  expect(reasons).toEqual([
+    'memory: the response memory limit (output.bytes.max) was reached, and this client was the slowest reader'
+  ])
   expect(answerBudget.usedBytes).toBeLessThanOrEqual(4 * answer.length)
   for (const { socket, received } of clients.slice(-1)) {
     socket.resume()

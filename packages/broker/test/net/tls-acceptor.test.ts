@@ -98,9 +98,9 @@ test.each([
   [
     'a certificate that nobody trusts',
     { cert: stranger.certificate, key: stranger.key },
-    /certificate is refused: unable to/
+    /certificate is rejected: unable to/
   ],
-  ['no certificate', {}, /ssl\.client\.auth=required asks for one/]
+  ['no certificate', {}, /ssl\.client\.auth is required/]
 ])('a client with %s is refused, and the broker says why', async (_, more, reason) => {
   const { reasons, counts, dial } = await secured(echo, { clientAuth: 'required' })
   const socket = dial(more).on('error', () => {})
@@ -115,14 +115,14 @@ test('says what is wrong with clients that trust another authority or speak no T
   const distrustful = dial({ ca: others.certificate })
   const [error] = await once(distrustful, 'error')
   expect((error as NodeJS.ErrnoException).code).toMatch(/VERIFY|ISSUER|SELF_SIGNED/)
-  await until(() => reasons.some(reason => /left without a request: most likely it lacks the CA/.test(reason)))
+  await until(() => reasons.some(reason => /without sending a request: most likely it lacks the CA/.test(reason)))
   const plain = net.connect({ port, host: '127.0.0.1' }).on('error', () => {})
   plain.write(frame('\0\x12\0\x03'))
-  await until(() => reasons.some(reason => reason.includes('does not speak TLS')))
+  await until(() => reasons.some(reason => reason.includes('does not use TLS')))
 })
 
 test.each([
-  ['has run out', { days: -0.5 }, {}, /it ran out on /],
+  ['has run out', { days: -0.5 }, {}, /it expired on /],
   [
     'is for another name',
     { hosts: ['elsewhere.example'] },

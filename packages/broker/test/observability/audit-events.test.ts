@@ -59,14 +59,14 @@ test('rules are told as people read them, which were refused, and of deletions w
     errors: ['POLICY_VIOLATION'],
     changes: [
       'added: User:* must not read topics that begin with ord from 10.1.1.1',
-      'added: User:* may read topic ord: refused, POLICY_VIOLATION'
+      'added: User:* may read topic ord: rejected, POLICY_VIOLATION'
     ]
   })
   const filter = { resourceTypeFilter: 1, resourceNameFilter: null, patternTypeFilter: 1, principalFilter: 'User:*' }
   const matchingAcls = [{ ...NO_ERROR, ...rule, patternType: 3, permissionType: 3 }]
   const filters = [{ ...filter, hostFilter: null, operation: 1, permissionType: 1 }]
   expect(change('DeleteAcls', { filters }, { filterResults: [{ ...NO_ERROR, matchingAcls }] })).toMatchObject({
-    changes: ['deleted: rules of User:* for everything', 'deleted: User:* may read topic ord from 10.1.1.1']
+    changes: ['deleted: ACLs of User:* for everything', 'deleted: User:* may read topic ord from 10.1.1.1']
   })
 })
 
@@ -121,10 +121,8 @@ test('quotas, votes and brokers are told', () => {
   const quotas = change('AlterClientQuotas', { entries: [{ entity, ops }] }, { entries: [{ ...NO_ERROR, entity }] })
   expect(quotas?.['changes']).toEqual(['user ann, each client id: producer_byte_rate=1000, request_percentage deleted'])
   const voter = { clusterId: null, voterId: 3, voterDirectoryId: '' }
-  expect(change('RemoveRaftVoter', voter, NO_ERROR)?.['changes']).toEqual(['broker 3: loses its vote'])
-  expect(change('UnregisterBroker', { brokerId: 3 }, NO_ERROR)?.['changes']).toEqual([
-    'broker 3: taken out of the cluster'
-  ])
+  expect(change('RemoveRaftVoter', voter, NO_ERROR)?.['changes']).toEqual(['broker 3: removed as a voter'])
+  expect(change('UnregisterBroker', { brokerId: 3 }, NO_ERROR)?.['changes']).toEqual(['broker 3: unregistered'])
 })
 
 test('what users change is told each time and whole; what is refused, or a stranger repeats, is counted', () => {
@@ -136,7 +134,7 @@ test('what users change is told each time and whole; what is refused, or a stran
   const refused = setup()
   const denied = { results: [{ groupId: 'g', errorCode: Errors.GROUP_AUTHORIZATION_FAILED.code }] }
   for (let i = 0; i < 100; i++) refused.change('DeleteGroups', { groupsNames: ['g'] }, denied)
-  expect(refused.lines).toMatchObject([{ changes: ['group g: deleted: refused, GROUP_AUTHORIZATION_FAILED'] }])
+  expect(refused.lines).toMatchObject([{ changes: ['group g: deleted: rejected, GROUP_AUTHORIZATION_FAILED'] }])
   const stranger = setup(ANONYMOUS)
   for (let i = 0; i < 100; i++) stranger.change('DeleteGroups', { groupsNames: ['g'] }, { results: [] })
   expect(stranger.lines).toHaveLength(1)
@@ -150,11 +148,11 @@ test('who is sent away without a name is told, and who only does not like our ce
   const door = events.doors({ opened() {}, rejected() {}, closed: (_, { detail }) => void closed.push(detail) })
   const session = { listener: 'L', host: '10.0.0.9', connectionId: 3 } as Session
   const pending = { isPending: true, mechanism: null } as Authentication
-  const refused = "tls: the client's certificate is refused: unable to get issuer certificate"
+  const refused = "tls: the client's certificate is rejected: unable to get issuer certificate"
   door.closed(session, { reason: 'tls', detail: refused, request: null })
   door.closed(session, {
     reason: 'tls',
-    detail: 'tls: the client refuses the certificate of this broker',
+    detail: "tls: the client rejected this broker's certificate",
     request: null
   })
   door.closed({ ...session, authentication: pending }, { reason: 'policy', detail: 'policy: no name', request: null })

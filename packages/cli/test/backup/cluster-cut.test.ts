@@ -102,7 +102,7 @@ test('a backup whose slow attempts all fail ends, although producers give it mor
   cluster.hold = async () => {
     cluster.run(50)
     if (++attempts > 100) throw new Error('the backup does not end')
-    throw new TryAgain('the hold has expired')
+    throw new TryAgain("the backup's hold on commits has expired")
   }
   const metadata = cluster.metadata.bind(cluster)
   cluster.metadata = () => {

@@ -110,7 +110,7 @@ export class ModelCluster implements BackupSource {
 
   release(brokerId: number): Promise<void> {
     return this.#serve(() => {
-      if (!this.#lift(brokerId)) throw new TryAgain('the hold has expired')
+      if (!this.#lift(brokerId)) throw new TryAgain("the backup's hold on commits has expired")
     })
   }
 

@@ -87,7 +87,7 @@ test('who did what from where is in it, whatever the level of the log is', async
     { event: 'admin_refused', outcome: 'denied', user: 'ann', path: '/api/v1/diagnostics/heap', status: 403 },
     { event: 'admin_refused', user: 'ann', method: 'GET', path: '/api/v1/topics', status: 401 },
     { event: 'authentication_failed', user: 'eve', reason: 'the password is wrong' },
-    { event: 'authentication_failed', user: 'nobody', reason: 'there is no such user' }
+    { event: 'authentication_failed', user: 'nobody', reason: 'the user does not exist' }
   ])
   expect(events().filter(({ event }) => event === 'change')[0]).toMatchObject({
     principal: 'User:root',

@@ -13,7 +13,7 @@ afterAll(() => broker.stop())
 it('top says that the broker counts nothing, and how to have it count', async () => {
   const { stderr, stdout, exitCode } = await run(['top', '--once', '--admin', admin])
   expect(stderr).toContain(
-    'metrics are off, because metrics.enabled is false; set it to true and start the broker again'
+    'metrics are disabled because metrics.enabled is false; set it to true and restart the broker'
   )
   expect(stdout.toString()).toBe('')
   expect(exitCode).not.toBe(0)
@@ -34,7 +34,7 @@ it('doctor skips what only metrics tell, and says why', async () => {
   expect(checks.find(({ check }) => check === 'metrics')).toEqual({
     check: 'metrics',
     state: 'skipped',
-    found: `${admin}/metrics: metrics are off, because metrics.enabled is false`,
+    found: `${admin}/metrics: metrics are disabled because metrics.enabled is false`,
     wayOut: 'set metrics.enabled=true and restart the broker'
   })
   expect(checks.filter(({ state }) => state === 'failed')).toEqual([])

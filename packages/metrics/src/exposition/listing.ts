@@ -16,7 +16,7 @@ export class Listing implements MetricSnapshot {
   readonly exemplars = null
 
   constructor(definition: Definition) {
-    assert(definition.type === 'gauge', `${definition.name}: only gauges are computed for an answer`)
+    assert(definition.type === 'gauge', `${definition.name}: only gauges are computed for a response`)
     this.definition = definition
   }
 

@@ -10,7 +10,8 @@ export function gzip(bytes: Buffer): Buffer {
 export function gunzip(bytes: Buffer, outputBytesMax: number): Buffer {
   const { buffer, engine } = gunzipLeading(bytes, outputBytesMax)
   // Node takes zeros after the end for padding.
-  if (engine.bytesWritten !== bytes.length) throw new CorruptCompressedData('gzip', 'something follows the end')
+  if (engine.bytesWritten !== bytes.length)
+    throw new CorruptCompressedData('gzip', 'trailing bytes after the end of the stream')
   if (buffer.length > outputBytesMax) throw new DecompressedTooLarge('gzip', outputBytesMax)
   return buffer
 }

@@ -14,7 +14,7 @@ export class OutputFull extends RangeError {
   override readonly name = 'OutputFull'
 
   constructor() {
-    super('the block holds more than allowed')
+    super('the block exceeds the maximum size')
   }
 }
 
@@ -64,7 +64,7 @@ export function decompressBlock(block: Buffer, output: Buffer, at: number, limit
     if (literals === 15) {
       let byte = 255
       while (byte === 255) {
-        if (from >= end) throw new RangeError('cut off in a length')
+        if (from >= end) throw new RangeError('truncated length field')
         byte = block[from++] as number
         literals += byte
       }
@@ -76,7 +76,7 @@ export function decompressBlock(block: Buffer, output: Buffer, at: number, limit
     to += literals
     from += literals
     if (from === end) return to
-    if (from + 2 > end) throw new RangeError('cut off in an offset')
+    if (from + 2 > end) throw new RangeError('truncated offset field')
     const offset = (block[from] as number) | ((block[from + 1] as number) << 8)
     from += 2
     if (offset === 0 || offset > to) throw new RangeError(`offset ${offset} outside the output`)
@@ -84,7 +84,7 @@ export function decompressBlock(block: Buffer, output: Buffer, at: number, limit
     if (match === 15 + MIN_MATCH) {
       let byte = 255
       while (byte === 255) {
-        if (from >= end) throw new RangeError('cut off in a length')
+        if (from >= end) throw new RangeError('truncated length field')
         byte = block[from++] as number
         match += byte
       }

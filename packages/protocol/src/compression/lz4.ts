@@ -106,7 +106,7 @@ class FrameReader {
     while (this.#readBlock(header, start)) continue
     const contentBytes = this.#output.length - start
     if (header.contentBytes >= 0 && header.contentBytes !== contentBytes) {
-      throw corrupt(`the frame says it holds ${header.contentBytes} bytes, it holds ${contentBytes}`)
+      throw corrupt(`the frame declares ${header.contentBytes} bytes, but contains ${contentBytes}`)
     }
     if (!header.hasContentChecksum) return
     const checksum = this.#uint32()
@@ -203,7 +203,7 @@ class FrameReader {
   /** Moves on by `count` bytes and returns where they begin. */
   #take(count: number): number {
     const at = this.#at
-    if (at + count > this.#bytes.length) throw corrupt(`cut off at byte ${this.#bytes.length}`)
+    if (at + count > this.#bytes.length) throw corrupt(`truncated at byte ${this.#bytes.length}`)
     this.#at = at + count
     return at
   }

@@ -129,7 +129,7 @@ function decompressBlock(block: Buffer, blocks: SnappyBlocks): Buffer {
   } catch (error) {
     throw corrupt(error instanceof Error ? error.message : 'unreadable', error)
   }
-  if (output.length !== uncompressedLength(block)) throw corrupt('the block does not have the length that it says')
+  if (output.length !== uncompressedLength(block)) throw corrupt('the block does not have its declared length')
   return output
 }
 
@@ -137,7 +137,7 @@ function decompressBlock(block: Buffer, blocks: SnappyBlocks): Buffer {
 function uncompressedLength(block: Buffer): number {
   const { length } = blockLength(block)
   if (length <= block.length * RATIO_MAX) return length
-  throw corrupt(`${block.length} bytes cannot hold the ${length} that they say`)
+  throw corrupt(`${block.length} bytes cannot hold the declared length ${length}`)
 }
 
 /** The varint in front of a raw block, and where the block itself begins. */

@@ -34,7 +34,8 @@ function partsFrom(codec: CodecName, bytes: Buffer): Iterable<Buffer> | AsyncIte
 async function* gzipParts(bytes: Buffer): AsyncGenerator<Buffer, void> {
   const stream = zlib().createGunzip({ chunkSize: PART_BYTES })
   yield* partsOf('gzip', stream, bytes)
-  if (stream.bytesWritten !== bytes.length) throw new CorruptCompressedData('gzip', 'something follows the end')
+  if (stream.bytesWritten !== bytes.length)
+    throw new CorruptCompressedData('gzip', 'trailing bytes after the end of the stream')
 }
 
 /** Node stops after the first frame. */

@@ -290,7 +290,10 @@ export class WireReader {
     const text = buffer.toString('utf8', start, end)
     // What is no UTF-8 becomes U+FFFD, as in Java, and takes more room. It must fit into an answer that repeats it.
     if (length > STRING_BYTES_MAX / REPLACEMENT_BYTES && Buffer.byteLength(text) > STRING_BYTES_MAX) {
-      throw new DecodeError('string is not valid UTF-8, and too long to be repeated as what can be read of it', start)
+      throw new DecodeError(
+        'string is not valid UTF-8, and would exceed the length limit with replacement characters',
+        start
+      )
     }
     return text
   }
@@ -310,7 +313,7 @@ export class WireReader {
     }
     if (count > this.#objectsLeft) {
       throw new DecodeError(
-        `count ${count} exceeds what is left of the frame's budget, ${this.#objectsLeft}`,
+        `count ${count} exceeds the frame's remaining object limit of ${this.#objectsLeft}`,
         this.#offset
       )
     }

@@ -51,7 +51,7 @@ export class WireWriter {
   chunks(): Buffer[] {
     const parts = this.parts()
     if (parts.every(part => Buffer.isBuffer(part))) return parts
-    throw new EncodeError('bytes that are read when they are sent have no place in this message')
+    throw new EncodeError('this message cannot contain bytes that are read lazily from a file')
   }
 
   int8(value: number): void {
@@ -255,7 +255,7 @@ export class WireWriter {
     if (byteLength > STRING_BYTES_MAX) {
       throw new EncodeError(`string of ${byteLength} bytes, at most ${STRING_BYTES_MAX} are allowed`)
     }
-    if (!value.isWellFormed()) throw new EncodeError('string contains half a surrogate pair, which UTF-8 cannot carry')
+    if (!value.isWellFormed()) throw new EncodeError('string contains an unpaired surrogate, which UTF-8 cannot encode')
     if (compact) this.unsignedVarint(byteLength + 1)
     else this.int16(byteLength)
     const at = this.#reserve(byteLength)

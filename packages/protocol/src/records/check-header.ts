@@ -26,7 +26,10 @@ export function checkHeader(buffer: Buffer, start: number, end: number, rules: H
   }
   const crc = header.computeCrc(buffer, start, end)
   if (crc !== header.readCrc(buffer, start)) {
-    refuse(Errors.CORRUPT_MESSAGE, `the CRC of the batch is ${crc}, its header says ${header.readCrc(buffer, start)}`)
+    refuse(
+      Errors.CORRUPT_MESSAGE,
+      `the CRC of the batch is ${crc}, but its header has ${header.readCrc(buffer, start)}`
+    )
   }
   checkCounts(buffer, start)
   checkAttributes(buffer, start)
@@ -39,7 +42,10 @@ export function checkHeader(buffer: Buffer, start: number, end: number, rules: H
 function checkFrame(buffer: Buffer, start: number, end: number): void {
   const sizeBytes = end - start
   if (sizeBytes < header.HEADER_BYTES) {
-    refuse(Errors.INVALID_RECORD, `${sizeBytes} bytes are no record batch, which has at least ${header.HEADER_BYTES}`)
+    refuse(
+      Errors.INVALID_RECORD,
+      `${sizeBytes} bytes are too few for a record batch, which has at least ${header.HEADER_BYTES}`
+    )
   }
   const magic = header.readMagic(buffer, start)
   if (magic === 0 || magic === 1) {
@@ -51,12 +57,12 @@ function checkFrame(buffer: Buffer, start: number, end: number): void {
   if (magic !== header.MAGIC) refuse(Errors.CORRUPT_MESSAGE, `message format ${magic} does not exist`)
   const declaredBytes = header.readSizeInBytes(buffer, start)
   if (declaredBytes < header.HEADER_BYTES || declaredBytes > sizeBytes) {
-    refuse(Errors.CORRUPT_MESSAGE, `the batch says it has ${declaredBytes} bytes, there are ${sizeBytes}`)
+    refuse(Errors.CORRUPT_MESSAGE, `the batch declares ${declaredBytes} bytes, but has ${sizeBytes}`)
   }
   if (declaredBytes < sizeBytes) {
     refuse(
       Errors.INVALID_RECORD,
-      `${sizeBytes - declaredBytes} bytes follow the batch; a partition takes one batch a request`
+      `${sizeBytes - declaredBytes} bytes follow the batch; a request may have only one batch per partition`
     )
   }
 }
@@ -65,7 +71,7 @@ function checkCounts(buffer: Buffer, start: number): void {
   const baseOffset = header.readBaseOffset(buffer, start)
   if (baseOffset !== 0) refuse(Errors.INVALID_RECORD, `the base offset is ${baseOffset}; a producer must send 0`)
   const count = header.readRecordCount(buffer, start)
-  if (count <= 0) refuse(Errors.INVALID_RECORD, `the batch says it has ${count} records; there must be at least 1`)
+  if (count <= 0) refuse(Errors.INVALID_RECORD, `the batch declares ${count} records; there must be at least 1`)
   const lastOffsetDelta = header.readLastOffsetDelta(buffer, start)
   if (count !== lastOffsetDelta + 1) {
     refuse(Errors.INVALID_RECORD, `the record count is ${count}, but the last offset delta is ${lastOffsetDelta}`)
@@ -116,7 +122,7 @@ function checkCodec(buffer: Buffer, start: number, apiVersion: number): CodecNam
     const id = header.readAttributes(buffer, start) & header.CODEC_BITS
     return refuse(
       Errors.UNSUPPORTED_COMPRESSION_TYPE,
-      `compression codec ${id} does not exist; known are 0 (none) to 4 (zstd)`
+      `compression codec ${id} does not exist; the codecs are 0 (none) to 4 (zstd)`
     )
   }
   if (codec === 'zstd' && apiVersion < ZSTD_API_VERSION_MIN) {

@@ -51,7 +51,7 @@ class PartWalk {
   end(): void {
     const bytes = this.#rest
     const cursor = this.#walk(bytes, Number.POSITIVE_INFINITY)
-    if (this.#at > bytes.length) cursor.fail('the records end in the middle of it')
+    if (this.#at > bytes.length) cursor.fail('the record is truncated')
     cursor.index = -1
     if (this.#at < bytes.length) cursor.fail(`bytes follow the last of ${this.#index} records`)
   }
@@ -96,7 +96,7 @@ class PartWalk {
       this.#step = Step.HEADER_KEY
       return
     }
-    if (cursor.at !== this.#recordEnd) cursor.fail('its fields do not fill its length')
+    if (cursor.at !== this.#recordEnd) cursor.fail('its fields do not match its declared length')
     this.#index++
     this.#step = Step.KEY
   }

@@ -139,7 +139,7 @@ export class RecordCheck {
     cursor.skip(keyBytes, recordEnd)
     cursor.skip(cursor.varint(), recordEnd)
     cursor.skipHeaders(cursor.varint(), recordEnd)
-    if (cursor.at !== recordEnd) cursor.fail('its fields do not fill its length')
+    if (cursor.at !== recordEnd) cursor.fail('its fields do not match its declared length')
     if (keyBytes < 0 && isKeyRequired) this.#note(index, KEY_MISSING)
     if (timestamp > this.maxTimestamp) this.maxTimestamp = timestamp
     if ((timestamp > timestampMax || timestamp < timestampMin) && timestamp !== NONE)

@@ -48,7 +48,7 @@ export class RecordCursor {
   }
 
   byte(): number {
-    if (this.at >= this.end) this.fail('the records end in the middle of it')
+    if (this.at >= this.end) this.fail('the record is truncated')
     return this.bytes[this.at++] as number
   }
 

@@ -117,7 +117,7 @@ export function readRecords(batch: Buffer, limits: ReadLimits = {}): BatchRecord
 function openRecords(batch: Buffer, decompressedBytesMax: number): RecordCursor {
   const end = Math.min(header.readSizeInBytes(batch, 0), batch.length)
   const codec = header.readCodec(batch, 0)
-  if (codec === undefined) throw new CorruptCompressedData('batch', 'its codec does not exist')
+  if (codec === undefined) throw new CorruptCompressedData('batch', 'its compression codec is unknown')
   const isEmpty = header.readRecordCount(batch, 0) === 0
   if (codec === 'none' || isEmpty) return new RecordCursor(batch, header.RECORDS_START, end)
   const records = decompress(codec, batch.subarray(header.RECORDS_START, end), decompressedBytesMax)
@@ -135,5 +135,5 @@ function readFields(cursor: RecordCursor, view: RecordView): void {
   view.headerCount = cursor.varint()
   view.headersAt = cursor.at
   cursor.skipHeaders(view.headerCount, view.end)
-  if (cursor.at !== view.end) cursor.fail('its fields do not fill its length')
+  if (cursor.at !== view.end) cursor.fail('its fields do not match its declared length')
 }

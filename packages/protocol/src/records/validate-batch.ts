@@ -144,7 +144,7 @@ function recordCheckOf(buffer: Buffer, start: number, rules: BatchRules): Record
 function refusedRecords(check: RecordCheck): BatchRefused {
   const error = check.hasTimestampError ? Errors.INVALID_TIMESTAMP : Errors.INVALID_RECORD
   const first = check.errors[0]
-  const message = `${check.errorCount} record(s) refused; record ${first?.index}: ${first?.message}`
+  const message = `${check.errorCount} record(s) rejected; record ${first?.index}: ${first?.message}`
   return new BatchRefused(error, message, check.errors)
 }
 

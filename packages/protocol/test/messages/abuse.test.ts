@@ -127,7 +127,7 @@ test('nested arrays share one budget', () => {
     fromHex('ffffffff 00000000 00000000 7fffffff 00 000003e8'),
     ...Array.from({ length: 1000 }, () => topic)
   ])
-  expect(() => apis.fetch.request.decode(new WireReader(frame), 4)).toThrow(/budget/)
+  expect(() => apis.fetch.request.decode(new WireReader(frame), 4)).toThrow(/object limit/)
 })
 
 test('a string or a record set is not made room for before its bytes are there', () => {

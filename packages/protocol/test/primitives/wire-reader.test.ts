@@ -89,7 +89,7 @@ test('the object budget is charged across arrays', () => {
   const reader = new WireReader(Buffer.alloc(64, 0x06), 0, 64, 8)
   expect(reader.compactArrayCount(1)).toBe(5)
   expect(reader.objectsLeft).toBe(3)
-  expect(() => reader.compactArrayCount(1)).toThrow(/budget/)
+  expect(() => reader.compactArrayCount(1)).toThrow(/object limit/)
 })
 
 test('nothing outside start … end is read', () => {

@@ -45,7 +45,7 @@ test.each([
   ['NaN', (writer: WireWriter): void => writer.float64(Number.NaN)],
   ['uuid of 21 characters', (writer: WireWriter): void => writer.uuid('A'.repeat(21))],
   ['uuid with bits to spare', (writer: WireWriter): void => writer.uuid(`${'A'.repeat(21)}B`)],
-  ['half a surrogate pair', (writer: WireWriter): void => writer.string('\ud800')],
+  ['an unpaired surrogate', (writer: WireWriter): void => writer.string('\ud800')],
   ['string of 32768 bytes', (writer: WireWriter): void => writer.compactString('x'.repeat(32_768))]
 ])('%s is refused', (_name, write) => {
   const writer = new WireWriter()

@@ -30,7 +30,7 @@ function slowly(bytes: Buffer, rules: RecordRules): Omit<Verdict, 'errors'> & { 
       cursor.skip(keyBytes, end)
       cursor.skip(cursor.varint(), end)
       cursor.skipHeaders(cursor.varint(), end)
-      if (cursor.at !== end) cursor.fail('its fields do not fill its length')
+      if (cursor.at !== end) cursor.fail('its fields do not match its declared length')
       if (keyBytes < 0 && rules.isKeyRequired) faults.push(index)
       if ((timestamp < rules.timestampMin || timestamp > rules.timestampMax) && timestamp !== -1) faults.push(index)
       maxTimestamp = Math.max(maxTimestamp, timestamp)

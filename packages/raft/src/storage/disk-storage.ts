@@ -116,7 +116,7 @@ export class DiskStorage implements RaftStorage {
       const begun = isNew ? begin(options, opened) : { ...opened, term: 0 }
       const kept = keptVote(vote, begun)
       saveKept(voteFile, { found, kept, isNew })
-      if (found instanceof VoteUnreadable) options.onDamage?.(`${directory}/vote was damaged, and is written anew`)
+      if (found instanceof VoteUnreadable) options.onDamage?.(`${directory}/vote was corrupt and has been rewritten`)
       if (kept.isAlone) copy.follow(begun.entries)
       else copy.remove()
       const storage = new DiskStorage(options, { voteFile, vote: kept, log: opened.log, snapshots, copy })

@@ -144,7 +144,7 @@ export class EntryLog {
         const bytes = read.buffer ?? Buffer.alloc(0)
         for (let at = 0; at < bytes.length || at === 0; ) {
           const batch = this.#batches.lookAt(bytes, at)
-          if (batch?.index !== next) throw this.#corrupt(`entry ${next} is not there as it was written`)
+          if (batch?.index !== next) throw this.#corrupt(`entry ${next} is missing or corrupt`)
           entries.push(this.#batches.entryOf(bytes, batch))
           at += batch.sizeBytes
           next++
@@ -243,7 +243,7 @@ export class EntryLog {
   /** A log that ends before what was durable has lost something, however whole it looks. */
   #checkReach(): void {
     if (this.#log.logEndOffset >= this.#mark.offset) return
-    const problem = `it ends at ${this.#log.logEndOffset}, and was durable up to ${this.#mark.offset}`
+    const problem = `it ends at ${this.#log.logEndOffset}, but was durable up to ${this.#mark.offset}`
     this.#log.closeUnclean()
     throw this.#corrupt(problem)
   }

@@ -13,7 +13,7 @@ export const FOUNDING_TERM = 0
 
 const EMPTY: SnapshotInfo = { index: 0, term: FOUNDING_TERM, membership: NOBODY }
 const REPLACED =
-  'the latest snapshot is damaged; the log, with the snapshot before it if there is one, has all that it had'
+  'the latest snapshot is corrupt; no data is lost, because the log and the previous snapshot, if any, cover it'
 
 export interface OpeningOptions {
   readonly disk: Disk
@@ -105,7 +105,7 @@ export class Opening {
     const copied = copy.range()
     if (copied === null || copied.last.index <= log.lastIndex) return opened
     if (log.lastIndex < log.firstIndex && this.#known.snapshot === null) {
-      if (copied.last.term > FOUNDING_TERM) throw this.#corrupt('it is empty, and its copy is not')
+      if (copied.last.term > FOUNDING_TERM) throw this.#corrupt('it is empty, but its copy is not')
       return opened
     }
     const more = copy.read(log.lastIndex + 1)
@@ -162,7 +162,7 @@ export class Opening {
     disk.rename(restored, directory)
     disk.syncDirectory(this.#options.directory)
     EntryLog.remove(disk, restored)
-    onDamage?.(`${error.message}. It is kept as ${aside}, and its copy had what it has lost`)
+    onDamage?.(`${error.message}. It is kept as ${aside}, and the lost entries were restored from its copy`)
     return { log: this.#openLog(directory), entries, snapshot, recoverTo: null }
   }
 
@@ -180,7 +180,7 @@ export class Opening {
     disk.syncDirectory(this.#options.directory)
     EntryLog.forget(disk, this.#directory)
     onDamage?.(
-      `${error.message}. It is kept as ${aside}${isSnapshotDamaged ? '; the latest snapshot is damaged, too' : ''}`
+      `${error.message}. It is kept as ${aside}${isSnapshotDamaged ? '; the latest snapshot is also corrupt' : ''}`
     )
     const log = this.#openLog(this.#directory)
     log.restartAfter(snapshot)

@@ -21,8 +21,8 @@ export class VoteUnreadable extends Error {
 
   constructor(path: string) {
     super(
-      `${path} is damaged: this node no longer knows whom it has voted for, and could elect two leaders. ` +
-        'Remove the node from its cluster, move its directory away and add it again, empty'
+      `${path} is corrupt: this node has lost its Raft vote, and could vote twice in one term. Remove the node ` +
+        'from its cluster, move its directory away and add it again, empty'
     )
   }
 }

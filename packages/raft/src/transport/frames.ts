@@ -34,7 +34,8 @@ export class FrameReader {
     if (this.#bytes < LENGTH_BYTES) return null
     const first = this.#chunks[0] as Buffer
     const length = (first.length >= LENGTH_BYTES ? first : this.#joined()).readUInt32BE()
-    if (length > this.bytesMax) throw new FrameTooLarge(`a frame of ${length} bytes; at most ${this.bytesMax}`)
+    if (length > this.bytesMax)
+      throw new FrameTooLarge(`a frame of ${length} bytes exceeds the limit of ${this.bytesMax}`)
     const end = LENGTH_BYTES + length
     if (this.#bytes < end) return null
     const bytes = (this.#chunks[0] as Buffer).length >= end ? (this.#chunks[0] as Buffer) : this.#joined()

@@ -122,7 +122,7 @@ export class Link {
           continue
         }
         const welcome = readWelcome(body)
-        if (welcome === null || this.#isOpen) throw new Error('what came is no welcome')
+        if (welcome === null || this.#isOpen) throw new Error('the handshake response is invalid')
         this.#welcomed(socket, welcome)
       }
     } catch {

@@ -33,13 +33,13 @@ export function greet(
       reject(new Error(`${address}: ${error.message}`, { cause: error }))
     }
     const closed = (): void => fail(new Error('the connection was closed'))
-    const silent = (): void => fail(new Error('no answer'))
+    const silent = (): void => fail(new Error('no response'))
     const received = (chunk: Buffer): void => {
       try {
         reader.push(chunk)
         const body = reader.next()
         const welcome = body === null ? null : readWelcome(body)
-        if (body !== null && welcome === null) fail(new Error('no node of a cluster is there'))
+        if (body !== null && welcome === null) fail(new Error('the peer is not a cluster node'))
         if (welcome === null) return
         if (welcome.refusal !== null) return fail(new Error(`it belongs to ${welcome.refusal}`))
         socket.off('data', received).off('close', closed).off('error', fail).off('timeout', silent).setTimeout(0)

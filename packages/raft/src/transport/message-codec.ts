@@ -215,7 +215,7 @@ class Fields {
   /** A copy. */
   bytes(): Buffer {
     const value = this.#values[this.#at++]
-    if (!(value instanceof Uint8Array)) throw new BadMessage('a field is not of bytes')
+    if (!(value instanceof Uint8Array)) throw new BadMessage('a field is not a byte array')
     return Buffer.from(value)
   }
 

@@ -49,7 +49,7 @@ export function tlsSockets(given: TlsFiles | (() => TlsFiles), onRefused: OnRefu
     const certificate = socket.getPeerX509Certificate()
     const isMember = certificate !== undefined && (files().isMember?.(certificate) ?? true)
     if (isMember) return false
-    const error = new Error('the certificate is that of no member')
+    const error = new Error('the certificate does not belong to a cluster member')
     onRefused(address, error)
     socket.destroy(error)
     return true
@@ -116,14 +116,14 @@ export function isRemote(address: string): boolean {
 
 function remotePlaceOf(address: string): Place {
   const place = placeOf(address)
-  if (place.host === '') throw new Error(`'${address}' is no address to connect to; one is 'host:port'`)
+  if (place.host === '') throw new Error(`'${address}' is not an address to connect to; expected 'host:port'`)
   return place
 }
 
 /** Throws on anything but `host:port`. */
 function placeOf(address: string): Place {
   const place = parse(address)
-  if (place === null) throw new Error(`'${address}' is no address; one is 'host:port'`)
+  if (place === null) throw new Error(`'${address}' is not a valid address; expected 'host:port'`)
   return place
 }
 

@@ -130,7 +130,7 @@ export class TcpTransport {
   /** A connection to the program on a member, which `visited` gets there. Rejects when there is none now. */
   async visit(to: NodeId): Promise<Socket> {
     const address = this.#links.get(to)?.address
-    if (address === undefined) throw new Error(`${to} is not known here`)
+    if (address === undefined) throw new Error(`node ${to} is unknown`)
     const hello = { ...this.#hello(to), isForProgram: true }
     const { socket } = await greet(address, hello, this.#options.sockets)
     return socket
@@ -223,7 +223,7 @@ export class TcpTransport {
   /** Null: it was refused. */
   #welcome(socket: Socket, body: Buffer): Hello | null {
     const hello = readHello(body)
-    if (hello === null) throw new BadHello('no node of a cluster')
+    if (hello === null) throw new BadHello('the peer is not a cluster node')
     const { id, cluster, incarnation, greeting = () => '' } = this.#options
     const refusal = refusalOf(hello, this.#options) ?? (this.#isCopy(hello) ? 'another process' : null)
     const welcome = {
@@ -255,7 +255,8 @@ export class TcpTransport {
 
   #receive(from: NodeId, body: Buffer): void {
     const message = this.#codec.decode(body)
-    if (message.from !== from || message.to !== this.#options.id) throw new BadHello('a message of somebody else')
+    if (message.from !== from || message.to !== this.#options.id)
+      throw new BadHello('the sender of a message does not match the handshake')
     if (isProgramMessage(message)) this.#options.told?.(from, message.body.bytes)
     else this.#options.receive(message)
   }

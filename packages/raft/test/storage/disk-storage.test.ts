@@ -233,7 +233,7 @@ test('a vote that cannot be read is an error that says what to do', async () => 
   await write(place, await open(place), [])
   place.disk.crash()
   place.disk.flipBit('/raft/vote', 20, 1)
-  await expect(open(place)).rejects.toThrow(/could elect two leaders. Remove the node/)
+  await expect(open(place)).rejects.toThrow(/could vote twice in one term. Remove the node/)
 })
 
 test('a damaged snapshot is replaced by the one before it, or by a fetched one', async () => {
@@ -250,7 +250,7 @@ test('a damaged snapshot is replaced by the one before it, or by a fetched one',
   place.snapshots.rot('piece/0000000000000003')
   const before = await open(place)
   expect([before.pieces, positions(before)]).toEqual([[Buffer.from('one')], ['2@1', '3@1']])
-  expect(place.damage.join()).toContain('/raft/snapshots: the latest snapshot is damaged')
+  expect(place.damage.join()).toContain('/raft/snapshots: the latest snapshot is corrupt')
   // The entries behind it stay as long as it may be needed.
   before.storage.dropPrefix(3)
   place.disk.kill()

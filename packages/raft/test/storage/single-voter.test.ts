@@ -138,7 +138,7 @@ test('a log that is damaged is kept, and its copy has what it has lost', async (
   damage.length = 0
   await open(disk)
   expect(damage.join()).toMatch(
-    /log is corrupt.*It is kept as \/raft\/log\.damaged-1, and its copy had what it has lost/
+    /log is corrupt.*It is kept as \/raft\/log\.damaged-1, and the lost entries were restored from its copy/
   )
   expect(disk.exists('/raft/log.damaged-1/00000000000000000005.log')).toBe(true)
 })

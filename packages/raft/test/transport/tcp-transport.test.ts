@@ -92,7 +92,7 @@ test('a program visits the one on another node, which gets the connection for it
     void socket.on('data', chunk => socket.write(`${from} said ${chunk.toString()}`))
   const a = await start('a')
   const b = await start('b', { visited })
-  await expect(a.transport.visit('b')).rejects.toThrow(/b is not known here/)
+  await expect(a.transport.visit('b')).rejects.toThrow(/node b is unknown/)
   a.transport.follow([{ id: 'b', address: b.address }])
   const socket = await a.transport.visit('b')
   const answer = new Promise(resolve => void socket.once('data', chunk => resolve(String(chunk))))

@@ -15,6 +15,6 @@ export class CompactionStopped extends Error {
 }
 
 export function account(hooks: CompactionHooks, bytes: number): void {
-  if (hooks.shouldStop()) throw new CompactionStopped('the round was called off')
+  if (hooks.shouldStop()) throw new CompactionStopped('the compaction round was cancelled')
   hooks.throttle(bytes)
 }

@@ -78,7 +78,7 @@ export class RecordWalk {
 function recordsOf(reader: BatchReader): Buffer {
   const { bytes, at, batch } = reader
   const codec = readCodec(bytes, at)
-  if (codec === undefined) throw reader.corrupt('its codec does not exist')
+  if (codec === undefined) throw reader.corrupt('its compression codec is unknown')
   const stored = bytes.subarray(at + HEADER_BYTES, at + batch.sizeBytes)
   if (codec === 'none') return stored
   try {

@@ -77,7 +77,7 @@ export function planSwapRecovery(input: SwapRecoveryInput): SwapRecovery {
     if (replaced !== null) finish(replaced, names, steps)
     else if (names.has(`${name.replace(SWAP_SUFFIX, '.log')}${CLEANED_SUFFIX}`)) undo(name, names, steps)
     else {
-      return { steps: [], damaged: { name, reason: 'the list of the segments that a cleaned one replaces is damaged' } }
+      return { steps: [], damaged: { name, reason: 'the list of segments that a cleaned segment replaces is corrupt' } }
     }
   }
   dropUncommitted(names, steps)
@@ -106,7 +106,9 @@ export function finish(replaced: readonly number[], names: Set<string>, steps: S
 function missingSegment(replaced: readonly number[], names: ReadonlySet<string>): SwapRecovery['damaged'] {
   const name = logFileName(replaced[0] as number, 'log')
   const isThere = names.has(name) || names.has(name + CLEANED_SUFFIX)
-  return isThere ? null : { name, reason: 'a swap was under way, and neither the old nor the cleaned file is there' }
+  return isThere
+    ? null
+    : { name, reason: 'a segment swap was interrupted, and both the old and the cleaned file are missing' }
 }
 
 /**

@@ -42,7 +42,7 @@ export function parseCheckpoint(bytes: Buffer, fieldsPerLine: number): Checkpoin
   const { text, problem } = splitChecksumLine(bytes)
   if (problem !== null) return { rows: [], problem }
   const rows = parseRows(text, fieldsPerLine)
-  return rows === null ? { rows: [], problem: 'it is no whole checkpoint' } : { rows, problem: null }
+  return rows === null ? { rows: [], problem: 'the checkpoint is incomplete' } : { rows, problem: null }
 }
 
 export function checkpointBytes(rows: readonly string[]): Buffer {

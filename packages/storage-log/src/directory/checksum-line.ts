@@ -27,10 +27,10 @@ export function splitChecksumLine(bytes: Buffer): {
   const at = bytes.length - LINE_BYTES
   const line = LINE.exec(bytes.toString('latin1', Math.max(0, at)))
   if (line === null) {
-    const problem = `it does not end with a line "${PREFIX}<8 hex digits>": damaged, or written by another version`
+    const problem = `it does not end with a line "${PREFIX}<8 hex digits>": corrupt, or written by another version`
     return { text: bytes.toString('utf8'), problem, hasLine: false }
   }
   const crc = crc32c(bytes.subarray(0, at)).toString(16).padStart(8, '0')
-  const problem = crc === line[1] ? null : `its CRC-32C is ${crc}, its last line says ${line[1]}: it is damaged`
+  const problem = crc === line[1] ? null : `its CRC-32C is ${crc}, but its last line has ${line[1]}: it is corrupt`
   return { text: bytes.toString('utf8', 0, at), problem, hasLine: true }
 }

@@ -35,10 +35,11 @@ export interface CheckpointedLog {
 /** What follows when a checkpoint counts as missing. */
 const WITHOUT = {
   [RECOVERY_POINT_CHECKPOINT]:
-    'after an unclean stop the last segments are checked as a whole, and what is bad at their ends counts as torn',
-  [CLEANER_CHECKPOINT]: 'all records of compacted topics are compacted once more',
-  [LOG_START_CHECKPOINT]: 'log starts come from the partitions themselves',
-  [HIGH_WATERMARK_CHECKPOINT]: 'replicated records are served again when the other replicas have been heard'
+    'after an unclean shutdown the last segments are fully validated, and invalid bytes at their ends are ' +
+    'treated as torn writes',
+  [CLEANER_CHECKPOINT]: 'compacted topics are compacted again from the start',
+  [LOG_START_CHECKPOINT]: 'log start offsets are read from the partition directories',
+  [HIGH_WATERMARK_CHECKPOINT]: 'replicated records are served again once the followers have fetched'
 } as const
 
 /** One `log.dirs` entry: its lock, its clean marker, its checkpoints and the partitions in it. */
@@ -277,12 +278,12 @@ export class LogDirectory {
 
 function damagedJournal(path: string): IgnoredFile {
   const consequence = 'partitions may lack the last records that were acknowledged before the crash'
-  return { path, problem: 'a part of it is damaged', consequence }
+  return { path, problem: 'a part of it is corrupt', consequence }
 }
 
 function damagedMarker(path: string): IgnoredFile {
-  const problem = 'it is no marker of a clean stop, or its CRC-32C is wrong'
-  return { path, problem, consequence: 'the start counts as one after an unclean stop: all partitions are checked' }
+  const problem = 'it is not a clean shutdown marker, or its CRC-32C is wrong'
+  return { path, problem, consequence: 'the shutdown is treated as unclean: all partitions are recovered' }
 }
 
 function byPartition(entries: readonly OffsetEntry[]): Map<string, OffsetEntry> {

@@ -38,7 +38,7 @@ export function firstRecordSince(
   const bytes = Buffer.allocUnsafe(batch.sizeBytes)
   const codec = segment.handle.read(bytes, scanner.position) === bytes.length ? readCodec(bytes, 0) : undefined
   if (codec === undefined) {
-    const reason = 'the batch cannot be read as a whole, or its codec is none'
+    const reason = 'the batch is incomplete, or its compression codec is unknown'
     throw new LogCorrupt({ path: segment.path, position: scanner.position, reason, quarantined: null })
   }
   const records = decompress(codec, bytes.subarray(HEADER_BYTES), UNPACKED_BYTES_MAX)

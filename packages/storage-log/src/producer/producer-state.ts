@@ -191,7 +191,7 @@ export class ProducerState {
     const expected = entry.lastSequence < 0 ? 0 : (entry.lastSequence + 1) % SEQUENCES
     if (batch.baseSequence !== expected) throw outOfOrder(batch, expected)
     if (!batch.isTransactional && entry.txnFirstOffset >= 0) {
-      const message = `producer ${batch.producerId} has an open transaction; a batch outside of it is refused`
+      const message = `producer ${batch.producerId} has an open transaction; a non-transactional batch is rejected`
       throw new AppendRefused('INVALID_TXN_STATE', message)
     }
     return -1
@@ -305,7 +305,8 @@ function lastSequenceIn(batch: SequencedBatch): number {
 function oldEpoch(batch: Pick<SequencedBatch, 'producerId' | 'producerEpoch'>, entry: ProducerEntry): AppendRefused {
   return new AppendRefused(
     'INVALID_PRODUCER_EPOCH',
-    `producer ${batch.producerId}: epoch ${batch.producerEpoch} is older than ${entry.epoch}; another instance took over`
+    `producer ${batch.producerId}: epoch ${batch.producerEpoch} is older than ${entry.epoch}; the producer was ` +
+      'fenced by a newer instance'
   )
 }
 

@@ -154,10 +154,11 @@ function deletableBelow(start: FoundLogStart, names: readonly string[]): number 
 function decideLogStart(options: RecoverOptions, start: FoundLogStart, endOffset: number): number {
   const offset = start.isOwn || start.offset <= endOffset ? start.offset : 0
   if (start.problem === null && offset === start.offset) return offset
-  const problem = start.problem ?? `it is missing, and the checkpoint says ${start.offset}, beyond the end ${endOffset}`
-  const known = offset > 0 ? `the log starts at offset ${offset}, as the last checkpoint says` : 'nothing is deleted'
+  const problem = start.problem ?? `it is missing, and the checkpoint has ${start.offset}, beyond the end ${endOffset}`
+  const known =
+    offset > 0 ? `the log starts at offset ${offset}, according to the last checkpoint` : 'nothing is deleted'
   const path = `${options.context.directory}/${LOG_START_FILE}`
-  options.probe.fileIgnored({ path, problem, consequence: `${known}; what was deleted since may be back` })
+  options.probe.fileIgnored({ path, problem, consequence: `${known}; records deleted since then may reappear` })
   return offset
 }
 
@@ -269,7 +270,7 @@ function judgeTail(
     return true
   }
   const what = result.reason ?? `the file ends at offset ${endOffset}`
-  const follows = kind === 'foreign' ? 'the file does not begin like one' : 'valid batches follow'
+  const follows = kind === 'foreign' ? 'the file does not begin with a record batch' : 'valid batches follow'
   const why = endOffset < recoveryPoint ? `below the recovery point ${recoveryPoint}` : follows
   throw quarantine(active, options, { position, endOffset, reason: `${what}, and ${why}` })
 }

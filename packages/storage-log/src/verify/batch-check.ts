@@ -30,7 +30,7 @@ export function frameProblem(batch: StoredBatch, leftBytes: number): { at: numbe
   if (batch.sizeBytes < HEADER_BYTES)
     return { at: LENGTH_AT, message: `a batch of ${batch.sizeBytes} bytes is not possible` }
   if (batch.sizeBytes > leftBytes) {
-    return { at: 0, message: `a batch of ${batch.sizeBytes} bytes, only ${leftBytes} are there` }
+    return { at: 0, message: `a batch of ${batch.sizeBytes} bytes, but only ${leftBytes} remain` }
   }
   if (batch.baseOffset < 0 || !Number.isSafeInteger(batch.baseOffset)) {
     return { at: 0, message: `base offset ${batch.baseOffset} is outside 0 … 2^53 − 1` }
@@ -66,7 +66,7 @@ export class BatchCheck {
         'info',
         'bad-header',
         position + ATTRIBUTES_AT,
-        `batch at offset ${batch.baseOffset}: attribute bits ${bits} mean nothing`
+        `batch at offset ${batch.baseOffset}: attribute bits ${bits} are undefined`
       )
     }
     const records = this.#decompressed(bytes, batch, position, say)

@@ -35,7 +35,7 @@ export function readDirectoryContext(disk: Disk, logDirectory: string, report: V
   const { files, parts } = readJournal(disk, logDirectory)
   for (const { file, isDamaged } of files) {
     if (isDamaged)
-      sayAbout(report, `${logDirectory}/${file}`)('damage', 'bad-crc', -1, 'a part of the journal is damaged')
+      sayAbout(report, `${logDirectory}/${file}`)('damage', 'bad-crc', -1, 'a part of the journal is corrupt')
   }
   // What a power cut took of these is in the journal, and the next start puts it back.
   for (const name of parts.keys()) recoveryPoints?.delete(name)
@@ -64,7 +64,7 @@ function checkRows(text: CheckpointText, say: Say): void {
   const seen = new Set<string>()
   for (const [i, [partition = 0, offset = 0]] of text.rows.entries()) {
     const key = `${text.names[i]}-${partition}`
-    if (seen.has(key)) say('damage', 'bad-checkpoint', -1, `${key} is in it twice`)
+    if (seen.has(key)) say('damage', 'bad-checkpoint', -1, `${key} appears twice`)
     if (partition < 0 || offset < 0) say('damage', 'bad-checkpoint', -1, `${key} with offset ${offset}`)
     seen.add(key)
   }

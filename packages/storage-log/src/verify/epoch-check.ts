@@ -48,7 +48,7 @@ export class EpochsCheck {
     if (epoch !== batch.leaderEpoch && this.#blamedEpoch !== batch.leaderEpoch) {
       this.#blamedEpoch = batch.leaderEpoch
       const what = epoch < 0 ? 'no epoch' : `epoch ${epoch}`
-      const problem = `${what} at offset ${offset}, the batch says ${batch.leaderEpoch}`
+      const problem = `${what} at offset ${offset}, but the batch has ${batch.leaderEpoch}`
       const isLater = this.#current === this.#epochs.length - 1 && batch.leaderEpoch > epoch
       if (isLater) this.#unsaved ??= problem
       else this.#say('damage', 'bad-epochs', -1, problem)
@@ -89,7 +89,7 @@ export class EpochsCheck {
         'damage',
         'bad-epochs',
         -1,
-        `row ${i + 1} (${this.#epochs[i]} ${this.#starts[i]}) does not rise above the one before`
+        `row ${i + 1} (${this.#epochs[i]} ${this.#starts[i]}) is not greater than the previous row`
       )
     }
   }

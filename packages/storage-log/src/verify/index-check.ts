@@ -56,7 +56,7 @@ export class OffsetIndexCheck implements IndexCheck {
 
   end(): void {
     if (this.#promised >= 0) this.#breakPromise()
-    if (!this.#reader.isAtEnd) this.#blame(`position ${this.#position} is behind the last batch`)
+    if (!this.#reader.isAtEnd) this.#blame(`position ${this.#position} is beyond the last batch`)
     while (!this.#reader.isAtEnd) this.#advance()
   }
 
@@ -82,7 +82,7 @@ export class OffsetIndexCheck implements IndexCheck {
     this.#offset = this.#baseOffset + this.#reader.bytes.readInt32BE(0)
     this.#position = this.#reader.bytes.readInt32BE(4)
     if (this.#offset <= lastOffset || this.#position <= lastPosition)
-      this.#blame('the entry does not rise above the one before')
+      this.#blame('the entry is not greater than the previous entry')
   }
 }
 
@@ -123,7 +123,7 @@ export class TimeIndexCheck implements IndexCheck {
   }
 
   end(): void {
-    if (!this.#reader.isAtEnd) this.#blame(`offset ${this.#offset} is behind the last batch`)
+    if (!this.#reader.isAtEnd) this.#blame(`offset ${this.#offset} is beyond the last batch`)
     while (!this.#reader.isAtEnd) this.#advance()
   }
 
@@ -138,6 +138,6 @@ export class TimeIndexCheck implements IndexCheck {
     this.#timestamp = readInt64Rounded(this.#reader.bytes, 0)
     this.#offset = this.#baseOffset + this.#reader.bytes.readInt32BE(8)
     const rises = this.#timestamp > lastTimestamp && this.#offset > lastOffset
-    if (!rises && this.#reader.count > 1) this.#blame('the entry does not rise above the one before')
+    if (!rises && this.#reader.count > 1) this.#blame('the entry is not greater than the previous entry')
   }
 }

@@ -59,7 +59,7 @@ export class ProducerReplay {
     let problems = 0
     for (const entry of snapshot.values()) {
       const mine = this.#state.get(entry.producerId)
-      const problem = mine === undefined ? 'no batch is from it' : difference(entry, mine)
+      const problem = mine === undefined ? 'the log has no batch from it' : difference(entry, mine)
       if (problem !== null && problems++ < PROBLEMS_MAX) {
         say('damage', 'bad-snapshot', -1, `producer ${entry.producerId}: ${problem}`)
       }
@@ -86,7 +86,7 @@ function difference(snapshot: ProducerEntry, replayed: ProducerEntry): string | 
   ]
   const wrong = pairs.filter(([, saved, seen]) => saved !== seen)
   if (wrong.length === 0) return null
-  return wrong.map(([name, saved, seen]) => `${name} ${saved}, the batches say ${seen}`).join('; ')
+  return wrong.map(([name, saved, seen]) => `${name} ${saved}, but the batches have ${seen}`).join('; ')
 }
 
 function lastOffset(entry: ProducerEntry): number {

@@ -49,7 +49,7 @@ export class RecordCheck {
     const length = this.#varint(this.#bytes.length)
     const end = cursor.at + length
     if (this.problem !== null) return lastDelta
-    if (length < 0 || end > this.#bytes.length) return this.#fail(`its length ${length} leaves the batch`)
+    if (length < 0 || end > this.#bytes.length) return this.#fail(`its length ${length} exceeds the batch`)
     if (this.#bytes[cursor.at] !== 0) return this.#fail(`its attributes are ${this.#bytes[cursor.at]}, not 0`)
     cursor.at++
     const timestamp = bounds.baseTimestamp + this.#varint(end, VARLONG_BYTES_MAX)
@@ -58,7 +58,7 @@ export class RecordCheck {
     this.#skip(end, 'value')
     this.#headers(end)
     if (this.problem !== null) return lastDelta
-    if (cursor.at !== end) return this.#fail('its fields do not fill its length')
+    if (cursor.at !== end) return this.#fail('its fields do not match its declared length')
     if (delta <= lastDelta || delta > bounds.lastOffsetDelta) {
       return this.#fail(`its offset delta ${delta} is outside ${lastDelta + 1} … ${bounds.lastOffsetDelta}`)
     }

@@ -188,7 +188,7 @@ class SegmentCheck {
   #gap(gap: { from: number; to: number; position: number }, severity: 'damage' | 'warning' | 'info'): void {
     const { from, to, position } = gap
     if (!this.#walk.isAfterDamage) {
-      this.#say(severity, 'offset-gap', position, `offsets ${from} … ${to - 1} are not there`)
+      this.#say(severity, 'offset-gap', position, `offsets ${from} … ${to - 1} are missing`)
     }
     this.#job.replay.loseTrack()
   }
@@ -216,7 +216,9 @@ class SegmentCheck {
     this.#indexes.batch(batch, position)
     if (bytes === null) {
       replay.loseTrack()
-      const message = `batch at offset ${batch.baseOffset}: ${batch.sizeBytes} bytes are above the limit; its records were not looked at`
+      const message =
+        `batch at offset ${batch.baseOffset}: ${batch.sizeBytes} bytes are above the limit; its records were not ` +
+        'checked'
       this.#say('info', 'unchecked-records', position, message)
     } else this.#look(position, bytes)
     this.#batches++
@@ -256,7 +258,7 @@ class SegmentCheck {
   }
 
   #badCrc(position: number, crc: number): number {
-    const message = `CRC is ${this.#batch.crc}, of the bytes it is ${crc}`
+    const message = `CRC is ${this.#batch.crc}, but the computed CRC is ${crc}`
     const isUnsynced = this.#batch.lastOffset >= this.#unsyncedFrom
     if (isUnsynced && this.#endsTail(position, message)) return this.#fileBytes
     let end = position + this.#batch.sizeBytes
@@ -337,9 +339,15 @@ class SegmentCheck {
     const isLive = this.#job.options.isLive === true
     if (kind === 'lost-sectors') {
       const why = 'whole batches follow bytes that never reached the disk'
-      this.#say('warning', 'lost-sectors', position, `${bytes}: ${why}; the next start cuts them off and keeps a copy`)
-    } else if (isLive) this.#say('info', 'torn-tail', position, `${bytes}: somebody may be writing them now`)
-    else this.#say('warning', 'torn-tail', position, `${bytes}: torn by a stop; the next start cuts them off`)
+      this.#say('warning', 'lost-sectors', position, `${bytes}: ${why}; the next start truncates them and keeps a copy`)
+    } else if (isLive) this.#say('info', 'torn-tail', position, `${bytes}: a running broker may be writing them`)
+    else
+      this.#say(
+        'warning',
+        'torn-tail',
+        position,
+        `${bytes}: torn by an unclean shutdown; the next start truncates them`
+      )
     this.#isEnded = true
     return true
   }

@@ -63,7 +63,7 @@ export class SegmentIndexesCheck {
   aborted(found: AbortedTransaction, isExact: boolean): void {
     this.#transactions?.aborted(found, isExact)
     if (this.#transactions === null && isExact && this.#isSettled) {
-      const message = `missing; a transaction was aborted at offset ${found.lastOffset}, and Apache Kafka would not know`
+      const message = `missing; a transaction was aborted at offset ${found.lastOffset}, which Apache Kafka would miss`
       this.#job.report.finding({
         severity: 'warning',
         code: 'missing-index',
@@ -106,7 +106,7 @@ export class SegmentIndexesCheck {
   }
 
   #reportMissing(kind: LogFileKind): void {
-    const message = 'missing; it is built again when it is needed'
+    const message = 'missing; it is rebuilt on demand'
     this.#job.report.finding({ severity: 'info', code: 'missing-index', path: this.#path(kind), position: -1, message })
   }
 
@@ -119,7 +119,7 @@ export class SegmentIndexesCheck {
     if (!this.#job.disk.exists(path)) return null
     const say: Say = (severity, code, position, message) => {
       const isSoft = severity === 'damage' && !this.#isSettled
-      const text = isSoft ? `${message}; it is built again at the next start` : message
+      const text = isSoft ? `${message}; it is rebuilt at the next start` : message
       this.#job.report.finding({ severity: isSoft ? 'warning' : severity, code, path, position, message: text })
     }
     return open(path, say)

@@ -16,7 +16,7 @@ export function readLimited(disk: Disk, path: string, say: Say): Buffer | null {
     file.close()
   }
   if (fileBytes <= BYTES_MAX) return readWhole(disk, path)
-  say('damage', 'unreadable', -1, `${fileBytes} bytes are more than such a file has (at most ${BYTES_MAX})`)
+  say('damage', 'unreadable', -1, `the file has ${fileBytes} bytes; the limit for this file type is ${BYTES_MAX}`)
   return null
 }
 
@@ -62,10 +62,10 @@ export function readCheckpointText(bytes: Buffer, row: CheckpointShape): Checkpo
     } else fail(at, `'${line.slice(0, 80)}' is not ${row.isNamed ? 'a name and ' : ''}${row.numbers} numbers`)
     at += line.length + 1
   }
-  if (!isEnded) fail(checksum.text.length, 'the last line does not end')
+  if (!isEnded) fail(checksum.text.length, 'the last line has no line break')
   const count = /^\d{1,9}$/.test(lines[1] ?? '') ? Number(lines[1]) : -1
   if (count !== rows.length)
-    fail(2, `the second line says ${count < 0 ? 'no number' : `${count} rows`}, there are ${rows.length}`)
+    fail(2, `the second line declares ${count < 0 ? 'no number' : `${count} rows`}, there are ${rows.length}`)
   if (checksum.problem !== null && (checksum.hasLine || row.needsChecksum)) fail(at, checksum.problem)
   return { rows, names, problem }
 }

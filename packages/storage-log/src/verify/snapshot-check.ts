@@ -28,7 +28,7 @@ export function snapshotProblem(bytes: Buffer): { at: number; message: string } 
   }
   const crc = crc32c(bytes.subarray(CRC_START))
   const stored = bytes.readUInt32BE(2)
-  return crc === stored ? null : { at: 2, message: `CRC is ${stored}, of the bytes it is ${crc}` }
+  return crc === stored ? null : { at: 2, message: `CRC is ${stored}, but the computed CRC is ${crc}` }
 }
 
 /** The producer snapshots of one partition: each is whole, and says what a replay of the batches below it says. */
@@ -93,7 +93,7 @@ export class SnapshotsCheck {
       return readLimited(this.#disk, path, say)
     } catch (error) {
       if (!(error instanceof DiskError) || error.code !== 'ENOENT') throw error
-      say('info', 'unreadable', -1, 'it was deleted meanwhile')
+      say('info', 'unreadable', -1, 'it was deleted during verification')
       return null
     }
   }

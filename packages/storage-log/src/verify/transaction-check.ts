@@ -73,7 +73,7 @@ export class TransactionIndexCheck {
     this.#reader = new EntryReader(disk, { path, entryBytes: TRANSACTION_ENTRY_BYTES, footerBytes }, say)
     if (this.#seal !== null && this.#seal.crc !== this.#seal.computedCrc) {
       const { crc, computedCrc } = this.#seal
-      say('damage', 'bad-index', this.#reader.fileBytes - 4, `CRC is ${crc}, of the bytes it is ${computedCrc}`)
+      say('damage', 'bad-index', this.#reader.fileBytes - 4, `CRC is ${crc}, but the computed CRC is ${computedCrc}`)
     }
     this.#advance()
   }
@@ -128,7 +128,7 @@ export class TransactionIndexCheck {
         `it was written when the log ended at offset ${seal.endOffset}; the batches end at ${endMax}`
       )
     } else if (seal.endOffset >= segment.endOffset && seal.maxTimestampMs !== segment.maxTimestampMs) {
-      const message = `maximum timestamp ${seal.maxTimestampMs}, of the batches it is ${segment.maxTimestampMs}`
+      const message = `maximum timestamp ${seal.maxTimestampMs}, but the batches have ${segment.maxTimestampMs}`
       say('damage', 'bad-index', at + 8, message)
     }
   }
@@ -145,7 +145,7 @@ export class TransactionIndexCheck {
     if (producerId === found.producerId && isFirstRight && isStableRight) return
     const entry = `producer ${producerId}, offsets ${firstOffset} … ${found.lastOffset}, last stable ${lastStableOffset}`
     const batches = `producer ${found.producerId}, ${found.firstOffset} …, last stable ${found.lastStableOffset}`
-    this.#blame(position, `the entry says ${entry}; the batches say ${batches}`)
+    this.#blame(position, `the entry has ${entry}, but the batches have ${batches}`)
   }
 
   #missing(found: AbortedTransaction): void {
@@ -170,7 +170,8 @@ export class TransactionIndexCheck {
     const version = this.#reader.bytes.readInt16BE(0)
     if (version !== 0) this.#blame(this.#reader.position, `version ${version}, only 0 can be read`)
     const marker = this.#markerOffset
-    if (marker <= this.#lastMarker) this.#blame(this.#reader.position, 'the entry does not rise above the one before')
+    if (marker <= this.#lastMarker)
+      this.#blame(this.#reader.position, 'the entry is not greater than the previous entry')
     this.#lastMarker = marker
   }
 }

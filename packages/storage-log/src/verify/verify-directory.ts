@@ -27,7 +27,7 @@ export async function verifyLogDirectory(options: VerifyDirectoryOptions): Promi
     else if (isDirectory && /-(delete|stray|future)$/.test(name))
       say('info', 'leftover', -1, 'a partition that was set aside')
     else if (isDirectory && (name === METADATA_DIRECTORY || name === HISTORY_DIRECTORY)) continue
-    else if (isDirectory) say('info', 'unknown-file', -1, 'not a directory of a partition')
+    else if (isDirectory) say('info', 'unknown-file', -1, 'not a partition directory')
     else reportFile(name, say)
   }
   for (const name of partitions) {
@@ -57,7 +57,7 @@ function ofMetadata(report: VerifyReport): VerifyReport {
 
 function reportFile(name: string, say: ReturnType<typeof sayAbout>): void {
   const file = classifyFileName(name)
-  if (file === null) say('info', 'unknown-file', -1, 'no file of a log directory has such a name')
+  if (file === null) say('info', 'unknown-file', -1, 'unknown file in a log directory')
   else if (file.suffixes.length > 0)
     say('info', 'leftover', -1, 'from an interrupted replace; the next start replaces it')
 }
@@ -71,6 +71,6 @@ function reportMissing(
   const missing = [...context.recoveryPoints.keys()].filter(name => !partitions.includes(name))
   for (const name of missing) {
     const say = sayAbout(options.report, `${options.directory}/${name}`)
-    say('info', 'lost-records', -1, 'a checkpoint knows this partition; its directory is not here (deleted?)')
+    say('info', 'lost-records', -1, 'a checkpoint lists this partition, but its directory is missing (deleted?)')
   }
 }

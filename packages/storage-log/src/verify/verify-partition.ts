@@ -106,25 +106,25 @@ class PartitionCheck {
     for (const [name, file] of known) {
       const isIndex = file !== null && file.suffixes.length === 0 && file.kind.endsWith('index')
       if (isIndex && !this.#segments.includes(file.baseOffset))
-        this.#say(name, 'info', 'leftover', 'its segment is not there')
+        this.#say(name, 'info', 'leftover', 'its segment is missing')
     }
   }
 
   #reportLeftover(name: string, kind: StoredFileKind | null): void {
     const file = classifyFileName(name)
     if (kind === null || file === null)
-      return this.#say(name, 'info', 'unknown-file', 'no file of a partition has such a name')
+      return this.#say(name, 'info', 'unknown-file', 'unknown file in a partition directory')
     const suffix = file.suffixes[0]
     if (suffix === 'corrupt') {
       const message =
-        'a segment that failed its checks and waits for a decision; the partition stays offline until then'
+        'a quarantined corrupt segment; the partition stays offline until an operator restores or removes it'
       return this.#say(name, 'damage', 'quarantined', message)
     }
     const what =
       kind === 'manifest' || suffix === 'swap' || suffix === 'cleaned'
         ? 'from a compaction that was interrupted; the next start finishes or undoes it'
         : suffix === 'torn'
-          ? `what a recovery cut off the segment at byte ${file.tornPosition}; nobody reads it`
+          ? `bytes that log recovery truncated from the segment at byte ${file.tornPosition}; they are not served`
           : 'from an interrupted delete or replace; the next start removes it'
     this.#say(name, 'info', 'leftover', what)
   }
@@ -198,10 +198,10 @@ class PartitionCheck {
     const { isLive = false } = this.#options
     const recoveryPoint = this.#recoveryPoint
     if (!this.#walk.isAfterDamage && !isLive && endOffset < recoveryPoint) {
-      const message = `the log ends at offset ${endOffset}; the checkpoint says that all below ${recoveryPoint} was durable`
+      const message = `the log ends at offset ${endOffset}, below the checkpointed recovery point ${recoveryPoint}`
       this.#say(last, 'damage', 'lost-records', message)
     } else if (this.#isClean && recoveryPoint >= 0 && endOffset > recoveryPoint && !this.#walk.isAfterDamage) {
-      const message = `the log ends at offset ${endOffset}; at the clean stop it ended at ${recoveryPoint}`
+      const message = `the log ends at offset ${endOffset}; at the clean shutdown it ended at ${recoveryPoint}`
       this.#say(last, 'damage', 'offset-order', message)
     }
     if (endOffset < this.#logStartOffset && !isLive) {
@@ -239,7 +239,7 @@ class PartitionCheck {
   #unreadable(path: string, error: unknown, nextOffset?: number | null): void {
     if (!(error instanceof DiskError)) throw error
     const isTaken = isGone(error) && this.#options.isLive === true
-    const message = isTaken ? 'it was deleted meanwhile' : error.message
+    const message = isTaken ? 'it was deleted during verification' : error.message
     const severity = isTaken ? 'info' : 'damage'
     const behind = isTaken || nextOffset === undefined ? {} : { nextOffset }
     this.#options.report.finding({ severity, code: 'unreadable', path, position: -1, message, ...behind })

@@ -308,7 +308,7 @@ describe('the end of a log', () => {
     const { disk } = storedLog('crash', { write: () => {} })
     overwrite(disk, `${DIRECTORY}/${nth(disk, 'log', 0)}`, bytes)
     expect(damage(await verify(disk)).map(each => each.code)).toEqual(['bad-batch'])
-    expect(() => openLog(disk)).toThrow(/does not begin like one/)
+    expect(() => openLog(disk)).toThrow(/does not begin with a record batch/)
     for (const length of [20, 40, 90]) {
       const { disk: first } = storedLog('crash', { write: log => void append(log, { valueBytes: 300 }) })
       edit('log', 0, whole => whole.subarray(0, length))(first)

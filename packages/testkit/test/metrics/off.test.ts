@@ -31,7 +31,7 @@ test('a broker without metrics does all the same, and nothing is counted', async
 })
 
 test('whoever asks for metrics is told why there are none', async () => {
-  const message = 'metrics are off, because metrics.enabled is false; set it to true and start the broker again'
+  const message = 'metrics are disabled because metrics.enabled is false; set it to true and restart the broker'
   for (const path of ['/metrics', '/api/v1/monitoring/metrics']) {
     const answer = await get(path, { authorization: 'Bearer admin-token-0123456789' })
     expect(answer.status).toBe(404)

@@ -18,4 +18,4 @@ export class KeystoreError extends Error {
   override readonly name = 'KeystoreError'
 }
 
-export const WRONG_PASSWORD = 'cannot be opened: the password is wrong or missing, or the file is damaged'
+export const WRONG_PASSWORD = 'cannot be opened: the password is wrong or missing, or the file is corrupt'

@@ -12,7 +12,7 @@ export function clusterRoute(
   return {
     method: 'GET',
     path: '/api/v1/cluster',
-    summary: "brokers, controller, and this broker's part",
+    summary: "brokers, the active controller, and this broker's role",
     clusterOperation: 'DESCRIBE',
     async handle() {
       const { value: reports, missingBrokers } = await cluster.brokers({ withChecks: false })

@@ -45,12 +45,12 @@ function route({ name, summary, run }: Diagnosis, exclusive: Exclusive, log: Log
       const { current } = exclusive
       const leave = exclusive.enter(name)
       if (leave === null)
-        return failure(409, 'diagnosis_under_way', `${current} is under way; try again when it is over`)
+        return failure(409, 'diagnosis_under_way', `${current} is in progress; retry when it has finished`)
       // Also when the answer fails or nobody takes it.
       request.signal.addEventListener('abort', leave, { once: true })
       if (request.signal.aborted) leave()
       const { caller, correlationId } = request
-      log.info('diagnosis asked for', {
+      log.info('diagnostics requested', {
         event: 'diagnosis',
         diagnosis: name,
         ...caller,
@@ -64,7 +64,7 @@ function route({ name, summary, run }: Diagnosis, exclusive: Exclusive, log: Log
 function eventLoop({ clock }: DiagnosticsOptions): Diagnosis {
   return {
     name: 'event-loop',
-    summary: `how late and how busy the event loop is; ?seconds=1…${SECONDS_MAX}`,
+    summary: `event loop delay and utilization; ?seconds=1…${SECONDS_MAX}`,
     async run({ query, signal }) {
       const seconds = secondsOf(query)
       if (typeof seconds !== 'number') return seconds
@@ -80,7 +80,7 @@ function eventLoop({ clock }: DiagnosticsOptions): Diagnosis {
 function heap(): Diagnosis {
   return {
     name: 'heap',
-    summary: 'memory of the process and of its heap, by space',
+    summary: 'process memory and heap usage by space',
     run: () =>
       json(200, {
         process: process.memoryUsage(),
@@ -106,7 +106,7 @@ function cpuProfile({ clock, brokerId }: DiagnosticsOptions): Diagnosis {
 function snapshot({ brokerId, heapSnapshotBytesMax }: DiagnosticsOptions): Diagnosis {
   return {
     name: 'heap-snapshot',
-    summary: 'a .heapsnapshot; stops the broker for about a second per 100 MiB of heap',
+    summary: 'a .heapsnapshot; pauses the broker for about a second per 100 MiB of heap',
     run({ signal }) {
       const { used_heap_size: usedBytes } = getHeapStatistics()
       const bytesMax = heapSnapshotBytesMax()

@@ -80,7 +80,7 @@ function onceStarted(view: BrokerView, route: Route): Route {
     ...route,
     handle(request) {
       if (view.status() !== 'starting') return route.handle(request)
-      const message = 'the broker is starting; /health/ready says how far it is'
+      const message = 'the broker is starting; /health/ready reports its progress'
       return { ...failure(503, 'starting', message, recoveryOf(view)), headers: { 'Retry-After': '1' } }
     }
   }

@@ -9,7 +9,7 @@ export function getLogLevelRoute(control: LogControl): Route {
   return {
     method: 'GET',
     path: '/api/v1/log-level',
-    summary: 'log levels in force',
+    summary: 'current log levels',
     clusterOperation: 'DESCRIBE_CONFIGS',
     handle: () => json(200, describe(control))
   }
@@ -29,7 +29,7 @@ export function putLogLevelRoute(control: LogControl, log: Log): Route {
       if (logger === null) {
         if (level !== null) control.setLevel(level)
       } else if (!control.setLoggerLevel(logger, level)) {
-        return failure(409, 'too_many_loggers', 'too many loggers have levels of their own; set some to null first')
+        return failure(409, 'too_many_loggers', 'too many loggers have their own level; reset some to null first')
       }
       log.info('log level changed', {
         event: 'log_level_changed',
@@ -59,7 +59,7 @@ function parse(body: unknown): Change | AdminResponse {
   const unknown = [...fields.keys()].filter(key => key !== 'level' && key !== 'logger')
   if (unknown.length > 0) return refuse('known fields are level and logger')
   if (logger !== null && (typeof logger !== 'string' || !LOGGER_NAME.test(logger))) {
-    return refuse('logger must be a dotted name of lower case letters, digits, "." "_" "-", at most 64 long')
+    return refuse('logger must be a dotted name of lower case letters, digits, "." "_" "-", at most 64 characters long')
   }
   if (level === null && logger !== null) return { logger, level: null }
   if (typeof level === 'string' && isLogLevel(level)) return { logger, level }

@@ -50,12 +50,12 @@ export function metricsDetailedRoute(sources: DetailedSources): Route {
 }
 
 function busy(): AdminResponse {
-  const message = `${ANSWERS_MAX} detailed answers are being written, which is the most at a time; ask again in a second`
+  const message = `the limit of ${ANSWERS_MAX} concurrent detailed requests is reached; retry in a second`
   return { ...failure(503, 'busy', message), headers: RETRY_AFTER }
 }
 
 function tooMany(seriesMax: number): AdminResponse {
-  const message = `more than ${seriesMax} series would be in this answer; ask for fewer families, topics or groups`
+  const message = `the response would have more than ${seriesMax} series; request fewer families, topics or groups`
   return failure(400, 'too_many_series', message, { limit: seriesMax })
 }
 

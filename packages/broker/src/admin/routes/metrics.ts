@@ -5,7 +5,7 @@ import { type AdminResponse, failure, type Route } from '../route.ts'
 
 /** A scrape that fails, as it does for any path that is not served, shows as `up == 0` with this status. */
 export function metricsAreOff(): AdminResponse {
-  const message = 'metrics are off, because metrics.enabled is false; set it to true and start the broker again'
+  const message = 'metrics are disabled because metrics.enabled is false; set it to true and restart the broker'
   return failure(404, 'metrics_off', message)
 }
 

@@ -7,7 +7,7 @@ export function topicRoute({ cluster }: { readonly cluster: ClusterView }): Rout
   return {
     method: 'GET',
     path: '/api/v1/topics/:name',
-    summary: 'one topic: its own settings and its partitions',
+    summary: 'one topic: its configuration overrides and partitions',
     async handle({ params }) {
       const { value, missingBrokers } = await cluster.topics([params.get('name') ?? ''])
       const [topic] = value

@@ -16,13 +16,17 @@ export function transactionsRoute({ cluster, clock }: { readonly cluster: Cluste
   return {
     method: 'GET',
     path: '/api/v1/transactions',
-    summary: `transactional ids, and transactions that hang; ?state=Ongoing, ?after=ID&limit=1…${PAGE_LIMIT_MAX} for pages`,
+    summary: `transactional ids and hanging transactions; ?state=Ongoing, ?after=ID&limit=1…${PAGE_LIMIT_MAX} for pages`,
     async handle({ query }) {
       const limit = pageLimit(query)
       if (typeof limit !== 'number') return limit
       const state = query.get('state')
       if (state !== null && !isTransactionState(state)) {
-        return failure(400, 'invalid_state', 'state must be one of Kafka’s, such as Ongoing or CompleteCommit')
+        return failure(
+          400,
+          'invalid_state',
+          'state must be a Kafka transaction state, such as Ongoing or CompleteCommit'
+        )
       }
       const after = query.get('after') ?? ''
       const { value, missingBrokers } = await cluster.transactions()

@@ -10,37 +10,37 @@ export const ACCESS_SETTINGS = {
   'authorizer.class.name': string({
     default: '',
     pattern: AUTHORIZERS,
-    allowed: 'org.apache.kafka.metadata.authorizer.StandardAuthorizer, or nothing: there are no others here',
-    doc: "Turns access control on: the name of Kafka's own authorizer, whose rules hold here. Empty: everybody may do everything."
+    allowed: 'org.apache.kafka.metadata.authorizer.StandardAuthorizer, or empty: custom authorizers are not supported',
+    doc: "Enables ACL authorization when set to the class name of Kafka's StandardAuthorizer. Empty: every request is allowed."
   }),
   'super.users': string({
     default: '',
     pattern: /^\s*([^:;]+:[^;]+(;|$)\s*)*$/,
-    allowed: 'principals with semicolons between them, such as User:admin;User:ops',
-    doc: 'Principals that may do everything, whatever the rules say. Semicolons are between them: names may have commas.'
+    allowed: 'semicolon-separated principals, such as User:admin;User:ops',
+    doc: 'Principals that are allowed every operation regardless of ACLs. Separated by semicolons, because names may contain commas.'
   }),
   'audit.log.path': string({
     default: '',
-    doc: 'File for the audit log: refusals, and changes that clients make. Empty: none is kept.'
+    doc: 'Path of the audit log, which records failed authentications, denied requests and administrative changes. Empty: no audit log.'
   }),
   'audit.log.allowed': boolean({
     default: false,
-    doc: 'Whether the audit log also has what clients were allowed to do, each once a minute. Needs an authorizer.'
+    doc: 'Whether the audit log also records allowed operations, each at most once per minute. Requires an authorizer.'
   }),
   'audit.log.max.bytes': long({
     default: 100 * 1024 * 1024,
     min: 1_024,
-    doc: 'From this size on the audit log goes on in a new file; the old one gets the number 1 at its end.'
+    doc: 'Size at which the audit log is rotated. The previous file gets the suffix .1.'
   }),
   'audit.log.files.max': int({
     default: 10,
     min: 0,
     max: 1_000,
-    doc: 'So many old files of the audit log are kept.'
+    doc: 'Number of rotated audit log files to keep.'
   }),
   'allow.everyone.if.no.acl.found': boolean({
     default: false,
-    doc: 'Whether everybody may do everything with a resource that no rule is about.'
+    doc: 'Whether every principal may access a resource that has no ACL.'
   })
 } as const
 

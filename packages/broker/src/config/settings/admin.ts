@@ -14,36 +14,36 @@ export const ADMIN_SETTINGS = {
   'admin.tokens': secrets({
     default: [],
     item: ADMIN_TOKEN.pattern,
-    allowed: `a comma-separated list of tokens, each of them ${ADMIN_TOKEN.allowed}`,
-    doc: 'Bearer tokens for the routes of the admin port that need one. Without any token these routes are off.'
+    allowed: `a comma-separated list of tokens, each ${ADMIN_TOKEN.allowed}`,
+    doc: 'Bearer tokens for the protected routes of the admin port. With neither tokens nor admin.users, these routes are disabled.'
   }),
   'admin.tokens.file': string({
     default: '',
-    doc: 'File with more tokens, one per line. It is read again when it changes. Empty: no file.'
+    doc: 'File with additional tokens, one per line. It is reloaded when it changes. Empty: no file.'
   }),
   'admin.users': list({
     default: [],
     item: /^[^:,]+:(read|operate|admin)$/,
     allowed: 'a comma-separated list of NAME:ROLE, with the roles read, operate and admin',
-    doc: 'Users of the broker who may log in to the admin port, with their roles. With any of them nobody else may use it, except for health checks, and holders of a token.'
+    doc: 'Broker users who may log in to the admin port, with their roles. If set, every request needs a login or a token, except health checks and, with admin.metrics.open, /metrics.'
   }),
   'admin.acl.required': boolean({
     default: false,
-    doc: 'With an authorizer: whether the console, the admin API and the schema registry need an ALLOW ACL beside the role or token. A DENY always applies.'
+    doc: 'With an authorizer: whether the console, the admin API and the schema registry need an ALLOW ACL in addition to the role or token. A DENY always applies.'
   }),
   'schema.registry.login.required': boolean({
     default: false,
-    doc: 'Whether schema.registry.listener needs a user of admin.users or a token, as the admin port does.'
+    doc: 'Whether schema.registry.listener requires a login from admin.users or a token, as the admin port does.'
   }),
   'admin.metrics.open': boolean({
     default: true,
-    doc: 'Whether /metrics needs no login when admin.users is set.'
+    doc: 'Whether /metrics is served without a login when admin.users is set.'
   }),
   'admin.heap.snapshot.max.bytes': long({
     default: 512 * MIB,
     min: 0,
     dynamic: 'cluster',
-    doc: 'Largest heap of which a snapshot is taken. A snapshot stops the broker for seconds and needs as much memory again.'
+    doc: 'Maximum heap size for which a heap snapshot is allowed. A snapshot pauses the broker for seconds and doubles its memory use.'
   }),
   'console.history.max.bytes': long({
     default: 128 * MIB,
@@ -55,6 +55,6 @@ export const ADMIN_SETTINGS = {
     min: 100,
     max: 60_000,
     dynamic: 'cluster',
-    doc: 'A health check that takes longer has failed. Probes should wait longer than this.'
+    doc: 'Timeout of each health check. Set the timeouts of probes higher than this.'
   })
 } as const

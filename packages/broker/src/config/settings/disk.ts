@@ -11,43 +11,43 @@ export const DISK_SETTINGS = {
     default: 5_000,
     min: 0,
     dynamic,
-    doc: 'When a sync takes longer, the broker logs it and puts off writes to that log directory that can wait. 0: never.'
+    doc: 'When an fsync takes longer than this, the broker logs a warning and defers background writes to that log directory. 0: disabled.'
   }),
   'log.dir.stall.refuse.ms': int({
     default: 30_000,
     min: 0,
     dynamic,
-    doc: 'While a sync takes longer, the broker refuses producers of that log directory and is unhealthy. 0: never.'
+    doc: 'While an fsync has been pending for longer than this, the broker rejects produce requests for that log directory and reports itself unhealthy. 0: disabled.'
   }),
   'log.dir.stall.exit.ms': int({
     default: 60_000,
     min: 0,
     dynamic,
-    doc: 'When a sync takes longer, the process ends with exit code 74. 0: never.'
+    doc: 'When an fsync takes longer than this, the broker exits with code 74. 0: disabled.'
   }),
   'log.dir.free.warn.bytes': long({
     default: 5 * GIB,
     min: 0,
     dynamic,
-    doc: 'The broker warns when a log directory has less free space than this, or than 15 % of its disk if that is less. 0: never.'
+    doc: 'The broker warns when a log directory has less free space than this, or than 15 % of its disk if that is less. 0: disabled.'
   }),
   'log.dir.free.refuse.bytes': long({
     default: GIB,
     min: 0,
     dynamic,
-    doc: 'The broker refuses producers when a log directory has less free space than this, or than 5 % of its disk if that is less. 0: only when it is full.'
+    doc: 'The broker rejects produce requests when a log directory has less free space than this, or than 5 % of its disk if that is less. 0: only when the disk is full.'
   }),
   'log.retention.clock.jump.ms': long({
     default: 600_000,
     min: 1_000,
     max: INT_MAX,
     dynamic,
-    doc: 'When the wall clock jumps forward by more than this, retention goes by the old time at first.'
+    doc: 'Retention initially ignores a forward jump of the wall clock that is larger than this.'
   }),
   'log.retention.clock.patience.ms': long({
     default: 3_600_000,
     min: 0,
     dynamic,
-    doc: 'How long such a jump must last until retention goes by the new time. 0: at once.'
+    doc: 'How long a forward jump of the wall clock must persist before retention uses the new time. 0: no delay.'
   })
 } as const

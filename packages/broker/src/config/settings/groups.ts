@@ -9,13 +9,13 @@ export const GROUP_SETTINGS = {
     default: 6_000,
     min: 1,
     dynamic: 'cluster',
-    doc: 'The shortest session that a member of a classic group may ask for.'
+    doc: 'Minimum session timeout that a member of a classic group may request.'
   }),
   'group.max.session.timeout.ms': int({
     default: 30 * MINUTE_MS,
     min: 1,
     dynamic: 'cluster',
-    doc: 'The longest session that a member of a classic group may ask for.'
+    doc: 'Maximum session timeout that a member of a classic group may request.'
   }),
   'group.initial.rebalance.delay.ms': int({
     default: 3_000,
@@ -27,109 +27,109 @@ export const GROUP_SETTINGS = {
     default: 2 ** 31 - 1,
     min: 1,
     dynamic: 'cluster',
-    doc: 'Largest number of members of a classic group.'
+    doc: 'Maximum number of members in a classic group.'
   }),
   'group.consumer.session.timeout.ms': int({
     default: 45_000,
     min: 1,
     dynamic: 'cluster',
-    doc: 'How long a member of the consumer protocol (KIP-848) may be silent before the group removes it.'
+    doc: 'Session timeout in the consumer protocol (KIP-848): a member that sends no heartbeat for this long is removed from its group.'
   }),
   'group.consumer.heartbeat.interval.ms': int({
     default: 5_000,
     min: 1,
     dynamic: 'cluster',
-    doc: 'How often members of the consumer protocol send heartbeats. Must be shorter than the session timeout.'
+    doc: 'Heartbeat interval in the consumer protocol. Must be shorter than the session timeout.'
   }),
   'group.consumer.assignment.interval.ms': int({
     default: 0,
     min: 0,
     dynamic: 'cluster',
     doc:
-      'The shortest time between two assignments of a group of the consumer protocol; changes in between share the ' +
-      'next one. A group of more than 100 members waits at least one millisecond per member.'
+      'Minimum time between two assignment computations for a consumer protocol group; changes in between are ' +
+      'batched. A group of more than 100 members waits at least one millisecond per member.'
   }),
   'group.consumer.min.session.timeout.ms': int({
     default: 45_000,
     min: 1,
     dynamic: 'cluster',
-    doc: 'The shortest consumer.session.timeout.ms that a group may have of its own.'
+    doc: "Lower bound for a group's consumer.session.timeout.ms."
   }),
   'group.consumer.max.session.timeout.ms': int({
     default: 60_000,
     min: 1,
     dynamic: 'cluster',
-    doc: 'The longest consumer.session.timeout.ms that a group may have of its own.'
+    doc: "Upper bound for a group's consumer.session.timeout.ms."
   }),
   'group.consumer.min.heartbeat.interval.ms': int({
     default: 5_000,
     min: 1,
     dynamic: 'cluster',
-    doc: 'The shortest consumer.heartbeat.interval.ms that a group may have of its own.'
+    doc: "Lower bound for a group's consumer.heartbeat.interval.ms."
   }),
   'group.consumer.max.heartbeat.interval.ms': int({
     default: 15_000,
     min: 1,
     dynamic: 'cluster',
-    doc: 'The longest consumer.heartbeat.interval.ms that a group may have of its own.'
+    doc: "Upper bound for a group's consumer.heartbeat.interval.ms."
   }),
   'group.consumer.max.size': int({
     default: 2 ** 31 - 1,
     min: 1,
     dynamic: 'cluster',
-    doc: 'Largest number of members of a group of the consumer protocol.'
+    doc: 'Maximum number of members in a consumer protocol group.'
   }),
   'group.consumer.assignors': listOf({
     default: ['uniform', 'range'],
     values: ['uniform', 'range'],
     dynamic: 'cluster',
-    doc: 'Assignors that members of the consumer protocol may choose. The first is the default.'
+    doc: 'Server-side assignors available to consumer protocol groups. The first is the default.'
   }),
   'group.consumer.migration.policy': oneOf({
     default: 'bidirectional',
     values: ['bidirectional', 'upgrade', 'downgrade', 'disabled'],
     dynamic: 'cluster',
-    doc: 'Whether a group with members may change its protocol: to the consumer protocol (upgrade), back (downgrade) or both.'
+    doc: 'Whether a non-empty group may migrate from the classic to the consumer protocol (upgrade), back (downgrade), both ways (bidirectional) or not at all (disabled).'
   }),
   'offset.metadata.max.bytes': int({
     default: 4_096,
     min: 0,
     dynamic: 'cluster',
-    doc: 'Longest text, in characters, that a consumer may commit with an offset.'
+    doc: 'Maximum length, in characters, of the metadata committed with an offset.'
   }),
   'offsets.retention.minutes': int({
     default: 7 * 24 * 60,
     min: 1,
     dynamic: 'cluster',
-    doc: 'How long the offsets of a group are kept after its last member has left, in minutes.'
+    doc: "How long a group's committed offsets are retained after its last member leaves, in minutes."
   }),
   'offsets.retention.check.interval.ms': long({
     default: 10 * MINUTE_MS,
     min: 1,
     max: LONG_MAX,
     dynamic: 'cluster',
-    doc: 'How often the broker removes offsets that are older than that.'
+    doc: 'How often the coordinator removes expired offsets.'
   }),
   'offsets.commit.timeout.ms': int({
     default: 5_000,
     min: 1,
     dynamic: 'cluster',
-    doc: 'How long a group waits for its own writes to be committed before it answers with an error.'
+    doc: 'How long the group coordinator waits for a write to __consumer_offsets to be committed before it responds with an error.'
   }),
   'offsets.topic.num.partitions': int({
     default: 50,
     min: 1,
-    doc: 'Partitions of __consumer_offsets when it is created. The partition of a group decides which broker coordinates it.'
+    doc: "Partition count of __consumer_offsets at creation. The leader of a group's partition is the group's coordinator."
   }),
   'offsets.topic.replication.factor': int({
     default: -1,
     min: -1,
     max: 32_767,
-    doc: 'Replicas of __consumer_offsets when it is created. -1: default.replication.factor.'
+    doc: 'Replication factor of __consumer_offsets at creation. -1: default.replication.factor.'
   }),
   'offsets.topic.segment.bytes': int({
     default: 100 * 1024 * 1024,
     min: 1_048_576,
-    doc: 'Segment size of __consumer_offsets when it is created. Small segments are compacted and loaded sooner.'
+    doc: 'Segment size of __consumer_offsets at creation. Smaller segments are compacted sooner and load faster.'
   })
 } as const

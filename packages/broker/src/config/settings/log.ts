@@ -8,112 +8,125 @@ const NEVER = { default: LONG_MAX, dynamic } as const
 
 /** Where and how records are kept. Most are what topics start from; a topic's own setting wins (see topic.ts). */
 export const LOG_SETTINGS = {
-  'log.dirs': list({ default: ['./data'], doc: 'Directories that hold the data. Partitions are spread over them.' }),
+  'log.dirs': list({ default: ['./data'], doc: 'Log directories. Partitions are distributed across them.' }),
   'log.dirs.lost': list({
     default: [],
-    doc: 'Ids (directory.id in meta.properties) of log directories that are lost for good. Their partitions start again, empty.'
+    doc: 'Ids (directory.id in meta.properties) of permanently lost log directories. Their partitions are recreated empty.'
   }),
   'log.dirs.require.data': boolean({
     default: false,
-    doc: 'Whether the broker refuses to start when a log directory has no data, for example because its disk is not mounted.'
+    doc: 'Whether startup fails if a log directory has no data, for example because its disk is not mounted.'
   }),
   'num.partitions': int({
     default: 1,
     min: 1,
-    doc: 'Partitions of a topic that is created without a partition count.'
+    doc: 'Default partition count of new topics.'
   }),
   'default.replication.factor': int({
     default: 1,
     min: 1,
     max: 32_767,
-    doc: 'Replicas of a topic that is created without a replication factor. Unless it is set, they are as many as there are brokers, and at most three.'
+    doc: 'Default replication factor of new topics. If it is not set, the number of brokers is used, up to three.'
   }),
   'log.flush.policy': oneOf({
     values: ['synced', 'os'],
     default: 'synced',
     dynamic,
     doc:
-      'When a write with acks=all is answered. synced: after fdatasync, so it survives a power cut. os: once it is in ' +
-      'the page cache; a crash of the broker loses nothing, a power cut or a crash of the machine loses what had ' +
-      'not reached the disk.'
+      'When a write with acks=all is acknowledged. synced: after fsync (fdatasync), so it survives a power loss. ' +
+      'os: once it is in the page cache; a broker crash loses nothing, but a power loss or an OS crash loses ' +
+      'unflushed records.'
   }),
   'log.flush.interval.messages': long({
     ...NEVER,
     min: 1,
-    doc: 'Number of unsynced records at which a log is synced, whatever the flush policy.'
+    doc: 'Number of unflushed records that triggers an fsync of a log, regardless of the flush policy.'
   }),
   'log.flush.interval.ms': long({
     ...NEVER,
     min: 0,
-    doc: 'Age of unsynced records at which a log is synced, whatever the flush policy.'
+    doc: 'Age of unflushed records that triggers an fsync of a log, regardless of the flush policy.'
   }),
   'log.flush.offset.checkpoint.interval.ms': int({
     default: 60_000,
     min: 1,
-    doc: 'How often the broker records how far its logs are synced. After a crash, the next start checks what came later.'
+    doc: 'How often the broker checkpoints the recovery point of each log. After a crash, log recovery validates the records after it.'
   }),
   'log.segment.bytes': int({
     default: 1024 * MIB,
     min: 1024,
     dynamic,
-    doc: 'Size at which a log starts a new segment. A topic that does not set segment.bytes starts one at a quarter of its retention.bytes at the latest.'
+    doc: 'Size at which a log rolls a new segment. A topic that does not set segment.bytes rolls at a quarter of its retention.bytes if that is smaller.'
   }),
   'log.roll.ms': optional(
-    long({ default: 0, min: 1, dynamic, doc: 'Age at which a log starts a new segment. Not set: log.roll.hours.' })
+    long({
+      default: 0,
+      min: 1,
+      dynamic,
+      doc: 'Age at which a log rolls a new segment. If not set, log.roll.hours applies.'
+    })
   ),
   'log.roll.hours': int({
     default: 168,
     min: 1,
-    doc: 'Age at which a log starts a new segment, unless log.roll.ms is set.'
+    doc: 'Age at which a log rolls a new segment, in hours, unless log.roll.ms is set.'
   }),
   'log.roll.jitter.ms': optional(
     long({
       default: 0,
       min: 0,
       dynamic,
-      doc: 'That age is shortened by a random time up to this, so that logs do not all start a segment at once. Not set: log.roll.jitter.hours.'
+      doc: 'Maximum random jitter subtracted from the roll time, so that logs do not all roll at once. If not set, log.roll.jitter.hours applies.'
     })
   ),
-  'log.roll.jitter.hours': int({ default: 0, min: 0, doc: 'As log.roll.jitter.ms, in hours.' }),
+  'log.roll.jitter.hours': int({
+    default: 0,
+    min: 0,
+    doc: 'Maximum roll jitter, in hours, unless log.roll.jitter.ms is set.'
+  }),
   'log.retention.ms': optional(
     long({
       default: 0,
       min: -1,
       dynamic,
-      doc: 'How long records are kept; -1: for ever. Not set: log.retention.minutes.'
+      doc: 'How long records are retained. -1: no limit. If not set, log.retention.minutes applies.'
     })
   ),
   'log.retention.minutes': optional(
-    int({ default: 0, min: -1, doc: 'How long records are kept, in minutes. Not set: log.retention.hours.' })
+    int({
+      default: 0,
+      min: -1,
+      doc: 'How long records are retained, in minutes. If not set, log.retention.hours applies.'
+    })
   ),
   'log.retention.hours': int({
     default: 168,
     min: -1,
-    doc: 'How long records are kept, in hours, unless log.retention.ms or log.retention.minutes is set; -1: for ever.'
+    doc: 'How long records are retained, in hours, unless log.retention.ms or log.retention.minutes is set. -1: no limit.'
   }),
   'log.retention.bytes': long({
     default: -1,
     min: -1,
     dynamic,
-    doc: 'Size above which a partition deletes its oldest segments; -1: never.'
+    doc: 'Partition size above which the oldest segments are deleted. -1: no limit.'
   }),
   'log.retention.check.interval.ms': long({
     default: 300_000,
     min: 1,
     max: 2 ** 31 - 1,
-    doc: 'How often the broker deletes what retention allows it to.'
+    doc: 'How often the broker checks for segments that exceed retention.'
   }),
   'log.segment.delete.delay.ms': long({
     default: 60_000,
     min: 0,
     dynamic,
-    doc: 'No effect: deleted segments leave the disk at once.'
+    doc: 'No effect: segment files are deleted immediately.'
   }),
   'log.cleanup.policy': listOf({
     values: ['delete', 'compact'],
     default: ['delete'],
     dynamic,
-    doc: 'What happens to old records. delete: they go by age and size. compact: only the last record of each key stays. Both together do both; empty keeps everything.'
+    doc: 'Cleanup policy. delete: remove old segments by age and size. compact: keep only the latest record of each key. Both may be listed; an empty list retains everything.'
   }),
   'log.cleaner.enable': boolean({ default: true, doc: 'Whether logs with cleanup.policy=compact are compacted.' }),
   'log.cleaner.backoff.ms': long({
@@ -121,34 +134,34 @@ export const LOG_SETTINGS = {
     min: 1,
     max: 2 ** 31 - 1,
     dynamic,
-    doc: 'How long the cleaner waits when there is nothing to compact.'
+    doc: 'How long the log cleaner waits when there is nothing to compact.'
   }),
   'log.cleaner.dedupe.buffer.size': long({
     default: 128 * MIB,
     min: MIB,
     max: 4096 * MIB,
     dynamic,
-    doc: 'Most memory for the keys of one compaction, at 27 bytes per key. The broker takes only what it needs, and only while it compacts.'
+    doc: 'Maximum memory for the key map of one compaction, at 27 bytes per key. It is allocated as needed, and only during compaction.'
   }),
   'log.cleaner.io.buffer.size': int({
     default: MIB / 2,
     min: 1024,
     max: 1024 * MIB,
     dynamic,
-    doc: 'Size of the buffers with which compaction reads and writes.'
+    doc: "Size of the log cleaner's read and write buffers."
   }),
   'log.cleaner.io.max.bytes.per.second': double({
     default: Number.MAX_VALUE,
     min: 1,
     max: Number.MAX_VALUE,
     dynamic,
-    doc: 'Bytes per second that compaction may read and write in all.'
+    doc: "Limit on the log cleaner's combined read and write I/O, in bytes per second."
   }),
   'log.cleaner.delete.retention.ms': long({
     default: 86_400_000,
     min: 0,
     dynamic,
-    doc: 'How long compaction keeps tombstones.'
+    doc: 'How long compaction retains tombstones.'
   }),
   'log.cleaner.min.compaction.lag.ms': long({
     default: 0,
@@ -159,14 +172,14 @@ export const LOG_SETTINGS = {
   'log.cleaner.max.compaction.lag.ms': long({
     ...NEVER,
     min: 1,
-    doc: 'A log with uncompacted records older than this is compacted, however few they are.'
+    doc: 'A log with uncompacted records older than this is compacted regardless of its dirty ratio.'
   }),
   'log.cleaner.min.cleanable.ratio': double({
     default: 0.5,
     min: 0,
     max: 1,
     dynamic,
-    doc: 'Share of a log that must be uncompacted before compaction begins.'
+    doc: 'Minimum dirty ratio (the uncompacted fraction of a log) at which the log is compacted.'
   }),
   'log.index.interval.bytes': int({
     default: 4096,
@@ -178,7 +191,7 @@ export const LOG_SETTINGS = {
     default: 10 * MIB,
     min: 24,
     dynamic,
-    doc: 'Size of an index at which its log starts a new segment.'
+    doc: 'Index size at which a log rolls a new segment.'
   }),
   'log.preallocate': boolean({
     default: false,
@@ -189,37 +202,37 @@ export const LOG_SETTINGS = {
     values: ['CreateTime', 'LogAppendTime'],
     default: 'CreateTime',
     dynamic,
-    doc: 'Which timestamp records carry: the one of the producer (CreateTime) or the time of the append (LogAppendTime).'
+    doc: "Whether a record's timestamp is set by the producer (CreateTime) or by the broker (LogAppendTime)."
   }),
   'log.message.timestamp.before.max.ms': long({
     ...NEVER,
     min: 0,
-    doc: 'How far in the past a producer may date a record.'
+    doc: "How far a record's timestamp may be behind the broker's clock."
   }),
   'log.message.timestamp.after.max.ms': long({
     default: 3_600_000,
     min: 0,
     dynamic,
-    doc: 'How far in the future a producer may date a record.'
+    doc: "How far a record's timestamp may be ahead of the broker's clock."
   }),
   'message.max.bytes': int({
     default: MIB + 12,
     min: 0,
     dynamic,
-    doc: 'Largest record batch, as it arrives and as it is stored.'
+    doc: 'Maximum size of a record batch, both as received and as stored.'
   }),
   'message.max.unpacked.bytes': int({
     default: 128 * MIB,
     min: MIB,
     max: UNPACKED_BYTES_MAX,
     dynamic,
-    doc: 'Largest size of the records of one batch after decompression: a guard against small batches that unpack to huge ones.'
+    doc: 'Maximum decompressed size of a record batch. Protects against decompression bombs.'
   }),
   'compression.type': oneOf({
     values: ['producer', 'uncompressed', 'gzip', 'snappy', 'lz4', 'zstd'],
     default: 'producer',
     dynamic,
-    doc: 'How batches are stored: as the producer sent them (producer), uncompressed, or compressed again with this codec.'
+    doc: 'Compression of stored batches: as sent by the producer (producer), uncompressed, or recompressed with the given codec.'
   }),
   'compression.gzip.level': int({
     default: -1,
@@ -252,12 +265,12 @@ export const LOG_SETTINGS = {
   'unclean.leader.election.enable': boolean({
     default: false,
     dynamic,
-    doc: 'When no replica in sync is there, one that lacks acknowledged records may lead: these are lost.'
+    doc: 'Whether a replica outside the ISR may be elected leader when no in-sync replica is available. Acknowledged records may be lost.'
   }),
   'producer.id.expiration.ms': int({
     default: 86_400_000,
     min: 1,
     dynamic,
-    doc: 'How long an idempotent producer may be silent before the broker forgets it.'
+    doc: 'How long the broker retains the state of an inactive idempotent producer.'
   })
 } as const

@@ -8,64 +8,64 @@ import { boolean, int, pattern } from '../setting.ts'
 export const METRICS_SETTINGS = {
   'metrics.enabled': boolean({
     default: true,
-    doc: 'Whether the broker measures what it does. Without it there is no /metrics and no slow-request log.'
+    doc: 'Whether metrics are collected. If false, /metrics and the slow request log are disabled.'
   }),
   'metrics.groups.max': int({
     default: 500,
     min: 0,
     dynamic: 'cluster',
-    doc: 'Consumer groups with series of their own in /metrics: those with the most lag. The rest is added up as __other__.'
+    doc: 'Maximum number of consumer groups with their own series in /metrics; those with the highest lag are chosen. The rest are aggregated as __other__.'
   }),
   'metrics.topics.max': int({
     default: 500,
     min: 0,
     dynamic: 'cluster',
-    doc: 'Topics with series of their own in /metrics: the first ones that got records. The rest is added up as __other__. Internal topics have none.'
+    doc: 'Maximum number of topics with their own series in /metrics; the first to receive records are chosen. The rest are aggregated as __other__. Internal topics have no series of their own.'
   }),
   'metrics.topics.include': pattern({
     default: '.*',
     dynamic: 'cluster',
-    doc: 'Topics that may have series of their own in /metrics: a pattern that matches their whole names.'
+    doc: 'Regular expression for the topics that may have their own series in /metrics. It must match the whole name.'
   }),
   'metrics.topics.exclude': pattern({
     default: '',
     dynamic: 'cluster',
-    doc: 'Topics that have no series of their own although metrics.topics.include matches them. Empty: none.'
+    doc: 'Regular expression for the topics that are excluded even if metrics.topics.include matches. Empty: none.'
   }),
   'metrics.series.max': int({
     default: 20_000,
     min: 0,
     dynamic: 'cluster',
-    doc: 'Number of series in /metrics above which partitions, and the topics of consumer groups, get none of their own.'
+    doc: 'Series count in /metrics above which per-partition series and the per-topic series of consumer groups are omitted.'
   }),
   'metrics.cache.ms': int({
     default: 1_000,
     min: 0,
     max: 60_000,
     dynamic: 'cluster',
-    doc: 'A scrape of /metrics within this time after another one gets the same answer. 0: each one is computed.'
+    doc: 'How long a /metrics response is cached. 0: no caching.'
   }),
   'metrics.compat.enable': boolean({
     default: true,
     dynamic: 'cluster',
-    doc: 'Whether /metrics has names that dashboards for other software ask for, such as go_gc_duration_seconds.'
+    doc: 'Whether /metrics includes the metric names that third-party dashboards expect, such as go_gc_duration_seconds.'
   }),
   'slow.request.ms': int({
     default: 1_000,
     min: 0,
     dynamic: 'cluster',
-    doc: 'A request that takes longer is slow. Time that it waits on purpose (long poll, joining a group) does not count.'
+    doc: 'Threshold of the slow request log. Intentional waits (a long poll, joining a group) do not count.'
   }),
   'slo.produce.latency.ms': int({
     default: 100,
     min: 1,
     dynamic: 'cluster',
-    doc: 'The service level of produce latency counts a request within this time as good.'
+    doc: 'Latency threshold of the produce SLO: a request that completes within this time counts as good.'
   }),
   'slo.fetch.latency.ms': int({
     default: 100,
     min: 1,
     dynamic: 'cluster',
-    doc: 'The service level of fetch latency counts a fetch within this time, its long poll left out, as good.'
+    doc: 'Latency threshold of the fetch SLO: a fetch that completes within this time, excluding its long poll, counts as good.'
   })
 } as const

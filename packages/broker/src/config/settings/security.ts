@@ -12,23 +12,23 @@ export const TLS_SETTINGS = {
     values: STORE_TYPES,
     default: 'PEM',
     dynamic: 'cluster',
-    doc: 'Format of ssl.keystore.location. As in Java, the content of the file decides.'
+    doc: "Format of ssl.keystore.location. Accepted for compatibility: the format is detected from the file's content."
   }),
   'ssl.keystore.location': string({
     default: '',
     dynamic: 'cluster',
-    doc: 'File with the private key and the certificate chain of the broker. A new one is taken within 10 s, without a restart.'
+    doc: "Keystore with the broker's private key and certificate chain. A changed file is reloaded within 10 s, without a restart."
   }),
   'ssl.keystore.password': password({ default: '', dynamic: 'cluster', doc: 'Password of a JKS or PKCS12 keystore.' }),
   'ssl.keystore.certificate.chain': string({
     default: '',
     dynamic: 'cluster',
-    doc: 'Certificate chain of the broker: PEM text, or the path of a file that has it.'
+    doc: "The broker's certificate chain: PEM text, or the path of a PEM file."
   }),
   'ssl.keystore.key': password({
     default: '',
     dynamic: 'cluster',
-    doc: 'Private key that goes with ssl.keystore.certificate.chain: PEM text, or the path of a file that has it.'
+    doc: 'Private key for ssl.keystore.certificate.chain: PEM text, or the path of a PEM file.'
   }),
   'ssl.key.password': password({
     default: '',
@@ -39,7 +39,7 @@ export const TLS_SETTINGS = {
     values: STORE_TYPES,
     default: 'PEM',
     dynamic: 'cluster',
-    doc: 'Format of ssl.truststore.location. As in Java, the content of the file decides.'
+    doc: "Format of ssl.truststore.location. Accepted for compatibility: the format is detected from the file's content."
   }),
   'ssl.truststore.location': string({
     default: '',
@@ -54,29 +54,31 @@ export const TLS_SETTINGS = {
   'ssl.truststore.certificates': string({
     default: '',
     dynamic: 'cluster',
-    doc: 'The same certificates as PEM text, or the path of a file that has them.'
+    doc: 'Trusted CA certificates, as an alternative to ssl.truststore.location: PEM text, or the path of a PEM file.'
   }),
   'ssl.client.auth': oneOf({
     values: ['none', 'requested', 'required'],
     default: 'none',
     dynamic: 'cluster',
-    doc: 'Whether clients present a certificate, whose subject is their principal. On a SASL_SSL listener it applies only with the listener prefix (KIP-684), and SASL gives the principal.'
+    doc: 'Whether clients authenticate with a certificate (mTLS), whose subject becomes the principal. On a SASL_SSL listener it applies only with the listener prefix (KIP-684), and SASL determines the principal.'
   }),
   'ssl.principal.mapping.rules': rules(
-    'How the subject of a client certificate becomes a principal: RULE:pattern/replacement/ with L or U behind it for lower or upper case, several with commas between them. Patterns are Java regular expressions. DEFAULT is the whole subject. A certificate that matches no rule is rejected.'
+    'Comma-separated rules that map the subject of a client certificate to a principal: ' +
+      'RULE:pattern/replacement/, optionally followed by L or U for lower or upper case. Patterns are Java ' +
+      'regular expressions. DEFAULT is the whole subject. A certificate that matches no rule is rejected.'
   ),
   'ssl.enabled.protocols': listOf({
     values: ['TLSv1.2', 'TLSv1.3'],
     default: ['TLSv1.2', 'TLSv1.3'],
     dynamic: 'cluster',
-    doc: 'Versions of TLS that are served.'
+    doc: 'Enabled TLS versions.'
   }),
   'ssl.cipher.suites': list({
     default: [],
     dynamic: 'cluster',
     item: /^[A-Z0-9_-]+$/i,
     allowed: 'a comma-separated list of cipher suites',
-    doc: 'Cipher suites that are served, in OpenSSL or IANA names. Empty: all that are sound.'
+    doc: 'Enabled cipher suites, by OpenSSL or IANA name. Empty: the secure default suites.'
   })
 } as const
 
@@ -85,50 +87,54 @@ export const SASL_SETTINGS = {
   'sasl.enabled.mechanisms': listOf({
     values: ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER'],
     default: ['SCRAM-SHA-256', 'SCRAM-SHA-512'],
-    doc: 'How clients of SASL listeners may prove who they are.'
+    doc: 'SASL mechanisms enabled on SASL listeners.'
   }),
   'sasl.jaas.config': jaas(
-    `For PLAIN, users beside those with a SCRAM password: ${JAAS_EXAMPLE}. For OAUTHBEARER, the ssl.truststore options for the identity provider.`
+    `For PLAIN, users in addition to those with a SCRAM password: ${JAAS_EXAMPLE}. For OAUTHBEARER, the ` +
+      'ssl.truststore options for the identity provider.'
   ),
   'connections.max.reauth.ms': long({
     default: 0,
     min: 0,
-    doc: 'Clients have to authenticate again after this time. 0: only when their token runs out.'
+    doc: 'Maximum session lifetime, after which a client must re-authenticate (KIP-368). 0: only when its token expires.'
   }),
   'sasl.server.max.receive.size': int({
     default: 524_288,
     min: 1_024,
-    doc: 'Largest request before the authentication.'
+    doc: 'Maximum request size before authentication completes.'
   }),
   'connection.failed.authentication.delay.ms': int({
     default: 100,
     min: 0,
     max: 60_000,
-    doc: 'How long a client waits for the answer to a wrong password.'
+    doc: 'Delay before the broker responds to a failed authentication.'
   }),
   'sasl.oauthbearer.jwks.endpoint.url': string({
     default: '',
     pattern: /^$|^file:\/.+|^(https:\/\/[\w.:[\]-]+|http:\/\/(127\.0\.0\.1|localhost|\[::1\])(:\d+)?)([/?].*)?$/,
     allowed: 'an https or file URL, or an http URL of this machine, without credentials',
     redact: text => text.replace(/(\/\/)?[^/].*@/s, '$1(hidden)@').replace(/\?.*/s, '?(hidden)'),
-    doc: 'The JWKS with the keys that verify OAUTHBEARER tokens.'
+    doc: 'URL of the JWKS whose keys verify OAUTHBEARER tokens.'
   }),
   'sasl.oauthbearer.jwks.endpoint.refresh.ms': long({
     default: 600_000,
     min: 1,
-    doc: 'Age at which the JWKS is loaded again. While that fails, the previous keys stay in use.'
+    doc: 'How often the JWKS is refreshed. If a refresh fails, the previous keys stay in use.'
   }),
-  'sasl.oauthbearer.expected.issuer': string({ default: '', doc: 'Who must have issued a token (iss).' }),
-  'sasl.oauthbearer.expected.audience': list({ default: [], doc: 'For whom a token must be (aud): one of these.' }),
+  'sasl.oauthbearer.expected.issuer': string({ default: '', doc: 'Required issuer (iss claim) of a token.' }),
+  'sasl.oauthbearer.expected.audience': list({
+    default: [],
+    doc: 'Accepted audiences: the aud claim of a token must contain one of them.'
+  }),
   'sasl.oauthbearer.sub.claim.name': string({
     default: 'sub',
-    doc: 'The claim of a token that is the name of its user.'
+    doc: 'The token claim that contains the username.'
   }),
   'sasl.oauthbearer.clock.skew.seconds': int({
     default: 30,
     min: 0,
     max: 3_600,
-    doc: 'By how much the clocks of the broker and the issuer may differ.'
+    doc: 'Allowed clock skew between the broker and the token issuer.'
   })
 } as const
 
@@ -136,7 +142,7 @@ export const SASL_SETTINGS = {
 export const ENTRY_SETTINGS = {
   'scram.users.file': string({
     default: '',
-    doc: 'File with the first users, a line each, as for kafka-storage --add-scram. Each line is applied once, and only while the cluster has no users.'
+    doc: 'File with the initial SCRAM users, one per line, in the format of kafka-storage --add-scram. Each line is applied once, and only while the cluster has no users.'
   }),
   'scram.users.merge': boolean({
     default: false,
@@ -146,7 +152,7 @@ export const ENTRY_SETTINGS = {
     default: 10_000,
     min: 1_000,
     max: 600_000,
-    doc: 'How long a client may take for the TLS handshake and its authentication together.'
+    doc: 'Time limit for a client to complete the TLS handshake and authentication.'
   })
 } as const
 

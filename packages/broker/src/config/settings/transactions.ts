@@ -11,39 +11,39 @@ export const TRANSACTION_SETTINGS = {
     max: 2,
     dynamic: 'cluster',
     doc:
-      'Protocol that producers are asked to use. With 2 (KIP-890) each transaction has an epoch of its own and takes ' +
-      'fewer requests; the older one is always served. `streambus feature set` and `kafka-features` change it for the ' +
-      'whole cluster, which counts more than what a broker was started with.'
+      'Transaction protocol version advertised to producers. Version 2 (KIP-890) bumps the epoch for each ' +
+      'transaction and needs fewer requests; the older protocol is always supported. A cluster-wide level set ' +
+      'with `streambus feature set` or `kafka-features` overrides this setting.'
   }),
   'transaction.max.timeout.ms': int({
     default: 15 * MINUTE_MS,
     min: 1,
-    doc: 'Longest timeout that a producer may choose for its transactions. An open one is aborted when its timeout is over.'
+    doc: 'Maximum transaction timeout that a producer may request. An open transaction is aborted when its timeout expires.'
   }),
   'transactional.id.expiration.ms': int({
     default: 7 * 24 * 60 * MINUTE_MS,
     min: 1,
-    doc: 'How long a transactional id is remembered after its last transaction.'
+    doc: 'How long a transactional id is retained after its last transaction.'
   }),
   'transaction.remove.expired.transaction.cleanup.interval.ms': int({
     default: 60 * MINUTE_MS,
     min: 1,
-    doc: 'How often the broker forgets transactional ids that are older than that.'
+    doc: 'How often the coordinator removes expired transactional ids.'
   }),
   'transaction.state.log.num.partitions': int({
     default: 50,
     min: 1,
-    doc: 'Partitions of __transaction_state when it is created. The partition of a transactional id decides which broker coordinates it.'
+    doc: "Partition count of __transaction_state at creation. The leader of a transactional id's partition is its coordinator."
   }),
   'transaction.state.log.replication.factor': int({
     default: -1,
     min: -1,
     max: 32_767,
-    doc: 'Replicas of __transaction_state when it is created. -1: default.replication.factor.'
+    doc: 'Replication factor of __transaction_state at creation. -1: default.replication.factor.'
   }),
   'transaction.state.log.segment.bytes': int({
     default: 100 * 1024 * 1024,
     min: 1_048_576,
-    doc: 'Segment size of __transaction_state when it is created.'
+    doc: 'Segment size of __transaction_state at creation.'
   })
 } as const

@@ -159,7 +159,7 @@ export class GroupCoordinator {
       })
       return { records: [], answer }
     })
-    if (isLoading) throw new CoordinatorError('COORDINATOR_LOAD_IN_PROGRESS', 'the coordinator is reading its log')
+    if (isLoading) throw new CoordinatorError('COORDINATOR_LOAD_IN_PROGRESS', 'the coordinator is loading its state')
     return answers.flat()
   }
 }

@@ -199,7 +199,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     const judge = group?.checkCommit(caller) ?? null
     if (group === undefined && caller.epoch >= 0) {
       if (caller.apiVersion >= GROUP_NOT_FOUND_VERSION) throw notFound(groupId)
-      throw new CoordinatorError('ILLEGAL_GENERATION', `there is no group ${groupId}`)
+      throw new CoordinatorError('ILLEGAL_GENERATION', `group ${groupId} does not exist`)
     }
     if (group === undefined) this.#findOrCreate(groupId, request.nowMs)
     if (group?.type === 'classic') this.#classic.committed(group, caller.memberId)
@@ -331,7 +331,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   #member(groupId: string): AnyGroup {
     const group = this.#groups.get(groupId)
     if (group !== undefined) return group
-    throw new CoordinatorError('UNKNOWN_MEMBER_ID', `there is no group ${groupId}`)
+    throw new CoordinatorError('UNKNOWN_MEMBER_ID', `group ${groupId} does not exist`)
   }
 
   /** Unless somebody has come meanwhile. Of a group that is stored its tombstones have been replayed. */
@@ -344,5 +344,5 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
 }
 
 function notFound(groupId: string): CoordinatorError {
-  return new CoordinatorError('GROUP_ID_NOT_FOUND', `there is no group ${groupId}`)
+  return new CoordinatorError('GROUP_ID_NOT_FOUND', `group ${groupId} does not exist`)
 }

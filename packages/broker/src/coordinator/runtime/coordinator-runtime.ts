@@ -139,7 +139,10 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
     const { topic, partitionCount } = this.#options
     // Whoever looks for the coordinator creates it.
     if (partitionCount() === 0) return new CoordinatorError('NOT_COORDINATOR', `${topic} does not exist yet`)
-    return new CoordinatorError('NOT_COORDINATOR', 'the coordinator is elsewhere, or its partition is offline')
+    return new CoordinatorError(
+      'NOT_COORDINATOR',
+      "this broker is not the coordinator, or the coordinator's partition is offline"
+    )
   }
 }
 

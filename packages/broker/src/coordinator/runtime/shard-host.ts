@@ -189,7 +189,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
       case 'active':
         return
       case 'loading':
-        throw new CoordinatorError('COORDINATOR_LOAD_IN_PROGRESS', 'the coordinator is reading its log')
+        throw new CoordinatorError('COORDINATOR_LOAD_IN_PROGRESS', 'the coordinator is loading its state')
       case 'failed':
         throw new CoordinatorError('COORDINATOR_NOT_AVAILABLE', "the coordinator's log cannot be read")
       case 'closed':
@@ -257,7 +257,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
 }
 
 function notCoordinator(): CoordinatorError {
-  return new CoordinatorError('NOT_COORDINATOR', 'the coordinator is elsewhere')
+  return new CoordinatorError('NOT_COORDINATOR', 'this broker is not the coordinator')
 }
 
 /** Refusals after which a client looks for the coordinator by itself. */

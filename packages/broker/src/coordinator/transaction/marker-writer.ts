@@ -131,7 +131,8 @@ export class MarkerWriter {
     const leader = this.#options.partitions.leader(topic, index)
     // Its records went with the topic.
     if (leader === 'UNKNOWN_TOPIC_OR_PARTITION') return
-    if (typeof leader === 'string') throw new CoordinatorError(leader, `${topic}-${index} has no leader here`)
+    if (typeof leader === 'string')
+      throw new CoordinatorError(leader, `this broker is not the leader of ${topic}-${index}`)
     if (topic === OFFSETS_TOPIC) return this.#options.offsets.endTransaction(index, marker)
     const appended = leader.appendMarker(marker)
     await new Promise<void>((resolve, reject) => {

@@ -110,7 +110,7 @@ export class TransactionCoordinator {
     const { answers, isLoading } = await this.#runtime.decideAll(shard => {
       return { records: [], answer: [...shard.transactions()] }
     })
-    if (isLoading) throw new CoordinatorError('COORDINATOR_LOAD_IN_PROGRESS', 'the coordinator is reading its log')
+    if (isLoading) throw new CoordinatorError('COORDINATOR_LOAD_IN_PROGRESS', 'the coordinator is loading its state')
     return answers.flat()
   }
 
@@ -139,7 +139,10 @@ export class TransactionCoordinator {
       if (answer !== ('ending' satisfies Pause)) return answer as Exclude<T, 'ending'>
       const leftMs = untilMs - clock.monotonicMs()
       if (leftMs <= 0 || !(await this.#hasEnded(transactionalId, leftMs))) {
-        throw new CoordinatorError('CONCURRENT_TRANSACTIONS', `the last transaction of ${transactionalId} is ending`)
+        throw new CoordinatorError(
+          'CONCURRENT_TRANSACTIONS',
+          `the previous transaction of ${transactionalId} is still completing`
+        )
       }
     }
   }

@@ -175,7 +175,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     const present = this.#existing(transactionalId, producer)
     if (present.state === 'Ongoing' && hasAll(present.partitions, partitions)) return nothing()
     this.#options.probe.verificationFailed()
-    throw refused('INVALID_TXN_STATE', `the transaction of ${transactionalId} does not have these partitions`)
+    throw refused('INVALID_TXN_STATE', `these partitions were not added to the transaction of ${transactionalId}`)
   }
 
   /** Once the answer is given, the decision is final. */
@@ -202,7 +202,10 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     if (known !== undefined && hasEndedAs(known, producer)) {
       const wasCommit = known.state === 'PrepareCommit' || known.state === 'CompleteCommit'
       if (wasCommit === isCommit) return said(successorOf(known))
-      throw refused('INVALID_TXN_STATE', `the transaction of ${transactionalId} has ended otherwise`)
+      throw refused(
+        'INVALID_TXN_STATE',
+        `the transaction of ${transactionalId} has already ended with the opposite result`
+      )
     }
     if (this.#isAwaitedBy(producer, transactionalId)) return said('ending')
     const present = this.#existing(transactionalId, producer)
@@ -323,7 +326,8 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
 
   #existing(transactionalId: string, producer: ProducerName): Transaction {
     const present = this.#transactions.get(transactionalId)
-    if (present === undefined) throw refused('INVALID_PRODUCER_ID_MAPPING', `${transactionalId} is not known here`)
+    if (present === undefined)
+      throw refused('INVALID_PRODUCER_ID_MAPPING', `transactional id ${transactionalId} is unknown to this coordinator`)
     checkProducer(present, producer, 'INVALID_PRODUCER_ID_MAPPING')
     return present
   }
@@ -344,7 +348,9 @@ function checkProducer(present: Transaction, { producerId, producerEpoch }: Prod
     throw refused(error, `${transactionalId} belongs to producer ${present.producerId}, not to ${producerId}`)
   }
   if (producerEpoch === present.producerEpoch) return
-  const message = `epoch ${producerEpoch} of ${transactionalId} is not ${present.producerEpoch}: another instance took over`
+  const message =
+    `epoch ${producerEpoch} of ${transactionalId} is not ${present.producerEpoch}: the producer was fenced by ` +
+    'a newer instance'
   throw refused('PRODUCER_FENCED', message)
 }
 

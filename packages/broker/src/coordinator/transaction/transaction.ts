@@ -148,6 +148,6 @@ function partitionsOf({ transactionPartitions }: TransactionValue): Partitions {
 
 function stateOf(status: number): TransactionState {
   const state = STATES[status]
-  if (state === undefined) throw new RangeError(`${status} is no state of a transaction`)
+  if (state === undefined) throw new RangeError(`${status} is not a valid transaction state`)
   return state
 }

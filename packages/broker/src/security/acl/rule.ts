@@ -28,7 +28,7 @@ export function ruleKey(rule: AclRule): string {
 
 /** Why a rule cannot be; null: it can. A rule that would never apply is a mistake, and a gap if it was to deny. */
 export function ruleProblem({ resourceType, resourceName, patternType, principal, host }: AclRule): string | null {
-  if (resourceName === '') return 'the name of the resource is empty'
+  if (resourceName === '') return 'the resource name is empty'
   if (resourceType === 'CLUSTER' && !(patternType === 'LITERAL' && isClusterName(resourceName))) {
     return `the only name for the CLUSTER resource is ${CLUSTER_NAME}`
   }
@@ -36,7 +36,7 @@ export function ruleProblem({ resourceType, resourceName, patternType, principal
     return 'an ACL on a subject applies in every context: leave out the context'
   }
   if (!/^[^:]+:./s.test(principal))
-    return `principal "${principal}" has no type: write User:NAME, or User:* for everybody`
+    return `principal "${principal}" has no type: write User:NAME, or User:* for all users`
   if (host !== WILDCARD && canonicalHost(host) === null) return `host "${host}" is neither an IP address nor *`
   return null
 }

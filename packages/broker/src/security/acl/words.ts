@@ -46,8 +46,8 @@ export function verdictText({ principal, operation, resource, decision }: Verdic
 function reasonOf({ isAllowed, reason, rule }: Decision, operation: Operation): string {
   if (reason === 'super-user') return 'it is a super user'
   if (rule === null) {
-    if (reason === 'no-match') return 'no rule allows it'
-    return `no rule is about it, and allow.everyone.if.no.acl.found is ${isAllowed}`
+    if (reason === 'no-match') return 'no ACL allows it'
+    return `the resource has no ACL, and allow.everyone.if.no.acl.found is ${isAllowed}`
   }
   const isNamed = rule.operation === operation || rule.operation === 'ALL'
   return `"${ruleText(rule)}"${isNamed ? '' : `, which includes ${lower(operation)}`}`

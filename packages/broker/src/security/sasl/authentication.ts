@@ -95,10 +95,10 @@ export class Authentication {
     if (this.#state === 'proved') {
       if (apiKey === HANDSHAKE || apiKey === AUTHENTICATE || !this.#hasExpired()) return null
       this.#options.probe.expired()
-      return 'its authentication has run out, and the client has not renewed it'
+      return 'the session has expired, and the client did not re-authenticate'
     }
     if (this.isPending && ++this.#requestCount > REQUESTS_MAX)
-      return 'the client does not come to an end with its authentication'
+      return 'the client sent too many requests without completing authentication'
     const isPart = apiKey === (this.#state === 'new' ? HANDSHAKE : AUTHENTICATE)
     if (this.#state !== 'refused' && (isPart || apiKey === API_VERSIONS)) return null
     return 'the client has not authenticated: it needs security.protocol=SASL_SSL or SASL_PLAINTEXT, and sasl.mechanism'
@@ -141,7 +141,11 @@ export class Authentication {
 
   #accept({ user, untilMs }: Proved): number {
     if (this.#user !== null && this.#user !== user) {
-      throw new AuthenticationError('bad_credentials', `the connection is that of ${this.#user}, and stays it`, user)
+      throw new AuthenticationError(
+        'bad_credentials',
+        `re-authentication cannot change the user of a connection from ${this.#user}`,
+        user
+      )
     }
     const { rules, clock, onProved } = this.#options
     const nowMs = clock.wallMs()

@@ -20,12 +20,16 @@ export function oauthBearer(verify: VerifyToken): Conversation {
       const [first, actsFor = ''] = HEADER.exec(header) ?? []
       const token = fields.map(field => TOKEN.exec(field)?.[1]).find(each => each !== undefined)
       if (first === undefined || token === undefined) {
-        throw new AuthenticationError('malformed', 'the client has sent no token as OAUTHBEARER wants it')
+        throw new AuthenticationError('malformed', 'the client sent a malformed OAUTHBEARER message')
       }
       try {
         const proved = await verify(token)
         if (actsFor !== '' && actsFor !== proved.user) {
-          throw new AuthenticationError('bad_credentials', `the token is not that of ${actsFor}`, proved.user)
+          throw new AuthenticationError(
+            'bad_credentials',
+            `the token does not belong to the authorization id ${actsFor}`,
+            proved.user
+          )
         }
         return { reply: NOTHING, proved }
       } catch (error) {

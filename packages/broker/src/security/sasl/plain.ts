@@ -10,13 +10,17 @@ export function plain(check: CheckPassword): Conversation {
       const parts = token.toString('utf8').split('\0')
       const [authorizationId = '', user = '', password = ''] = parts
       if (parts.length !== 3 || user === '' || password === '') {
-        throw new AuthenticationError('malformed', 'the client has sent no name and password as PLAIN wants them')
+        throw new AuthenticationError('malformed', 'the client sent a malformed PLAIN message')
       }
       if (authorizationId !== '' && authorizationId !== user) {
-        throw new AuthenticationError('bad_credentials', `${user} wants to act for ${authorizationId}`, user)
+        throw new AuthenticationError(
+          'bad_credentials',
+          `the authorization id ${authorizationId} differs from the username ${user}`,
+          user
+        )
       }
       const isRight = await check(user, password)
-      if (isRight === null) throw new AuthenticationError('unknown_user', 'there is no such user', user)
+      if (isRight === null) throw new AuthenticationError('unknown_user', 'the user does not exist', user)
       if (!isRight) throw new AuthenticationError('bad_credentials', 'the password is wrong', user)
       return { reply: NOTHING, proved: { user, untilMs: null } }
     }

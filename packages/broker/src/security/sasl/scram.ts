@@ -34,7 +34,8 @@ export function scram(mechanism: ScramMechanism, users: ScramUsers, nonce = newN
   let isOver = false
   return {
     next(token): Step {
-      if (isOver) throw new AuthenticationError('malformed', 'the client has gone on after the end')
+      if (isOver)
+        throw new AuthenticationError('malformed', 'the client sent a message after the SCRAM exchange had completed')
       if (opened !== null) {
         isOver = true
         return finish(mechanism, opened, token.toString('utf8'))
@@ -55,15 +56,15 @@ function begin(
     CLIENT_FIRST.exec(text) ?? []
   const user = unescaped(name)
   if (bare === undefined || user === null) {
-    throw new AuthenticationError('malformed', 'the first message of the client is not as SCRAM wants it')
+    throw new AuthenticationError('malformed', 'the SCRAM client-first message is malformed')
   }
   if (actsFor !== '' && unescaped(actsFor) !== user) {
-    throw new AuthenticationError('bad_credentials', 'the client wants to act for somebody else', user)
+    throw new AuthenticationError('bad_credentials', 'the authorization id differs from the username', user)
   }
   if (/(^|,)tokenauth=true(,|$)/i.test(extensions)) {
     throw new AuthenticationError(
       'unsupported',
-      'the client has a delegation token, which this broker does not know',
+      'the client sent a delegation token, which this broker does not support',
       user
     )
   }
@@ -85,20 +86,24 @@ function finish(mechanism: ScramMechanism, { user, credential, header, nonces, s
     !nonces.includes(theirNonce) ||
     Buffer.from(binding, 'base64').toString('utf8') !== header
   ) {
-    throw new AuthenticationError('malformed', 'the last message of the client does not go with the first', user)
+    throw new AuthenticationError(
+      'malformed',
+      'the SCRAM client-final message does not match the client-first message',
+      user
+    )
   }
   const signed = `${said},${withoutProof}`
   const proof = Buffer.from(proofText, 'base64')
   const storedKey = Buffer.from(credential?.storedKey ?? '', 'base64')
   if (proof.length !== hashBytes(mechanism)) {
-    throw new AuthenticationError('malformed', 'the proof of the client has a wrong length', user)
+    throw new AuthenticationError('malformed', 'the SCRAM client proof has the wrong length', user)
   }
   // The same work for users that do not exist.
   const signature = hmac(mechanism, storedKey, signed)
   const clientKey = Buffer.from(proof.map((byte, i) => byte ^ (signature[i] as number)))
   const theirKey = digest(mechanism, clientKey)
   if (credential === null) {
-    const message = `there is no such user with a password for ${mechanism}`
+    const message = `the user does not exist or has no ${mechanism} credential`
     throw new AuthenticationError('unknown_user', message, user)
   }
   if (!timingSafeEqual(theirKey, storedKey))

@@ -38,7 +38,7 @@ export function verifierWith(keys: JWTVerifyGetKey, rules: TokenRules): VerifyTo
 function proved(payload: JWTPayload, nameClaim: string): Proved {
   const user = payload[nameClaim]
   if (typeof user !== 'string' || user === '') {
-    throw new AuthenticationError('invalid_token', `the token has no name in its claim ${nameClaim}`)
+    throw new AuthenticationError('invalid_token', `the token has no username in its claim ${nameClaim}`)
   }
   return { user, untilMs: (payload.exp ?? 0) * 1000 }
 }

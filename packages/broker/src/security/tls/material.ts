@@ -51,7 +51,8 @@ export function readMaterial(sources: TlsSources, settings: TlsSettings): TlsMat
   const chain = settings['ssl.keystore.certificate.chain']
   if (location === '' && chain === '') {
     throw new TlsProblem(
-      'there is no certificate: set ssl.keystore.location to a JKS, PKCS12 or PEM file with the private key and the certificate chain, or start with --secure, which makes them'
+      'there is no certificate: set ssl.keystore.location to a JKS, PKCS12 or PEM file with the private key and ' +
+        'the certificate chain, or start with --secure, which generates them'
     )
   }
   if (chain === '' && settings['ssl.keystore.key'] !== '') {
@@ -172,7 +173,7 @@ export function readTlsFile(disk: Disk, name: string, path: string): Buffer {
     const sizeBytes = disk.sizeOf(path)
     if (sizeBytes === null) throw new TlsProblem(`${name} ${path} does not exist`)
     if (sizeBytes > FILE_BYTES_MAX)
-      throw new TlsProblem(`${name} ${path} has ${sizeBytes} bytes: that is no certificate`)
+      throw new TlsProblem(`${name} ${path} has ${sizeBytes} bytes, which is too large for a certificate`)
     return readWhole(disk, path)
   } catch (error) {
     if (!(error instanceof DiskError)) throw error

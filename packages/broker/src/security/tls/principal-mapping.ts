@@ -34,13 +34,15 @@ function parseRule(text: string): Rule {
   if (text === DEFAULT) return subject => subject
   const [, pattern, replacement = '', letters = ''] = RULE.exec(text) ?? []
   if (pattern === undefined) {
-    throw new Error(`"${text}" is neither DEFAULT nor RULE:pattern/replacement/, with L or U behind it`)
+    throw new Error(`"${text}" is neither DEFAULT nor RULE:pattern/replacement/, optionally followed by L or U`)
   }
   let regex: JavaRegex
   try {
     regex = translateJavaRegex(pattern)
   } catch (error) {
-    throw new Error(`"${pattern}" is no regular expression: ${(error as Error).message.replace(/^.*\/v: /s, '')}`)
+    throw new Error(
+      `"${pattern}" is not a valid regular expression: ${(error as Error).message.replace(/^.*\/v: /s, '')}`
+    )
   }
   const whole = new RegExp(`^(?:${regex.source})$`, 'v')
   const each = new RegExp(regex.source, 'gv')

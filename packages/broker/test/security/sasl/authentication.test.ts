@@ -83,7 +83,7 @@ test('a proof that runs out is renewed by the same user with the same mechanism'
   expect(authentication.refusalOf(METADATA)).toBeNull()
   clock.advance(200)
   expect(authentication.refusalOf(HANDSHAKE)).toBeNull()
-  expect(authentication.refusalOf(METADATA)).toMatch(/has run out/)
+  expect(authentication.refusalOf(METADATA)).toMatch(/session has expired/)
   const other = enter('eve')
   await Promise.resolve()
   clock.advance(0)

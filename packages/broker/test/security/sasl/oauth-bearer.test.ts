@@ -40,7 +40,7 @@ test('a token of the issuer names its user, until it runs out', async () => {
 
 test('a client that supports channel binding says so with the GS2 flag y', async () => {
   expect(await enter(await sign(), 'y')).toMatchObject({ proved: { user: 'ann' } })
-  await expect(enter(await sign(), 'p=tls-unique')).rejects.toThrow('no token')
+  await expect(enter(await sign(), 'p=tls-unique')).rejects.toThrow('malformed OAUTHBEARER')
 })
 
 test.each([
@@ -49,7 +49,7 @@ test.each([
   ['for somebody else', () => sign({ aud: 'other' }), 'aud'],
   ['of another issuer', () => sign({ iss: 'https://other.test' }), 'iss'],
   ['signed by another key', () => sign({}, stranger), 'signature'],
-  ['without a name', () => sign({ sub: '' }), 'no name'],
+  ['without a name', () => sign({ sub: '' }), 'no username'],
   ['without a signature', () => Promise.resolve(new UnsecuredJWT(claims()).encode()), 'cannot be accepted'],
   ['that is none', () => Promise.resolve('abc'), 'cannot be accepted']
 ])('a token %s is refused', async (_, make, problem) => {

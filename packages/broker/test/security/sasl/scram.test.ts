@@ -45,13 +45,13 @@ test('whoever knows the password comes in, and nobody else', async () => {
 })
 
 test.each([
-  ['somebody who is not known', { user: 'eve' }, 'no such user'],
-  ['another nonce', { change: (final: string) => final.replace(',r=', ',r=x') }, 'does not go with the first'],
-  ['a longer nonce', { change: (final: string) => final.replace(',p=', 'x,p=') }, 'does not go with the first'],
-  ['another channel binding', { change: (final: string) => final.replace('c=biws', 'c=eSws') }, 'does not go with'],
+  ['somebody who is not known', { user: 'eve' }, 'does not exist'],
+  ['another nonce', { change: (final: string) => final.replace(',r=', ',r=x') }, 'does not match the client-first'],
+  ['a longer nonce', { change: (final: string) => final.replace(',p=', 'x,p=') }, 'does not match the client-first'],
+  ['another channel binding', { change: (final: string) => final.replace('c=biws', 'c=eSws') }, 'does not match'],
   ['a short proof', { change: (final: string) => final.replace(/p=.*/, 'p=YQ==') }, 'wrong length'],
-  ['somebody else to act for', { header: 'n,a=admin,' }, 'act for somebody else'],
-  ['a wish to bind to the channel', { header: 'p=tls-unique,,' }, 'not as SCRAM wants it']
+  ['somebody else to act for', { header: 'n,a=admin,' }, 'differs from the username'],
+  ['a wish to bind to the channel', { header: 'p=tls-unique,,' }, 'is malformed']
 ])('a client with %s is refused', async (_, more, problem) => {
   const users = await usersWith('ann', 'secret', 'SCRAM-SHA-256')
   const options = { user: 'ann', password: 'secret', hash: 'sha256', ...more } as const
@@ -74,7 +74,7 @@ test('unknown users get a salt that does not change, and nothing is said twice',
   expect(await saltFor('eve')).not.toBe(await saltFor('mallory'))
   const conversation = scram('SCRAM-SHA-256', users)
   await login(conversation, { user: 'ann', password: 'secret', hash: 'sha256' })
-  expect(() => conversation.next(Buffer.from('again'))).toThrow('after the end')
+  expect(() => conversation.next(Buffer.from('again'))).toThrow('after the SCRAM exchange')
 })
 
 test('a client that supports channel binding, which the broker does not offer, is accepted', async () => {

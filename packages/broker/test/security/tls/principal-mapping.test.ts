@@ -23,9 +23,9 @@ test.each([
 })
 
 test('rules that are none are refused with the reason', () => {
-  expect(mappingProblem('RULE:(/x/')).toMatch(/no regular expression/)
+  expect(mappingProblem('RULE:(/x/')).toMatch(/not a valid regular expression/)
   for (const pattern of ['[a', 'a)', '*a', '\\G', '(?x)a', '\\p{javaLowerCase}', '[z-a]']) {
-    expect(mappingProblem(`RULE:${pattern}/x/`), pattern).toMatch(/no regular expression/)
+    expect(mappingProblem(`RULE:${pattern}/x/`), pattern).toMatch(/not a valid regular expression/)
   }
   expect(mappingProblem('CN=a')).toMatch(/neither DEFAULT nor RULE/)
 })

@@ -118,9 +118,9 @@ test('a renewed certificate is shown to new clients, and those that are connecte
 const reasonsOf = (event: string): string[] =>
   lines.filter(({ fields }) => fields['event'] === event).map(({ fields }) => String(fields['reason']))
 
-const PASSWORD = { error: /name "ann" or its password/, reason: /the password is wrong/ }
-const AUTHORITY = { error: /does not trust/, reason: /it lacks the CA that signed it/ }
-const EXPIRED = { error: /has expired/, reason: /it ran out on / }
+const PASSWORD = { error: /username "ann" or password/, reason: /the password is wrong/ }
+const AUTHORITY = { error: /untrusted CA/, reason: /it lacks the CA that signed it/ }
+const EXPIRED = { error: /has expired/, reason: /it expired on / }
 const NAME = { error: /for other names/, reason: /for b\.example, and the client connects to localhost/ }
 
 test.each([

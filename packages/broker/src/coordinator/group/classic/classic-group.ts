@@ -201,7 +201,7 @@ export class ClassicGroup implements Group {
 
   checkGeneration(generation: number): void {
     if (generation === this.generation) return
-    const message = `generation ${generation} of group ${this.groupId} is over, the group is in generation ${this.generation}`
+    const message = `generation ${generation} of group ${this.groupId} is stale; the current one is ${this.generation}`
     throw new CoordinatorError('ILLEGAL_GENERATION', message)
   }
 
@@ -217,7 +217,7 @@ export class ClassicGroup implements Group {
       this.memberFor(memberId, instanceId)
       this.checkGeneration(epoch)
     } else if (!isTransactional) {
-      const message = `group ${this.groupId} has members, so only they may commit`
+      const message = `group ${this.groupId} has active members, so only they may commit offsets`
       throw new CoordinatorError('UNKNOWN_MEMBER_ID', message)
     }
     if (this.#state === 'CompletingRebalance' && !isTransactional) {

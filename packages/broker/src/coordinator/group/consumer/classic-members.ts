@@ -197,9 +197,9 @@ function readSubscription(metadata: Buffer, memberId: string): ConsumerSubscript
 }
 
 function inconsistent(what: string): CoordinatorError {
-  return new CoordinatorError('INCONSISTENT_GROUP_PROTOCOL', `the protocol ${what} does not fit the group`)
+  return new CoordinatorError('INCONSISTENT_GROUP_PROTOCOL', `the protocol ${what} is incompatible with the group`)
 }
 
 function rebalancing({ groupId }: ConsumerGroup): CoordinatorError {
-  return new CoordinatorError('REBALANCE_IN_PROGRESS', `group ${groupId} is rebalancing; the member should join again`)
+  return new CoordinatorError('REBALANCE_IN_PROGRESS', `group ${groupId} is rebalancing; the member must rejoin`)
 }

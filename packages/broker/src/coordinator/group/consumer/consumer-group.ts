@@ -179,7 +179,7 @@ export class ConsumerGroup implements Group {
     if (epoch < 0 && (this.isEmpty || (isTransactional && memberId === ''))) return null
     const member = this.memberFor(memberId)
     if (!isTransactional && member.classic === null && apiVersion < MEMBER_EPOCH_VERSION) {
-      const message = `a member of the consumer protocol commits with version ${MEMBER_EPOCH_VERSION} or later`
+      const message = `a consumer protocol member must use OffsetCommit version ${MEMBER_EPOCH_VERSION} or later`
       throw new CoordinatorError('UNSUPPORTED_VERSION', message)
     }
     const { sinceEpochs, memberEpoch, classic } = member
@@ -272,7 +272,7 @@ export class ConsumerGroup implements Group {
   #checkEpoch({ memberId, memberEpoch, classic }: ConsumerMember, epoch: number): void {
     if (epoch === memberEpoch) return
     const errorName = classic === null ? 'STALE_MEMBER_EPOCH' : 'ILLEGAL_GENERATION'
-    throw new CoordinatorError(errorName, `member ${memberId} is in epoch ${memberEpoch}, not in ${epoch}`)
+    throw new CoordinatorError(errorName, `member ${memberId} has epoch ${memberEpoch}, not ${epoch}`)
   }
 
   #replayMember({ memberId, value }: ConsumerMemberRecord): void {
