@@ -126,8 +126,8 @@ function errorsInCode(): string[] {
   for (const file of fs.readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
     if (!file.endsWith('.ts')) continue
     const text = fs.readFileSync(path.join(folder, file), 'utf8')
-    for (const [, status, code] of text.matchAll(/failure\((\d+), '(\w+)'/g)) found.add(`${status} ${code}`)
-    for (const [, code] of text.matchAll(/refused\('(\w+)'/g)) found.add(`400 ${code}`)
+    for (const [, status, code] of text.matchAll(/failure\(\s*(\d+),\s*'(\w+)'/g)) found.add(`${status} ${code}`)
+    for (const [, code] of text.matchAll(/refused\(\s*'(\w+)'/g)) found.add(`400 ${code}`)
   }
   return [...found]
 }
