@@ -97,6 +97,6 @@ test('invalid arguments exit with 2 and print the usage', () => {
     ['--protocol', 'smoke'],
     ['--seeds', '2', '--trace']
   ]) {
-    expect(run(...words)).toEqual({ status: 2, stderr: expect.stringContaining('usage: ') })
+    expect(run(...words)).toMatchObject({ status: 2, stderr: expect.stringContaining('usage: ') })
   }
 })

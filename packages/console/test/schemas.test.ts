@@ -41,7 +41,7 @@ describe.skipIf(chromium === null)('schemas (needs Chromium: install it, or set 
 
   test('a subject without versions is told from none, and nothing is loaded for it', async () => {
     await open('#/schemas')
-    await sees('No schema is registered')
+    await sees('No schemas are registered')
   })
 
   test('from a topic to its schema, two versions side by side with who reads whose records', async () => {
@@ -53,8 +53,8 @@ describe.skipIf(chromium === null)('schemas (needs Chromium: install it, or set 
     )
     await open('#/topics/orders')
     await page.getByRole('link', { name: 'orders-value' }).click()
-    await sees('Consumers with version 2 read records of version 1')
-    await sees('Consumers with version 1 read records of version 2')
+    await sees('Consumers with version 2 can read records of version 1')
+    await sees('Consumers with version 1 can read records of version 2')
     expect(await page.locator('.versions .new').filter({ hasText: '"note"' }).count()).toBe(1)
     expect(await page.locator('.versions .gone').count()).toBeLessThan(3)
     await page.getByRole('link', { name: 'orders', exact: true }).waitFor()
@@ -76,15 +76,15 @@ describe.skipIf(chromium === null)('schemas (needs Chromium: install it, or set 
     })
     await open('#/schemas?find=MON')
     await page.getByRole('link', { name: 'money' }).click()
-    await sees('Consumers with version 2 may fail at records of version 1')
+    await sees('Consumers with version 2 may fail to read records of version 1')
     await sees('#/Money/1: the type is int64 in the new schema and string in the old schema')
     await page.getByRole('link', { name: MARKUP }).click()
-    await page.getByRole('heading', { name: 'Uses' }).waitFor()
+    await page.getByRole('heading', { name: 'References' }).waitFor()
     await sees('as money.proto')
     expect(await page.locator('main img').count()).toBe(0)
     await page.getByRole('link', { name: 'money' }).click()
     // The page before has such a choice, too.
-    await sees('Consumers with version 2 may fail at records of version 1')
+    await sees('Consumers with version 2 may fail to read records of version 1')
     await page.getByLabel('Version on the right').selectOption('1')
     await page.waitForURL(url => url.hash.includes('fresh=1'))
   })

@@ -150,7 +150,7 @@ test('who goes on committing the same offset while records come has stalled; who
 
 describe.each([1_000, 5_000])('a group that commits each %i ms', everyMs => {
   /** One record comes before each commit. Says the status after each of them. */
-  async function statuses(forMs: number, offsetAt: (i: number) => number, from = 0): Promise<(string | null | undefined)[]> {
+  async function statuses(forMs: number, offsetAt: (i: number) => number, from = 0) {
     const seen: (string | null | undefined)[] = []
     for (let i = from; (i - from) * everyMs <= forMs; i++) {
       await produce(1)
