@@ -1,4 +1,4 @@
-// Assertions that stay on in production: a failed one is a bug in the broker and ends the process.
+// Assertions that stay on in production: a failed one is a bug in the broker and crashes the process.
 /**
  * Assertions stay on in production. A failed one is a bug in the broker, never a client's mistake,
  * and is not caught anywhere below the process: wrong is worse than down.

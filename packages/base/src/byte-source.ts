@@ -4,7 +4,7 @@
  * can take them.
  */
 export interface ByteSource {
-  /** Of all pieces together. */
+  /** Total length of all pieces. */
   readonly length: number
   /** Only this source keeps the space of its file: the file has been deleted. */
   readonly isLastUser: boolean

@@ -48,7 +48,7 @@ export interface DiskSpace {
 export interface Disk {
   open(path: string, options?: OpenOptions): DiskFile
   exists(path: string): boolean
-  /** Of a file; null: there is none. */
+  /** The size of a file; null if it does not exist. */
   sizeOf(path: string): number | null
   /** Entries sorted by name. */
   list(directory: string): readonly DirectoryEntry[]

@@ -1,4 +1,4 @@
-// How a socket reads into buffers of its owner.
+// Types for reading from a socket into caller-owned buffers.
 /** Where the bytes of a socket go, instead of a fresh buffer of 64 KiB for each read. */
 export interface ReadInto {
   buffer(): Uint8Array

@@ -1,4 +1,4 @@
-// Decodes text files and input from users, whatever Unicode encoding they were saved in. What is no text is refused
+// Decodes text files and input from users, whatever Unicode encoding they were saved in. Binary data is rejected
 // with the place and a way out. The broker's own files are plain UTF-8.
 type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be' | 'utf-32le' | 'utf-32be'
 
@@ -16,7 +16,7 @@ const MARKS: readonly Mark[] = [
   { encoding: 'utf-16be', bytes: [0xfe, 0xff] }
 ]
 const NO_MARK: Mark = { encoding: 'utf-8', bytes: [] }
-/** Of the code units of a UTF-16 text without a mark, the share that must be plain Latin characters. */
+/** Minimum fraction of Latin code units at which text without a BOM is detected as UTF-16. */
 const LATIN_SHARE_MIN = 0.25
 const EMPTY = new Uint8Array(0)
 

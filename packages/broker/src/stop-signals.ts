@@ -1,4 +1,4 @@
-// Handles the signals that stop a broker: the first stops it cleanly, a second one at once.
+// Handles shutdown signals: the first starts a graceful shutdown, and a second exits immediately.
 import type { Clock } from '@streambus/base'
 
 /** One Ctrl-C under npm arrives twice: from the terminal and, milliseconds later, from npm. */

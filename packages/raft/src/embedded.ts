@@ -1,4 +1,4 @@
-// For a program that has its own clock, network and way to start: the algorithm, its driver and its storage.
+// Entry point for a host with its own clock, network and startup: exports the core, its driver and its storage.
 export type { Member, Membership, NodeId, Position } from './core/entry.ts'
 export type { MembershipChange } from './core/membership.ts'
 export type { Role, StoredState } from './core/raft.ts'

@@ -1,4 +1,4 @@
-// The error that a proposal, a read or a change of members ends with.
+// The error of a failed proposal, read or membership change.
 import type { Refusal } from './core/raft.ts'
 
 /**

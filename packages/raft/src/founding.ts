@@ -1,4 +1,4 @@
-// How a cluster begins: the first of its founders finds out who the others are, and nobody can begin it twice.
+// Cluster bootstrap: the first initial voter discovers the others, and the cluster can be created only once.
 import type { Clock } from '@streambus/base'
 import type { Member } from './core/entry.ts'
 import type { Welcome } from './transport/handshake.ts'

@@ -1,4 +1,4 @@
-// For a program that drives its node itself: the messages between nodes over TCP.
+// Entry point for a host that drives its own node: exports the TCP transport.
 export type { Welcome } from './transport/handshake.ts'
 export { greet, whoIsAt } from './transport/meet.ts'
 export {

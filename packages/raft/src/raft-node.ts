@@ -1,4 +1,4 @@
-// A member of a cluster as a program uses it.
+// The public API of a Raft node.
 import type { Clock } from '@streambus/base'
 import type { Member, NodeId } from './core/entry.ts'
 import type { MembershipChange } from './core/membership.ts'

@@ -1,4 +1,4 @@
-// Starts a member of a cluster: real clock, disk and sockets, put together.
+// Starts a Raft node with the real clock, disk and sockets.
 import { type Clock, type Disk, makeDurableDirectory, type Prng } from '@streambus/base'
 import { nodeClock, nodeDisk, nodePrng } from '@streambus/base/node'
 import type { RaftLimits } from './core/options.ts'

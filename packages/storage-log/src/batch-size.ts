@@ -1,4 +1,4 @@
-// Refuses batches that are too large for a log.
+// Rejects batches that are too large for a log.
 import type { LogConfig } from './config.ts'
 import { AppendRefused } from './errors.ts'
 import type { AppendOrigin } from './log-options.ts'

@@ -1,4 +1,4 @@
-// Makes the first files of a new log durable before it is opened, so that thousands of new logs wait side by side.
+// Makes the first files of a new log durable before it is opened, so that many new logs can fsync concurrently.
 import { type Disk, type DiskWork, syncedDirectory, syncedFile } from '@streambus/base'
 import { logFileName } from './file-names.ts'
 

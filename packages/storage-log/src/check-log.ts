@@ -1,4 +1,4 @@
-// Checks and syncs a log after an unclean stop, so that opening it afterwards is quick. It may run in another thread;
+// Checks and fsyncs a log after a crash, so that opening it afterwards is quick. It may run in another thread;
 // nobody else may use the log meanwhile.
 import { DiskError } from '@streambus/base'
 import { isShortage } from './errors.ts'

@@ -24,9 +24,9 @@ const GAP_MAX = 2 ** 31 - 1
 export interface RunLimits {
   /** Where the log ends that they are for. */
   readonly endOffset: number
-  /** Of the leader that has sent the bytes: nothing in its log is newer. */
+  /** Epoch of the leader that sent the bytes; no batch in its log is newer. */
   readonly leaderEpoch: number
-  /** Of the last batch before. */
+  /** Leader epoch of the preceding batch. */
   readonly latestEpoch: number
   /** A run takes no more, unless its first batch does. */
   readonly bytesMax: number

@@ -11,7 +11,7 @@ export type AppendOrigin = 'client' | 'coordinator' | 'replica' | 'raft'
 export interface AppendOptions {
   readonly leaderEpoch: number
   readonly origin: AppendOrigin
-  /** Of a transactional batch: see `transactionOf`. Without it nobody checks that its transaction is known. */
+  /** Admission of a transactional batch: see `transactionOf`. Without it, the batch's transaction is not verified. */
   readonly admission?: number
 }
 
@@ -44,7 +44,7 @@ export interface ReadResult {
   readonly buffer: Buffer | null
   /** All of the batches, read piece by piece; null when `buffer` holds them. */
   readonly late: ByteSource | null
-  /** Of all batches. */
+  /** Total size of all batches. */
   readonly bytes: number
   /** Where to read on. */
   readonly nextOffset: number
@@ -88,7 +88,7 @@ export interface LogOptions {
   readonly storesLostRanges?: boolean
   /** Buffers for reads. Default: a fresh one per read. */
   readonly buffers?: ReadBufferPool
-  /** Of the log directory. Default: each sync is one of the log's own file. */
+  /** The log directory's journal. Default: each flush fsyncs the log's own file. */
   readonly journal?: Journal
   /** The files of all logs, so that many partitions do not exhaust the descriptors. Default: 64 for this log. */
   readonly openFiles?: OpenFiles

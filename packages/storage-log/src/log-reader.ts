@@ -22,7 +22,7 @@ export class LogReader implements ReadHost {
   readonly pool: ReadBufferPool
   /** Null: nobody wants to know of damage, and readers check what they get. */
   #check: { readonly of: ReadCheck; readonly onDamage: DamageListener } | null = null
-  /** Of the last read. */
+  /** The segment of the last read. */
   #lastIn: Segment | null = null
   #lastPosition = 0
 
@@ -61,7 +61,7 @@ export class LogReader implements ReadHost {
     return this.attempt(() => this.#bytesBetween(fromOffset, untilOffset))
   }
 
-  /** Of a read that was promised earlier. */
+  /** Runs a deferred read. */
   readLater(read: () => number): void {
     const startedMs = this.#clock.monotonicMs()
     this.#probe.readBytes(this.attempt(read), this.#clock.monotonicMs() - startedMs)

@@ -39,7 +39,7 @@ export class LogStart {
   /** What the file says, as far as it is above `offset`, and what it will say after a power cut at least. */
   #stored: number
   #durable: number
-  /** Of the temporary files of `store`: several may be under way. */
+  /** Numbers the temporary files of `store`, because several calls may be in flight. */
   #storeCount = 0
   /** Counts what ends every `store` that is under way. */
   #resetCount = 0

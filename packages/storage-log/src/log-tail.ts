@@ -1,4 +1,4 @@
-// The end of a log: where batches are written, and what a disk error there costs.
+// The tail of a log: appends batches, and handles disk errors during writes.
 import { type Clock, DiskError } from '@streambus/base'
 import {
   type BatchSummary,
@@ -20,7 +20,7 @@ import type { TransactionMarker } from './producer/producer-state.ts'
 import { MAX_RELATIVE_OFFSET, RollPolicy } from './roll-policy.ts'
 import { StoredBatch } from './segment/stored-batch.ts'
 
-/** Of a transaction: where it began, −1 when its beginning is not known, and where its marker is. */
+/** Receives a transaction's first offset (−1 if unknown) and the offset of its marker. */
 export type MarkerListener = (firstOffset: number, markerOffset: number) => void
 
 /** Where a log grows. Whatever changes its files goes through `guarded`, so that no disk error is overlooked. */

@@ -177,7 +177,7 @@ export class Log {
     readonly firstOffset: number
     readonly admission: number
     readonly producerEpoch: number
-    /** Of its last marker, or −1. */
+    /** Coordinator epoch of the producer's last marker, or −1. */
     readonly coordinatorEpoch: number
   } {
     const entry = this.#layout.producers.get(producerId)

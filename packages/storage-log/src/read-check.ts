@@ -58,7 +58,7 @@ export class ReadCheck {
     this.#checked = new WeakMap(found as [Segment, Checked][])
   }
 
-  /** Of whole batches in `segment`. Null: they are what was written. Throws DiskError. */
+  /** Verifies whole batches in `segment`. Returns null if they are intact. Throws DiskError. */
   damageIn(segment: Segment, position: number, end: number): LogCorrupt | null {
     this.#renew()
     const checked = this.#checked.get(segment)

@@ -17,7 +17,7 @@ function messageOf(what: string, code: string, why = meaningOf(code)): string {
   return why === null ? `${what}: ${code}` : `${what}: ${code}: ${why}`
 }
 
-/** Of the codes that whoever runs the broker can do something about. */
+/** Explains the error codes that an operator can act on. */
 function meaningOf(code: string): string | null {
   if (code === 'ENOSPC') return 'the disk is full'
   if (code === 'EDQUOT') return `the disk quota of ${userName()} is exceeded`
@@ -34,7 +34,7 @@ function attempt<T>(operation: string, path: string, run: () => T): T {
   }
 }
 
-/** Of a level whose parent is there. */
+/** Explains why mkdir failed although the parent directory exists. */
 function whyNoDirectory(path: string, code: string): string | null {
   if (code === 'ENOENT') return 'its parent exists, but a directory cannot be created in it'
   if (code === 'EACCES') return `${userName()} may not write to ${dirname(path)}`

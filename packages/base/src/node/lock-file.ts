@@ -1,4 +1,4 @@
-// Takes an exclusive lock on a file, which the kernel releases when the process ends.
+// Takes an exclusive lock on a file, which the kernel releases when the process exits.
 import fs from 'node:fs'
 import type { DatabaseSync } from 'node:sqlite'
 import { DiskError } from '../disk.ts'

@@ -6,7 +6,7 @@ import os from 'node:os'
 export interface System {
   /** The text of a small file of /proc or /sys; null where there is none, or it may not be read. */
   read(path: string): string | null
-  /** Of the machine. */
+  /** Total memory of the machine. */
   readonly memoryBytes: number
   readonly processors: number
 }

@@ -1,4 +1,4 @@
-// Compresses admin responses with gzip, once for all clients that ask for the same text.
+// Compresses admin responses with gzip, once for all clients that request the same text.
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { setImmediate as nextTurn } from 'node:timers/promises'

@@ -6,7 +6,7 @@ import { type AdminResponse, failure } from './route.ts'
 
 /** Values of each parameter: every one is compared with every name. */
 const VALUES_MAX = 100
-/** Of a value in a message. */
+/** Maximum length of a value quoted in an error message. */
 const SHOWN_MAX = 100
 
 const PARAMETERS = ['family', 'topic', 'group'] as const

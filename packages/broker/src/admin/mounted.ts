@@ -1,4 +1,4 @@
-// An API beside the admin routes, with paths, methods and errors of its own: the schema registry's, the console's.
+// Mounts an API with its own paths, methods and errors on the admin port: the schema registry or the console.
 import type { IncomingMessage } from 'node:http'
 import type { Caller } from '../observability/audit-events.ts'
 import type { HttpAccess } from '../security/acl/http-access.ts'

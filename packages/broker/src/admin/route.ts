@@ -77,7 +77,7 @@ export function timestamp(wallMs: number): string {
   return `${new Date(wallMs).toISOString().slice(0, 19)}Z`
 }
 
-/** Of a parameter such as `?verbose=1`. */
+/** Whether a query flag such as `?verbose=1` is set. */
 export function isAsked(flag: string | null): boolean {
   return flag !== null && flag !== '0' && flag !== 'false'
 }

@@ -1,4 +1,4 @@
-// Lets clients of an HTTP server in through TLS, and those without it as they are, on the same port.
+// Accepts both TLS and plaintext connections on one port of an HTTP server.
 import type { Server } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Clock } from '@streambus/base'

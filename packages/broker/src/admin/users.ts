@@ -1,4 +1,4 @@
-// Lets users of the broker into the admin port, each with a role.
+// Authenticates broker users on the admin port and assigns their roles.
 import { createHash } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import type { Clock } from '@streambus/base'
@@ -12,7 +12,7 @@ export type Role = (typeof ROLES)[number]
 /** Who has shown a password is known for so long: checking it takes milliseconds. */
 const KNOWN_MS = 60_000
 const KNOWN_MAX = 1_000
-/** Of one address, in a minute. */
+/** Maximum failed logins per address and minute. */
 const FAILURES_MAX = 10
 const FAILURES_MS = 60_000
 const ADDRESSES_MAX = 10_000

@@ -1,4 +1,4 @@
-// Reads where the port for other brokers is, and whom a new broker asks, from our settings or from Kafka's.
+// Resolves the inter-broker listener and the seed brokers from StreamBus or Kafka settings.
 import { type Address, type ListenerAddress, type Protocol, parseAddress } from './listeners.ts'
 import type { ConfigValues, SettingName } from './schema.ts'
 
@@ -33,7 +33,7 @@ export interface ClusterInput {
   readonly controller: ListenerAddress | null
   /** Names a controller listener with TLS or SASL; null: there is none. */
   readonly securedController: string | null
-  /** Of the other listeners. */
+  /** Ports used by the other listeners. */
   readonly portsTaken: readonly number[]
   readonly willHaveClusterCa: boolean
 }

@@ -1,4 +1,4 @@
-// Settings that a consumer group can have of its own, in place of the broker's settings (KIP-848).
+// Per-group overrides of the broker's consumer group settings (KIP-848).
 import { type ConfigValues, SETTINGS, type SettingName } from './schema.ts'
 import { didYouMean } from './suggest.ts'
 

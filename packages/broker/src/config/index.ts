@@ -1,4 +1,4 @@
-/** What others may read of settings without loading a broker. */
+/** The configuration API that can be imported without loading the broker. */
 
 export { type JaasEntry, parseJaas } from '../security/sasl/jaas.ts'
 export { ConfigErrors } from './errors.ts'

@@ -1,4 +1,4 @@
-// Kafka settings that this broker does not have, and which of them it must refuse rather than ignore. From Apache
+// Kafka settings that this broker does not have, and which of them it must reject rather than ignore. From Apache
 // Kafka 3.9 to 4.3, because people bring their `server.properties`.
 import { splitPrefix } from './listener-settings.ts'
 

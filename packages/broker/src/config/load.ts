@@ -264,8 +264,7 @@ function checkTracing(values: ConfigValues, problems: string[]): void {
   }
   if (values['metrics.enabled'] || endpoint === '') return
   problems.push(
-    `tracing.otlp.endpoint is "${endpoint}", but tracing requires metrics.enabled=true: remove one of the two ` +
-      'settings'
+    `tracing.otlp.endpoint is "${endpoint}", but tracing requires metrics.enabled=true: remove one of the two settings`
   )
 }
 

@@ -68,7 +68,7 @@ const SINGLE = /\[\^?\]?(?:\\.|[^\]\\])*\]|\\./sy
 function expandedLength(text: string): number {
   const outer: number[] = []
   let total = 0
-  /** Of what a repetition would repeat. */
+  /** Size of the last atom, which a following repetition would multiply. */
   let last = 0
   for (let at = 0; at < text.length; ) {
     REPETITION.lastIndex = SINGLE.lastIndex = at

@@ -1,4 +1,4 @@
-// Replaces `~` in paths from the settings, and refuses paths that were clearly written by mistake.
+// Expands `~` in paths from the settings, and rejects paths that are clearly mistyped.
 export interface Place {
   /** The user's home directory, where it is known. */
   readonly home: string | undefined

@@ -1,4 +1,4 @@
-/** Every setting as a page of documentation shows it: of the broker by subject, of topics, and of groups. */
+/** The data of the settings reference: broker settings by subject, topic settings and group settings. */
 import { OWN_GROUP_SETTING_NAMES, OWN_GROUP_SETTINGS } from './group.ts'
 import { SETTINGS } from './schema.ts'
 import type { Setting, SettingKind } from './setting.ts'

@@ -42,7 +42,7 @@ const ELSEWHERE: ReadonlyMap<string, string> = new Map([
 ])
 
 interface Rules {
-  /** Of several entries for one setting the last counts; otherwise that is a mistake. */
+  /** Whether the last of several entries for one setting wins; otherwise a duplicate is an error. */
   readonly isLastInForce: boolean
   /** What to say of a name that is none. */
   readonly unknown?: (entry: Entry) => string

@@ -1,4 +1,4 @@
-// Brings a setting that a client has changed into its standard spelling before it is stored.
+// Normalizes the value of a dynamic setting before it is stored.
 import { isSettingName, SETTINGS } from './schema.ts'
 import type { Setting } from './setting.ts'
 import { isTopicSettingName, TOPIC_SETTINGS } from './topic-schema.ts'

@@ -18,7 +18,7 @@ export interface TopicSettings {
   readonly flushPolicy: 'synced' | 'os'
   readonly compressionType: 'producer' | CodecName
   readonly maxMessageBytes: number
-  /** Of a batch, when decompressed. */
+  /** Maximum decompressed size of a batch. */
   readonly unpackedBytesMax: number
   readonly isCompacted: boolean
   readonly messageTimestampType: TimestampType

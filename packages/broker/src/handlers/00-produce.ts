@@ -38,11 +38,11 @@ import { beginsTransaction, type StartedTransactions, TransactionStart } from '.
 
 const TIMEOUT_MS_MAX = 300_000
 
-/** Of each turn of the event loop, for a request that names many partitions. */
+/** Time budget per event loop turn, for a request with many partitions. */
 const TURN_MS = 5
 /** So many are appended between two looks at the clock. */
 const PARTITIONS_PER_LOOK = 32
-/** Of the records that wait for the next turn, as copies: what is beyond is appended at once. */
+/** Maximum bytes of records copied to wait for the next turn; any excess is appended immediately. */
 const POSTPONED_BYTES_MAX = 8 * 1024 * 1024
 const LEADERS_SINCE = 10
 const ABORTABLE_SINCE = 11

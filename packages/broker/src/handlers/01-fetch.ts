@@ -26,7 +26,7 @@ import { LateRecords } from './late-records.ts'
 import type { StorageErrorListener } from './storage-error.ts'
 
 const WAIT_MS_MAX = 300_000
-/** Of each turn of the event loop, for a request that names many partitions. */
+/** Time budget per event loop turn, for a request with many partitions. */
 const TURN_MS = 5
 /** So many are read between two looks at the clock. */
 const PARTITIONS_PER_LOOK = 32
@@ -343,7 +343,7 @@ class FetchCall implements FetchWatcher {
     })
   }
 
-  /** Of the first batch, in ms; −1 when it has no timestamps. */
+  /** Age of the first batch, in ms; −1 if it has no timestamps. */
   #ageOf(records: Buffer): number {
     const timestampMs = readMaxTimestamp(records, 0)
     return timestampMs < 0 ? -1 : this.#dependencies.clock.wallMs() - timestampMs

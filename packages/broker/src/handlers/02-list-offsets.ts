@@ -33,7 +33,7 @@ const OFFSET_NOT_AVAILABLE_SINCE = 5
 const STARTS: ReadonlySet<number> = new Set([EARLIEST, EARLIEST_LOCAL, LATEST_TIERED, EARLIEST_PENDING_UPLOAD])
 /** Below the patience of every client, and how long those wait that cannot say it. */
 const WAIT_MS_MAX = 5_000
-/** Of each turn of the event loop, for a request that names many partitions. */
+/** Time budget per event loop turn, for a request with many partitions. */
 const TURN_MS = 5
 /** So many are answered between two looks at the clock. */
 const PARTITIONS_PER_LOOK = 32

@@ -1,4 +1,4 @@
-// Handles SaslHandshake v0–1: the client chooses how it authenticates. After v0 its tokens come without headers, after
+// Handles SaslHandshake v0–1: the client selects a SASL mechanism. After v0 its tokens come without headers, after
 // v1 in SaslAuthenticate requests (KIP-152).
 import { Errors, type SaslHandshakeRequest, type SaslHandshakeResponse, saslHandshakeApi } from '@streambus/protocol'
 import type { Handler } from './handler.ts'

@@ -1,4 +1,4 @@
-// Handles InitProducerId v0–5: gives producers their ids. With a transactional id it fences whoever had that before.
+// Handles InitProducerId v0–5: gives producers their ids. With a transactional id it fences the previous producer.
 // v3: a producer that goes on names its id and epoch (KIP-360). v4: PRODUCER_FENCED instead of
 // INVALID_PRODUCER_EPOCH.
 import { Errors, type InitProducerIdRequest, type InitProducerIdResponse, initProducerIdApi } from '@streambus/protocol'

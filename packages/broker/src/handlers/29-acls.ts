@@ -1,4 +1,4 @@
-// Handles DescribeAcls, CreateAcls and DeleteAcls v1–3: shows and changes access rules. Without an authorizer there is
+// Handles DescribeAcls, CreateAcls and DeleteAcls v1–3: shows and changes ACLs. Without an authorizer there is
 // no access control: MirrorMaker 2 then leaves rules alone, and user interfaces hide them.
 import {
   type CreateAclsRequest,

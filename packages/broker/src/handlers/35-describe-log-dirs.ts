@@ -15,7 +15,7 @@ export interface LogDirView {
   readonly path: string
   /** Not zero: the directory cannot be used. */
   readonly errorCode: number
-  /** Of the volume; −1: not known. */
+  /** Size of the volume; −1 if unknown. */
   readonly totalBytes: number
   readonly usableBytes: number
   readonly partitions: readonly LogDirPartition[]

@@ -1,4 +1,4 @@
-// Handles ElectLeaders v0–2: lets the preferred replicas lead, or anybody where nobody leads.
+// Handles ElectLeaders v0–2: runs preferred or unclean leader elections.
 import {
   type ElectLeadersRequest,
   type ElectLeadersResponse,

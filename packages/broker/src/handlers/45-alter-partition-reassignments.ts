@@ -1,4 +1,4 @@
-// Handles AlterPartitionReassignments v0–1: moves partitions to other brokers, or back.
+// Handles AlterPartitionReassignments v0–1: starts or cancels partition reassignments.
 import {
   type AlterPartitionReassignmentsRequest,
   type AlterPartitionReassignmentsResponse,
@@ -25,9 +25,7 @@ export function alterPartitionReassignmentsHandler({
     if (partition === undefined || replicas === null) return null
     const count = originalReplicas(partition).length
     if (replicas.length === count) return null
-    const errorMessage =
-      `the reassignment would change the replication factor from ${count} to ${replicas.length}, which the ` +
-      'request does not allow'
+    const errorMessage = `the reassignment would change the replication factor from ${count} to ${replicas.length}, which the request does not allow`
     return { errorCode: Errors.INVALID_REPLICATION_FACTOR.code, errorMessage }
   }
   return {

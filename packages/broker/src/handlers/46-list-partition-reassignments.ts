@@ -1,4 +1,4 @@
-// Handles ListPartitionReassignments v0: the partitions that are moving, and where to.
+// Handles ListPartitionReassignments v0: lists the reassignments in progress.
 import {
   Errors,
   type ListPartitionReassignmentsRequest,

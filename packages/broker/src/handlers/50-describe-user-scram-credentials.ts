@@ -1,4 +1,4 @@
-// Handles DescribeUserScramCredentials v0 (KIP-554): who has a password for which mechanism. Nothing of it is shown.
+// Handles DescribeUserScramCredentials v0 (KIP-554): lists users and their mechanisms, but never their credentials.
 import {
   type DescribeUserScramCredentialsRequest,
   type DescribeUserScramCredentialsResponse,

@@ -1,4 +1,4 @@
-// Handles DescribeQuorum v0–2: who agrees on the metadata, and how far each of them is.
+// Handles DescribeQuorum v0–2: shows the members of the metadata quorum and their log end offsets.
 import {
   type DescribeQuorumRequest,
   type DescribeQuorumResponse,

@@ -1,4 +1,4 @@
-// Handles UnregisterBroker v0: takes a broker out of the cluster for good.
+// Handles UnregisterBroker v0: permanently removes a broker from the cluster.
 import {
   Errors,
   type UnregisterBrokerRequest,

@@ -15,7 +15,7 @@ import type { Handler } from './handler.ts'
 import { encodedInTurns } from './one-by-one.ts'
 import { transactionErrorOf } from './transaction-error.ts'
 
-/** Of each turn of the event loop: a pattern may take half a millisecond for one id. */
+/** Time budget per event loop turn: matching a pattern can take half a millisecond per id. */
 const TURN_MS = 5
 
 export function listTransactionsHandler({

@@ -50,7 +50,7 @@ export function consumerGroupDescribeHandler({
   }
 }
 
-/** Of what its members have and are to have. */
+/** Whether the client may describe every topic in the members' current and target assignments. */
 function seesTopicsOf({ members }: GroupAnswer, access: Access): boolean {
   if (access === OPEN_ACCESS) return true
   return members.every(({ assignment, targetAssignment }) =>

@@ -1,4 +1,4 @@
-// Handles AddRaftVoter v0–1 and RemoveRaftVoter v0: who has a vote on the metadata (KIP-853).
+// Handles AddRaftVoter v0–1 and RemoveRaftVoter v0: changes the voters of the metadata quorum (KIP-853).
 import {
   type AddRaftVoterRequest,
   type AddRaftVoterResponse,

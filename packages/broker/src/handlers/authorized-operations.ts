@@ -1,4 +1,4 @@
-// The operations that clients are told they may perform on clusters, topics and groups.
+// Computes the authorized operations that responses report for clusters, topics and groups.
 import { type Access, OPEN_ACCESS } from '../security/access.ts'
 import { CLUSTER_NAME, OPERATION_CODES, type Operation } from '../security/acl/terms.ts'
 

@@ -1,9 +1,9 @@
-// Finds the address under which a client reaches a broker: that of the listener to which the client has connected.
+// Finds a broker's advertised address for the listener that the client connected to.
 import type { BrokerInfo, Endpoint, MetadataImage } from '../metadata/image.ts'
 import type { Session } from '../security/session.ts'
 
 export interface Teller {
-  /** Of this broker. */
+  /** This broker's node id. */
   readonly nodeId: number
   readonly image: Pick<MetadataImage, 'brokers'>
 }

@@ -1,4 +1,4 @@
-// Decides what a request to alter settings means for a resource, by the settings that it has when its turn comes.
+// Computes the effect of a config change from the resource's settings at the time the change is applied.
 import { Errors } from '@streambus/protocol'
 import type { DescribedSetting } from '../config/describe.ts'
 import { storedText } from '../config/stored-text.ts'

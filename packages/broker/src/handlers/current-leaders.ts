@@ -1,4 +1,4 @@
-// Tells clients that have asked the wrong broker who leads instead, so that they need not ask for it (KIP-951).
+// Adds the current leader to responses from a non-leader, which saves the client a Metadata request (KIP-951).
 import type { Clock } from '@streambus/base'
 import { Errors } from '@streambus/protocol'
 import type { MetadataImage } from '../metadata/image.ts'
@@ -43,7 +43,7 @@ export function whenHeard<T extends { readonly nodeEndpoints?: readonly unknown[
   return new Promise(resolve => void clock.after(HEARD_MS, () => resolve(answer)))
 }
 
-/** Of each broker that `tell` was given as a leader, the address; none where nobody has to be told anything. */
+/** Returns the address of each broker that `tell` received as a leader; nothing if no client needs redirecting. */
 export type TellLeaders = (topics: readonly Partitions[], session: Session) => NodeEndpoint[]
 
 export function tellLeaders(image: Pick<MetadataImage, 'brokers' | 'topicByName' | 'topicById'>, ownId: number) {

@@ -1,4 +1,4 @@
-// The features that clients and tools see, and the levels of them that this broker has.
+// The feature flags that clients and tools see, and the levels that this broker supports.
 import { LATEST_VERSION, metadataLevelOf } from '../inter-broker/table.ts'
 
 /** A part of the protocol that a cluster as a whole uses at one level, or not at all (KIP-584). */

@@ -21,7 +21,7 @@ export interface RequestContext {
   mayChange(partitionCount: number, isErrorKnown: boolean): boolean
   /** The most bytes of records that the client's quota lets it have at once. */
   readonly fetchBytesMax: number
-  /** Of an answer's records, how much may be read into memory now. The rest is read while the answer leaves. */
+  /** Bytes of a response's records that may be read into memory now. The rest is read while the response is sent. */
   readonly bytesAtOnce: number
   /** Set by a handler that waited for something: whether it came, or time was up. */
   waitResult: WaitResult | null
@@ -30,7 +30,7 @@ export interface RequestContext {
    * once.
    */
   unpark(): void
-  /** Of a pipelined handler: later requests of this connection must wait for this one all the same. */
+  /** Makes the connection's later requests wait for this one, although the handler is pipelined. */
   holdBack(): void
   /** The connection ends when the answer has left. `detail` is for the log. */
   endConnection(detail: string): void

@@ -1,4 +1,4 @@
-// Reads which offsets a request commits, and prepares its answer: for OffsetCommit and TxnOffsetCommit.
+// Parses the offsets and builds the response for OffsetCommit and TxnOffsetCommit.
 import {
   type ErrorName,
   Errors,
@@ -14,7 +14,7 @@ type TopicRequest = OffsetCommitRequest['topics'][number]
 type TopicAnswer = Input<OffsetCommitResponse>['topics'][number]
 
 export interface AskedCommits {
-  /** Of the partitions that exist, and that the client may read. */
+  /** Commits for the partitions that exist and that the client may read. */
   readonly commits: readonly Commit[]
   /** With the errors of all others. */
   readonly topics: readonly TopicAnswer[]

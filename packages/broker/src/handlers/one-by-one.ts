@@ -4,7 +4,7 @@ import { encodeResponseBody, type Input, type MessageCodec } from '@streambus/pr
 import { runSliced, slicedResult, turnKeeper } from '../scheduling/time-slices.ts'
 import { Encoded } from './handler.ts'
 
-/** Of each turn of the event loop. */
+/** Time budget per event loop turn. */
 const TURN_MS = 5
 
 /** `ask` for every item, in order, each when the one before it is answered: the controller does no two at once. */

@@ -1,4 +1,4 @@
-// Puts answers about single partitions into the form that responses have: by topic, with code and message.
+// Groups per-partition results by topic for a response, with their error codes and messages.
 import { type ErrorName, Errors } from '@streambus/protocol'
 
 export interface PartitionAnswer {

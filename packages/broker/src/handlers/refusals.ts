@@ -1,4 +1,4 @@
-// Refusals that several requests have for their topics.
+// Per-topic errors that several handlers share.
 import { Errors } from '@streambus/protocol'
 import type { Refusal } from '../controller/controller.ts'
 

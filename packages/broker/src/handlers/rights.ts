@@ -1,4 +1,4 @@
-// What a client needs the right to do for each API: the table that tests and the manual go by.
+// The table of the ACL permissions that each API requires, used by the tests and the manual.
 import type { Operation, ResourceType } from '../security/acl/terms.ts'
 
 export type Right = `${Operation} ${ResourceType}`

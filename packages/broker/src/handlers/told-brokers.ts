@@ -1,4 +1,4 @@
-// The brokers that clients are told of.
+// Selects the brokers that are advertised to clients.
 import type { Clock } from '@streambus/base'
 import type { Commands } from '../controller/controller.ts'
 import type { MetadataImage, RegisteredBroker } from '../metadata/image.ts'
@@ -18,7 +18,7 @@ const ASK_EACH: ReadonlySet<string> = new Set(['apache-kafka-java', 'streambus']
 export class ToldBrokers {
   readonly #image: Pick<MetadataImage, 'brokers'>
   readonly #clock: Pick<Clock, 'monotonicMs'>
-  /** Of each that was there since this one has started: when it went; null: it is there. */
+  /** For each broker seen live since this one started: when it went down, or null while it is live. */
   readonly #wentMs = new Map<number, number | null>()
 
   constructor(controller: Pick<Commands, 'image' | 'onImage'>, clock: Pick<Clock, 'monotonicMs'>) {

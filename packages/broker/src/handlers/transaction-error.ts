@@ -1,4 +1,4 @@
-// Chooses the error code that a transactional producer gets when its coordinator refuses a request.
+// Chooses the error code that a transactional producer gets when its coordinator rejects a request.
 import type { ErrorName } from '@streambus/protocol'
 import { AppendRefused } from '@streambus/storage-log'
 import { ProposalRefused } from '../controller/metadata-stream.ts'

@@ -1,4 +1,4 @@
-// Tells the coordinator of a transaction in which partitions the records of one produce request begin it.
+// Adds the partitions of a produce request to its transaction at the coordinator.
 import { isTransactional, readBaseSequence, readProducerEpoch, readProducerId } from '@streambus/protocol/records'
 import { AppendRefused } from '@streambus/storage-log'
 import type { ProducerName } from '../coordinator/transaction/transaction.ts'
@@ -35,7 +35,7 @@ export async function admitted(admission: () => number, ask: () => Promise<void>
   }
 }
 
-/** Of one produce request. */
+/** Registers the partitions of one produce request with its transaction. */
 export class TransactionStart {
   readonly #transactions: StartedTransactions
   readonly #transactionalId: string

@@ -9,7 +9,7 @@ export interface ConnectionProbe {
   closed(reason: NetworkErrorReason | OrderlyEnd): void
   rejected(reason: RejectReason): void
   bytesIn(count: number): void
-  /** Of answers that the socket has taken whole. */
+  /** Bytes of responses that were completely written to the socket. */
   bytesOut(count: number): void
   /** A complete frame was taken off a socket. */
   requestFramed(): void

@@ -31,7 +31,7 @@ export interface ConnectionOptions {
   readonly probe: ConnectionProbe
   readonly scratch: Buffer
   readonly pool: BufferPool
-  /** Of requests. */
+  /** The memory budget for requests. */
   readonly budget: MemoryBudget
   readonly answerBudget: ResponseMemoryLimit
   readonly turns: Turns

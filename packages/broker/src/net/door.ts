@@ -1,4 +1,4 @@
-// Interface of what stands between an accepted socket and its first request: nothing, or a TLS handshake.
+// Interface for the step between accepting a socket and its first request: nothing, or a TLS handshake.
 import type net from 'node:net'
 import type { ReadInto } from '@streambus/base'
 

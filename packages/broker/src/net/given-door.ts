@@ -1,4 +1,4 @@
-// The door for connections that another port has accepted and has read from: what comes next is copied.
+// Adopts connections that another port has accepted and already read from; their further input is copied.
 import type net from 'node:net'
 import type { ReadInto } from '@streambus/base'
 import type { Door, Visitor } from './door.ts'

@@ -54,7 +54,7 @@ export interface ListenerOptions {
   readonly clock: Clock
   readonly requestClock: RequestClock
   readonly pool: BufferPool
-  /** Of requests. */
+  /** The memory budget for requests. */
   readonly budget: MemoryBudget
   readonly answerBudget: ResponseMemoryLimit
   /** One for all listeners of the process. */

@@ -93,7 +93,7 @@ export class Outbox implements AnswerHolder {
   readonly owner: OutboxOwner
   readonly #options: OutboxOptions
   readonly #pending: PendingAnswer[] = []
-  /** Of answers that are ready and not in the socket, sources included. */
+  /** Bytes of responses that are ready but not yet written to the socket, including byte sources. */
   #readyBytes = 0
   /** What the budget knows of. */
   #heldBytes = 0

@@ -21,7 +21,7 @@ export interface PieceWriterOptions {
 export class PieceWriter {
   readonly #options: PieceWriterOptions
   #next = 0
-  /** Of the source that is next. */
+  /** Bytes already written from the next source. */
   #givenBytes = 0
   #writtenMs = 0
   #sliceBeganMs = 0

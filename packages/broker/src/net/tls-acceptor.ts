@@ -1,4 +1,4 @@
-// The door of a listener that speaks TLS: its certificate, which may be replaced, and whom it lets in.
+// The TLS acceptor of a listener: holds its reloadable certificate and authenticates client certificates.
 import type { X509Certificate } from 'node:crypto'
 import { constants } from 'node:crypto'
 import type net from 'node:net'

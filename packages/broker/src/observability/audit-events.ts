@@ -1,4 +1,4 @@
-// Decides what goes into the audit log: refusals, changes that clients make, and on request who uses what.
+// Selects the audit events: denials, administrative changes and, optionally, allowed operations.
 import type { Clock } from '@streambus/base'
 import { errorByCode } from '@streambus/protocol'
 import type { MetadataImage } from '../metadata/image.ts'
@@ -23,10 +23,10 @@ const NAMED = { tellMax: 1_000, alikeMax: 1_000 }
 const ALLOWED = { tellMax: 10_000, alikeMax: 10_000 }
 /** Fields of requests that name something. Values of settings and passwords are in others. */
 const NAMES = /^(name|topic|topicNames|groupId|groupsNames|resourceName|principal|entityName|feature|transactionalId)$/
-/** Of one line. */
+/** Maximum number of change texts per line. */
 const TEXTS_MAX = 100
 const TEXT_LENGTH_MAX = 500
-/** Of one request or answer: looking at them takes about a millisecond. */
+/** Maximum number of objects inspected per request or response, which takes about a millisecond. */
 const OBJECTS_MAX = 1_000
 
 export interface AuditEventsOptions {
@@ -164,7 +164,7 @@ export class AuditEvents implements AccessProbe {
     this.#allowed.note('console_read', 'done', { common: caller, own: { topic: clientText(topic) }, id: {} })
   }
 
-  /** Of requests that change something. */
+  /** Returns the probe for requests that change something. */
   requests(apis: readonly { readonly key: number; readonly name: string }[], image: MetadataImage): RequestProbe {
     const context = { image, isShown: this.#options.isShown }
     const audited = new Map(
@@ -197,7 +197,7 @@ export class AuditEvents implements AccessProbe {
     for (const repetitions of [this.#strangers, this.#named, this.#allowed]) repetitions.flush()
   }
 
-  /** Of a long request several lines: whoever changes much must not be able to hide something in it. */
+  /** Writes several lines for a long request, so that a client cannot hide one change among many. */
   #requestEnded(track: RequestTrack, { api, words, what, wishes, isTrial }: Begun, answer: object | null): void {
     const { session, clientId, correlationId } = track
     const { principal, host, connectionId } = session

@@ -1,4 +1,4 @@
-// Says in words what a request to change something asks for, and which parts of it were refused. Never a secret.
+// Describes the changes in a request, and which were rejected, for the audit log. Never includes secrets.
 import {
   type AddRaftVoterRequest,
   type AlterClientQuotasRequest,

@@ -1,4 +1,4 @@
-// Interface between connections and the pipeline: one request and the place of its answer in the order of arrival.
+// Interface between connections and the pipeline: one request and its slot in the response order.
 import type { MessagePart } from '@streambus/protocol'
 import type { Session } from '../security/session.ts'
 

@@ -1,4 +1,4 @@
-// Takes each request through its stages: header, routing, decoding, handler, encoding and answer.
+// Takes each request through its stages: header, routing, decoding, handler, encoding and response.
 import { AssertionError } from '@streambus/base'
 import {
   DecodeError,

@@ -1,4 +1,4 @@
-// Answers tokens of clients from before Kafka 1.0, which come without a request around them.
+// Handles the raw SASL tokens of clients older than Kafka 1.0, which have no request header.
 import type { Authentication } from '../security/sasl/authentication.ts'
 import type { Exchange } from './exchange.ts'
 

@@ -14,7 +14,7 @@ export class RequestClock {
     this.#isTimed = isTimed
   }
 
-  /** Of the latest reading, in ms of the monotonic clock. */
+  /** The latest reading of the monotonic clock, in ms. */
   get latestMs(): number {
     return this.#latestMs
   }

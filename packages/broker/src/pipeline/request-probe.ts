@@ -26,7 +26,7 @@ export interface RequestTrack {
   readonly handledMs: number
   /** The part between `handledMs` and `readyMs` that a long poll waited on purpose. */
   readonly parkedMs: number
-  /** Of a handler that waited for something and knows. */
+  /** How the handler's wait ended, if it waited and reports it. */
   readonly waitResult: WaitResult | null
   /** The answer was ready. */
   readonly readyMs: number

@@ -1,4 +1,4 @@
-// Charges requests to the quotas of their clients, and puts into answers how long a client has to wait.
+// Charges requests to their clients' quotas, and sets the throttle time in responses.
 import { type AnyApi, fetchApi, type MessagePart, produceApi, type VersionRange } from '@streambus/protocol'
 import { type Answer, Encoded, Unanswered } from '../handlers/handler.ts'
 import type { Quotas } from '../security/quota/quotas.ts'

@@ -100,9 +100,7 @@ export class BatchChecks {
     this.#options.probe.batchChecked(topic, first === undefined)
     if (first === undefined) return
     const count = errors.length === ERRORS_MAX ? `${ERRORS_MAX} or more` : String(errors.length)
-    const message =
-      `${count} of its records do not match the schema that the topic requires; record ${first.index}: ` +
-      `${first.message}`
+    const message = `${count} of its records do not match the schema that the topic requires; record ${first.index}: ${first.message}`
     throw new BatchRefused(Errors.INVALID_RECORD, message, errors)
   }
 }

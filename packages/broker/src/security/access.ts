@@ -1,4 +1,4 @@
-// What request handlers ask about the rights of whoever sent a request.
+// The authorization interface that request handlers use for the principal of a request.
 import type { Operation, ResourceType } from './acl/terms.ts'
 
 /** The rights of one client. */

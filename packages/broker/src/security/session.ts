@@ -1,4 +1,4 @@
-// What the broker knows of a client connection, from its first request to its last.
+// The per-connection state that requests share.
 import type { Authentication } from './sasl/authentication.ts'
 
 /** What a client says it is (KIP-511). */
@@ -23,7 +23,7 @@ export interface Session {
   principal: string
   /** The broker of this cluster that it is; null and not there: a client. */
   readonly brokerId?: number | null
-  /** Of a listener that asks for one. */
+  /** The SASL state, if the listener requires authentication. */
   authentication?: Authentication | null
   /** Null until its client has said so. */
   software: ClientSoftware | null

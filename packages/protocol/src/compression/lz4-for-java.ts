@@ -1,4 +1,4 @@
-// Detects LZ4 frames that Kafka's Java clients cannot read, so that such batches are refused. Java consumers stop for
+// Detects LZ4 frames that Kafka's Java clients cannot read, so that such batches are rejected. Java consumers stop for
 // good at such a batch; librdkafka, our own readers and the `lz4` tool read all of them.
 import { isLz4Frame, isSkippableFrame, Lz4Flags } from './lz4-format.ts'
 

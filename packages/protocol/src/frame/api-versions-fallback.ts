@@ -1,4 +1,4 @@
-// Answers an ApiVersions request from a client that is newer than this package (KIP-511).
+// Responds to an ApiVersions request from a client that is newer than this package (KIP-511).
 import { Errors } from '../errors.ts'
 import { apiVersionsApi } from '../messages/18-api-versions.ts'
 import type { RequestHeader } from './request-frame.ts'

@@ -1,4 +1,4 @@
-// Cuts a stream of bytes into frames, for clients and tests; the broker uses net/frame-reader.ts.
+// Splits a stream of bytes into frames, for clients and tests; the broker uses net/frame-reader.ts.
 import { checkFrameLength, FRAME_LENGTH_BYTES } from './frame-length.ts'
 
 /** Chunks below this size are gathered, so that a peer sending single bytes cannot cost an object for each. */

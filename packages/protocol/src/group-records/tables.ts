@@ -76,7 +76,7 @@ export const classicGroupValue = message({
 })
 export type ClassicGroupValue = Message<typeof classicGroupValue>
 
-/** Of a group of the consumer protocol (KIP-848). The hash is only ever compared with one of ours, below 2^53. */
+/** The metadata of a consumer protocol group (KIP-848). The hash is only compared with ours, which are below 2^53. */
 export const consumerGroupValue = message({
   name: 'ConsumerGroupMetadataValue',
   versions: '0',

@@ -1,4 +1,4 @@
-// DescribeAcls: access rules that match a filter.
+// Tables of the DescribeAcls request and response.
 import { api, array, int8, int16, int32, type Message, message, string } from '../schema/index.ts'
 import { ACL_FILTER } from './acl-filter.ts'
 

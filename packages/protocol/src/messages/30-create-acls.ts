@@ -1,4 +1,4 @@
-// CreateAcls: new access rules, with an answer for each.
+// Tables of the CreateAcls request and response.
 import { api, array, int8, int16, int32, type Message, message, string } from '../schema/index.ts'
 
 export const createAclsRequest = message({

@@ -1,4 +1,4 @@
-// DeleteAcls: deletes the access rules that match filters, with an answer for each filter.
+// Tables of the DeleteAcls request and response.
 import { api, array, int8, int16, int32, type Message, message, string } from '../schema/index.ts'
 import { ACL_FILTER } from './acl-filter.ts'
 

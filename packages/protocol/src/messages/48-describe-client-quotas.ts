@@ -1,4 +1,4 @@
-// DescribeClientQuotas: the quotas of users and client ids that match a filter.
+// Tables of the DescribeClientQuotas request and response.
 import { api, array, boolean, float64, int8, int16, int32, type Message, message, string } from '../schema/index.ts'
 
 export const describeClientQuotasRequest = message({

@@ -1,4 +1,4 @@
-// AlterClientQuotas: sets and removes quotas of users and client ids, with an answer for each.
+// Tables of the AlterClientQuotas request and response.
 import { api, array, boolean, float64, int16, int32, type Message, message, string } from '../schema/index.ts'
 
 export const alterClientQuotasRequest = message({

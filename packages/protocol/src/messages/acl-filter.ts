@@ -1,4 +1,4 @@
-// What DescribeAcls and DeleteAcls name access rules by. Null matches any.
+// The ACL filter fields of DescribeAcls and DeleteAcls. Null matches any value.
 import { fields, int8, string } from '../schema/index.ts'
 
 export const ACL_FILTER = fields(

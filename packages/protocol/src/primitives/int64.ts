@@ -1,4 +1,4 @@
-// Reads and writes 64-bit integers as JavaScript numbers, and refuses those that do not fit exactly.
+// Reads and writes 64-bit integers as JavaScript numbers, and rejects those that do not fit exactly.
 import { DecodeError, EncodeError } from './codec-error.ts'
 
 /**

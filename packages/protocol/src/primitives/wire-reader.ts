@@ -15,7 +15,7 @@ export const TAGGED_FIELDS_MAX = OBJECTS_MAX
 const TAGGED_FIELD_BYTES_MIN = 2
 /** Kafka refuses longer strings in either encoding. */
 export const STRING_BYTES_MAX = 0x7fff
-/** Of U+FFFD, which stands for at least one byte. */
+/** UTF-8 length of U+FFFD, which replaces at least one byte. */
 const REPLACEMENT_BYTES = 3
 
 /**

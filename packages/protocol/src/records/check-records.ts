@@ -16,7 +16,9 @@ export interface RecordRules {
 const RECORD_ERRORS_MAX = 100
 /** −1 as it is written. */
 const NULL_LENGTH = 1
-/** Of a record that `#runPlain` looks at, up to its key: one byte is for the attributes, three for the offset. */
+/**
+ * Maximum bytes before the key in a record that `#runPlain` checks: one is for the attributes, three for the offset.
+ */
 const LENGTHS_BYTES_MAX = 10
 const KEY_MISSING = 'a compacted topic needs a key'
 

@@ -5,7 +5,7 @@ import { HEADER_BYTES, readRecordCount, readSizeInBytes } from './batch-header.t
 export class RecordCounter {
   readonly #header = Buffer.allocUnsafe(HEADER_BYTES)
   #headerBytes = 0
-  /** Of the batch that has begun, behind its header. */
+  /** Remaining bytes of the current batch after its header. */
   #bytesToSkip = 0
 
   /** Records of the batches whose header ends in `piece`. */

@@ -1,4 +1,4 @@
-// Computes the fewest bytes that a value can take, so that impossible array counts are refused early.
+// Computes the fewest bytes that a value can take, so that impossible array counts are rejected early.
 import type { PrimitiveKind, ValueType } from './field.ts'
 import { includesVersion } from './versions.ts'
 

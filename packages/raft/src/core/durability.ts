@@ -1,4 +1,4 @@
-// Which part of the vote and of the log has been handed out to be written, and which part is on the disk.
+// Tracks which parts of the vote and the log have been submitted for writing, and which are durable.
 import { assert } from '@streambus/base'
 import type { Entry, SnapshotInfo, VoteState } from './entry.ts'
 import type { RaftLog } from './log.ts'

@@ -1,4 +1,4 @@
-// Standing for election, and voting for others.
+// Leader election: campaigning and granting votes.
 import type { Prng } from '@streambus/base'
 import { isAtLeast, type NodeId, type Position } from './entry.ts'
 import { isVoter } from './membership.ts'

@@ -1,4 +1,4 @@
-// What the log holds: entries, their positions, and the members of the quorum.
+// Types for log entries, their positions, and the quorum membership.
 
 /**
  * One life of a member's disk. A node that lost its disk comes back under another id: it has forgotten its votes, and

@@ -1,4 +1,4 @@
-// What a node does with what its leader says.
+// The follower role: handles messages from the leader.
 import { assert } from '@streambus/base'
 import { type Entry, isAtLeast, type NodeId, type Position, type SnapshotInfo } from './entry.ts'
 import type { Append, Commit, Heartbeat, Message, SnapshotOffer } from './messages.ts'

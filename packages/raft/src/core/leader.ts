@@ -1,4 +1,4 @@
-// What a leader does: brings the others' logs up to its own, and commits what a majority has.
+// The leader role: replicates the log to followers, and commits entries stored on a majority.
 import { assert } from '@streambus/base'
 import { type Entry, entryBytes, type NodeId } from './entry.ts'
 import { isVoter } from './membership.ts'

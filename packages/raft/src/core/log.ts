@@ -1,4 +1,4 @@
-// The log in memory: everything behind the last snapshot, and some entries before it for followers that lag.
+// The in-memory log: all entries after the last snapshot, and some before it for lagging followers.
 import { assert } from '@streambus/base'
 import { type Entry, entryBytes, type Membership, type Position, type SnapshotInfo } from './entry.ts'
 import { MembershipHistory } from './membership.ts'

@@ -1,4 +1,4 @@
-// Everything that members say to each other. Messages may be lost, late, doubled and out of order.
+// The Raft message types. Messages may be lost, delayed, duplicated and reordered.
 import type { Entry, NodeId, Position, SnapshotInfo } from './entry.ts'
 
 /** To every voter before an election: would you vote for me? Nobody's term changes by it. */
@@ -46,7 +46,7 @@ export interface AppendResult {
   /** `accepted`: all up to `at` is durable there. `refused`: it lacks `previous`, and has at most what is up to it. */
   readonly outcome: 'accepted' | 'refused'
   readonly at: Position
-  /** Of the append that is refused; 0 when accepted. */
+  /** The previous index of the rejected append; 0 if it was accepted. */
   readonly previousIndex: number
   /** It has lost entries that it once confirmed: what the leader knows of it is void. */
   readonly isRecovering: boolean

@@ -10,7 +10,7 @@ export interface RaftLimits {
   /** Messages to one follower that it has not confirmed. */
   readonly inflightMessagesMax: number
   readonly inflightBytesMax: number
-  /** Of one proposal. */
+  /** Maximum size of one proposal. */
   readonly commandBytesMax: number
   /** Proposals that are not committed; further ones are refused until some are. */
   readonly uncommittedBytesMax: number

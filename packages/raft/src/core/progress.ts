@@ -1,4 +1,4 @@
-// What a leader knows of one follower, and how much it may send to it.
+// The leader's replication progress and flow control for one follower.
 import { assert } from '@streambus/base'
 import type { NodeId } from './entry.ts'
 import type { RaftLimits } from './options.ts'

@@ -1,4 +1,4 @@
-// Majorities.
+// Majority calculations.
 
 /** How many of `voterCount` are needed. */
 export function majorityOf(voterCount: number): number {

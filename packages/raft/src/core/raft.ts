@@ -62,7 +62,7 @@ export class Raft {
   readonly #follower: Follower
   #leader: Leader | null = null
   #appliedIndex: number
-  /** Of entries that the snapshot stands for, too. */
+  /** Bytes of retained entries, including those that the snapshot covers. */
   #keptBytes = 0
   #reads: ReadAnswer[] = []
   #wantedSnapshot: Ready['wantedSnapshot'] = null
@@ -130,7 +130,7 @@ export class Raft {
     return this.#state.snapshot
   }
 
-  /** Of the log behind the snapshot. */
+  /** Bytes of log entries after the snapshot. */
   get bytesSinceSnapshot(): number {
     return this.#state.log.sizeBytes - this.#keptBytes
   }

@@ -1,4 +1,4 @@
-// Reads that wait until their leader has proof that it still was the leader after they were asked for.
+// Linearizable reads (ReadIndex): each waits until the leader has confirmed its leadership after the request.
 
 export interface ReadAnswer {
   readonly id: number

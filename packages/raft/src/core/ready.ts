@@ -1,4 +1,4 @@
-// What the core wants done, and in which order.
+// The Ready type: the actions that the core requests from its driver, and their order.
 import type { Write } from './durability.ts'
 import type { Entry, NodeId, SnapshotInfo } from './entry.ts'
 import type { Message } from './messages.ts'

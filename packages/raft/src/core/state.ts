@@ -1,4 +1,4 @@
-// What every role shares: term, vote, log, commit index, and the messages that wait to leave.
+// State shared by all roles: term, vote, log, commit index and outgoing messages.
 import { assert } from '@streambus/base'
 import { Durability } from './durability.ts'
 import type { NodeId, Position, SnapshotInfo, VoteState } from './entry.ts'

@@ -1,4 +1,4 @@
-// Changes the members of a quorum, and tries again while an earlier change is under way.
+// Changes the quorum membership, and retries while an earlier change is in progress.
 import type { Clock } from '@streambus/base'
 import type { MembershipChange } from '../core/membership.ts'
 import type { Refusal } from '../core/raft.ts'

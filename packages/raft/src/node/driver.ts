@@ -1,4 +1,4 @@
-// Carries out what the core wants, in the order that safety needs; synchronous, without a clock.
+// Executes the core's Ready actions in the order that safety requires; synchronous, without a clock.
 import type { Prng } from '@streambus/base'
 import type { Entry, Membership, NodeId, SnapshotInfo } from '../core/entry.ts'
 import type { RaftLimits } from '../core/options.ts'
@@ -57,7 +57,7 @@ export class Driver<Result> {
   #isScheduled = false
   #isStopped = false
   #isSaving = false
-  /** Of the log, when the last snapshot found no room. */
+  /** The log size when the last snapshot failed for lack of disk space. */
   #bytesAtFailure = 0
   #wasRecovering: boolean
   #wasLeader = false

@@ -1,4 +1,4 @@
-// What a node needs from outside: a state machine, a storage, and a way to the other members.
+// The interfaces that a node depends on: state machine, storage and transport.
 import type { Write } from '../core/durability.ts'
 import type { NodeId, Position, SnapshotInfo } from '../core/entry.ts'
 import type { Message } from '../core/messages.ts'
@@ -85,7 +85,7 @@ export interface RaftStorage {
   ): void
 }
 
-/** Of an empty snapshot: no bytes, and the count 0. */
+/** A piece of a snapshot. An empty snapshot has no bytes and the count 0. */
 export interface FoundPiece {
   readonly bytes: Uint8Array
   readonly pieceCount: number

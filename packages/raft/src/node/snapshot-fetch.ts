@@ -1,4 +1,4 @@
-// Fetches a snapshot from the leader, piece by piece, and goes on where it was interrupted.
+// Fetches a snapshot from the leader in pieces, and resumes after an interruption.
 import type { NodeId, Position, SnapshotInfo } from '../core/entry.ts'
 import type { RaftStorage, SnapshotPiece, TransferMessage } from './interfaces.ts'
 

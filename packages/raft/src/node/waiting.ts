@@ -1,4 +1,4 @@
-// Who waits for a proposal or for a read.
+// Tracks the callers that wait for a proposal or a read.
 import type { Entry, Position } from '../core/entry.ts'
 import type { ReadAnswer } from '../core/reads.ts'
 import type { Outcome } from './outcome.ts'

@@ -1,4 +1,4 @@
-// The storage of a node on a real disk: vote, log and snapshots, and what is made of them at a start.
+// A node's disk storage: vote, log and snapshots, and their recovery at startup.
 import { type Clock, type Disk, DiskError, makeDurableDirectory } from '@streambus/base'
 import { AppendRefused, type IndexFiles, isShortage, type LogProbe } from '@streambus/storage-log'
 import type { Write } from '../core/durability.ts'
@@ -32,7 +32,7 @@ export interface DiskStorageOptions {
   readonly makeRoom?: () => boolean
   /** Something that was durable is damaged; the node fetches it again, and does not vote until then. */
   readonly onDamage?: (what: string) => void
-  /** Of the log. */
+  /** The probe for the entry log. */
   readonly probe?: LogProbe
   readonly snapshotProbe?: SnapshotProbe
 }
@@ -74,7 +74,7 @@ export class DiskStorage implements RaftStorage {
   #hasFailed = false
   /** Writes that are to follow when there is room. */
   readonly #held: { readonly write: Write; readonly durable: () => void }[] = []
-  /** Of the older one of two snapshots; 0: there are not two yet. */
+  /** Index of the older of the two snapshots; 0 until there are two. */
   #oldestIndex = 0
   /** One after the other: a snapshot is complete when all of its pieces are there. */
   #queue: Promise<unknown> = Promise.resolve()
@@ -189,7 +189,7 @@ export class DiskStorage implements RaftStorage {
     this.#orEnd(() => this.#saveVote({ ...this.#vote, recoverTo: null }))
   }
 
-  /** Of a single voter: what the log no longer has is nowhere else than in the one snapshot. */
+  /** Whether a single voter's trimmed entries exist only in its one snapshot. */
   get lacksSnapshot(): boolean {
     return this.#vote.isAlone && this.#oldestIndex === 0 && this.#log.firstIndex > FIRST.index
   }

@@ -1,4 +1,4 @@
-// Remembers how far the log was durable, so that damage is not taken for the tail that a power cut tears off.
+// Records the durable end of the log, so that corruption is not mistaken for a torn write after a power loss.
 import { crc32c, type Disk, type DiskFile } from '@streambus/base'
 
 const SLOTS = 2

@@ -16,7 +16,7 @@ import {
 import type { Entry, Position } from '../core/entry.ts'
 import { EntryCodec } from './entry-codec.ts'
 
-/** Of an entry, and where its batch is. */
+/** An entry's position, and the location of its batch. */
 export interface BatchPosition extends Position {
   readonly at: number
   readonly sizeBytes: number

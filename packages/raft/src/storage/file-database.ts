@@ -1,4 +1,4 @@
-// Snapshots as plain files, for where no `level` database is wanted or none can be installed.
+// Stores snapshots as plain files, when the `level` database is not wanted or cannot be installed.
 import type { Disk, DiskError, DiskFile } from '@streambus/base'
 import { makeDurableDirectory, readWhole } from '@streambus/base'
 import type { SnapshotDatabase } from './snapshot-store.ts'

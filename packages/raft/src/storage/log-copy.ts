@@ -1,4 +1,4 @@
-// The entries of a single voter once more: what its log loses, nobody else has.
+// A second copy of a single voter's log, because no other node could restore lost entries.
 import { type Clock, type Disk, DiskError, type DiskFile, readWhole } from '@streambus/base'
 import type { Entry, Position } from '../core/entry.ts'
 import { type BatchPosition, EntryBatches } from './entry-batches.ts'

@@ -1,4 +1,4 @@
-// Fits the log to the latest snapshot at a start. What cannot be read is set aside, never deleted.
+// Reconciles the log with the latest snapshot at startup. Unreadable files are quarantined, never deleted.
 import type { Clock, Disk, DiskError } from '@streambus/base'
 import { findLastBatch, LogCorrupt, type LogProbe } from '@streambus/storage-log'
 import type { Entry, Position, SnapshotInfo } from '../core/entry.ts'
@@ -8,7 +8,7 @@ import type { LogCopy } from './log-copy.ts'
 import { salvage } from './salvage.ts'
 import type { StoredVote, VoteFile } from './vote-file.ts'
 
-/** Of entries from before the first leader: a log that begins with one has everything from the founding on. */
+/** The term of bootstrap entries, written before the first leader. A log that begins with one is complete. */
 export const FOUNDING_TERM = 0
 
 const EMPTY: SnapshotInfo = { index: 0, term: FOUNDING_TERM, membership: NOBODY }

@@ -1,4 +1,4 @@
-// Puts the entries of a single voter together again from its damaged log and the copy of it.
+// Rebuilds a single voter's entries from its corrupt log and the log's copy.
 import { type Clock, type Disk, readWhole } from '@streambus/base'
 import { parseLogFileName } from '@streambus/storage-log'
 import type { Entry } from '../core/entry.ts'
@@ -7,7 +7,7 @@ import { EntryBatches } from './entry-batches.ts'
 export interface SalvageOptions {
   readonly disk: Disk
   readonly clock: Clock
-  /** Of the log. */
+  /** The log's directory. */
   readonly directory: string
   readonly copied: readonly Entry[]
   /** The first that is wanted; null: all, from the founding of the cluster on. */

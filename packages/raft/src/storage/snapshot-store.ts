@@ -79,8 +79,8 @@ export class SnapshotStore {
   }
 
   /**
-   * Of the older one of the two snapshots that are kept: the log behind it can replace the later one when it rots. 0:
-   * there are not two yet.
+   * Index of the older of the two retained snapshots; 0 until there are two. With the log after it, that snapshot can
+   * replace a corrupt newer one.
    */
   async oldestIndex(): Promise<number> {
     const oldest = (await this.#keys('manifest/')).filter(key => !this.#damaged.has(key)).at(-KEPT)

@@ -1,4 +1,4 @@
-// The file that must never be forgotten: who this node is, its term, its vote, and whether it has lost entries.
+// The durable vote file: the node's identity, term and vote, and whether it has lost entries.
 import { type Disk, readWhole, replaceWhole } from '@streambus/base'
 import { withChecksumLine } from '@streambus/storage-log'
 import type { NodeId, Position, VoteState } from '../core/entry.ts'

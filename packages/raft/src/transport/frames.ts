@@ -15,7 +15,7 @@ export function frame(body: Uint8Array): Buffer {
 
 /** Collects what arrives; nothing is set aside for a length that was only announced. */
 export class FrameReader {
-  /** Of the body; the other end may be nobody that is known yet. */
+  /** Maximum body size; the peer may not be identified yet. */
   bytesMax: number
   #chunks: Buffer[] = []
   #bytes = 0

@@ -1,4 +1,4 @@
-// What two nodes tell each other first: who they are, and whether they belong together.
+// The connection handshake: two nodes exchange their identities and check that they are in the same cluster.
 import type { NodeId } from '../core/entry.ts'
 
 /** Raised when older versions would misunderstand what follows. */
@@ -27,7 +27,7 @@ export interface Hello {
 export interface Welcome {
   readonly id: NodeId
   readonly cluster: string
-  /** Of the process: another one means that the earlier process has ended. */
+  /** Identifies the process: a different value means that the previous process has exited. */
   readonly incarnation: string
   /** It has never belonged to a cluster. */
   readonly isNew: boolean

@@ -1,4 +1,4 @@
-// The connection over which this node sends to one other node; the other one sends over its own.
+// The outbound connection to one peer; the peer sends over its own connection.
 import type { Clock, Timer } from '@streambus/base'
 import type { NodeId } from '../core/entry.ts'
 import { FrameReader, frame } from './frames.ts'
@@ -38,7 +38,7 @@ export class Link {
   #redial: Timer | null = null
   #heardMs = 0
   #silence: Timer | null = null
-  /** Of the process that was last met and is not known to have ended. */
+  /** The incarnation of the last connected peer process, unless it is known to have exited. */
   #incarnation: string | null = null
 
   constructor(options: LinkOptions) {

@@ -1,4 +1,4 @@
-// Finds out who is at an address, and hands over connections between the programs of two nodes.
+// Performs the handshake with an address, to identify its node or to open a connection for the host program.
 import { FrameReader, frame } from './frames.ts'
 import { HELLO_BYTES_MAX, type Hello, readWelcome, type Welcome, WIRE_VERSION } from './handshake.ts'
 import { SILENCE_MS_MAX } from './link.ts'

@@ -86,7 +86,7 @@ export function tlsSockets(given: TlsFiles | (() => TlsFiles), onRefused: OnRefu
   }
 }
 
-/** Of errors of TLS, not of the network. */
+/** Matches the codes of TLS errors, as opposed to network errors. */
 const OF_TLS = /^ERR_SSL_|CERT|SELF_SIGNED|UNABLE_TO/
 
 function listen(server: net.Server, address: string): Promise<Listening> {

@@ -10,7 +10,7 @@ import { MessageCodec } from './message-codec.ts'
 import { isRemote, type Listening, type Socket, type Sockets } from './sockets.ts'
 
 export interface TransportLimits {
-  /** Of one message; above the largest command. */
+  /** Maximum size of one message; larger than the largest command. */
   readonly frameBytesMax: number
   /** To one member; what is more is lost, and sent again by the leader. */
   readonly queuedBytesMax: number

@@ -1,4 +1,4 @@
-// What compaction has to know of the producers of a log.
+// The producer state that compaction needs.
 import type { LastRecord } from './batch-filter.ts'
 
 /** What the log knows of its producers' last batches. */

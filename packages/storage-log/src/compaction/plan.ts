@@ -19,7 +19,7 @@ export interface SegmentFacts {
 
 /** Index entries hold positions and relative offsets in 31 bits. */
 const INT32_MAX = 2 ** 31 - 1
-/** Of a time index; those of an offset index are smaller. */
+/** Size of a time index entry; offset index entries are smaller. */
 const INDEX_ENTRY_BYTES = 12
 
 /**

@@ -11,7 +11,7 @@ export interface CompactionStats {
   bytesWritten: number
   recordsRead: number
   recordsKept: number
-  /** Of the dropped ones: without a key, so that nothing could ever replace them. */
+  /** Dropped records that had no key, and so could never be superseded. */
   keylessDropped: number
   tombstonesDropped: number
   abortedDropped: number

@@ -1,4 +1,4 @@
-// A reserve file that is dropped when the disk is full, so that deletions, starts and stops still have room.
+// A reserve file that is deleted when the disk is full, to leave space for deletions, startup and shutdown.
 import { createCipheriv } from 'node:crypto'
 import { type Disk, DiskError, type DiskFile } from '@streambus/base'
 import { isDiskFull, isShortage } from '../errors.ts'

@@ -1,4 +1,4 @@
-// The marker file which says that a log directory was completely synced at the last stop.
+// The clean shutdown marker, which records that a log directory was completely flushed.
 import { crc32c, type Disk, readWhole, replaceWhole } from '@streambus/base'
 
 const FILE = '.kafka_cleanshutdown'

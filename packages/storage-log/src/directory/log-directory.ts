@@ -35,8 +35,7 @@ export interface CheckpointedLog {
 /** What follows when a checkpoint counts as missing. */
 const WITHOUT = {
   [RECOVERY_POINT_CHECKPOINT]:
-    'after an unclean shutdown the last segments are fully validated, and invalid bytes at their ends are ' +
-    'treated as torn writes',
+    'after an unclean shutdown the last segments are fully validated, and invalid bytes at their ends are treated as torn writes',
   [CLEANER_CHECKPOINT]: 'compacted topics are compacted again from the start',
   [LOG_START_CHECKPOINT]: 'log start offsets are read from the partition directories',
   [HIGH_WATERMARK_CHECKPOINT]: 'replicated records are served again once the followers have fetched'
@@ -51,7 +50,7 @@ export class LogDirectory {
   readonly previousBrokerEpoch: number
   /** Its checkpoints and its marker use it by themselves. */
   readonly ballast: Ballast
-  /** Of its partitions. */
+  /** The journal shared by the directory's partitions. */
   readonly journal: Journal
   /** The last process has left one. */
   readonly hadJournal: boolean

@@ -1,4 +1,4 @@
-// Syncs a log to disk, one sync at a time, each for all records that were waiting for it (group commit).
+// Fsyncs a log, one fsync at a time, each covering all records that were waiting for it (group commit).
 import type { Clock, DiskError } from '@streambus/base'
 import type { Journal } from '../journal/journal.ts'
 import type { JournaledLog } from '../journal/journaled-log.ts'
@@ -13,7 +13,7 @@ export interface FlushSource {
 
 export interface FlusherOptions {
   readonly source: FlushSource
-  /** Of the directory that the log is in, under this name. Null: each sync is one of the log's own file. */
+  /** The journal of the log's directory. Null: each flush fsyncs the log's own file. */
   readonly journal: Journal | null
   readonly name: string
   readonly clock: Clock
@@ -51,7 +51,7 @@ export class Flusher implements JournaledLog {
   #target = 0
   #startedMs = 0
   #trigger: FlushTrigger = 'append'
-  /** Of the sync that is to follow the one under way. */
+  /** The trigger of the fsync that follows the one in flight. */
   #nextTrigger: FlushTrigger = 'append'
   /** When the oldest write that is not durable was made, and the oldest that the sync under way does not cover. */
   #sinceMs = -1

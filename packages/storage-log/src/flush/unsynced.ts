@@ -1,4 +1,4 @@
-// Tracks how much was written since the last sync, and says when `flush.messages` or `flush.ms` ask for another.
+// Tracks unflushed writes, and decides when `flush.messages` or `flush.ms` requires an fsync.
 import type { LogConfig } from '../config.ts'
 
 /** So much unsynced data starts a background sync even if nobody asks: the sync at a roll blocks the event loop. */

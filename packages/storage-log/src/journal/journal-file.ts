@@ -1,4 +1,4 @@
-// One of the two files of a journal: a filling of frames behind each other, which the next filling replaces.
+// One of the journal's two files: a generation of consecutive frames, which the next generation overwrites.
 import type { Disk, DiskError, DiskFile } from '@streambus/base'
 import type { FillingEnd, FrameBuilder } from './journal-frame.ts'
 import type { JournaledLog } from './journaled-log.ts'

@@ -18,7 +18,7 @@ export const IDENTITY = -1
 
 /** Bytes of a segment file. */
 export interface JournalEntry {
-  /** Of the partition's directory. */
+  /** Name of the partition's directory. */
   readonly name: string
   readonly baseOffset: number
   readonly position: number
@@ -31,7 +31,7 @@ export interface FillingEnd {
   /** Grows each time a file is begun anew: what is left of an older filling is no part of this one. */
   readonly generation: number
   readonly endBytes: number
-  /** Of its last frame, and repeated in the next: none follows one that it was not written behind. */
+  /** CRC of the last frame. The next frame repeats it, which chains each frame to its predecessor. */
   readonly lastCrc: number
 }
 
@@ -127,7 +127,7 @@ interface FoundFrame {
   readonly formerCrc: number
 }
 
-/** Of the frame that a file begins with, whole or not; 0: there is none. */
+/** The generation of a file's first frame, even if that frame is incomplete; 0 if there is none. */
 function generationAt(file: Buffer): number {
   return file.length >= HEAD_BYTES && file.readUInt32BE(0) === MAGIC ? file.readUIntBE(12, 6) : 0
 }

@@ -1,4 +1,4 @@
-// The journal of a log directory: what many logs have just written becomes durable with one sync.
+// The write-ahead journal of a log directory: one fsync makes the recent writes of many logs durable.
 import { type Disk, DiskError } from '@streambus/base'
 import { isShortage } from '../errors.ts'
 import { JournalFile } from './journal-file.ts'
@@ -7,7 +7,7 @@ import type { JournaledLog } from './journaled-log.ts'
 import { type FoundFiles, syncLastSegment } from './replay-journal.ts'
 import { readIdentity } from './stale-entries.ts'
 
-/** Of each file; then it is the other one's turn. */
+/** Size at which the journal switches to its other file. */
 const FILE_BYTES = 8 * 1024 * 1024
 /** A log that has written more syncs its own file: writing twice costs more than a sync. */
 const ENTRY_BYTES_MAX = 32 * 1024

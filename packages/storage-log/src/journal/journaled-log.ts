@@ -1,10 +1,10 @@
-// A log as the journal of its directory sees it.
+// The interface of a log that the journal uses.
 import type { DiskError } from '@streambus/base'
 import type { Segment } from '../segment/segment.ts'
 
 /** A log that has written something. */
 export interface JournaledLog {
-  /** Of its directory. */
+  /** Name of the log's directory. */
   readonly name: string
   readonly segment: Segment
   /** What is to become durable of the segment's file. Not known: −1, and then the file itself has to be synced. */

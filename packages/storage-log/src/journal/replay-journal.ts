@@ -1,4 +1,4 @@
-// After a crash, puts what a journal holds back into the files of the logs, before anybody opens them.
+// Replays the journal into the segment files after a crash, before the logs are opened.
 import { type Disk, DiskError, type DiskFile, readWhole } from '@streambus/base'
 import { isShortage } from '../errors.ts'
 import { parseLogFileName } from '../file-names.ts'

@@ -1,4 +1,4 @@
-// Tells of single batches whether their transaction was aborted.
+// Determines whether a batch belongs to an aborted transaction.
 import type { StoredBatch } from '../segment/stored-batch.ts'
 import type { AbortedTransaction } from './transaction-index.ts'
 

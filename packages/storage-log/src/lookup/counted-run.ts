@@ -1,4 +1,4 @@
-// Remembers how many records neighbouring batches of a segment have for consumers.
+// Caches the number of consumer-visible records in consecutive batches of a segment.
 import type { StoredBatch } from '../segment/stored-batch.ts'
 
 /** Who asks for any offset walks at most so many headers. */

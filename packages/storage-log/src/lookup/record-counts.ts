@@ -1,4 +1,4 @@
-// Counts the records from an offset on that consumers are given, and looks at each batch only once.
+// Counts the consumer-visible records from an offset on, reading each batch only once.
 import type { Segment } from '../segment/segment.ts'
 import type { StoredBatch } from '../segment/stored-batch.ts'
 import { AbortedRanges } from './aborted-ranges.ts'
@@ -90,7 +90,7 @@ interface Counted {
   readonly records: number
   /** `decided`: no batch of the segment is left; `open`: the next one is not final; `later`: there was no time left. */
   readonly end: 'decided' | 'open' | 'later'
-  /** Of the next batch. */
+  /** File position of the next batch. */
   readonly position: number
   readonly endOffset: number
 }
@@ -127,7 +127,7 @@ class CountWalk {
     return { records, isDone: true }
   }
 
-  /** Of the segment at `index`, what is final from `offset` on. */
+  /** Counts the final records of the segment at `index`, starting at `offset`. */
   #countIn(index: number, offset: number): Counted {
     const segment = this.#segments.use(index)
     const nothing = { records: 0, end: 'decided', position: segment.sizeBytes, endOffset: offset } as const
@@ -188,7 +188,7 @@ class CountWalk {
     return 'decided'
   }
 
-  /** Of the records of a run, those before `offset`. */
+  /** Counts the records of a run that precede `offset`. */
   #recordsBefore(segment: Segment, run: CountedRun, offset: number): number {
     if (offset >= run.endOffset) return run.records
     const known = run.asked.get(offset)

@@ -1,4 +1,4 @@
-// Tracks the sequences, epochs and transactions of producers, and refuses batches that are out of order.
+// Tracks the sequences, epochs and transactions of producers, and rejects batches that are out of order.
 import { AppendRefused } from '../errors.ts'
 import type { AbortedTransaction } from '../lookup/transaction-index.ts'
 
@@ -16,7 +16,7 @@ export class ProducerEntry {
   coordinatorEpoch = -1
   /** First offset of the open transaction, or −1. */
   txnFirstOffset = -1
-  /** Of its last marker since the log was opened, or −1. */
+  /** Offset of the producer's last marker since the log was opened, or −1. */
   markerOffset = -1
   /** Wall time of the last write, for expiry; record timestamps may be years older. */
   lastActiveMs: number
@@ -305,8 +305,7 @@ function lastSequenceIn(batch: SequencedBatch): number {
 function oldEpoch(batch: Pick<SequencedBatch, 'producerId' | 'producerEpoch'>, entry: ProducerEntry): AppendRefused {
   return new AppendRefused(
     'INVALID_PRODUCER_EPOCH',
-    `producer ${batch.producerId}: epoch ${batch.producerEpoch} is older than ${entry.epoch}; the producer was ` +
-      'fenced by a newer instance'
+    `producer ${batch.producerId}: epoch ${batch.producerEpoch} is older than ${entry.epoch}; the producer was fenced by a newer instance`
   )
 }
 

@@ -1,4 +1,4 @@
-// Decides whether invalid bytes in a segment come from a power cut or from damage to stored data.
+// Decides whether invalid bytes in a segment come from a torn write or from corruption of stored data.
 import type { DiskFile } from '@streambus/base'
 import { HEADER_BYTES, MAGIC, MAGIC_AT, readBaseOffset, readLength, readMagic } from '@streambus/protocol/records'
 import { BatchScanner } from '../segment/batch-scanner.ts'

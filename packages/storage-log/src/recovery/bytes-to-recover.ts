@@ -1,4 +1,4 @@
-// Tells how much of a log a start after a crash reads, before anything is read.
+// Estimates how many bytes log recovery will read, before it starts.
 import type { Disk } from '@streambus/base'
 import { LOG_CONFIG_DEFAULTS } from '../config.ts'
 import { parseLogFileName } from '../file-names.ts'

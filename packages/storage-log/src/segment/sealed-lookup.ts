@@ -31,7 +31,7 @@ export class SealedLookup {
     return this.floorWithin(Number.POSITIVE_INFINITY, offset)
   }
 
-  /** Of the last one that is also at or before `positionMax`. */
+  /** Finds the last index entry at or before both `offset` and `positionMax`. */
   floorWithin(positionMax: number, offset: number): number {
     const relative = offset - this.#segment.baseOffset
     const isBelow = (bytes: Buffer, at: number): boolean =>

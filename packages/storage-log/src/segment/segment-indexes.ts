@@ -61,7 +61,7 @@ export class SegmentIndexes {
   #savedTimes = 0
   #savedEnd = -1
   #isLoaded = false
-  /** Of the files, when they were last looked at. */
+  /** Size of the index files when they were last measured. */
   #fileBytes = 0
   #isFileBytesOld = true
 
@@ -80,7 +80,7 @@ export class SegmentIndexes {
     return Math.max(this.#offsets.sizeBytes + 8, this.#times.sizeBytes + 12)
   }
 
-  /** Of all index files, as they were when `measureFiles` last looked. */
+  /** Total size of the index files at the last `measureFiles`. */
   get fileBytes(): number {
     return this.#fileBytes
   }

@@ -97,7 +97,7 @@ export class Segment {
     return this.#indexes.sizeBytes
   }
 
-  /** Of its index files on disk, as far as `measureIndexFiles` knows. */
+  /** Size of the segment's index files at the last `measureIndexFiles`. */
   get indexFileBytes(): number {
     return this.#indexes.fileBytes
   }

@@ -39,7 +39,7 @@ export interface Finding {
   /** The byte of the file where it begins; −1 when no single byte is at fault. */
   readonly position: number
   readonly message: string
-  /** Of records that cannot be read: the first offset behind them that can; null: there is none. */
+  /** For unreadable records: the next readable offset, or null if there is none. */
   readonly nextOffset?: number | null
 }
 

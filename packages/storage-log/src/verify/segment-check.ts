@@ -1,4 +1,4 @@
-// Checks one segment and its indexes in a single pass, and continues after damaged bytes.
+// Checks one segment and its indexes in a single pass, and continues after corrupt bytes.
 import { crc32c, DiskError, type DiskFile } from '@streambus/base'
 import { CRC_START, DELETE_HORIZON_BIT, HEADER_BYTES, readRecordCount } from '@streambus/protocol/records'
 import { logFileName } from '../file-names.ts'
@@ -216,9 +216,7 @@ class SegmentCheck {
     this.#indexes.batch(batch, position)
     if (bytes === null) {
       replay.loseTrack()
-      const message =
-        `batch at offset ${batch.baseOffset}: ${batch.sizeBytes} bytes are above the limit; its records were not ` +
-        'checked'
+      const message = `batch at offset ${batch.baseOffset}: ${batch.sizeBytes} bytes are above the limit; its records were not checked`
       this.#say('info', 'unchecked-records', position, message)
     } else this.#look(position, bytes)
     this.#batches++

@@ -1,4 +1,4 @@
-// Checks all indexes of a segment, and decides which problems are damage and which only warnings.
+// Checks all indexes of a segment, and decides which problems are corruption and which are only warnings.
 import type { Disk } from '@streambus/base'
 import { type LogFileKind, logFileName } from '../file-names.ts'
 import type { AbortedTransaction } from '../lookup/transaction-index.ts'

@@ -1,4 +1,4 @@
-// Reads small files such as checkpoints for `verify-log`, as far as damage allows.
+// Reads small files such as checkpoints for `verify-log`, up to the first corruption.
 import { type Disk, DiskError, readWhole } from '@streambus/base'
 import { splitChecksumLine } from '../directory/checksum-line.ts'
 import type { Say } from './finding.ts'

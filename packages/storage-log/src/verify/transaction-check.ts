@@ -16,7 +16,7 @@ export interface TransactionSeal {
   /** Size of the data file when it was written. */
   readonly logBytes: number
   readonly crc: number
-  /** Of the bytes before it. */
+  /** CRC computed from the preceding bytes. */
   readonly computedCrc: number
 }
 

@@ -1,4 +1,4 @@
-// Makes X.509 certificates: an authority, and what it signs for servers and clients.
+// Creates X.509 certificates: a CA, and the server and client certificates that it signs.
 import {
   createHash,
   createPrivateKey,

@@ -1,4 +1,4 @@
-// Makes and renews the certificate by which a broker shows other brokers of its cluster who it is.
+// Issues and renews the certificate with which a broker authenticates to the other brokers.
 import { X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
 import { type KeyAndCertificate, makeCertificate } from './make-certificate.ts'

@@ -1,4 +1,4 @@
-// Waits for a given time, or until the client that asked has gone.
+// Waits for a given time, or until the client disconnects.
 import type { Clock } from '@streambus/base'
 
 /** Resolves after `ms`, or at once when `signal` is aborted before that. */

@@ -1,4 +1,4 @@
-// Puts together all routes of the admin port.
+// Assembles all routes of the admin port.
 import type { Clock } from '@streambus/base'
 import type { BrokerMetrics } from '@streambus/metrics'
 import type { Log, LogControl } from '../../observability/log.ts'

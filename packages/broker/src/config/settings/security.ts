@@ -63,9 +63,7 @@ export const TLS_SETTINGS = {
     doc: 'Whether clients authenticate with a certificate (mTLS), whose subject becomes the principal. On a SASL_SSL listener it applies only with the listener prefix (KIP-684), and SASL determines the principal.'
   }),
   'ssl.principal.mapping.rules': rules(
-    'Comma-separated rules that map the subject of a client certificate to a principal: ' +
-      'RULE:pattern/replacement/, optionally followed by L or U for lower or upper case. Patterns are Java ' +
-      'regular expressions. DEFAULT is the whole subject. A certificate that matches no rule is rejected.'
+    'Comma-separated rules that map the subject of a client certificate to a principal: RULE:pattern/replacement/, optionally followed by L or U for lower or upper case. Patterns are Java regular expressions. DEFAULT is the whole subject. A certificate that matches no rule is rejected.'
   ),
   'ssl.enabled.protocols': listOf({
     values: ['TLSv1.2', 'TLSv1.3'],
@@ -90,8 +88,7 @@ export const SASL_SETTINGS = {
     doc: 'SASL mechanisms enabled on SASL listeners.'
   }),
   'sasl.jaas.config': jaas(
-    `For PLAIN, users in addition to those with a SCRAM password: ${JAAS_EXAMPLE}. For OAUTHBEARER, the ` +
-      'ssl.truststore options for the identity provider.'
+    `For PLAIN, users in addition to those with a SCRAM password: ${JAAS_EXAMPLE}. For OAUTHBEARER, the ssl.truststore options for the identity provider.`
   ),
   'connections.max.reauth.ms': long({
     default: 0,

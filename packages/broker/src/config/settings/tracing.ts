@@ -13,9 +13,7 @@ export const TRACING_SETTINGS = {
     pattern: /^(|https?:\/\/[^\s/?#@]+(\/[^\s?#@]*)?)$/,
     redact: withoutSecrets,
     allowed:
-      'empty, or a URL such as http://localhost:4318 without user, password and query, because clients can read ' +
-      'settings. Put credentials in the environment variable OTEL_EXPORTER_OTLP_HEADERS, such as ' +
-      '"Authorization=Basic%20…"',
+      'empty, or a URL such as http://localhost:4318 without user, password and query, because clients can read settings. Put credentials in the environment variable OTEL_EXPORTER_OTLP_HEADERS, such as "Authorization=Basic%20…"',
     doc: 'URL of an OpenTelemetry collector that accepts OTLP over HTTP; spans are sent to its /v1/traces. Empty: tracing is disabled. The environment variables OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES identify the broker, and OTEL_EXPORTER_OTLP_HEADERS supplies credentials.'
   }),
   'tracing.sample.ratio': double({

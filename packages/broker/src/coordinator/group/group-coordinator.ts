@@ -78,7 +78,7 @@ export class GroupCoordinator {
     return this.#runtime.decide(groupId, (shard, nowMs) => shard.leave(groupId, leavers, nowMs))
   }
 
-  /** Of a member of the consumer protocol: joins, goes on or leaves. */
+  /** Handles a consumer protocol heartbeat: the member joins, stays or leaves. */
   async consumerHeartbeat(groupId: string, request: ConsumerHeartbeat): Promise<HeartbeatAnswer> {
     const { subscribedRegex } = request
     if (subscribedRegex !== null && subscribedRegex !== '') {

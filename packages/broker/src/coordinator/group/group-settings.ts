@@ -14,7 +14,7 @@ export interface GroupSettings {
   readonly offsetsRetentionMs: number
   /** `offsets.retention.check.interval.ms`. */
   readonly expiryCheckMs: number
-  /** Of groups of the consumer protocol. */
+  /** Settings for consumer protocol groups. */
   readonly consumer: ConsumerSettings
 }
 

@@ -14,7 +14,7 @@ export interface RuntimeOptions<S extends CoordinatorShard<R>, R> extends Omit<H
   readonly topic: string
   /** How many partitions it has; 0 when it does not exist. */
   readonly partitionCount: () => number
-  /** Of its partitions; an error's name where this broker does not lead. */
+  /** The leadership of a partition of the coordinator's topic, or an error name if this broker is not its leader. */
   readonly leader: (index: number) => Leadership | ErrorName
 }
 

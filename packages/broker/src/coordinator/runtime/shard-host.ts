@@ -25,7 +25,7 @@ export interface HostProbe {
 }
 
 export interface HostOptions<S extends CoordinatorShard<R>, R> {
-  /** Of the partition that its records are in. */
+  /** The leadership of the partition that stores the shard's records. */
   readonly leadership: Leadership
   readonly clock: Clock
   readonly format: RecordFormat<R>
@@ -263,7 +263,7 @@ function notCoordinator(): CoordinatorError {
 /** Refusals after which a client looks for the coordinator by itself. */
 const ASKS_AGAIN: ReadonlySet<string> = new Set(['NOT_COORDINATOR', 'COORDINATOR_NOT_AVAILABLE'])
 
-/** Of records that belong to a transaction. */
+/** Errors that an append of transactional records can return. */
 const PRODUCER_ERRORS: ReadonlySet<string> = new Set(['INVALID_PRODUCER_EPOCH', 'INVALID_TXN_STATE'])
 
 /** What of an append's failures a client hears. */

@@ -32,11 +32,11 @@ export interface TransactionalWrite {
  */
 export interface CoordinatorShard<R> {
   /**
-   * Of the log, in order; later of each decision, as soon as it is written. `writtenMs`: wall time. `producerId`: of
-   * the transaction that the record belongs to, which has not ended; −1: it belongs to none.
+   * Applies a record: first those of the log, in order, then each new one as soon as it is written. `writtenMs` is wall
+   * time. `producerId` identifies the record's open transaction; −1 if it has none.
    */
   replay(record: R, writtenMs: number, producerId: number): void
-  /** Of shards whose records may belong to transactions. */
+  /** Implemented by shards whose records can be transactional. */
   transactionEnded?(producerId: number, isCommit: boolean, nowMs: number): void
   /** The log is replayed: the shard may set its timers. */
   loaded(nowMs: number): void

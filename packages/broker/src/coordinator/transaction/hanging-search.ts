@@ -8,7 +8,7 @@ const LOOK_MS = 5_000
 
 /** What the coordinator of one broker knows of producers. */
 export interface KnownPlaces {
-  /** Of __transaction_state: those whose ids it knows. */
+  /** The __transaction_state partitions whose transactional ids this coordinator knows. */
   readonly shards: readonly number[]
   /** Where the producers have transactions open; see `placeOf`. */
   readonly places: readonly string[]
@@ -20,7 +20,7 @@ export interface HangingSearchOptions {
   readonly suspects: () => readonly HangingTransaction[]
   /** How many partitions __transaction_state has. */
   readonly shardCount: () => number
-  /** Of all brokers that coordinate. Rejects with CoordinatorError when one of them cannot say. */
+  /** Queries all transaction coordinators. Rejects with CoordinatorError if one of them cannot respond. */
   readonly ask: (producerIds: readonly number[]) => Promise<readonly KnownPlaces[]>
   readonly bug: (error: unknown) => void
 }

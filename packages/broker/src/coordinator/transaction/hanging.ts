@@ -1,4 +1,4 @@
-// Finds transactions that are open in a partition and unknown to their coordinator: nobody will end them.
+// Finds hanging transactions: those that are open in a partition but unknown to their coordinator.
 import type { Replica } from '../../partition/replica.ts'
 import { isEnding, type Partitions, type Transaction } from './transaction.ts'
 
@@ -8,7 +8,7 @@ export interface HangingTransaction {
   readonly partition: number
   readonly producerId: number
   readonly producerEpoch: number
-  /** Of the last marker that the partition has of this producer: whoever ends it may have no lower one. */
+  /** Coordinator epoch of the producer's last marker in the partition; the abort marker must not have a lower one. */
   readonly coordinatorEpoch: number
   /** Readers of committed records stop here. */
   readonly firstOffset: number

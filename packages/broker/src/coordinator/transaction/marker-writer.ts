@@ -17,7 +17,7 @@ const COMMIT_TIMEOUT_MS = 30_000
 export interface MarkerWriterOptions {
   readonly clock: Clock
   readonly partitions: Pick<PartitionSet, 'leader'>
-  /** Of the groups, whose offsets belong to transactions as well. */
+  /** The group coordinator, because offset commits also take part in transactions. */
   readonly offsets: { endTransaction(partition: number, marker: EndMarker): Promise<void> }
   readonly probe: Pick<TransactionProbe, 'markerFailed' | 'phaseEnded'>
   /** Whether the epoch is still that of the id's coordinator. */

@@ -1,4 +1,4 @@
-// Gives out producer ids that are never used twice, even after a crash.
+// Allocates producer ids that are never used twice, even after a crash.
 import { assert } from '@streambus/base'
 
 export interface ProducerIdBlock {

@@ -22,7 +22,9 @@ export interface TransactionProbe {
   aborted(durationMs: number, reason: AbortReason): void
   /** An attempt to write a marker failed. */
   markerFailed(): void
-  /** Of the end of a transaction: the decision is durable (prepare), all markers are written (markers). */
+  /**
+   * Reports a phase of ending a transaction: the decision is durable (prepare), or all markers are written (markers).
+   */
   phaseEnded(phase: 'prepare' | 'markers', durationMs: number): void
   /** A transactional batch was refused, because its transaction is not known. */
   verificationFailed(): void

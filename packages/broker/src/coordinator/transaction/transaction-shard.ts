@@ -348,9 +348,7 @@ function checkProducer(present: Transaction, { producerId, producerEpoch }: Prod
     throw refused(error, `${transactionalId} belongs to producer ${present.producerId}, not to ${producerId}`)
   }
   if (producerEpoch === present.producerEpoch) return
-  const message =
-    `epoch ${producerEpoch} of ${transactionalId} is not ${present.producerEpoch}: the producer was fenced by ` +
-    'a newer instance'
+  const message = `epoch ${producerEpoch} of ${transactionalId} is not ${present.producerEpoch}: the producer was fenced by a newer instance`
   throw refused('PRODUCER_FENCED', message)
 }
 

@@ -1,4 +1,4 @@
-// Asks the coordinator of a transaction, wherever it is, for the brokers whose partitions take part in it.
+// Sends a partition leader's transaction requests to the coordinator, which may be on another broker.
 import { AppendRefused } from '@streambus/storage-log'
 import { CoordinatorError } from '../../inter-broker/coordinator-error.ts'
 import type { OtherBrokers, Services } from '../../inter-broker/other-brokers.ts'

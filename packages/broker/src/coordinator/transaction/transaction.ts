@@ -1,4 +1,4 @@
-// What is known of one transactional id, and how it is stored in __transaction_state.
+// The state of one transactional id, and its encoding in __transaction_state.
 import type { TransactionRecord, TransactionValue } from '@streambus/protocol/transaction-records'
 import type { TransactionState } from './transaction-probe.ts'
 
@@ -47,7 +47,7 @@ export interface Transaction extends ProducerName {
    * −1: another instance has asked, or the broker has started since. Not stored.
    */
   readonly resumedEpoch: number
-  /** Of the client's protocol: from 2 on each transaction has an epoch of its own (KIP-890). */
+  /** The client's transaction protocol version; from 2 on, each transaction has its own epoch (KIP-890). */
   readonly version: number
   /** What follows when the present id has run out of epochs, once the transaction has ended; −1: the same goes on. */
   readonly nextProducerId: number

@@ -1,4 +1,4 @@
-// Decides by the access rules whether somebody may do something, as Kafka's own authorizer does.
+// Evaluates ACLs with the semantics of Kafka's StandardAuthorizer.
 import { type AclRule, canonicalHost } from './rule.ts'
 import type { IndexedRule, RuleSet } from './rule-set.ts'
 import { type Operation, type ResourceType, WILDCARD } from './terms.ts'

@@ -1,4 +1,4 @@
-/** Access rules for who has some and no broker. */
+/** The ACL API that can be imported without loading the broker. */
 export { Authorizer, type Decision } from './authorizer.ts'
 export { type AclRule, ruleProblem } from './rule.ts'
 export { RuleSet } from './rule-set.ts'

@@ -1,4 +1,4 @@
-// Finds access rules by a filter, as Kafka's tools list and delete them.
+// Matches ACLs against the filters of DescribeAcls and DeleteAcls.
 import type { AclRule } from './rule.ts'
 import {
   ANY_CODE,

@@ -1,4 +1,4 @@
-// All access rules, found by the resource that somebody asks for.
+// All ACLs, indexed by resource.
 import { type AclRule, canonicalHost, ruleKey } from './rule.ts'
 import { type ResourceType, WILDCARD } from './terms.ts'
 

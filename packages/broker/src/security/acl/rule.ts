@@ -1,4 +1,4 @@
-// One access rule: who may, or may not, do what to which resources.
+// One ACL: allows or denies a principal an operation on a resource pattern.
 import {
   CLUSTER_NAME,
   type Operation,

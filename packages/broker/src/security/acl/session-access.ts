@@ -1,4 +1,4 @@
-// The rights of one connection: what was decided before is remembered until a rule changes.
+// Caches the authorization decisions of one connection until an ACL changes.
 import type { Access } from '../access.ts'
 import type { Session } from '../session.ts'
 import type { Authorizer, Decision } from './authorizer.ts'

@@ -1,4 +1,4 @@
-// The words of access rules, and the numbers that Kafka's requests have for them.
+// ACL resource types, operations, permissions and pattern types, with their Kafka protocol codes.
 
 /** What can be done to a resource. */
 export type Operation = Exclude<keyof typeof OPERATION_CODES, 'ALL'>

@@ -1,4 +1,4 @@
-// Access rules, and what was decided by them, as sentences for people. Names in them are as clients gave them.
+// Formats ACLs and authorization decisions as sentences. Client-supplied names are not escaped.
 import type { Decision } from './authorizer.ts'
 import type { AclRule } from './rule.ts'
 import { type Operation, type ResourceType, WILDCARD } from './terms.ts'

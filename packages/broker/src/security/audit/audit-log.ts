@@ -1,4 +1,4 @@
-// Writes the audit log: one line for each event, files of limited size, and no line that could be changed unnoticed.
+// Writes the tamper-evident audit log: one line per event, in files rotated by size.
 import { type Clock, type Disk, DiskError, type DiskFile, parentOf, type Timer } from '@streambus/base'
 import { type AuditFields, claimedHash, NO_HASH, seal } from './chain.ts'
 
@@ -6,16 +6,16 @@ import { type AuditFields, claimedHash, NO_HASH, seal } from './chain.ts'
 const SYNC_MS = 1_000
 /** After a failure the file is tried again at most this often. */
 const RETRY_MS = 1_000
-/** Of the end of a file, to find its last line; more when there is none. */
+/** Bytes read from the end of a file to find its last line; more are read if they contain none. */
 const TAIL_BYTES = 1024 * 1024
-/** Of the file that is begun before the current one gets a number. */
+/** Suffix of the new file, which is created before the current one is rotated. */
 const NEXT_SUFFIX = '.next'
 
 export interface AuditLogOptions {
   readonly path: string
   readonly disk: Disk
   readonly clock: Clock
-  /** Of one file. */
+  /** Maximum size of one file. */
   readonly bytesMax: number
   /** Beside the current one; the oldest goes first. */
   readonly filesMax: number

@@ -1,2 +1,2 @@
-/** The check of audit log files, without a broker. */
+/** Audit log verification, which can be imported without loading the broker. */
 export { type AuditFile, type AuditReport, verifyAudit } from './verify.ts'

@@ -1,4 +1,4 @@
-// Tells what happens over and over once a minute, with a count, so that it cannot push the rest out of the audit log.
+// Aggregates repeated events into one counted line per minute, so that they cannot flood the audit log.
 import { createHash } from 'node:crypto'
 import type { Clock, Timer } from '@streambus/base'
 import type { AuditFields } from './chain.ts'
@@ -12,7 +12,7 @@ export interface Occurrence {
   readonly common: AuditFields
   /** What tells those apart: the name that was tried. */
   readonly own: AuditFields
-  /** Of this very one: the id of a request. */
+  /** Fields unique to this occurrence, such as the request id. */
   readonly id: AuditFields
   /** A user that there is: the first attempt in a minute is told, whatever else happens. */
   readonly user?: string | null
@@ -29,7 +29,7 @@ interface Told {
   readonly event: string
   readonly outcome: string
   readonly fields: AuditFields
-  /** Of those with the same in common; null: it stands for many. */
+  /** The group of related events; null if this entry aggregates many. */
   readonly group: string | null
   /** Since the last line. */
   more: number

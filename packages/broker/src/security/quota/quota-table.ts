@@ -1,4 +1,4 @@
-// All quotas, and which one holds for a client.
+// Stores all quotas, and resolves the one that applies to a client.
 
 /** Kafka's names. */
 export const QUOTA_KEYS = [

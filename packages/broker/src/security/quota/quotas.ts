@@ -1,4 +1,4 @@
-// Charges clients for what they use, and says how long they have to wait when that is more than their quota.
+// Records each client's usage, and computes its throttle time when it exceeds its quota.
 import type { Session } from '../session.ts'
 import type { QuotaKey, QuotaLimit, QuotaTable } from './quota-table.ts'
 import { TokenBucket } from './token-bucket.ts'
@@ -6,7 +6,7 @@ import { TokenBucket } from './token-bucket.ts'
 /** What a quota allows in so many seconds may be used at once: Kafka's numbers. */
 const BURST_SECONDS = 10
 const CHANGES_BURST_SECONDS = 11
-/** Of those who share a quota: client ids are free to choose, so there has to be an end. */
+/** Maximum number of quota buckets. Clients choose their ids freely, so the number must be bounded. */
 const BUCKETS_MAX = 10_000
 /** A quota that was set too low by mistake must not stop a client until it is restarted. */
 const THROTTLE_MS_MAX = 300_000

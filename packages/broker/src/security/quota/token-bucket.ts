@@ -1,4 +1,4 @@
-// Measures use against a steady rate; what was not used for a while may be used at once.
+// A token bucket: limits usage to a steady rate and allows bursts.
 
 /** May be overdrawn: whoever does that has what it wanted, and waits until the debt is paid. */
 export class TokenBucket {

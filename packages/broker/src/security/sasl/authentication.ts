@@ -1,4 +1,4 @@
-// The authentication of one connection: what it may ask before, during and after it.
+// The SASL state of one connection, and the requests allowed before, during and after authentication.
 import { AuthenticationError, type Conversation, type MechanismName, type Proved } from './mechanism.ts'
 
 const API_VERSIONS = 18
@@ -10,7 +10,7 @@ const REQUESTS_MAX = 20
 /** What a listener lets clients authenticate with; one for all of its connections. */
 export interface SaslRules {
   readonly mechanisms: readonly MechanismName[]
-  /** Of a request before the authentication. */
+  /** Maximum request size before authentication. */
   readonly frameBytesMax: number
   /** After it a client has to authenticate again; 0: it need not. */
   reauthMs(mechanism: MechanismName): number

@@ -1,4 +1,4 @@
-// The users that a listener knows by name and password.
+// Looks up the username and password credentials of a listener.
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { hasPassword, type ScramCredential, type ScramMechanism } from './scram-credential.ts'
 

@@ -1,4 +1,4 @@
-// Reads the users with which a cluster begins, in the form of Kafka's `kafka-storage format --add-scram`.
+// Parses the cluster's initial users, in the format of `kafka-storage format --add-scram`.
 import { createHash, randomBytes } from 'node:crypto'
 import {
   credentialOf,

@@ -1,4 +1,4 @@
-// What SASL mechanisms have in common: tokens in, tokens out, and at the end a name or a refusal.
+// Interface of a SASL mechanism: a token exchange that ends with a username or an authentication error.
 
 /** Kafka's names. */
 export type MechanismName = 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512' | 'OAUTHBEARER'

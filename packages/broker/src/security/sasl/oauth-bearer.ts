@@ -1,4 +1,4 @@
-// SASL OAUTHBEARER (RFC 7628): the client brings a token that an identity provider has signed.
+// SASL OAUTHBEARER (RFC 7628): the client presents a token that an identity provider has signed.
 import { AuthenticationError, type Conversation, NOTHING, type Proved } from './mechanism.ts'
 
 /** Rejects with AuthenticationError. */

@@ -1,4 +1,4 @@
-// SASL PLAIN (RFC 4616): name and password as they are, so only sensible behind TLS.
+// SASL PLAIN (RFC 4616): sends the username and password in clear text, so it should be used only with TLS.
 import { AuthenticationError, type Conversation, NOTHING, type Step } from './mechanism.ts'
 
 /** Whether the password is that of the user; null: there is no such user. */

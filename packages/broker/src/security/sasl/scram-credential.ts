@@ -1,4 +1,4 @@
-// What is kept of a password for SCRAM (RFC 5802), and how it is made.
+// The stored SCRAM credential (RFC 5802), and its derivation from a password.
 import { createHash, createHmac, pbkdf2, timingSafeEqual } from 'node:crypto'
 import { promisify } from 'node:util'
 

@@ -1,4 +1,4 @@
-// Checks tokens of OAUTHBEARER by the keys of their issuer.
+// Verifies OAUTHBEARER tokens with the issuer's keys.
 import { errors, type JWTPayload, type JWTVerifyGetKey, jwtVerify } from 'jose'
 import { AuthenticationError, type Proved } from './mechanism.ts'
 import type { VerifyToken } from './oauth-bearer.ts'

@@ -1,4 +1,4 @@
-// Writes the subject of a certificate as Java does (RFC 2253), because Kafka's access rules name it so.
+// Writes the subject of a certificate as Java does (RFC 2253), because Kafka's ACLs use that form.
 import { type DerElement, elementsOf, subjectFieldOf } from '@streambus/base/certificates'
 
 /** The attributes that RFC 2253 has a name for; others are written as numbers, with their value in DER. */

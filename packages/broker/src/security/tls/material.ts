@@ -51,8 +51,7 @@ export function readMaterial(sources: TlsSources, settings: TlsSettings): TlsMat
   const chain = settings['ssl.keystore.certificate.chain']
   if (location === '' && chain === '') {
     throw new TlsProblem(
-      'there is no certificate: set ssl.keystore.location to a JKS, PKCS12 or PEM file with the private key and ' +
-        'the certificate chain, or start with --secure, which generates them'
+      'there is no certificate: set ssl.keystore.location to a JKS, PKCS12 or PEM file with the private key and the certificate chain, or start with --secure, which generates them'
     )
   }
   if (chain === '' && settings['ssl.keystore.key'] !== '') {

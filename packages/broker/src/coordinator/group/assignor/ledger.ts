@@ -2,7 +2,7 @@
 import { type AssignmentSpec, byId, type MemberAssignment, type MemberSpec } from './assignor.ts'
 import { poolsOf } from './pools.ts'
 
-/** Of a partition without an owner. */
+/** The owner value of an unassigned partition. */
 export const NOBODY = -1
 
 /** A stretch of slots. */

@@ -12,7 +12,7 @@ import { subscribedTopics } from './subscription.ts'
  */
 export type ClassicState = 'Empty' | 'PreparingRebalance' | 'CompletingRebalance' | 'Stable'
 
-/** Of groups whose members assign the partitions of topics among each other. */
+/** The protocol type of groups whose members assign topic partitions among themselves. */
 const CONSUMER = 'consumer'
 
 /** A classic group: its members and what they have agreed on. Knows no timers and decides nothing. */
@@ -20,7 +20,7 @@ export class ClassicGroup implements Group {
   readonly type = 'classic'
   readonly groupId: string
   generation = 0
-  /** Of the first member; kept while the group is empty. */
+  /** The first member's protocol type; kept while the group is empty. */
   protocolType: string | null = null
   protocol: string | null = null
   leaderId: string | null = null
@@ -151,7 +151,7 @@ export class ClassicGroup implements Group {
     return protocolType === this.protocolType && protocols.some(({ name }) => counts.get(name) === this.members.size)
   }
 
-  /** Of the protocols that all support, the one that most prefer. */
+  /** Selects the most preferred protocol among those that all members support. */
   selectProtocol(): string {
     const counts = this.#protocolCounts()
     const votes = new Map<string, number>()

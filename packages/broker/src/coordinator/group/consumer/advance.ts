@@ -37,7 +37,7 @@ export interface AdvanceOptions {
 
 /** One member as the group knows it, and as it says it is now. */
 export interface MemberStep {
-  /** Of a new member: nothing but its id. */
+  /** The member before the heartbeat; a new member has only its id. */
   readonly before: ConsumerMember
   readonly after: ConsumerMember
   /** The static member whose place it takes, with what that one had. */

@@ -23,7 +23,7 @@ export type ConsumerRecord = Exclude<GroupRecord, OffsetRecord | ClassicGroupRec
 /** What is known of the topics that match a regular expression. */
 export interface ResolvedRegex {
   readonly topics: readonly string[]
-  /** Of the metadata that it was resolved against. */
+  /** The metadata version that this was resolved against. */
   readonly version: number
   readonly resolvedMs: number
 }

@@ -24,7 +24,7 @@ export interface ConsumerMember {
   readonly subscribedRegex: string
   /** Null: it leaves the choice to the broker. */
   readonly serverAssignor: string | null
-  /** Of a member that speaks the classic protocol; null for all others. */
+  /** Set for a member that uses the classic protocol; null otherwise. */
   readonly classic: { readonly sessionTimeoutMs: number; readonly protocols: readonly MemberProtocol[] } | null
   /** −2: it has left for a while and will be back as the same static member. */
   readonly memberEpoch: number

@@ -20,7 +20,7 @@ export type IsVisible = (topic: string) => boolean
 
 /** Finds what each of several patterns matches, in turns. */
 export class PatternMatching {
-  /** Of the topics that the names are from. */
+  /** The metadata version that the topic names come from. */
   readonly version: number
   readonly #texts: readonly string[]
   readonly #names: readonly string[]

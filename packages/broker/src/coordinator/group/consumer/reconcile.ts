@@ -52,8 +52,8 @@ interface Parts {
 }
 
 /**
- * Of a member that has given up what it was told to: commits that it has sent before must not count for partitions that
- * others may have now. When it was its own wish, and the target is not up to that, there is no next one yet.
+ * The next epoch of a member that has revoked its partitions, which fences its earlier commits for partitions that
+ * other members may own now. If the member released them itself and the target is outdated, the epoch stays.
  */
 function nextEpoch({ memberEpoch }: MemberProgress, { targetEpoch }: Goal): number {
   return Math.min(memberEpoch + 1, targetEpoch)

@@ -1,4 +1,4 @@
-// Compiles the regular expressions of subscriptions, and refuses invalid ones with Kafka's error.
+// Compiles the regular expressions of subscriptions, and rejects invalid ones with Kafka's error.
 import { compilePattern, type NamePattern, PatternError, type PatternLimits } from '../../../config/name-pattern.ts'
 import { CoordinatorError } from '../../../inter-broker/coordinator-error.ts'
 
@@ -7,7 +7,7 @@ export type TopicPattern = NamePattern
 
 export type PatternCompiler = (text: string, limits?: PatternLimits) => TopicPattern
 
-/** Of a pattern in an error message. */
+/** Maximum length of a pattern quoted in an error message. */
 const SHOWN_MAX = 100
 
 /**

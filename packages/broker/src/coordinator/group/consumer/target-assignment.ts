@@ -20,7 +20,7 @@ export interface TargetInput {
 }
 
 export interface TargetOutput {
-  /** Of every member. What did not change is the same object as before. */
+  /** Every member's target assignment. An unchanged assignment keeps its object identity. */
   readonly target: ReadonlyMap<string, TopicPartitions>
   /** The part of `target` to write: members whose target is another one than before, or the first one they have. */
   readonly changed: ReadonlyMap<string, TopicPartitions>

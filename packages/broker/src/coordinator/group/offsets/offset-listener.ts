@@ -1,4 +1,4 @@
-// Interface for code that is told of every committed or deleted offset, such as the lag calculation.
+// Interface for code that is notified of every committed or deleted offset, such as the lag calculation.
 import type { CommittedOffset } from './offset-store.ts'
 
 export interface GroupPartition {

@@ -2,7 +2,7 @@
 /** What a group has committed for a partition. */
 export interface CommittedOffset {
   readonly offset: number
-  /** Of the record before it; −1: unknown. */
+  /** Leader epoch of the last consumed record; −1 if unknown. */
   readonly leaderEpoch: number
   readonly metadata: string
   /** Wall time. */
