@@ -22,7 +22,8 @@ export function kubernetesRules(repository = REPOSITORY): string {
 function prometheusRule(name: string, file: string, text: string): string {
   const lines = text.trimEnd().split('\n')
   const keys = lines.filter(line => /^[^\s#]/.test(line))
-  if (keys.join() !== 'groups:') throw new Error(`${file} has the top-level keys ${keys.join(', ')}; expected only groups:`)
+  if (keys.join() !== 'groups:')
+    throw new Error(`${file} has the top-level keys ${keys.join(', ')}; expected only groups:`)
   const spec = lines.map(line => (line === '' ? '' : `  ${line}`))
   const head = ['apiVersion: monitoring.coreos.com/v1', 'kind: PrometheusRule', 'metadata:', `  name: ${name}`]
   return `${[...head, '  labels:', '    app: streambus', 'spec:', ...spec].join('\n')}\n`

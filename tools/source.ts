@@ -18,6 +18,11 @@ export interface FunctionLength extends Occurrence {
   readonly lines: number
 }
 
+export interface StringLiteral {
+  readonly text: string
+  readonly line: number
+}
+
 export interface SourceFile {
   /** From the repository's root, with slashes. */
   readonly path: string
@@ -28,6 +33,8 @@ export interface SourceFile {
   readonly globals: readonly Occurrence[]
   /** Syntax that is not wanted: 'default export', 'enum', 'namespace', 'any'. */
   readonly syntax: readonly Occurrence[]
+  /** String literals, and the fixed parts of template literals. */
+  readonly strings: readonly StringLiteral[]
 }
 
 interface Node {
@@ -53,7 +60,8 @@ export function parseSource(file: string, text: string): SourceFile {
     imports: [] as Import[],
     functions: [] as FunctionLength[],
     globals: [] as Occurrence[],
-    syntax: [] as Occurrence[]
+    syntax: [] as Occurrence[],
+    strings: [] as StringLiteral[]
   }
   const lineOf = (offset: number): number => lineAt(starts, offset)
   const visit = (node: Node, parent: Node | null): void => {
@@ -69,9 +77,16 @@ export function parseSource(file: string, text: string): SourceFile {
     }
     const used = globalName(node)
     if (used !== null) found.globals.push({ name: used, line })
+    const literal = stringOf(node)
+    if (literal !== null) found.strings.push({ text: literal, line })
   }
   walk(parse(file, text), null, visit)
   return { path: file, text, ...found }
+}
+
+function stringOf({ type, value }: Node): string | null {
+  if (type === 'TemplateElement') return (value as { readonly raw: string }).raw
+  return type === 'Literal' && typeof value === 'string' ? value : null
 }
 
 function parse(file: string, text: string): Node {

@@ -2,6 +2,7 @@ import { fileURLToPath } from 'node:url'
 import { describe, expect, test } from 'vitest'
 import { FOLDERS } from '../folders.ts'
 import { parseSource, readSources, type SourceFile } from '../source.ts'
+import { paraphrasesInMarkdown, paraphrasesInStrings } from '../terminology.ts'
 import {
   committedFiles,
   deadFiles,
@@ -35,6 +36,8 @@ describe('the repository', () => {
     ['syntax', (): string[] => sources.flatMap(syntaxViolations)],
     ['unwanted text', (): string[] => sources.flatMap(unwantedText)],
     ['machine paths', (): string[] => [...texts].flatMap(([file, text]) => machinePaths(file, text))],
+    ['terms in messages', (): string[] => sources.flatMap(paraphrasesInStrings)],
+    ['terms in Markdown', (): string[] => [...texts].flatMap(([file, text]) => paraphrasesInMarkdown(file, text))],
     ['names', (): string[] => nameViolations(sources.map(({ path: file }) => file))],
     [
       'dead files',
@@ -154,5 +157,23 @@ describe('each rule can fail', () => {
 
   test('size', () => {
     expect(sizeViolations(new Map([['a.txt', 'x'.repeat((1 << 20) + 1)]]))).toHaveLength(1)
+  })
+})
+
+describe('terminology', () => {
+  test('finds a paraphrase in a message, but not in a value, a name or a test', () => {
+    const code = "const nobody = 'nobody'\nfail('it left the in-sync set')\nfail(`clients go on`)"
+    expect(paraphrasesInStrings(source(code))).toEqual([
+      'packages/base/src/a.ts:2 has "in-sync set": write ISR',
+      'packages/base/src/a.ts:3 has "go on": write continue or resume'
+    ])
+    expect(paraphrasesInStrings(source(code, 'packages/base/test/a.test.ts'))).toEqual([])
+  })
+
+  test('finds a paraphrase in Markdown prose, but not in code or in ordinary English', () => {
+    const text = 'Run as `nobody`.\n```\nchown nobody data\n```\nLogs go on the SSD.\nThe log begins anew.'
+    expect(paraphrasesInMarkdown('a.md', text)).toEqual([
+      'a.md:6 has "anew": write reset, rebuild, resync or reconnect'
+    ])
   })
 })
