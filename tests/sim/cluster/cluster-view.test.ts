@@ -227,7 +227,7 @@ const WITH_METRICS = { ...FIVE, settings: { ...FIVE.settings, 'metrics.enabled':
 
 async function exportedLags(cluster: SimCluster, groupId: string): Promise<number[]> {
   const pattern = new RegExp(`^streambus_consumer_group_lag\\{group="${groupId}".*\\} (\\S+)$`, 'gm')
-  const texts = await Promise.all([...cluster.machines.values()].map(({ broker }) => broker?.metrics.render() ?? ''))
+  const texts = await Promise.all([...cluster.machines.values()].map(({ broker }) => broker!.metrics.render()))
   return Array.from(texts.join('\n').matchAll(pattern), ([, value]) => Number(value))
 }
 
@@ -240,7 +240,7 @@ test('an isolated coordinator neither reports nor exports its stale lag', () =>
     const groupId = GROUPS[(offsetsLeaders(cluster).indexOf(4) + 3) % 5]!
     cluster.isolate(4)
     await cluster.sleep(5_000)
-    await cluster.produce(orders, [...'0123456789'])
+    await cluster.produce(orders, '0123456789'.split(''))
     await cluster.sleep(2_000)
     expect(await exportedLags(cluster, groupId)).toEqual([10])
     const view = cluster.machine(4).running!.clusterView
