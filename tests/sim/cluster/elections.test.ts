@@ -148,7 +148,10 @@ test('a broker without its metadata log and the copy of meta.properties is not t
     expect(await valuesOf(cluster, orders, 3)).toEqual(VALUES)
   }))
 
-test('a longer log that wins the comparison does not bring back deleted records', () =>
+test.each([
+  ['', false],
+  [', even if it crashes before it learns of its election', true]
+])('a longer log that wins the comparison does not bring back deleted records%s', (_, isCrashing) =>
   withSimCluster({ brokers: 5 }, async cluster => {
     const orders = await filled(cluster, 'orders', [4, 5], { 'min.insync.replicas': '1' })
     // Broker 4 keeps an uncommitted record, and misses the deletion.
@@ -162,7 +165,21 @@ test('a longer log that wins the comparison does not bring back deleted records'
     expect(await cluster.admin.deleteRecords(orders, 4)).toBe(true)
     await cluster.stop('kill', 5)
     cluster.start(4, 5)
+    if (isCrashing) {
+      // Broker 4 stops after it has described its log, and before the election is committed.
+      await cluster.until(() => (cluster.machine(4).running === null ? 'not started' : null))
+      const replication = cluster.machine(4).running!.peers.replication!
+      const describeLog = replication.describeLog.bind(replication)
+      replication.describeLog = (topicId, index) => {
+        void cluster.sleep(0).then(() => cluster.pause(4))
+        return describeLog(topicId, index)
+      }
+      await cluster.until(() => (cluster.partition(orders)?.leader === 4 ? null : 'not elected'))
+      await cluster.stop('kill', 4)
+      cluster.start(4)
+    }
     await cluster.until(() => (cluster.partition(orders)?.isr.length === 2 ? null : 'not in sync'))
     expect(cluster.partition(orders)?.leader).toBe(4)
     expect(await valuesOf(cluster, orders)).toEqual([...VALUES.slice(4), 'late'])
-  }))
+  })
+)

@@ -34,11 +34,12 @@ export function electByLogs(partition: PartitionImage, election: LogElection): P
   // An unclean epoch lets followers discard their logs, and they may have what a damaged leader lacks.
   const isClean = complete !== undefined || (survivor?.isEligible === true && survivor.condition === 'damaged')
   if (!isClean) return { ...next, uncleanEpoch: next.leaderEpoch }
-  // A winner from outside the ISR may have missed an acknowledged DeleteRecords.
-  const offset = Math.max(
-    ...candidates.map(each => (each.isEligible && isIntact(each) ? (each.logStartOffset ?? 0) : 0))
-  )
-  const isBehind = !winner.isEligible && offset > (winner.logStartOffset ?? offset) && offset <= winner.endOffset
+  // A winner from outside the ISR may have missed an acknowledged DeleteRecords. So may an eligible one that crashed
+  // before it applied the log start of its previous election.
+  const limit = winner.isEligible ? (partition.logStart?.offset ?? 0) : Number.POSITIVE_INFINITY
+  const starts = candidates.map(each => (each.isEligible && isIntact(each) ? (each.logStartOffset ?? 0) : 0))
+  const offset = Math.min(limit, Math.max(...starts))
+  const isBehind = offset > (winner.logStartOffset ?? offset) && offset <= winner.endOffset
   return isBehind ? { ...next, logStart: { leaderEpoch: next.leaderEpoch, offset } } : next
 }
 
