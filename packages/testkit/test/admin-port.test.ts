@@ -165,7 +165,7 @@ describe('every route', () => {
     expect(paths.length).toBeGreaterThan(15)
     for (const template of paths) {
       // Unknown groups and topics are answers, too.
-      const path = template.replace(':name', 'x').replace(':id', 'nobody')
+      const path = template.replace(':name', 'x').replace(/:(id|alert)/, 'nobody')
       // These have tests of their own: they want to be asked for something.
       if (path.includes('/diagnostics/') || path === '/metrics/detailed') continue
       const response = await get(path, { headers: { ...WITH_TOKEN.headers, 'X-Correlation-ID': 'order-42' } })
