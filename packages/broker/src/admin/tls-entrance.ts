@@ -60,7 +60,7 @@ export class TlsEntrance {
       this.#waiting.delete(accepted)
     }
     accepted.once('close', isOver)
-    // Until somebody else listens: a client may go away at any time.
+    // The HTTP server has no error listener on this socket yet, and the client may disconnect at any time.
     accepted.on('error', () => accepted.destroy())
     accepted.once('readable', () => {
       const first = accepted.read(1) as Buffer | null
@@ -81,7 +81,11 @@ export class TlsEntrance {
         onEntered(accepted, socket)
         this.#serve(socket)
       },
-      refused: reason => onRefused(accepted, reason)
+      refused: reason => {
+        onRefused(accepted, reason)
+        // Otherwise the rejected client would wait until `limitMs`.
+        accepted.destroy()
+      }
     })
   }
 }
