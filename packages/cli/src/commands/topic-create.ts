@@ -33,7 +33,13 @@ export async function topicCreate(call: Call<TopicCreateOptions>): Promise<numbe
       const each = await keptByTopic(cluster, name).catch(() => null)
       if (each !== null) found.set(name, each)
     }
-    return { topics: results, kept: found }
+    // Without DESCRIBE_CONFIGS the response has −1 for both counts.
+    const topics = results.map(topic =>
+      topic.errorCode !== 0 || topic.numPartitions >= 0
+        ? topic
+        : { ...topic, numPartitions: partitions ?? -1, replicationFactor: replicationFactor ?? -1 }
+    )
+    return { topics, kept: found }
   })
   const done = topics.filter(({ errorCode }) => errorCode === 0 || isTolerated(errorCode))
   report(call, done, { kept, settings: configs.map(settingText) })
@@ -61,7 +67,8 @@ function report(
   } else {
     for (const { name, errorCode, numPartitions } of done) {
       const verb = options.dryRun ? 'can be created' : 'created'
-      io.stdout.line(`topic ${name} ${errorCode === 0 ? `${verb}, ${numPartitions} partition(s)` : 'already exists'}`)
+      const count = numPartitions < 0 ? '' : `, ${numPartitions} partition(s)`
+      io.stdout.line(`topic ${name} ${errorCode === 0 ? verb + count : 'already exists'}`)
       if (errorCode === 0 && settings.length > 0) printIndented(io.stdout, settings.join(', '))
       const text = kept.get(name)?.text
       if (text) printIndented(io.stdout, `keeps ${text}`)
