@@ -101,7 +101,7 @@ function groupNames(call: Call): Promise<Candidate[]> {
 
 function transactionalIds(call: Call): Promise<Candidate[]> {
   return names(call, 'transactional id', async cluster =>
-    (await listTransactions(cluster, {})).map(({ transactionalId }) => transactionalId)
+    (await listTransactions(cluster, {})).transactions.map(({ transactionalId }) => transactionalId)
   )
 }
 

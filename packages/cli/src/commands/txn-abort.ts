@@ -51,8 +51,9 @@ async function abortNamed({ io, args, options }: Call<TxnAbortOptions>, cluster:
   return ExitCode.ok
 }
 
-async function abortAllHanging({ io, options }: Call<TxnAbortOptions>, cluster: ClusterClient): Promise<number> {
-  const hanging = await hangingOf(cluster, options)
+async function abortAllHanging(call: Call<TxnAbortOptions>, cluster: ClusterClient): Promise<number> {
+  const { io, options } = call
+  const { hanging, offline } = await hangingOf(call, cluster)
   if (hanging.length > 0 && !options.yes) {
     printTable(io.stderr, HANGING_COLUMNS, hanging)
     const what = hanging.length === 1 ? 'this transaction' : `these ${hanging.length} transactions`
@@ -69,7 +70,7 @@ async function abortAllHanging({ io, options }: Call<TxnAbortOptions>, cluster: 
       io.stdout,
       hanging.map(each => ({ ...each, aborted: true }))
     )
-  } else if (hanging.length === 0) io.stderr.line('no hanging transactions')
+  } else if (hanging.length + offline.length === 0) io.stderr.line('no hanging transactions')
   return ExitCode.ok
 }
 

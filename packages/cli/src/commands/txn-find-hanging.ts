@@ -6,7 +6,8 @@ import { parseTopics, resolveTopics } from '../group/topic-selection.ts'
 import type { Call } from '../io.ts'
 import { formatTimestamp } from '../output/format.ts'
 import { type Column, printJson, printTable } from '../output/table.ts'
-import { everyPartition, findHanging, type OpenTransaction } from '../transaction/hanging.ts'
+import { everyPartition, findHanging, type Hanging, type OpenTransaction } from '../transaction/hanging.ts'
+import { offlineNotice } from '../transaction/offline.ts'
 
 export interface HangingOptions {
   readonly topic?: readonly string[]
@@ -15,17 +16,20 @@ export interface HangingOptions {
 /** In all topics, or in those that --topic names. */
 export async function txnFindHanging(call: Call<HangingOptions>): Promise<number> {
   const { io, options } = call
-  const found = await withCluster(call, cluster => hangingOf(cluster, options))
-  if (options.json) printJson(io.stdout, found)
-  else if (found.length === 0) io.stderr.line('no hanging transactions')
-  else printTable(io.stdout, HANGING_COLUMNS, found)
+  const { hanging, offline } = await withCluster(call, cluster => hangingOf(call, cluster))
+  if (options.json) printJson(io.stdout, hanging)
+  else if (hanging.length > 0) printTable(io.stdout, HANGING_COLUMNS, hanging)
+  else if (offline.length === 0) io.stderr.line('no hanging transactions')
   return ExitCode.ok
 }
 
-/** Throws UsageError, BrokerError. */
-export async function hangingOf(cluster: ClusterClient, { topic }: HangingOptions): Promise<OpenTransaction[]> {
+/** Names the offline partitions on stderr. Throws UsageError, BrokerError. */
+export async function hangingOf({ io, options }: Call<HangingOptions>, cluster: ClusterClient): Promise<Hanging> {
+  const { topic } = options
   const searched = topic === undefined ? everyPartition(cluster) : resolveTopics(cluster, parseTopics(topic))
-  return findHanging(cluster, await searched)
+  const found = await findHanging(cluster, await searched)
+  for (const notice of offlineNotice(found.offline)) io.stderr.line(`streambus: ${notice}`)
+  return found
 }
 
 export const HANGING_COLUMNS: readonly Column<OpenTransaction>[] = [

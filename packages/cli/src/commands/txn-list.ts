@@ -12,6 +12,7 @@ import {
   listTransactions,
   TRANSACTION_STATES
 } from '../transaction/list-transactions.ts'
+import { offlineNotice } from '../transaction/offline.ts'
 import { UsageError } from '../usage-error.ts'
 import { isWatching, printedLines, type WatchOptions, watchCluster } from '../watch-cluster.ts'
 
@@ -30,20 +31,25 @@ interface Row extends ListedTransaction {
 export async function txnList(call: Call<TxnListOptions>): Promise<number> {
   const { io, options } = call
   const states = statesOf(options)
-  const look = async (cluster: ClusterClient): Promise<Row[]> => {
-    const listed = (await listTransactions(cluster, { states })).filter(each => options.open !== true || isOpen(each))
-    return withAges(cluster, listed, io.clock.wallMs())
+  const look = async (cluster: ClusterClient): Promise<{ rows: Row[]; notices: string[] }> => {
+    const { transactions, offline } = await listTransactions(cluster, { states })
+    const listed = transactions.filter(each => options.open !== true || isOpen(each))
+    return { rows: await withAges(cluster, listed, io.clock.wallMs()), notices: offlineNotice(offline) }
   }
   if (isWatching(call)) {
-    const lines = (rows: readonly Row[]) =>
-      rows.length === 0 ? [noneText(options)] : printedLines(io.stdout, sink => printTable(sink, COLUMNS, rows))
-    await watchCluster(call, { what: 'transactions', frame: async cluster => lines(await look(cluster)) })
+    const frame = async (cluster: ClusterClient): Promise<string[]> => {
+      const { rows, notices } = await look(cluster)
+      if (rows.length === 0) return notices.length > 0 ? notices : [noneText(options)]
+      return [...notices, ...printedLines(io.stdout, sink => printTable(sink, COLUMNS, rows))]
+    }
+    await watchCluster(call, { what: 'transactions', frame })
     return ExitCode.ok
   }
-  const rows = await withCluster(call, look)
+  const { rows, notices } = await withCluster(call, look)
+  for (const notice of notices) io.stderr.line(`streambus: ${notice}`)
   if (options.json) printJson(io.stdout, rows)
-  else if (rows.length === 0) io.stderr.line(noneText(options))
-  else printTable(io.stdout, COLUMNS, rows)
+  else if (rows.length > 0) printTable(io.stdout, COLUMNS, rows)
+  else if (notices.length === 0) io.stderr.line(noneText(options))
   return ExitCode.ok
 }
 

@@ -1,9 +1,16 @@
 // Finds and aborts hanging transactions: open in a partition, but unknown to every coordinator (KIP-664).
 
 import { check } from '@streambus/client'
-import { describeProducersApi, Errors, errorByCode, writeTxnMarkersApi } from '@streambus/protocol'
+import {
+  describeProducersApi,
+  Errors,
+  errorByCode,
+  type MetadataResponse,
+  writeTxnMarkersApi
+} from '@streambus/protocol'
 import { BrokerError, type ClusterClient, type Connection } from '@streambus/wire-client'
 import { describeTransactions, isOpen, listTransactions } from './list-transactions.ts'
+import { type OfflinePartition, offlineIn, offlineText } from './offline.ts'
 
 /** Partitions named in one request. */
 const PARTITIONS_PER_REQUEST = 500
@@ -22,6 +29,13 @@ export interface OpenTransaction {
   readonly lastTimestampMs: number
 }
 
+export interface Hanging {
+  /** By topic and partition. A transaction that is just ending is not among them. */
+  readonly hanging: readonly OpenTransaction[]
+  /** The partitions that could not be searched. */
+  readonly offline: readonly OfflinePartition[]
+}
+
 /** Partitions by topic. */
 export type Searched = ReadonlyMap<string, readonly number[]>
 
@@ -32,20 +46,18 @@ export async function everyPartition(cluster: ClusterClient): Promise<Searched> 
   return new Map(named.map(({ name, partitions }) => [name as string, partitions.map(each => each.partitionIndex)]))
 }
 
-/** By topic and partition. A transaction that is just ending is not among them. Throws BrokerError. */
-export async function findHanging(cluster: ClusterClient, searched: Searched): Promise<OpenTransaction[]> {
-  const open = await openTransactions(cluster, searched)
-  if (open.length === 0) return []
-  const expected = await coordinated(cluster, [...new Set(open.map(({ producerId }) => producerId))])
-  const suspects = open.filter(each => !expected.has(placeOf(each)))
-  if (suspects.length === 0) return []
+/** Throws BrokerError, also if an open transaction may belong to a coordinator that is offline. */
+export async function findHanging(cluster: ClusterClient, searched: Searched): Promise<Hanging> {
+  const { open, offline } = await openTransactions(cluster, searched)
+  const suspects = open.length === 0 ? [] : await uncoordinated(cluster, open)
+  if (suspects.length === 0) return { hanging: [], offline }
   // A transaction that completed between the two requests has its marker by now.
   const again = new Map<string, number[]>()
   for (const { topic, partition } of suspects) again.set(topic, [...(again.get(topic) ?? []), partition])
-  const stillOpen = new Set(
-    (await openTransactions(cluster, again)).map(each => `${placeOf(each)} ${each.startOffset}`)
-  )
-  return suspects.filter(each => stillOpen.has(`${placeOf(each)} ${each.startOffset}`))
+  const second = await openTransactions(cluster, again)
+  const stillOpen = new Set(second.open.map(each => `${placeOf(each)} ${each.startOffset}`))
+  const hanging = suspects.filter(each => stillOpen.has(`${placeOf(each)} ${each.startOffset}`))
+  return { hanging, offline: [...offline, ...second.offline] }
 }
 
 /** Writes an abort marker to one partition, as the coordinator would. Throws BrokerError. */
@@ -63,9 +75,11 @@ export function abortHanging(cluster: ClusterClient, transaction: OpenTransactio
   })
 }
 
-/** Where producers have transactions open according to their coordinators. */
-async function coordinated(cluster: ClusterClient, producerIds: readonly number[]): Promise<ReadonlySet<string>> {
-  const listed = (await listTransactions(cluster, { producerIds })).filter(isOpen)
+/** The open transactions that no coordinator has open in their partition. */
+async function uncoordinated(cluster: ClusterClient, open: readonly OpenTransaction[]): Promise<OpenTransaction[]> {
+  const producerIds = [...new Set(open.map(({ producerId }) => producerId))]
+  const { transactions, offline } = await listTransactions(cluster, { producerIds })
+  const listed = transactions.filter(isOpen)
   const places = new Set<string>()
   const described = await describeTransactions(
     cluster,
@@ -75,26 +89,35 @@ async function coordinated(cluster: ClusterClient, producerIds: readonly number[
     for (const { topic, partitions } of topics)
       for (const partition of partitions) places.add(placeOf({ topic, partition, producerId }))
   }
-  return places
+  const suspects = open.filter(each => !places.has(placeOf(each)))
+  if (suspects.length === 0 || offline.length === 0) return suspects
+  // The offline coordinator may have decided to commit, so an abort could tear the transaction.
+  const detail = `${offlineText(offline)}, so open transactions cannot be told from hanging ones`
+  throw new BrokerError(Errors.COORDINATOR_NOT_AVAILABLE, 'transaction coordinator', detail)
 }
 
-async function openTransactions(cluster: ClusterClient, searched: Searched): Promise<OpenTransaction[]> {
+function openTransactions(
+  cluster: ClusterClient,
+  searched: Searched
+): Promise<{ readonly open: OpenTransaction[]; readonly offline: OfflinePartition[] }> {
   return cluster.retry(async () => {
+    const { topics } = await cluster.metadata([...searched.keys()])
+    const offline = offlineIn(topics).filter(({ topic, partition }) => searched.get(topic)?.includes(partition))
     const found: OpenTransaction[] = []
-    for (const { nodeId, places } of await byLeader(cluster, searched)) {
+    for (const { nodeId, places } of byLeader(topics, searched)) {
       const connection = await cluster.node(nodeId)
       for (let at = 0; at < places.length; at += PARTITIONS_PER_REQUEST)
         found.push(...(await openAmong(connection, places.slice(at, at + PARTITIONS_PER_REQUEST))))
     }
-    return found.sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1))
+    found.sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1))
+    return { open: found, offline }
   })
 }
 
 type Place = readonly [topic: string, partition: number]
 
 /** Offline partitions are skipped. */
-async function byLeader(cluster: ClusterClient, searched: Searched) {
-  const { topics } = await cluster.metadata([...searched.keys()])
+function byLeader(topics: MetadataResponse['topics'], searched: Searched) {
   const byNode = new Map<number, Place[]>()
   for (const { name, partitions } of topics) {
     const wanted = new Set(searched.get(name ?? '') ?? [])

@@ -9,6 +9,9 @@ import {
   listTransactionsApi
 } from '@streambus/protocol'
 import { BrokerError, type ClusterClient } from '@streambus/wire-client'
+import { type OfflinePartition, offlineIn } from './offline.ts'
+
+const STATE_TOPIC = '__transaction_state'
 
 export interface ListedTransaction {
   readonly transactionalId: string
@@ -16,6 +19,12 @@ export interface ListedTransaction {
   readonly producerId: number
   /** The broker that coordinates it. */
   readonly coordinator: number
+}
+
+export interface TransactionList {
+  readonly transactions: readonly ListedTransaction[]
+  /** Partitions of the transaction state topic whose ids are missing, because no broker coordinates them. */
+  readonly offline: readonly OfflinePartition[]
 }
 
 export interface TransactionDescription extends ListedTransaction {
@@ -48,9 +57,11 @@ export function isOpen({ state }: Pick<ListedTransaction, 'state'>): boolean {
 export async function listTransactions(
   cluster: ClusterClient,
   { states = [], producerIds = [] }: { readonly states?: readonly string[]; readonly producerIds?: readonly number[] }
-): Promise<ListedTransaction[]> {
+): Promise<TransactionList> {
   const request = { stateFilters: [...states], producerIdFilters: [...producerIds] }
   return cluster.retry(async () => {
+    const { topics } = await cluster.metadata([STATE_TOPIC])
+    // A response with topics may still list a broker that was fenced recently.
     const { brokers } = await cluster.metadata([])
     const found: ListedTransaction[] = []
     for (const { nodeId: coordinator } of brokers) {
@@ -59,7 +70,8 @@ export async function listTransactions(
       for (const { transactionalId, producerId, transactionState: state } of answer.transactionStates)
         found.push({ transactionalId, state, producerId, coordinator })
     }
-    return found.sort((a, b) => (a.transactionalId < b.transactionalId ? -1 : 1))
+    found.sort((a, b) => (a.transactionalId < b.transactionalId ? -1 : 1))
+    return { transactions: found, offline: offlineIn(topics) }
   })
 }
 

@@ -23,7 +23,9 @@ const OFFSETS_TOPIC = '__consumer_offsets'
  */
 export function listGroups(cluster: ClusterClient, missing?: MissingBrokers): Promise<ListedGroup[]> {
   return cluster.retry(async () => {
-    const { brokers, topics } = await cluster.metadata(missing === undefined ? [] : [OFFSETS_TOPIC])
+    const topics = missing === undefined ? [] : (await cluster.metadata([OFFSETS_TOPIC])).topics
+    // A response with topics may still list a broker that was fenced recently.
+    const { brokers } = await cluster.metadata([])
     // The groups of an offline offsets partition have no coordinator that would list them.
     for (const { leaderId, replicaNodes } of topics[0]?.partitions ?? []) if (leaderId < 0) missing?.add(replicaNodes)
     const lists = brokers.map(({ nodeId }) => {
