@@ -44,6 +44,10 @@ export class ConsoleLogs implements RecordStore {
     return this.#options.running()?.controller.image.topicByName(topic)?.partitions.length ?? null
   }
 
+  topicId(topic: string): string | null {
+    return this.#running().controller.image.topicByName(topic)?.id ?? null
+  }
+
   producerExpirationMs(): number {
     return this.#options.settings()['producer.id.expiration.ms']
   }

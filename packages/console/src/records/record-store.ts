@@ -66,6 +66,8 @@ export interface ProducerPosition {
 export interface RecordStore {
   /** Null: there is no such topic. */
   partitionCount(topic: string): number | null
+  /** Null: there is no such topic. Default: topics have no ids. */
+  topicId?(topic: string): string | null
   /** One result for each partition, in order. */
   offsets(
     topic: string,

@@ -8,6 +8,8 @@ export type Range = readonly [partition: number, next: number, end: number]
 export interface Checkpoint {
   /** The source, the target and the filter: the cursor is valid for no others. */
   readonly selection: string
+  /** Of the source and the target: offsets and sequences mean nothing in a recreated topic. */
+  readonly topicIds: readonly (string | null)[]
   readonly producerId: number
   /** The target's partition count at the start, so that a record always maps to the same partition. */
   readonly targetCount: number
@@ -41,6 +43,7 @@ export function readCursor(text: string): Checkpoint | null {
   const isValid =
     text.startsWith(CURSOR_PREFIX) &&
     typeof selection === 'string' &&
+    Array.isArray(found?.topicIds) &&
     [producerId, targetCount, atMs, total, sent, expired].every(isWhole) &&
     targetCount !== 0 &&
     isTable(ranges, 3) &&

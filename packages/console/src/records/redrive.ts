@@ -142,6 +142,7 @@ class RedriveRun {
       throw new Error(unavailableText(topic, [{ partition, reason }]))
     }
     const read = await this.#store.read({ topic, partition, fromOffset: next, isReadCommitted: true })
+    requireSameTopics(this.#request, this.#checkpoint, this.#store)
     if (typeof read === 'string') return unreadable(read)
     const matches = matcher(find, place)
     const copies: Copy[] = []
@@ -176,6 +177,7 @@ class RedriveRun {
       Math.max(0, (copies.length / this.#request.perSecond) * 1000 - (host.monotonicMs() - this.#steppedMs))
     )
     this.#steppedMs = host.monotonicMs()
+    requireSameTopics(this.#request, this.#checkpoint, this.#store)
     const failures = await this.#target.write(copies)
     if (failures.length === 0) return true
     if (failures.some(({ kind }) => kind !== 'out-of-sequence') || ++this.#conflicts > CONFLICTS_MAX)
@@ -238,6 +240,7 @@ async function plan(request: RedriveRequest, store: RecordStore, host: ScanSourc
   const { query, to } = request
   const { topic, start } = query
   const targetCount = targetCountOf(to, store)
+  const topicIds = [topic, to].map(name => store.topicId?.(name) ?? null)
   const partitions = partitionsOf(query, store.partitionCount(topic))
   const named = start.kind === 'cursor' ? start.others : start
   const isFromOldest = named.kind === 'newest' || (named.kind === 'end' && start.kind !== 'cursor')
@@ -254,14 +257,16 @@ async function plan(request: RedriveRequest, store: RecordStore, host: ScanSourc
   const producerId = await store.newProducerId()
   if (producerId === null) throw new Error('A redrive needs a producer id, and the metadata quorum is unavailable.')
   const empty = { sequences: [], sent: 0, expired: 0, skipped: [] }
+  const selection = selectionOf(request)
   const atMs = Math.floor(host.wallMs())
-  return { selection: selectionOf(request), producerId, targetCount, ranges, total: sizeOf(ranges), atMs, ...empty }
+  return { selection, topicIds, producerId, targetCount, ranges, total: sizeOf(ranges), atMs, ...empty }
 }
 
 function checked(request: RedriveRequest, checkpoint: Checkpoint, store: RecordStore, host: ScanSources): Checkpoint {
   const { to } = request
   if (checkpoint.selection !== selectionOf(request))
     throw new Error('The cursor belongs to a redrive with another source, target or filter.')
+  requireSameTopics(request, checkpoint, store)
   if (targetCountOf(to, store) < checkpoint.targetCount)
     throw new Error(`${to} has been recreated with fewer partitions. Start a new redrive.`)
   // The target may have forgotten writes that were made after the checkpoint.
@@ -270,6 +275,12 @@ function checked(request: RedriveRequest, checkpoint: Checkpoint, store: RecordS
       'The redrive is older than producer.id.expiration.ms, so it cannot resume without the risk of duplicates.'
     )
   return checkpoint
+}
+
+function requireSameTopics({ query, to }: RedriveRequest, { topicIds }: Checkpoint, store: RecordStore): void {
+  const changed = [query.topic, to].find((name, at) => (store.topicId?.(name) ?? null) !== topicIds[at])
+  if (changed !== undefined)
+    throw new Error(`The topic ${changed} has been deleted since the redrive began. Start a new redrive.`)
 }
 
 function targetCountOf(topic: string, store: RecordStore): number {
