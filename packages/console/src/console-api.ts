@@ -10,7 +10,7 @@ import { groupList, groupPage } from './groups.ts'
 import { type HomeSources, homeOf } from './home.ts'
 import { namesOf } from './names.ts'
 import { RecordsApi, type RecordsSources } from './records/records-api.ts'
-import { type SchemaFacts, subjectList, subjectPage } from './schemas.ts'
+import { RegistryUnreadable, type SchemaFacts, subjectList, subjectPage } from './schemas.ts'
 import { TOPIC_ORDERS, type TopicSources, Topics } from './topics.ts'
 import { transactionList, transactionPage } from './transactions.ts'
 import { forTrusted, type Handler } from './trusted.ts'
@@ -122,7 +122,8 @@ export class ConsoleApi {
     try {
       return await handler(request)
     } catch (error) {
-      if (error instanceof BrokersMissing) return refused(path, 503, error.message)
+      if (error instanceof BrokersMissing || error instanceof RegistryUnreadable)
+        return refused(path, 503, error.message)
       throw error
     }
   }

@@ -70,12 +70,19 @@ export function subjectList(
   return { subjects, found: found.length, total: all.length, problem: facts?.problem }
 }
 
-/** Two versions: the newest and the one before, if none are asked for. Null: there is no such subject. */
+/** It is unknown whether a subject exists. */
+export class RegistryUnreadable extends Error {
+  override readonly name = 'RegistryUnreadable'
+}
+
+/** Compares two versions, by default the latest two. Null: there is no such subject. Throws RegistryUnreadable. */
 export async function subjectPage(
   facts: SchemaFacts | null,
   name: string,
   { old: oldWanted, fresh: freshWanted, hasTopic }: Chosen
 ): Promise<SubjectPage | null> {
+  if (facts?.problem !== undefined)
+    throw new RegistryUnreadable(`The schema registry cannot be read: ${facts.problem.replace(/\.$/, '')}.`)
   const row = facts === null ? null : rowOf(facts, name)
   if (facts === null || row === null) return null
   const versions = facts.versions(name)
