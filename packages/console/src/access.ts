@@ -57,6 +57,8 @@ export interface Part<Row> {
   readonly rows: readonly Row[]
   readonly found: number
   readonly total: number
+  /** Why the caller may not see the rows. */
+  readonly problem?: string
 }
 
 export interface AccessPage extends Pick<AccessFacts, 'isOn' | 'superUsers' | 'allowsUnruled' | 'operations'> {
@@ -71,6 +73,8 @@ export interface AccessSources extends ScanHost {
   readonly facts: BrokerFacts
   /** Null while the broker starts or stops. */
   readonly access: () => AccessFacts | null
+  /** Why the caller's ACLs hide the quotas; null if they do not. Default: there are no ACLs. */
+  readonly quotasRefusal?: () => string | null
 }
 
 const ROUTE = '/console/api/access'
@@ -80,6 +84,7 @@ export async function accessPage(sources: AccessSources, find: string): Promise<
   const access = sources.access()
   if (access === null) return refused(ROUTE, 503, NOT_NOW)
   const { isOn, superUsers, allowsUnruled, operations } = access
+  const problem = sources.quotasRefusal?.() ?? null
   const page: AccessPage = {
     isOn,
     superUsers,
@@ -94,7 +99,10 @@ export async function accessPage(sources: AccessSources, find: string): Promise<
       rule.operation
     ]),
     users: await partOf(sources, access.users(), find, ({ name }) => [name]),
-    quotas: await partOf(sources, access.quotas(), find, ({ holder }) => [holder])
+    quotas:
+      problem !== null
+        ? { rows: [], found: 0, total: 0, problem }
+        : await partOf(sources, access.quotas(), find, ({ holder }) => [holder])
   }
   return json(ROUTE, page)
 }

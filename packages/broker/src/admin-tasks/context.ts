@@ -66,6 +66,12 @@ export function requirePermission(
   if (!connection.access.isAllowed(operation, type, name)) throw denied(principal, operation, type, name)
 }
 
+/** A preview shows the current values. ALTER_CONFIGS implies DESCRIBE_CONFIGS, unless an ACL denies that. */
+export function requireConfigAccess(context: TaskContext, type?: ResourceType, name?: string): void {
+  requirePermission(context, 'ALTER_CONFIGS', type, name)
+  requirePermission(context, 'DESCRIBE_CONFIGS', type, name)
+}
+
 export function denied(principal: string, operation: Operation, type: ResourceType, name: string): ChangeRejected {
   const resource = type === 'CLUSTER' ? 'the cluster' : `${type.toLowerCase()} ${name}`
   return new ChangeRejected(`The ACLs do not allow ${principal} the operation ${operation} on ${resource}.`, 403)

@@ -1,10 +1,10 @@
 // Plans the replacement of an entity's client quotas.
 import { type ChangeOf, ChangeRejected, type Plan } from '@streambus/console'
 import { alterClientQuotasApi } from '@streambus/protocol'
-import { requirePermission, requireSuccess, type TaskContext } from './context.ts'
+import { requireConfigAccess, requireSuccess, type TaskContext } from './context.ts'
 
 export async function planQuotas(context: TaskContext, wanted: ChangeOf<'set-quotas'>): Promise<Plan> {
-  requirePermission(context, 'ALTER_CONFIGS')
+  requireConfigAccess(context)
   const { user, clientId } = wanted.entity
   const current = [...context.image.quotas.all()].find(
     ({ entity }) => entity.user === user && entity.clientId === clientId

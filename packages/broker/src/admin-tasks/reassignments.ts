@@ -8,6 +8,7 @@ import type { MetadataImage, PartitionImage, RegisteredBroker, TopicImage } from
 import {
   counted,
   errorText,
+  requireConfigAccess,
   requirePermission,
   requireSuccess,
   requireTopic,
@@ -95,7 +96,7 @@ export async function planCancellation(context: TaskContext, change: ChangeOf<'c
 }
 
 export async function planThrottle(context: TaskContext, change: ChangeOf<'set-throttle'>): Promise<Plan> {
-  requirePermission(context, 'ALTER_CONFIGS')
+  requireConfigAccess(context)
   const before = throttleOf(context.image)?.toString() ?? null
   const after = change.bytesPerSecond?.toString() ?? null
   if (before === after) throw new ChangeRejected('Nothing would change: this throttle is already set.')

@@ -6,7 +6,15 @@ import type { TopicImage } from '../metadata/image.ts'
 import { explicitConfigs, replicationFactorOf } from '../metadata/min-in-sync.ts'
 import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
-import { counted, requirePermission, requireSuccess, requireTopic, type TaskContext, TIMEOUT_MS } from './context.ts'
+import {
+  counted,
+  requireConfigAccess,
+  requirePermission,
+  requireSuccess,
+  requireTopic,
+  type TaskContext,
+  TIMEOUT_MS
+} from './context.ts'
 import { measure } from './replica-sizes.ts'
 import { configWarnings, type Values } from './topic-warnings.ts'
 
@@ -62,7 +70,7 @@ export async function planCreateTopic(context: TaskContext, wanted: ChangeOf<'cr
 }
 
 export async function planTopicConfigs(context: TaskContext, wanted: ChangeOf<'alter-topic-configs'>): Promise<Plan> {
-  requirePermission(context, 'ALTER_CONFIGS', 'TOPIC', wanted.topic)
+  requireConfigAccess(context, 'TOPIC', wanted.topic)
   const topic = requireTopic(context, wanted.topic)
   const own = explicitConfigs(topic)
   const configs = wanted.configs.filter(([name, value]) => value !== (own.get(name) ?? null))

@@ -2,6 +2,7 @@
 import { readWhole } from '@streambus/base'
 import { MemoryDisk, startBroker, type TestBroker } from '@streambus/testkit'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import type { AccessPage } from '../../src/access.ts'
 import type { AdminChange } from '../../src/admin/changes.ts'
 import { AdminClient, AUTHORIZER, cli } from './admin-client.ts'
 
@@ -101,6 +102,28 @@ describe('with users, a token and an authorizer', () => {
   test('a DENY on a subject overrides the role', async () => {
     await cli(broker, ['acl', 'add', 'bob', 'write', '--subject', 's', '--deny'])
     expect(await as('bob').preview(SCHEMA)).toMatchObject({ status: 403 })
+  })
+
+  test('a DENY of DESCRIBE_CONFIGS hides the current values in previews, and the quotas', async () => {
+    const resources = ['--cluster', '--topic', 'secret']
+    await cli(broker, ['quota', 'set', '--user', 'zed', '--produce', '12345'])
+    await cli(broker, ['acl', 'add', 'Token:admin', 'alter-configs', ...resources])
+    const headers = { Authorization: `Bearer ${TOKEN}` }
+    const quotas = async (): Promise<unknown> =>
+      ((await (await fetch(`${broker.adminUrl}/console/api/access`, { headers })).json()) as AccessPage).quotas
+    const changes = [
+      { kind: 'alter-topic-configs', topic: 'secret', configs: [['retention.ms', '9999999']] },
+      { kind: 'set-quotas', entity: { user: 'zed' }, limits: [] },
+      { kind: 'set-throttle', bytesPerSecond: 1_000_000 }
+    ] satisfies AdminChange[]
+    const statuses = (): Promise<number[]> =>
+      Promise.all(changes.map(async change => (await new AdminClient(broker, headers).preview(change)).status))
+    expect([await statuses(), await quotas()]).toMatchObject([[200, 200, 200], { total: 1 }])
+    await cli(broker, ['acl', 'add', 'Token:admin', 'describe-configs', ...resources, '--deny'])
+    expect([await statuses(), await quotas()]).toMatchObject([
+      [403, 403, 403],
+      { rows: [], problem: expect.stringContaining('describe-configs') }
+    ])
   })
 
   test('each change is audited once, with its principal and without the password', async () => {
