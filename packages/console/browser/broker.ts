@@ -28,12 +28,21 @@ export class Refused extends Error {
 /** Status 503: the broker is starting, shutting down or overloaded. */
 class NotNow extends Error {}
 
+/** Status 502 or 504 from a reverse proxy, which may have forwarded the request. */
+class GatewayError extends Error {}
+
 const NO_ANSWER = 'The broker is unreachable.'
 
 /** The error to show for a failed request. */
 export function refusedBy(error: unknown): Refused {
   if (error instanceof Refused) return error
   return new Refused(503, error instanceof NotNow ? error.message : NO_ANSWER)
+}
+
+/** The error to show for a failed change. Without a response from the broker, its outcome is unknown. */
+export function changeRefusedBy(error: unknown): Refused {
+  if (error instanceof Refused || error instanceof NotNow) return refusedBy(error)
+  return new Refused(503, `${NO_ANSWER} The change may have been applied: check before you retry.`)
 }
 
 /** Reports the failure of a request that will be retried. */
@@ -64,8 +73,7 @@ export async function request(path: string, { signal: aborted, body }: Question 
   const said = (await answer.json().catch(() => ({}))) as { message?: string }
   const message = said.message ?? `The broker responded with status ${answer.status}.`
   if (answer.status === 503) throw new NotNow(message)
-  // From a reverse proxy that cannot reach the broker.
-  if (answer.status === 502 || answer.status === 504) throw new NotNow(NO_ANSWER)
+  if (answer.status === 502 || answer.status === 504) throw new GatewayError(message)
   absence.value = null
   throw new Refused(answer.status, message)
 }

@@ -36,7 +36,21 @@ test.each([
 test.each([
   ['who=alice&do=write&on=topic&name=orders', 'alice write --topic orders'],
   ['who=alice&do=alter&on=cluster&name=&from=10.0.0.7', 'alice alter --cluster --host 10.0.0.7'],
-  ['who=$(rm)&do=;&on=a b&name=', `'$(rm)' ';' '--a b' ''`]
+  ['who=$(rm)&do=;&on=group&name=', `'$(rm)' ';' --group ''`],
+  ['who=--admin=other&do=read&on=topic&name=orders', '--topic orders -- --admin=other read']
 ])('asks %s', (asked, words) => {
   expect(aclTestCommand(new URLSearchParams(asked), '127.0.0.1:9092')).toBe(`streambus acl test ${words}`)
+})
+
+test('a link cannot add an option to the command', () => {
+  const asked = new URLSearchParams('who=alice&do=read&on=bootstrap&name=other:9092')
+  expect(aclTestCommand(asked, '127.0.0.1:9092')).toBeNull()
+})
+
+test('a topic name that begins with a dash is not an option', () => {
+  expect(consumeCommand('-gbilling', new URLSearchParams('from=oldest&find=a'), '127.0.0.1:9092')).toBe(
+    `streambus consume ${PARTS} -- -gbilling | grep -F -- a`
+  )
+  const record = { topic: '-p1', partition: null, key: null, value: 'a', headers: [] }
+  expect(produceCommand(record, '127.0.0.1:9092')).toBe('printf %s a | streambus produce --raw -- -p1')
 })

@@ -4,7 +4,7 @@ import type { VNode } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { Applied, ApplyRequest, Preview } from '../../src/admin/changes.ts'
 import { Refusal } from '../access.ts'
-import { ask, Refused, refresh, refusedBy, token } from '../broker.ts'
+import { ask, changeRefusedBy, Refused, refresh, refusedBy, token } from '../broker.ts'
 import { html } from '../html.ts'
 import { go } from '../route.ts'
 import { Fields, FormProblem } from './fields.ts'
@@ -15,8 +15,6 @@ type Step =
   | { readonly name: 'editing' | 'previewing' }
   | { readonly name: 'previewed' | 'applying'; readonly preview: Preview }
   | { readonly name: 'applied'; readonly preview: Preview; readonly message: string }
-
-const UNCONFIRMED = 'The change may have been applied: check before you retry.'
 
 /** Outside the pages, because a change may remove the row or the page that started it. */
 const current = signal<Task | null>(null)
@@ -124,10 +122,7 @@ function useSteps(task: Task, fields: () => Fields): Steps {
         show({ name: 'applied', preview, message })
         if (task.next !== undefined) go(task.next(change))
       } catch (error) {
-        const problem = refusedBy(error)
-        // `fetch` rejects with a TypeError when the response is lost; 502 and 504 come from a proxy.
-        const isLost = error instanceof TypeError || problem.status === 502 || problem.status === 504
-        show({ name: 'editing' }, isLost ? new Refused(problem.status, `${problem.message} ${UNCONFIRMED}`) : problem)
+        show({ name: 'editing' }, changeRefusedBy(error))
       }
       refresh()
     }

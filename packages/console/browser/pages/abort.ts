@@ -3,7 +3,7 @@ import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import type { AbortTarget, WaitingPlace } from '../../src/transactions.ts'
 import { Refusal } from '../access.ts'
-import { ask, type Refused, refusedBy } from '../broker.ts'
+import { ask, changeRefusedBy, type Refused } from '../broker.ts'
 import { counted } from '../format.ts'
 import { html } from '../html.ts'
 
@@ -25,7 +25,7 @@ export function Abort({ target, places }: AbortProps): VNode {
       await ask('abort', { body: target })
       setStep('done')
     } catch (error) {
-      setProblem(refusedBy(error))
+      setProblem(changeRefusedBy(error))
       setStep('shown')
     }
   }

@@ -136,6 +136,7 @@ function Question({ page: { operations, bootstrap } }: { readonly page: Page }):
 function Answer({ asked, bootstrap }: { readonly asked: URLSearchParams; readonly bootstrap: string }): VNode {
   const { data, problem } = usePolled<Verdict>(`verdict?${asked}`, LIVE_MS)
   if (problem !== null) return html`<${Refusal} problem=${problem} />`
+  const command = aclTestCommand(asked, bootstrap)
   return html`
     <ul class="findings" role="status">
       ${
@@ -147,7 +148,7 @@ function Answer({ asked, bootstrap }: { readonly asked: URLSearchParams; readonl
             </li>`
       }
     </ul>
-    <${Command} text=${aclTestCommand(asked, bootstrap)} />
+    ${command === null ? null : html`<${Command} text=${command} />`}
   `
 }
 
@@ -217,6 +218,7 @@ function Users({ users }: Pick<Page, 'users'>): VNode {
 }
 
 function Quotas({ quotas }: Pick<Page, 'quotas'>): VNode {
+  if (quotas.problem !== undefined) return html`<p class="empty">${quotas.problem}</p>`
   const row = (quota: AccessQuota): VNode => {
     const texts = Object.entries(quota.limits).map(([key, limit]) => LIMITS[key]?.(limit) ?? `${key} ${whole(limit)}`)
     return html`<tr key=${JSON.stringify(quota.entity)}>

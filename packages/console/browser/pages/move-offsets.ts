@@ -4,7 +4,7 @@ import { useRef, useState } from 'preact/hooks'
 import type { GroupPage } from '../../src/groups.ts'
 import type { Move, MoveRequest, PlanRequest, Target } from '../../src/offset-moves.ts'
 import { Refusal } from '../access.ts'
-import { ask, Refused, refusedBy } from '../broker.ts'
+import { ask, changeRefusedBy, Refused, refusedBy } from '../broker.ts'
 import { counted, whole } from '../format.ts'
 import { html } from '../html.ts'
 
@@ -44,7 +44,7 @@ export function MoveOffsets({ group }: { readonly group: GroupPage }): VNode | n
     const isWanted = (): boolean => own === latest.current
     void ask<Move[]>(path, { body }).then(
       moves => isWanted() && setShown({ moves, isDone }),
-      (error: unknown) => isWanted() && setProblem(refusedBy(error))
+      (error: unknown) => isWanted() && setProblem(isDone ? changeRefusedBy(error) : refusedBy(error))
     )
   }
   const onSubmit = (event: Event): void => {

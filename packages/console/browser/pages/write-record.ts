@@ -3,7 +3,7 @@ import type { VNode } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import type { ShownRecord } from '../../src/records/shown.ts'
 import { Refusal } from '../access.ts'
-import { ask, type Refused, refusedBy, token } from '../broker.ts'
+import { ask, changeRefusedBy, type Refused, refusedBy, token } from '../broker.ts'
 import { produceCommand } from '../command.ts'
 import { html } from '../html.ts'
 import { recordAddress, route } from '../route.ts'
@@ -64,7 +64,7 @@ function Form({ record, topic, bootstrap }: WriteProps & { readonly record: Show
       const place = await ask<Pick<Written, 'partition' | 'offset'>>('records', { body })
       setWritten({ topic: body.topic, ...place, command: produceCommand(body, bootstrap) })
     } catch (error) {
-      setProblem(refusedBy(error))
+      setProblem(changeRefusedBy(error))
     }
     setBusy(false)
   }
