@@ -77,7 +77,7 @@ describe.skipIf(chromium === null)('schemas (needs Chromium: install it, or set 
     await open('#/schemas?find=MON')
     await page.getByRole('link', { name: 'money' }).click()
     await sees('Consumers with version 2 may fail to read records of version 1')
-    await sees('is int64 in the new schema and string in the old schema')
+    await sees("field 'cents' = 1 of Money is int64 in the new schema and string in the old schema")
     await page.getByRole('link', { name: MARKUP }).click()
     await page.getByRole('heading', { name: 'References' }).waitFor()
     await sees('as money.proto')
