@@ -13,19 +13,19 @@ import { BrokerSystem, ceilingSystem, type System } from './systems.ts'
 
 const HELP = `usage: npm run bench broker -- [options]
 
-Measures, in one run, what bare Node reaches on this machine and what the broker reaches of it, with the same client.
-Every run is checked: counts, offsets and checksums of what was moved.
+Compares the broker with a bare Node server, in one run and with the same client.
+Every run verifies record counts, offsets and checksums.
 
   --quick                 a fifth of the bytes, one repeat
   --repeats N             default 3
-  --only TEXT             only figures whose name holds TEXT, such as 'produce acks=all 1 KiB' or 'ready'
-  --broker NAME=HOST:PORT another broker beside it, such as kafka=127.0.0.1:19092; may be repeated
+  --only TEXT             only figures whose name contains TEXT, such as 'produce acks=all 1 KiB' or 'ready'
+  --broker NAME=HOST:PORT also measures another broker, such as kafka=127.0.0.1:19092; may be repeated
   --no-own                do not start the broker of this repository
   --batch-bytes N         value bytes per batch, default 65536
-  --in-flight N           unanswered requests per connection, default 5
+  --in-flight N           in-flight requests per connection, default 5
   --json FILE             writes all samples
 
-Settings of the broker are taken from the environment: STREAMBUS_LOG_FLUSH_INTERVAL_MESSAGES=… npm run bench
+Broker settings come from the environment: STREAMBUS_LOG_FLUSH_INTERVAL_MESSAGES=… npm run bench
 Data goes to the system's temporary directory, or to $STREAMBUS_BENCH_DIR.`
 
 interface Options {

@@ -12,15 +12,15 @@ import { temporaryDirectory } from './temporary-directory.ts'
 
 const HELP = `usage: npm run bench profile -- [options]
 
-Runs the broker under --cpu-prof with one load and prints where its event loop's time went. Threads of the pool
-(fdatasync) and the kernel's own threads are not in it.
+Runs the broker under --cpu-prof with one load and prints where its event loop's time went. The profile excludes
+the thread pool (fdatasync) and kernel threads.
 
   --load produce|fetch|latency   default produce
   --acks 0|1|all                 default all
   --record-bytes N               default 1024
   --batch-bytes N                default 65536
   --connections N                default 1
-  --mib N                        value bytes moved, default 1024
+  --mib N                        MiB of record values, default 1024
   --keep FILE                    keeps the .cpuprofile (open it in a browser's developer tools)`
 
 interface ProfileOptions {

@@ -8,12 +8,11 @@ import { FULL, measureConsole, TINY } from './measure.ts'
 
 const HELP = `usage: npm run bench console -- [options]
 
-The console in headless Chromium, with 10,000 topics and 10 million records: how long until each page shows its data,
-what it loads, how long it keeps the broker's event loop, how fast a search is, and what a live view of 1,000 records a
-second costs the broker.
+Runs the console in headless Chromium, with 10,000 topics and 10 million records. Measures each page's load time, bytes
+and event loop delay, the duration of a search, and the broker's CPU time for a live tail of 1,000 records per second.
 
   --quick      20 topics and 20,000 records, one repeat
-  --repeats N  of each page, default 5`
+  --repeats N  loads of each page, default 5`
 
 interface Options {
   readonly quick: boolean

@@ -9,12 +9,12 @@ import { measureConsumerGroups } from './measure-consumer.ts'
 
 const HELP = `usage: npm run bench groups -- [options]
 
-1,000 consumer groups of 5 members, each on a connection of its own.
+1,000 consumer groups of 5 members, with one connection per member.
 
   --protocol P  classic (the default) or consumer (KIP-848)
   --quick       3 groups of 2 members, one repeat
   --repeats N   default 3
-  --broker NAME=HOST:PORT@PID  another broker beside it, and its process for the memory`
+  --broker NAME=HOST:PORT@PID  also measures another broker, and the memory of its process`
 
 const UNITS: Readonly<Record<keyof GroupFigures, readonly [string, string]>> = {
   joinMs: ['all groups joined', 'ms'],

@@ -14,15 +14,15 @@ import { Rdkafka } from './rdkafka.ts'
 
 const HELP = `usage: npm run bench kafka -- --kafka HOST:PORT --client PATH [options]
 
-Measures StreamBus and Apache Kafka in turns: produce with acks=all, fetch, and latency at a fixed rate; then StreamBus
-beside bare Node, its memory and its start. Takes about ten minutes on a quiet machine, and 20 GB of disk.
-Kafka is measured as it comes, and with a topic that is synced after every message, as StreamBus does by default.
+Measures StreamBus and Apache Kafka in interleaved runs: produce with acks=all, fetch, and latency at a fixed rate. Then
+compares StreamBus with bare Node, and measures its memory and startup. Takes about ten minutes and 20 GB of disk.
+Kafka runs with its defaults, and with an fsync after every message, as StreamBus does by default.
 
   --kafka HOST:PORT  a running Kafka, with one broker
   --client PATH      rdkafka_performance, from the examples of librdkafka
-  --kafka-pid N      its process, for its memory
+  --kafka-pid N      Kafka's process id, to measure its memory
   --repeats N        default 5
-  --quick            a tenth of the records, one repeat: to see that everything works`
+  --quick            a tenth of the records, one repeat: a smoke test`
 
 interface Options {
   readonly kafka: Address

@@ -8,16 +8,16 @@ import { report } from './report.ts'
 
 const HELP = `usage: npm run bench overhead -- [options]
 
-What all metrics together cost: a broker as shipped beside one with metrics.enabled=false, each in a process of its own,
-in turn (on off off on, or the other way round, by chance), with a scrape each 15 s of the one that has metrics. Paired
-ratios of processor time and of elapsed time per request, with their spread. Nothing is judged: it always ends with 0.
+Compares a default broker with one that has metrics.enabled=false, in separate processes. Rounds are interleaved (on off
+off on, or the reverse, at random), and the broker with metrics is scraped every 15 s. Prints the paired ratios of CPU
+time and elapsed time per request, with their spread. The exit code does not depend on the result.
 
-  --control    metrics on both sides: the interval has to contain 0, else the method finds what is not there
+  --control    enables metrics on both sides; the interval must then contain 0
   --quick      one pair of processes, three blocks, a quarter of the requests
   --pairs N    pairs of broker processes, default 8
   --blocks N   blocks of four rounds for each load and pair, default 10
-  --only TEXT  only loads whose name holds TEXT
-  --seed N     of the order and of the resampling, default 1
+  --only TEXT  only loads whose name contains TEXT
+  --seed N     seed for the order and the resampling, default 1
   --json FILE  writes all blocks`
 
 interface Options extends OverheadOptions {

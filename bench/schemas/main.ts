@@ -7,8 +7,8 @@ import { LARGEST_BYTES, measureStall, WAIT_MS_MAX } from './stall.ts'
 
 const HELP = `usage: npm run bench schemas -- [options]
 
-A registry with 10,000 subjects, each with a schema of its own: registrations over 16 connections, with a kill -9 among
-them; look-ups by id over one; memory; and a start. Every id that was answered is checked after the kill.
+Registers 10,000 subjects with distinct schemas over 16 connections, with one kill -9. Also measures lookups by id,
+memory and startup. Every acknowledged id is verified after the kill.
 
   --quick      200 subjects
   --stall      instead: the longest wait of another topic's producer while schemas of 1 MB are registered;

@@ -8,12 +8,12 @@ import { WatchedBroker } from './watched-broker.ts'
 
 const HELP = `usage: npm run bench scrape -- [options]
 
-/metrics of a broker with more than 50,000 series: how long a scrape takes, and the longest time in which the broker's
-event loop did not turn meanwhile. A turn's processor time leaves out when other processes had the core.
+Scrapes a broker with more than 50,000 series. Measures the scrape duration and the longest event loop delay. The CPU
+time of an event loop turn excludes the time in which other processes had the core.
 
   --quick      three topics instead of 480, three repeats
   --brokers N  fresh brokers one after the other, default 3: each gives one first scrape
-  --repeats N  of later scrapes for each broker and format, default 20`
+  --repeats N  later scrapes per broker and format, default 20`
 
 interface Options {
   readonly quick: boolean

@@ -9,15 +9,15 @@ import { FULL, QUICK, type StorageSizes } from './sizes.ts'
 
 const HELP = `usage: npm run bench storage -- [options]
 
-Measures the storage engine on its own, on a real disk, beside the bare calls that it is made of.
-Everything that is moved is checked: counts, offsets, checksums.
+Compares the storage engine alone, on a real disk, with the system calls that it makes.
+Every run verifies record counts, offsets and checksums.
 
   --only A,B    of ${[...BENCHES.keys()].join(', ')}
   --quick       small sizes, one repeat
   --repeats N   default 3
   --json FILE   writes all samples
 
-Data goes to the system's temporary directory, or to $STREAMBUS_BENCH_DIR: up to some 3 GB at once.`
+Data goes to the system's temporary directory, or to $STREAMBUS_BENCH_DIR: up to about 3 GB at once.`
 
 interface Options {
   readonly sizes: StorageSizes

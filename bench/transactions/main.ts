@@ -8,7 +8,7 @@ const HELP = `usage: npm run bench transactions -- [options]
 
 100,000 known transactional ids, and 10,000 of them with an open transaction.
 
-  --ids N, --open N  other numbers
+  --ids N, --open N  the number of ids, and of open transactions
   --quick            200 ids, 50 open transactions, one repeat
   --repeats N        default 3`
 

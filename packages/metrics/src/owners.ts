@@ -64,7 +64,7 @@ export const owners = {
   ),
   security: source(null, 'never', 'security'),
   audit: source('broker/src/observability/bind-audit.ts', 'when an event is written or lost'),
-  auditEvents: source('broker/src/observability/audit-trail.ts', 'when something happens that the audit log is for'),
+  auditEvents: source('broker/src/observability/audit-trail.ts', 'on each audited event'),
   quotas: source('broker/src/observability/bind-quotas.ts', 'when a client is throttled; the quota count at a scrape'),
   schemas: source(
     'broker/src/observability/bind-schemas.ts',

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { nodeClock } from '@streambus/base/node'
 import { describe, expect, it } from 'vitest'
 import { createBrokerMetrics } from '../src/broker-metrics.ts'
-import { SEED_METRICS } from './support/seed-metrics.ts'
+import { CORE_METRICS } from './support/core-metrics.ts'
 import { parseScrape } from './support/text-format.ts'
 
 const COMPATIBILITY_COMPLAINTS = [
@@ -24,7 +24,7 @@ const SIX_KNOWN_COMPLAINTS = [
 describe('first scrape', () => {
   it('has all 44 metrics with their types, at zero, and without labels except the lag', async () => {
     const { types, values } = parseScrape(await createBrokerMetrics().render())
-    for (const { name, type } of SEED_METRICS) {
+    for (const { name, type } of CORE_METRICS) {
       expect(types.get(name), name).toBe(type)
       const series = name === 'streambus_consumer_group_lag' ? `${name}{group=""}` : name
       expect(values.get(type === 'histogram' ? `${series}_count` : series), name).toBe(0)

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { buckets, spellBound } from '../src/buckets.ts'
 import { catalogue } from '../src/catalogue.ts'
 import type { Definition } from '../src/definition.ts'
-import { SEED_METRICS } from './support/seed-metrics.ts'
+import { CORE_METRICS } from './support/core-metrics.ts'
 
 const definitions: readonly Definition[] = Object.values(catalogue)
 
@@ -12,15 +12,15 @@ describe('catalogue', () => {
     expect(names.filter((name, index) => names.indexOf(name) !== index)).toEqual([])
   })
 
-  it('holds the 44 core metrics with their types, and no other as seed', () => {
-    const seed = definitions.filter(({ stability }) => stability === 'seed')
-    expect(seed.map(({ name, type }) => `${name} ${type}`)).toEqual(
-      SEED_METRICS.map(({ name, type }) => `${name} ${type}`)
+  it('holds the 44 core metrics with their types, and marks no other as core', () => {
+    const core = definitions.filter(({ stability }) => stability === 'seed')
+    expect(core.map(({ name, type }) => `${name} ${type}`)).toEqual(
+      CORE_METRICS.map(({ name, type }) => `${name} ${type}`)
     )
-    expect(seed).toHaveLength(44)
+    expect(core).toHaveLength(44)
   })
 
-  it('labels no seed metric but the consumer group lag', () => {
+  it('labels no core metric but the consumer group lag', () => {
     const labelled = definitions.filter(({ stability, labels }) => stability === 'seed' && labels.length > 0)
     expect(labelled.map(({ name, labels }) => [name, ...labels])).toEqual([['streambus_consumer_group_lag', 'group']])
   })

@@ -108,7 +108,7 @@ const TABLE = {
   ELECTION_NOT_NEEDED: [84, 'retriable', 'No election is needed: the partition already has the requested leader.'],
   NO_REASSIGNMENT_IN_PROGRESS: [85, 'final', 'No reassignment of the partition is in progress.'],
   GROUP_SUBSCRIBED_TO_TOPIC: [86, 'final', 'The group is still subscribed to the topic.'],
-  INVALID_RECORD: [87, 'final', 'A record or its batch breaks a rule of the format or of the topic.'],
+  INVALID_RECORD: [87, 'final', 'A record or its batch failed validation on the broker.'],
   UNSTABLE_OFFSET_COMMIT: [88, 'retriable', 'An offset commit of an open transaction is pending.'],
   THROTTLING_QUOTA_EXCEEDED: [89, 'retriable', 'The quota is exceeded; retry after the throttle time.'],
   PRODUCER_FENCED: [90, 'final', 'A newer producer uses the same transactional id.'],

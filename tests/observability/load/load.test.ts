@@ -74,8 +74,8 @@ test('a short load: what the broker counts is what passed on the wire and lies o
     const expected = expectations({ wire: proxy.tally, disk, admin: admin.requests, syncs: counting.syncs })
     expect(expected.length).toBeGreaterThan(300)
     const compared = new Set(expected.map(({ query }) => query.name.replace(/_(count|sum|bucket)$/, '')))
-    const seeds = Object.values(catalogue).filter(({ stability }) => stability === 'seed')
-    expect(seeds.map(({ name }) => name).filter(name => !compared.has(name))).toEqual(NOT_COMPARED)
+    const core = Object.values(catalogue).filter(({ stability }) => stability === 'seed')
+    expect(core.map(({ name }) => name).filter(name => !compared.has(name))).toEqual(NOT_COMPARED)
     const counters = Object.values(catalogue).filter(({ type, owner }) => type === 'counter' && isFed(owner))
     const uncovered = counters.map(({ name }) => name).filter(name => !compared.has(name))
     expect(

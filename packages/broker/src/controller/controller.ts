@@ -456,9 +456,7 @@ export class Controller {
     for (const nodes of assignments) {
       const isGood =
         nodes.length > 0 && new Set(nodes).size === nodes.length && nodes.every(id => this.#state.brokers.has(id))
-      const problem = isGood
-        ? 'are all unavailable: one must be live to lead'
-        : 'are not distinct brokers of the cluster'
+      const problem = isGood ? 'are all down; a leader needs a live broker' : 'are not distinct brokers of the cluster'
       if (!isGood || !nodes.some(id => this.#isAlive(id)))
         return refuse('INVALID_REPLICA_ASSIGNMENT', `[${nodes.join(', ')}] ${problem}`)
     }

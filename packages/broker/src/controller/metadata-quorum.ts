@@ -330,7 +330,7 @@ export class MetadataQuorum implements MetadataStream {
     throw new Error(
       `it belongs to a cluster with broker ${others.join(', ')}, but has no inter-broker listener: set ` +
         'cluster.listener. If clients must authenticate, brokers must too, with cluster.ssl.ca.location and ' +
-        'cluster.ssl.ca.key.location, the same two files on each'
+        'cluster.ssl.ca.key.location set to the same files on every broker'
     )
   }
 

@@ -17,7 +17,7 @@ export function cipherOptions(
     .filter(version => protocols.length === 0 || protocols.includes(version))
     .filter(version => suites.length === 0 || names.some(name => name.startsWith('TLS_') === (version === 'TLSv1.3')))
   const [minVersion, maxVersion = minVersion] = versions
-  if (minVersion === undefined) throw new TlsProblem('ssl.cipher.suites has no suite for ssl.enabled.protocols')
+  if (minVersion === undefined) throw new TlsProblem('ssl.cipher.suites matches no version in ssl.enabled.protocols')
   const ciphers = suites.length === 0 ? `${PREFERRED}:${tls.DEFAULT_CIPHERS}` : names.join(':')
   return { ciphers, minVersion, maxVersion }
 }

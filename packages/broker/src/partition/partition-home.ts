@@ -85,7 +85,7 @@ export class PartitionHomes {
     const [holder, second] = holders
     if (holder !== undefined && second !== undefined) {
       const paths = holders.map(({ directory }) => directory.path).join(' and ')
-      const both = `${paths} both hold ${topic.name}-${index}, and the metadata names neither`
+      const both = `${paths} both contain ${topic.name}-${index}, and the metadata assigns it to neither`
       throw new PartitionMissing(`${both}: move one of them out of log.dirs and restart`)
     }
     // An operator has moved it while the broker was down.

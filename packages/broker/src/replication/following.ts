@@ -88,7 +88,7 @@ export class Following {
     const lastEpoch = logEndOffset > logStartOffset ? log.epochOf(logEndOffset - 1) : -1
     // The leader could not resolve an epoch above its own.
     if (lastEpoch > this.leaderEpoch) {
-      this.replica.damaged(new Error(`its last records are of epoch ${lastEpoch}, which has not begun`), logEndOffset)
+      this.replica.damaged(new Error(`its log ends in future leader epoch ${lastEpoch}`), logEndOffset)
     }
     return {
       partition: index,

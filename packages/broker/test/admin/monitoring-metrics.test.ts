@@ -70,7 +70,7 @@ const SAME: readonly (readonly [path: string, metric: string, unit?: number])[] 
   ['quotas.throttled_clients', 'streambus_connections_throttled']
 ]
 
-test('has the keys of the guides, every one with the value of its metric at the same moment', async () => {
+test('has the documented keys, each with the value of its metric at the same moment', async () => {
   const { metrics, view, cells, read } = setup()
   const pendingDeletion = { topics: 0, replicas: 0 }
   view.currentCounts = {

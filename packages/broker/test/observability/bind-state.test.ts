@@ -14,7 +14,7 @@ function setup() {
 }
 
 describe('bindState', () => {
-  it('serves the state as the guide’s number and as a state set', () => {
+  it('serves the state as a number and as a state set', () => {
     const { metrics, view, cells } = setup()
     const numbers = (['stopped', 'starting', 'running', 'stopping'] as const).map(status => {
       view.currentStatus = status
@@ -51,7 +51,7 @@ describe('bindState', () => {
     expect(cells.brokerUptime.value).toBe(62.5)
   })
 
-  it('gives seed gauges and their twins one value', () => {
+  it('gives core gauges and their twins one value', () => {
     const { metrics, view, cells } = setup()
     view.currentCounts = {
       topics: 3,

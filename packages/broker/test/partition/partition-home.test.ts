@@ -76,7 +76,7 @@ test('data from before directories were recorded is adopted where it is, and nev
 test('two copies of which the metadata names neither are left alone', () => {
   for (const known of [undefined, '', 'c']) {
     const { find, strays } = setUp({ a: ID, b: ID })
-    expect(() => find(known)).toThrow('/a and /b both hold t-0')
+    expect(() => find(known)).toThrow('/a and /b both contain t-0')
     expect(strays).toEqual([])
   }
 })

@@ -55,7 +55,9 @@ export async function cutTransactions(copy: LogsCopy, clock: Clock): Promise<Tra
     return { settle: onStep => settle(copy, { states, clock, onStep }) }
   }
   const reasons = 'commits do not complete, or compaction replaces their segments faster than they are copied'
-  throw new Error(`no consistent cut of the transactions was found: ${reasons}. Use \`streambus backup --cluster\``)
+  throw new Error(
+    `the backup cannot be made transactionally consistent: ${reasons}. Use \`streambus backup --cluster\``
+  )
 }
 
 /** Null: it has failed. Either way its last step is a refresh of the whole copy. */

@@ -23,8 +23,7 @@ function judgeBroker({ id, settings }: BrokerFacts): Finding[] {
   if (settings === null) return []
   const where = `broker ${id}`
   // The advertised-listener check reports which broker responded instead.
-  if (settings.error !== null)
-    return [skipped(CHECK, `${where} does not describe its settings: ${settings.error.message}`)]
+  if (settings.error !== null) return [skipped(CHECK, `${where}: DescribeConfigs failed: ${settings.error.message}`)]
   return judgeSettings(where, settings.value)
 }
 

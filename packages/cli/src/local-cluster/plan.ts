@@ -22,7 +22,7 @@ export function planBrokers(count: number, config: Config): readonly BrokerPlan[
   const { name, host, port } = listener
   const highest = Math.max(port + 1, adminListener?.port ?? 0) + (count - 1) * PORT_STEP
   if (port === 0 || highest > 65_535)
-    throw new UsageError(`--brokers ${count} requires a fixed listener port with room above it, not ${port}`)
+    throw new UsageError(`--brokers ${count} requires a fixed listener port low enough for all brokers, not ${port}`)
   const asksWho = protocols.some(protocol => protocol !== 'PLAINTEXT') || values['authorizer.class.name'] !== ''
   // The inter-broker listener is unauthenticated, so it binds to loopback when client listeners are secured.
   const peerHost = asksWho ? '127.0.0.1' : host

@@ -77,7 +77,7 @@ export function planSwapRecovery(input: SwapRecoveryInput): SwapRecovery {
     if (replaced !== null) finish(replaced, names, steps)
     else if (names.has(`${name.replace(SWAP_SUFFIX, '.log')}${CLEANED_SUFFIX}`)) undo(name, names, steps)
     else {
-      return { steps: [], damaged: { name, reason: 'the list of segments that a cleaned segment replaces is corrupt' } }
+      return { steps: [], damaged: { name, reason: 'the compaction swap manifest is corrupt' } }
     }
   }
   dropUncommitted(names, steps)

@@ -317,7 +317,7 @@ class SegmentCheck {
     if (isWhole && (!this.#isTail || endOffset >= this.#job.recoveryPoint)) {
       // A log that is synced often takes room in advance, and gives it back at a clean stop.
       const severity = this.#isTail ? 'info' : 'warning'
-      this.#say(severity, 'zero-tail', position, `${zeros}; nothing is missing before them`)
+      this.#say(severity, 'zero-tail', position, `${zeros}; no records are missing`)
     } else {
       this.#sayUnreadable('zero-tail', position, `${zeros}, where records should be`, this.#fileBytes)
       this.#walk.isAfterDamage = true

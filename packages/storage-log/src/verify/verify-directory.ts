@@ -25,7 +25,7 @@ export async function verifyLogDirectory(options: VerifyDirectoryOptions): Promi
     const isPartition = isDirectory && parsePartitionDirectoryName(name) !== null
     if (isPartition) partitions.push(name)
     else if (isDirectory && /-(delete|stray|future)$/.test(name))
-      say('info', 'leftover', -1, 'a partition that was set aside')
+      say('info', 'leftover', -1, 'a stray or deleted partition directory')
     else if (isDirectory && (name === METADATA_DIRECTORY || name === HISTORY_DIRECTORY)) continue
     else if (isDirectory) say('info', 'unknown-file', -1, 'not a partition directory')
     else reportFile(name, say)
@@ -59,7 +59,7 @@ function reportFile(name: string, say: ReturnType<typeof sayAbout>): void {
   const file = classifyFileName(name)
   if (file === null) say('info', 'unknown-file', -1, 'unknown file in a log directory')
   else if (file.suffixes.length > 0)
-    say('info', 'leftover', -1, 'from an interrupted replace; the next start replaces it')
+    say('info', 'leftover', -1, 'temporary file from an interrupted write; the next start replaces it')
 }
 
 /** A partition that a checkpoint knows and that is not there was deleted, or has been lost. */

@@ -122,10 +122,10 @@ class PartitionCheck {
     }
     const what =
       kind === 'manifest' || suffix === 'swap' || suffix === 'cleaned'
-        ? 'from a compaction that was interrupted; the next start finishes or undoes it'
+        ? 'left by an interrupted compaction; the next start finishes or undoes it'
         : suffix === 'torn'
           ? `bytes that log recovery truncated from the segment at byte ${file.tornPosition}; they are not served`
-          : 'from an interrupted delete or replace; the next start removes it'
+          : 'left by an interrupted deletion or replacement; the next start removes it'
     this.#say(name, 'info', 'leftover', what)
   }
 

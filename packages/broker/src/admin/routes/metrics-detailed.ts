@@ -31,7 +31,7 @@ export function metricsDetailedRoute(sources: DetailedSources): Route {
   return {
     method: 'GET',
     path: '/metrics/detailed',
-    summary: 'metrics of all topics, partitions and groups: ?family=NAME&topic=NAME&group=NAME, each NAME or START*',
+    summary: 'metrics of all topics, partitions and groups: ?family=NAME&topic=NAME&group=NAME, each NAME or PREFIX*',
     hasNoHead: true,
     async handle({ query, accept, signal, access }) {
       if (!isEnabled) return metricsAreOff()

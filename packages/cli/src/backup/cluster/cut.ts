@@ -121,13 +121,13 @@ function requireUnchanged(of: {
     // The group offsets that were read may be those of a deleted topic with this name.
     const isReplaced = known !== undefined && known.topicId !== topicId
     const hasGrown = INTERNAL_TOPICS.includes(name) && known?.partitions.length !== partitions.length
-    if (isReplaced || hasGrown) throw new TryAgain(`topic ${name} was created during the cut`)
+    if (isReplaced || hasGrown) throw new TryAgain(`topic ${name} was created during the backup`)
   }
   for (const partition of of.used) {
     const { topic, index, leaderEpoch } = partition
     const now = after.get(topic.name)
     if (now?.topicId !== topic.topicId || now.partitions[index]?.leaderEpoch !== leaderEpoch)
-      throw new TryAgain(`${nameOf(partition)} changed its leader, or was deleted, during the cut`)
+      throw new TryAgain(`${nameOf(partition)} changed its leader, or was deleted, during the backup`)
   }
 }
 

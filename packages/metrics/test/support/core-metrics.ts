@@ -1,9 +1,5 @@
-// The monitoring guide's metrics, copied by hand, so that tests can check the catalogue against them.
-/**
- * The tables of the monitoring guide, in its order. Written down by hand so that the catalogue is checked against
- * something else.
- */
-export const SEED_METRICS: readonly { readonly name: string; readonly type: string }[] = [
+// The core metrics and their types, listed independently of the catalogue so that tests can compare the two.
+export const CORE_METRICS: readonly { readonly name: string; readonly type: string }[] = [
   { name: 'streambus_broker_uptime_seconds', type: 'gauge' },
   { name: 'streambus_broker_status', type: 'gauge' },
   { name: 'streambus_broker_connections', type: 'gauge' },
