@@ -88,7 +88,7 @@ describe('the configuration', () => {
     expect(judgeConfig(gathered({ brokers })).map(({ state, found }) => [state, found.slice(0, 9)])).toEqual([
       ['warning', 'broker 0:'],
       ['ok', 'broker 1:'],
-      ['skipped', 'broker 2 ']
+      ['skipped', 'broker 2:']
     ])
     expect(judgeConfig(gathered({ brokers: [] }))).toMatchObject([{ state: 'skipped' }])
   })
