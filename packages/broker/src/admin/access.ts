@@ -2,7 +2,6 @@
 import type { IncomingMessage } from 'node:http'
 import { type AdminResponse, failure, type Route } from './route.ts'
 
-/** Who may do what needs a token. */
 export interface TokenCheck {
   /** False: there are none. */
   readonly isConfigured: boolean
@@ -31,16 +30,17 @@ export function refusal(route: Route, tokens: TokenCheck, authorization: string 
 export type Trust = 'trusted' | 'token-needed' | 'only-local'
 
 const LOCAL_ADDRESS = /^(::ffff:)?127\.|^::1$/
-/** What a browser here calls this machine. A foreign page whose name leads here has another one. */
+/** The Host of a local browser. A DNS rebinding attack sends another one. */
 const LOCAL_HOST = /^(localhost|127(\.\d{1,3}){3}|\[::1\])(:\d+)?$/i
 
 /**
- * Who has a token is trusted from anywhere. While none is set, whoever uses this machine is: not a proxy on it that
- * passes on requests of others, and not a page of another site in its browser.
+ * A token is trusted from anywhere. While none is configured, local callers are, except for a local proxy and a page of
+ * another site in a local browser. By default nginx adds no forwarding header, but it speaks HTTP/1.0, unlike browsers.
  */
-export function trustOf({ headers, socket }: IncomingMessage, tokens: TokenCheck): Trust {
+export function trustOf({ headers, socket, httpVersion }: IncomingMessage, tokens: TokenCheck): Trust {
   if (tokens.isConfigured) return tokens.accepts(headers.authorization) ? 'trusted' : 'token-needed'
-  const isForwarded = ['forwarded', 'x-forwarded-for', 'via'].some(name => headers[name] !== undefined)
+  const isForwarded =
+    httpVersion === '1.0' || ['forwarded', 'x-forwarded-for', 'via'].some(name => headers[name] !== undefined)
   const isForeign = ['cross-site', 'same-site'].includes(String(headers['sec-fetch-site']))
   const isLocal = LOCAL_ADDRESS.test(socket.remoteAddress ?? '') && LOCAL_HOST.test(headers.host ?? '')
   return isLocal && !isForwarded && !isForeign ? 'trusted' : 'only-local'
