@@ -75,7 +75,7 @@ test('one that its coordinator does not know hangs, until somebody aborts it', a
   const found = (await hanging()).find(({ partition }) => partition === 1)
   expect(found).toMatchObject({ topic: 'orders', waiting: 1 })
   const home = await get<{ findings: readonly { title: string }[] }>('home')
-  expect(home.findings.map(({ title }) => title)).toContainEqual(expect.stringMatching(/hangs? in orders/))
+  expect(home.findings.map(({ title }) => title)).toContainEqual(expect.stringMatching(/hanging in orders/))
   expect(await abort({ kind: 'hanging', ...found, firstOffset: 0 })).toMatchObject({ status: 409 })
   expect(await abort({ kind: 'hanging', ...found })).toEqual({ status: 200 })
   expect((await hanging()).filter(({ partition }) => partition === 1)).toEqual([])

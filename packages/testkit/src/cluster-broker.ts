@@ -14,10 +14,10 @@ export interface ClusterBroker {
   /** Neither stopped nor paused. */
   readonly isRunning: boolean
   /**
-   * Undefined for a broker in memory.
+   * Undefined for a broker that is in memory or stopped.
    * @internal
    */
-  readonly pid?: number
+  readonly pid?: number | undefined
   /** Like `kill -9`. Does nothing if the broker is not running. */
   kill(): Promise<void>
   /** Graceful shutdown: leadership has moved when this resolves. Does nothing if the broker is not running. */
@@ -47,7 +47,7 @@ export async function processBroker(nodeId: number, options: ClusterBrokerOption
     bootstrap: broker.bootstrap,
     adminUrl: broker.adminUrl,
     get pid() {
-      return broker.pid
+      return broker.isRunning ? broker.pid : undefined
     },
     get isRunning() {
       return broker.isRunning && !isPaused

@@ -39,6 +39,8 @@ function start(cwd: string, words: readonly string[], stdout: 'pipe' | number = 
     stdio: ['ignore', stdout, 'pipe']
   })
   children.push(child)
+  // The pipes are socket pairs, whose reader can get ECONNRESET instead of EOF when the child exits.
+  for (const output of [child.stdout, child.stderr]) output?.on('error', () => {})
   const said = { stdout: '', stderr: '' }
   child.stdout?.on('data', (chunk: Buffer) => {
     said.stdout += chunk.toString()
