@@ -8,8 +8,8 @@ const HELP = `usage: npm run bench lag -- [options]
 
 Five broker processes, 10,000 partitions with replication factors 1 to 3, and 1,000 groups that each commit a new offset
 in ten partitions every 5 s. Measures each broker's CPU time without observers, while the lag of all groups is requested
-every 5 s, and while Prometheus would scrape every broker. Also measures how old the reported lag is, and the response
-time of the console's home page.
+every 5 s, and while Prometheus would scrape every broker. Also measures the share of the lag code in a CPU profile, how
+old the reported lag is, and the response time of the console's home page.
 
   --quick      20 partitions and 4 groups
   --seconds N  length of each phase, default 30`

@@ -1,9 +1,11 @@
 // Fills a five-broker cluster, keeps its groups committing, and measures what observing their lag costs.
+import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { commitOffsets, type createClient, createTopic, Producer, withClient } from '@streambus/client'
 import { type ClusterBroker, startCluster } from '@streambus/testkit'
 import { cpuMsOf } from '../broker-process.ts'
 import { type Figures, record } from '../figures.ts'
+import { lagShare } from './profile-share.ts'
 
 export const FULL = { topics: 100, partitionsPerTopic: 100, partitionsPerGroup: 10 }
 export const TINY = { topics: 2, partitionsPerTopic: 10, partitionsPerGroup: 5 }
@@ -17,9 +19,10 @@ const SCRAPE_MS = 15_000
 /** More than the groups commit during a run, so that every measurement has to find a new oldest record. */
 const RECORDS = 200
 const PROBES = 10
+const TOKEN = randomUUID()
 
 export async function measureLag(workload: Workload, figures: Figures): Promise<void> {
-  const cluster = await startCluster(5, { config: { 'log.level': 'error' } })
+  const cluster = await startCluster(5, { config: { 'log.level': 'error', 'admin.tokens': TOKEN } })
   try {
     await withClient({ bootstrap: cluster.bootstrap, clientId: 'bench', requestTimeoutMs: 120_000 }, async client => {
       await fill(client, workload)
@@ -27,6 +30,7 @@ export async function measureLag(workload: Workload, figures: Figures): Promise<
       const committing = commitForever(client, workload, stop.signal)
       await sleep(Math.min(workload.phaseMs, 3 * INTERVAL_MS))
       await measureCpu(cluster.brokers, workload.phaseMs, figures)
+      await measureShare(cluster.brokers, workload.phaseMs, figures)
       await measureResponses(cluster.brokers, client, figures)
       stop.abort()
       await committing
@@ -69,10 +73,7 @@ async function commitForever(client: ClusterClient, workload: Workload, signal: 
 async function measureCpu(brokers: readonly ClusterBroker[], phaseMs: number, figures: Figures): Promise<void> {
   const phases: Record<string, readonly [everyMs: number, observe: (round: number) => Promise<unknown>]> = {
     'commits only': [phaseMs, async () => {}],
-    'all lag every 5 s': [
-      INTERVAL_MS,
-      round => get(brokers[round % brokers.length] as ClusterBroker, '/api/v1/groups')
-    ],
+    'all lag every 5 s': [INTERVAL_MS, round => allLag(brokers, round)],
     'full scrape every 15 s': [SCRAPE_MS, () => Promise.all(brokers.map(broker => get(broker, '/metrics')))]
   }
   for (const [system, [everyMs, observe]] of Object.entries(phases)) {
@@ -92,6 +93,24 @@ async function measureCpu(brokers: readonly ClusterBroker[], phaseMs: number, fi
       )
     }
   }
+}
+
+/** Differences between the phases miss what lag costs without observers: tracking commits, and sampling. */
+async function measureShare(brokers: readonly ClusterBroker[], phaseMs: number, figures: Figures): Promise<void> {
+  const path = `/api/v1/diagnostics/cpu-profile?seconds=${Math.min(60, phaseMs / 1000)}`
+  const profiles = Promise.all(brokers.map(broker => get(broker, path)))
+  for (let round = 0; round * INTERVAL_MS < phaseMs; round++) {
+    await Promise.all([allLag(brokers, round), sleep(Math.min(INTERVAL_MS, phaseMs))])
+  }
+  for (const profile of await profiles) {
+    const share = lagShare(JSON.parse(profile))
+    if (share === null) return console.log('no profile: the brokers are bundled; delete node_modules/.cache/streambus')
+    record(figures, { name: 'lag code in the profile', system: 'all lag every 5 s', unit: '% of a core' }, share)
+  }
+}
+
+function allLag(brokers: readonly ClusterBroker[], round: number): Promise<string> {
+  return get(brokers[round % brokers.length] as ClusterBroker, '/api/v1/groups')
 }
 
 /** The age of the lag is the time from an acknowledged write until a broker reports it. */
@@ -122,7 +141,7 @@ async function measureResponses(
 }
 
 async function get({ adminUrl }: ClusterBroker, path: string): Promise<string> {
-  const response = await fetch(`${adminUrl}${path}`)
+  const response = await fetch(`${adminUrl}${path}`, { headers: { Authorization: `Bearer ${TOKEN}` } })
   if (!response.ok) throw new Error(`GET ${path} failed with status ${response.status}`)
   return response.text()
 }

@@ -1,0 +1,23 @@
+// Attributes a broker's CPU profile to lag: the samples whose stack passes through the code behind it.
+import type { Profiler } from 'node:inspector'
+
+/** In this workload, nearly all inter-broker RPCs and admin requests are about lag. */
+const LAG_CODE = /\/broker\/src\/(view|history|admin|data-access\/backlog|inter-broker|cluster\/(rpc|peer-calls))\b/
+
+/** As a percentage of the profile's duration. Null for a bundled broker, whose profile does not name the sources. */
+export function lagShare({
+  nodes,
+  samples = [],
+  timeDeltas = [],
+  startTime,
+  endTime
+}: Profiler.Profile): number | null {
+  if (!nodes.some(({ callFrame }) => LAG_CODE.test(callFrame.url))) return null
+  const inLag = new Set<number>()
+  // A profile lists parents before their children.
+  for (const { id, callFrame, children = [] } of nodes) {
+    if (inLag.has(id) || LAG_CODE.test(callFrame.url)) for (const each of [id, ...children]) inLag.add(each)
+  }
+  const micros = samples.reduce((sum, id, at) => sum + (inLag.has(id) ? (timeDeltas[at] ?? 0) : 0), 0)
+  return (micros / (endTime - startTime)) * 100
+}
