@@ -1,8 +1,9 @@
 // Attributes a broker's CPU profile to lag: the samples whose stack passes through the code behind it.
 import type { Profiler } from 'node:inspector'
 
-/** In this workload, nearly all inter-broker RPCs and admin requests are about lag. */
-const LAG_CODE = /\/broker\/src\/(view|history|admin|data-access\/backlog|inter-broker|cluster\/(rpc|peer-calls))\b/
+/** In this workload, nearly all inter-broker RPCs are about lag. */
+const LAG_CODE =
+  /\/broker\/src\/(view|history|admin\/(routes\/groups|route|send)|data-access\/backlog|inter-broker|cluster\/(rpc|peer-calls))\b/
 
 /** As a percentage of the profile's duration. Null for a bundled broker, whose profile does not name the sources. */
 export function lagShare({
