@@ -183,3 +183,16 @@ test.each([
     expect(await valuesOf(cluster, orders)).toEqual([...VALUES.slice(4), 'late'])
   })
 )
+
+test('of two replicas that fail together, the one fenced first recovers if the other lost its disk', () =>
+  withSimCluster({ brokers: 5 }, async cluster => {
+    const orders = await filled(cluster, 'orders', [4, 5])
+    // The controller learns of the second failure only when its session expires.
+    cluster.pause(5)
+    await cluster.stop('kill', 4)
+    await cluster.until(() => (cluster.partition(orders)?.leader === 5 ? null : 'broker 4 is not fenced'))
+    cluster.machine(5).wipe()
+    cluster.start(4, 5)
+    await cluster.healed()
+    expect(await valuesOf(cluster, orders)).toEqual(VALUES)
+  }))

@@ -42,7 +42,7 @@ export function registerBroker(
 
 export interface BrokerChange extends BrokerState {
   readonly nodeId: number
-  /** All other brokers are live, so the remaining ISR members commit at once, without a release of this one. */
+  /** All other brokers seem live, so two or more remaining ISR members commit at once, without releasing this one. */
   readonly isOnlyFailure?: boolean
   /** The broker had an unclean shutdown. */
   readonly hasForgotten?: boolean
@@ -66,14 +66,16 @@ export function changeBroker(image: MetadataImage, change: BrokerChange, rules: 
   const records: MetadataRecord[] = [state]
   const comparesLogs = image.protocolVersion >= LOG_COMPARISON_VERSION
   // A broker that shuts down may take the quorum with it, and then no leader could release it.
-  const isReleased = change.isOnlyFailure === true || (!isFenced && isStopping)
+  // A last ISR member may have failed too, unnoticed, and then one lost disk would leave no eligible replica.
+  const isReleased = ({ isr }: PartitionImage): boolean =>
+    (!isFenced && isStopping) || (change.isOnlyFailure === true && isr.length > 1)
   for (const topic of image.topics()) {
     const { mayForget, ...rule } = rules(topic)
     for (const partition of topic.partitions) {
       if (!partition.replicas.includes(nodeId)) continue
       const held = directoryIds === undefined ? partition : withoutLostDisk(partition, nodeId, directoryIds)
       const elected = elect(held, { ...rule, isAvailable, hasSpace, comparesLogs })
-      let next = comparesLogs && isReleased ? withMinInSync(elected, rule.minInSync) : elected
+      let next = comparesLogs && isReleased(elected) ? withMinInSync(elected, rule.minInSync) : elected
       if (hasForgotten && comparesLogs) next = withUnverified(elected, nodeId)
       else if (hasForgotten && mayForget) next = withoutEligible(elected, nodeId)
       if (next !== partition) records.push(partitionRecord(topic, next))
