@@ -2,8 +2,9 @@
 import type { Profiler } from 'node:inspector'
 
 /** In this workload, nearly all inter-broker RPCs are about lag. */
-const LAG_CODE =
-  /\/broker\/src\/(view|history|admin\/(routes\/groups|route|send)|data-access\/backlog|inter-broker|cluster\/(rpc|peer-calls))\b/
+const LAG_PATHS =
+  'view|history|data-access/backlog|admin/(routes/groups|route|send)|inter-broker|cluster/(rpc|peer-calls)'
+const LAG_CODE = new RegExp(`/broker/src/(${LAG_PATHS})\\b`)
 
 /** As a percentage of the profile's duration. Null for a bundled broker, whose profile does not name the sources. */
 export function lagShare({

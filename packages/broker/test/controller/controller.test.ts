@@ -159,7 +159,7 @@ describe('creating topics', () => {
     const alone = { name: 't', partitionCount: 8, assignments: [[3]], validateOnly: false }
     expect(await controller.createPartitions(alone)).toMatchObject({
       errorCode: 39,
-      errorMessage: expect.stringContaining('unavailable')
+      errorMessage: expect.stringContaining('are all down')
     })
   })
 

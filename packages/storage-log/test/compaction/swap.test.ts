@@ -234,7 +234,7 @@ describe('a start', () => {
     for (const kind of ['index', 'timeindex', 'txnindex']) delete kept[name(0, kind)]
     expect(contents(disk)).toEqual(kept)
     put(disk, name(0, 'swap'), 'torn')
-    expect(() => recoverSwaps(disk, DIRECTORY)).toThrow('replaces is corrupt')
+    expect(() => recoverSwaps(disk, DIRECTORY)).toThrow('swap manifest is corrupt')
   })
 })
 
