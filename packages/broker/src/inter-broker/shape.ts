@@ -122,15 +122,17 @@ export function dictionary<T>(item: Shape<T>): Shape<Readonly<Record<string, T>>
 
 /** Undeclared fields pass through, so that an older broker preserves the optional fields of a newer one. */
 export function struct<const F extends Fields>(fields: F): StructShape<F> {
-  const declared = Object.entries(fields)
+  const declared = Object.entries(fields).map(([key, field]) => ({ key, field, wireName: field.wireName ?? key }))
   return {
     fields,
     convert(value, direction) {
       const result = { ...objectOf(value) }
-      for (const [key, field] of declared) {
-        const { wireName = key } = field
+      for (const { key, field, wireName } of declared) {
         const from = direction === 'encode' ? key : wireName
-        const converted = convertField(from, field, result[from], direction)
+        const given = result[from]
+        const converted = convertField(from, field, given, direction)
+        // Most fields are leaves, and a store under a computed key is slow.
+        if (converted === given && wireName === key) continue
         if (wireName !== key) delete result[from]
         if (converted !== undefined) result[direction === 'encode' ? wireName : key] = converted
       }

@@ -1,6 +1,6 @@
 // Measures the backlog after a committed offset in the partitions that this broker leads.
 import type { Clock } from '@streambus/base'
-import { isUnreadable, type Unread } from '@streambus/storage-log'
+import { isUnreadable, type RetainedSegment, type Unread } from '@streambus/storage-log'
 import type { PartitionSet } from '../../partition/partition-set.ts'
 import type { Replica } from '../../partition/replica.ts'
 import { runSliced, slicedResult } from '../../scheduling/time-slices.ts'
@@ -14,7 +14,7 @@ import {
 } from './backlog.ts'
 import { EndOffsetHistory } from './end-offset-history.ts'
 import { lagOf } from './partition-lag.ts'
-import { retentionHeadroomSeconds } from './retention-headroom.ts'
+import { type HeadroomQuestion, retentionHeadroomSeconds } from './retention-headroom.ts'
 import { StartOffsetHistory } from './start-offset-history.ts'
 import { UnreadAges, type UnreadQuestion } from './unread-ages.ts'
 
@@ -77,7 +77,8 @@ export class LocalBacklogs {
     const { dataEndOffset, lastDeletion } = replica
     const nowMs = this.#options.clock.monotonicMs()
     return {
-      ...rangeOf(replica),
+      logStartOffset: replica.log.logStartOffset,
+      endOffset: replica.highWatermark,
       dayAgoStartOffset: this.#historyOf(replica).starts.dayAgoOffset,
       dataEndOffset,
       lastDeletion: lastDeletion && { previousStartOffset: lastDeletion.startOffset, agoMs: nowMs - lastDeletion.atMs }
@@ -129,7 +130,8 @@ export class LocalBacklogs {
   *#measureOne(replica: Replica, query: BacklogQuery, withAges: boolean, budget: Budget): Generator<void, Backlog> {
     const { group, committedOffset } = query
     const range = rangeOf(replica)
-    const offsets = lagOf({ committedOffset, ...range })?.records ?? 0
+    const { logStartOffset, endOffset } = range
+    const offsets = lagOf({ committedOffset, logStartOffset, endOffset })?.records ?? 0
     const nowMs = this.#options.clock.wallMs()
     const { ends, starts } = this.#historyOf(replica)
     const search = { group, partition: replica, committedOffset, nowMs, times: ends }
@@ -138,7 +140,8 @@ export class LocalBacklogs {
     const records = next === 'nothing' ? 0 : yield* this.#countRecords(replica, range, offsets, budget)
     const unreadOffset = lagSeconds === 0 ? null : Math.max(committedOffset, range.logStartOffset)
     return {
-      ...range,
+      logStartOffset,
+      endOffset,
       dayAgoStartOffset: starts.dayAgoOffset,
       recentEndOffset: ends.watermarksSince(nowMs - RECENT_MS)[0] ?? range.endOffset,
       records,
@@ -203,16 +206,17 @@ export class LocalBacklogs {
     if (unreadOffset === null) return Number.POSITIVE_INFINITY
     const { logStartOffset, logEndOffset, sizeBytes } = log
     const recordsPerSecond = ends.recordsPerSecondSince(this.#options.clock.wallMs() - RECENT_MS)
-    const question = {
+    const question = (segments: readonly RetainedSegment[]): HeadroomQuestion => ({
+      segments,
       config: settings.retentionDeletes ? settings.log : { ...settings.log, retentionMs: -1, retentionBytes: -1 },
       logStartOffset,
       committedOffset: unreadOffset,
       unreadOffset,
       bytesPerSecond: recordsPerSecond * (sizeBytes / Math.max(1, logEndOffset - logStartOffset)),
       nowMs: this.#options.retentionNowMs()
-    }
+    })
     try {
-      return log.lookUp(({ all: segments }) => retentionHeadroomSeconds({ ...question, segments }))
+      return log.lookUp(({ all }) => retentionHeadroomSeconds(question(all)))
     } catch (error) {
       if (isUnreadable(error)) return null
       throw error

@@ -70,13 +70,13 @@ export class CommitTracker {
 
   /** `delayMs`: how long after the commit the bounds were read, at most. */
   #evaluate(window: CommitWindow, { fromOffset, toOffset }: Advance, bounds: PartitionBounds, delayMs: number): void {
-    const { dataEndOffset, dayAgoStartOffset, lastDeletion } = bounds
+    const { logStartOffset, endOffset, dataEndOffset, dayAgoStartOffset, lastDeletion } = bounds
     const isAllRead = dataEndOffset > 0 && toOffset >= dataEndOffset
-    const lag = isAllRead ? 0 : lagOf({ committedOffset: toOffset, ...bounds })?.records
+    const lag = isAllRead ? 0 : lagOf({ committedOffset: toOffset, logStartOffset, endOffset })?.records
     if (lag !== undefined) window.noteLag(toOffset, lag)
     if (fromOffset === null || fromOffset < dayAgoStartOffset) return
     const isDeletedSince = lastDeletion !== null && lastDeletion.agoMs < delayMs
-    const startOffset = isDeletedSince ? lastDeletion.previousStartOffset : bounds.logStartOffset
+    const startOffset = isDeletedSince ? lastDeletion.previousStartOffset : logStartOffset
     const skipped = Math.min(startOffset, toOffset) - fromOffset
     if (skipped > 0) window.noteSkipped(skipped, this.#clock.wallMs())
   }

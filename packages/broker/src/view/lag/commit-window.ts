@@ -91,11 +91,14 @@ export class CommitWindow {
   /** Oldest first. */
   commits(): CommitSample[] {
     const { commitsMax } = this.#options
-    return Array.from({ length: this.#count }, (_, i) => {
+    const commits: CommitSample[] = []
+    for (let i = 0; i < this.#count; i++) {
       const at = ((this.#next + commitsMax - this.#count + i) % commitsMax) * FIELDS
-      const [offset, timeMs, lag] = this.#ring.subarray(at, at + FIELDS) as unknown as [number, number, number]
-      return { offset, timeMs, lag: Number.isNaN(lag) ? null : lag }
-    })
+      const lag = this.#ring[at + 2] as number
+      const timeMs = this.#ring[at + 1] as number
+      commits.push({ offset: this.#ring[at] as number, timeMs, lag: Number.isNaN(lag) ? null : lag })
+    }
+    return commits
   }
 }
 

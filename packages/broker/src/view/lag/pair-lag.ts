@@ -50,13 +50,19 @@ export function pairLag(
   nowMs: number
 ): PartitionLagView {
   if (backlog === null) return { ...pair, ...UNKNOWN }
-  const { committedOffset } = pair
+  const { group, topic, partition, committedOffset, metadata, commitMs } = pair
   const { logStartOffset, endOffset, records, isHeldBack } = backlog
   const offsets = lagOf({ committedOffset, logStartOffset, endOffset })
   if (offsets === null) return { ...pair, ...NO_BACKLOG, logStartOffset, endOffset }
   const isOldLoss = offsets.lostRecords > 0 && committedOffset < backlog.dayAgoStartOffset
+  // No spread: adding fields to a copy takes V8's slow path, for every pair in every round.
   return {
-    ...pair,
+    group,
+    topic,
+    partition,
+    committedOffset,
+    metadata,
+    commitMs,
     logStartOffset,
     endOffset,
     lag: records,
