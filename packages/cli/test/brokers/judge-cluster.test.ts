@@ -35,9 +35,9 @@ test('each trouble comes with its way out, the worst first', () => {
   expect(said({ ...state([], [{}]), damaged })).toEqual([
     expect.stringMatching(/^broker 2 has corrupt records in .*t-0/)
   ])
-  expect(said({ ...state([], [{ leader: 2, inSync: [2] }]), damaged })[0]).toMatch(
-    /^1 partition cannot be read: t-0; broker 2 is the only .*: restore the disk .*stop broker 2, .*elect --unclean/
-  )
+  const [unreadable] = said({ ...state([], [{ leader: 2, inSync: [2] }]), damaged })
+  expect(unreadable).toMatch(/^1 partition cannot be read: t-0; broker 2 is the only in-sync replica/)
+  expect(unreadable).toMatch(/: restore the disk .*stop broker 2, .*elect --unclean/)
   expect(said(state([], [{}], -1))).toEqual([expect.stringMatching(/^no metadata quorum: voters 1, 2, 3 have/)])
   expect(said(state([], [{ replicas: [1, 2, 9] }]))).toEqual([expect.stringMatching(/^broker 9 .*leave 9/)])
 })
