@@ -251,7 +251,7 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   // Access rules are metadata.
   controller: ['metadata', 'inter-broker', 'protocol', 'protocol/records', 'raft/embedded', 'security', 'storage-log'],
   'inter-broker': ['protocol'],
-  security: ['base/certificates', 'base/keystore'],
+  security: ['base/certificates', 'base/keystore', 'protocol'],
   // A topic's settings become a log's configuration; rules about certificates are checked with the others.
   config: ['protocol/records', 'security', 'storage-log'],
   // The log's interface and the read-only view of the broker; never what binds metrics.

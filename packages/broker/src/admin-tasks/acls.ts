@@ -3,6 +3,7 @@ import { type Acl, type ChangeOf, ChangeRejected, type Plan } from '@streambus/c
 import { createAclsApi, deleteAclsApi } from '@streambus/protocol'
 import { superUsersOf } from '../config/settings/access.ts'
 import { type AclRule, ruleProblem } from '../security/acl/rule.ts'
+import { creationOf, exactFilterOf } from '../security/acl/rule-requests.ts'
 import { OPERATION_CODES, PATTERN_CODES, PERMISSION_CODES, RESOURCE_CODES, WILDCARD } from '../security/acl/terms.ts'
 import { principalOf, resourceText } from '../security/acl/words.ts'
 import { counted, requirePermission, requireSuccess, type TaskContext } from './context.ts'
@@ -24,15 +25,7 @@ export async function planCreateAcls(context: TaskContext, wanted: ChangeOf<'cre
     differences: rules.map(rule => ({ name: resourceText(rule), before: null, after: entryText(rule) })),
     warnings: creationWarnings(context, first),
     async apply() {
-      const creations = rules.map(rule => ({
-        resourceType: RESOURCE_CODES[rule.resourceType],
-        resourceName: rule.resourceName,
-        resourcePatternType: PATTERN_CODES[rule.patternType],
-        principal: rule.principal,
-        host: rule.host,
-        operation: OPERATION_CODES[rule.operation],
-        permissionType: PERMISSION_CODES[rule.permission]
-      }))
+      const creations = rules.map(creationOf)
       requireSuccess((await context.connection.send(createAclsApi, { creations })).results)
       return `Created ${counted(rules.length, 'ACL')}.`
     }
@@ -48,16 +41,7 @@ export async function planDeleteAcl(context: TaskContext, change: ChangeOf<'dele
     differences: [{ name: resourceText(rule), before: entryText(rule), after: null }],
     warnings: deletionWarnings(context, rule),
     async apply() {
-      const filter = {
-        resourceTypeFilter: RESOURCE_CODES[rule.resourceType],
-        resourceNameFilter: rule.resourceName,
-        patternTypeFilter: PATTERN_CODES[rule.patternType],
-        principalFilter: rule.principal,
-        hostFilter: rule.host,
-        operation: OPERATION_CODES[rule.operation],
-        permissionType: PERMISSION_CODES[rule.permission]
-      }
-      const { filterResults } = await context.connection.send(deleteAclsApi, { filters: [filter] })
+      const { filterResults } = await context.connection.send(deleteAclsApi, { filters: [exactFilterOf(rule)] })
       requireSuccess(filterResults)
       return `Deleted ${counted(filterResults[0]?.matchingAcls.length ?? 0, 'ACL')}.`
     }

@@ -1,14 +1,5 @@
 // `streambus acl add`: adds ACLs that allow or deny operations on resources.
-import {
-  type AclRule,
-  OPERATION_CODES,
-  PATTERN_CODES,
-  PERMISSION_CODES,
-  principalOf,
-  RESOURCE_CODES,
-  ruleProblem,
-  WILDCARD
-} from '@streambus/broker/access-rules'
+import { type AclRule, creationOf, principalOf, ruleProblem, WILDCARD } from '@streambus/broker/access-rules'
 import { check } from '@streambus/client'
 import { createAclsApi } from '@streambus/protocol'
 import { operationOf, type ResourceOptions, resourcesOf, ruleText } from '../acl/rules.ts'
@@ -28,15 +19,7 @@ export interface AclAddOptions extends ResourceOptions {
 export async function aclAdd(call: Call<AclAddOptions>): Promise<number> {
   const { io, options } = call
   const rules = rulesOf(call)
-  const creations = rules.map(rule => ({
-    resourceType: RESOURCE_CODES[rule.resourceType],
-    resourceName: rule.resourceName,
-    resourcePatternType: PATTERN_CODES[rule.patternType],
-    principal: rule.principal,
-    host: rule.host,
-    operation: OPERATION_CODES[rule.operation],
-    permissionType: PERMISSION_CODES[rule.permission]
-  }))
+  const creations = rules.map(creationOf)
   const { results } = await withController(call, cluster =>
     cluster.retry(async () => (await cluster.controller()).send(createAclsApi, { creations }))
   )

@@ -1,13 +1,5 @@
 // `streambus acl remove`: removes a principal's ACLs after confirmation.
-import {
-  type AclRule,
-  OPERATION_CODES,
-  PATTERN_CODES,
-  PERMISSION_CODES,
-  principalOf,
-  RESOURCE_CODES,
-  WILDCARD
-} from '@streambus/broker/access-rules'
+import { type AclRule, exactFilterOf, principalOf, WILDCARD } from '@streambus/broker/access-rules'
 import { check } from '@streambus/client'
 import { deleteAclsApi } from '@streambus/protocol'
 import { allRules, operationOf, type ResourceOptions, resourcesOf, ruleText } from '../acl/rules.ts'
@@ -42,7 +34,7 @@ export async function aclRemove(call: Call<AclRemoveOptions>): Promise<number> {
         return ExitCode.failure
       }
     }
-    const request = { filters: rules.map(exactly) }
+    const request = { filters: rules.map(exactFilterOf) }
     const answer = await cluster.retry(async () => (await cluster.controller()).send(deleteAclsApi, request))
     for (const [i, result] of answer.filterResults.entries()) check(`ACL "${ruleText(rules[i] as AclRule)}"`, result)
     if (options.json) printJson(io.stdout, rules)
@@ -65,16 +57,4 @@ function chosenBy({ args, options }: Call<AclRemoveOptions>): (rule: AclRule) =>
     (operations.size === 0 || operations.has(rule.operation)) &&
     (resources.length === 0 ||
       resources.some(({ type, name: resource }) => rule.resourceType === type && rule.resourceName === resource))
-}
-
-function exactly(rule: AclRule) {
-  return {
-    resourceTypeFilter: RESOURCE_CODES[rule.resourceType],
-    resourceNameFilter: rule.resourceName,
-    patternTypeFilter: PATTERN_CODES[rule.patternType],
-    principalFilter: rule.principal,
-    hostFilter: rule.host,
-    operation: OPERATION_CODES[rule.operation],
-    permissionType: PERMISSION_CODES[rule.permission]
-  }
 }
