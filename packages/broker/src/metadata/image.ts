@@ -4,34 +4,10 @@ import { RuleSet } from '../security/acl/rule-set.ts'
 import { QuotaTable } from '../security/quota/quota-table.ts'
 import { ScramTable } from '../security/sasl/scram-table.ts'
 import { DeletedTopics } from './deleted-topics.ts'
-import type { ConfigResource, MetadataRecord } from './records.ts'
+import type { ConfigResource, MetadataRecord, PartitionImage } from './records.ts'
 import { collisionKey } from './topic-names.ts'
 
-export interface PartitionImage {
-  readonly index: number
-  /** −1: none. */
-  readonly leader: number
-  readonly leaderEpoch: number
-  readonly partitionEpoch: number
-  readonly replicas: readonly number[]
-  readonly isr: readonly number[]
-  /** Eligible leader replicas (ELR, KIP-966): outside the ISR, but with all committed records. Undefined: none. */
-  readonly eligible?: readonly number[]
-  /** The `eligible` replicas whose broker has had an unclean restart: a log may be shorter than it was. */
-  readonly unverified?: readonly number[]
-  /** The last leader epoch that began with an unclean election. Undefined: none. */
-  readonly uncleanEpoch?: number
-  /** The leader of this epoch missed a deletion, and moves its log start here before it serves clients. */
-  readonly logStart?: { readonly leaderEpoch: number; readonly offset: number }
-  /** During a reassignment, the replicas being added and removed. Undefined: none. */
-  readonly adding?: readonly number[]
-  readonly removing?: readonly number[]
-  /**
-   * Id of the log directory of each replica (KIP-858); '' when its broker has not chosen yet. Undefined: written before
-   * this was recorded.
-   */
-  readonly directories?: readonly string[]
-}
+export type { PartitionImage }
 
 export interface TopicImage {
   readonly name: string

@@ -15,6 +15,32 @@ import type { AclRule } from '../security/acl/rule.ts'
 import type { QuotaEntity, QuotaKey } from '../security/quota/quota-table.ts'
 import type { ScramCredential, ScramMechanism } from '../security/sasl/scram-credential.ts'
 
+export interface PartitionImage {
+  readonly index: number
+  /** −1: none. */
+  readonly leader: number
+  readonly leaderEpoch: number
+  readonly partitionEpoch: number
+  readonly replicas: readonly number[]
+  readonly isr: readonly number[]
+  /** Eligible leader replicas (ELR, KIP-966): outside the ISR, but with all committed records. Undefined: none. */
+  readonly eligible?: readonly number[]
+  /** The `eligible` replicas whose broker has had an unclean restart: a log may be shorter than it was. */
+  readonly unverified?: readonly number[]
+  /** The last leader epoch that began with an unclean election. Undefined: none. */
+  readonly uncleanEpoch?: number
+  /** The leader of this epoch missed a deletion, and moves its log start here before it serves clients. */
+  readonly logStart?: { readonly leaderEpoch: number; readonly offset: number }
+  /** During a reassignment, the replicas being added and removed. Undefined: none. */
+  readonly adding?: readonly number[]
+  readonly removing?: readonly number[]
+  /**
+   * Id of the log directory of each replica (KIP-858); '' when its broker has not chosen yet. Undefined: written before
+   * this was recorded.
+   */
+  readonly directories?: readonly string[]
+}
+
 /** What the metadata log holds. The state of the cluster is these records, applied in order. */
 export type MetadataRecord =
   /** `deletedTopicIds`: in snapshots only, oldest first. */
@@ -46,24 +72,7 @@ export type MetadataRecord =
   /** A broker is unregistered. `epoch`: the highest broker epoch so far; see RegisteredBroker. */
   | { readonly type: 'broker-removed'; readonly nodeId: number; readonly epoch: number }
   | { readonly type: 'topic'; readonly name: string; readonly id: string }
-  | {
-      readonly type: 'partition'
-      readonly topicId: string
-      readonly index: number
-      readonly leader: number
-      readonly leaderEpoch: number
-      readonly partitionEpoch: number
-      readonly replicas: readonly number[]
-      readonly isr: readonly number[]
-      /** These are as in PartitionImage. */
-      readonly eligible?: readonly number[]
-      readonly unverified?: readonly number[]
-      readonly uncleanEpoch?: number
-      readonly logStart?: { readonly leaderEpoch: number; readonly offset: number }
-      readonly adding?: readonly number[]
-      readonly removing?: readonly number[]
-      readonly directories?: readonly string[]
-    }
+  | ({ readonly type: 'partition'; readonly topicId: string } & PartitionImage)
   | { readonly type: 'topic-removed'; readonly topicId: string }
   /**
    * A null `value` deletes the setting. A broker's name is its id, and '' is the cluster-wide default. A group need not
