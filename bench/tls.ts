@@ -1,5 +1,5 @@
-// Measures what TLS costs (`npm run bench tls`): processor time for each GB that is produced and fetched, which other
-// work on the machine disturbs little, and speed, also of another broker beside ours.
+// Measures the cost of TLS (`npm run bench tls`): CPU time per GB produced and fetched, which other load on the
+// machine barely affects, and throughput, optionally compared with another broker.
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { makeCertificate } from '@streambus/base/certificates'

@@ -17,7 +17,7 @@ export const CLUSTER_BUGS: readonly Bug[] = [
     ],
     test: 'packages/broker/test/cluster/controller-client.test.ts'
   },
-  bug('c2', 'nobody writes down where new copies are', 'broker/src/startup/metadata-publisher.ts', [
+  bug('c2', 'new replicas get no directory id', 'broker/src/startup/metadata-publisher.ts', [
     'void controller.assignDirectories(nodeId, partitions.takeAssignments())',
     ''
   ]),
@@ -33,7 +33,7 @@ export const CLUSTER_BUGS: readonly Bug[] = [
     'return nowMs - Math.max(contact ?? this.#controllerSinceMs, this.pauses.sinceMs) > sessionTimeoutMs()',
     'return nowMs - Math.max(contact ?? this.#controllerSinceMs, this.pauses.sinceMs) > 1_000 * sessionTimeoutMs()'
   ]),
-  bug('c6', 'whoever has caught up stays out of the in-sync set', 'broker/src/partition/isr-tracker.ts', [
+  bug('c6', 'a caught-up follower stays out of the ISR', 'broker/src/partition/isr-tracker.ts', [
     'if (leaving.length === 0 && joining.length === 0) return',
     'if (leaving.length === 0) return'
   ]),

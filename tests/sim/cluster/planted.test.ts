@@ -18,11 +18,11 @@ function nothingHappens(): void {
   expect(found).toContain(' 0 with a violation')
 }
 
-test('planted: nobody writes down where new copies are', nothingHappens)
+test('planted: new replicas get no directory id', nothingHappens)
 test('planted: a replaced disk counts as the one before', nothingHappens)
 test('planted: a new leader has the epoch of the one before', nothingHappens)
 test('planted: a silent broker is waited for', nothingHappens)
-test('planted: whoever has caught up stays out of the in-sync set', nothingHappens)
+test('planted: a caught-up follower stays out of the ISR', nothingHappens)
 test('planted: any replica that is there may lead', nothingHappens)
 test('planted: a transaction without an end is never aborted', nothingHappens)
 test('planted: a batch that comes again is none that was there', nothingHappens)

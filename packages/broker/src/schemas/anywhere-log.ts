@@ -17,8 +17,8 @@ const FRESH_MS = 1_000
 /** Producers wait for these reads. */
 const READ_TIMEOUT_MS = 5_000
 
-/** The leader of `_schemas`. `here`: this broker, or the topic does not exist. `nobody`: it has no leader. */
-export type SchemaPlace = 'here' | 'nobody' | number
+/** The leader of `_schemas`. `here`: this broker, or the topic does not exist. `offline`: it has no leader. */
+export type SchemaPlace = 'here' | 'offline' | number
 
 /** Sends an RPC to another broker. Null: that broker is unreachable or no longer leads the topic. */
 export type AskSchemas = (

@@ -47,8 +47,8 @@ export class SchemaRoute {
     return place() === 'here' ? handle({ ...request, query: new URLSearchParams(query) }) : null
   }
 
-  async #forward(at: 'nobody' | number, { query, ...request }: RegistryRequest): Promise<RegistryResponse | null> {
-    if (at === 'nobody') return null
+  async #forward(at: 'offline' | number, { query, ...request }: RegistryRequest): Promise<RegistryResponse | null> {
+    if (at === 'offline') return null
     return (await this.#options.ask(at, 'schemaRequest', [request, query.toString()])) as RegistryResponse | null
   }
 }

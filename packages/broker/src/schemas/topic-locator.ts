@@ -43,7 +43,7 @@ export class TopicLocator {
     // Without replication there is no other leader, so the local log reports its own error.
     if (!peers?.replication || partition === undefined || typeof partitions?.leader(SCHEMAS_TOPIC, 0) !== 'string')
       return 'here'
-    return peers.leaderOf(SCHEMAS_TOPIC, 0) ?? 'nobody'
+    return peers.leaderOf(SCHEMAS_TOPIC, 0) ?? 'offline'
   }
 
   reader(): PartitionReader {

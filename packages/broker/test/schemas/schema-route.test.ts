@@ -49,15 +49,15 @@ test('a request is answered where the topic is led', async () => {
   expect((await rig(['here'], {}).route.handleForwarded(rest, 'deleted=true'))?.text).toBe('here true')
 })
 
-test('a request waits while nobody leads, and goes on where the topic was made or has moved', async () => {
-  const waiting = rig(['nobody', 'nobody', 3], { there: response(200, 'there') })
+test('a request waits while the topic has no leader, and is then forwarded to the new leader', async () => {
+  const waiting = rig(['offline', 'offline', 3], { there: response(200, 'there') })
   expect((await waiting.settled(waiting.route.handle(request()))).text).toBe('there')
   const made = rig(['here', 2], { here: response(500, 'no leader'), there: response(200, 'there') })
   expect((await made.settled(made.route.handle(request('POST')))).text).toBe('there')
   const failing = rig(['here'], { here: response(500, 'full') })
   expect((await failing.settled(failing.route.handle(request()))).text).toBe('full')
-  const nobody = rig(['nobody'], {})
-  expect((await nobody.settled(nobody.route.handle(request()))).status).toBe(503)
+  const offline = rig(['offline'], {})
+  expect((await offline.settled(offline.route.handle(request()))).status).toBe(503)
 })
 
 test('what may have been deleted is not deleted again', async () => {

@@ -71,7 +71,7 @@ describe('a broker that refuses', () => {
 
   it.each([
     ['refuses', FULL, 'the broker rejects writes'],
-    ['is away', Array.from({ length: 2000 }, (): Fate => 'drop'), 'the broker is unreachable']
+    ['is unreachable', Array.from({ length: 2000 }, (): Fate => 'drop'), 'the broker is unreachable']
   ])('when it %s an interrupt ends it at once, with what is not confirmed', async (_, fates, what) => {
     kafka = await FakeKafka.start(fates)
     const { exitCode, stderr } = await run(['produce', 't', '-b', kafka.bootstrap], {

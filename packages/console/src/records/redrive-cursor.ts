@@ -8,7 +8,7 @@ export type Range = readonly [partition: number, next: number, end: number]
 export interface Checkpoint {
   /** The source, the target and the filter: the cursor is valid for no others. */
   readonly selection: string
-  /** Of the source and the target: offsets and sequences mean nothing in a recreated topic. */
+  /** The source and target topic ids: offsets and sequences are invalid in a recreated topic. */
   readonly topicIds: readonly (string | null)[]
   readonly producerId: number
   /** The target's partition count at the start, so that a record always maps to the same partition. */

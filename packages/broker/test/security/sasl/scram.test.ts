@@ -45,12 +45,12 @@ test('whoever knows the password comes in, and nobody else', async () => {
 })
 
 test.each([
-  ['somebody who is not known', { user: 'eve' }, 'does not exist'],
+  ['an unknown user', { user: 'eve' }, 'does not exist'],
   ['another nonce', { change: (final: string) => final.replace(',r=', ',r=x') }, 'does not match the client-first'],
   ['a longer nonce', { change: (final: string) => final.replace(',p=', 'x,p=') }, 'does not match the client-first'],
   ['another channel binding', { change: (final: string) => final.replace('c=biws', 'c=eSws') }, 'does not match'],
   ['a short proof', { change: (final: string) => final.replace(/p=.*/, 'p=YQ==') }, 'wrong length'],
-  ['somebody else to act for', { header: 'n,a=admin,' }, 'differs from the username'],
+  ['a different authorization id', { header: 'n,a=admin,' }, 'differs from the username'],
   ['a wish to bind to the channel', { header: 'p=tls-unique,,' }, 'is malformed']
 ])('a client with %s is refused', async (_, more, problem) => {
   const users = await usersWith('ann', 'secret', 'SCRAM-SHA-256')
