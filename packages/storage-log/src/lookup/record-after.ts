@@ -101,11 +101,10 @@ class UnreadWalk {
   /** Null: there is nothing in this segment. */
   #walk(segment: Segment, from: number): Unread | null {
     const { untilOffset, lastStableOffset, fromOffset } = this.#search
-    const position = segment.positionOf(from)
-    if (position < 0) return null
-    const scanner = segment.scanNear(position)
+    const scanner = segment.scanBefore(from)
     while (segment.advance(scanner)) {
       const { batch } = scanner
+      if (batch.lastOffset < from) continue
       if (batch.baseOffset >= untilOffset) return this.#nothingBelow(untilOffset)
       if (this.#batchesLeft-- <= 0) return this.#nothingBelow(Math.max(from, batch.baseOffset))
       const record = this.#isReadable(batch) ? firstSince(segment, scanner, from) : null

@@ -35,9 +35,9 @@ export function firstRecordSince(
       return { offset: Math.max(batch.baseOffset, fromOffset), timestamp: batch.maxTimestamp }
     }
   }
-  const bytes = Buffer.allocUnsafe(batch.sizeBytes)
-  const codec = segment.handle.read(bytes, scanner.position) === bytes.length ? readCodec(bytes, 0) : undefined
-  if (codec === undefined) {
+  const bytes = scanner.bytes()
+  const codec = bytes === null ? undefined : readCodec(bytes, 0)
+  if (bytes === null || codec === undefined) {
     const reason = 'the batch is incomplete, or its compression codec is unknown'
     throw new LogCorrupt({ path: segment.path, position: scanner.position, reason, quarantined: null })
   }

@@ -45,6 +45,15 @@ export class BatchScanner {
     return 'batch'
   }
 
+  /** The whole current batch, valid until `next`; null if the file ends inside it. A small one needs no further read. */
+  bytes(): Buffer | null {
+    const start = this.position - this.#chunkStart
+    const end = start + this.batch.sizeBytes
+    if (end <= this.#chunkBytes) return this.#chunk.subarray(start, end)
+    const bytes = Buffer.allocUnsafe(this.batch.sizeBytes)
+    return this.#file.read(bytes, this.position) === bytes.length ? bytes : null
+  }
+
   /** Reads the current batch as a whole and compares its CRC. */
   hasValidCrc(): boolean {
     let at = this.position + CRC_START

@@ -266,6 +266,13 @@ export class Segment {
     return end
   }
 
+  /** A scan that begins at most one index interval before the batch that contains `offset`. */
+  scanBefore(offset: number): BatchScanner {
+    if (offset <= this.baseOffset) return this.scanNear(0)
+    const remembered = this.cursors.find(offset)
+    return this.scanNear(remembered >= 0 ? Math.min(remembered, this.sizeBytes) : this.#floorPosition(offset))
+  }
+
   /** As `scan`, for what is likely to be near. */
   scanNear(position: number): BatchScanner {
     const { handle, sizeBytes: until } = this

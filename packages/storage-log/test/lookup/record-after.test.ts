@@ -80,3 +80,12 @@ test('a search of many markers is taken up where it ended', async () => {
   expect(first).toMatchObject({ record: null, nextOffset: 4 })
   expect(findUnread(log, search, first)).toMatchObject({ fromOffset: 1, record: { offset: 4, timestamp: 9 } })
 })
+
+test('finding a record in a small batch takes one read, and one that verifies the index entry', async () => {
+  const disk = newDisk()
+  const { log } = openLog(disk)
+  for (let batch = 0; batch < 5; batch++) append(log, { timestamps: [2 * batch, 2 * batch + 1] })
+  const before = disk.counts.read
+  const { record } = findUnread(log, { fromOffset: 7, untilOffset: 10, lastStableOffset: 10 })
+  expect({ record, reads: disk.counts.read - before }).toEqual({ record: { offset: 7, timestamp: 7 }, reads: 2 })
+})
