@@ -21,6 +21,7 @@ import { ListenerSecurity } from './wiring/listener-security.ts'
 import { type BrokerListener, connectionsOf, createListeners } from './wiring/listeners.ts'
 import { createMonitoring, type Monitoring } from './wiring/monitoring.ts'
 import { createRequestPipeline, type RequestPipeline } from './wiring/pipeline.ts'
+import { type ReleasedNames, withReleasedNames } from './wiring/released-names.ts'
 import type { Running } from './wiring/running.ts'
 import { SchemaService } from './wiring/schemas.ts'
 import { createSubsystems } from './wiring/subsystems.ts'
@@ -56,7 +57,7 @@ export class Broker {
   #admin: AdminServer | null = null
   /** Only the console shows history, so there is none without an admin port. */
   #recorder: HistoryRecorder | null = null
-  #running: Running | null = null
+  #running: (Running & ReleasedNames) | null = null
   #publisher: MetadataPublisher | null = null
   #requests: RequestPipeline | null = null
   #security: ListenerSecurity | null = null
@@ -84,7 +85,7 @@ export class Broker {
   }
 
   /** For simulations, which check their invariants after each event. Null before startup and after shutdown. */
-  get parts(): Running | null {
+  get parts(): (Running & ReleasedNames) | null {
     return this.#running
   }
 
@@ -178,7 +179,7 @@ export class Broker {
     const isClean = directories.every(({ cleanStart }) => cleanStart)
     const onLeft = (): void => this.#onRemoved()
     const running = await createSubsystems({ ...context, claimed, directories, schemas: this.schemas, onLeft })
-    this.#running = running
+    this.#running = withReleasedNames(running)
     const { controller, cluster, peers, diskWatch, logChecks, maintenance } = running
     view.attach({ ...running, ...claimed })
     diskWatch.start()
