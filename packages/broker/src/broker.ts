@@ -205,6 +205,7 @@ export class Broker {
     publisher.start()
     diskWatch.reserveBallast()
     maintenance.start()
+    running.mover.start()
     return running
   }
 
@@ -227,6 +228,7 @@ export class Broker {
   async #stopStorage(isClean: boolean): Promise<unknown> {
     if (this.#running === null) return null
     const { directories, quorum, controller, partitions, maintenance, diskWatch, peers } = this.#running
+    this.#running.mover.stop()
     await maintenance.stop()
     if (isClean) await Promise.all([controller.settled(), ...directories.map(({ journal }) => journal.settle())])
     // The disk monitors run until here, because the steps above may wait for an fsync that never completes.

@@ -152,6 +152,8 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     offsetsTopic: groups.topic,
     transactions,
     parked,
+    directories: [],
+    mover: { move: () => 'REPLICA_NOT_AVAILABLE', sync: async () => {} },
     logDirs: () => [],
     quorumAdmin: new QuorumAdmin({ quorum, clock, heardMs: () => null }),
     probe,

@@ -29,6 +29,7 @@ import { createAclsApi } from './messages/30-create-acls.ts'
 import { deleteAclsApi } from './messages/31-delete-acls.ts'
 import { describeConfigsApi } from './messages/32-describe-configs.ts'
 import { alterConfigsApi } from './messages/33-alter-configs.ts'
+import { alterReplicaLogDirsApi } from './messages/34-alter-replica-log-dirs.ts'
 import { describeLogDirsApi } from './messages/35-describe-log-dirs.ts'
 import { saslAuthenticateApi } from './messages/36-sasl-authenticate.ts'
 import { createPartitionsApi } from './messages/37-create-partitions.ts'
@@ -94,6 +95,7 @@ export const apis = {
   deleteAcls: deleteAclsApi,
   describeConfigs: describeConfigsApi,
   alterConfigs: alterConfigsApi,
+  alterReplicaLogDirs: alterReplicaLogDirsApi,
   describeLogDirs: describeLogDirsApi,
   createPartitions: createPartitionsApi,
   deleteGroups: deleteGroupsApi,

@@ -20,7 +20,7 @@ export {
 } from './directory/checkpoints.ts'
 export { withChecksumLine } from './directory/checksum-line.ts'
 export { CleanShutdownMarker } from './directory/clean-shutdown.ts'
-export { LogDirectory } from './directory/log-directory.ts'
+export { type CheckpointedLog, LogDirectory } from './directory/log-directory.ts'
 export type { EpochEnd } from './epoch-cache.ts'
 export {
   type AppendRefusal,
@@ -42,6 +42,7 @@ export {
   partitionDirectoryName
 } from './file-names.ts'
 export { Log } from './log.ts'
+export { LogCopy } from './log-copy.ts'
 export type {
   AppendOptions,
   AppendOrigin,

@@ -6,7 +6,7 @@ import { PurgedOffset } from './compaction/purged-offset.ts'
 import type { CleanedGroup } from './compaction/rewrite.ts'
 import type { LogConfig } from './config.ts'
 import type { EpochEnd } from './epoch-cache.ts'
-import { isShortage, OffsetOutOfRange } from './errors.ts'
+import { isShortage, LogCorrupt, OffsetOutOfRange } from './errors.ts'
 import type { Flusher } from './flush/flusher.ts'
 import { LogLayout } from './log-layout.ts'
 import type { AppendOptions, AppendResult, LogOptions, ReadOptions, ReadResult } from './log-options.ts'
@@ -60,7 +60,24 @@ export class Log {
     return new Log(options)
   }
 
-  private constructor(options: LogOptions) {
+  /**
+   * Opens the files of this closed log again, or a complete copy of them, with the state that only memory had. Throws
+   * as `open` does, also if the files do not have the same offsets.
+   */
+  reopen(options: LogOptions): Log {
+    const { recoveryPoint, logStartOffset, logEndOffset } = this
+    const log = new Log({ ...options, recoveryPoint, logStartOffset, syncsLater: false }, this)
+    if (log.logStartOffset !== logStartOffset || log.logEndOffset !== logEndOffset) {
+      log.closeUnclean()
+      const reason = `it has offsets ${log.logStartOffset} to ${log.logEndOffset}, not ${logStartOffset} to ${logEndOffset}`
+      throw new LogCorrupt({ path: log.directory, position: 0, reason, quarantined: null })
+    }
+    log.#layout.producers = this.#layout.producers
+    log.announceEpoch(this.latestEpoch)
+    return log
+  }
+
+  private constructor(options: LogOptions, previous?: Log) {
     const { config, disk, directory, probe } = options
     const openedMs = options.clock.monotonicMs()
     const lowerRecoveryPoint = options.lowerRecoveryPoint ?? (() => {})
@@ -85,7 +102,7 @@ export class Log {
     this.directory = directory
     const isAfterCleanStop = options.cleanStart && options.checkedMs === undefined
     const endsAtCheckpoint = recovered.segments.at(-1)?.endOffset === options.recoveryPoint
-    this.isEndVerified = isAfterCleanStop && endsAtCheckpoint && recovered.isTailUntouched
+    this.isEndVerified = previous?.isEndVerified ?? (isAfterCleanStop && endsAtCheckpoint && recovered.isTailUntouched)
     this.#clock = options.clock
     this.#probe = probe
     const expirationMs = () => this.config.producerIdExpirationMs

@@ -181,5 +181,12 @@ export const DURABILITY_BUGS: readonly Bug[] = [
     file: LAYOUT,
     edits: [['this.#options.lowerRecoveryPoint(endOffset)', '']],
     test: 'packages/storage-log/test/planted/truncation.test.ts'
+  },
+  {
+    id: '43c',
+    name: 'the copy of a moved log is not fsynced',
+    file: 'packages/storage-log/src/log-copy.ts',
+    edits: [['file.syncNow()', '']],
+    test: 'packages/storage-log/test/log-copy.test.ts'
   }
 ]

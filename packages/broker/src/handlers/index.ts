@@ -40,7 +40,8 @@ import { txnOffsetCommitHandler } from './28-txn-offset-commit.ts'
 import { aclHandlers } from './29-acls.ts'
 import { describeConfigsHandler } from './32-describe-configs.ts'
 import { alterConfigsHandler } from './33-alter-configs.ts'
-import { describeLogDirsHandler, type LogDirView } from './35-describe-log-dirs.ts'
+import { type AlterReplicaLogDirsDependencies, alterReplicaLogDirsHandler } from './34-alter-replica-log-dirs.ts'
+import { describeLogDirsHandler } from './35-describe-log-dirs.ts'
 import { saslAuthenticateHandler } from './36-sasl-authenticate.ts'
 import { createPartitionsHandler } from './37-create-partitions.ts'
 import { deleteGroupsHandler } from './42-delete-groups.ts'
@@ -73,7 +74,9 @@ import type { AnyHandler } from './handler.ts'
 import { HandlerRegistry } from './registry.ts'
 import type { StorageErrorListener } from './storage-error.ts'
 
-export interface HandlerDependencies extends Pick<FetchDependencies, 'followers' | 'nearest' | 'tellLeaders'> {
+export interface HandlerDependencies
+  extends AlterReplicaLogDirsDependencies,
+    Pick<FetchDependencies, 'followers' | 'nearest' | 'tellLeaders'> {
   /** Resolves when it is known who leads what: clients are told then. Default: there is only this broker. */
   readonly settled?: () => Promise<void> | null
   /** See ExportMetadataDependencies. */
@@ -87,7 +90,6 @@ export interface HandlerDependencies extends Pick<FetchDependencies, 'followers'
   readonly offsetsTopic: InternalTopic
   readonly transactions: Transactions
   readonly parked: ParkedFetches
-  readonly logDirs: () => readonly LogDirView[]
   readonly quorumAdmin: Pick<QuorumAdmin, 'describeQuorum' | 'changeVoter'>
   readonly probe: PartitionProbe
   readonly schemas: SchemaChecks
@@ -229,6 +231,7 @@ function adminHandlers(dependencies: HandlerDependencies): AnyHandler[] {
     ...aclHandlers({ controller, isEnabled: dependencies.hasAuthorizer }),
     describeConfigsHandler({ nodeId, image, configs, clock }),
     alterConfigsHandler(dependencies),
+    alterReplicaLogDirsHandler(dependencies),
     describeLogDirsHandler({ logDirs }),
     createPartitionsHandler({ controller, clock }),
     electLeadersHandler({ cluster, image }),

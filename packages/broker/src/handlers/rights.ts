@@ -41,6 +41,7 @@ export const RIGHTS = {
   DeleteAcls: ['ALTER CLUSTER'],
   DescribeConfigs: ['DESCRIBE_CONFIGS TOPIC'],
   AlterConfigs: ['ALTER_CONFIGS TOPIC'],
+  AlterReplicaLogDirs: ['ALTER CLUSTER'],
   DescribeLogDirs: ['DESCRIBE CLUSTER'],
   CreatePartitions: ['ALTER TOPIC'],
   DeleteGroups: ['DELETE GROUP'],

@@ -7,6 +7,8 @@ import {
   type AlterConfigsResponse,
   type AlterPartitionReassignmentsRequest,
   type AlterPartitionReassignmentsResponse,
+  type AlterReplicaLogDirsRequest,
+  type AlterReplicaLogDirsResponse,
   type AlterUserScramCredentialsRequest,
   type AlterUserScramCredentialsResponse,
   type CreateAclsRequest,
@@ -282,6 +284,17 @@ const reassign = words<AlterPartitionReassignmentsRequest, AlterPartitionReassig
   ({ responses }) => partitionVerdicts(responses)
 )
 
+const moveReplicas = words<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>(
+  function* ({ dirs }) {
+    for (const { path, topics } of dirs) {
+      for (const { name, partitions } of topics) {
+        for (const index of partitions) yield [`${name}-${index}`, `${name}-${index}: moved to log directory ${path}`]
+      }
+    }
+  },
+  ({ results }) => partitionVerdicts(results.map(({ topicName: name, partitions }) => ({ name, partitions })))
+)
+
 const electLeaders = words<ElectLeadersRequest, ElectLeadersResponse>(
   function* ({ electionType, topicPartitions }) {
     const whom = electionType === 1 ? 'unclean leader election' : 'preferred leader election'
@@ -357,6 +370,7 @@ export const CHANGES: ReadonlyMap<string, ChangeWords> = new Map([
   ['WriteTxnMarkers', writeMarkers],
   ['ElectLeaders', electLeaders],
   ['AlterPartitionReassignments', reassign],
+  ['AlterReplicaLogDirs', moveReplicas],
   [
     'UnregisterBroker',
     words<UnregisterBrokerRequest>(({ brokerId }) => [[brokerId, `broker ${brokerId}: unregistered`]])

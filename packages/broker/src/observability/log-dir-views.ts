@@ -2,27 +2,38 @@
 import { resolve } from 'node:path'
 import { Errors } from '@streambus/protocol'
 import type { LogDirectory } from '@streambus/storage-log'
-import type { LogDirView } from '../handlers/35-describe-log-dirs.ts'
+import type { LogDirPartition, LogDirView } from '../handlers/35-describe-log-dirs.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
+import type { Replica } from '../partition/replica.ts'
+import type { ReplicaMover } from '../partition/replica-mover.ts'
+import type { DirectorySwitch } from '../partition/switch-directory.ts'
 import type { LogDirectoryView } from '../view/broker-view.ts'
 
 /** Paths are absolute, as in Kafka. `views` has the entries of `directories` in order, followed by the offline ones. */
 export function logDirViews(
   directories: readonly LogDirectory[],
   views: readonly LogDirectoryView[],
-  partitions: PartitionSet
+  { partitions, mover }: { readonly partitions: PartitionSet; readonly mover: Pick<ReplicaMover, 'futuresIn'> }
 ): readonly LogDirView[] {
   return views.map(({ path, error, space }, index) => {
     const directory = directories[index]
     const opened = directory === undefined ? [] : [...partitions.in(directory)]
+    const futures = directory === undefined ? [] : mover.futuresIn(directory)
     return {
       path: resolve(path),
       errorCode: error === null ? Errors.NONE.code : Errors.KAFKA_STORAGE_ERROR.code,
       totalBytes: space?.totalBytes ?? -1,
       usableBytes: space?.availableBytes ?? -1,
-      partitions: opened.map(({ topic, index: partition, log }) => {
-        return { topic, partition, sizeBytes: log.sizeBytes, offsetLag: 0, isFuture: false }
-      })
+      partitions: [...opened.map(currentView), ...futures.map(futureView)]
     }
   })
+}
+
+function currentView({ topic, index: partition, log }: Replica): LogDirPartition {
+  return { topic, partition, sizeBytes: log.sizeBytes, offsetLag: 0, isFuture: false }
+}
+
+function futureView({ replica: { topic, index: partition, log }, copy }: DirectorySwitch): LogDirPartition {
+  const { sizeBytes, endOffset } = copy.progress
+  return { topic, partition, sizeBytes, offsetLag: log.logEndOffset - endOffset, isFuture: true }
 }

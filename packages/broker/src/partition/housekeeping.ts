@@ -101,14 +101,7 @@ export class Housekeeping {
    */
   #writeCheckpoints(directory: LogDirectory): void {
     const { disk, partitions, retentionClock } = this.#options
-    const rows = [...partitions.in(directory)].map(({ topic, index, log, isAlone, highWatermark }) => ({
-      topic,
-      partition: index,
-      recoveryPoint: log.recoveryPoint,
-      logStartOffset: log.logStartOffset,
-      ...(isAlone ? null : { highWatermark })
-    }))
-    directory.saveCheckpoints(rows)
+    directory.saveCheckpoints(Array.from(partitions.in(directory), ({ checkpoint }) => checkpoint))
     directory.ballast.withRoom(() => writeTrustedTime(disk, directory.path, retentionClock.nowMs()))
   }
 

@@ -1,4 +1,4 @@
-// Renames the directories of deleted or unknown partitions.
+// Names the directories of deleted, unknown and moving partitions.
 import type { Disk } from '@streambus/base'
 
 export { readTopicId, topicIdFile, writeTopicId } from '@streambus/storage-log'
@@ -11,6 +11,29 @@ const NAME_BYTES_MAX = 255
 /** A name for the directory that makes the next start delete it. */
 export function hiddenPath(directory: string, topicId: string): string {
   return withSuffix(directory, `.${topicId}${DELETED_SUFFIX}`)
+}
+
+/** `future`: the copy of a replica that is moving here. `moved`: an empty directory in the replica's old place. */
+export type MarkerKind = 'future' | 'moved'
+
+export interface Marker {
+  readonly path: string
+  readonly kind: MarkerKind
+  readonly topicId: string
+  readonly index: number
+}
+
+export function markerPath(directory: string, topicId: string, kind: MarkerKind): string {
+  return withSuffix(directory, `.${topicId}-${kind}`)
+}
+
+/** The directories of interrupted moves. */
+export function findMarkers(disk: Disk, logDirectory: string): Marker[] {
+  return disk.list(logDirectory).flatMap(({ name, isDirectory }) => {
+    const [, index, topicId, kind] = /-(\d+)\.([^.]+)-(future|moved)$/.exec(name) ?? []
+    if (!isDirectory || topicId === undefined) return []
+    return [{ path: `${logDirectory}/${name}`, kind: kind as MarkerKind, topicId, index: Number(index) }]
+  })
 }
 
 /** Shortens the topic name where the suffix would not fit, as Kafka does; topic id and partition keep it unique. */

@@ -2,7 +2,7 @@
 import { type Disk, DiskError, parentOf } from '@streambus/base'
 import type { LogDirectory } from '@streambus/storage-log'
 import type { PartitionImage, TopicImage } from '../metadata/image.ts'
-import { readTopicId, setAside } from './partition-files.ts'
+import { markerPath, readTopicId, setAside } from './partition-files.ts'
 
 /** A log is not where the metadata places it. It stays offline, because an empty log would hide the loss. */
 export class PartitionMissing extends Error {
@@ -21,6 +21,14 @@ export function refuseIfLost(path: string, partition: PartitionImage, nodeId: nu
   const wasCreated = (directories[replicas.indexOf(nodeId)] ?? '') !== ''
   if (replicas.length === 1 || !eligible.includes(nodeId) || !wasCreated) return
   throw new ReplicaLost(`${path} is missing: this replica is resynced once another one is the leader`)
+}
+
+/** For a partition directory that does not exist: the metadata may not have its move yet. Throws PartitionMissing. */
+export function refuseIfMoved(disk: Disk, path: string, topicId: string): void {
+  const marker = markerPath(path, topicId, 'moved')
+  if (!disk.exists(marker)) return
+  const remedy = `mount it again and restart, or delete ${marker} to recreate the partition empty`
+  throw new PartitionMissing(`${path} was moved to a log directory that is missing: ${remedy}`)
 }
 
 /** Topic ids are random, so two that differ in so few of their 22 characters are one id with corrupt bytes. */

@@ -20,6 +20,7 @@ import type { PartitionProbe } from './partition-probe.ts'
 import type { Replica } from './replica.ts'
 import { ReplicaOpener, type ReplicaOpenerOptions } from './replica-opener.ts'
 import { ReplicaRemover } from './replica-remover.ts'
+import { type DirectorySwitch, switchDirectory } from './switch-directory.ts'
 import { leaderIn, type TopicEntry } from './topic-entry.ts'
 
 export type { ReplicationHost }
@@ -184,6 +185,20 @@ export class PartitionSet {
 
   in(directory: LogDirectory): Iterable<Replica> {
     return this.#opener.in(directory)
+  }
+
+  /** Undefined for a closed replica. */
+  homeOf(replica: Replica): LogDirectory | undefined {
+    return this.#opener.homeOf(replica)
+  }
+
+  switchDirectory(move: DirectorySwitch): ReturnType<typeof switchDirectory> {
+    return switchDirectory(move, { disk: this.#options.disk, opener: this.#opener, remover: this.#remover })
+  }
+
+  /** Deletes an already renamed directory in the background. */
+  deleteLater(path: string, topicId: string): void {
+    this.#remover.deleteLater(path, topicId)
   }
 
   /** A log directory rejects writes for lack of disk space. */

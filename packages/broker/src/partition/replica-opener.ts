@@ -4,6 +4,7 @@ import {
   type CheckedLog,
   Log,
   type LogDirectory,
+  type LogOptions,
   type LogProbe,
   type OpenFiles,
   type ReadBufferPool
@@ -19,7 +20,8 @@ import {
   type PartitionHome,
   PartitionHomes,
   type PartitionHomesOptions,
-  refuseIfLost
+  refuseIfLost,
+  refuseIfMoved
 } from './partition-home.ts'
 import { Replica } from './replica.ts'
 import type { TopicEntry } from './topic-entry.ts'
@@ -70,29 +72,18 @@ export class ReplicaOpener {
     settings: TopicSettings,
     onDamaged: () => void
   ): Replica {
-    const { disk, clock, buffers, logProbe, onFatal } = this.#options
+    const { disk, clock } = this.#options
     const { index } = image
-    const { directory: home, exists, hasTopicId } = this.#homeOf(topic, image)
+    const { directory: home, exists, hasTopicId } = this.#findHome(topic, image)
     const directory = home.partitionPath(topic.name, index)
     if (!exists) refuseIfLost(directory, image, this.#options.nodeId)
+    if (!exists && image.replicas.length === 1) refuseIfMoved(disk, directory, topic.id)
     if (!exists) home.forgetCheckpoints([{ topic: topic.name, partition: index }])
     const checked = this.#options.checkedLog?.(directory)
     const log = Log.open({
-      disk,
-      directory,
-      config: settings.log,
-      clock,
-      probe: logProbe,
-      buffers,
-      jitterShare: this.#options.jitterShare(),
+      ...this.#logOptions(home, topic.name, index, settings),
       ...home.checkpointOf(topic.name, index),
-      ...(checked == null ? { cleanStart: home.cleanStart } : { ...checked, cleanStart: true }),
-      syncsLater: this.#options.syncsLater === true,
-      openFiles: this.#options.openFiles,
-      journal: home.journal,
-      lowerRecoveryPoint: offset => home.lowerCheckpoints(topic.name, index, offset),
-      makeRoom: () => this.#options.stateOf(home).releaseBallast(),
-      onFatal
+      ...(checked == null ? { cleanStart: home.cleanStart } : { ...checked, cleanStart: true })
     })
     this.lateSyncs.add(log)
     if (!hasTopicId) writeTopicId(disk, directory, topic.id)
@@ -111,6 +102,27 @@ export class ReplicaOpener {
     })
     this.#byDirectory.get(home)?.add(replica)
     return replica
+  }
+
+  /** Opens the files of the replica's closed log in `home`. Throws LogCorrupt or DiskError. */
+  reopen({ topic, index, log, settings }: Replica, home: LogDirectory, cleanStart: boolean): Log {
+    return log.reopen({
+      ...this.#logOptions(home, topic, index, settings),
+      ...home.checkpointOf(topic, index),
+      cleanStart
+    })
+  }
+
+  /** The replica continues with the result of `reopen`. */
+  adopt(replica: Replica, home: LogDirectory, log: Log): void {
+    this.forget(replica)
+    this.#byDirectory.get(home)?.add(replica)
+    replica.continueIn(log, this.#options.stateOf(home))
+  }
+
+  /** Undefined for a closed replica. */
+  homeOf(replica: Replica): LogDirectory | undefined {
+    return this.#options.directories.find(directory => this.#byDirectory.get(directory)?.has(replica))
   }
 
   /** Called when a replica is closed. */
@@ -142,8 +154,32 @@ export class ReplicaOpener {
     }
   }
 
+  #logOptions(
+    home: LogDirectory,
+    topic: string,
+    index: number,
+    settings: TopicSettings
+  ): Omit<LogOptions, 'cleanStart'> {
+    const { disk, clock, buffers, logProbe, openFiles, onFatal } = this.#options
+    return {
+      disk,
+      directory: home.partitionPath(topic, index),
+      config: settings.log,
+      clock,
+      probe: logProbe,
+      buffers,
+      jitterShare: this.#options.jitterShare(),
+      syncsLater: this.#options.syncsLater === true,
+      openFiles,
+      journal: home.journal,
+      lowerRecoveryPoint: offset => home.lowerCheckpoints(topic, index, offset),
+      makeRoom: () => this.#options.stateOf(home).releaseBallast(),
+      onFatal
+    }
+  }
+
   /** The directory that holds the partition, or the one to create it in. Throws PartitionMissing or DiskError. */
-  #homeOf(topic: TopicImage, { index, replicas, directories }: PartitionImage): PartitionHome {
+  #findHome(topic: TopicImage, { index, replicas, directories }: PartitionImage): PartitionHome {
     const { nodeId, idOf } = this.#options
     const known = directories?.[replicas.indexOf(nodeId)]
     const found = this.#homes.find(topic, index, known)

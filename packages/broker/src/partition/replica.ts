@@ -8,6 +8,7 @@ import {
   readRecordCount
 } from '@streambus/protocol/records'
 import {
+  type CheckpointedLog,
   type EpochEnd,
   findUnread,
   isUnreadable,
@@ -49,15 +50,16 @@ export interface ReplicaOptions {
 /** `committed` is Kafka's read_committed: no aborted records, and none beyond the last stable offset. */
 export type Isolation = 'uncommitted' | 'committed'
 
-/** Lives as long as its log. A Leadership on top of it serves the clients. */
+/** Lives as long as this broker has the partition open. A Leadership on top of it serves the clients. */
 export class Replica {
   readonly topic: string
   readonly topicId: string
   readonly index: number
-  readonly log: Log
+  /** Replaced by `continueIn`, like `directory`: do not keep either across turns of the event loop. */
+  log: Log
+  directory: DirectoryState
   readonly clock: Clock
   readonly probe: TopicProbe
-  readonly directory: DirectoryState
   readonly watermark: Watermark
   /** The wall time of the last produced batch since startup; 0: none. */
   lastAppendMs = 0
@@ -82,7 +84,7 @@ export class Replica {
   uncleanEpoch = -1
   /** Every replica, in sync or not, has the committed records below. The leader computes it; 0: not known. */
   replicatedOffset = 0
-  /** Lets a compaction round notice that the log was truncated or reset. */
+  /** Lets a compaction round notice that the log was truncated, reset or moved. */
   truncationCount = 0
   /** For the Leadership or Following: the log's durable end has moved. */
   onDurable: (() => void) | null = null
@@ -116,6 +118,25 @@ export class Replica {
 
   get settings(): TopicSettings {
     return this.#settings
+  }
+
+  /** The replica's row in the checkpoints of its log directory. */
+  get checkpoint(): CheckpointedLog {
+    const { topic, index: partition, log, isAlone, highWatermark } = this
+    const { recoveryPoint, logStartOffset } = log
+    return { topic, partition, recoveryPoint, logStartOffset, ...(isAlone ? null : { highWatermark }) }
+  }
+
+  /** Switches to the reopened log after a move. Roles, the high watermark and waiting requests are not affected. */
+  continueIn(log: Log, directory: DirectoryState): void {
+    this.log = log
+    this.directory = directory
+    this.truncationCount++
+    this.#counts = null
+    log.onDurable(() => this.onDurable?.())
+    if (!this.isAlone) this.watchDamage()
+    // Closing the old log has fsynced it.
+    this.onDurable?.()
   }
 
   get highWatermark(): number {

@@ -22,9 +22,10 @@ export class Scrub {
     for (const replica of this.#partitions.all()) {
       // A sole replica could not be repaired.
       if (replica.isGone || replica.isAlone) continue
-      for (const bytes of replica.log.checkAll(STEP_BYTES)) {
+      const { log } = replica
+      for (const bytes of log.checkAll(STEP_BYTES)) {
         yield bytes
-        if (replica.isGone) break
+        if (replica.isGone || replica.log !== log) break
       }
       yield
     }

@@ -10,6 +10,7 @@ import type { DiskWatch } from '../log-dirs/disk-watch.ts'
 import type { LogChecks } from '../log-dirs/recovery/log-checks.ts'
 import type { ParkedFetches } from '../partition/parked-fetches.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
+import type { ReplicaMover } from '../partition/replica-mover.ts'
 import type { LocalConnector } from '../pipeline/local-connection.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
 import type { DataAccess } from './data-access.ts'
@@ -22,6 +23,7 @@ export interface Running extends MetadataParts {
   readonly configs: ConfigCatalogue
   readonly logChecks: LogChecks
   readonly partitions: PartitionSet
+  readonly mover: ReplicaMover
   readonly diskWatch: DiskWatch
   readonly maintenance: LogMaintenance
   readonly parked: ParkedFetches

@@ -25,6 +25,7 @@ import { createMetadata, type MetadataParts } from './metadata.ts'
 import type { Monitoring } from './monitoring.ts'
 import { createPartitions } from './partitions.ts'
 import { createPeers } from './peers.ts'
+import { createReplicaMover } from './replica-mover.ts'
 import type { Running } from './running.ts'
 import type { SchemaService } from './schemas.ts'
 
@@ -88,6 +89,7 @@ export async function createSubsystems(options: SubsystemOptions): Promise<Runni
     ...metadata,
     ...storage,
     configs,
+    mover: createReplicaMover({ ...options, controller, partitions, diskWatch }),
     parked: new ParkedFetches(),
     connector: new LocalConnector(),
     coordinators,

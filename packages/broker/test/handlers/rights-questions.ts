@@ -120,6 +120,7 @@ export const REQUESTS: Readonly<Record<ServedApi, { readonly version: number; re
     version: 1,
     body: { resources: [{ resourceType: 2, resourceName: 't', configs: [] }], validateOnly: true }
   },
+  AlterReplicaLogDirs: { version: 2, body: { dirs: [{ path: '/none', topics: [{ name: 't', partitions: [0] }] }] } },
   DescribeLogDirs: { version: 4, body: { topics: null } },
   CreatePartitions: {
     version: 2,

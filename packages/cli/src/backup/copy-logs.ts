@@ -63,14 +63,9 @@ export class LogsCopy {
   async refresh(onlyTopic?: string): Promise<ReadonlyMap<CopiedPartition, Change>> {
     // Before the records: a checkpoint that promises less than there is does no harm.
     if (onlyTopic === undefined) this.#small = this.directories.flatMap(smallFilesOf)
-    this.#findPartitions()
     const changes = new Map<CopiedPartition, Change>()
-    const chosen = this.partitions.filter(({ topic }) => topic === (onlyTopic ?? topic))
-    for (const partition of chosen.sort((a, b) => (RANKS.get(a.topic) ?? 0) - (RANKS.get(b.topic) ?? 0))) {
-      const change = await partition.mirror.refresh(this.#host)
-      if (change === 'deleted') this.#partitions.delete(partition.mirror.from)
-      if (change !== 'none') changes.set(partition, change)
-    }
+    // A partition that moves between log directories looks deleted, and the next round finds it in its new place.
+    while (await this.#refreshOnce(onlyTopic, changes));
     return changes
   }
 
@@ -92,6 +87,21 @@ export class LogsCopy {
     for (const { path, content, mode } of this.#small) writeFile(path, content, mode)
     for (const { to } of this.directories) syncPath(to)
     return { partitions: mirrors.length, bytes: mirrors.reduce((sum, mirror) => sum + mirror.bytes, bytes) }
+  }
+
+  /** Adds to `changes`. True: a partition has disappeared. */
+  async #refreshOnce(onlyTopic: string | undefined, changes: Map<CopiedPartition, Change>): Promise<boolean> {
+    // Twice, because one scan misses a partition that moves to a log directory that it has already listed.
+    this.#findPartitions()
+    if (this.directories.length > 1) this.#findPartitions()
+    const countBefore = this.#partitions.size
+    const chosen = this.partitions.filter(({ topic }) => topic === (onlyTopic ?? topic))
+    for (const partition of chosen.sort((a, b) => (RANKS.get(a.topic) ?? 0) - (RANKS.get(b.topic) ?? 0))) {
+      const change = await partition.mirror.refresh(this.#host)
+      if (change === 'deleted') this.#partitions.delete(partition.mirror.from)
+      if (change !== 'none' && !(change === 'grown' && changes.has(partition))) changes.set(partition, change)
+    }
+    return this.directories.length > 1 && this.#partitions.size < countBefore
   }
 
   #findPartitions(): void {

@@ -134,8 +134,8 @@ export async function readSizes(cluster: ClusterClient, brokers: readonly Broker
     const { results } = await (await cluster.node(id)).send(describeLogDirsApi, { topics: null })
     for (const { topics } of results) {
       for (const { name: topic, partitions } of topics) {
-        for (const { partitionIndex: index, partitionSize } of partitions) {
-          sizes.set(`${nameOf({ topic, index })} ${id}`, partitionSize)
+        for (const { partitionIndex: index, partitionSize, isFutureKey } of partitions) {
+          if (!isFutureKey) sizes.set(`${nameOf({ topic, index })} ${id}`, partitionSize)
         }
       }
     }

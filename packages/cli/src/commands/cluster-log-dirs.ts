@@ -35,11 +35,12 @@ async function describeBroker(cluster: ClusterClient, broker: number) {
   return results.map(result => {
     check(`log directory ${result.logDir} of broker ${broker}`, result)
     const partitions = result.topics.flatMap(topic =>
-      topic.partitions.map(({ partitionIndex, partitionSize }) => ({
+      topic.partitions.map(({ partitionIndex, partitionSize, isFutureKey }) => ({
         topic: topic.name,
         partition: partitionIndex,
         bytes: partitionSize,
-        isInternal: isInternalTopic(topic.name)
+        isInternal: isInternalTopic(topic.name),
+        isFuture: isFutureKey
       }))
     )
     return {
@@ -66,7 +67,7 @@ function print(sink: Sink, directory: Directory, { internal }: InternalOption): 
   printTable(
     sink,
     [
-      { title: 'TOPIC', value: row => row.topic, cuts: true },
+      { title: 'TOPIC', value: row => (row.isFuture ? `${row.topic} (moving here)` : row.topic), cuts: true },
       { title: 'PARTITION', value: row => row.partition, align: 'right' },
       { title: 'SIZE', value: row => formatBytes(row.bytes), align: 'right' }
     ],

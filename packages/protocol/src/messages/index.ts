@@ -197,6 +197,13 @@ export {
   alterConfigsResponse
 } from './33-alter-configs.ts'
 export {
+  type AlterReplicaLogDirsRequest,
+  type AlterReplicaLogDirsResponse,
+  alterReplicaLogDirsApi,
+  alterReplicaLogDirsRequest,
+  alterReplicaLogDirsResponse
+} from './34-alter-replica-log-dirs.ts'
+export {
   type DescribeLogDirsRequest,
   type DescribeLogDirsResponse,
   describeLogDirsApi,

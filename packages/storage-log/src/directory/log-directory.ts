@@ -164,11 +164,7 @@ export class LogDirectory {
     if (this.highWatermarkOf(topic, partition) > offset) {
       this.#saveHighWatermarks(new Map(this.#highWatermarks).set(key, { topic, partition, offset }))
     }
-    if ((this.#recoveryPoints.get(key)?.offset ?? 0) <= offset) return
-    // In memory only when it is on the disk: it must be tried again when there was no room.
-    const lowered = new Map(this.#recoveryPoints).set(key, { topic, partition, offset })
-    this.#write(RECOVERY_POINT_CHECKPOINT, [...lowered.values()])
-    this.#recoveryPoints = lowered
+    if ((this.#recoveryPoints.get(key)?.offset ?? 0) > offset) this.#saveRecoveryPoint({ topic, partition, offset })
   }
 
   /**
@@ -199,6 +195,18 @@ export class LogDirectory {
     if (logStarts.size === this.#logStarts.size) return
     this.#write(LOG_START_CHECKPOINT, [...logStarts.values()])
     this.#logStarts = logStarts
+  }
+
+  /** For a log that moves here. `firstDirtyOffset`: −1 if unknown. Durable when it returns. Throws DiskError. */
+  adoptCheckpoints(log: CheckpointedLog, firstDirtyOffset: number): void {
+    const { topic, partition, recoveryPoint, highWatermark } = log
+    const key = partitionDirectoryName(topic, partition)
+    this.forgetCheckpoints([log])
+    if (firstDirtyOffset >= 0) this.saveFirstDirtyOffset(topic, partition, firstDirtyOffset)
+    if (highWatermark !== undefined) {
+      this.#saveHighWatermarks(new Map(this.#highWatermarks).set(key, { topic, partition, offset: highWatermark }))
+    }
+    this.#saveRecoveryPoint({ topic, partition, offset: recoveryPoint })
   }
 
   /** Up to where compaction has cleaned a partition; −1 when that is not known. */
@@ -258,6 +266,13 @@ export class LogDirectory {
   release(): void {
     this.journal.close()
     this.#lock.release()
+  }
+
+  /** Memory changes only after the write, which must be retried if the disk was full. */
+  #saveRecoveryPoint(entry: OffsetEntry): void {
+    const changed = new Map(this.#recoveryPoints).set(partitionDirectoryName(entry.topic, entry.partition), entry)
+    this.#write(RECOVERY_POINT_CHECKPOINT, [...changed.values()])
+    this.#recoveryPoints = changed
   }
 
   #saveFirstDirty(firstDirty: Map<string, OffsetEntry>): void {

@@ -45,7 +45,7 @@ export class BatchScanner {
     return 'batch'
   }
 
-  /** The whole current batch, valid until `next`; null if the file ends inside it. A small one needs no further read. */
+  /** The whole current batch, valid until `next`; null if the file ends inside it. A small one needs no read. */
   bytes(): Buffer | null {
     const start = this.position - this.#chunkStart
     const end = start + this.batch.sizeBytes

@@ -47,6 +47,8 @@ export interface BatchEnd {
  * producer sent except for base offset and leader epoch. Only the last segment of a log is written to.
  */
 export class Segment {
+  /** Between two changes of this count, the data file is only appended to. */
+  truncationCount = 0
   readonly disk: Disk
   readonly baseOffset: number
   readonly createdMs: number
@@ -361,6 +363,7 @@ export class Segment {
 
   /** Cuts the file at a batch boundary. Not synced. */
   truncateTo(position: number): void {
+    this.truncationCount++
     this.#hasNoAborted = false
     this.#dropSeal()
     this.#file.truncate(position)

@@ -101,6 +101,12 @@ export const SERVER_SETTINGS = {
     dynamic: 'cluster',
     doc: 'No effect: the destination broker enforces follower.replication.throttled.rate.'
   }),
+  'replica.alter.log.dirs.io.max.bytes.per.second': long({
+    default: LONG_MAX,
+    min: 1,
+    dynamic: 'cluster',
+    doc: 'Bytes per second that this broker copies when it moves replicas between its log directories.'
+  }),
   'log.level': oneOf({
     values: ['debug', 'info', 'warn', 'error', 'fatal'],
     default: 'info',

@@ -90,7 +90,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
   *load(): Generator<void, void> {
     const { clock, format, probe } = this.#options
     const { replica } = this.leadership
-    const { index, log } = replica
+    const { index } = replica
     const startedMs = clock.monotonicMs()
     let records = 0
     const onRecord = (record: R, writtenMs: number, producerId: number): void => {
@@ -112,7 +112,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     }
     if (this.#state !== 'loading') return
     this.#state = 'active'
-    this.#endOffset = log.logEndOffset
+    this.#endOffset = replica.log.logEndOffset
     this.#shard.loaded(clock.wallMs())
     probe.loaded(index, clock.monotonicMs() - startedMs, records)
     for (const decide of this.#awaiting.splice(0)) decide()

@@ -1,0 +1,65 @@
+// Handles AlterReplicaLogDirs v1–2: starts or cancels moves of this broker's replicas between its log directories.
+import { resolve } from 'node:path'
+import {
+  type AlterReplicaLogDirsRequest,
+  type AlterReplicaLogDirsResponse,
+  alterReplicaLogDirsApi,
+  type ErrorName,
+  Errors
+} from '@streambus/protocol'
+import type { LogDirectory } from '@streambus/storage-log'
+import type { ReplicaMover } from '../partition/replica-mover.ts'
+import { CLUSTER_NAME } from '../security/acl/terms.ts'
+import type { LogDirView } from './35-describe-log-dirs.ts'
+import type { Handler } from './handler.ts'
+
+export interface AlterReplicaLogDirsDependencies {
+  readonly mover: Pick<ReplicaMover, 'move' | 'sync'>
+  /** The log directories that are online. */
+  readonly directories: readonly LogDirectory[]
+  readonly logDirs: () => readonly LogDirView[]
+}
+
+export function alterReplicaLogDirsHandler({
+  mover,
+  directories,
+  logDirs
+}: AlterReplicaLogDirsDependencies): Handler<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse> {
+  return {
+    api: alterReplicaLogDirsApi,
+    async handle(request, { access }) {
+      const isAllowed = access.isAllowed('ALTER', 'CLUSTER', CLUSTER_NAME)
+      const online = new Map(directories.map(directory => [resolve(directory.path), directory]))
+      const configured = new Set(logDirs().map(({ path }) => path))
+      const move = (topic: string, index: number, path: string): ErrorName => {
+        if (!isAllowed) return 'CLUSTER_AUTHORIZATION_FAILED'
+        const target = online.get(path)
+        if (target !== undefined) return mover.move(topic, index, target) ?? 'NONE'
+        return configured.has(path) ? 'KAFKA_STORAGE_ERROR' : 'LOG_DIR_NOT_FOUND'
+      }
+      const results = Array.from(targetsOf(request), ([topicName, paths]) => ({
+        topicName,
+        partitions: Array.from(paths, ([partitionIndex, path]) => ({
+          partitionIndex,
+          errorCode: Errors[move(topicName, partitionIndex, path)].code
+        }))
+      }))
+      await mover.sync()
+      return { results }
+    }
+  }
+}
+
+/** By topic and partition. As in Kafka, the last entry for a partition counts. */
+function targetsOf({ dirs }: AlterReplicaLogDirsRequest): Map<string, Map<number, string>> {
+  const targets = new Map<string, Map<number, string>>()
+  for (const { path, topics } of dirs) {
+    const resolved = resolve(path)
+    for (const { name, partitions } of topics) {
+      const paths = targets.get(name) ?? new Map<number, string>()
+      for (const index of partitions) paths.set(index, resolved)
+      targets.set(name, paths)
+    }
+  }
+  return targets
+}

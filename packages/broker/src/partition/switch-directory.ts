@@ -1,0 +1,78 @@
+// The last step of a move between log directories: the copy replaces the log, in an order that is safe in a crash.
+import { type Disk, DiskError } from '@streambus/base'
+import { isShortage, isUnreadable, type Log, type LogCopy, type LogDirectory } from '@streambus/storage-log'
+import { markerPath, setAside } from './partition-files.ts'
+import type { Replica } from './replica.ts'
+import type { ReplicaOpener } from './replica-opener.ts'
+import type { ReplicaRemover } from './replica-remover.ts'
+
+export interface DirectorySwitch {
+  readonly replica: Replica
+  readonly source: LogDirectory
+  readonly target: LogDirectory
+  readonly copy: LogCopy
+}
+
+export interface SwitchHost {
+  readonly disk: Disk
+  readonly opener: ReplicaOpener
+  readonly remover: ReplicaRemover
+}
+
+/**
+ * Synchronous, so no record is appended while both directories have the log, and after a crash either one is complete.
+ * Returns the error if the replica continues in its old directory. After a throw it has no open log.
+ */
+export function switchDirectory(move: DirectorySwitch, host: SwitchHost): Error | null {
+  const { replica, source, target } = move
+  const { disk, opener, remover } = host
+  const oldPath = replica.log.directory
+  const isClean = closeDurably(replica.log, source)
+  const moved = openCopy(move, host, isClean)
+  if (moved instanceof Error) {
+    opener.adopt(replica, source, opener.reopen(replica, source, isClean))
+    return moved
+  }
+  const aside = source.ballast.withRoom(() => setAside(disk, oldPath, replica.topicId, 'deleted'))
+  disk.syncDirectory(source.path)
+  opener.adopt(replica, target, moved)
+  remover.deleteLater(aside, replica.topicId)
+  return null
+}
+
+/** False: the records are durable, but a full disk had no space for the files that speed up the next open. */
+function closeDurably(log: Log, { ballast }: LogDirectory): boolean {
+  try {
+    ballast.withRoom(() => log.closeClean())
+    return true
+  } catch (error) {
+    log.closeUnclean()
+    if (error instanceof DiskError && isShortage(error) && log.durableEndOffset === log.logEndOffset) return false
+    throw error
+  }
+}
+
+function openCopy({ replica, source, target, copy }: DirectorySwitch, host: SwitchHost, isClean: boolean): Log | Error {
+  const { disk, opener, remover } = host
+  const { topic, topicId, index, log } = replica
+  const path = target.partitionPath(topic, index)
+  let isRenamed = false
+  try {
+    copy.finish()
+    target.adoptCheckpoints(replica.checkpoint, source.firstDirtyOffsetOf(topic, index))
+    source.ballast.withRoom(() => disk.makeDirectory(markerPath(log.directory, topicId, 'moved')))
+    disk.syncDirectory(source.path)
+    disk.rename(copy.directory, path)
+    isRenamed = true
+    disk.syncDirectory(target.path)
+    return opener.reopen(replica, target, isClean)
+  } catch (error) {
+    if (!isUnreadable(error)) throw error
+    if (!isRenamed) return error
+    // The copy must be gone for good before the old log takes another record.
+    const aside = setAside(disk, path, topicId, 'deleted')
+    disk.syncDirectory(target.path)
+    remover.deleteLater(aside, topicId)
+    return error
+  }
+}

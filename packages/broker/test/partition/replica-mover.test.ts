@@ -1,0 +1,171 @@
+import { createClient, deleteTopic, Producer, readPartition } from '@streambus/client'
+import { alterReplicaLogDirsApi, describeLogDirsApi, errorByCode } from '@streambus/protocol'
+import { crashChoices, MemoryDisk, startBroker, TraceReplay } from '@streambus/testkit'
+import { expect, onTestFinished, test } from 'vitest'
+
+const RATE = 'replica.alter.log.dirs.io.max.bytes.per.second'
+const VALUES = Array.from({ length: 3 }, (_, i) => String(i).repeat(600))
+
+/** A broker with log directories /a, which has the metadata, /b and /c. A new one has `VALUES` in t-0, in /a. */
+async function open(disk: MemoryDisk, config: Record<string, string | number> = {}) {
+  const isNew = !disk.exists('/a')
+  const broker = await startBroker({
+    disk,
+    topics: isNew ? { t: { config: { 'segment.bytes': 1024 } } } : [],
+    config: { 'log.dirs': '/a,/b,/c', 'admin.listener': 'none', ...config }
+  })
+  const client = createClient({ bootstrap: broker.bootstrap, clientId: 'test' })
+  const close = async () => {
+    await client.close()
+    await broker.kill()
+  }
+  onTestFinished(close)
+  const produce = async (value: string) => {
+    const producer = await Producer.open(client, { topic: 't' })
+    producer.append(null, Buffer.from(value))
+    await producer.flush()
+  }
+  for (const value of isNew ? VALUES : []) await produce(value)
+  return {
+    broker,
+    client,
+    close,
+    produce,
+    values: async () => (await readPartition(client, { topic: 't', partition: 0, offset: 0 })).map(r => `${r.value}`),
+    async move(path: string, name = 't', partition = 0) {
+      const dirs = [{ path, topics: [{ name, partitions: [partition] }] }]
+      const { results } = await client.sendToAny(alterReplicaLogDirsApi, { dirs })
+      return errorByCode(results[0]!.partitions[0]!.errorCode).name
+    },
+    /** For example ['/a', '/b future']. */
+    places: async () => {
+      const { results } = await client.sendToAny(describeLogDirsApi, { topics: [{ topic: 't', partitions: [0] }] })
+      return results.flatMap(({ logDir, topics }) =>
+        topics.flatMap(({ partitions }) => partitions.map(({ isFutureKey }) => logDir + (isFutureKey ? ' future' : '')))
+      )
+    }
+  }
+}
+
+/** The directories of t-0, without the topic id. */
+function directoriesOf(disk: MemoryDisk): string[] {
+  const paths = ['/a', '/b', '/c'].flatMap(home => disk.list(home).map(({ name }) => `${home}/${name}`))
+  return paths.filter(path => path.includes('/t-0')).map(path => path.replace(/\.[^.]{22}-/, ' '))
+}
+
+const soon = <T>(look: () => T) => expect.poll(look, { interval: 1 })
+
+test('a replica moves there and back, and leaves nothing behind', async () => {
+  const disk = new MemoryDisk()
+  const { move, places, produce, values } = await open(disk)
+  for (const path of ['/b', '/a']) {
+    expect(await move(`${path}/`)).toBe('NONE')
+    await soon(() => directoriesOf(disk)).toEqual([`${path}/t-0`])
+    expect(await places()).toEqual([path])
+    await produce(path)
+  }
+  expect(await values()).toEqual([...VALUES, '/b', '/a'])
+})
+
+test('unknown directories and partitions are rejected', async () => {
+  const { move } = await open(new MemoryDisk())
+  expect(await move('/d')).toBe('LOG_DIR_NOT_FOUND')
+  expect(await move('/b', 'other')).toBe('UNKNOWN_TOPIC_OR_PARTITION')
+  expect(await move('/b', 't', 1)).toBe('UNKNOWN_TOPIC_OR_PARTITION')
+})
+
+test('a throttled move is listed, can be redirected and cancelled, and resumes after a power loss', async () => {
+  const disk = new MemoryDisk()
+  const first = await open(disk, { [RATE]: 1 })
+  await first.move('/b')
+  expect(await first.places()).toEqual(['/a', '/b future'])
+  await first.move('/a')
+  expect(directoriesOf(disk)).toEqual(['/a/t-0'])
+  await first.move('/b')
+  await first.move('/c')
+  expect(await first.places()).toEqual(['/a', '/c future'])
+  await first.close()
+  disk.crash()
+  const second = await open(disk)
+  await soon(() => directoriesOf(disk)).toEqual(['/c/t-0'])
+  expect(await second.values()).toEqual(VALUES)
+})
+
+test('deleting the topic deletes an unfinished copy', async () => {
+  const disk = new MemoryDisk()
+  const { client, move } = await open(disk, { [RATE]: 100 })
+  await move('/b')
+  await deleteTopic(client, 't')
+  await soon(() => directoriesOf(disk)).toEqual([])
+})
+
+test.each([
+  ['write', '-future/00000000000000000000.log'],
+  ['write', '-future/partition.metadata'],
+  ['write', '/b/recovery-point'],
+  ['rename', '-future'],
+  ['open', '/b/t-0/']
+] as const)('after a failed %s of %s the replica continues where it was', async (operation, path) => {
+  const disk = new MemoryDisk()
+  const { broker, close, move, produce, places } = await open(disk)
+  disk.failNext(operation, { code: 'EIO', path })
+  await move('/b')
+  await soon(() => directoriesOf(disk)).toEqual(['/a/t-0'])
+  await produce('later')
+  expect({ places: await places(), fatal: broker.fatal }).toEqual({ places: ['/a'], fatal: null })
+  await close()
+  disk.crash()
+  expect(await (await open(disk)).values()).toEqual([...VALUES, 'later'])
+})
+
+test('a replica leaves a disk on which nothing can be written', async () => {
+  const disk = new MemoryDisk()
+  const { move, produce, values } = await open(disk)
+  await move('/b')
+  await soon(() => directoriesOf(disk)).toEqual(['/b/t-0'])
+  await produce('x')
+  disk.failAlways('write', { code: 'ENOSPC', path: '/b/' })
+  await move('/c')
+  await soon(() => directoriesOf(disk)).toEqual(['/c/t-0'])
+  expect(await values()).toEqual([...VALUES, 'x'])
+})
+
+test('a replica whose move the metadata lacks is not recreated empty when its new disk is missing', async () => {
+  const disk = new MemoryDisk()
+  const first = await open(disk)
+  first.broker.broker.parts!.controller.assignDirectories = () => new Promise(() => {})
+  await first.move('/b')
+  await soon(() => directoriesOf(disk)).toEqual(['/a/t-0 moved', '/b/t-0'])
+  await first.close()
+  const second = await open(disk, { 'log.dirs': '/a,/c' })
+  expect(second.broker.broker.parts!.partitions.isOffline('t', 0)).toBe(true)
+  await second.close()
+  expect(await (await open(disk)).values()).toEqual(VALUES)
+  await soon(() => directoriesOf(disk)).toEqual(['/b/t-0'])
+})
+
+test('a power loss at any step of a move loses no record', async () => {
+  const disk = new MemoryDisk()
+  const trace = disk.record()
+  const first = await open(disk)
+  const from = trace.operations.length
+  await first.move('/b')
+  await soon(() => directoriesOf(disk)).toEqual(['/b/t-0'])
+  await first.produce('later')
+  const acknowledged = trace.operations.length
+  await first.close()
+  const replay = new TraceReplay(trace)
+  for (let at = from; at <= acknowledged; at++) {
+    // Names decide which copy counts, so the other operations are covered by the next of these.
+    if (at < acknowledged && !['rename', 'syncDirectory'].includes(trace.operations[at - 1]!.kind)) continue
+    replay.advanceTo(at)
+    for (const choice of crashChoices(replay.pending.length, 2, at).filter(
+      ({ kind }) => !/only|without|first/.test(kind)
+    )) {
+      const after = await open(replay.image(choice))
+      const values = await after.values()
+      expect(at < acknowledged ? values.slice(0, 3) : values).toEqual(at < acknowledged ? VALUES : [...VALUES, 'later'])
+      await after.close()
+    }
+  }
+})
