@@ -12,7 +12,7 @@ import {
 } from '@streambus/protocol'
 import { countRecords, readMaxTimestamp } from '@streambus/protocol/records'
 import { isUnreadable, OffsetOutOfRange, type ReadOptions, type ReadResult } from '@streambus/storage-log'
-import type { ReplicaReader } from '../partition/follower-reader.ts'
+import { DEBUGGING_REPLICA_ID, type ReplicaReader } from '../partition/follower-reader.ts'
 import { type FetchWatcher, Leadership } from '../partition/leadership.ts'
 import type { ParkedFetches } from '../partition/parked-fetches.ts'
 import type { PartitionProbe } from '../partition/partition-probe.ts'
@@ -101,11 +101,15 @@ export function fetchHandler(dependencies: FetchDependencies): Handler<FetchRequ
   }
 }
 
+/** v15 moved the field. */
+function replicaIdOf({ replicaState, replicaId }: FetchRequest): number {
+  return replicaState.replicaId === -1 ? replicaId : replicaState.replicaId
+}
+
 function refuseSession(request: FetchRequest): Input<FetchResponse> | null {
   const { sessionId, sessionEpoch } = request
-  const replicaId = request.replicaState.replicaId >= 0 ? request.replicaState.replicaId : request.replicaId
   let errorCode: number = Errors.NONE.code
-  if (replicaId >= 0) errorCode = Errors.CLUSTER_AUTHORIZATION_FAILED.code
+  if (replicaIdOf(request) >= 0) errorCode = Errors.CLUSTER_AUTHORIZATION_FAILED.code
   else if (request.minBytes < 0 || request.maxBytes < 0) errorCode = Errors.INVALID_REQUEST.code
   else if (sessionId !== 0 && sessionEpoch !== -1) errorCode = Errors.FETCH_SESSION_ID_NOT_FOUND.code
   else if (sessionId === 0 && sessionEpoch > 0) errorCode = Errors.INVALID_FETCH_SESSION_EPOCH.code
@@ -182,9 +186,10 @@ class FetchCall implements FetchWatcher {
       ? partitions.leaderById(topicId, index, currentLeaderEpoch)
       : partitions.leader(topic, index, currentLeaderEpoch)
     const { rackId } = this.#request
-    if (rackId === '') return { topicIndex, request, leader, nearest: -1 }
+    const isDebugging = replicaIdOf(this.#request) === DEBUGGING_REPLICA_ID
+    if (rackId === '' && !isDebugging) return { topicIndex, request, leader, nearest: -1 }
     if (typeof leader !== 'string') {
-      const nearest = this.#dependencies.nearest?.(leader, rackId, request.fetchOffset) ?? -1
+      const nearest = isDebugging ? -1 : (this.#dependencies.nearest?.(leader, rackId, request.fetchOffset) ?? -1)
       return { topicIndex, request, leader, nearest }
     }
     const isElsewhere = leader === 'NOT_LEADER_OR_FOLLOWER' && name !== undefined

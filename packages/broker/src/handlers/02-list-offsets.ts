@@ -11,9 +11,10 @@ import {
 } from '@streambus/protocol'
 import { isUnreadable } from '@streambus/storage-log'
 import { untilAllCommitted } from '../partition/all-committed.ts'
-import type { Leadership } from '../partition/leadership.ts'
+import { DEBUGGING_REPLICA_ID, type FollowerReader } from '../partition/follower-reader.ts'
+import { Leadership } from '../partition/leadership.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
-import type { Isolation } from '../partition/replica.ts'
+import type { Isolation, Replica } from '../partition/replica.ts'
 import { resultSoon } from '../scheduling/time-slices.ts'
 import type { Access } from '../security/access.ts'
 import { confirmLeaders, type Unconfirmed } from './confirm-leaders.ts'
@@ -126,12 +127,14 @@ function* answers(
     const since = part.timestamp >= 0 ? 1 : SINCE.get(part.timestamp)
     if (since === undefined || asked.apiVersion < since) return refused(part, Errors.UNSUPPORTED_VERSION.code)
     const leader = partitions.leader(name, part.partitionIndex, part.currentLeaderEpoch)
-    if (typeof leader === 'string') return refused(part, Errors[leader].code)
+    const isForFollower = leader === 'NOT_LEADER_OR_FOLLOWER' && request.replicaId === DEBUGGING_REPLICA_ID
+    const source = isForFollower ? partitions.copy(name, part.partitionIndex, part.currentLeaderEpoch) : leader
+    if (typeof source === 'string') return refused(part, Errors[source].code)
     try {
-      return answer(part, leader, asked)
+      return answer(part, source, asked)
     } catch (error) {
       if (!isUnreadable(error)) throw error
-      onStorageError(leader.replica, error)
+      onStorageError(source.replica, error)
       return refused(part, Errors.KAFKA_STORAGE_ERROR.code)
     }
   }
@@ -150,31 +153,34 @@ function* answers(
 
 function answer(
   request: PartitionRequest,
-  leader: Leadership,
+  source: Leadership | FollowerReader,
   { apiVersion, isolation, late, unconfirmed }: Asked
 ): PartitionAnswer {
-  if (late.has(leader) && !STARTS.has(request.timestamp)) {
+  const leader = source instanceof Leadership ? source : null
+  if (leader !== null && late.has(leader) && !STARTS.has(request.timestamp)) {
     const isKnown = apiVersion >= OFFSET_NOT_AVAILABLE_SINCE
     return refused(request, (isKnown ? Errors.OFFSET_NOT_AVAILABLE : Errors.LEADER_NOT_AVAILABLE).code)
   }
-  const { offset, timestamp, leaderEpoch } = find(leader, request.timestamp, isolation)
+  const { offset, timestamp, leaderEpoch } = find(source.replica, request.timestamp, isolation, leader?.epoch)
   const found = { partitionIndex: request.partitionIndex, errorCode: Errors.NONE.code, offset, timestamp }
   const response = apiVersion >= LEADER_EPOCH_SINCE ? { ...found, leaderEpoch } : found
   const isSearch = request.timestamp >= 0 || request.timestamp === MAX_TIMESTAMP
-  if (isSearch && offset < 0 && leader.inSync !== null) unconfirmed.push({ leader, response })
+  if (isSearch && offset < 0 && leader?.inSync != null) unconfirmed.push({ leader, response })
   return response
 }
 
-function find({ replica, epoch: leaderEpoch }: Leadership, timestamp: number, isolation: Isolation): Found {
+/** `leaderEpoch` is undefined on a follower. */
+function find(replica: Replica, timestamp: number, isolation: Isolation, leaderEpoch?: number): Found {
   const { log } = replica
   const endOffset = replica.endFor(isolation)
   switch (timestamp) {
     case LATEST:
-      return { offset: endOffset, timestamp: -1, leaderEpoch }
+      return { offset: endOffset, timestamp: -1, leaderEpoch: leaderEpoch ?? log.epochOf(endOffset) }
     case EARLIEST:
     case EARLIEST_LOCAL:
       return { offset: replica.sharedLogStart, timestamp: -1, leaderEpoch: log.epochOf(log.logStartOffset) }
     case LATEST_TIERED:
+    case EARLIEST_PENDING_UPLOAD:
       return NOTHING
     case MAX_TIMESTAMP:
       return log.offsetOfMaxTimestamp(endOffset) ?? NOTHING

@@ -1,4 +1,5 @@
 // Handles DescribeProducers v0: shows the producers that partitions know, and where their open transactions begin.
+// Every replica responds from its own log, because `kafka-transactions find-hanging --broker-id` asks followers too.
 import type { Clock } from '@streambus/base'
 import {
   type DescribeProducersRequest,
@@ -12,10 +13,11 @@ import type { Handler } from './handler.ts'
 import { encodedInTurns, oneByOne } from './one-by-one.ts'
 
 type PartitionAnswer = Input<DescribeProducersResponse>['topics'][number]['partitions'][number]
+type Partitions = Pick<PartitionSet, 'leader' | 'find'>
 
 export function describeProducersHandler(dependencies: {
   readonly clock: Clock
-  readonly partitions: Pick<PartitionSet, 'leader'>
+  readonly partitions: Partitions
 }): Handler<DescribeProducersRequest, DescribeProducersResponse> {
   const { clock, partitions } = dependencies
   return {
@@ -35,10 +37,12 @@ function refused(partitionIndex: number): PartitionAnswer {
   return { partitionIndex, errorCode: Errors.TOPIC_AUTHORIZATION_FAILED.code, activeProducers: [] }
 }
 
-function answer(partitions: Pick<PartitionSet, 'leader'>, topic: string, partitionIndex: number): PartitionAnswer {
+function answer(partitions: Partitions, topic: string, partitionIndex: number): PartitionAnswer {
   const leader = partitions.leader(topic, partitionIndex)
-  if (typeof leader === 'string') return { partitionIndex, errorCode: Errors[leader].code, activeProducers: [] }
-  const activeProducers = Array.from(leader.replica.log.activeProducers(), producer => ({
+  const follower = leader === 'NOT_LEADER_OR_FOLLOWER' ? partitions.find(topic, partitionIndex) : undefined
+  const replica = typeof leader === 'string' ? (follower ?? leader) : leader.replica
+  if (typeof replica === 'string') return { partitionIndex, errorCode: Errors[replica].code, activeProducers: [] }
+  const activeProducers = Array.from(replica.log.activeProducers(), producer => ({
     producerId: producer.producerId,
     producerEpoch: producer.epoch,
     lastSequence: producer.lastSequence,

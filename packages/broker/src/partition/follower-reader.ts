@@ -1,8 +1,11 @@
-// Serves consumers that fetch from a follower (KIP-392).
+// Serves consumers that fetch from a follower (KIP-392), and debugging tools.
 import type { ReadOptions, ReadResult } from '@streambus/storage-log'
 import type { NotLed } from './commit-queue.ts'
 import type { FetchWatcher, Leadership } from './leadership.ts'
 import type { Isolation, Replica } from './replica.ts'
+
+/** Kafka's replica id for tools that read any replica. They have a consumer's ACLs and high watermark. */
+export const DEBUGGING_REPLICA_ID = -2
 
 /** What a consumer's fetch needs, from a leader or a follower. */
 export type ReplicaReader = Pick<Leadership, 'replica' | 'endedBy' | 'read' | 'watch' | 'unwatch'>

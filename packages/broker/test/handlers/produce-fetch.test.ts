@@ -400,7 +400,10 @@ test('list offsets: earliest, latest, by time, maximum, and what a version does 
     expect(ask(-2, version)).toMatchObject({ errorCode: 0, offset: 0 })
     expect(ask(1_700_000_000_000, version)).toMatchObject({ errorCode: 0, offset: 0, timestamp: 1_700_000_000_000 })
     expect(ask(1_700_000_000_001, version)).toMatchObject({ errorCode: 0, offset: -1, timestamp: -1 })
-    expect(ask(-6, version)?.errorCode).toBe(version < 11 ? Errors.UNSUPPORTED_VERSION.code : 0)
+    expect(ask(-6, version)).toMatchObject({
+      errorCode: version < 11 ? Errors.UNSUPPORTED_VERSION.code : 0,
+      offset: -1
+    })
     const maximum = ask(-3, version)
     if (version < 7) expect(maximum?.errorCode).toBe(Errors.UNSUPPORTED_VERSION.code)
     else expect(maximum).toMatchObject({ errorCode: 0, offset: 0, timestamp: 1_700_000_000_000 })
