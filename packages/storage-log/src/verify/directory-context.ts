@@ -5,6 +5,7 @@ import { LOG_START_CHECKPOINT, RECOVERY_POINT_CHECKPOINT } from '../directory/ch
 import { parseCleanMarker } from '../directory/clean-shutdown.ts'
 import { readJournal } from '../journal/replay-journal.ts'
 import { type Say, sayAbout, type VerifyReport } from './finding.ts'
+import { isKafkaDirectory } from './kafka-directory.ts'
 import { type CheckpointText, readCheckpointText, readIfThere } from './small-file.ts'
 
 const CLEAN_MARKER = '.kafka_cleanshutdown'
@@ -17,6 +18,8 @@ export interface DirectoryContext {
   readonly logStarts: ReadonlyMap<string, number>
   /** First dirty offsets; null when nobody knows. A log directory without the file was never compacted. */
   readonly cleaned: ReadonlyMap<string, number> | null
+  /** Apache Kafka wrote the directory, so its small files have no checksums. Default: StreamBus did. */
+  readonly isKafka?: boolean
 }
 
 export const NO_CONTEXT: DirectoryContext = {
@@ -28,10 +31,11 @@ export const NO_CONTEXT: DirectoryContext = {
 
 /** Reads the checkpoints and the clean marker of a log directory, and reports on them. Throws DiskError. */
 export function readDirectoryContext(disk: Disk, logDirectory: string, report: VerifyReport): DirectoryContext {
-  const recoveryPoints = readOffsets(disk, `${logDirectory}/${RECOVERY_POINT_CHECKPOINT}`, report)
-  const logStarts = readOffsets(disk, `${logDirectory}/${LOG_START_CHECKPOINT}`, report)
+  const isKafka = isKafkaDirectory(disk, logDirectory)
+  const recoveryPoints = readOffsets(disk, `${logDirectory}/${RECOVERY_POINT_CHECKPOINT}`, report, isKafka)
+  const logStarts = readOffsets(disk, `${logDirectory}/${LOG_START_CHECKPOINT}`, report, isKafka)
   const hasCleaned = disk.exists(`${logDirectory}/${CLEANER_CHECKPOINT}`)
-  const cleaned = readOffsets(disk, `${logDirectory}/${CLEANER_CHECKPOINT}`, report)
+  const cleaned = readOffsets(disk, `${logDirectory}/${CLEANER_CHECKPOINT}`, report, isKafka)
   const { files, parts } = readJournal(disk, logDirectory)
   for (const { file, isDamaged } of files) {
     if (isDamaged)
@@ -40,18 +44,19 @@ export function readDirectoryContext(disk: Disk, logDirectory: string, report: V
   // What a power cut took of these is in the journal, and the next start puts it back.
   for (const name of parts.keys()) recoveryPoints?.delete(name)
   return {
-    isClean: readMarker(disk, `${logDirectory}/${CLEAN_MARKER}`, report),
+    isClean: readMarker(disk, `${logDirectory}/${CLEAN_MARKER}`, report, isKafka),
+    isKafka,
     recoveryPoints: recoveryPoints ?? new Map(),
     logStarts: logStarts ?? new Map(),
     cleaned: recoveryPoints !== null && !hasCleaned ? new Map() : cleaned
   }
 }
 
-function readOffsets(disk: Disk, path: string, report: VerifyReport): Map<string, number> | null {
+function readOffsets(disk: Disk, path: string, report: VerifyReport, isKafka: boolean): Map<string, number> | null {
   const say = sayAbout(report, path)
   const bytes = readIfThere(disk, path, say)
   if (bytes === null) return null
-  const text = readCheckpointText(bytes, { numbers: 2, isNamed: true, needsChecksum: true })
+  const text = readCheckpointText(bytes, { numbers: 2, isNamed: true, needsChecksum: !isKafka })
   if (text.problem !== null) say('damage', 'bad-checkpoint', text.problem.at, text.problem.message)
   checkRows(text, say)
   report.file({ path, kind: 'offset-checkpoint', bytes: bytes.length, counts: { partitions: text.rows.length } })
@@ -70,12 +75,14 @@ function checkRows(text: CheckpointText, say: Say): void {
   }
 }
 
-function readMarker(disk: Disk, path: string, report: VerifyReport): boolean {
+function readMarker(disk: Disk, path: string, report: VerifyReport, isKafka: boolean): boolean {
   const say = sayAbout(report, path)
   const bytes = readIfThere(disk, path, say)
   if (bytes === null) return false
   const isOurs = parseCleanMarker(bytes.toString('utf8')) !== null
-  const problem = markerProblem(bytes) ?? (isOurs ? null : 'it has no CRC-32C')
+  // Before 3.7, Kafka's marker is an empty file.
+  const isEmptyOfKafka = isKafka && bytes.length === 0
+  const problem = isEmptyOfKafka ? null : (markerProblem(bytes) ?? (isOurs || isKafka ? null : 'it has no CRC-32C'))
   if (problem !== null) say('damage', 'bad-checkpoint', 0, problem)
   report.file({ path, kind: 'clean-marker', bytes: bytes.length, counts: {} })
   return problem === null

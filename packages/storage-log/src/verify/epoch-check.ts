@@ -23,7 +23,13 @@ export class EpochsCheck {
   #unsaved: string | null = null
 
   /** Throws DiskError. */
-  constructor(options: { disk: Disk; directory: string; report: VerifyReport; logStartOffset: number }) {
+  constructor(options: {
+    disk: Disk
+    directory: string
+    report: VerifyReport
+    logStartOffset: number
+    isKafka: boolean
+  }) {
     this.#report = options.report
     this.#path = `${options.directory}/${EPOCH_CHECKPOINT}`
     this.#say = sayAbout(options.report, this.#path)
@@ -31,7 +37,7 @@ export class EpochsCheck {
     const found = readIfThere(options.disk, this.#path, this.#say)
     const bytes = found === null || isBlank(found) ? null : found
     this.#fileBytes = bytes?.length ?? -1
-    const shape = { numbers: 2, isNamed: false, needsChecksum: true }
+    const shape = { numbers: 2, isNamed: false, needsChecksum: !options.isKafka }
     const { rows, problem } = bytes === null ? NOTHING : readCheckpointText(bytes, shape)
     if (problem !== null) this.#say('damage', 'bad-epochs', problem.at, problem.message)
     this.#epochs = rows.map(row => row[0] as number)

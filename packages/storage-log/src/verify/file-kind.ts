@@ -41,6 +41,7 @@ export interface StoredFileName {
 const NUMBERED = /^(\d{20})\.(log|index|timeindex|txnindex|snapshot)$/
 const SUFFIX = /\.(corrupt|deleted|swap|cleaned|tmp|part)$/
 const TORN = /\.(\d{1,16})\.torn$/
+const KAFKA_METADATA_SNAPSHOT = /^\d{20}-\d{10}\.checkpoint$/
 const MANIFEST = /^(\d{20})\.swap$/
 
 const NAMED: ReadonlyMap<string, StoredFileKind> = new Map([
@@ -91,6 +92,6 @@ export function classifyFileName(name: string): StoredFileName | null {
     const kind = (numbered[2] ?? 'manifest') as StoredFileKind
     return Number.isSafeInteger(baseOffset) ? { kind, baseOffset, suffixes, tornPosition } : null
   }
-  const kind = NAMED.get(rest)
+  const kind = KAFKA_METADATA_SNAPSHOT.test(rest) ? 'other' : NAMED.get(rest)
   return kind === undefined ? null : { kind, baseOffset: 0, suffixes, tornPosition }
 }

@@ -36,6 +36,8 @@ export interface LogWalk {
 export interface SegmentJob extends IndexesJob {
   /** Below it gaps may come from compaction; infinite when nobody knows. */
   readonly cleanedBelow: number
+  /** A Kafka follower copies its leader's compaction gaps without recording them, also into its active segment. */
+  readonly isKafka: boolean
   readonly epochs: EpochsCheck | null
   readonly snapshots: SnapshotsCheck | null
 }
@@ -159,7 +161,8 @@ class SegmentCheck {
     const { endOffset } = this.#walk
     const isUnsynced = lastOffset >= this.#unsyncedFrom
     if (!this.#isTail || this.#walk.isAfterDamage || !isUnsynced) return null
-    if (baseOffset !== endOffset) return `base offset ${baseOffset}, expected ${endOffset}`
+    const isCopiedGap = this.#job.isKafka && baseOffset > endOffset && this.#job.replay.hasHoles
+    if (baseOffset !== endOffset && !isCopiedGap) return `base offset ${baseOffset}, expected ${endOffset}`
     const isEpochOlder = this.#batches > 0 && leaderEpoch < this.#walk.leaderEpoch
     return isEpochOlder ? `leader epoch ${leaderEpoch} after ${this.#walk.leaderEpoch}` : null
   }
@@ -194,13 +197,15 @@ class SegmentCheck {
   }
 
   /** The seal of the segment before tells what compaction left from a file that is shorter than it was, or gone. */
-  #boundarySeverity(from: number): 'damage' | 'info' {
+  #boundarySeverity(from: number): 'damage' | 'warning' | 'info' {
     const { sealed } = this.#walk
     const { baseOffset, cleanedBelow } = this.#job
     if (this.#job.options.noGaps === true) return 'damage'
     if (sealed?.endOffset === baseOffset) return sealed.logBytes === sealed.fileBytes ? 'info' : 'damage'
     if (sealed?.endOffset === from) return 'damage'
-    return from < cleanedBelow ? 'info' : 'damage'
+    if (from < cleanedBelow) return 'info'
+    // Earlier gaps show that the log is compacted. If this broker had compacted it, it would have a checkpoint.
+    return this.#job.isKafka && cleanedBelow === 0 && this.#job.replay.hasHoles ? 'warning' : 'damage'
   }
 
   #gapSeverity(from: number): 'damage' | 'warning' | 'info' {

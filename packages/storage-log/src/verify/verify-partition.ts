@@ -147,7 +147,8 @@ class PartitionCheck {
 
   #openEpochs(): EpochsCheck {
     const { disk, directory, report } = this.#options
-    return new EpochsCheck({ disk, directory, report, logStartOffset: this.#logStartOffset })
+    const isKafka = this.#context.isKafka === true
+    return new EpochsCheck({ disk, directory, report, logStartOffset: this.#logStartOffset, isKafka })
   }
 
   async #walkSegments(epochs: EpochsCheck | null, snapshots: SnapshotsCheck): Promise<void> {
@@ -176,6 +177,7 @@ class PartitionCheck {
       recoveryPoint: this.#recoveryPoint,
       isClean: this.#isClean,
       cleanedBelow: this.#cleanedBelow(),
+      isKafka: this.#context.isKafka === true,
       report,
       options: this.#options
     }

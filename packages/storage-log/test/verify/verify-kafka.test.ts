@@ -1,0 +1,61 @@
+import { readWhole } from '@streambus/base'
+import type { MemoryDisk } from '@streambus/testkit'
+import { describe, expect, it } from 'vitest'
+import { splitChecksumLine } from '../../src/directory/checksum-line.ts'
+import { DIRECTORY } from '../helpers.ts'
+import { contents, damage, names, overwrite, storedLog, verify } from './fixtures.ts'
+
+const META = 'cluster.id=AAAAAAAAAAAAAAAAAAAAAQ\nnode.id=1\nversion=1\n'
+const JAVA_COMMENT = '#\n#Thu Jan 01 00:00:00 UTC 2026\n'
+
+function write(disk: MemoryDisk, name: string, text: string): void {
+  overwrite(disk, `/data/${name}`, Buffer.from(text))
+}
+
+/** A cleanly stopped log directory with small files as Kafka writes them. */
+function kafkaDirectory(): MemoryDisk {
+  const { disk } = storedLog('clean')
+  for (const { name, isDirectory } of disk.list('/data')) {
+    if (!isDirectory && !name.endsWith('-checkpoint')) disk.unlink(`/data/${name}`)
+  }
+  for (const directory of ['/data', DIRECTORY]) {
+    for (const { name } of disk.list(directory).filter(entry => entry.name.endsWith('-checkpoint'))) {
+      const path = `${directory}/${name}`
+      overwrite(disk, path, Buffer.from(splitChecksumLine(readWhole(disk, path)).text))
+    }
+  }
+  write(disk, 'meta.properties', JAVA_COMMENT + META)
+  write(disk, '.kafka_cleanshutdown', '{"version":0,"brokerEpoch":11}')
+  return disk
+}
+
+describe("Apache Kafka's log directory", () => {
+  it('needs no checksums in its small files', async () => {
+    const disk = kafkaDirectory()
+    expect((await verify(disk)).findings).toEqual([])
+    write(disk, '.kafka_cleanshutdown', '')
+    expect((await verify(disk)).findings).toEqual([])
+  })
+
+  it('is still checked for malformed checkpoints and corrupt batches', async () => {
+    const disk = kafkaDirectory()
+    write(disk, 'log-start-offset-checkpoint', '0\n1\n')
+    const [segment = ''] = names(disk, '.log')
+    const bytes = Buffer.from(contents(disk, segment))
+    bytes.writeUInt8(bytes.readUInt8(70) ^ 1, 70)
+    overwrite(disk, `${DIRECTORY}/${segment}`, bytes)
+    expect(damage(await verify(disk)).map(({ code }) => code)).toEqual(['bad-checkpoint', 'bad-crc'])
+  })
+
+  it.each([
+    ['meta.properties', META],
+    ['meta.properties', `${JAVA_COMMENT}checksum=00000000\n${META}`],
+    ['meta.properties.copy', META],
+    ['.ballast', '']
+  ])('is not assumed when %s is ours (%j)', async (name, text) => {
+    const disk = kafkaDirectory()
+    write(disk, name, text)
+    const codes = damage(await verify(disk)).map(({ code }) => code)
+    expect(new Set(codes)).toEqual(new Set(['bad-checkpoint', 'bad-epochs']))
+  })
+})
