@@ -53,6 +53,21 @@ export async function describeConfigs(cluster: ClusterClient, resource: Resource
   return results.flatMap(result => result.configs)
 }
 
+const NO_EFFECT = /^No effect:|has no effect in StreamBus/
+
+/** Those of `names` that the broker describes as having no effect. */
+export async function settingsWithoutEffect(
+  cluster: ClusterClient,
+  resource: Resource,
+  names: readonly string[]
+): Promise<string[]> {
+  const resources = [{ resourceType: resource.type, resourceName: resource.name, configurationKeys: names }]
+  const connection = await connectionFor(cluster, resource)
+  const { results } = await connection.send(describeConfigsApi, { resources, includeDocumentation: true })
+  const configs = results.flatMap(result => result.configs)
+  return configs.filter(({ documentation }) => NO_EFFECT.test(documentation ?? '')).map(({ name }) => name)
+}
+
 /** Changes single settings and leaves the others as they are (KIP-339). Throws BrokerError. */
 export async function alterConfigs(
   cluster: ClusterClient,

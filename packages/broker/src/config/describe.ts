@@ -1,13 +1,14 @@
 // Describes broker, topic and group settings in the form that Kafka's tools show.
 import { ConfigSource, type DynamicLayers, dynamicProblem, effectiveValues, type Layer, layersOf } from './dynamic.ts'
 import { groupValue, OWN_GROUP_SETTING_NAMES, OWN_GROUP_SETTINGS } from './group.ts'
-import { isSecret, kafkaTypeCode } from './kafka-settings.ts'
+import { isKafkaSetting, isSecret, KAFKA_SETTING_NAMES, kafkaTypeCode } from './kafka-settings.ts'
 import { listenerSetting } from './listener-settings.ts'
 import type { Config } from './load.ts'
 import { isSettingName, SETTING_NAMES, SETTINGS } from './schema.ts'
 import type { Setting, SettingKind } from './setting.ts'
 import { validateTopicConfigs } from './topic.ts'
 import {
+  IGNORED_TOPIC_SETTINGS,
   inherited,
   isTopicSettingName,
   TOPIC_SETTING_NAMES,
@@ -53,46 +54,59 @@ export function describeBroker(config: Config, dynamic: DynamicLayers): readonly
     const value = setting.format(values[name])
     return describe(name, setting, { value, isReadOnly, synonyms: layersOf(name, config, dynamic) })
   })
-  const ofListeners = describeOfListeners(config, dynamic)
-  if (config.ignored.size + ofListeners.length === 0) return own
-  const foreign = [...config.ignored].map(([name, { text }]) => describeIgnored(name, text))
-  return [...own, ...ofListeners, ...foreign].sort((a, b) => (a.name < b.name ? -1 : 1))
+  const given = [...describeOfListeners(config, dynamic), ...describeIgnored(config, dynamic)]
+  return given.length === 0 ? own : [...own, ...given].sort(byName)
+}
+
+function byName(a: DescribedSetting, b: DescribedSetting): number {
+  return a.name < b.name ? -1 : 1
+}
+
+/** The layers of a setting without a default, the one in force first. */
+function givenLayers(name: string, dynamic: DynamicLayers, atStart: string | undefined, isSensitive: boolean): Layer[] {
+  const layers: readonly (readonly [string | undefined, number])[] = [
+    [dynamic.broker.get(name), ConfigSource.dynamicBroker],
+    [dynamic.clusterDefault.get(name), ConfigSource.dynamicDefault],
+    [atStart, ConfigSource.static]
+  ]
+  return layers.flatMap(([text, source]) =>
+    text === undefined ? [] : [{ name, value: isSensitive ? null : text, source }]
+  )
 }
 
 /** Those that were given: every listener could have all of them. */
-function describeOfListeners(config: Config, { broker, clusterDefault }: DynamicLayers): readonly DescribedSetting[] {
-  const names = new Set([...broker.keys(), ...clusterDefault.keys(), ...config.ofListeners.keys()])
+function describeOfListeners(config: Config, dynamic: DynamicLayers): readonly DescribedSetting[] {
+  const names = new Set([...dynamic.broker.keys(), ...dynamic.clusterDefault.keys(), ...config.ofListeners.keys()])
   return [...names].flatMap(name => {
     const setting = listenerSetting(name)?.setting
     if (setting === undefined) return []
-    const layers: readonly (readonly [string | undefined, number])[] = [
-      [broker.get(name), ConfigSource.dynamicBroker],
-      [clusterDefault.get(name), ConfigSource.dynamicDefault],
-      [config.ofListeners.get(name)?.text, ConfigSource.static]
-    ]
-    const synonyms = layers.flatMap(([text, source]) =>
-      text === undefined ? [] : [{ name, value: setting.isSensitive ? null : text, source }]
-    )
+    const synonyms = givenLayers(name, dynamic, config.ofListeners.get(name)?.text, setting.isSensitive)
     return [
       describe(name, setting, { value: synonyms[0]?.value ?? null, isReadOnly: setting.dynamic === 'no', synonyms })
     ]
   })
 }
 
-function describeIgnored(name: string, text: string): DescribedSetting {
-  const isSensitive = isSecret(name)
-  const value = isSensitive ? null : text
-  const source = ConfigSource.static
-  return {
-    name,
-    value,
-    isReadOnly: true,
-    isSensitive,
-    source,
-    type: kafkaTypeCode(name),
-    documentation: 'An Apache Kafka setting that has no effect in StreamBus.',
-    synonyms: [{ name, value, source }]
-  }
+/** The Kafka settings without effect that were given, at startup or at run time. */
+function describeIgnored(config: Config, dynamic: DynamicLayers): readonly DescribedSetting[] {
+  const altered = [...dynamic.broker.keys(), ...dynamic.clusterDefault.keys()].filter(
+    name => !isSettingName(name) && listenerSetting(name) === null && isKafkaSetting(name)
+  )
+  return [...new Set([...altered, ...config.ignored.keys()])].map(name => {
+    const isSensitive = isSecret(name)
+    const synonyms = givenLayers(name, dynamic, config.ignored.get(name)?.text, isSensitive)
+    const { value, source } = synonyms[0] as Layer
+    return {
+      name,
+      value,
+      isReadOnly: source === ConfigSource.static,
+      isSensitive,
+      source,
+      type: kafkaTypeCode(name),
+      documentation: 'An Apache Kafka setting that has no effect in StreamBus.',
+      synonyms
+    }
+  })
 }
 
 /** Every topic setting, for a topic without any of its own, in order of names. */
@@ -111,7 +125,12 @@ export function describeTopic(
   own: ReadonlyMap<string, string>
 ): readonly DescribedSetting[] {
   if (own.size === 0) return defaults
-  return defaults.map(row => {
+  const ignored = [...IGNORED_TOPIC_SETTINGS].flatMap(([name, setting]) => {
+    const value = normalised(setting, own.get(name))
+    const synonyms = [{ name, value, source: ConfigSource.topic }]
+    return value === null ? [] : [describe(name, setting, { value, isReadOnly: false, synonyms })]
+  })
+  const rows = defaults.map(row => {
     const { name } = row
     const setting = isTopicSettingName(name) ? (TOPIC_SETTINGS[name].setting as Setting<unknown>) : null
     const value = setting === null ? null : normalised(setting, own.get(name))
@@ -119,6 +138,7 @@ export function describeTopic(
     const source = ConfigSource.topic
     return { ...row, value, source, synonyms: [{ name, value, source }, ...row.synonyms] }
   })
+  return ignored.length === 0 ? rows : [...rows, ...ignored].sort(byName)
 }
 
 /** Every setting that a group may have of its own, with those that it has; in order of names. */
@@ -152,6 +172,7 @@ export function ownSettingsProblem(resource: 'topic' | 'broker', own: ReadonlyMa
 /** Whether what somebody sets it to may be written down. Not of a name that is unknown: it may be a misspelt secret. */
 export function isShownSetting(name: string): boolean {
   if (isTopicSettingName(name) || Object.hasOwn(OWN_GROUP_SETTINGS, name)) return true
+  if (IGNORED_TOPIC_SETTINGS.has(name) || KAFKA_SETTING_NAMES.includes(name)) return !isSecret(name)
   const setting: Setting<unknown> | undefined = isSettingName(name) ? SETTINGS[name] : listenerSetting(name)?.setting
   return setting !== undefined && !setting.isSensitive && setting.redact === undefined && !isSecret(name)
 }

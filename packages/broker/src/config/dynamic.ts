@@ -1,4 +1,5 @@
 // Combines settings that were changed at run time with those that the broker was started with.
+import { ignoredSettingProblem } from './ignored-dynamic.ts'
 import { isKafkaSetting } from './kafka-settings.ts'
 import { listenerSetting } from './listener-settings.ts'
 import type { Config } from './load.ts'
@@ -72,7 +73,7 @@ export function dynamicProblem(name: string, text: string | null): string | null
     return ofListener.setting.dynamic === 'no' ? notDynamic(name) : textProblem(name, ofListener.setting, text)
   }
   if (!isSettingName(name)) {
-    if (isKafkaSetting(name)) return `${name} is an Apache Kafka setting that has no effect here`
+    if (isKafkaSetting(name)) return text === null ? null : ignoredSettingProblem(name, text)
     return `${name} is not a broker setting${didYouMean(name, SETTING_NAMES)}`
   }
   const setting = SETTINGS[name] as Setting<unknown>

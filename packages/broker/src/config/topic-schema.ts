@@ -1,6 +1,6 @@
 // The table of all topic settings, and the broker settings that provide their defaults.
 import { type ConfigValues, SETTINGS, type SettingName } from './schema.ts'
-import { boolean, list, long, oneOf, type Setting, type ValueOf } from './setting.ts'
+import { boolean, LONG_MAX, list, long, oneOf, type Setting, string, type ValueOf } from './setting.ts'
 
 const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS
@@ -24,6 +24,7 @@ const THROTTLED = {
 } as const
 const LOCAL = { default: -2, min: -2 } as const
 const NO_REMOTE = 'No effect: remote storage is not supported.'
+const ONE_FORMAT = 'No effect: records are always stored and served in format v2.'
 
 const SCHEMAS = {
   values: ['none', 'id', 'payload'],
@@ -126,6 +127,28 @@ export const TOPIC_SETTINGS = {
   ),
   'unclean.leader.election.enable': from('unclean.leader.election.enable')
 } as const
+
+/**
+ * Topic settings of Kafka releases before and after 4.3, which migration tools copy. They are stored, have no effect,
+ * and are described only for topics that set them.
+ */
+export const IGNORED_TOPIC_SETTINGS: ReadonlyMap<string, Setting<unknown>> = new Map(
+  Object.entries({
+    'errors.deadletterqueue.group.enable': boolean({
+      default: false,
+      doc: 'No effect: share groups are not supported.'
+    }),
+    'message.downconversion.enable': boolean({ default: true, doc: ONE_FORMAT }),
+    'message.format.version': string({ default: '', doc: ONE_FORMAT }),
+    'message.timestamp.difference.max.ms': long({
+      default: LONG_MAX,
+      min: 0,
+      doc: 'No effect: replaced by message.timestamp.before.max.ms and message.timestamp.after.max.ms.'
+    }),
+    'remote.copy.lag.bytes': long({ default: 0, min: -1, doc: NO_REMOTE }),
+    'remote.copy.lag.ms': long({ default: 0, min: -1, doc: NO_REMOTE })
+  }) as [string, Setting<unknown>][]
+)
 
 export type TopicSettingName = keyof typeof TOPIC_SETTINGS
 

@@ -2,8 +2,10 @@
 import type { CodecName, TimestampType } from '@streambus/protocol/records'
 import { type LogConfig, segmentLimits } from '@streambus/storage-log'
 import type { ConfigValues } from './schema.ts'
+import { LONG_MAX } from './setting.ts'
 import { didYouMean } from './suggest.ts'
 import {
+  IGNORED_TOPIC_SETTINGS,
   inherited,
   isTopicSettingName,
   TOPIC_SETTING_NAMES,
@@ -70,13 +72,14 @@ export function validateTopicConfigs(configs: ReadonlyMap<string, string>): read
 
 /** What is wrong with one setting of a topic by itself; null when nothing is. */
 export function topicConfigProblem(name: string, text: string): string | null {
-  if (!isTopicSettingName(name)) {
+  const setting = isTopicSettingName(name) ? TOPIC_SETTINGS[name].setting : IGNORED_TOPIC_SETTINGS.get(name)
+  if (setting === undefined) {
     const descendant = TOPIC_SETTING_NAMES.find(own => startsFrom(own, name))
     const hint =
       descendant === undefined ? didYouMean(name, TOPIC_SETTING_NAMES) : `: the topic setting is ${descendant}`
     return `${name} is not a topic setting${hint}`
   }
-  const parsed = TOPIC_SETTINGS[name].setting.parse(text)
+  const parsed = setting.parse(text)
   return 'problem' in parsed ? `${name} is "${text}": must be ${parsed.problem}` : null
 }
 
@@ -170,6 +173,12 @@ function checkTogether(configs: ReadonlyMap<string, string>, problems: TopicConf
   if (lagMin > lagMax) {
     const message = `min.compaction.lag.ms is ${lagMin}: must be at most max.compaction.lag.ms, ${lagMax}`
     problems.push({ name: 'min.compaction.lag.ms', message })
+  }
+  // Ignoring a limit would admit records that Kafka rejects, unless the settings that replaced it are there.
+  const difference = 'message.timestamp.difference.max.ms'
+  const successors = ['message.timestamp.before.max.ms', 'message.timestamp.after.max.ms']
+  if (number(difference) < LONG_MAX && !successors.every(name => configs.has(name))) {
+    problems.push({ name: difference, message: `${difference} is not enforced: set ${successors.join(' and ')}` })
   }
   const remote = 'remote.storage.enable'
   if (configs.get(remote)?.trim().toLowerCase() === 'true') {

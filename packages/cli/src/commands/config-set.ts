@@ -1,6 +1,13 @@
 // `streambus config set`: changes settings of a topic, group or broker, either all of them or none.
 
-import { alterConfigs, describeResource, parseResource, ResourceType, SET } from '../config-resource.ts'
+import {
+  alterConfigs,
+  describeResource,
+  parseResource,
+  ResourceType,
+  SET,
+  settingsWithoutEffect
+} from '../config-resource.ts'
 import { withController } from '../controller.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
@@ -18,6 +25,10 @@ export async function configSet(call: Call<{ readonly dryRun?: boolean }>): Prom
   const validateOnly = options.dryRun ?? false
   const keeps = await withController(call, async cluster => {
     await alterConfigs(cluster, { resource, changes, validateOnly })
+    // The change has succeeded, so a failure to describe it is not an error.
+    const names = settings.map(setting => setting.name)
+    const ignored = await settingsWithoutEffect(cluster, resource, names).catch(() => [])
+    if (ignored.length > 0) io.stderr.line(`streambus: no effect in StreamBus: ${ignored.join(', ')}`)
     const isTold = resource.type === ResourceType.topic && !validateOnly
     return isTold ? keptByTopic(cluster, name).catch(() => null) : null
   })

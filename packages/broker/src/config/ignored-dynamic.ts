@@ -1,0 +1,41 @@
+// Decides which Kafka settings without effect AlterConfigs accepts, so that tools written for Kafka keep working.
+import { isKafkaSetting, kafkaTypeCode, promiseOf } from './kafka-settings.ts'
+import { splitPrefix } from './listener-settings.ts'
+import { boolean, int, long, type Setting } from './setting.ts'
+
+/** These describe how the cluster is formed. Kafka does not change them at run time either. */
+const STATIC_ONLY: ReadonlySet<string> = new Set([
+  'controller.listener.names',
+  'controller.quorum.bootstrap.servers',
+  'controller.quorum.voters',
+  'inter.broker.listener.name',
+  'inter.broker.protocol.version',
+  'metadata.log.dir',
+  'process.roles',
+  'security.inter.broker.protocol'
+])
+
+/** By Kafka's ConfigType code. */
+const PARSERS = new Map<number, Pick<Setting<unknown>, 'parse'>>([
+  [1, boolean({ doc: '', default: false })],
+  [3, int({ doc: '', default: 0 })],
+  [4, int({ doc: '', default: 0, min: -32_768, max: 32_767 })],
+  [5, long({ doc: '', default: 0 })]
+])
+
+/** Why the Kafka setting `name`, which this broker does not have, cannot be set at run time; null when it can. */
+export function ignoredSettingProblem(name: string, text: string): string | null {
+  const plain = splitPrefix(name)?.plain ?? name
+  if (!isKafkaSetting(plain)) return `${name} cannot be set for one listener`
+  if (STATIC_ONLY.has(plain)) return `${name} cannot be changed at run time`
+  const feature = promiseOf(name, text) ?? runTimeFeature(plain, text)
+  if (feature !== null) return `${name} requires ${feature}, which this broker does not support`
+  const parsed = PARSERS.get(kafkaTypeCode(plain))?.parse(text)
+  if (parsed === undefined || 'value' in parsed) return null
+  return `${name} is "${text}": must be ${parsed.problem}`
+}
+
+/** An operator cordons a directory in order to remove its disk, and would rely on it staying empty. */
+function runTimeFeature(name: string, text: string): string | null {
+  return name === 'cordoned.log.dirs' && text.trim() !== '' ? 'cordoning of log directories' : null
+}

@@ -1,0 +1,76 @@
+import { expect, test } from 'vitest'
+import {
+  describeBroker,
+  describeTopic,
+  describeTopicDefaults,
+  isShownSetting,
+  ownSettingsProblem
+} from '../../src/config/describe.ts'
+import { ConfigSource } from '../../src/config/dynamic.ts'
+import { loadConfig } from '../../src/config/load.ts'
+
+const mapOf = (settings: Record<string, string>): Map<string, string> => new Map(Object.entries(settings))
+const load = (fileText: string) => loadConfig({ filePath: 'server.properties', fileText })
+
+test.each([
+  ['broker', { 'num.io.threads': '16', 'listener.name.external.num.network.threads': '4' }],
+  ['broker', { 'metric.reporters': 'a.B', 'cordoned.log.dirs': '', 'remote.log.storage.system.enable': 'false' }],
+  ['topic', { 'message.format.version': '3.0-IV1', 'message.downconversion.enable': 'true' }],
+  ['topic', { 'remote.copy.lag.ms': '0', 'errors.deadletterqueue.group.enable': 'false' }],
+  ['topic', { 'message.timestamp.difference.max.ms': '9223372036854775807' }],
+  [
+    'topic',
+    {
+      'message.timestamp.difference.max.ms': '5',
+      'message.timestamp.before.max.ms': '5',
+      'message.timestamp.after.max.ms': '5'
+    }
+  ]
+] as const)('a %s accepts %j', (resource, settings) => {
+  expect(ownSettingsProblem(resource, mapOf(settings))).toBeNull()
+})
+
+test.each([
+  ['broker', 'num.io.threads', 'many', 'must be a whole number'],
+  ['broker', 'num.io.thread', '8', 'is not a broker setting'],
+  ['broker', 'max.connection.creation.rate', '10', 'requires connection rate limits'],
+  ['broker', 'listener.name.external.max.connections', '10', 'cannot be set for one listener'],
+  ['broker', 'listener.name.external.ssl.provider', 'BCJSSE', 'requires a custom TLS provider'],
+  ['broker', 'cordoned.log.dirs', '/data', 'requires cordoning'],
+  ['broker', 'process.roles', 'broker', 'cannot be changed at run time'],
+  ['topic', 'remote.copy.lag.ms', 'soon', 'must be'],
+  ['topic', 'message.timestamp.difference.max.ms', '5', 'is not enforced'],
+  ['topic', 'confluent.placement.constraints', '{}', 'is not a topic setting']
+] as const)('a %s rejects %s=%s', (resource, name, text, problem) => {
+  expect(ownSettingsProblem(resource, mapOf({ [name]: text }))).toContain(problem)
+})
+
+test('a broker describes them with their layers, as having no effect, and hides secrets', async () => {
+  const clusterDefault = mapOf({ 'num.io.threads': '9', 'confluent.license.secret': 'hidden' })
+  const rows = describeBroker(await load('num.io.threads=8'), {
+    broker: mapOf({ 'num.io.threads': '10' }),
+    clusterDefault
+  })
+  expect(rows.filter(({ name }) => name === 'num.io.threads')).toMatchObject([
+    {
+      value: '10',
+      source: ConfigSource.dynamicBroker,
+      isReadOnly: false,
+      documentation: expect.stringContaining('no effect'),
+      synonyms: [{ value: '10' }, { value: '9' }, { value: '8' }]
+    }
+  ])
+  expect(rows.find(({ name }) => name === 'confluent.license.secret')).toMatchObject({
+    value: null,
+    synonyms: [{ value: null }]
+  })
+  expect(['num.io.threads', 'confluent.license.secret'].map(isShownSetting)).toEqual([true, false])
+})
+
+test('a topic describes only those that it sets', async () => {
+  const defaults = describeTopicDefaults(await load(''), { broker: new Map(), clusterDefault: new Map() })
+  const rows = describeTopic(defaults, mapOf({ 'message.format.version': '2.8' }))
+  expect(rows.filter(row => !defaults.includes(row))).toMatchObject([
+    { value: '2.8', source: ConfigSource.topic, documentation: expect.stringContaining('No effect') }
+  ])
+})
