@@ -31,7 +31,8 @@ async function open(disk: MemoryDisk, config: Record<string, string | number> = 
     client,
     close,
     produce,
-    values: async () => (await readPartition(client, { topic: 't', partition: 0, offset: 0 })).map(r => `${r.value}`),
+    values: async () =>
+      (await readPartition(client, { topic: 't', partition: 0, offset: 0 })).map(r => String(r.value)),
     async move(path: string, name = 't', partition = 0) {
       const dirs = [{ path, topics: [{ name, partitions: [partition] }] }]
       const { results } = await client.sendToAny(alterReplicaLogDirsApi, { dirs })
