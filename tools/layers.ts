@@ -48,8 +48,22 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     // Followers fetch as clients do.
     'wire-client'
   ],
+  // Validates ACLs and topic settings as the broker does, and schemas with an in-memory registry.
+  apply: [
+    'base',
+    'broker',
+    'broker/access-rules',
+    'broker/config',
+    'broker/config-checks',
+    'client',
+    'protocol',
+    'schema-registry',
+    'schema-registry/log',
+    'wire-client'
+  ],
   // dump-log and verify-log read the files themselves.
   cli: [
+    'apply',
     'base',
     'base/certificates',
     'base/keystore',
@@ -78,7 +92,17 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'wire-client'
   ],
   // Topics are created as any client does it; the broker's metrics go into a registry of prom-client.
-  testkit: ['base', 'base/node', 'broker', 'broker/inline-compaction', 'client', 'metrics', 'protocol', 'wire-client'],
+  testkit: [
+    'apply',
+    'base',
+    'base/node',
+    'broker',
+    'broker/inline-compaction',
+    'client',
+    'metrics',
+    'protocol',
+    'wire-client'
+  ],
   bench: [
     'base',
     'base/certificates',
@@ -330,6 +354,7 @@ const WORLD_ALLOWED = [
   // Files for browsers, and what runs in them.
   'packages/console/src/assets.ts',
   'packages/console/browser/',
+  'packages/apply/src/file/load.ts',
   'packages/cli/',
   'packages/testkit/',
   'bench/',
@@ -385,7 +410,7 @@ const LIBRARIES: Readonly<Record<string, readonly string[]>> = {
     'packages/cli/'
   ],
   'pino-pretty': ['packages/cli/'],
-  yaml: ['packages/broker/src/config/', 'tests/', 'tools/'],
+  yaml: ['packages/apply/src/file/', 'packages/broker/src/config/', 'tests/', 'tools/'],
   commander: ['packages/cli/'],
   '@bomb.sh/tab': ['packages/cli/']
 }

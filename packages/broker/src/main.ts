@@ -11,6 +11,7 @@ import { ConfigErrors } from './config/errors.ts'
 import type { Config } from './config/load.ts'
 import { startConfig } from './config/start-config.ts'
 import { endProcess } from './halt.ts'
+import { type LocalAdmin, localAdmin } from './local-admin.ts'
 import { logDirPaths } from './log-dirs/paths.ts'
 import { CheckThreads } from './log-dirs/recovery/worker-threads.ts'
 import { bindLogLines } from './observability/bind-log-lines.ts'
@@ -40,6 +41,8 @@ export interface RunOptions {
   readonly configFile?: string
   /** Settings by name; they win over environment and file. */
   readonly flags?: Readonly<Record<string, string>>
+  /** Runs before the ready line. If it rejects, the broker shuts down and the start has failed. */
+  readonly onStarted?: (admin: LocalAdmin, stopRequested: AbortSignal) => Promise<void>
 }
 
 /**
@@ -67,7 +70,7 @@ export async function runBroker(options: RunOptions): Promise<number> {
     if (typeof config === 'number') return config
     const created = createBroker(config, errors)
     log = created.log
-    return await serve(created, { stopRequested, output, errors })
+    return await serve(created, { ...options, stopRequested, output, errors })
   } catch (error) {
     if (!(error instanceof ConfigErrors)) throw error
     errors.write(`${error.message}\n`)
@@ -77,16 +80,22 @@ export async function runBroker(options: RunOptions): Promise<number> {
   }
 }
 
+interface ServeOptions extends Pick<RunOptions, 'onStarted'> {
+  readonly stopRequested: AbortSignal
+  readonly output: LineOutput
+  readonly errors: LineOutput
+}
+
 async function serve(
   { broker, log, config, left }: Created,
-  {
-    stopRequested,
-    output,
-    errors
-  }: { readonly stopRequested: AbortSignal; readonly output: LineOutput; readonly errors: LineOutput }
+  { stopRequested, output, errors, onStarted }: ServeOptions
 ): Promise<number> {
   try {
     const addresses = await broker.start(stopRequested)
+    await onStarted?.(localAdmin(broker, nodeClock, log), stopRequested).catch(async (error: unknown) => {
+      await broker.stop()
+      throw error
+    })
     output.write(`${readyLine(addresses)}\n`)
     warnOfNames(addresses, log)
   } catch (error) {

@@ -34,7 +34,7 @@ export async function getText(address: AdminAddress, path: string, timeoutMs: nu
 export interface Question {
   readonly path: string
   /** Default: POST with a body, GET without. */
-  readonly method?: 'PUT' | 'DELETE' | undefined
+  readonly method?: 'GET' | 'POST' | 'PUT' | 'DELETE' | undefined
   /** Sent as JSON. */
   readonly body?: unknown
   readonly headers?: Readonly<Record<string, string>>

@@ -4,6 +4,7 @@ import { DamagedError } from './damaged-error.ts'
 import { ExitCode } from './exit-codes.ts'
 import { InterruptedError } from './interrupted-error.ts'
 import type { Io } from './io.ts'
+import { printable } from './output/format.ts'
 import { wrapText } from './output/wrap.ts'
 import { OutputError } from './output-error.ts'
 import { UnreachableError } from './unreachable-error.ts'
@@ -18,6 +19,14 @@ interface Report {
 /** Maps an error to its exit code, error code and message. */
 function describeError(error: unknown): Report {
   if (error instanceof UsageError) return { exitCode: ExitCode.usage, code: 'USAGE', message: error.message }
+  // Compared by name, so that other commands do not load @streambus/apply.
+  if (error instanceof Error && error.name === 'SpecError') {
+    return {
+      exitCode: ExitCode.usage,
+      code: 'INVALID_FILE',
+      message: error.message.split('\n').map(printable).join('\n')
+    }
+  }
   if (error instanceof WireError) {
     const exitCode = error.failure === 'unsupported' ? ExitCode.failure : ExitCode.unreachable
     return { exitCode, code: error.failure, message: error.message }

@@ -1,14 +1,7 @@
 // Parses times and durations in the same formats for every command.
+import { durationOf } from '@streambus/client'
 import { UsageError } from './usage-error.ts'
 
-const UNITS: Readonly<Record<string, number>> = {
-  ms: 1,
-  s: 1000,
-  m: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-  w: 604_800_000
-}
 const DAY_MS = 86_400_000
 const DURATION_EXPECTED = 'expected a duration of at least 1 ms, such as 90m, 2h30m, 7d or PT1H (ISO 8601)'
 const TIME_EXPECTED =
@@ -90,29 +83,9 @@ function twoDaysText(text: string): string | null {
   return `day and month are ambiguous; write the year first: ${[...new Set(dates)].join(' or ')}`
 }
 
-const SHORT = /^(?:\d+(?:\.\d+)?(?:ms|[smhdw]))+$/
-const ISO = /^P(?=.)(?:(\d+)W)?(?:(\d+)D)?(?:T(?=.)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/i
-
 /** Milliseconds from `90m`, `2h30m`, `7d` or ISO 8601 without years and months (`P1DT2H`). Throws UsageError. */
 export function parseDuration(text: string, option: string): number {
   const durationMs = durationOf(text)
   if (durationMs !== null) return durationMs
   throw new UsageError(`${option} is '${text}'; ${DURATION_EXPECTED}`)
-}
-
-function durationOf(text: string): number | null {
-  const durationMs = Math.round(SHORT.test(text) ? shortMs(text) : isoMs(text))
-  return Number.isSafeInteger(durationMs) && durationMs >= 1 ? durationMs : null
-}
-
-function shortMs(text: string): number {
-  const parts = text.matchAll(/(\d+(?:\.\d+)?)(ms|[smhdw])/g)
-  return [...parts].reduce((total, [, amount, unit = '']) => total + Number(amount) * (UNITS[unit] ?? Number.NaN), 0)
-}
-
-function isoMs(text: string): number {
-  const found = ISO.exec(text)
-  if (found === null) return Number.NaN
-  const units = ['w', 'd', 'h', 'm', 's']
-  return units.reduce((total, unit, index) => total + Number(found[index + 1] ?? 0) * (UNITS[unit] ?? Number.NaN), 0)
 }

@@ -15,6 +15,8 @@ const OUTPUT_CHARACTERS_MAX = 64 * 1024
 export interface SpawnOptions {
   /** Settings by their Kafka names; they reach the broker as environment variables. */
   readonly config?: SettingValues
+  /** A resource file, which every start applies as `streambus start --apply` does. */
+  readonly apply?: string
   /** Kept on `stop`. Default: a temporary directory, removed on `stop`. */
   readonly dataDir?: string
   /** Soft and hard limit of file descriptors, as `ulimit -n`. Default: inherited. */
@@ -95,8 +97,15 @@ export class SpawnedBroker {
   /** Starts it again on the same data and ports; it must not be running. */
   async start(): Promise<void> {
     if (this.isRunning) throw new Error('the broker is already running')
-    const { launcher = [], nodeArguments = [] } = this.#options
-    const node = [...launcher, process.execPath, ...nodeArguments, MAIN, 'start']
+    const { launcher = [], nodeArguments = [], apply } = this.#options
+    const node = [
+      ...launcher,
+      process.execPath,
+      ...nodeArguments,
+      MAIN,
+      'start',
+      ...(apply === undefined ? [] : ['--apply', apply])
+    ]
     const limit = this.#options.descriptorsMax
     const [command, ...rest] = limit === undefined ? node : ['sh', '-c', `ulimit -n ${limit}; exec "$@"`, 'sh', ...node]
     const child = spawn(command as string, rest, {

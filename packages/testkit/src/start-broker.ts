@@ -9,11 +9,13 @@ import {
   type Log,
   type LogControl,
   loadConfig,
+  localAdmin,
   SILENT_LOG
 } from '@streambus/broker'
 import { inlineRunner } from '@streambus/broker/inline-compaction'
 import { type BrokerMetrics, registerIn } from '@streambus/metrics'
 import type { Registry, RegistryContentType } from 'prom-client'
+import { applyToBroker, checkedSpec } from './apply-file.ts'
 import { createTopics, type Topics } from './create-topics.ts'
 import { MemoryDisk } from './memory-disk.ts'
 import { refuseOldNode } from './node-version.ts'
@@ -28,6 +30,8 @@ export interface StartOptions {
    * Settings by their Kafka names. Test defaults: ephemeral loopback ports, and `group.initial.rebalance.delay.ms` 0.
    */
   readonly config?: SettingValues
+  /** A resource file, as for `streambus apply -f`. Its replication factors are lowered to 1. */
+  readonly apply?: string
   /** Keeps all data in memory. */
   readonly memory?: boolean
   /** Kept on `stop`. Default: a temporary directory, removed on `stop`. */
@@ -112,6 +116,7 @@ async function start(
   place: { readonly dataDir: string; readonly temporary: TempDir | null; readonly isMemory: boolean }
 ): Promise<TestBroker> {
   const { dataDir, temporary, isMemory } = place
+  const spec = options.apply === undefined ? null : await checkedSpec(options.apply)
   const given = await loadConfig({
     flags: { ...FOR_TESTS, 'log.dirs': dataDir, ...settingsAsText(options.config ?? {}) },
     flagsFrom: 'startBroker'
@@ -152,6 +157,7 @@ async function start(
   const adminUrl = admin === null ? '' : urlOf(admin)
   const schemaRegistryUrl = schemaRegistry === null ? adminUrl : urlOf(schemaRegistry)
   try {
+    if (spec !== null) await applyToBroker(spec, localAdmin(broker, clock, log))
     await createTopics(bootstrap, options.topics ?? [])
     await registerSchemas(schemaRegistryUrl, options.topics ?? [], config.values['admin.tokens'][0])
   } catch (error) {

@@ -3,6 +3,7 @@ import path from 'node:path'
 import { nodeClock } from '@streambus/base/node'
 import { describeQuorumApi, metadataApi } from '@streambus/protocol'
 import { Connection, parseBootstrap, sleep } from '@streambus/wire-client'
+import { applyToCluster, checkedSpec } from './apply-file.ts'
 import { type ClusterBroker, memoryBroker, processBroker } from './cluster-broker.ts'
 import { createTopics, type Topics } from './create-topics.ts'
 import { freePort } from './free-port.ts'
@@ -14,6 +15,8 @@ import { tempDir } from './temp-dir.ts'
 export interface ClusterOptions {
   /** Topics to create, with a replication factor of 3, or of the broker count if that is lower. */
   readonly topics?: Topics
+  /** A resource file, as for `streambus apply -f`. Its replication factors are capped at the broker count. */
+  readonly apply?: string
   /** Settings of all brokers by their Kafka names, as for `startBroker`. */
   readonly config?: SettingValues
   /**
@@ -58,6 +61,7 @@ export async function startCluster(count = 3, options: ClusterOptions = {}): Pro
   const { memory = false, dataDir } = options
   const own = (nodeId: number): SpawnOptions => options.own?.(nodeId) ?? {}
   if (memory && dataDir !== undefined) throw new TypeError('memory and dataDir are mutually exclusive')
+  const spec = options.apply === undefined ? null : await checkedSpec(options.apply)
   const temporary = memory || dataDir !== undefined ? null : tempDir('cluster')
   const directory = dataDir ?? temporary?.path ?? ''
   const hosts = Array.from({ length: count }, (_, index) => own(index + 1).host ?? '127.0.0.1')
@@ -83,6 +87,7 @@ export async function startCluster(count = 3, options: ClusterOptions = {}): Pro
     const failed = began.find(each => each.status === 'rejected')
     if (failed !== undefined) throw failed.reason
     await allIn(brokers)
+    if (spec !== null) await applyToCluster(spec, brokers[0] as ClusterBroker, options.config)
     await createTopics(brokers[0]?.bootstrap ?? '', options.topics ?? [])
   } catch (error) {
     await stop()

@@ -22,7 +22,10 @@ export class LocalConnector {
   }
 
   /** No socket has connection id 0, so the request ids in logs stay unique. */
-  connect(client: Pick<Session, 'principal' | 'host' | 'listener'>, clientId: string): LocalConnection {
+  connect(
+    client: Pick<Session, 'principal' | 'host' | 'listener' | 'isUnrestricted'>,
+    clientId: string
+  ): LocalConnection {
     const pipeline = this.#pipeline
     assert(pipeline !== null, 'a running broker has a pipeline')
     const session = { ...client, connectionId: 0, port: 0, software: null, advertised: { host: '', port: 0 } }

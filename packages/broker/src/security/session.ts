@@ -23,6 +23,8 @@ export interface Session {
   principal: string
   /** The broker of this cluster that it is; null and not there: a client. */
   readonly brokerId?: number | null
+  /** ACLs do not apply. Only code inside the broker's process sets this. */
+  readonly isUnrestricted?: boolean
   /** The SASL state, if the listener requires authentication. */
   authentication?: Authentication | null
   /** Null until its client has said so. */

@@ -5,7 +5,7 @@ import type { ConfigValues } from '../config/schema.ts'
 import { superUsersOf } from '../config/settings/access.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { type AuthorizationReports, bindAuthorization } from '../observability/bind-authorization.ts'
-import type { Access } from '../security/access.ts'
+import { type Access, OPEN_ACCESS } from '../security/access.ts'
 import { Authorizer } from '../security/acl/authorizer.ts'
 import type { RuleSet } from '../security/acl/rule-set.ts'
 import { type AccessProbe, accessBy } from '../security/acl/session-access.ts'
@@ -35,7 +35,9 @@ export function createAccess(options: AccessOptions): ((session: Session) => Acc
   const { config, image, log } = options
   for (const gap of accessGaps(config, image)) log.warn(gap, { event: 'access_open' })
   const authorizer = authorizerOf(config.values, image.acls)
-  return authorizer === null ? null : accessBy(authorizer, accessProbe(options))
+  if (authorizer === null) return null
+  const accessOf = accessBy(authorizer, accessProbe(options))
+  return session => (session.isUnrestricted === true ? OPEN_ACCESS : accessOf(session))
 }
 
 /** Reports decisions to the metrics, the log and the audit log. */

@@ -2,17 +2,15 @@
 import {
   type AclRule,
   ANY_CODE,
+  aclsOf,
   CLUSTER_NAME,
   lower,
   OPERATION_CODES,
-  PATTERN_CODES,
-  PERMISSION_CODES,
   RESOURCE_CODES,
   type ResourceType,
   resourceText,
   ruleText as textOf,
-  WILDCARD,
-  wordOf
+  WILDCARD
 } from '@streambus/broker/access-rules'
 import { check } from '@streambus/client'
 import { describeAclsApi, exportMetadataApi } from '@streambus/protocol'
@@ -56,20 +54,7 @@ export async function allRules(cluster: ClusterClient): Promise<AclRule[]> {
     )
   })
   for (const answer of answers) check('ACLs', answer)
-  return answers
-    .flatMap(({ resources }) => resources)
-    .flatMap(resource =>
-      resource.acls.flatMap(({ principal, host, operation, permissionType }): AclRule[] => {
-        const words = {
-          resourceType: wordOf(RESOURCE_CODES, resource.resourceType),
-          patternType: wordOf(PATTERN_CODES, resource.patternType),
-          operation: wordOf(OPERATION_CODES, operation),
-          permission: wordOf(PERMISSION_CODES, permissionType)
-        }
-        if (Object.values(words).includes(undefined)) return []
-        return [{ ...(words as AclRule), resourceName: resource.resourceName, principal, host }]
-      })
-    )
+  return answers.flatMap(aclsOf)
 }
 
 /** The resources that the options name, in the order of the help text. */

@@ -4,6 +4,7 @@ import path from 'node:path'
 import type { RunOptions } from '@streambus/broker'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call, Io } from '../io.ts'
+import type { SharedOptions } from '../local-cluster/run.ts'
 import { parsePairs } from '../usage-error.ts'
 import { collectYoungGarbage } from '../young-garbage.ts'
 
@@ -18,20 +19,24 @@ export interface StartOptions {
   readonly withParent?: boolean
   readonly requireData?: boolean
   readonly secure?: boolean
+  readonly apply?: string
 }
 
 /** Resolves to the broker's exit code. */
-export async function start({ io, options }: Call<StartOptions>): Promise<number> {
+export async function start(call: Call<StartOptions>): Promise<number> {
+  const { io, options } = call
   collectYoungGarbage(`${process.execArgv.join(' ')} ${io.env['NODE_OPTIONS']}`)
   // Shut down when the parent process exits, even if it was killed.
   if (options.withParent === true) process.once('disconnect', () => process.kill(process.pid, 'SIGTERM'))
   try {
     const plain = givenSettings(options)
+    const file = options.apply ?? (io.env['STREAMBUS_APPLY']?.trim() || undefined)
+    const hook = file === undefined ? {} : await (await import('../apply/at-start.ts')).applyHook(file, plain, call)
     const given =
       options.secure === true ? await (await import('../secure/secured-start.ts')).securedStart(plain, io) : plain
-    if (options.brokers !== undefined) return await startSeveral(options.brokers, given, io)
+    if (options.brokers !== undefined) return await startSeveral(options.brokers, { ...given, applyFile: file }, io)
     const { runBroker } = await import('@streambus/broker')
-    return await runBroker(given)
+    return await runBroker({ ...given, ...hook })
   } catch (error) {
     const { ConfigErrors } = await import('@streambus/broker/config')
     if (!(error instanceof ConfigErrors)) throw error
@@ -40,7 +45,7 @@ export async function start({ io, options }: Call<StartOptions>): Promise<number
   }
 }
 
-async function startSeveral(count: number, given: RunOptions, io: Io): Promise<number> {
+async function startSeveral(count: number, given: SharedOptions, io: Io): Promise<number> {
   const { startConfig } = await import('@streambus/broker/config')
   const [{ planBrokers }, { runBrokers }] = await Promise.all([
     import('../local-cluster/plan.ts'),

@@ -1,5 +1,6 @@
 // Defines every command, in the order of the help.
 import { defineAcl } from './acl.ts'
+import { defineApply } from './apply.ts'
 import { defineBackup } from './backup.ts'
 import { defineCluster } from './cluster.ts'
 import { defineCompletion } from './completion.ts'
@@ -37,6 +38,7 @@ export function defineAll(definition: Definition): void {
     defineAcl,
     defineQuota,
     defineSchema,
+    defineApply,
     defineCluster,
     defineQuorum,
     defineFeature,

@@ -5,17 +5,23 @@ import type { Io } from '../io.ts'
 import { BrokerProcess } from './broker-process.ts'
 import type { BrokerPlan } from './plan.ts'
 
+export interface SharedOptions extends RunOptions {
+  /** Every broker applies it, so the last one to join does so before its ready line. */
+  readonly applyFile?: string | undefined
+}
+
 /** `given`: what all have in common. Returns the exit code. */
-export async function runBrokers(plans: readonly BrokerPlan[], given: RunOptions, io: Io): Promise<number> {
+export async function runBrokers(plans: readonly BrokerPlan[], given: SharedOptions, io: Io): Promise<number> {
   const stopped = Promise.withResolvers<'stopped'>()
   const undo = io.onInterrupt(() => stopped.resolve('stopped'))
   const brokers = plans.map(({ nodeId, settings }) => {
     const flags = { ...(io.stderr.isTty && { 'log.format': 'text' }), ...given.flags, ...settings }
     const args = Object.entries(flags).flatMap(([name, value]) => ['--set', `${name}=${value}`])
     const file = given.configFile === undefined ? [] : ['--config', given.configFile]
+    const apply = given.applyFile === undefined ? [] : ['--apply', given.applyFile]
     // JSON log lines already carry the broker id.
     const say = (line: string): void => io.stderr.line(line.startsWith('{') ? line : `broker ${nodeId}: ${line}`)
-    return new BrokerProcess({ clock: io.clock, args: [...file, ...args], say })
+    return new BrokerProcess({ clock: io.clock, args: [...file, ...apply, ...args], say })
   })
   const started = brokers.map(broker => broker.start())
   const failed = Promise.race(

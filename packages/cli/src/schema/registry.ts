@@ -2,7 +2,7 @@
 import type { AdminAddress } from '../admin-address.ts'
 import { askJson } from '../admin-http.ts'
 import { type AdminOption, requireAdminPort } from '../admin-port.ts'
-import type { Call } from '../io.ts'
+import type { Call, Io } from '../io.ts'
 
 export interface RegisteredSchema {
   readonly subject: string
@@ -23,15 +23,19 @@ export interface SchemaReference {
 /** An environment variable, because other users can read command-line arguments. */
 const TOKEN = 'STREAMBUS_ADMIN_TOKEN'
 
+export function adminTokenHeader(env: Io['env']): Record<string, string> {
+  return env[TOKEN] === undefined ? {} : { Authorization: `Bearer ${env[TOKEN]}` }
+}
+
 export class SchemaRegistry {
   readonly #address: AdminAddress
   readonly #timeoutMs: number
-  readonly #token: string | undefined
+  readonly #headers: Record<string, string>
 
   private constructor(address: AdminAddress, { io, options }: Call<AdminOption>) {
     this.#address = address
     this.#timeoutMs = options.timeout
-    this.#token = io.env[TOKEN]
+    this.#headers = adminTokenHeader(io.env)
   }
 
   static async of(call: Call<AdminOption>): Promise<SchemaRegistry> {
@@ -40,7 +44,7 @@ export class SchemaRegistry {
 
   /** Throws with the registry's message on an error status. */
   async ask<T>(path: string, body?: unknown, method?: 'PUT' | 'DELETE'): Promise<T> {
-    const headers = this.#token === undefined ? {} : { Authorization: `Bearer ${this.#token}` }
+    const headers = this.#headers
     const { status, json } = await askJson(this.#address, { path, body, headers, method }, this.#timeoutMs)
     if (status < 400) return json as T
     const { message = `HTTP status ${status}` } = json as { readonly message?: string }

@@ -1,7 +1,7 @@
-// Encodes an ACL for CreateAcls and DeleteAcls requests.
-import type { CreateAclsRequest, DeleteAclsRequest } from '@streambus/protocol'
+// Encodes ACLs for CreateAcls and DeleteAcls requests, and decodes them from DescribeAcls responses.
+import type { CreateAclsRequest, DeleteAclsRequest, DescribeAclsResponse } from '@streambus/protocol'
 import type { AclRule } from './rule.ts'
-import { OPERATION_CODES, PATTERN_CODES, PERMISSION_CODES, RESOURCE_CODES } from './terms.ts'
+import { OPERATION_CODES, PATTERN_CODES, PERMISSION_CODES, RESOURCE_CODES, wordOf } from './terms.ts'
 
 export function creationOf(rule: AclRule): CreateAclsRequest['creations'][number] {
   return {
@@ -26,4 +26,20 @@ export function exactFilterOf(rule: AclRule): DeleteAclsRequest['filters'][numbe
     operation: OPERATION_CODES[rule.operation],
     permissionType: PERMISSION_CODES[rule.permission]
   }
+}
+
+/** Omits ACLs with unknown codes. */
+export function aclsOf({ resources }: DescribeAclsResponse): AclRule[] {
+  return resources.flatMap(resource =>
+    resource.acls.flatMap(({ principal, host, operation, permissionType }): AclRule[] => {
+      const words = {
+        resourceType: wordOf(RESOURCE_CODES, resource.resourceType),
+        patternType: wordOf(PATTERN_CODES, resource.patternType),
+        operation: wordOf(OPERATION_CODES, operation),
+        permission: wordOf(PERMISSION_CODES, permissionType)
+      }
+      if (Object.values(words).includes(undefined)) return []
+      return [{ ...(words as AclRule), resourceName: resource.resourceName, principal, host }]
+    })
+  )
 }

@@ -1,0 +1,64 @@
+// Compares a file with a cluster, validates every change, and then makes the changes.
+import { describeClusterApi } from '@streambus/protocol'
+import { planAcls } from './plan/acls.ts'
+import { planBrokerConfig, planGroups } from './plan/configs.ts'
+import { Plan, type PlanOptions } from './plan/plan.ts'
+import { planQuotas } from './plan/quotas.ts'
+import { planSchemas } from './plan/schemas.ts'
+import { isAuthorized, planTopicDeletions, planTopics } from './plan/topics.ts'
+import { planUsers } from './plan/users.ts'
+import { readTopics } from './read/topics.ts'
+import { type Spec, SpecError } from './spec.ts'
+import type { Target } from './target.ts'
+
+/** Changes nothing. */
+export async function planChanges(spec: Spec, target: Target, options: PlanOptions = {}): Promise<Plan> {
+  const { file, topics, groups, brokerConfig, schemas, quotas, users, acls } = spec
+  const plan = new Plan(target, options)
+  if (topics !== undefined) {
+    const current = await readTopics(target)
+    const listed = new Set(topics.map(({ name }) => name))
+    await planTopics(plan, topics, current)
+    planTopicDeletions(
+      plan,
+      [...current.values()].filter(({ name }) => !listed.has(name)),
+      file
+    )
+  }
+  if (groups !== undefined) await planGroups(plan, groups, file)
+  // After the topics, so that a lower default retention never applies to a topic that overrides it.
+  if (brokerConfig !== undefined) await planBrokerConfig(plan, brokerConfig, spec)
+  if (schemas !== undefined) await planSchemas(plan, schemas, target.registry)
+  // Last, because these can throttle the caller or revoke its access.
+  if (quotas !== undefined) await planQuotas(plan, quotas, file)
+  const validatedCount = plan.steps.length
+  if (users !== undefined) await planUsers(plan, users, file)
+  if (acls !== undefined) await planAcls(plan, acls, file)
+  if (plan.steps.length > validatedCount && !(await mayAlterCluster(target))) {
+    plan.errors.push({ at: file, message: 'not authorized to change users or ACLs, which needs ALTER on the cluster' })
+  }
+  return plan
+}
+
+/** The requests for users and ACLs have no validateOnly. */
+async function mayAlterCluster(target: Target): Promise<boolean> {
+  const request = { includeClusterAuthorizedOperations: true, includeFencedBrokers: false }
+  return isAuthorized((await target.send(describeClusterApi, request)).clusterAuthorizedOperations, 'ALTER')
+}
+
+/** Throws SpecError before any change if the plan has errors. The caller decides about conflicts. */
+export async function applyPlan(plan: Plan, onProgress?: (done: number, total: number) => void): Promise<void> {
+  if (plan.errors.length > 0) throw new SpecError(plan.errors)
+  const total = plan.changes.length
+  let done = 0
+  for (const step of plan.steps) {
+    try {
+      await step.run()
+    } catch (error) {
+      ;(error as Error).message += `; at least ${done} of ${total} changes were applied: apply again to continue`
+      throw error
+    }
+    done += step.changes.length
+    if (step.changes.length > 0) onProgress?.(done, total)
+  }
+}

@@ -1,0 +1,96 @@
+// Reads a cluster's resources and writes them as a file that `apply` accepts.
+import { randomUUID } from 'node:crypto'
+import type { AclRule } from '@streambus/broker/access-rules'
+import { Errors, metadataApi } from '@streambus/protocol'
+import { WireError } from '@streambus/wire-client'
+import { aclEntries, quotaEntries, settingsEntry, sorted, subjectEntry, topicEntries, toYaml } from './file/write.ts'
+import { readAcls, readQuotas, readUsers } from './read/access.ts'
+import { type Configs, configuredGroups, readConfigs } from './read/configs.ts'
+import { listSubjects, pathOf, readRegistryConfig, readSubject } from './read/schemas.ts'
+import { readTopics } from './read/topics.ts'
+import type { Registry, Target } from './target.ts'
+
+export interface Export {
+  readonly yaml: string
+  /** What the caller could not read. The export is complete only if this is empty. */
+  readonly gaps: readonly string[]
+  /** What no export can contain. */
+  readonly notes: readonly string[]
+}
+
+const FORBIDDEN = 403
+
+/** A section that cannot be read is omitted and reported as a gap. Throws WireError if a connection fails. */
+export async function exportCluster(target: Target): Promise<Export> {
+  const gaps: string[] = []
+  const notes: string[] = []
+  const attempt = <T>(read: () => Promise<T>): Promise<T | undefined> =>
+    read().catch((error: Error) => {
+      if (error instanceof WireError) throw error
+      return void gaps.push(error.message)
+    })
+  const onError = (_name: string, { message }: Error): void => void gaps.push(message)
+  const acls = await attempt(() => readAcls(target))
+  const topics = await readTopics(target)
+  const topicConfigs = await readConfigs(target, 'topic', [...topics.keys()], onError)
+  if (acls !== null && (await hasHiddenTopics(target, acls ?? []))) {
+    gaps.push('topics may be missing: you are not authorized to describe every topic')
+  }
+  const broker: Configs = (await readConfigs(target, 'broker', [''], onError)).get('') ?? new Map()
+  for (const [name, { isOwn, value }] of broker) {
+    if (isOwn && value === null) notes.push(`the broker setting ${name} is sensitive and cannot be read`)
+  }
+  const groupNames = await attempt(() => configuredGroups(target))
+  const groups = await readConfigs(target, 'group', groupNames ?? [], onError)
+  const groupEntries = sorted(groups).flatMap(([name, configs]) => {
+    const config = settingsEntry(configs)
+    return config === undefined ? [] : [[name, { config }] as const]
+  })
+  const users = await attempt(() => readUsers(target))
+  if (users !== undefined && users.size > 0) {
+    notes.push('passwords cannot be read: add `password: { env: VARIABLE }` or `{ file: PATH }` to each user')
+  }
+  const quotas = await attempt(() => readQuotas(target))
+  const { registry } = target
+  if (registry === null) notes.push('schemas are not included: name a schema registry with --schema-registry URL')
+  const sections = {
+    brokerConfig: settingsEntry(broker),
+    ...topicEntries(topics, topicConfigs),
+    groups: groupEntries.length === 0 ? undefined : new Map(groupEntries),
+    users: users && new Map(sorted(users).map(([name, mechanisms]) => [name, { mechanisms }])),
+    acls: acls ? aclEntries(acls) : undefined,
+    quotas: quotas && quotaEntries(quotas),
+    schemas: registry === null ? undefined : await attempt(() => schemasEntry(registry, acls ?? [], gaps))
+  }
+  const comments = [...gaps.map(gap => `INCOMPLETE: ${gap}`), ...notes.map(note => `Note: ${note}`)]
+  return { yaml: toYaml(sections, comments), gaps, notes }
+}
+
+/** A list omits what the caller may not describe, but a request by name is denied. These names cover every ACL. */
+function probeNames(acls: readonly AclRule[], type: AclRule['resourceType']): string[] {
+  const ruled = acls.filter(({ resourceType, resourceName }) => resourceType === type && resourceName !== '*')
+  return [...new Set([randomUUID(), ...ruled.map(({ resourceName }) => resourceName)])]
+}
+
+async function hasHiddenTopics(target: Target, acls: readonly AclRule[]): Promise<boolean> {
+  const request = { topics: probeNames(acls, 'TOPIC').map(name => ({ name })), allowAutoTopicCreation: false }
+  const { topics } = await target.send(metadataApi, request)
+  return topics.some(({ errorCode }) => errorCode === Errors.TOPIC_AUTHORIZATION_FAILED.code)
+}
+
+async function schemasEntry(registry: Registry, acls: readonly AclRule[], gaps: string[]): Promise<object> {
+  const config = await readRegistryConfig(registry, '')
+  for (const name of probeNames(acls, 'SUBJECT')) {
+    if ((await registry('GET', `${pathOf('subjects', name)}/versions`)).status !== FORBIDDEN) continue
+    gaps.push('subjects may be missing: you are not authorized to read every subject')
+    break
+  }
+  const names = await listSubjects(registry, { deleted: true })
+  const contexts = names.flatMap(name => /^:\.[^:]*:/.exec(name)?.[0] ?? [])
+  const subjects = new Map<string, object>()
+  for (const name of [...new Set([...names, ...contexts])].sort()) {
+    const subject = await readSubject(registry, name)
+    if (subject.versions.length + Object.keys(subject.config).length > 0) subjects.set(name, subjectEntry(subject))
+  }
+  return { ...subjectEntry({ config, versions: [] }), subjects }
+}

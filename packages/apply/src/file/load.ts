@@ -1,0 +1,19 @@
+// Loads a resource file from disk.
+import { readFileSync } from 'node:fs'
+import path from 'node:path'
+import { type Spec, SpecError } from '../spec.ts'
+import type { Inputs } from './inputs.ts'
+import { parseSpec } from './parse.ts'
+
+/** `bytes` replaces the file's content, for standard input. Throws SpecError. */
+export function loadSpec(file: string, env: Inputs['env'], bytes: Uint8Array = read(file)): Spec {
+  return parseSpec(bytes, file, { env, readFile: other => readFileSync(path.resolve(path.dirname(file), other)) })
+}
+
+function read(file: string): Uint8Array {
+  try {
+    return readFileSync(file)
+  } catch (error) {
+    throw new SpecError([{ at: file, message: `cannot read the file: ${(error as Error).message}` }])
+  }
+}

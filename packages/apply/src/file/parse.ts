@@ -1,0 +1,95 @@
+// Parses and validates a resource file without contacting a cluster.
+import { decodeText } from '@streambus/base'
+import { settingInBaseUnit } from '@streambus/client'
+import { isInternalTopic } from '../read/topics.ts'
+import { type Problem, type Settings, type Spec, SpecError, type TopicSpec } from '../spec.ts'
+import type { Inputs } from './inputs.ts'
+import { parseAcls, parseQuotas, parseUsers } from './parse-access.ts'
+import { parseSchemas } from './parse-schemas.ts'
+import { parseYaml, type YamlValue } from './yaml-value.ts'
+
+const SECTIONS = ['brokerConfig', 'topicDefaults', 'topics', 'groups', 'users', 'acls', 'quotas', 'schemas'] as const
+export const FILE_BYTES_MAX = 32 * 1024 * 1024
+const TOPIC_NAME = /^(?!\.\.?$)[\w.-]{1,249}$/
+const INT16_MAX = 2 ** 15 - 1
+
+/** `file` names the source in messages. Throws SpecError with every error that it finds. */
+export function parseSpec(bytes: Uint8Array, file: string, inputs: Inputs): Spec {
+  const problems: Problem[] = []
+  const root = parseYaml(textOf(bytes, file), file, problems)
+  if (root.isEmpty) root.fail(`the file is empty; expected at least one of ${SECTIONS.join(', ')}`)
+  const sections = root.fields(SECTIONS)
+  // A truncated file or an unfilled template must not prune a whole section.
+  const section = (name: (typeof SECTIONS)[number]): YamlValue | undefined =>
+    sections[name]?.isEmpty === false ? sections[name] : undefined
+  const parsed = <T>(name: (typeof SECTIONS)[number], parse: (value: YamlValue) => T): T | undefined => {
+    const value = section(name)
+    return value && parse(value)
+  }
+  const defaults = parseSettings(section('topicDefaults'))
+  const spec: Spec = {
+    file,
+    brokerConfig: parsed('brokerConfig', parseSettings),
+    topics: parsed('topics', topics => [...topics.entries()].map(([name, each]) => parseTopic(name, each, defaults))),
+    groups: parsed('groups', groups =>
+      [...groups.entries()].map(([name, group]) => {
+        return { name, at: group.at, config: parseSettings(group.fields(['config']).config) }
+      })
+    ),
+    users: parsed('users', users => parseUsers(users, inputs)),
+    acls: parsed('acls', parseAcls),
+    quotas: parsed('quotas', parseQuotas),
+    schemas: parsed('schemas', schemas => parseSchemas(schemas, inputs))
+  }
+  // A value that could not be read also fails the checks that follow; report the first error at each position.
+  const first = [...Map.groupBy(problems, ({ at }) => at).values()].map(([problem]) => problem as Problem)
+  if (first.length > 0) throw new SpecError(first.sort((a, b) => a.at.localeCompare(b.at, 'en', { numeric: true })))
+  return spec
+}
+
+function textOf(bytes: Uint8Array, file: string): string {
+  try {
+    if (bytes.length > FILE_BYTES_MAX) throw new Error(`the file exceeds the limit of ${FILE_BYTES_MAX} bytes`)
+    return decodeText(bytes)
+  } catch (error) {
+    throw new SpecError([{ at: file, message: (error as Error).message }])
+  }
+}
+
+function parseTopic(name: string, topic: YamlValue, shared: Settings): TopicSpec {
+  if (!TOPIC_NAME.test(name)) {
+    topic.fail(`'${name}' is not a valid topic name: use 1 to 249 ASCII letters, digits, '.', '_' and '-'`)
+  }
+  if (isInternalTopic(name)) topic.fail(`${name} is an internal topic, which the broker manages`)
+  const fields = topic.fields(['partitions', 'replicationFactor', 'config', 'defaults'])
+  return {
+    name,
+    at: topic.at,
+    partitions: fields.partitions?.integer(),
+    replicationFactor: fields.replicationFactor?.integer(1, INT16_MAX),
+    config: parseSettings(fields.config),
+    defaults: fields.defaults === undefined ? shared : new Map([...shared, ...parseSettings(fields.defaults)])
+  }
+}
+
+function parseSettings(settings: YamlValue | undefined): Settings {
+  const entries = [...(settings?.entries() ?? [])]
+  return new Map(entries.map(([name, value]) => [name, { at: value.at, value: parseSetting(name, value) }]))
+}
+
+function parseSetting(name: string, value: YamlValue): string {
+  if (value.isList)
+    return value
+      .items()
+      .map(item => item.text())
+      .join(',')
+  const text = value.text()
+  // Helm renders large integers as floats, such as 6.048e+08.
+  if (/^\d(\.\d+)?e\+\d+$/.test(text) && Number.isSafeInteger(Number(text))) return String(Number(text))
+  try {
+    return settingInBaseUnit(name, text)
+  } catch (error) {
+    value.fail((error as Error).message)
+    return text
+  }
+}

@@ -1,0 +1,136 @@
+// Applies a file from inside a broker's process, for `streambus start --apply` and the testkit.
+import type { LocalAdmin } from '@streambus/broker'
+import { validateTopicConfigs } from '@streambus/broker/config-checks'
+import { sleep } from '@streambus/wire-client'
+import { applyPlan, planChanges } from './apply.ts'
+import { positionOf, VENDOR_SETTING } from './plan/configs.ts'
+import { titleOf } from './plan/plan.ts'
+import { inProcessRegistry } from './plan/schema-rehearsal.ts'
+import { schemaErrorsOffline } from './plan/schemas.ts'
+import { referencedSubject } from './read/schemas.ts'
+import { liveBrokerCount, readTopics } from './read/topics.ts'
+import { type Problem, problemText, type SchemasSpec, type Spec, SpecError } from './spec.ts'
+import type { Target } from './target.ts'
+
+const POLL_MS = 200
+const REMINDER_MS = 30_000
+/** Brokers that apply one file at once can invalidate each other's plans. */
+const ATTEMPTS_MAX = 5
+const RETRY_MS = 1_000
+
+/** The checks that need no broker. `brokersMax`: the size that the cluster cannot exceed. Throws SpecError. */
+export async function checkBeforeStart(spec: Spec, brokersMax = Infinity): Promise<void> {
+  const problems: Problem[] = []
+  for (const topic of spec.topics ?? []) {
+    const { name, at, replicationFactor = 1, config, defaults } = topic
+    if (replicationFactor > brokersMax) {
+      problems.push({
+        at,
+        message: `topic ${name} needs ${replicationFactor} brokers, but there will be ${brokersMax}`
+      })
+    }
+    const settings = [...defaults, ...config].filter(([setting]) => !VENDOR_SETTING.test(setting))
+    for (const problem of validateTopicConfigs(new Map(settings.map(([setting, { value }]) => [setting, value])))) {
+      problems.push({ at: positionOf(topic, problem.name), message: problem.message })
+    }
+  }
+  if (spec.schemas !== undefined && isSelfContained(spec.schemas)) {
+    problems.push(...(await schemaErrorsOffline(spec.schemas)))
+  }
+  if (problems.length > 0) throw new SpecError(problems)
+}
+
+/** Whether the schemas can be checked without the registry, which may hold their references or a laxer level. */
+function isSelfContained({ config, subjects = [] }: SchemasSpec): boolean {
+  const counts = new Map(subjects.map(({ name, versions }) => [name, versions.length]))
+  return subjects.every(({ name, config: own, versions }) => {
+    const isLevelKnown = versions.length < 2 || 'compatibility' in own || 'compatibility' in config
+    const references = versions.flatMap(version => version.references)
+    return (
+      isLevelKnown && references.every(each => each.version <= (counts.get(referencedSubject(name, each.subject)) ?? 0))
+    )
+  })
+}
+
+/** Applies the file without pruning, with replication factors capped at the broker count. Throws SpecError. */
+export async function applyForTest(spec: Spec, target: Target): Promise<void> {
+  const plan = await planChanges(spec, target, { replicationFactorMax: await liveBrokerCount(target) })
+  if (plan.conflicts.length > 0) throw new SpecError(plan.conflicts)
+  await applyPlan(plan)
+}
+
+export interface StartupOptions {
+  /** The expected replication factor of topics that do not state one. */
+  readonly defaultReplicas: number
+  /** Aborted when the broker shuts down. */
+  readonly signal: AbortSignal
+}
+
+/**
+ * Resolves when the file is applied, or at once if more brokers must join first; it is then applied in the background.
+ * Only a single broker rejects on failure: in a cluster, a bad file must not take down each broker that restarts.
+ */
+export async function applyAtStartup(spec: Spec, admin: LocalAdmin, options: StartupOptions): Promise<void> {
+  const { log } = admin
+  const target = localTarget(admin)
+  const logFailure = (error: Error): void => {
+    if (!options.signal.aborted) log.error(`${spec.file} was not applied`, { event: 'apply_failed', err: error })
+  }
+  const needed = await brokersNeeded(spec, target, options.defaultReplicas)
+  const applyInCluster = async (): Promise<void> => {
+    for (let attempt = 1; !options.signal.aborted; attempt++) {
+      try {
+        return await applyAndLog(spec, admin)
+      } catch (error) {
+        if (attempt === ATTEMPTS_MAX) throw error
+        await sleep(target.clock, RETRY_MS)
+      }
+    }
+  }
+  if ((await liveBrokerCount(target)) < needed) {
+    awaitBrokers(needed, admin, options.signal).then(applyInCluster).catch(logFailure)
+  } else if (admin.registeredBrokerCount() > 1) await applyInCluster().catch(logFailure)
+  else await applyAndLog(spec, admin)
+}
+
+async function brokersNeeded({ topics = [], schemas }: Spec, target: Target, defaultReplicas: number): Promise<number> {
+  const existing = await readTopics(target)
+  // The first schema creates the registry's topic with the default replication factor.
+  return topics
+    .filter(({ name }) => !existing.has(name))
+    .reduce(
+      (max, { replicationFactor = defaultReplicas }) => Math.max(max, replicationFactor),
+      schemas ? defaultReplicas : 1
+    )
+}
+
+async function awaitBrokers(needed: number, admin: LocalAdmin, signal: AbortSignal): Promise<void> {
+  for (let waitedMs = 0; !signal.aborted; waitedMs += POLL_MS) {
+    const live = await liveBrokerCount(localTarget(admin))
+    if (live >= needed) return
+    if (waitedMs % REMINDER_MS === 0) {
+      const message = `the resource file will be applied when ${needed} brokers are live; there are ${live}`
+      admin.log[waitedMs === 0 ? 'info' : 'warn'](message, { event: 'apply_waiting' })
+    }
+    await sleep(admin.clock, POLL_MS)
+  }
+}
+
+/** A conflict, such as a partition that an operator added, is logged and skipped, so that the broker still starts. */
+async function applyAndLog(spec: Spec, admin: LocalAdmin): Promise<void> {
+  const { log } = admin
+  const plan = await planChanges(spec, localTarget(admin))
+  await applyPlan(plan)
+  const { changes, conflicts, notes } = plan
+  for (const text of [...conflicts.map(problemText), ...notes]) log.warn(text, { event: 'apply_skipped' })
+  for (const change of changes) {
+    for (const warning of change.warnings) log.warn(`${titleOf(change)}: ${warning}`, { event: 'apply_warning' })
+  }
+  log.info(`applied ${spec.file}`, { event: 'apply_finished', changes: changes.length })
+}
+
+export function localTarget(admin: LocalAdmin): Target {
+  const { clock, send, hasPassword } = admin
+  const registry = inProcessRegistry(admin.handleSchemaRequest)
+  return { clock, send, hasPassword, registry, principal: null, versionOf: async api => api.accepted.max }
+}

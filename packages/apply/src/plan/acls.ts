@@ -1,0 +1,56 @@
+// Plans the creation and deletion of ACLs.
+import { type AclRule, creationOf, exactFilterOf, ruleKey, ruleText } from '@streambus/broker/access-rules'
+import { createAclsApi, deleteAclsApi } from '@streambus/protocol'
+import { hasSubjectAcls, readAcls } from '../read/access.ts'
+import type { AclSpec } from '../spec.ts'
+import { change, type Plan } from './plan.ts'
+
+export async function planAcls(plan: Plan, acls: readonly AclSpec[], file: string): Promise<void> {
+  const { target } = plan
+  const current = await readAcls(target)
+  if (current === null) {
+    if (acls.length > 0) plan.notes.add('the ACLs are skipped: this cluster has no authorizer, so it allows everything')
+    return
+  }
+  const hasSubjects = await hasSubjectAcls(target)
+  const supported = acls.filter(({ rule }) => hasSubjects || rule.resourceType !== 'SUBJECT')
+  if (supported.length < acls.length) plan.notes.add('the ACLs on subjects are skipped: Apache Kafka has none')
+  const wanted = new Map(supported.map(acl => [ruleKey(acl.rule), acl]))
+  const existing = new Set(current.map(ruleKey))
+  const missing = [...wanted].filter(([key]) => !existing.has(key)).map(([, acl]) => acl)
+  // A new ACL can revoke the caller's access, so requests are as large as possible and begin with its own grants.
+  const creations = missing
+    .sort((a, b) => Number(grantsCaller(plan, b.rule)) - Number(grantsCaller(plan, a.rule)))
+    .map(acl => ({ ...acl, change: change('create', 'acl', ruleText(acl.rule)) }))
+  const create = async (batch: readonly AclSpec[]) =>
+    (await target.send(createAclsApi, { creations: batch.map(({ rule }) => creationOf(rule)) })).results
+  plan.add(creations, create, Infinity)
+
+  const unlisted = plan.pruned(current.filter(rule => !wanted.has(ruleKey(rule))))
+  const deletions = unlisted
+    .filter(rule => !grantsCaller(plan, rule))
+    .map(rule => ({ at: file, rule, change: change('delete', 'acl', ruleText(rule)) }))
+  if (deletions.length < unlisted.length) {
+    plan.notes.add(
+      target.principal === null
+        ? 'ACLs that allow access are not pruned, because your principal is unknown; name it with --principal'
+        : `ACLs that allow access to you (${target.principal}) are not pruned`
+    )
+  }
+  plan.add(deletions, async batch => {
+    const { filterResults } = await target.send(deleteAclsApi, {
+      filters: batch.map(({ rule }) => exactFilterOf(rule))
+    })
+    return filterResults.map(result => result.matchingAcls.find(({ errorCode }) => errorCode !== 0) ?? result)
+  })
+}
+
+/** An ACL for all users counts only on the cluster resource, which holds the right to restore any other ACL. */
+function grantsCaller({ target }: Plan, { permission, principal, resourceType }: AclRule): boolean {
+  if (permission !== 'ALLOW') return false
+  return (
+    target.principal === null ||
+    principal === target.principal ||
+    (principal === 'User:*' && resourceType === 'CLUSTER')
+  )
+}

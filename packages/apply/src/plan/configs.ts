@@ -1,0 +1,128 @@
+// Plans config changes of topics, groups and the cluster-wide broker default.
+import { isSecret } from '@streambus/broker/config'
+import { incrementalAlterConfigsApi } from '@streambus/protocol'
+import {
+  CONFIG_RESOURCES,
+  type ConfigKind,
+  type Configs,
+  configuredGroups,
+  readConfigs,
+  THROTTLE
+} from '../read/configs.ts'
+import type { GroupSpec, Located, Settings, Spec } from '../spec.ts'
+import { change, inOrder, type Plan } from './plan.ts'
+
+export interface Edit {
+  readonly name: string
+  readonly before: string | null
+  /** Null removes the override. */
+  readonly after: string | null
+}
+
+export interface Wanted extends Located {
+  readonly name: string
+  readonly config: Settings
+  readonly defaults?: Settings
+}
+
+/** AlterConfigOp.OpType. */
+const [SET, DELETE] = [0, 1]
+/** Topic settings that only some products or versions have. A cluster without one skips it; a typo is an error. */
+export const VENDOR_SETTING =
+  /^((streambus|confluent|redpanda|remote|errors\.deadletterqueue)\..*|flush\.policy|message\.(format\.version|downconversion\.enable))$/
+const RETENTION = /^(log\.)?retention\.(ms|bytes)$/
+
+/** The edits that turn `current` into `wanted`. An empty `current` means that the defaults are unknown. */
+export function editsOf(plan: Plan, { config, defaults = new Map() }: Wanted, current: Configs): Edit[] {
+  const edits: Edit[] = []
+  for (const [name, { value }] of new Map([...defaults, ...config])) {
+    const found = current.get(name)
+    if (found === undefined && current.size > 0 && VENDOR_SETTING.test(name)) {
+      plan.notes.add(`${name} is skipped: this cluster does not have that setting`)
+      continue
+    }
+    const before = found?.value ?? null
+    const isInForce = before !== null && canonical(before) === canonical(value)
+    if (!isInForce || (config.has(name) && found?.isOwn !== true)) edits.push({ name, before, after: value })
+  }
+  const unlisted = [...current].filter(
+    ([name, { isOwn, value }]) =>
+      isOwn && value !== null && !config.has(name) && !defaults.has(name) && !THROTTLE.test(name)
+  )
+  return [...edits, ...plan.pruned(unlisted).map(([name, { value }]) => ({ name, before: value, after: null }))]
+}
+
+/** Brokers return `compact,delete` for `compact, delete`, `true` for `TRUE` and `0.5` for `0.50`. */
+function canonical(value: string): string {
+  const text = value.trim().replace(/\s*,\s*/g, ',')
+  if (/^[+-]?\d+$/.test(text)) return String(BigInt(text))
+  if (/^[+-]?\d*\.?\d+(e[+-]?\d+)?$/i.test(text)) return String(Number(text))
+  return /^(true|false)$/i.test(text) ? text.toLowerCase() : text
+}
+
+/** The position of the setting that a broker's error message names, or else that of the resource. */
+export function positionOf({ at, config, defaults = new Map() }: Wanted, message: string): string {
+  const words = new Set(message.match(/[\w-]+(\.[\w-]+)*/g))
+  return [...config, ...defaults].find(([name]) => words.has(name))?.[1].at ?? at
+}
+
+function dataLoss({ name, before, after }: Edit): string[] {
+  if (RETENTION.test(name)) {
+    if (after === null) return [`the default of ${name} may be lower and delete records`]
+    const isLower = Number(after) >= 0 && (before === null || Number(before) < 0 || Number(after) < Number(before))
+    return isLower ? [`a lower ${name} deletes the records beyond the new limit`] : []
+  }
+  if (!/^(log\.)?cleanup\.policy$/.test(name)) return []
+  if (after === null) return [`the default of ${name} may delete records`]
+  const added = canonical(after)
+    .split(',')
+    .filter(policy => before?.includes(policy) !== true)
+  return added.map(policy => `${name} ${policy} removes records that are kept now`)
+}
+
+export async function planConfigs(plan: Plan, kind: ConfigKind, resources: readonly Wanted[]): Promise<void> {
+  const byName = new Map(resources.map(wanted => [wanted.name, wanted]))
+  const current = await readConfigs(plan.target, kind, [...byName.keys()], (name, { message }) =>
+    plan.errors.push({ at: byName.get(name)?.at ?? '', message })
+  )
+  const items = resources.flatMap(wanted => {
+    const configs = current.get(wanted.name)
+    const edits = configs === undefined ? [] : editsOf(plan, wanted, configs)
+    if (edits.length === 0) return []
+    const details = edits.map(
+      ({ name, before, after }) => `${name}: ${before ?? '(default)'} -> ${after ?? '(default)'}`
+    )
+    const update = change('update', kind === 'broker' ? 'brokerConfig' : kind, wanted.name, details)
+    const locate = (message: string): string => positionOf(wanted, message)
+    return [{ ...wanted, edits, locate, change: { ...update, warnings: edits.flatMap(dataLoss) } }]
+  })
+  await plan.addValidated(items, async (batch, validateOnly) => {
+    const changed = batch.map(({ name: resourceName, edits }) => ({
+      resourceType: CONFIG_RESOURCES[kind].type,
+      resourceName,
+      configs: edits.map(({ name, after }) => ({ name, value: after, configOperation: after === null ? DELETE : SET }))
+    }))
+    const { responses } = await plan.target.send(incrementalAlterConfigsApi, { resources: changed, validateOnly })
+    return inOrder(
+      batch.map(({ name }) => name),
+      responses,
+      ({ resourceName }) => resourceName
+    )
+  })
+}
+
+export async function planGroups(plan: Plan, groups: readonly GroupSpec[], file: string): Promise<void> {
+  const listed = new Set(groups.map(({ name }) => name))
+  const others = plan.options.prune === true ? await configuredGroups(plan.target) : []
+  if (others === null) plan.notes.add('group configs are not pruned: this cluster cannot list them')
+  const unlisted = (others ?? []).filter(name => !listed.has(name))
+  await planConfigs(plan, 'group', [...groups, ...unlisted.map(name => ({ name, at: file, config: new Map() }))])
+}
+
+export async function planBrokerConfig(plan: Plan, config: Settings, { file }: Spec): Promise<void> {
+  const secrets = [...config].filter(([name]) => isSecret(name))
+  for (const [name, { at }] of secrets) {
+    plan.errors.push({ at, message: `${name} is sensitive and cannot be compared; use \`streambus config set\`` })
+  }
+  if (secrets.length === 0) await planConfigs(plan, 'broker', [{ name: '', at: file, config }])
+}

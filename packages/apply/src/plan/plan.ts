@@ -1,0 +1,157 @@
+// A plan: the changes that bring a cluster to the state of a file, and the requests that make them.
+import { check } from '@streambus/client'
+import { DEFAULT_RETRY, isRetriable, retry } from '@streambus/wire-client'
+import type { Located, Problem } from '../spec.ts'
+import type { Target } from '../target.ts'
+
+export interface Change {
+  readonly action: 'create' | 'update' | 'delete'
+  readonly kind: 'topic' | 'group' | 'brokerConfig' | 'user' | 'acl' | 'quota' | 'subject' | 'registry'
+  readonly name: string
+  readonly details: readonly string[]
+  /** Consequences that cannot be undone. */
+  readonly warnings: readonly string[]
+}
+
+export interface Step {
+  readonly changes: readonly Change[]
+  run(): Promise<void>
+}
+
+export interface PlanOptions {
+  /** Deletes what the file's sections do not list. */
+  readonly prune?: boolean
+  /** Lowers higher replication factors to this one, for tests. */
+  readonly replicationFactorMax?: number
+}
+
+/** One resource in a batched request. */
+export interface Item extends Located {
+  /** Null if the request is not known to change anything. */
+  readonly change: Change | null
+  /** The number of metadata records that it causes. Default: 1. */
+  readonly records?: number
+  /** A more exact position for the broker's error message. */
+  readonly locate?: (message: string) => string
+}
+
+interface Result {
+  readonly errorCode: number
+  readonly errorMessage?: string | null
+}
+
+/** Returns one result per item, in the order of the items. */
+type Send<T> = (items: readonly T[], validateOnly: boolean) => Promise<readonly (Result | undefined)[]>
+
+export const TIMEOUT_MS = 30_000
+const ITEMS_PER_REQUEST = 100
+/** Kafka's controller rejects a request that causes more than 10,000 records. */
+const RECORDS_PER_REQUEST = 5_000
+
+export class Plan {
+  readonly target: Target
+  readonly options: PlanOptions
+  /** In the order of execution. */
+  readonly steps: Step[] = []
+  /** What the cluster rejects. */
+  readonly errors: Problem[] = []
+  /** Differences that no request can remove, such as fewer partitions. */
+  readonly conflicts: Problem[] = []
+  /** What is skipped or cannot be checked. */
+  readonly notes = new Set<string>()
+  /** The number of resources and overrides that only pruning would delete. */
+  unlistedCount = 0
+  /** Whether pruning has found anything to delete. */
+  isPruning = false
+
+  constructor(target: Target, options: PlanOptions) {
+    this.target = target
+    this.options = options
+  }
+
+  get changes(): Change[] {
+    return this.steps.flatMap(({ changes }) => changes)
+  }
+
+  /** Returns `unlisted` when pruning, and otherwise only counts it. */
+  pruned<T>(unlisted: readonly T[]): readonly T[] {
+    if (this.options.prune === true) {
+      this.isPruning ||= unlisted.length > 0
+      return unlisted
+    }
+    this.unlistedCount += unlisted.length
+    return []
+  }
+
+  /** Adds requests that the broker can check with `validateOnly`, and checks them. */
+  async addValidated<T extends Item>(items: readonly T[], send: Send<T>): Promise<void> {
+    for (const batch of batches(items)) for (const error of await this.#send(batch, send, true)) this.errors.push(error)
+    this.add(items, send)
+  }
+
+  add<T extends Item>(items: readonly T[], send: Send<T>, itemsMax = ITEMS_PER_REQUEST): void {
+    for (const batch of batches(items, itemsMax)) {
+      const run = async (): Promise<void> => {
+        const [error] = await this.#send(batch, send, false)
+        if (error !== undefined) throw new Error(`${error.at}: ${error.message}`)
+      }
+      this.steps.push({ changes: batch.flatMap(({ change }) => change ?? []), run })
+    }
+  }
+
+  /** Resends the items that fail with a retriable error, for example during a controller failover. */
+  async #send<T extends Item>(items: readonly T[], send: Send<T>, validateOnly: boolean): Promise<Problem[]> {
+    const failed = new Map<T, Error>()
+    let pending = items
+    const attempt = async (): Promise<void> => {
+      const results = await send(pending, validateOnly)
+      for (const [index, item] of pending.entries()) {
+        failed.delete(item)
+        try {
+          check(item.change === null ? 'request' : titleOf(item.change), results[index])
+        } catch (error) {
+          failed.set(item, error as Error)
+        }
+      }
+      pending = pending.filter(item => isRetriable(failed.get(item)))
+      if (pending.length > 0) throw failed.get(pending[0] as T)
+    }
+    const isItemError = (error: unknown): boolean => [...failed.values()].includes(error as Error)
+    await retry(attempt, { clock: this.target.clock, policy: DEFAULT_RETRY, isWorthRetrying: isItemError }).catch(
+      error => {
+        if (!isItemError(error)) throw error
+      }
+    )
+    return [...failed].map(([{ at, locate }, { message }]) => ({ at: locate?.(message) ?? at, message }))
+  }
+}
+
+export function change(action: Change['action'], kind: Change['kind'], name: string, details: string[] = []): Change {
+  return { action, kind, name, details, warnings: [] }
+}
+
+/** `topic orders`. */
+export function titleOf({ kind, name }: Change): string {
+  return name === '' ? kind : `${kind} ${name}`
+}
+
+/** Orders results like their items; brokers may respond in any order. */
+export function inOrder<R>(names: readonly string[], results: readonly R[], nameOf: (result: R) => string | null) {
+  const byName = new Map(results.map(result => [nameOf(result), result]))
+  return names.map(name => byName.get(name))
+}
+
+function batches<T extends Item>(items: readonly T[], itemsMax = ITEMS_PER_REQUEST): T[][] {
+  const all: T[][] = []
+  let records = 0
+  for (const item of items) {
+    const last = all.at(-1)
+    records += item.records ?? 1
+    if (last !== undefined && last.length < itemsMax && records <= RECORDS_PER_REQUEST) last.push(item)
+    else {
+      all.push([item])
+      records = item.records ?? 1
+    }
+  }
+  return all
+}

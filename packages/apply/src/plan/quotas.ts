@@ -1,0 +1,36 @@
+// Plans changes of client quotas.
+import { alterClientQuotasApi } from '@streambus/protocol'
+import { entityKey, readQuotas } from '../read/access.ts'
+import type { QuotaSpec } from '../spec.ts'
+import { change, inOrder, type Plan } from './plan.ts'
+
+export async function planQuotas(plan: Plan, quotas: readonly QuotaSpec[], file: string): Promise<void> {
+  const current = await readQuotas(plan.target)
+  const listed = new Set(quotas.map(({ entity }) => entityKey(entity)))
+  const unlisted = [...current]
+    .filter(([key]) => !listed.has(key))
+    .map(([, { entity }]): QuotaSpec => ({ at: file, entity, limits: new Map() }))
+  const items = [...quotas, ...unlisted].flatMap(({ at, entity, limits }) => {
+    const before = current.get(entityKey(entity))?.limits ?? new Map<string, number>()
+    const ops = [
+      ...[...limits].flatMap(([key, value]) => (before.get(key) === value ? [] : { key, value, remove: false })),
+      ...plan.pruned([...before.keys()].filter(key => !limits.has(key))).map(key => ({ key, value: 0, remove: true }))
+    ]
+    if (ops.length === 0) return []
+    const name = entity
+      .map(({ entityType, entityName }) => (entityName === null ? `each ${entityType}` : `${entityType} ${entityName}`))
+      .join(', ')
+    const details = ops.map(op => `${op.key}: ${before.get(op.key) ?? '(none)'} -> ${op.remove ? '(none)' : op.value}`)
+    const action = before.size === 0 ? 'create' : limits.size === 0 ? 'delete' : 'update'
+    return [{ at, entity, ops, change: change(action, 'quota', name, details) }]
+  })
+  await plan.addValidated(items, async (batch, validateOnly) => {
+    const request = { entries: batch.map(({ entity, ops }) => ({ entity, ops })), validateOnly }
+    const { entries } = await plan.target.send(alterClientQuotasApi, request)
+    return inOrder(
+      batch.map(({ entity }) => entityKey(entity)),
+      entries,
+      ({ entity }) => entityKey(entity)
+    )
+  })
+}

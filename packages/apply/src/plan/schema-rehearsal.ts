@@ -1,0 +1,94 @@
+// Validates schema changes by running them against an in-memory copy of the registry, which has no validateOnly.
+import { RegistryApi, Registry as RegistryCore } from '@streambus/schema-registry'
+import type { SchemaLog, StoredRecord } from '@streambus/schema-registry/log'
+import { find, pathOf, readSubject, referencedSubject, type Subject } from '../read/schemas.ts'
+import type { Problem, RegistryConfig } from '../spec.ts'
+import type { Registry } from '../target.ts'
+import { register, type SchemaStep, type SubjectVersion, withReferencesFirst } from './schema-steps.ts'
+
+interface Original {
+  readonly registry: Registry
+  readonly globalConfig: RegistryConfig
+  /** The subjects that the steps change. */
+  readonly current: ReadonlyMap<string, Subject>
+  /** The versions that the steps register. */
+  readonly added: readonly SubjectVersion[]
+}
+
+export async function rehearse(steps: readonly SchemaStep[], original: Original): Promise<Problem[]> {
+  const copy = await copyOf(original)
+  const problems: Problem[] = []
+  for (const { at, run } of steps) await run(copy).catch(({ message }: Error) => problems.push({ at, message }))
+  return problems
+}
+
+/** Copies the changed subjects, those that they reference, and those that own an id to be imported. */
+async function copyOf({ registry, globalConfig, current, added }: Original): Promise<Registry> {
+  const names = new Set(current.keys())
+  for (const { subject, id, references } of added) {
+    for (const reference of references) names.add(referencedSubject(subject, reference.subject))
+    if (id === undefined) continue
+    const path = `/schemas/ids/${id}/subjects?deleted=true&subject=${encodeURIComponent(subject)}`
+    for (const owner of (await find<string[]>(registry, 'GET', path)) ?? []) names.add(owner)
+  }
+  const copy = emptyRegistry()
+  await copy('PUT', '/config', globalConfig)
+  const versions: SubjectVersion[] = []
+  // The loop also visits the names that it adds.
+  for (const name of names) {
+    const subject = current.get(name) ?? (await readSubject(registry, name))
+    if (Object.keys(subject.config).length > 0) await copy('PUT', pathOf('config', name), subject.config)
+    const context = /^:\.[^:]*:/.exec(name)?.[0]
+    if (context !== undefined) names.add(context)
+    for (const version of subject.versions) {
+      versions.push({ ...version, subject: name })
+      for (const reference of version.references) names.add(referencedSubject(name, reference.subject))
+    }
+  }
+  const ordered = withReferencesFirst(versions)
+  // Another product may have stored a schema that this registry cannot parse; it then takes no part in the checks.
+  for (const version of ordered) await register(copy, version.subject, version).catch(() => {})
+  for (const { subject, version, deleted } of ordered.reverse()) {
+    if (deleted) await copy('DELETE', `${pathOf('subjects', subject)}/versions/${version}`)
+  }
+  for (const name of new Set(added.map(({ subject }) => subject))) {
+    const { json } = await registry('GET', `${pathOf('mode', name)}?defaultToGlobal=true`)
+    const { mode = '' } = json as { readonly mode?: string }
+    if (mode.startsWith('READONLY')) await copy('PUT', pathOf('mode', name), { mode })
+  }
+  return copy
+}
+
+export function emptyRegistry(): Registry {
+  const records: StoredRecord[] = []
+  const log: SchemaLog = {
+    incarnation: 'rehearsal',
+    get endOffset() {
+      return records.length
+    },
+    async read(fromOffset, onRecord) {
+      for (const record of records.slice(fromOffset)) onRecord(record)
+      return records.length
+    },
+    async append(added) {
+      for (const record of added) records.push({ ...record, offset: records.length, timestampMs: 0 })
+    }
+  }
+  const ignore = (): void => {}
+  const probe = { schemaRegistered: ignore, compatibilityChecked: ignore, schemaLookedUp: ignore }
+  const api = new RegistryApi(
+    { registry: new RegistryCore(log, ignore), probe, clusterId: () => '', version: '' },
+    ignore
+  )
+  return inProcessRegistry(request => api.handle(request))
+}
+
+/** Adapts a handler that takes requests without HTTP. */
+export function inProcessRegistry(handle: RegistryApi['handle']): Registry {
+  return async (method, target, body) => {
+    const [path = '', query] = target.split('?')
+    const request = { method, path, query: new URLSearchParams(query), accept: 'application/json' }
+    const { status, text } = await handle({ ...request, body: JSON.stringify(body) ?? '' })
+    return { status, json: text === '' ? null : JSON.parse(text) }
+  }
+}

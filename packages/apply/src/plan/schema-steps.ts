@@ -1,0 +1,52 @@
+// Registers schema versions, with their ids if they have any, in an order that resolves their references.
+import { bodyOf, find, pathOf, referencedSubject } from '../read/schemas.ts'
+import type { Located, SchemaVersion } from '../spec.ts'
+import type { Registry } from '../target.ts'
+import type { Change } from './plan.ts'
+
+/** Takes the registry as a parameter, so that it can run against a copy first. */
+export interface SchemaStep extends Located {
+  readonly change: Change | null
+  run(registry: Registry): Promise<void>
+}
+
+export type SubjectVersion = SchemaVersion & { readonly subject: string }
+
+/** A version with an id needs IMPORT mode, which lasts only for this request. */
+export async function register(registry: Registry, subject: string, wanted: SchemaVersion): Promise<void> {
+  const { id, version, schemaType, schema, references, metadata, ruleSet } = wanted
+  const body = { id, version, schemaType, schema, references, metadata, ruleSet }
+  const post = async (): Promise<void> =>
+    void bodyOf(await registry('POST', `${pathOf('subjects', subject)}/versions`, body))
+  if (id === undefined) return post()
+  const path = pathOf('mode', subject)
+  const { mode } = (await find<{ mode: string }>(registry, 'GET', path)) ?? {}
+  // Without `force`, entering IMPORT mode requires an empty subject and purges its soft-deleted versions.
+  bodyOf(await registry('PUT', `${path}?force=true`, { mode: 'IMPORT' }))
+  try {
+    await post()
+  } finally {
+    // An IMPORT mode that was already set belongs to a concurrent or interrupted apply.
+    if (mode === undefined || mode === 'IMPORT') await find(registry, 'DELETE', path)
+    else bodyOf(await registry('PUT', path, { mode }))
+  }
+}
+
+/** Keeps the order, except that referenced versions move forward, with the earlier versions of their subject. */
+export function withReferencesFirst<T extends SubjectVersion>(versions: readonly T[]): T[] {
+  const pending = Map.groupBy(versions, ({ subject }) => subject)
+  const ordered: T[] = []
+  const emit = (subject: string, isDue: (next: T) => boolean): void => {
+    const queue = pending.get(subject) ?? []
+    while (queue[0] !== undefined && isDue(queue[0])) {
+      const next = queue.shift() as T
+      for (const reference of next.references) {
+        const other = referencedSubject(subject, reference.subject)
+        if (other !== subject) emit(other, ({ version = 0 }) => version <= reference.version)
+      }
+      ordered.push(next)
+    }
+  }
+  for (const each of versions) emit(each.subject, () => pending.get(each.subject)?.includes(each) === true)
+  return ordered
+}

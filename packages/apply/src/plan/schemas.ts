@@ -1,0 +1,153 @@
+// Plans changes in the schema registry.
+import { isDeepStrictEqual } from 'node:util'
+import {
+  bodyOf,
+  find,
+  listSubjects,
+  pathOf,
+  readRegistryConfig,
+  readSubject,
+  referencedSubject,
+  type StoredVersion,
+  type Subject
+} from '../read/schemas.ts'
+import type { Located, Problem, RegistryConfig, SchemasSpec, SchemaVersion, SubjectSpec } from '../spec.ts'
+import type { Registry } from '../target.ts'
+import { type Change, change, type Plan } from './plan.ts'
+import { emptyRegistry, rehearse } from './schema-rehearsal.ts'
+import { register, type SchemaStep, withReferencesFirst } from './schema-steps.ts'
+
+type Missing = SchemaVersion & Located & { readonly subject: string }
+
+type SchemaPlan = Pick<Plan, 'steps' | 'errors' | 'conflicts' | 'notes' | 'pruned'>
+
+/** What an empty registry would reject. */
+export async function schemaErrorsOffline(schemas: SchemasSpec): Promise<Problem[]> {
+  const errors: Problem[] = []
+  await planSchemas({ steps: [], errors, conflicts: [], notes: new Set(), pruned: () => [] }, schemas, emptyRegistry())
+  return errors
+}
+
+export async function planSchemas(plan: SchemaPlan, schemas: SchemasSpec, registry: Registry | null): Promise<void> {
+  const { at, subjects = [] } = schemas
+  if (registry === null) {
+    if (subjects.length === 0) plan.notes.add('the schema settings are skipped: no schema registry is known')
+    else plan.errors.push({ at, message: 'no schema registry is known; name one with --schema-registry URL' })
+    return
+  }
+  const globalConfig = await readRegistryConfig(registry, '')
+  const steps = configSteps({ name: '', at, config: schemas.config }, globalConfig)
+  const current = new Map<string, Subject>()
+  let missing: Missing[] = []
+  const deletions: SchemaStep[] = []
+  for (const subject of subjects) {
+    const found = await readSubject(registry, subject.name)
+    current.set(subject.name, found)
+    steps.push(...configSteps(subject, found.config))
+    const differences = await compareVersions(plan, registry, subject, found)
+    missing = missing.concat(differences.missing)
+    deletions.push(...differences.deletions)
+  }
+  // Imports come first, so that the registry does not assign their ids to other schemas.
+  missing.sort((a, b) => (a.id ?? Number.MAX_VALUE) - (b.id ?? Number.MAX_VALUE))
+  const ordered = withReferencesFirst(missing)
+  const registrations = ordered.map(version => {
+    const { subject, schemaType, id } = version
+    const detail = id === undefined ? `new ${schemaType} version` : `version ${version.version}, id ${id}`
+    const action = current.get(subject)?.versions.length === 0 ? 'create' : 'update'
+    const registration = change(action, 'subject', subject, [version.deleted ? `${detail}, soft-deleted` : detail])
+    return { at: version.at, change: registration, run: (to: Registry) => register(to, subject, version) }
+  })
+  // A version must be live while its referrers are registered.
+  const tombstones = ordered.filter(({ deleted }) => deleted).map(each => softDelete(each.subject, each, null))
+  const pruned = schemas.subjects === undefined ? [] : await pruneSteps(plan, registry, current, at)
+  const all = [...steps, ...registrations, ...tombstones.reverse(), ...deletions.reverse(), ...pruned]
+  if (all.length === 0) return
+  for (const error of await rehearse(all, { registry, globalConfig, current, added: ordered })) plan.errors.push(error)
+  for (const step of all) {
+    const run = (): Promise<void> =>
+      step.run(registry).catch((error: Error) => Promise.reject(new Error(`${step.at}: ${error.message}`)))
+    plan.steps.push({ changes: step.change === null ? [] : [step.change], run })
+  }
+}
+
+function configSteps({ name, at, config }: Omit<SubjectSpec, 'versions'>, current: RegistryConfig): SchemaStep[] {
+  const text = (value: unknown): string => (typeof value === 'string' ? value : (JSON.stringify(value) ?? '(default)'))
+  const details = Object.entries(config)
+    .filter(([key, value]) => !isDeepStrictEqual(current[key], value))
+    .map(([key, value]) => `${key}: ${text(current[key])} -> ${text(value)}`)
+  if (details.length === 0) return []
+  const run = async (to: Registry): Promise<void> => void bodyOf(await to('PUT', pathOf('config', name), config))
+  return [{ at, change: change('update', name === '' ? 'registry' : 'subject', name, details), run }]
+}
+
+async function compareVersions(plan: SchemaPlan, registry: Registry, { name, versions }: SubjectSpec, found: Subject) {
+  const missing: Missing[] = []
+  const deletions: SchemaStep[] = []
+  const byNumber = new Map<number | undefined, StoredVersion>(found.versions.map(each => [each.version, each]))
+  for (const wanted of versions) {
+    const { at, version, id } = wanted
+    const stored = id === undefined ? await lookUp(registry, name, wanted, found) : byNumber.get(version)
+    if (stored === undefined) missing.push({ ...wanted, subject: name })
+    else if (id !== undefined && stored.id !== id) {
+      plan.conflicts.push({ at, message: `version ${version} of subject ${name} has id ${stored.id}, not ${id}` })
+    } else if (
+      id !== undefined &&
+      (await lookUp(registry, name, wanted, { ...found, versions: [stored] }))?.id !== id
+    ) {
+      plan.conflicts.push({ at, message: `version ${version} of subject ${name} is another schema; add a new version` })
+    } else if (stored.deleted && !wanted.deleted) missing.push({ ...wanted, subject: name })
+    else if (wanted.deleted && !stored.deleted && plan.pruned([stored]).length > 0) {
+      deletions.push(softDelete(name, wanted, change('delete', 'subject', name, [`only version ${version}`])))
+    }
+  }
+  return { missing, deletions }
+}
+
+/** The version with this schema, preferably a live one. Only the registry can tell whether two spellings are equal. */
+async function lookUp(registry: Registry, subject: string, wanted: SchemaVersion, { versions }: Subject) {
+  if (versions.length === 0) return undefined
+  const contentOf = ({ schemaType, schema, references, metadata, ruleSet }: SchemaVersion) => {
+    return { schemaType, schema, references, metadata, ruleSet }
+  }
+  const content = contentOf(wanted)
+  let same = versions.filter(each => isDeepStrictEqual(contentOf(each), content))
+  if (same.length === 0) {
+    const { status, json } = await registry('POST', `${pathOf('subjects', subject)}?deleted=true`, content)
+    // An invalid schema, or one whose references are not registered yet, is not stored either.
+    const id = status === 404 || status === 422 ? null : bodyOf<StoredVersion>({ status, json }).id
+    same = versions.filter(each => each.id === id)
+  }
+  return same.find(({ deleted }) => !deleted) ?? same[0]
+}
+
+function softDelete(subject: string, { at, version }: SchemaVersion & Located, deletion: Change | null): SchemaStep {
+  const path = `${pathOf('subjects', subject)}/versions/${version}`
+  return { at, change: deletion, run: async to => void (await find(to, 'DELETE', path)) }
+}
+
+/** Soft-deletes unlisted subjects, referrers first. Adds them to `current`. */
+async function pruneSteps(plan: SchemaPlan, registry: Registry, current: Map<string, Subject>, at: string) {
+  const live = await listSubjects(registry, { deleted: false })
+  const unlisted = plan.pruned(live.filter(name => !current.has(name)))
+  for (const name of unlisted) current.set(name, await readSubject(registry, name))
+  const referenced = new Set<string>()
+  const order: string[] = []
+  const visit = (name: string): void => {
+    if (referenced.has(name)) return
+    referenced.add(name)
+    for (const { references } of current.get(name)?.versions ?? []) {
+      for (const { subject } of references) visit(referencedSubject(name, subject))
+    }
+    order.push(name)
+  }
+  for (const name of unlisted) visit(name)
+  const isUnlisted = new Set(unlisted)
+  return order
+    .filter(name => isUnlisted.has(name))
+    .reverse()
+    .map((name): SchemaStep => {
+      const run = async (to: Registry): Promise<void> => void (await find(to, 'DELETE', pathOf('subjects', name)))
+      return { at, change: change('delete', 'subject', name, ['soft delete: its schemas stay readable by id']), run }
+    })
+}

@@ -1,0 +1,132 @@
+// Plans the creation, growth, configuration and deletion of topics.
+import { OPERATION_CODES } from '@streambus/broker/access-rules'
+import { createPartitionsApi, createTopicsApi, deleteTopicsApi, Errors, ZERO_UUID } from '@streambus/protocol'
+import { type Configs, configsOf } from '../read/configs.ts'
+import type { Topic } from '../read/topics.ts'
+import type { TopicSpec } from '../spec.ts'
+import { type Edit, editsOf, planConfigs, positionOf } from './configs.ts'
+import { change, inOrder, type Plan, TIMEOUT_MS } from './plan.ts'
+
+/** Leaves the choice to the broker (KIP-464). */
+const BROKER_DEFAULT = -1
+const SUCCESS = { errorCode: 0 }
+
+export async function planTopics(
+  plan: Plan,
+  listed: readonly TopicSpec[],
+  current: ReadonlyMap<string, Topic>
+): Promise<void> {
+  const { replicationFactorMax = Infinity } = plan.options
+  const topics = listed.map(topic => {
+    const { replicationFactor } = topic
+    return { ...topic, replicationFactor: replicationFactor && Math.min(replicationFactor, replicationFactorMax) }
+  })
+  const existing = topics.filter(({ name }) => current.has(name))
+  await planCreations(
+    plan,
+    topics.filter(({ name }) => !current.has(name))
+  )
+  await planPartitions(plan, existing, current)
+  await planConfigs(plan, 'topic', existing)
+}
+
+async function planCreations(plan: Plan, topics: readonly TopicSpec[]): Promise<void> {
+  // The default of min.insync.replicas can depend on the replication factor.
+  const defaults = new Map<number | undefined, Configs>()
+  const items = []
+  for (const topic of topics) {
+    const { name, partitions, replicationFactor } = topic
+    const inherited = defaults.get(replicationFactor) ?? (await defaultsOf(plan, topic))
+    defaults.set(replicationFactor, inherited)
+    const edits = editsOf(plan, topic, inherited)
+    const details = [
+      `partitions: ${partitions ?? '(default)'}, replication factor: ${replicationFactor ?? '(default)'}`,
+      ...edits.map(edit => `${edit.name}: ${edit.after}`)
+    ]
+    const records = 1 + (partitions ?? 1) + edits.length
+    const locate = (message: string): string => positionOf(topic, message)
+    items.push({ ...topic, edits, records, locate, change: change('create', 'topic', name, details) })
+  }
+  await plan.addValidated(items, async (batch, validateOnly) => {
+    const request = { topics: batch.map(item => creationOf(item, item.edits)), timeoutMs: TIMEOUT_MS, validateOnly }
+    const { topics: results } = await plan.target.send(createTopicsApi, request)
+    // A retried request or another broker that applies the same file may have created the topic.
+    return inOrder(
+      batch.map(({ name }) => name),
+      results,
+      ({ name }) => name
+    ).map(result => (result?.errorCode === Errors.TOPIC_ALREADY_EXISTS.code ? SUCCESS : result))
+  })
+}
+
+/** The config that the topic would inherit; empty if the broker does not return it. */
+async function defaultsOf(plan: Plan, topic: TopicSpec): Promise<Configs> {
+  const request = { topics: [creationOf({ ...topic, partitions: 1 }, [])], timeoutMs: TIMEOUT_MS, validateOnly: true }
+  const [result] = (await plan.target.send(createTopicsApi, request)).topics
+  const configs = configsOf('topic', result?.configs ?? [])
+  return new Map([...configs].map(([name, value]) => [name, { ...value, isOwn: false }]))
+}
+
+function creationOf({ name, partitions, replicationFactor }: TopicSpec, edits: readonly Edit[]) {
+  return {
+    name,
+    numPartitions: partitions ?? BROKER_DEFAULT,
+    replicationFactor: replicationFactor ?? BROKER_DEFAULT,
+    assignments: [],
+    configs: edits.map(edit => ({ name: edit.name, value: edit.after }))
+  }
+}
+
+async function planPartitions(plan: Plan, topics: readonly TopicSpec[], current: ReadonlyMap<string, Topic>) {
+  const items = topics.flatMap(({ name, at, partitions, replicationFactor }) => {
+    const found = current.get(name) as Topic
+    const count = partitions ?? found.partitions
+    if (replicationFactor !== undefined && replicationFactor !== found.replicationFactor) {
+      const difference = `has replication factor ${found.replicationFactor}, not ${replicationFactor}`
+      plan.conflicts.push({ at, message: `topic ${name} ${difference}; change it with \`streambus cluster reassign\`` })
+    }
+    if (count < found.partitions) {
+      const message = `topic ${name} has ${found.partitions} partitions, not ${count}; partitions cannot be removed`
+      plan.conflicts.push({ at, message })
+    }
+    if (count <= found.partitions) return []
+    const update = change('update', 'topic', name, [`partitions: ${found.partitions} -> ${count}`])
+    const warnings = ['existing keys will map to other partitions']
+    return [{ name, at, count, records: count - found.partitions, change: { ...update, warnings } }]
+  })
+  await plan.addValidated(items, async (batch, validateOnly) => {
+    const grown = batch.map(({ name, count }) => ({ name, count, assignments: null }))
+    const request = { topics: grown, timeoutMs: TIMEOUT_MS, validateOnly }
+    const { results } = await plan.target.send(createPartitionsApi, request)
+    return inOrder(
+      batch.map(({ name }) => name),
+      results,
+      ({ name }) => name
+    )
+  })
+}
+
+/** Never deletes topics that begin with `__` or `_confluent`, which belong to the broker or its tools. */
+export function planTopicDeletions(plan: Plan, unlisted: readonly Topic[], at: string): void {
+  const items = plan.pruned(unlisted.filter(({ name }) => !/^_(_|confluent)/.test(name))).map(topic => {
+    const { name, authorizedOperations } = topic
+    // DeleteTopics has no validateOnly.
+    if (!isAuthorized(authorizedOperations, 'DELETE'))
+      plan.errors.push({ at, message: `not authorized to delete topic ${name}` })
+    return { name, at, change: { ...change('delete', 'topic', name), warnings: ['all its records are deleted'] } }
+  })
+  plan.add(items, async batch => {
+    const topics = batch.map(({ name }) => ({ name, topicId: ZERO_UUID }))
+    const { responses } = await plan.target.send(deleteTopicsApi, { topics, timeoutMs: TIMEOUT_MS })
+    return inOrder(
+      batch.map(({ name }) => name),
+      responses,
+      ({ name }) => name
+    ).map(result => (result?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION.code ? SUCCESS : result))
+  })
+}
+
+/** A negative bit field means that the broker did not report the operations. */
+export function isAuthorized(operations: number, operation: keyof typeof OPERATION_CODES): boolean {
+  return operations < 0 || (operations & (1 << OPERATION_CODES[operation])) !== 0
+}

@@ -1,0 +1,81 @@
+// Plans changes of SCRAM users. Passwords never appear in a plan.
+import { SCRAM_MECHANISMS, scramUpsertion } from '@streambus/client'
+import { alterUserScramCredentialsApi } from '@streambus/protocol'
+import type { ScramName } from '@streambus/wire-client'
+import { readUsers } from '../read/access.ts'
+import type { UserSpec } from '../spec.ts'
+import { type Change, change, type Item, inOrder, type Plan } from './plan.ts'
+
+interface UserItem extends Item {
+  readonly name: string
+  readonly mechanisms: readonly ScramName[]
+  /** Undefined deletes the credentials. */
+  readonly password: string | undefined
+}
+
+export async function planUsers(plan: Plan, users: readonly UserSpec[], file: string): Promise<void> {
+  const current = await readUsers(plan.target)
+  const upserts: UserItem[] = []
+  for (const user of users) {
+    const found = await changeOf(plan, user, current.get(user.name) ?? [])
+    if (found !== 'none') upserts.push({ ...user, change: found })
+  }
+  plan.add(upserts, batch => alter(plan, batch))
+
+  const listed = new Map(users.map(({ name, mechanisms }) => [name, mechanisms]))
+  const unlisted = [...current].flatMap(([name, stored]): UserItem[] => {
+    const mechanisms = stored.filter(mechanism => listed.get(name)?.includes(mechanism) !== true)
+    const deletion = change('delete', 'user', name, listed.has(name) ? [`only ${mechanisms.join(', ')}`] : [])
+    return mechanisms.length === 0 ? [] : [{ name, mechanisms, password: undefined, at: file, change: deletion }]
+  })
+  const deletions = plan.pruned(unlisted).filter(({ name }) => {
+    const isCaller = `User:${name}` === plan.target.principal
+    if (isCaller) plan.notes.add(`user ${name} is not pruned, because you are connected as that user`)
+    return !isCaller
+  })
+  plan.add(deletions, batch => alter(plan, batch))
+}
+
+/** Null: the password cannot be compared, so it is set without counting as a change. */
+async function changeOf(plan: Plan, user: UserSpec, stored: readonly ScramName[]): Promise<Change | null | 'none'> {
+  const { name, password, mechanisms } = user
+  const missing = mechanisms.filter(mechanism => !stored.includes(mechanism))
+  if (password === undefined) {
+    if (stored.length === 0) plan.notes.add(`user ${name} is not created: the file gives no password`)
+    return 'none'
+  }
+  if (missing.length > 0) return change(stored.length === 0 ? 'create' : 'update', 'user', name, [missing.join(', ')])
+  let isVerified = false
+  for (const mechanism of mechanisms) {
+    const matches = await plan.target.hasPassword(name, mechanism, password)
+    if (matches === false) return change('update', 'user', name, ['password'])
+    isVerified ||= matches === true
+  }
+  if (isVerified) return 'none'
+  plan.notes.add('passwords cannot be compared on a listener without SCRAM, so every apply sets them again')
+  return null
+}
+
+/** One request per mechanism, because Apache Kafka accepts one change per user and request. */
+async function alter({ target }: Plan, users: readonly UserItem[]) {
+  const failed: { readonly user: string; readonly errorCode: number }[] = []
+  for (const [code, mechanism] of SCRAM_MECHANISMS) {
+    const affected = users.filter(({ mechanisms }) => mechanisms.includes(mechanism))
+    if (affected.length === 0) continue
+    const deletions = affected.flatMap(({ name, password }) =>
+      password === undefined ? { name, mechanism: code } : []
+    )
+    const upsertions = await Promise.all(
+      affected.flatMap(({ name, password }) =>
+        password === undefined ? [] : scramUpsertion(name, mechanism, password)
+      )
+    )
+    const { results } = await target.send(alterUserScramCredentialsApi, { deletions, upsertions })
+    failed.push(...results.filter(({ errorCode }) => errorCode !== 0))
+  }
+  return inOrder(
+    users.map(({ name }) => name),
+    failed,
+    ({ user }) => user
+  ).map(result => result ?? { errorCode: 0 })
+}

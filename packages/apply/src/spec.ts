@@ -1,0 +1,114 @@
+// The resources that a file declares, and the errors that point into the file.
+import type { AclRule } from '@streambus/broker/access-rules'
+import type { ScramName } from '@streambus/wire-client'
+
+/** `at` is FILE:LINE:COLUMN. */
+export interface Located {
+  readonly at: string
+}
+
+export interface Setting extends Located {
+  readonly value: string
+}
+
+export type Settings = ReadonlyMap<string, Setting>
+
+export interface TopicSpec extends Located {
+  readonly name: string
+  readonly partitions: number | undefined
+  readonly replicationFactor: number | undefined
+  /** Topic-level overrides. */
+  readonly config: Settings
+  /** Effective values, which become overrides only where the cluster's default differs. */
+  readonly defaults: Settings
+}
+
+export interface GroupSpec extends Located {
+  readonly name: string
+  readonly config: Settings
+}
+
+export interface UserSpec extends Located {
+  readonly name: string
+  readonly mechanisms: readonly ScramName[]
+  readonly password: string | undefined
+}
+
+export interface AclSpec extends Located {
+  readonly rule: AclRule
+}
+
+/** A null name is the default entity of its type. */
+export type QuotaEntity = readonly { readonly entityType: string; readonly entityName: string | null }[]
+
+export interface QuotaSpec extends Located {
+  readonly entity: QuotaEntity
+  readonly limits: ReadonlyMap<string, number>
+}
+
+export interface SchemaReference {
+  readonly name: string
+  readonly subject: string
+  readonly version: number
+}
+
+/** In the form of the registry's REST API. */
+export interface SchemaVersion {
+  readonly version?: number | undefined
+  readonly id?: number | undefined
+  readonly schemaType: string
+  readonly schema: string
+  readonly references: readonly SchemaReference[]
+  readonly metadata?: object | undefined
+  readonly ruleSet?: object | undefined
+  readonly deleted: boolean
+}
+
+/** The body of `PUT /config`. */
+export type RegistryConfig = Readonly<Record<string, unknown>>
+
+export interface SubjectSpec extends Located {
+  readonly name: string
+  readonly config: RegistryConfig
+  readonly versions: readonly (SchemaVersion & Located)[]
+}
+
+export interface SchemasSpec extends Located {
+  readonly config: RegistryConfig
+  readonly subjects: readonly SubjectSpec[] | undefined
+}
+
+/** A section that the file omits is undefined: it is neither read nor pruned. */
+export interface Spec {
+  readonly file: string
+  readonly brokerConfig: Settings | undefined
+  readonly topics: readonly TopicSpec[] | undefined
+  readonly groups: readonly GroupSpec[] | undefined
+  readonly users: readonly UserSpec[] | undefined
+  readonly acls: readonly AclSpec[] | undefined
+  readonly quotas: readonly QuotaSpec[] | undefined
+  readonly schemas: SchemasSpec | undefined
+}
+
+export interface Problem extends Located {
+  readonly message: string
+}
+
+const PROBLEMS_SHOWN = 20
+
+export function problemText({ at, message }: Problem): string {
+  return `${at}: ${message}`
+}
+
+/** The file is invalid, or the cluster rejects it. Nothing was changed. */
+export class SpecError extends Error {
+  override readonly name = 'SpecError'
+  readonly problems: readonly Problem[]
+
+  constructor(problems: readonly Problem[]) {
+    const lines = [...new Set(problems.map(problemText))]
+    const rest = lines.length > PROBLEMS_SHOWN ? [`and ${lines.length - PROBLEMS_SHOWN} more errors`] : []
+    super([...lines.slice(0, PROBLEMS_SHOWN), ...rest].join('\n'))
+    this.problems = problems
+  }
+}

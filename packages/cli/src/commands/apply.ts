@@ -1,0 +1,65 @@
+// `streambus apply`: shows the plan for a resource file and applies it.
+import { buffer } from 'node:stream/consumers'
+import { applyPlan, changeLines, loadSpec, type Plan, planChanges, problemText, summaryOf } from '@streambus/apply'
+import { type TargetOptions, targetOf } from '../apply/target.ts'
+import { confirm } from '../confirm.ts'
+import { withController } from '../controller.ts'
+import { ExitCode } from '../exit-codes.ts'
+import type { Call, Io } from '../io.ts'
+import { printable } from '../output/format.ts'
+import { printJson } from '../output/table.ts'
+
+export interface ApplyOptions extends TargetOptions {
+  readonly file: string
+  readonly dryRun?: boolean
+  readonly prune?: boolean
+  readonly yes?: boolean
+}
+
+const PROGRESS_INTERVAL_MS = 500
+
+export async function apply(call: Call<ApplyOptions>): Promise<number> {
+  const { io, options } = call
+  const spec = options.file === '-' ? loadSpec('stdin', io.env, await buffer(io.stdin)) : loadSpec(options.file, io.env)
+  return withController(call, async cluster => {
+    const plan = await planChanges(spec, await targetOf(call, cluster), { prune: options.prune === true })
+    const { changes, unlistedCount } = plan
+    const errors = [...plan.conflicts, ...plan.errors]
+    const finish = (applied: boolean, exitCode: number): number => {
+      if (options.json) printJson(io.stdout, { changes, errors, notes: [...plan.notes], unlistedCount, applied })
+      return exitCode
+    }
+    if (!options.json) printPlan(io, plan)
+    if (errors.length > 0) {
+      for (const line of new Set(errors.map(problemText))) io.stderr.line(printable(line))
+      io.stderr.line('nothing was changed')
+      return finish(false, ExitCode.failure)
+    }
+    if (options.dryRun) return finish(false, ExitCode.ok)
+    const question = `Apply this plan (${summaryOf(changes)})? Deletions cannot be undone.`
+    if (plan.isPruning && options.yes !== true && !(await confirm(io, question))) {
+      io.stderr.line('nothing was changed')
+      return finish(false, ExitCode.failure)
+    }
+    await applyPlan(plan, progressTo(io))
+    return finish(true, ExitCode.ok)
+  })
+}
+
+function printPlan({ stdout, stderr }: Io, { changes, notes, unlistedCount, errors, conflicts }: Plan): void {
+  for (const line of changes.flatMap(changeLines)) stdout.line(printable(line))
+  if (changes.length > 0) stdout.line(`plan: ${summaryOf(changes)}`)
+  else if (errors.length + conflicts.length === 0) stdout.line('no changes')
+  for (const note of notes) stderr.line(`note: ${printable(note)}`)
+  if (unlistedCount > 0) stderr.line(`note: resources and settings that only --prune would delete: ${unlistedCount}`)
+}
+
+/** Prints the first and the last step, and at most two lines per second between them. */
+function progressTo({ stderr, clock }: Io): (done: number, total: number) => void {
+  let printedMs = -Infinity
+  return (done, total) => {
+    if (done < total && clock.monotonicMs() - printedMs < PROGRESS_INTERVAL_MS) return
+    printedMs = clock.monotonicMs()
+    stderr.line(`applied ${done} of ${total} changes`)
+  }
+}
