@@ -19,7 +19,8 @@ const BROKERS = new Map([
 async function fetched(
   partitions: Partial<FetchDependencies['partitions']>,
   rackId: string,
-  maxWaitMs = 0
+  maxWaitMs = 0,
+  { replicaId = -1, isAllowed = true } = {}
 ): Promise<Input<FetchResponse>['responses'][number]['partitions'][number] | undefined> {
   const clock = new ManualClock()
   const handler = fetchHandler({
@@ -43,7 +44,7 @@ async function fetched(
   }
   const request: FetchRequest = {
     clusterId: null,
-    replicaId: -1,
+    replicaId,
     replicaState: { replicaId: -1, replicaEpoch: -1 },
     maxWaitMs,
     minBytes: 1,
@@ -59,7 +60,7 @@ async function fetched(
     apiVersion: 12,
     bytesAtOnce: Number.POSITIVE_INFINITY,
     fetchBytesMax: Number.POSITIVE_INFINITY,
-    access: { isAllowed: () => true },
+    access: { isAllowed: () => isAllowed },
     holdBack() {},
     unpark() {},
     afterWrite() {}
@@ -93,4 +94,9 @@ test('a follower serves what is committed, to who asks for the nearest replica o
   expect((await fetched(partitions, ''))?.errorCode).toBe(Errors.NOT_LEADER_OR_FOLLOWER.code)
   copy.end('NOT_LEADER_OR_FOLLOWER')
   expect((await fetched(partitions, 'b'))?.errorCode).toBe(Errors.NOT_LEADER_OR_FOLLOWER.code)
+})
+
+test('a debugging fetch needs READ on the topic', async () => {
+  const response = await fetched({}, '', 0, { replicaId: -2, isAllowed: false })
+  expect(response?.errorCode).toBe(Errors.TOPIC_AUTHORIZATION_FAILED.code)
 })

@@ -47,6 +47,16 @@ describe("Apache Kafka's log directory", () => {
     expect(damage(await verify(disk)).map(({ code }) => code)).toEqual(['bad-checkpoint', 'bad-crc'])
   })
 
+  it('reports a missing segment, but only warns of later gaps, which a follower may have copied', async () => {
+    const disk = kafkaDirectory()
+    // Kafka has no seal in them that records a segment's end.
+    for (const name of names(disk, '.txnindex')) disk.unlink(`${DIRECTORY}/${name}`)
+    const segments = names(disk, '.log').toSorted()
+    for (const index of [1, 3]) disk.unlink(`${DIRECTORY}/${segments[index]}`)
+    const gaps = (await verify(disk)).findings.filter(({ code }) => code === 'offset-gap')
+    expect(gaps.map(({ severity }) => severity)).toEqual(['damage', 'warning'])
+  })
+
   it.each([
     ['meta.properties', META],
     ['meta.properties', `${JAVA_COMMENT}checksum=00000000\n${META}`],
