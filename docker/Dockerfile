@@ -40,18 +40,33 @@ COPY --from=dependencies /opt/streambus/node_modules node_modules
 COPY --from=program /opt/streambus/dist dist
 COPY docs/runbooks docs/runbooks
 COPY --chmod=0755 docker/entrypoint.sh /usr/local/bin/streambus-entrypoint
-# Root owns the program. The broker runs as `node` (1000) and writes only to /data and /tmp. The second link keeps the
-# old health check path working for existing Compose files.
+# Root owns the program. The broker runs as `node` (1000) and writes only to its data and /tmp. The second link keeps
+# the old health check path working for existing Compose files.
 RUN ln -s /opt/streambus/dist/cli/bin/streambus.js /usr/local/bin/streambus \
  && mkdir -p packages/cli/src \
- && ln -s /opt/streambus/dist/cli/src/container.js packages/cli/src/container.ts \
- && mkdir /data \
- && chown node:node /data
+ && ln -s /opt/streambus/dist/cli/src/container.js packages/cli/src/container.ts
+
+# What Compose files expect of the Apache, Confluent and Bitnami images of Kafka: the programs of their health checks,
+# their start scripts, and their data paths. A new volume inherits the owner and mode of its path, and Bitnami's user,
+# 1001, is in group 0.
+COPY --chmod=0755 docker/kafka-script.sh /usr/local/bin/kafka-script
+RUN mkdir -p /opt/kafka/bin /opt/bitnami/kafka/bin /opt/bitnami/scripts/kafka /etc/confluent/docker /etc/kafka/docker \
+ && for name in kafka-topics kafka-broker-api-versions kafka-cluster kafka-metadata-quorum; do \
+      for link in /usr/local/bin/$name /usr/local/bin/$name.sh /opt/kafka/bin/$name.sh /opt/bitnami/kafka/bin/$name.sh; do \
+        ln -s /usr/local/bin/kafka-script $link || exit; \
+      done; \
+    done \
+ && for name in cub nc; do ln -s kafka-script /usr/local/bin/$name || exit; done \
+ && for link in /etc/confluent/docker/run /etc/kafka/docker/run /opt/bitnami/scripts/kafka/run.sh; do \
+      ln -s /usr/local/bin/kafka-script $link || exit; \
+    done \
+ && install -d -o node -g root -m 0775 /data /var/lib/kafka/data /bitnami/kafka/data
 
 # Every setting has an environment variable: log.retention.ms is STREAMBUS_LOG_RETENTION_MS. The image's defaults are in
 # a file, so that a mounted file (STREAMBUS_CONFIG) overrides them and a variable overrides both.
 COPY docker/defaults.yaml docker/defaults.yaml
 ENV NODE_ENV=production \
+    STREAMBUS_KAFKA_VARIABLES=true \
     STREAMBUS_DEFAULTS=/opt/streambus/docker/defaults.yaml
 
 VOLUME /data

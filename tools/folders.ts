@@ -26,6 +26,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'packages/broker/src/cluster': 'Inter-broker RPC and cluster membership; a single broker is a cluster of one',
   'packages/broker/src/log-dirs/cleaner': 'Schedules compaction and runs it in a worker thread',
   'packages/broker/src/config': 'Parses, validates and describes settings',
+  'packages/broker/src/config/kafka-image': 'Reads the variables and files of the Apache, Confluent and Bitnami images',
   'packages/broker/src/config/settings': 'Every setting, by subject',
   'packages/broker/src/controller':
     'The metadata quorum and the controller: topics, elections, ISR changes, reassignments',

@@ -81,13 +81,16 @@ export class ContainerRoot {
    */
   enter(command: readonly string[], options: EnterOptions): readonly string[] {
     const { environment = new Map<string, string>(), workingDirectory = '/', user = null, mounts = new Map() } = options
-    const isolation = ['--mount', '--pid', '--fork', '--kill-child', ...(options.hasNetwork === true ? [] : ['--net'])]
+    const network = options.network === undefined ? [] : ['nsenter', `--net=${options.network}`]
+    const hasNetwork = options.hasNetwork === true || network.length > 0
+    const isolation = ['--mount', '--pid', '--fork', '--kill-child', ...(hasNetwork ? [] : ['--net'])]
     const variables = [...environment].map(([name, value]) => `${name}=${value}`)
     const drop = ['--clear-groups', '--bounding-set=-all', '--inh-caps=-all', '--no-new-privs']
-    const become = user === null ? [] : ['setpriv', `--reuid=${user}`, `--regid=${user}`, ...drop, '--']
+    const become =
+      user === null ? [] : ['setpriv', `--reuid=${user}`, `--regid=${options.group ?? user}`, ...drop, '--']
     const inside = ['sh', '-c', 'cd "$0" && exec "$@"', workingDirectory, ...command]
     const chroot = ['chroot', this.folder, 'env', '-i', ...variables, ...become, ...inside]
-    return ['unshare', ...isolation, 'sh', '-c', this.#mountScript(options, mounts), 'sh', ...chroot]
+    return [...network, 'unshare', ...isolation, 'sh', '-c', this.#mountScript(options, mounts), 'sh', ...chroot]
   }
 
   #mountScript(options: EnterOptions, mounts: ReadonlyMap<string, string>): string {
@@ -120,11 +123,15 @@ export interface EnterOptions {
   readonly workingDirectory?: string
   /** Null: root. A number: that user, without any capability. */
   readonly user?: number | null
+  /** Default: the same number as `user`. */
+  readonly group?: number
   /** Folders of the machine by where they appear inside; empty: a fresh tmpfs. */
   readonly mounts?: ReadonlyMap<string, string>
   readonly isReadOnly?: boolean
   /** The machine's network instead of none. */
   readonly hasNetwork?: boolean
+  /** The path of a network namespace to join. */
+  readonly network?: string
 }
 
 function npmFolder(): string {

@@ -9,11 +9,16 @@ const PROGRAM = '/opt/streambus/'
 
 export function imageConfig(
   image: { readonly stages: readonly Stage[] },
-  environment: Readonly<Record<string, string>> = {}
+  environment: Readonly<Record<string, string>> = {},
+  mounted: Readonly<Record<string, string>> = {}
 ): Promise<Config> {
   return startConfig({
     environment: { ...Object.fromEntries(imageEnvironment(image)), ...environment },
-    // COPY keeps the places of files.
-    readFile: path => fs.readFileSync(inRepository(path.replace(PROGRAM, '')))
+    readFile(path) {
+      // COPY keeps the places of files.
+      if (path.startsWith(PROGRAM)) return fs.readFileSync(inRepository(path.replace(PROGRAM, '')))
+      if (mounted[path] === undefined) throw Object.assign(new Error(`${path} is not mounted`), { code: 'ENOENT' })
+      return Buffer.from(mounted[path])
+    }
   })
 }

@@ -8,6 +8,7 @@ import { checkContainers } from './container-checks.ts'
 import { whyNoContainers } from './container-root.ts'
 import { buildImage } from './dockerfile-steps.ts'
 import { inRepository, REPOSITORY } from './files.ts'
+import { checkKafkaEnvironments } from './kafka-image-checks.ts'
 import { toolChecks } from './tool-checks.ts'
 
 const USAGE = `usage: npm run test:long stack
@@ -26,6 +27,7 @@ await check('docker/Dockerfile, step by step', whyNoContainers, async () => {
     const report = (line: string): void => console.log(`   ${line}`)
     const image = buildImage({ repository: REPOSITORY, dockerfile: inRepository('docker/Dockerfile'), folder, report })
     await checkContainers({ image, folder, report })
+    await checkKafkaEnvironments({ image, folder, report })
     return 'built, started, asked, stopped; the base image is imitated, Docker itself was not run'
   } finally {
     fs.rmSync(folder, { recursive: true, force: true })

@@ -1,4 +1,5 @@
 // Helper for the Docker image: lists the broker's log directories and answers the container's health checks.
+//   container.ts script NAME ARGS…     stands in for a program of the Kafka images
 //   container.ts directories COMMAND…  the log directories of the broker that COMMAND starts, one a line
 //   container.ts live | ready | synced  asks the broker that is process 1; exit code 0: yes
 import fs from 'node:fs'
@@ -83,12 +84,23 @@ function keepCompiled(): void {
   module.enableCompileCache(isRoot ? path.join(os.userInfo().homedir, '.cache/node-compile-cache') : undefined)
 }
 
+async function runScript([program = '', ...args]: readonly string[]): Promise<number> {
+  const [{ runKafkaScript }, { processIo }] = await Promise.all([import('./kafka-scripts.ts'), import('./main.ts')])
+  const io = processIo()
+  const exitCode = await runKafkaScript(program, args, io)
+  await Promise.all([io.stdout.flushed(), io.stderr.flushed()])
+  return exitCode
+}
+
 async function main([task = '', ...command]: readonly string[]): Promise<number> {
   if (task === 'directories') {
     const { values } = await configOf(command, process.env)
-    for (const directory of values['log.dirs']) console.log(directory)
+    const { holdsKafkaData } = await import('@streambus/broker/config')
+    // The entrypoint chowns these, after which Kafka could no longer write its own directory.
+    for (const directory of values['log.dirs']) if (!holdsKafkaData(directory, fs.existsSync)) console.log(directory)
     return 0
   }
+  if (task === 'script') return runScript(command)
   if (!(task in PROBES)) throw new Error(`unknown task: ${task}`)
   const process1 = fs.readFileSync('/proc/1/cmdline', 'utf8').split('\0')
   const config = await configOf(process1, process.env)

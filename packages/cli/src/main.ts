@@ -7,7 +7,7 @@ import type { Io } from './io.ts'
 import { runCli } from './program.ts'
 import { Sink } from './sink.ts'
 
-function processIo(): Io {
+export function processIo(): Io {
   return {
     stdin: process.stdin,
     stdout: new Sink(wholeWrites(process.stdout), process.env['TERM']),

@@ -15,6 +15,8 @@ export interface Outcome {
 }
 
 export interface RunOptions {
+  /** Default: the `streambus` command line. */
+  readonly program?: typeof runCli
   readonly stdin?: Buffer
   readonly env?: Record<string, string>
   /** Standard output and input are a terminal of this size. */
@@ -48,7 +50,7 @@ export async function run(args: readonly string[], options: RunOptions = {}): Pr
       return () => {}
     }
   }
-  const exitCode = await runCli(args, io)
+  const exitCode = await (options.program ?? runCli)(args, io)
   return { exitCode, stdout: everything(stdout), stderr: everything(stderr).toString() }
 }
 

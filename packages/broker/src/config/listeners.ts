@@ -49,6 +49,11 @@ export interface ParsedListeners {
   readonly securedController: string | null
 }
 
+/** The names in a value of `listeners`, which need not be valid. */
+export function listenerNamesIn(text: string): readonly string[] {
+  return text.match(/[\w.-]+(?=:\/\/)/g) ?? []
+}
+
 /** Names of listeners that Kafka's controller would have: here it needs none. */
 export function controllerListeners(kafka: ReadonlyMap<string, { readonly text: string }>): ReadonlySet<string> {
   const text = kafka.get('controller.listener.names')?.text ?? ''

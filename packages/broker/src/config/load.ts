@@ -1,11 +1,14 @@
 // Loads the configuration from flags, environment and files, and reports all errors together.
 import { type ClusterConfig, clusterConfig, clusterNotes } from './cluster-settings.ts'
 import { ConfigErrors } from './errors.ts'
+import { MOUNTED_PROPERTIES } from './kafka-image/files.ts'
+import { readKafkaImage } from './kafka-image/read-image.ts'
 import { listenerSetting } from './listener-settings.ts'
 import {
   type Address,
   controllerListeners,
   type ListenerAddress,
+  listenerNamesIn,
   type Protocol,
   parseAddress,
   parseListeners
@@ -14,8 +17,8 @@ import { plainPath } from './paths.ts'
 import { type ConfigValues, SETTING_NAMES, SETTINGS, type SettingName } from './schema.ts'
 import { securityNotes } from './security-notes.ts'
 import type { Setting } from './setting.ts'
-import type { Findings, Given, Settings } from './sort-entries.ts'
-import { type Environment, readEnvironment, readFile, readFlags } from './sources.ts'
+import { type Findings, type Given, type Settings, textIn } from './sort-entries.ts'
+import { type Environment, readEnvironment, readFile, readFlags, readsKafkaVariables } from './sources.ts'
 
 /** Settings as the broker was started with; nothing in it changes. */
 export interface Config {
@@ -43,6 +46,8 @@ export interface Config {
   /** Null when the schema registry is served on the admin port alone. */
   readonly schemaRegistryListener: SchemaRegistryListener | null
   readonly cluster: ClusterConfig
+  /** Initial SCRAM users from the variables of a Kafka image, as lines in the format of `scram.users.file`. */
+  readonly scramUsers?: readonly string[]
 }
 
 export interface HttpAddress extends Address {
@@ -64,6 +69,8 @@ export interface ConfigInput {
   readonly defaults?: { readonly path: string; readonly text: string }
   /** STREAMBUS_LOG_RETENTION_MS and its like; other variables are left alone. */
   readonly environment?: Environment
+  /** Reads the files that the variables of a Kafka image refer to. Throws the system's errors. Default: no files. */
+  readonly readFile?: (path: string) => Uint8Array
   /** Settings by name. */
   readonly flags?: Readonly<Record<string, string>>
   /** For messages. Default: the command line. */
@@ -73,8 +80,8 @@ export interface ConfigInput {
 }
 
 /**
- * Flags win over the environment, which wins over the file, which wins over the defaults. Throws ConfigErrors with
- * everything that is wrong.
+ * Precedence: flags, `STREAMBUS_*`, the variables of a Kafka image, the file, the defaults of a Kafka image, the
+ * defaults. Throws ConfigErrors with everything that is wrong.
  */
 export async function loadConfig(input: ConfigInput): Promise<Config> {
   const findings: Findings = { problems: [], notes: [] }
@@ -83,8 +90,17 @@ export async function loadConfig(input: ConfigInput): Promise<Config> {
   const file = await readFile(input.filePath ?? 'the configuration file', input.fileText ?? '', findings)
   const ofFlags: Findings = { problems: [], notes: [] }
   const flags = readFlags(input.flags ?? {}, input.flagsFrom ?? 'command line', ofFlags)
-  const listeners = listenerNames([preset, file, readEnvironment(environment, { problems: [], notes: [] }), flags])
-  const layers = [preset, file, readEnvironment(environment, findings, listeners), flags]
+  const overrides = [readEnvironment(environment, { problems: [], notes: [] }), flags]
+  const hasKafkaFile = MOUNTED_PROPERTIES.includes(input.filePath ?? '')
+  const image = readsKafkaVariables(environment)
+    ? readKafkaImage(
+        { environment, readFile: input.readFile ?? noFile, preset, file, hasKafkaFile, overrides },
+        findings
+      )
+    : null
+  const weaker = image === null ? [preset, file] : [preset, image.defaults, file, image.variables]
+  const listeners = listenerNamesIn(textIn([...weaker, ...overrides], 'listeners') ?? '')
+  const layers = [...weaker, readEnvironment(environment, findings, listeners), flags]
   findings.problems.push(...ofFlags.problems)
   findings.notes.push(...ofFlags.notes)
   const given = new Map(layers.flatMap(layer => [...checked(layer, findings.problems)]))
@@ -92,12 +108,12 @@ export async function loadConfig(input: ConfigInput): Promise<Config> {
   const ofListeners = new Map(layers.flatMap(layer => [...layer.ofListeners]))
   checkOfListeners(ofListeners, findings.problems)
   const isPreset = (name: SettingName): boolean => given.get(name) === preset.given.get(name)
-  return assemble({ given, ofListeners, ignored }, { environment, isPreset, willHaveClusterCa }, findings)
+  const config = assemble({ given, ofListeners, ignored }, { environment, isPreset, willHaveClusterCa }, findings)
+  return image === null ? config : Object.freeze({ ...config, scramUsers: image.scramUsers })
 }
 
-function listenerNames(layers: readonly Settings[]): readonly string[] {
-  const text = layers.findLast(({ given }) => given.has('listeners'))?.given.get('listeners')?.text ?? ''
-  return text.match(/[\w.-]+(?=:\/\/)/g) ?? []
+function noFile(path: string): never {
+  throw Object.assign(new Error(`${path} does not exist`), { code: 'ENOENT' })
 }
 
 interface Surroundings {

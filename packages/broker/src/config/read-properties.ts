@@ -16,6 +16,11 @@ export function readProperties(path: string, text: string): readonly Entry[] {
   return entries
 }
 
+/** A value as Kafka reads it after its image has copied it from a variable into `server.properties`. */
+export function propertyValue(text: string): string {
+  return unescaped(text.replaceAll(/\\\r?\n\s*/g, ''))
+}
+
 /** An even number of backslashes at the end stands for themselves. */
 function isContinued(line: string): boolean {
   return (/\\*$/.exec(line)?.[0].length ?? 0) % 2 === 1

@@ -21,6 +21,15 @@ export interface Settings {
   readonly ignored: ReadonlyMap<string, Given>
 }
 
+/** The text that the last of `layers` gives a setting of any kind. */
+export function textIn(layers: readonly Settings[], name: string): string | undefined {
+  return layers
+    .map(
+      ({ given, ofListeners, ignored }) => given.get(name as SettingName) ?? ofListeners.get(name) ?? ignored.get(name)
+    )
+    .findLast(found => found !== undefined)?.text
+}
+
 export interface Findings {
   readonly problems: string[]
   /** What may surprise and hinders nothing. */

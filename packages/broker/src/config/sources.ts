@@ -32,23 +32,35 @@ export const FILE_VARIABLE = 'STREAMBUS_CONFIG'
 export const DEFAULTS_VARIABLE = 'STREAMBUS_DEFAULTS'
 /** Talks more, whatever STREAMBUS_LOG_LEVEL says: what somebody who looks for a mistake sets beside it. */
 const DEBUG_VARIABLE = 'STREAMBUS_DEBUG'
+const KAFKA_VARIABLES = 'STREAMBUS_KAFKA_VARIABLES'
 
 /** Variables that begin with STREAMBUS_ and are no settings. */
 const FOREIGN_VARIABLES = [
   new RegExp(`^(${FILE_VARIABLE}|${DEFAULTS_VARIABLE}|${DEBUG_VARIABLE})$`),
   // The command line's own, and the one of docker/compose.yaml.
   /^STREAMBUS_(BOOTSTRAP|ADMIN|BIND|COMMAND_CONFIG)$/,
-  // Test and bench tools of this repository.
-  /^STREAMBUS_(TEST|BENCH|COMPAT|KAFKA)_/,
-  // What Kubernetes and Docker set in every container for a service that is called streambus or streambus-something.
-  /^STREAMBUS_([A-Z0-9_]+_)?SERVICE_(HOST|PORT)(_|$)/,
-  /^STREAMBUS_([A-Z0-9_]+_)?PORT_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?$/
+  // STREAMBUS_KAFKA_VARIABLES, and the test and bench tools of this repository.
+  /^STREAMBUS_(TEST|BENCH|COMPAT|KAFKA)_/
 ]
 
 function isForeign(variable: string, text: string): boolean {
-  // STREAMBUS_PORT=tcp://10.0.0.1:9092 is Kubernetes too; STREAMBUS_PORT=9092 is somebody's mistake.
+  return isServiceVariable(variable, text) || FOREIGN_VARIABLES.some(pattern => pattern.test(variable))
+}
+
+/** Whether Kubernetes or a Docker link has set the variable for a service, such as `kafka` or `streambus-headless`. */
+export function isServiceVariable(variable: string, text: string): boolean {
+  // STREAMBUS_PORT=tcp://10.0.0.1:9092 is Kubernetes too; STREAMBUS_PORT=9092 is a mistake.
   if (variable.endsWith('_PORT') && /^(tcp|udp|sctp):\/\//.test(text)) return true
-  return FOREIGN_VARIABLES.some(pattern => pattern.test(variable))
+  return /_SERVICE_(HOST|PORT)(_|$)|_PORT_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?$/.test(variable)
+}
+
+/** Whether the variables and files of Kafka's images are read. The StreamBus image turns this on. */
+export function readsKafkaVariables(environment: Environment, problems: string[] = []): boolean {
+  const text = withoutQuotes(environment[KAFKA_VARIABLES] ?? '').trim()
+  if (!/^(true|1|false|0|)$/i.test(text)) {
+    problems.push(`environment variable ${KAFKA_VARIABLES} is "${text}": must be true or false`)
+  }
+  return /^(true|1)$/i.test(text)
 }
 
 export type Environment = Readonly<Record<string, string | undefined>>
@@ -78,10 +90,12 @@ export function readEnvironment(
 ): Settings {
   const names = new Map([...ALIASES.keys(), ...SETTING_NAMES].map(name => [environmentName(name), name]))
   const entries: Entry[] = []
+  const readsKafka = readsKafkaVariables(environment, findings.problems)
   for (const [variable, text] of Object.entries(environment)) {
-    const ofKafka = kafkaSecurityName(variable, text ?? '')
+    const ofKafka = readsKafka ? null : kafkaSecurityName(variable, text ?? '')
     if (ofKafka !== null && environment[environmentName(ofKafka)] === undefined) {
-      findings.problems.push(`environment variable ${variable} is ignored: rename it to ${environmentName(ofKafka)}`)
+      const remedy = `set ${KAFKA_VARIABLES}=true, or rename it to ${environmentName(ofKafka)}`
+      findings.problems.push(`environment variable ${variable} is ignored: ${remedy}`)
     }
     if (text === undefined || !variable.startsWith(environmentName('')) || isForeign(variable, text)) continue
     const rest = variable.slice(environmentName('').length)

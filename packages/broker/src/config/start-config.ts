@@ -2,8 +2,9 @@
 import { decodeText, TextError } from '@streambus/base'
 import { withoutQuotes } from './entry.ts'
 import { ConfigErrors } from './errors.ts'
+import { mountedProperties } from './kafka-image/files.ts'
 import { type Config, type ConfigInput, loadConfig } from './load.ts'
-import { DEFAULTS_VARIABLE, type Environment, FILE_VARIABLE } from './sources.ts'
+import { DEFAULTS_VARIABLE, type Environment, FILE_VARIABLE, readsKafkaVariables } from './sources.ts'
 
 export interface StartInput {
   /** What `--config` says. Default: the file that STREAMBUS_CONFIG names, if any. */
@@ -22,14 +23,20 @@ export function startConfig(input: StartInput): Promise<Config> {
   const read = (path: string, said: string): { path: string; text: string } | undefined =>
     path === '' ? undefined : { path, text: textOf(path, said, readFile) }
   const defaults = read(variable(DEFAULTS_VARIABLE), DEFAULTS_VARIABLE)
+  // Outside the image these paths may belong to a Kafka installation on the same machine.
+  const isImage = defaults !== undefined && readsKafkaVariables(environment)
+  const mounted = () => (isImage ? read(mountedProperties(readFile), 'the mounted file') : undefined)
   const file =
-    configFile === undefined ? read(variable(FILE_VARIABLE), FILE_VARIABLE) : read(configFile.trim(), '--config')
+    configFile === undefined
+      ? (read(variable(FILE_VARIABLE), FILE_VARIABLE) ?? mounted())
+      : read(configFile.trim(), '--config')
   if (configFile !== undefined && file === undefined)
     throw new ConfigErrors(['--config is empty: specify the path of a file'])
   return loadConfig({
     ...(defaults === undefined ? {} : { defaults }),
     ...(file === undefined ? {} : { filePath: file.path, fileText: file.text }),
     environment,
+    readFile,
     flags,
     willHaveClusterCa
   })

@@ -1,4 +1,4 @@
-// Adds the users of scram.users.file to the cluster, each line at most once, so that a deleted user stays deleted.
+// Adds the initial SCRAM users to the cluster, each line at most once, so that a deleted user stays deleted.
 import { type Disk, DiskError, decodeText, readWhole, TextError } from '@streambus/base'
 import type { Config } from '../config/load.ts'
 import type { Commands } from '../controller/controller.ts'
@@ -19,9 +19,10 @@ export async function seedUsers({ config, disk, log, controller }: SeedOptions):
   const { image } = controller
   // The file holds secrets, so an operator may remove it once it has been applied.
   const hasServed = image.scramUsers.size > 0 || image.configsOf('broker', SEEDED).size > 0
-  if (hasServed && disk.sizeOf(path) === null) return
-  const users = await firstUsers(readText(disk, path))
-  if ('problem' in users) throw new Error(`scram.users.file ${path}: ${users.problem}`)
+  const hasFile = path !== '' && !(hasServed && disk.sizeOf(path) === null)
+  const source = hasFile ? `scram.users.file ${path}` : 'KAFKA_CLIENT_USERS'
+  const users = await firstUsers([hasFile ? readText(disk, path) : '', ...(config.scramUsers ?? [])].join('\n'))
+  if ('problem' in users) throw new Error(`${source}: ${users.problem}`)
   const pending = (): readonly FirstUser[] => users.filter(({ id }) => !image.configsOf('broker', SEEDED).has(id))
   if (pending().length === 0) return
   const skipped = await controller.execute<readonly FirstUser[] | string>(
@@ -42,7 +43,7 @@ export async function seedUsers({ config, disk, log, controller }: SeedOptions):
     },
     ({ errorMessage }) => errorMessage
   )
-  if (typeof skipped === 'string') throw new Error(`scram.users.file ${path}: the users cannot be added: ${skipped}`)
+  if (typeof skipped === 'string') throw new Error(`${source}: the users cannot be added: ${skipped}`)
   for (const user of isMerged ? new Set(skipped.map(each => each.user)) : []) {
     log.warn(`user ${user} exists and keeps its password: the one in ${path} does not work`, {
       event: 'user_not_seeded'

@@ -35,7 +35,7 @@ export class ListenerSecurity {
     for (const warning of clientAuthWarnings(config, dynamicLayers(config, controller.image))) {
       log.named('security').warn(warning, { event: 'client_auth_ignored' })
     }
-    if (config.values['scram.users.file'] !== '')
+    if (config.values['scram.users.file'] !== '' || (config.scramUsers ?? []).length > 0)
       await (await import('../startup/seed-users.ts')).seedUsers(this.#options)
     for (const { name } of this.#listeners(protocol => protocol.startsWith('SASL_'))) {
       const { createSasl } = await import('./sasl.ts')

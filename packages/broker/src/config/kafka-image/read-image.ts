@@ -1,0 +1,110 @@
+// Reads the configuration of a container that was set up for the Apache, Confluent or Bitnami image of Kafka.
+import { listenerNamesIn } from '../listeners.ts'
+import { ALIASES, type Findings, type Settings, sortEntries, textIn } from '../sort-entries.ts'
+import type { Environment } from '../sources.ts'
+import { chooseDataDirectory } from './data-directory.ts'
+import type { ReadFile } from './files.ts'
+import { readSasl } from './sasl.ts'
+import { readSettings } from './setting-names.ts'
+import { readTls } from './tls.ts'
+import { checkTopology, deriveListeners, listenerProtocols } from './topology.ts'
+import { ImageVariables, type Lookup } from './variables.ts'
+
+export interface ImageInput {
+  readonly environment: Environment
+  readonly readFile: ReadFile
+  /** The defaults of the StreamBus image. */
+  readonly preset: Settings
+  /** The configuration file, which the variables override. */
+  readonly file: Settings
+  /** The file is mounted where a Kafka image expects it. */
+  readonly hasKafkaFile: boolean
+  /** `STREAMBUS_*` variables and flags, weakest first. */
+  readonly overrides: readonly Settings[]
+}
+
+export interface ImageSettings {
+  /** Weaker than the configuration file. */
+  readonly defaults: Settings
+  /** Stronger than the configuration file. */
+  readonly variables: Settings
+  /** Lines in the format of `scram.users.file`. */
+  readonly scramUsers: readonly string[]
+}
+
+/** Kafka settings that StreamBus lacks, but reads to find its inter-broker listener and the other brokers. */
+const QUORUM_SETTINGS = /^(process\.roles|controller\.(listener\.names|quorum\.(voters|bootstrap\.servers)))$/
+const LOCAL_ADMIN = '127.0.0.1:8080'
+
+export function readKafkaImage(input: ImageInput, findings: Findings): ImageSettings {
+  const { environment, readFile, preset, file, overrides } = input
+  const image = new ImageVariables(environment, readFile)
+  const overriding = (name: string): string | undefined => textIn(overrides, ALIASES.get(name)?.name ?? name)
+  const lookup: Lookup = name =>
+    overriding(name) ?? image.settings.get(name)?.text ?? textIn([file], name) ?? image.defaults.get(name)?.text ?? ''
+  const listeners = image.names.filter(name => name.endsWith('_LISTENERS')).map(name => image.text(name))
+  readSettings(image, listenerNamesIn([lookup('listeners'), ...listeners].join(',')))
+  for (const variable of ['CLUSTER_ID', 'KAFKA_KRAFT_CLUSTER_ID']) {
+    const found = image.textOrFile(variable)
+    // Kafka accepts Base64 with padding.
+    image.set('cluster.id', found.text.replace(/=+$/, ''), found.variable)
+  }
+  deriveListeners(image, lookup)
+  checkTopology(image, lookup)
+  const scramUsers = readSecurity(image, lookup, input)
+  const directory = textIn([preset], 'log.dirs')
+  if (directory !== undefined) chooseDataDirectory(image, { preset: directory, lookup, readFile })
+  if (image.text('KAFKA_CREATE_TOPICS') !== '') {
+    image.notes.push('KAFKA_CREATE_TOPICS creates no topics: list them in a file, and name it in STREAMBUS_APPLY')
+  }
+
+  // An overridden value is not checked, so that a STREAMBUS_ variable can replace an unsupported one.
+  const settings = [...image.settings.values()].filter(({ name }) => overriding(name) === undefined)
+  const defaults = [...image.defaults.values()].filter(({ name, text }) => lookup(name) === text)
+  const rules = { isLastInForce: true }
+  const layers = { defaults: sortEntries(defaults, rules, findings), variables: sortEntries(settings, rules, findings) }
+  const effective = settings.filter(({ name }) => !layers.variables.ignored.has(name) || QUORUM_SETTINGS.test(name))
+  const used = new Set([...image.used, ...[...effective, ...defaults].flatMap(({ variables }) => variables)])
+  const overridden = [...image.settings.values()].filter(entry => !settings.includes(entry))
+  findings.problems.push(...new Set(image.problems))
+  findings.notes.push(...report(image.names, used, new Set(overridden.flatMap(({ variables }) => variables))))
+  findings.notes.push(...image.notes)
+  return { ...layers, scramUsers }
+}
+
+/** Returns the initial SCRAM users. */
+function readSecurity(image: ImageVariables, lookup: Lookup, { preset, hasKafkaFile }: ImageInput): readonly string[] {
+  const protocols = [...listenerProtocols(lookup)]
+  const using = (layer: string): readonly string[] =>
+    protocols.filter(([, protocol]) => protocol.includes(layer)).map(([name]) => name)
+  const isSecured = protocols.some(([, protocol]) => protocol !== 'PLAINTEXT')
+  if (!isSecured && /^(no|false|0)$/i.test(image.text('ALLOW_PLAINTEXT_LISTENER'))) {
+    image.problems.push('ALLOW_PLAINTEXT_LISTENER forbids plaintext, but no listener uses TLS or SASL')
+  }
+  // The conventions of the Kafka images do not apply to a configuration that was written for StreamBus.
+  if (image.settings.size === 0 && !hasKafkaFile) return []
+  if ((isSecured || lookup('authorizer.class.name') !== '') && textIn([preset], 'admin.listener') !== undefined) {
+    // The Kafka image has no HTTP ports, so its user has not secured them.
+    image.setDefault('admin.listener', LOCAL_ADMIN)
+    image.setDefault('schema.registry.listener', 'none')
+    if (lookup('admin.listener') === LOCAL_ADMIN) {
+      image.notes.push(
+        'the admin port is bound to loopback, because the Kafka listeners are secured: see admin.listener'
+      )
+    }
+  }
+  readTls(image, using('SSL'))
+  return readSasl(image, using('SASL'), lookup)
+}
+
+/** Names only: any value may be a secret. */
+function report(names: readonly string[], used: ReadonlySet<string>, overridden: ReadonlySet<string>): string[] {
+  const groups = Object.groupBy(names, name => {
+    if (overridden.has(name)) return 'overridden'
+    return used.has(name) ? 'used' : 'ignored'
+  })
+  return (['used', 'overridden', 'ignored'] as const).flatMap(kind => {
+    const group = groups[kind]
+    return group === undefined ? [] : [`Kafka variables ${kind}: ${group.join(', ')}`]
+  })
+}

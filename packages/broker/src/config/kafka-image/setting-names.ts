@@ -1,0 +1,52 @@
+// Converts `KAFKA_*` and `KAFKA_CFG_*` variables into the Kafka settings that they name.
+import { isKafkaSetting } from '../kafka-settings.ts'
+import { listenerSetting } from '../listener-settings.ts'
+import { listenerSettingOf } from '../listener-variables.ts'
+import { propertyValue } from '../read-properties.ts'
+import { isSettingName } from '../schema.ts'
+import { ALIASES } from '../sort-entries.ts'
+import type { ImageVariables } from './variables.ts'
+
+/** StreamBus settings that Kafka lacks. A variable such as KAFKA_LOG_LEVEL is meant for another program. */
+const NOT_OF_KAFKA =
+  /^(environment$|log\.(level|format)$|cluster\.(?!id$)|(admin|audit|console|metrics|schema|scram|tracing)\.)/
+const SECURITY = /^(listener\.(name|security)\.|ssl\.|sasl\.|authoriz|super\.user|allow\.everyone)/
+/** Client settings, which reach a broker through a shared `env_file`, and the variables that tls.ts reads. */
+const NO_BROKER_SECURITY = [
+  /^sasl\.(user(name)?|password|mechanisms?|enabled?)$/,
+  /^ssl\.(enabled?|(ca|cert|certificate|key)\.?(location|file|path|pem)?)$/,
+  /^ssl\.(key|keystore|truststore)\.(filename|credentials)$/
+]
+
+/** `listeners`: the names of the broker's listeners, which a variable with a listener prefix does not delimit. */
+export function readSettings(image: ImageVariables, listeners: readonly string[]): void {
+  // Bitnami's image lets the name without CFG win.
+  const prefixed = image.names.filter(name => name.startsWith('KAFKA_CFG_'))
+  const plain = image.names.filter(name => name.startsWith('KAFKA_') && !prefixed.includes(name))
+  for (const variable of [...prefixed, ...plain]) {
+    const name = settingName(variable, listeners)
+    const text = propertyValue(image.text(variable))
+    if (text === '') continue
+    if (isKnown(name)) {
+      const other = image.settings.get(name)
+      if (other !== undefined && other.text !== text && SECURITY.test(name)) {
+        image.problems.push(`${other.variables[0]} and ${variable} set ${name} to different values: remove one`)
+      }
+      image.set(name, text, variable)
+    } else if (SECURITY.test(name) && !NO_BROKER_SECURITY.some(pattern => pattern.test(name))) {
+      image.problems.push(`environment variable ${variable} is an unknown security setting: correct or remove it`)
+    }
+  }
+}
+
+/** One underscore stands for a dot, two for an underscore and three for a hyphen. */
+function settingName(variable: string, listeners: readonly string[]): string {
+  const rest = variable.replace(/^KAFKA_(CFG_)?/, '')
+  const unmangled = rest.toLowerCase().replaceAll(/_{1,3}/g, ({ length }) => '._-'.charAt(length - 1))
+  return listenerSettingOf(rest, listeners) ?? unmangled
+}
+
+function isKnown(name: string): boolean {
+  if (isSettingName(name)) return !NOT_OF_KAFKA.test(name)
+  return ALIASES.has(name) || listenerSetting(name) !== null || isKafkaSetting(name)
+}

@@ -1,0 +1,56 @@
+// Derives the TLS settings from the file conventions of the Apache, Confluent and Bitnami images.
+import { BITNAMI_CONFIG } from './files.ts'
+import type { ImageVariables } from './variables.ts'
+
+const SECRETS = '/etc/kafka/secrets'
+
+/** `listeners`: the names of those with TLS. */
+export function readTls(image: ImageVariables, listeners: readonly string[]): void {
+  if (listeners.length === 0) return
+  readSecretsDirectory(image)
+  readBitnamiStores(image)
+  const setUnlessGiven = (name: string, variable: string): void => {
+    const found = image.textOrFile(variable)
+    if (!image.settings.has(name)) image.set(name, found.text, found.variable)
+  }
+  setUnlessGiven('ssl.client.auth', 'KAFKA_TLS_CLIENT_AUTH')
+  for (const name of listeners) {
+    setUnlessGiven(`listener.name.${name.toLowerCase()}.ssl.client.auth`, `KAFKA_TLS_${name}_CLIENT_AUTH`)
+  }
+}
+
+/** Apache and Confluent: the variables name files in one directory. */
+function readSecretsDirectory(image: ImageVariables): void {
+  for (const store of ['keystore', 'truststore', 'key']) {
+    const filename = `KAFKA_SSL_${store.toUpperCase()}_FILENAME`
+    const credentials = `KAFKA_SSL_${store.toUpperCase()}_CREDENTIALS`
+    if (store !== 'key' && image.text(filename) !== '') {
+      image.set(`ssl.${store}.location`, `${SECRETS}/${image.text(filename)}`, filename)
+    }
+    if (image.text(credentials) === '') continue
+    const password = image.secretIn(`${SECRETS}/${image.text(credentials)}`, credentials)
+    image.set(`ssl.${store}.password`, password, credentials)
+  }
+}
+
+/** Bitnami: the files have fixed names, and clients need a certificate unless a variable says otherwise. */
+function readBitnamiStores(image: ImageVariables): void {
+  const find = (name: string): string | undefined =>
+    BITNAMI_CONFIG.map(directory => `${directory}/certs/kafka.${name}`).find(path => image.exists(path))
+  const type = image.textOrFile('KAFKA_TLS_TYPE')
+  const isPem = type.text.toUpperCase() === 'PEM'
+  const keystore = find(isPem ? 'keystore.pem' : 'keystore.jks')
+  if (keystore === undefined && !image.names.some(name => name.startsWith('KAFKA_CFG_'))) return
+  image.used.add(type.variable)
+  image.setDefault('ssl.client.auth', 'required')
+  const named = 'KAFKA_TLS_TRUSTSTORE_FILE'
+  const truststore = image.text(named) || find(isPem ? 'truststore.pem' : 'truststore.jks')
+  if (truststore !== undefined) image.setDefault('ssl.truststore.location', truststore, named)
+  if (keystore !== undefined) {
+    image.setDefault(isPem ? 'ssl.keystore.certificate.chain' : 'ssl.keystore.location', keystore)
+    if (isPem) image.setDefault('ssl.keystore.key', find('keystore.key') ?? keystore)
+  }
+  const { text, variable } = image.textOrFile('KAFKA_CERTIFICATE_PASSWORD')
+  const protectedParts = isPem ? ['key'] : ['key', 'keystore', 'truststore']
+  for (const part of text === '' ? [] : protectedParts) image.setDefault(`ssl.${part}.password`, text, variable)
+}

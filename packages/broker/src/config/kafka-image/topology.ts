@@ -1,0 +1,70 @@
+// Derives the listeners as the Kafka images do, and rejects the cluster layouts that StreamBus cannot form.
+import { controllerListeners, type Protocol, parseListeners } from '../listeners.ts'
+import type { ImageVariables, Lookup } from './variables.ts'
+
+const JOIN = 'set STREAMBUS_CLUSTER_JOIN to the host names of all brokers, on each of them'
+const REPLICA_COUNTS = [
+  'default.replication.factor',
+  'offsets.topic.replication.factor',
+  'transaction.state.log.replication.factor',
+  'min.insync.replicas'
+]
+
+export function deriveListeners(image: ImageVariables, lookup: Lookup): void {
+  if (lookup('advertised.listeners') === '') deriveFromHostName(image)
+  const advertised = image.settings.get('advertised.listeners')
+  if (advertised !== undefined) {
+    image.setDefault('listeners', advertised.text.replaceAll(/:\/\/[^,]*:/g, '://:'), ...advertised.variables)
+  } else if (image.settings.has('listeners') || image.names.some(name => name.startsWith('KAFKA_CFG_'))) {
+    // Other containers would be sent to localhost, which the StreamBus image advertises by default.
+    if (!image.defaults.has('advertised.listeners')) image.setDefault('advertised.listeners', '')
+  }
+}
+
+/** The settings that Kafka had before `listeners`. */
+function deriveFromHostName(image: ImageVariables): void {
+  const variable = 'KAFKA_ADVERTISED_HOST_NAME'
+  if (image.text(variable) === '' || image.settings.has('listeners')) return
+  const port = image.text('KAFKA_PORT') || '9092'
+  const address = `${image.text(variable)}:${image.text('KAFKA_ADVERTISED_PORT') || port}`
+  image.setDefault('listeners', `PLAINTEXT://:${port}`, 'KAFKA_PORT')
+  image.setDefault('advertised.listeners', `PLAINTEXT://${address}`, variable, 'KAFKA_ADVERTISED_PORT')
+}
+
+/** The protocol of each client listener, by name. The caller reports invalid listeners. */
+export function listenerProtocols(lookup: Lookup): ReadonlyMap<string, Protocol> {
+  const list = (name: string): readonly string[] => lookup(name).match(/[^\s,][^,]*?(?=\s*(,|$))/g) ?? []
+  const name = 'controller.listener.names'
+  const { listeners, protocols } = parseListeners(
+    {
+      listeners: list('listeners'),
+      'advertised.listeners': [],
+      'listener.security.protocol.map': list('listener.security.protocol.map')
+    },
+    { without: controllerListeners(new Map([[name, { text: lookup(name) }]])), isPreset: false },
+    []
+  )
+  return new Map(listeners.map((listener, at) => [listener.name, protocols[at] ?? 'PLAINTEXT']))
+}
+
+export function checkTopology(image: ImageVariables, lookup: Lookup): void {
+  for (const variable of image.names.filter(name => /(_ID|_VOTERS)_COMMAND$/.test(name) && image.text(name) !== '')) {
+    image.problems.push(`environment variable ${variable} is a command, which is not run: set the value itself`)
+  }
+  const roles = image.settings.get('process.roles')
+  if (roles !== undefined && !/broker/i.test(lookup('process.roles'))) {
+    image.settings.delete('process.roles')
+    const reason = `${roles.where} asks for a controller-only node, but every StreamBus node is a broker`
+    image.problems.push(`${reason}: remove the controller services, and ${JOIN}`)
+  }
+  const zooKeeper = image.settings.get('zookeeper.connect')
+  const seeds = ['cluster.join', 'controller.quorum.voters', 'controller.quorum.bootstrap.servers']
+  if (zooKeeper === undefined || seeds.some(name => lookup(name) !== '')) return
+  // Brokers that know only ZooKeeper would each create a cluster of their own.
+  const isSeveral =
+    REPLICA_COUNTS.some(name => Number(lookup(name)) > 1) || /^([2-9]|10+[2-9])$/.test(lookup('broker.id'))
+  if (isSeveral) {
+    const reason = `brokers cannot find each other through ZooKeeper (${zooKeeper.where})`
+    image.problems.push(`${reason}: ${JOIN}; for a single broker, remove the variable`)
+  } else image.notes.push(`ZooKeeper is not used, and this broker runs alone. For a cluster, ${JOIN}`)
+}

@@ -1,0 +1,84 @@
+// Holds the variables of a Kafka image, collects the settings derived from them, and records which were used.
+import { type Entry, withoutQuotes } from '../entry.ts'
+import { type Environment, isServiceVariable } from '../sources.ts'
+import { fileExists, type ReadFile } from './files.ts'
+
+export interface VariableEntry extends Entry {
+  readonly variables: readonly string[]
+}
+
+/** The images' variables without the `KAFKA_` prefix. */
+const UNPREFIXED = /^(CLUSTER_ID|ALLOW_PLAINTEXT_LISTENER|EXTRA_ARGS|JMX_PORT|BROKER_ID_COMMAND|CONFLUENT_\w+)$/
+
+export class ImageVariables {
+  /** In alphabetical order. */
+  readonly names: readonly string[]
+  /** Settings that variables ask for, by name. They override configuration files. */
+  readonly settings = new Map<string, VariableEntry>()
+  /** Defaults of the Kafka image, by name. Every source but StreamBus's own defaults overrides them. */
+  readonly defaults = new Map<string, VariableEntry>()
+  /** Variables that had an effect without becoming a setting. */
+  readonly used = new Set<string>()
+  readonly problems: string[] = []
+  readonly notes: string[] = []
+  readonly #environment: Environment
+  readonly #readFile: ReadFile
+
+  constructor(environment: Environment, readFile: ReadFile) {
+    const given = Object.entries(environment)
+      .filter(([name, text]) => text !== undefined && !isServiceVariable(name, text))
+      .map(([name]) => name)
+    // On its own, a name as general as CLUSTER_ID belongs to another program.
+    const isKafka = given.some(name => name.startsWith('KAFKA_'))
+    this.names = isKafka ? given.filter(name => name.startsWith('KAFKA_') || UNPREFIXED.test(name)).sort() : []
+    this.#environment = environment
+    this.#readFile = readFile
+  }
+
+  /** Empty if the variable is not set. */
+  text(variable: string): string {
+    return this.names.includes(variable) ? withoutQuotes(this.#environment[variable] ?? '').trim() : ''
+  }
+
+  /** As in Bitnami's image, `NAME_FILE` names a file with the value and overrides `NAME`. */
+  textOrFile(name: string): { readonly text: string; readonly variable: string } {
+    const variable = `${name}_FILE`
+    if (this.text(variable) === '') return { text: this.text(name), variable: name }
+    return { text: this.secretIn(this.text(variable), variable), variable }
+  }
+
+  /** The file's text without its final line break. An unreadable file is a problem. */
+  secretIn(path: string, variable: string): string {
+    try {
+      return Buffer.from(this.#readFile(path))
+        .toString('utf8')
+        .replace(/^\uFEFF|[\r\n]+$/g, '')
+    } catch (error) {
+      const { code = 'error' } = error as NodeJS.ErrnoException
+      // Without the path: a password is easily given in place of the file's name.
+      this.problems.push(`the file that ${variable} names cannot be read (${code}): check its mount and permissions`)
+      return ''
+    }
+  }
+
+  exists(path: string): boolean {
+    return fileExists(path, this.#readFile)
+  }
+
+  /** An empty text sets nothing. */
+  set(name: string, text: string, ...variables: readonly string[]): void {
+    if (text !== '') this.settings.set(name, entryOf(name, text, variables))
+  }
+
+  setDefault(name: string, text: string, ...variables: readonly string[]): void {
+    this.defaults.set(name, entryOf(name, text, variables))
+  }
+}
+
+function entryOf(name: string, text: string, variables: readonly string[]): VariableEntry {
+  const where = variables.length === 0 ? 'default of the Kafka image' : `environment variable ${variables[0]}`
+  return { name, text, where, variables }
+}
+
+/** The value of a setting among all sources, StreamBus's defaults excepted. Empty if no source has it. */
+export type Lookup = (name: string) => string

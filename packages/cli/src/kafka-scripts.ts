@@ -1,0 +1,183 @@
+// Stands in for the programs that Compose files run in a Kafka image as health checks and to create topics.
+import { once } from 'node:events'
+import net from 'node:net'
+import { parseArgs } from 'node:util'
+import { readClientSettings } from './client-security.ts'
+import { withCluster } from './cluster.ts'
+import { reportError } from './errors.ts'
+import { ExitCode } from './exit-codes.ts'
+import type { Call, Io } from './io.ts'
+import { runCli } from './program.ts'
+import { UsageError } from './usage-error.ts'
+
+const TIMEOUT_MS = 30_000
+const POLL_MS = 500
+const TEXT = { type: 'string' } as const
+const FLAG = { type: 'boolean' } as const
+const CONNECTION = { 'bootstrap-server': TEXT, 'command-config': TEXT } as const
+
+type Script = (args: string[], io: Io) => Promise<number>
+
+/** By program name, without `.sh`. */
+export const KAFKA_SCRIPTS: Readonly<Record<string, Script>> = {
+  'kafka-topics': topics,
+  'kafka-broker-api-versions': brokers,
+  'kafka-cluster': clusterId,
+  'kafka-metadata-quorum': quorum,
+  cub: kafkaReady,
+  nc: portIsOpen
+}
+
+/** Never throws; resolves to the exit code. */
+export async function runKafkaScript(program: string, args: readonly string[], io: Io): Promise<number> {
+  try {
+    const script = KAFKA_SCRIPTS[program.replace(/\.sh$/, '')] ?? unsupported('other programs')
+    return await script([...args], io)
+  } catch (error) {
+    const isOption = (error as NodeJS.ErrnoException).code?.startsWith('ERR_PARSE_ARGS') === true
+    if (!isOption && !(error instanceof UsageError)) return reportError(io, error, { json: false, verbose: false })
+    const [reason] = (error as Error).message.split('. ')
+    io.stderr.line(`${program}: ${reason}. The StreamBus image has only a part of this program: see streambus --help`)
+    return ExitCode.usage
+  }
+}
+
+function unsupported(what: string): never {
+  throw new UsageError(`${what} cannot be used`)
+}
+
+interface Connection {
+  readonly 'bootstrap-server'?: string | undefined
+  readonly 'command-config'?: string | undefined
+}
+
+async function metadataOf(connection: Connection, io: Io) {
+  const { security, bootstrap } = await readClientSettings(connection['command-config'], [])
+  const options = { bootstrap: bootstrapOf(connection, bootstrap), timeout: TIMEOUT_MS, security }
+  const call: Call = { io, args: [], options }
+  return withCluster(call, cluster => cluster.retry(() => cluster.metadata(null)))
+}
+
+/** Kafka's tools accept a listener name before each address. */
+function bootstrapOf(connection: Connection, fallback: string | null = null): string {
+  return (connection['bootstrap-server'] ?? fallback ?? 'localhost:9092').replaceAll(/\w+:\/\//g, '')
+}
+
+function cliOptions(connection: Connection): readonly string[] {
+  return ['--bootstrap', bootstrapOf(connection), ...option('command-config', connection['command-config'])]
+}
+
+function option(name: string, value: string | undefined): readonly string[] {
+  return value === undefined ? [] : [`--${name}=${value}`]
+}
+
+async function topics(args: string[], io: Io): Promise<number> {
+  const { values } = parseArgs({
+    args,
+    options: {
+      ...CONNECTION,
+      list: FLAG,
+      describe: FLAG,
+      create: FLAG,
+      topic: TEXT,
+      partitions: TEXT,
+      'replication-factor': TEXT,
+      config: { ...TEXT, multiple: true },
+      'if-not-exists': FLAG,
+      'exclude-internal': FLAG
+    }
+  })
+  if (values.create === true) {
+    const options = [
+      ...option('partitions', values.partitions),
+      ...option('replication-factor', values['replication-factor']),
+      ...(values.config ?? []).flatMap(pair => option('config', pair)),
+      ...(values['if-not-exists'] === true ? ['--if-not-exists'] : [])
+    ]
+    const name = values.topic ?? unsupported('--create without --topic')
+    return runCli([...cliOptions(values), 'topic', 'create', ...options, '--', name], io)
+  }
+  if (values.list !== true && values.describe !== true)
+    unsupported('actions other than --list, --describe and --create')
+  const pattern = new RegExp(`^(?:${values.topic?.replaceAll(',', '|') ?? '.*'})$`)
+  const found = (await metadataOf(values, io)).topics
+    .filter(({ name, isInternal }) => pattern.test(name ?? '') && !(isInternal && values['exclude-internal']))
+    .sort((a, b) => ((a.name ?? '') < (b.name ?? '') ? -1 : 1))
+  for (const { name, partitions } of found) {
+    const counts = `PartitionCount: ${partitions.length}\tReplicationFactor: ${partitions[0]?.replicaNodes.length ?? 0}`
+    io.stdout.line(values.list === true ? `${name}` : `Topic: ${name}\t${counts}`)
+  }
+  if (values.list === true || values.topic === undefined || found.length > 0) return ExitCode.ok
+  io.stderr.line(`topic ${values.topic} does not exist`)
+  return ExitCode.failure
+}
+
+/** Lists the brokers, without their API versions. */
+async function brokers(args: string[], io: Io): Promise<number> {
+  const { values } = parseArgs({ args, options: CONNECTION })
+  for (const { host, port, nodeId, rack } of (await metadataOf(values, io)).brokers) {
+    io.stdout.line(`${host}:${port} (id: ${nodeId} rack: ${rack})`)
+  }
+  return ExitCode.ok
+}
+
+async function clusterId(args: string[], io: Io): Promise<number> {
+  const options = { 'bootstrap-server': { ...TEXT, short: 'b' }, config: { ...TEXT, short: 'c' } }
+  const { values, positionals } = parseArgs({ args, options: { ...CONNECTION, ...options }, allowPositionals: true })
+  if (positionals.join() !== 'cluster-id') unsupported('commands other than cluster-id')
+  const metadata = await metadataOf({ 'command-config': values.config, ...values }, io)
+  io.stdout.line(`Cluster ID: ${metadata.clusterId}`)
+  return ExitCode.ok
+}
+
+function quorum(args: string[], io: Io): Promise<number> {
+  const options = { ...CONNECTION, status: FLAG, replication: FLAG }
+  const { values, positionals } = parseArgs({ args, options, allowPositionals: true })
+  if (positionals.join() !== 'describe') unsupported('commands other than describe')
+  return runCli([...cliOptions(values), 'quorum', 'describe'], io)
+}
+
+/** `cub kafka-ready BROKERS SECONDS`: waits until the cluster has that many brokers. */
+async function kafkaReady(args: string[], io: Io): Promise<number> {
+  const options = { bootstrap_broker_list: { ...TEXT, short: 'b' }, config: { ...TEXT, short: 'c' } }
+  const { values, positionals } = parseArgs({ args, options, allowPositionals: true })
+  const [command, count, seconds] = positionals
+  if (command !== 'kafka-ready' || !/^\d+,\d+$/.test(`${count},${seconds}`)) {
+    unsupported('commands other than kafka-ready BROKERS SECONDS')
+  }
+  const connection = { 'bootstrap-server': values.bootstrap_broker_list, 'command-config': values.config }
+  const deadlineMs = io.clock.monotonicMs() + Number(seconds) * 1_000
+  for (;;) {
+    const found = await metadataOf(connection, io).then(
+      metadata => metadata.brokers.length,
+      (error: unknown) => {
+        if (error instanceof UsageError || io.clock.monotonicMs() >= deadlineMs) throw error
+        return 0
+      }
+    )
+    if (found >= Number(count)) return ExitCode.ok
+    if (io.clock.monotonicMs() >= deadlineMs) {
+      io.stderr.line(`the cluster has ${found} of ${count} brokers`)
+      return ExitCode.failure
+    }
+    await new Promise<void>(resolve => void io.clock.after(POLL_MS, resolve))
+  }
+}
+
+/** `nc -z HOST PORT`. */
+async function portIsOpen(args: string[]): Promise<number> {
+  const options = { z: FLAG, v: FLAG, n: FLAG, w: TEXT }
+  const { values, positionals } = parseArgs({ args, options, allowPositionals: true })
+  const [host = '', port = ''] = positionals
+  if (values.z !== true || !/^\d+$/.test(port)) unsupported('forms other than -z HOST PORT')
+  const signal = AbortSignal.timeout(Number(values.w) * 1_000 || TIMEOUT_MS)
+  const socket = net.connect({ host, port: Number(port) })
+  try {
+    await once(socket, 'connect', { signal })
+    return ExitCode.ok
+  } catch {
+    return ExitCode.failure
+  } finally {
+    socket.destroy()
+  }
+}
