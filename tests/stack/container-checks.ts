@@ -25,7 +25,10 @@ export async function checkContainers(checks: ContainerChecks): Promise<void> {
 function checkContents({ image, report }: ContainerChecks): void {
   const program = image.root.locate('/opt/streambus')
   const files = fs.readdirSync(program, { recursive: true, encoding: 'utf8' })
-  expect(!files.some(file => /^(packages|tools)(\/|$)/.test(file)), 'the image holds sources')
+  // The link at the former path of the health check is not a source file.
+  const isSource = (file: string): boolean =>
+    /^(packages|tools)\//.test(file) && fs.lstatSync(path.join(program, file)).isFile()
+  expect(!files.some(isSource), 'the image holds sources')
   for (const name of ['typescript', 'vitest', 'node', 'kafkajs', '@biomejs']) {
     expect(!files.includes(`node_modules/${name}`), `the image holds the development package ${name}`)
   }

@@ -28,6 +28,11 @@ export function imageEnvironment(image: Pick<Image, 'stages'>): ReadonlyMap<stri
   return environmentOf(lineage(image.stages, image.stages.at(-1)?.name ?? ''))
 }
 
+export interface RunOptions extends EnterOptions {
+  /** Replaces the image's CMD. */
+  readonly command?: readonly string[] | undefined
+}
+
 /** One `docker run`: entry point and command of the image as process 1, in namespaces of its own. */
 export class Container {
   readonly #image: Image
@@ -35,10 +40,10 @@ export class Container {
   readonly #child: ChildProcess
   #output = ''
 
-  private constructor(image: Image, options: EnterOptions) {
+  private constructor(image: Image, options: RunOptions) {
     this.#image = image
     this.#environment = new Map([...image.environment, ...(options.environment ?? [])])
-    const command = [...imageCommand(image, 'ENTRYPOINT'), ...imageCommand(image, 'CMD')]
+    const command = [...imageCommand(image, 'ENTRYPOINT'), ...(options.command ?? imageCommand(image, 'CMD'))]
     const { workingDirectory } = image
     // Whoever USER names, unless `docker run --user` names another.
     const user = options.user === undefined ? image.user : options.user
@@ -57,7 +62,7 @@ export class Container {
   }
 
   /** Waits until the image's own health check says yes. Throws with the output when it does not. */
-  static async run(image: Image, options: EnterOptions): Promise<Container> {
+  static async run(image: Image, options: RunOptions): Promise<Container> {
     const container = new Container(image, options)
     const untilMs = Date.now() + START_MS_MAX
     while (container.#isRunning && Date.now() < untilMs) {

@@ -4,6 +4,7 @@ import { makeCertificate } from '@streambus/base/certificates'
 
 export interface Service {
   readonly environment: Readonly<Record<string, string>>
+  readonly command?: readonly string[]
   /** Container ports by the port that is published on the host. */
   readonly ports?: Readonly<Record<number, number>>
 }
@@ -136,6 +137,7 @@ export const KAFKA_ENVIRONMENTS: readonly KafkaEnvironment[] = [
           KAFKA_JMX_HOSTNAME: 'localhost',
           KAFKA_LOG4J_LOGGERS: 'kafka.controller=WARN'
         },
+        command: ['bash', '-c', 'echo starting && /etc/confluent/docker/run'],
         ports: { 9092: 9092 }
       }
     },

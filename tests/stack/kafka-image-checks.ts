@@ -40,6 +40,7 @@ async function checkEnvironment({ image, folder }: ContainerChecks, environment:
           [volume[0], volumes.get(name) ?? '']
         ]),
         network: network.namespaceOf(name),
+        command: service.command,
         user,
         group: 0
       })

@@ -76,6 +76,21 @@ describe('settings', () => {
     expect(advertised).toEqual([{ host: 'kafka', port: 19_092 }])
   })
 
+  test("Bitnami's advertised port does not change the bound port", async () => {
+    const { listeners } = await load({ KAFKA_CFG_ADVERTISED_LISTENERS: 'PLAINTEXT://localhost:29092' })
+    expect(listeners.map(({ port }) => port)).toEqual([9092])
+  })
+
+  test('a CONTROLLER listener never serves clients, and a voter may lack its host', async () => {
+    const { listeners, cluster } = await load({
+      KAFKA_BROKER_ID: '1',
+      KAFKA_CFG_LISTENERS: 'SASL_PLAINTEXT://:9092,CONTROLLER://:9093',
+      KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP: 'CONTROLLER:PLAINTEXT',
+      KAFKA_CFG_CONTROLLER_QUORUM_VOTERS: '1@:9093'
+    })
+    expect([listeners.map(({ name }) => name), cluster.listener]).toEqual([['SASL_PLAINTEXT'], null])
+  })
+
   test.each<[Texts, RegExp]>([
     [{ STREAMBUS_KAFKA_VARIABLES: 'maybe' }, /must be true or false/],
     [{ KAFKA_NUM_PARTITIONS: 'many' }, /KAFKA_NUM_PARTITIONS/],

@@ -12,13 +12,12 @@ const LOGIN_CONFIG = /-Djava\.security\.auth\.login\.config==?["']?(?:file:)?([^
  */
 export function readSasl(image: ImageVariables, listeners: readonly string[], lookup: Lookup): readonly string[] {
   if (listeners.length === 0) return []
-  const isBitnami = image.names.some(name => /^KAFKA_(CFG_|CLIENT_(USERS|PASSWORDS))/.test(name))
-  if (isBitnami) image.setDefault('sasl.enabled.mechanisms', 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512')
+  if (image.isBitnami) image.setDefault('sasl.enabled.mechanisms', 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512')
   const file = jaasFile(image)
   // The derived settings have a listener prefix, so they would override an explicit setting without one.
   const open = lookup('sasl.jaas.config') === '' ? listeners : []
   if (file !== null) readJaasFile(image, file, open)
-  if (!isBitnami) return []
+  if (!image.isBitnami) return []
   const users = clientUsers(image)
   if (users.length === 0 && file === null) {
     image.notes.push("KAFKA_CLIENT_PASSWORDS is not set, and Bitnami's default user is not created")
@@ -50,8 +49,8 @@ interface JaasFile {
 }
 
 function jaasFile(image: ImageVariables): JaasFile | null {
-  for (const variable of ['KAFKA_OPTS', 'EXTRA_ARGS']) {
-    const [, path] = LOGIN_CONFIG.exec(image.text(variable)) ?? []
+  for (const { text, variable } of ['KAFKA_OPTS', 'EXTRA_ARGS'].map(name => image.textOrFile(name))) {
+    const [, path] = LOGIN_CONFIG.exec(text) ?? []
     if (path !== undefined) return { path, variable }
   }
   const path = BITNAMI_CONFIG.map(directory => `${directory}/kafka_jaas.conf`).find(each => image.exists(each))

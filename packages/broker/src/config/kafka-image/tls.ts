@@ -40,7 +40,7 @@ function readBitnamiStores(image: ImageVariables): void {
   const type = image.textOrFile('KAFKA_TLS_TYPE')
   const isPem = type.text.toUpperCase() === 'PEM'
   const keystore = find(isPem ? 'keystore.pem' : 'keystore.jks')
-  if (keystore === undefined && !image.names.some(name => name.startsWith('KAFKA_CFG_'))) return
+  if (keystore === undefined && !image.isBitnami) return
   image.used.add(type.variable)
   image.setDefault('ssl.client.auth', 'required')
   const named = 'KAFKA_TLS_TRUSTSTORE_FILE'

@@ -13,12 +13,20 @@ const REPLICA_COUNTS = [
 export function deriveListeners(image: ImageVariables, lookup: Lookup): void {
   if (lookup('advertised.listeners') === '') deriveFromHostName(image)
   const advertised = image.settings.get('advertised.listeners')
-  if (advertised !== undefined) {
+  // Bitnami's image keeps port 9092, whatever is advertised.
+  if (advertised?.variables[0] === 'KAFKA_ADVERTISED_LISTENERS') {
     image.setDefault('listeners', advertised.text.replaceAll(/:\/\/[^,]*:/g, '://:'), ...advertised.variables)
-  } else if (image.settings.has('listeners') || image.names.some(name => name.startsWith('KAFKA_CFG_'))) {
-    // Other containers would be sent to localhost, which the StreamBus image advertises by default.
-    if (!image.defaults.has('advertised.listeners')) image.setDefault('advertised.listeners', '')
   }
+  // Other containers would be sent to localhost, which the StreamBus image advertises by default.
+  if ((image.settings.has('listeners') || image.isBitnami) && !image.defaults.has('advertised.listeners')) {
+    image.setDefault('advertised.listeners', '')
+  }
+  // Older Bitnami images have this default. Without it, the controller's port would be open to clients.
+  if (/\bCONTROLLER:/i.test(image.settings.get('listeners')?.text ?? '')) {
+    image.setDefault('controller.listener.names', 'CONTROLLER')
+  }
+  const voters = image.settings.get('controller.quorum.voters')
+  if (voters !== undefined) image.set(voters.name, voters.text.replaceAll('@:', '@localhost:'), ...voters.variables)
 }
 
 /** The settings that Kafka had before `listeners`. */

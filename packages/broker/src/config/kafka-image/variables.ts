@@ -35,6 +35,10 @@ export class ImageVariables {
     this.#readFile = readFile
   }
 
+  get isBitnami(): boolean {
+    return this.names.some(name => /^KAFKA_(CFG_|CLIENT_(USERS|PASSWORDS))/.test(name))
+  }
+
   /** Empty if the variable is not set. */
   text(variable: string): string {
     return this.names.includes(variable) ? withoutQuotes(this.#environment[variable] ?? '').trim() : ''
