@@ -139,6 +139,12 @@ describe('security', () => {
     expect(plainUsers(overridden, 'SASL_PLAINTEXT')).toEqual(new Map([['c', 'y']]))
   })
 
+  test('obsolete TLS versions are dropped from a list that has a current one', async () => {
+    const { values } = await load({ KAFKA_SSL_ENABLED_PROTOCOLS: 'TLSv1.2, TLSv1.1,TLSv1' })
+    expect(values['ssl.enabled.protocols']).toEqual(['TLSv1.2'])
+    expect(await problemOf({ KAFKA_SSL_ENABLED_PROTOCOLS: 'TLSv1' })).toMatch(/ssl\.enabled\.protocols/)
+  })
+
   test('a custom login module fails startup', async () => {
     expect(await problemOf(JAAS, { '/jaas': 'KafkaServer { com.example.Ldap required; };' })).toMatch(/example\.Ldap/)
   })

@@ -6,6 +6,7 @@ const SECRETS = '/etc/kafka/secrets'
 
 /** `listeners`: the names of those with TLS. */
 export function readTls(image: ImageVariables, listeners: readonly string[]): void {
+  dropObsoleteProtocols(image)
   if (listeners.length === 0) return
   readSecretsDirectory(image)
   readBitnamiStores(image)
@@ -16,6 +17,15 @@ export function readTls(image: ImageVariables, listeners: readonly string[]): vo
   setUnlessGiven('ssl.client.auth', 'KAFKA_TLS_CLIENT_AUTH')
   for (const name of listeners) {
     setUnlessGiven(`listener.name.${name.toLowerCase()}.ssl.client.auth`, `KAFKA_TLS_${name}_CLIENT_AUTH`)
+  }
+}
+
+/** Many files still list TLS 1.0 and 1.1, which the images' JVMs disable as well. */
+function dropObsoleteProtocols(image: ImageVariables): void {
+  for (const { name, text, variables } of image.settings.values()) {
+    if (!name.endsWith('ssl.enabled.protocols')) continue
+    const current = text.split(',').filter(protocol => !/^TLSv1(\.1)?$/.test(protocol.trim()))
+    image.set(name, current.join(','), ...variables)
   }
 }
 
