@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest'
-import { KAFKA_SCRIPTS } from '../../packages/cli/src/kafka-scripts.ts'
 import { parseDockerfile } from './dockerfile.ts'
 import { readText } from './files.ts'
 import { imageConfig } from './image-config.ts'
@@ -36,9 +35,4 @@ describe.each(KAFKA_ENVIRONMENTS)('$name', ({ services, volume, files, clients }
     })
     expect(new Set(reached)).toEqual(new Set(configs[0]?.listeners.map(({ name }) => name)))
   })
-})
-
-test('the image links every stand-in for a program of the Kafka images', () => {
-  for (const name of Object.keys(KAFKA_SCRIPTS))
-    expect(readText('docker/Dockerfile')).toMatch(new RegExp(` ${name}[ ;]`))
 })

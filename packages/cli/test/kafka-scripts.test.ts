@@ -1,6 +1,7 @@
+import fs from 'node:fs'
 import { startBroker, type TestBroker } from '@streambus/testkit'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { runKafkaScript } from '../src/kafka-scripts.ts'
+import { KAFKA_SCRIPTS, runKafkaScript } from '../src/kafka-scripts.ts'
 import { run } from './fake-io.ts'
 
 let broker: TestBroker
@@ -46,3 +47,8 @@ test.each([
 ])('%s fails with a pointer to the command line', async line =>
   expect(await script(line)).toEqual([2, expect.stringContaining('streambus --help')])
 )
+
+test('the image has a link for each program', () => {
+  const dockerfile = fs.readFileSync(new URL('../../../docker/Dockerfile', import.meta.url), 'utf8')
+  for (const name of Object.keys(KAFKA_SCRIPTS)) expect(dockerfile).toMatch(new RegExp(` ${name}[ ;]`))
+})
