@@ -15,7 +15,7 @@ async function script(line: string): Promise<readonly [exitCode: number, output:
   const { exitCode, stdout, stderr } = await run(args, {
     program: ([name = '', ...rest], io) => runKafkaScript(name, rest, io)
   })
-  return [exitCode, `${stdout}${stderr}`]
+  return [exitCode, stdout.toString() + stderr]
 }
 
 test('kafka-topics creates, lists and describes topics', async () => {

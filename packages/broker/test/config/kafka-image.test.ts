@@ -184,7 +184,7 @@ describe('the log directory', () => {
     ['follows log.dir', { KAFKA_LOG_DIR: '/x' }, kafka, '/x', /holds Apache Kafka data, but is not used/],
     ['stays /data if that has data', { KAFKA_LOG_DIRS: '/x' }, { ...mounted, ...ours }, '/data', /already has data/],
     ['follows STREAMBUS_LOG_DIRS', { STREAMBUS_LOG_DIRS: '/y' }, { ...mounted, ...ours }, '/y', /is not used/]
-  ])('%s', async (_, environment, files, directory, note) => {
+  ])('%s', async (...[, environment, files, directory, note]) => {
     const { values, notes } = await load(environment, files)
     expect(values['log.dirs']).toEqual([directory])
     expect(notes.join('\n')).toMatch(note)
