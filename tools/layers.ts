@@ -54,7 +54,6 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'broker',
     'broker/access-rules',
     'broker/config',
-    'broker/config-checks',
     'client',
     'protocol',
     'schema-registry',

@@ -15,6 +15,8 @@ import type { Target } from './target.ts'
 export async function planChanges(spec: Spec, target: Target, options: PlanOptions = {}): Promise<Plan> {
   const { file, topics, groups, brokerConfig, schemas, quotas, users, acls } = spec
   const plan = new Plan(target, options)
+  if (brokerConfig !== undefined) await planBrokerConfig(plan, brokerConfig, spec)
+  const brokerSteps = plan.steps.splice(0)
   if (topics !== undefined) {
     const current = await readTopics(target)
     const listed = new Set(topics.map(({ name }) => name))
@@ -27,7 +29,7 @@ export async function planChanges(spec: Spec, target: Target, options: PlanOptio
   }
   if (groups !== undefined) await planGroups(plan, groups, file)
   // After the topics, so that a lower default retention never applies to a topic that overrides it.
-  if (brokerConfig !== undefined) await planBrokerConfig(plan, brokerConfig, spec)
+  plan.steps.push(...brokerSteps)
   if (schemas !== undefined) await planSchemas(plan, schemas, target.registry)
   // Last, because these can throttle the caller or revoke its access.
   if (quotas !== undefined) await planQuotas(plan, quotas, file)

@@ -1,6 +1,6 @@
 // Applies a file from inside a broker's process, for `streambus start --apply` and the testkit.
 import type { LocalAdmin } from '@streambus/broker'
-import { validateTopicConfigs } from '@streambus/broker/config-checks'
+import { validateTopicConfigs } from '@streambus/broker/config'
 import { sleep } from '@streambus/wire-client'
 import { applyPlan, planChanges } from './apply.ts'
 import { positionOf, VENDOR_SETTING } from './plan/configs.ts'
@@ -70,7 +70,8 @@ export interface StartupOptions {
  * Resolves when the file is applied, or at once if more brokers must join first; it is then applied in the background.
  * Only a single broker rejects on failure: in a cluster, a bad file must not take down each broker that restarts.
  */
-export async function applyAtStartup(spec: Spec, admin: LocalAdmin, options: StartupOptions): Promise<void> {
+export async function applyAtStartup(spec: Spec, broker: LocalAdmin, options: StartupOptions): Promise<void> {
+  const admin = untilAborted(broker, options.signal)
   const { log } = admin
   const target = localTarget(admin)
   const logFailure = (error: Error): void => {
@@ -91,6 +92,16 @@ export async function applyAtStartup(spec: Spec, admin: LocalAdmin, options: Sta
     awaitBrokers(needed, admin, options.signal).then(applyInCluster).catch(logFailure)
   } else if (admin.registeredBrokerCount() > 1) await applyInCluster().catch(logFailure)
   else await applyAndLog(spec, admin)
+}
+
+/** A broker that is shutting down gets no more requests. */
+function untilAborted(admin: LocalAdmin, signal: AbortSignal): LocalAdmin {
+  const stopped = (): Promise<never> => Promise.reject(new Error('the broker is shutting down'))
+  return {
+    ...admin,
+    send: (api, body) => (signal.aborted ? stopped() : admin.send(api, body)),
+    handleSchemaRequest: request => (signal.aborted ? stopped() : admin.handleSchemaRequest(request))
+  }
 }
 
 async function brokersNeeded({ topics = [], schemas }: Spec, target: Target, defaultReplicas: number): Promise<number> {

@@ -92,10 +92,13 @@ async function serve(
 ): Promise<number> {
   try {
     const addresses = await broker.start(stopRequested)
-    await onStarted?.(localAdmin(broker, nodeClock, log), stopRequested).catch(async (error: unknown) => {
-      await broker.stop()
-      throw error
-    })
+    if (onStarted !== undefined && !stopRequested.aborted) {
+      const hook = onStarted(localAdmin(broker, nodeClock, log), stopRequested)
+      await Promise.race([hook, once(stopRequested, 'abort')]).catch(async (error: unknown) => {
+        await broker.stop()
+        throw error
+      })
+    }
     output.write(`${readyLine(addresses)}\n`)
     warnOfNames(addresses, log)
   } catch (error) {

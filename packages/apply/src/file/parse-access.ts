@@ -83,7 +83,7 @@ function* rulesOf(acl: YamlValue): Generator<AclRule> {
   const texts = (value: YamlValue | undefined): string[] => value?.oneOrMore().map(each => each.text()) ?? []
   const pattern = fields.prefix?.boolean() === true ? 'PREFIXED' : 'LITERAL'
   const resources = RESOURCES.flatMap(key => {
-    const names = key !== 'cluster' ? texts(fields[key]) : fields.cluster?.boolean() === true ? [CLUSTER_NAME] : []
+    const names = key !== 'cluster' ? texts(fields[key]) : clusterNames(fields.cluster)
     const patternType = key === 'cluster' ? 'LITERAL' : pattern
     return names.map(resourceName => ({ resourceType: RESOURCE_KEYS[key], resourceName, patternType }) as const)
   })
@@ -101,6 +101,12 @@ function* rulesOf(acl: YamlValue): Generator<AclRule> {
       for (const host of hosts) for (const grant of grants) yield { ...resource, principal, host, ...grant }
     }
   }
+}
+
+function clusterNames(cluster: YamlValue | undefined): string[] {
+  if (cluster === undefined) return []
+  const text = cluster.text()
+  return text === WILDCARD || text === CLUSTER_NAME ? [text] : cluster.boolean() ? [CLUSTER_NAME] : []
 }
 
 export function parseQuotas(quotas: YamlValue): QuotaSpec[] {

@@ -9,7 +9,7 @@ import { parseSchemas } from './parse-schemas.ts'
 import { parseYaml, type YamlValue } from './yaml-value.ts'
 
 const SECTIONS = ['brokerConfig', 'topicDefaults', 'topics', 'groups', 'users', 'acls', 'quotas', 'schemas'] as const
-export const FILE_BYTES_MAX = 32 * 1024 * 1024
+const FILE_BYTES_MAX = 32 * 1024 * 1024
 const TOPIC_NAME = /^(?!\.\.?$)[\w.-]{1,249}$/
 const INT16_MAX = 2 ** 15 - 1
 

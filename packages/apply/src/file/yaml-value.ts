@@ -1,6 +1,6 @@
 // Reads typed values from a YAML document and records each error with its line and column.
 
-import { didYouMean } from '@streambus/broker/config-checks'
+import { didYouMean } from '@streambus/broker/config'
 import { type Alias, isAlias, isMap, isScalar, isSeq, LineCounter, type Node, parseDocument, visit } from 'yaml'
 import { type Problem, SpecError } from '../spec.ts'
 
@@ -29,7 +29,8 @@ export function parseYaml(text: string, file: string, problems: Problem[]): Yaml
   const document = parseDocument(text.replace(/\r\n?/g, '\n'), options)
   const [error] = document.errors
   if (error !== undefined) {
-    const message = error.code === 'MULTIPLE_DOCS' ? 'the file must contain one YAML document' : error.message
+    const message =
+      error.code === 'MULTIPLE_DOCS' ? 'the file must contain one YAML document' : withoutSource(error.message)
     throw new SpecError([{ at: position(error.pos[0]), message }])
   }
   const anchors = new Map<string, Node>()
@@ -41,6 +42,11 @@ export function parseYaml(text: string, file: string, problems: Problem[]): Yaml
     }
   })
   return new YamlValue({ file, aliases, problems, position, valueCount: 0 }, document.contents, 'the file', 0)
+}
+
+/** Some of the library's messages end with the offending text. */
+function withoutSource(message: string): string {
+  return message.replace(/: \S.*$/s, '')
 }
 
 /** After an error, a reader returns a placeholder, so that one run reports all errors. */
@@ -55,7 +61,8 @@ export class YamlValue {
     this.#node = isAlias(node) ? source.aliases.get(node) : node
     this.#label = label
     this.#offset = offset
-    if (isAlias(node) && this.#node === undefined) this.fail(`the alias *${node.source} has no anchor`)
+    if (isAlias(node) && this.#node === undefined)
+      this.fail('this alias has no anchor; put text that begins with * in quotes')
     if (++source.valueCount > VALUES_MAX) {
       throw new SpecError([{ at: this.at, message: `the file expands to more than ${VALUES_MAX} values` }])
     }

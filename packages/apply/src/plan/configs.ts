@@ -1,5 +1,5 @@
 // Plans config changes of topics, groups and the cluster-wide broker default.
-import { isSecret } from '@streambus/broker/config'
+import { isSecret, TOPIC_SETTINGS } from '@streambus/broker/config'
 import { incrementalAlterConfigsApi } from '@streambus/protocol'
 import {
   CONFIG_RESOURCES,
@@ -43,7 +43,8 @@ export function editsOf(plan: Plan, { config, defaults = new Map() }: Wanted, cu
     }
     const before = found?.value ?? null
     const isInForce = before !== null && canonical(before) === canonical(value)
-    if (!isInForce || (config.has(name) && found?.isOwn !== true)) edits.push({ name, before, after: value })
+    const needsOverride = config.has(name) || plan.changingDefaults.has(name)
+    if (!isInForce || (needsOverride && found?.isOwn !== true)) edits.push({ name, before, after: value })
   }
   const unlisted = [...current].filter(
     ([name, { isOwn, value }]) =>
@@ -69,7 +70,8 @@ export function positionOf({ at, config, defaults = new Map() }: Wanted, message
 function dataLoss({ name, before, after }: Edit): string[] {
   if (RETENTION.test(name)) {
     if (after === null) return [`the default of ${name} may be lower and delete records`]
-    const isLower = Number(after) >= 0 && (before === null || Number(before) < 0 || Number(after) < Number(before))
+    if (before === null) return Number(after) < 0 ? [] : [`${name} deletes records if it is below the current default`]
+    const isLower = Number(after) >= 0 && (Number(before) < 0 || Number(after) < Number(before))
     return isLower ? [`a lower ${name} deletes the records beyond the new limit`] : []
   }
   if (!/^(log\.)?cleanup\.policy$/.test(name)) return []
@@ -80,7 +82,8 @@ function dataLoss({ name, before, after }: Edit): string[] {
   return added.map(policy => `${name} ${policy} removes records that are kept now`)
 }
 
-export async function planConfigs(plan: Plan, kind: ConfigKind, resources: readonly Wanted[]): Promise<void> {
+/** Returns the planned edits. */
+export async function planConfigs(plan: Plan, kind: ConfigKind, resources: readonly Wanted[]): Promise<Edit[]> {
   const byName = new Map(resources.map(wanted => [wanted.name, wanted]))
   const current = await readConfigs(plan.target, kind, [...byName.keys()], (name, { message }) =>
     plan.errors.push({ at: byName.get(name)?.at ?? '', message })
@@ -109,6 +112,7 @@ export async function planConfigs(plan: Plan, kind: ConfigKind, resources: reado
       ({ resourceName }) => resourceName
     )
   })
+  return items.flatMap(({ edits }) => edits)
 }
 
 export async function planGroups(plan: Plan, groups: readonly GroupSpec[], file: string): Promise<void> {
@@ -124,5 +128,9 @@ export async function planBrokerConfig(plan: Plan, config: Settings, { file }: S
   for (const [name, { at }] of secrets) {
     plan.errors.push({ at, message: `${name} is sensitive and cannot be compared; use \`streambus config set\`` })
   }
-  if (secrets.length === 0) await planConfigs(plan, 'broker', [{ name: '', at: file, config }])
+  if (secrets.length > 0) return
+  const edits = await planConfigs(plan, 'broker', [{ name: '', at: file, config }])
+  for (const [name, { ancestors }] of Object.entries(TOPIC_SETTINGS)) {
+    if (ancestors.some(ancestor => edits.some(edit => edit.name === ancestor.name))) plan.changingDefaults.add(name)
+  }
 }

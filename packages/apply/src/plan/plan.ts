@@ -59,6 +59,8 @@ export class Plan {
   readonly conflicts: Problem[] = []
   /** What is skipped or cannot be checked. */
   readonly notes = new Set<string>()
+  /** Topic settings whose default this plan changes, so that a topic cannot rely on the current one. */
+  readonly changingDefaults = new Set<string>()
   /** The number of resources and overrides that only pruning would delete. */
   unlistedCount = 0
   /** Whether pruning has found anything to delete. */

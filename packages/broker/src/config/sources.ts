@@ -38,7 +38,7 @@ const KAFKA_VARIABLES = 'STREAMBUS_KAFKA_VARIABLES'
 const FOREIGN_VARIABLES = [
   new RegExp(`^(${FILE_VARIABLE}|${DEFAULTS_VARIABLE}|${DEBUG_VARIABLE})$`),
   // The command line's own, and the one of docker/compose.yaml.
-  /^STREAMBUS_(BOOTSTRAP|ADMIN|BIND|COMMAND_CONFIG)$/,
+  /^STREAMBUS_(APPLY|BOOTSTRAP|ADMIN|BIND|COMMAND_CONFIG)$/,
   // STREAMBUS_KAFKA_VARIABLES, and the test and bench tools of this repository.
   /^STREAMBUS_(TEST|BENCH|COMPAT|KAFKA)_/
 ]

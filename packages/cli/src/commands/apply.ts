@@ -47,11 +47,13 @@ export async function apply(call: Call<ApplyOptions>): Promise<number> {
 }
 
 function printPlan({ stdout, stderr }: Io, { changes, notes, unlistedCount, errors, conflicts }: Plan): void {
+  const isValid = errors.length + conflicts.length === 0
   for (const line of changes.flatMap(changeLines)) stdout.line(printable(line))
   if (changes.length > 0) stdout.line(`plan: ${summaryOf(changes)}`)
-  else if (errors.length + conflicts.length === 0) stdout.line('no changes')
+  else if (isValid) stdout.line('no changes')
   for (const note of notes) stderr.line(`note: ${printable(note)}`)
-  if (unlistedCount > 0) stderr.line(`note: resources and settings that only --prune would delete: ${unlistedCount}`)
+  if (unlistedCount > 0 && isValid)
+    stderr.line(`note: resources and settings that only --prune would delete: ${unlistedCount}`)
 }
 
 /** Prints the first and the last step, and at most two lines per second between them. */
