@@ -5,4 +5,4 @@ export { applyAtStartup, applyForTest, checkBeforeStart, localTarget } from './l
 export { changeLines, summaryOf } from './plan/format.ts'
 export type { Plan } from './plan/plan.ts'
 export { problemText, type Spec, SpecError } from './spec.ts'
-export { clientTarget, type Registry, type Target } from './target.ts'
+export { clientTarget, isStreamBus, type Registry, type Target } from './target.ts'

@@ -1,6 +1,6 @@
 // The cluster that is exported or changed, reached over the network or inside a broker's process.
 import type { Clock } from '@streambus/base'
-import type { ApiSchema, Input } from '@streambus/protocol'
+import { type ApiSchema, exportMetadataApi, type Input } from '@streambus/protocol'
 import type { ClusterClient, ScramName } from '@streambus/wire-client'
 
 /** One request to a schema registry's REST API. */
@@ -22,6 +22,10 @@ export interface Target {
   versionOf<Req, Res>(api: ApiSchema<Req, Res>): Promise<number | null>
   /** Whether the stored credential matches the password; null if that cannot be checked. */
   hasPassword(user: string, mechanism: ScramName, password: string): Promise<boolean | null>
+}
+
+export async function isStreamBus(target: Target): Promise<boolean> {
+  return (await target.versionOf(exportMetadataApi)) !== null
 }
 
 /** A target without a registry or a known principal. */

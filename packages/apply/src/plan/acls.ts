@@ -1,8 +1,9 @@
 // Plans the creation and deletion of ACLs.
 import { type AclRule, creationOf, exactFilterOf, ruleKey, ruleText } from '@streambus/broker/access-rules'
 import { createAclsApi, deleteAclsApi } from '@streambus/protocol'
-import { hasSubjectAcls, readAcls } from '../read/access.ts'
+import { readAcls } from '../read/access.ts'
 import type { AclSpec } from '../spec.ts'
+import { isStreamBus } from '../target.ts'
 import { change, type Plan } from './plan.ts'
 
 export async function planAcls(plan: Plan, acls: readonly AclSpec[], file: string): Promise<void> {
@@ -12,7 +13,7 @@ export async function planAcls(plan: Plan, acls: readonly AclSpec[], file: strin
     if (acls.length > 0) plan.notes.add('the ACLs are skipped: this cluster has no authorizer, so it allows everything')
     return
   }
-  const hasSubjects = await hasSubjectAcls(target)
+  const hasSubjects = await isStreamBus(target)
   const supported = acls.filter(({ rule }) => hasSubjects || rule.resourceType !== 'SUBJECT')
   if (supported.length < acls.length) plan.notes.add('the ACLs on subjects are skipped: Apache Kafka has none')
   const wanted = new Map(supported.map(acl => [ruleKey(acl.rule), acl]))

@@ -10,6 +10,7 @@ import {
   THROTTLE
 } from '../read/configs.ts'
 import type { GroupSpec, Located, Settings, Spec } from '../spec.ts'
+import { isStreamBus } from '../target.ts'
 import { change, inOrder, type Plan } from './plan.ts'
 
 export interface Edit {
@@ -23,6 +24,8 @@ export interface Wanted extends Located {
   readonly name: string
   readonly config: Settings
   readonly defaults?: Settings
+  /** A setting that is not pruned. */
+  readonly keeps?: string
 }
 
 /** AlterConfigOp.OpType. */
@@ -33,12 +36,16 @@ export const VENDOR_SETTING =
 const RETENTION = /^(log\.)?retention\.(ms|bytes)$/
 
 /** The edits that turn `current` into `wanted`. An empty `current` means that the defaults are unknown. */
-export function editsOf(plan: Plan, { config, defaults = new Map() }: Wanted, current: Configs): Edit[] {
+export function editsOf(plan: Plan, { config, defaults = new Map(), keeps }: Wanted, current: Configs): Edit[] {
   const edits: Edit[] = []
   for (const [name, { value }] of new Map([...defaults, ...config])) {
     const found = current.get(name)
     if (found === undefined && current.size > 0 && VENDOR_SETTING.test(name)) {
       plan.notes.add(`${name} is skipped: this cluster does not have that setting`)
+      continue
+    }
+    if (found?.isOwn === true && found.value === null) {
+      plan.notes.add(`${name} is left as it is: the cluster does not return its value`)
       continue
     }
     const before = found?.value ?? null
@@ -48,7 +55,7 @@ export function editsOf(plan: Plan, { config, defaults = new Map() }: Wanted, cu
   }
   const unlisted = [...current].filter(
     ([name, { isOwn, value }]) =>
-      isOwn && value !== null && !config.has(name) && !defaults.has(name) && !THROTTLE.test(name)
+      isOwn && value !== null && !config.has(name) && !defaults.has(name) && name !== keeps && !THROTTLE.test(name)
   )
   return [...edits, ...plan.pruned(unlisted).map(([name, { value }]) => ({ name, before: value, after: null }))]
 }
@@ -129,7 +136,9 @@ export async function planBrokerConfig(plan: Plan, config: Settings, { file }: S
     plan.errors.push({ at, message: `${name} is sensitive and cannot be compared; use \`streambus config set\`` })
   }
   if (secrets.length > 0) return
-  const edits = await planConfigs(plan, 'broker', [{ name: '', at: file, config }])
+  // Apache Kafka sets this itself, and refuses to remove it while eligible leader replicas are enabled.
+  const keeps = (await isStreamBus(plan.target)) ? '' : 'min.insync.replicas'
+  const edits = await planConfigs(plan, 'broker', [{ name: '', at: file, config, keeps }])
   for (const [name, { ancestors }] of Object.entries(TOPIC_SETTINGS)) {
     if (ancestors.some(ancestor => edits.some(edit => edit.name === ancestor.name))) plan.changingDefaults.add(name)
   }

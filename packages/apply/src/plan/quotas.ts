@@ -2,9 +2,13 @@
 import { alterClientQuotasApi } from '@streambus/protocol'
 import { entityKey, readQuotas } from '../read/access.ts'
 import type { QuotaSpec } from '../spec.ts'
+import { isStreamBus } from '../target.ts'
 import { change, inOrder, type Plan } from './plan.ts'
 
-export async function planQuotas(plan: Plan, quotas: readonly QuotaSpec[], file: string): Promise<void> {
+export async function planQuotas(plan: Plan, all: readonly QuotaSpec[], file: string): Promise<void> {
+  const hasIpQuotas = !(await isStreamBus(plan.target))
+  const quotas = all.filter(({ entity }) => hasIpQuotas || entity.every(({ entityType }) => entityType !== 'ip'))
+  if (quotas.length < all.length) plan.notes.add('the IP quotas are skipped: StreamBus has none')
   const current = await readQuotas(plan.target)
   const listed = new Set(quotas.map(({ entity }) => entityKey(entity)))
   const unlisted = [...current]

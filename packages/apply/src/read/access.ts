@@ -1,16 +1,10 @@
 // Reads a cluster's ACLs, SCRAM users and client quotas.
 import { type AclRule, ANY_CODE, aclsOf, RESOURCE_CODES } from '@streambus/broker/access-rules'
 import { check, SCRAM_MECHANISMS } from '@streambus/client'
-import {
-  describeAclsApi,
-  describeClientQuotasApi,
-  describeUserScramCredentialsApi,
-  Errors,
-  exportMetadataApi
-} from '@streambus/protocol'
+import { describeAclsApi, describeClientQuotasApi, describeUserScramCredentialsApi, Errors } from '@streambus/protocol'
 import type { ScramName } from '@streambus/wire-client'
 import type { QuotaEntity, QuotaSpec } from '../spec.ts'
-import type { Target } from '../target.ts'
+import { isStreamBus, type Target } from '../target.ts'
 
 const ANY_ACL = {
   resourceNameFilter: null,
@@ -21,15 +15,11 @@ const ANY_ACL = {
   permissionType: ANY_CODE
 }
 
-/** Only StreamBus has the resource type SUBJECT; Apache Kafka closes the connection if a request names it. */
-export async function hasSubjectAcls(target: Target): Promise<boolean> {
-  return (await target.versionOf(exportMetadataApi)) !== null
-}
-
 /** Null if the cluster has no authorizer. */
 export async function readAcls(target: Target): Promise<AclRule[] | null> {
   let rules: AclRule[] = []
-  for (const type of (await hasSubjectAcls(target)) ? [ANY_CODE, RESOURCE_CODES.SUBJECT] : [ANY_CODE]) {
+  // Apache Kafka closes the connection if a request names the resource type SUBJECT.
+  for (const type of (await isStreamBus(target)) ? [ANY_CODE, RESOURCE_CODES.SUBJECT] : [ANY_CODE]) {
     const response = await target.send(describeAclsApi, { ...ANY_ACL, resourceTypeFilter: type })
     if (response.errorCode === Errors.SECURITY_DISABLED.code) return null
     check('listing ACLs', response)

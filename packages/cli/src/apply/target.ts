@@ -1,7 +1,6 @@
 // Connects `export` and `apply` to the cluster and its schema registry.
-import { clientTarget, type Registry, type Target } from '@streambus/apply'
+import { clientTarget, isStreamBus, type Registry, type Target } from '@streambus/apply'
 import { principalOf } from '@streambus/broker/access-rules'
-import { exportMetadataApi } from '@streambus/protocol'
 import { type ClusterClient, Connection, WireError } from '@streambus/wire-client'
 import { askJson } from '../admin-http.ts'
 import { type AdminOption, findAdminPort } from '../admin-port.ts'
@@ -17,11 +16,10 @@ export interface TargetOptions extends AdminOption {
 
 export async function targetOf(call: Call<TargetOptions>, cluster: ClusterClient): Promise<Target> {
   const target = clientTarget(cluster)
-  const isStreamBus = (await target.versionOf(exportMetadataApi)) !== null
   return {
     ...target,
     principal: callerOf(call),
-    registry: registryOf(call, isStreamBus),
+    registry: registryOf(call, await isStreamBus(target)),
     // No API returns a credential, so a password is checked by authenticating with it.
     async hasPassword(username, mechanism, password) {
       const { security, timeout } = call.options
@@ -48,11 +46,11 @@ function callerOf({ options: { principal, security } }: Call<TargetOptions>): st
   return (tls?.cert ?? tls?.pfx) === undefined ? 'User:ANONYMOUS' : null
 }
 
-function registryOf(call: Call<TargetOptions>, isStreamBus: boolean): Registry | null {
+function registryOf(call: Call<TargetOptions>, hasAdminPort: boolean): Registry | null {
   const { schemaRegistry, admin, timeout } = call.options
   if (/^\s*none\s*$/i.test(schemaRegistry ?? admin ?? '')) return null
   if (schemaRegistry !== undefined) return separateRegistry(call, schemaRegistry.trim())
-  if (!isStreamBus) return null
+  if (!hasAdminPort) return null
   let port: ReturnType<typeof findAdminPort> | undefined
   return async (method, path, body) => {
     port ??= findAdminPort(call)

@@ -1,8 +1,8 @@
 // Tests `streambus export` and `streambus apply` against brokers.
-import { existsSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { SpawnedBroker, type StartOptions, startBroker, startCluster, tempDir } from '@streambus/testkit'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { run } from '../fake-io.ts'
 
 const AUTHORIZER = { 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' }
@@ -112,6 +112,24 @@ test('the plan names changes that lose data, and --dry-run makes none', async ()
   expect((await apply(file, '--dry-run')).stdout).toMatch(/keys will map.*604800000 -> 3600000\n +warning: a lower/s)
   expect(JSON.parse((await apply(file, '--dry-run', '--json')).stdout)).toMatchObject({ applied: false, errors: [] })
   expect(await exported()).toBe(before)
+})
+
+test('what only another product has is skipped with a note', async () => {
+  const { apply } = await started()
+  const file = `topics: { a: { config: { redpanda.remote.read: true } } }
+acls: [{ principal: a, topic: a, allow: read }]
+quotas: [{ eachIp: true, limits: { connection_creation_rate: 9 } }]`
+  const notes = expect.stringMatching(/redpanda.remote.read is skipped.*IP quotas are skipped.*no authorizer/s)
+  expect(await apply(file)).toMatchObject({ exitCode: 0, stderr: notes })
+  expect((await apply(file)).stdout).toBe('no changes\n')
+})
+
+test('the example of the manual can be applied', async () => {
+  const page = readFileSync(new URL('../../../../docs/APPLY.md', import.meta.url), 'utf8')
+  const example = /```yaml\n(.*?)```/s.exec(page)?.[1] ?? ''
+  vi.stubEnv('ALICE_PASSWORD', 'secret')
+  const { exported } = await started({ apply: fileWith(example), config: OPEN })
+  expect(await exported()).toMatch(/audit:.*billing:.*alice:.*billing-.*producer_byte_rate.*orders-value:/s)
 })
 
 test('topicDefaults hold when the same file lowers the broker default', async () => {
