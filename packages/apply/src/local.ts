@@ -3,7 +3,7 @@ import type { LocalAdmin } from '@streambus/broker'
 import { validateTopicConfigs } from '@streambus/broker/config'
 import { sleep } from '@streambus/wire-client'
 import { applyPlan, planChanges } from './apply.ts'
-import { positionOf, VENDOR_SETTING } from './plan/configs.ts'
+import { isVendorSetting, positionOf } from './plan/configs.ts'
 import { titleOf } from './plan/plan.ts'
 import { inProcessRegistry } from './plan/schema-rehearsal.ts'
 import { schemaErrorsOffline } from './plan/schemas.ts'
@@ -29,7 +29,7 @@ export async function checkBeforeStart(spec: Spec, brokersMax = Infinity): Promi
         message: `topic ${name} needs ${replicationFactor} brokers, but there will be ${brokersMax}`
       })
     }
-    const settings = [...defaults, ...config].filter(([setting]) => !VENDOR_SETTING.test(setting))
+    const settings = [...defaults, ...config].filter(([setting]) => !isVendorSetting(setting))
     for (const problem of validateTopicConfigs(new Map(settings.map(([setting, { value }]) => [setting, value])))) {
       problems.push({ at: positionOf(topic, problem.name), message: problem.message })
     }

@@ -110,7 +110,14 @@ describe('errors', () => {
   })
 
   it('are the only outcome of a mutated file', () => {
-    const token = fc.constantFrom(...'{}[]:,-&*!|>"\'#?%\n\t \0', '<<: ', '*orders', '__proto__', '!!binary ', '---\n')
+    const token = fc.constantFrom(
+      ...'{}[]:,-&*!|>"\'#?%\n\t \0'.split(''),
+      '<<: ',
+      '*orders',
+      '__proto__',
+      '!!binary ',
+      '---\n'
+    )
     const edit = fc.tuple(fc.nat(SAMPLE.length), fc.nat(12), token)
     fc.assert(
       fc.property(fc.array(edit, { minLength: 1, maxLength: 4 }), edits => {
@@ -125,7 +132,7 @@ describe('errors', () => {
 
 it('writes user text so that it is read back unchanged, also by a YAML 1.1 parser', () => {
   const special = ['no', '1e3', '007', '~', 'null', '<<', '=', '0x1f', '1:30', '2026-01-01', '__proto__', '*', '']
-  const unit = fc.constantFrom(...special, ...' \n\r\t#:-"\'\\a\u0085\u2028\ufeff\0😀')
+  const unit = fc.constantFrom(...special, ...' \n\r\t#:-"\'\\a\u0085\u2028\ufeff\0'.split(''), '😀')
   const text = fc.oneof(fc.constantFrom(...special), fc.string({ unit, maxLength: 6 }), fc.string({ unit: 'grapheme' }))
   fc.assert(
     fc.property(text, text, (name, value) => {

@@ -2,7 +2,6 @@
 import type { Registry, Spec } from '@streambus/apply'
 import type { LocalAdmin } from '@streambus/broker'
 import { withClient } from '@streambus/client'
-import type { ClusterBroker } from './cluster-broker.ts'
 import { type SettingValues, settingsAsText } from './setting-values.ts'
 
 /** Throws with the file's errors, before anything is started. */
@@ -19,12 +18,20 @@ export async function applyToBroker(spec: Spec, admin: LocalAdmin): Promise<void
 }
 
 /** Connects as a client, because the brokers may be other processes. */
-export async function applyToCluster(spec: Spec, broker: ClusterBroker, config: SettingValues = {}): Promise<void> {
+export async function applyToCluster(
+  spec: Spec,
+  broker: { readonly bootstrap: string; readonly adminUrl: string },
+  config: SettingValues = {}
+): Promise<void> {
   const { applyForTest, clientTarget } = await import('@streambus/apply')
   const [token] = settingsAsText(config)['admin.tokens']?.split(',') ?? []
   const headers = { 'Content-Type': 'application/json', ...(token && { Authorization: `Bearer ${token}` }) }
   const registry: Registry = async (method, path, body) => {
-    const response = await fetch(broker.adminUrl + path, { method, headers, body: JSON.stringify(body) ?? null })
+    const response = await fetch(broker.adminUrl + path, {
+      method,
+      headers,
+      ...(body !== undefined && { body: JSON.stringify(body) })
+    })
     return { status: response.status, json: await response.json() }
   }
   await withClient({ bootstrap: broker.bootstrap, clientId: 'streambus-testkit' }, cluster =>

@@ -1,5 +1,6 @@
 // `startBroker()`: runs a complete broker inside the test process.
 import { createRequire } from 'node:module'
+import type { Spec } from '@streambus/apply'
 import type { Clock, Disk, DiskError, Prng } from '@streambus/base'
 import { nodeClock, nodeDisk, nodePrng } from '@streambus/base/node'
 import {
@@ -88,11 +89,12 @@ const FIXED_LOG_CONTROL: LogControl = {
  */
 export async function startBroker(options: StartOptions = {}): Promise<TestBroker> {
   refuseOldNode()
+  const spec = options.apply === undefined ? null : await checkedSpec(options.apply)
   const isMemory = options.memory === true || options.disk !== undefined
   const temporary = isMemory || options.dataDir !== undefined ? null : tempDir('broker')
   const dataDir = options.dataDir ?? temporary?.path ?? MEMORY_DIRECTORY
   try {
-    return await start(options, { dataDir, temporary, isMemory })
+    return await start({ ...options, spec }, { dataDir, temporary, isMemory })
   } catch (error) {
     temporary?.remove()
     throw error
@@ -112,16 +114,15 @@ const FOR_TESTS: Readonly<Record<string, string>> = {
 }
 
 async function start(
-  options: StartOptions,
+  options: StartOptions & { readonly spec: Spec | null },
   place: { readonly dataDir: string; readonly temporary: TempDir | null; readonly isMemory: boolean }
 ): Promise<TestBroker> {
   const { dataDir, temporary, isMemory } = place
-  const spec = options.apply === undefined ? null : await checkedSpec(options.apply)
   const given = await loadConfig({
     flags: { ...FOR_TESTS, 'log.dirs': dataDir, ...settingsAsText(options.config ?? {}) },
     flagsFrom: 'startBroker'
   })
-  const { prng = nodePrng, log = SILENT_LOG, clock = nodeClock } = options
+  const { prng = nodePrng, log = SILENT_LOG, clock = nodeClock, spec, topics = [] } = options
   const disk = options.disk ?? (isMemory ? new MemoryDisk() : nodeDisk)
   const config = await identified(given, { disk, clock, prng, log: () => log })
   let fatal: DiskError | null = null
@@ -158,8 +159,8 @@ async function start(
   const schemaRegistryUrl = schemaRegistry === null ? adminUrl : urlOf(schemaRegistry)
   try {
     if (spec !== null) await applyToBroker(spec, localAdmin(broker, clock, log))
-    await createTopics(bootstrap, options.topics ?? [])
-    await registerSchemas(schemaRegistryUrl, options.topics ?? [], config.values['admin.tokens'][0])
+    await createTopics(bootstrap, topics)
+    await registerSchemas(schemaRegistryUrl, topics, config.values['admin.tokens'][0])
   } catch (error) {
     await end(false)
     throw error
@@ -178,9 +179,7 @@ async function start(
       await end(true)
       temporary?.remove()
     },
-    async kill() {
-      await end(false)
-    }
+    kill: () => end(false)
   }
 }
 

@@ -30,17 +30,29 @@ export interface Wanted extends Located {
 
 /** AlterConfigOp.OpType. */
 const [SET, DELETE] = [0, 1]
-/** Topic settings that only some products or versions have. A cluster without one skips it; a typo is an error. */
-export const VENDOR_SETTING =
-  /^((streambus|confluent|redpanda|remote|errors\.deadletterqueue)\..*|flush\.policy|message\.(format\.version|downconversion\.enable))$/
+const VENDOR_PREFIXES = [
+  'streambus.',
+  'confluent.',
+  'redpanda.',
+  'remote.',
+  'errors.deadletterqueue.',
+  'flush.policy',
+  'message.format.version',
+  'message.downconversion.enable'
+]
 const RETENTION = /^(log\.)?retention\.(ms|bytes)$/
+
+/** Topic settings that only some products or versions have. A cluster without one skips it; a typo is an error. */
+export function isVendorSetting(name: string): boolean {
+  return VENDOR_PREFIXES.some(prefix => name.startsWith(prefix))
+}
 
 /** The edits that turn `current` into `wanted`. An empty `current` means that the defaults are unknown. */
 export function editsOf(plan: Plan, { config, defaults = new Map(), keeps }: Wanted, current: Configs): Edit[] {
   const edits: Edit[] = []
   for (const [name, { value }] of new Map([...defaults, ...config])) {
     const found = current.get(name)
-    if (found === undefined && current.size > 0 && VENDOR_SETTING.test(name)) {
+    if (found === undefined && current.size > 0 && isVendorSetting(name)) {
       plan.notes.add(`${name} is skipped: this cluster does not have that setting`)
       continue
     }

@@ -13,6 +13,9 @@ export interface Subject {
   readonly versions: readonly StoredVersion[]
 }
 
+/** The registry omits these fields when they have their defaults. */
+type VersionResponse = Omit<StoredVersion, 'schemaType' | 'references'> & Partial<StoredVersion>
+
 const NOT_FOUND = 404
 
 /** The response body; null for HTTP 404. Throws the registry's message for other errors. */
@@ -50,7 +53,7 @@ export async function readSubject(registry: Registry, name: string): Promise<Sub
   const live = new Set(numbers.length === 0 ? [] : await find<number[]>(registry, 'GET', path))
   const versions: StoredVersion[] = []
   for (const version of numbers) {
-    const stored = bodyOf<StoredVersion>(await registry('GET', `${path}/${version}?deleted=true`))
+    const stored = bodyOf<VersionResponse>(await registry('GET', `${path}/${version}?deleted=true`))
     const { id, schemaType = 'AVRO', schema, references = [], metadata, ruleSet } = stored
     versions.push({ version, id, schemaType, schema, references, metadata, ruleSet, deleted: !live.has(version) })
   }

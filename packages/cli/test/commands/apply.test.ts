@@ -190,6 +190,18 @@ test('with SASL and ACLs: passwords are compared, the caller keeps access, and a
   expect((await cli(['export'])).exitCode).toBe(0)
 })
 
+test('an export fails if ACLs hide a subject or the registry is unreachable', async () => {
+  const { broker, cli } = await started({
+    config: { ...AUTHORIZER, 'allow.everyone.if.no.acl.found': true },
+    apply: fileWith(`acls: [{ principal: ANONYMOUS, subject: s, deny: all }]
+schemas: { subjects: { s: { versions: [{ schema: '"int"' }] } } }`)
+  })
+  expect(await cli(['export'])).toMatchObject({ exitCode: 1, stderr: expect.stringMatching(/subjects may be missing/) })
+  const unreachable = await run(['-b', broker.bootstrap, 'export'])
+  expect(unreachable).toMatchObject({ exitCode: 1, stderr: expect.stringMatching(/^incomplete: no admin port/) })
+  expect((await cli(['export', '--schema-registry', 'none'])).stdout).toMatch(/^# Note: schemas are not included/)
+})
+
 test('start --apply rejects a bad file before it creates a log directory', async () => {
   const file = fileWith('topics:\n  a:\n    config:\n      cleanup.policy: keep')
   const data = path.join(path.dirname(file), 'data')

@@ -1,0 +1,40 @@
+// Lists the folders that may import each third-party library; tools/layers.ts checks them.
+export const LIBRARIES: Readonly<Record<string, readonly string[]>> = {
+  '@opentelemetry/api': ['packages/broker/src/observability/span-exporter.ts'],
+  '@opentelemetry/sdk-trace': ['packages/broker/src/observability/'],
+  '@opentelemetry/otlp-exporter-base': ['packages/broker/src/observability/collector.ts'],
+  '@opentelemetry/otlp-exporter-base/node-http': ['packages/broker/src/observability/collector.ts'],
+  '@opentelemetry/otlp-transformer': ['packages/broker/src/observability/collector.ts'],
+  '@opentelemetry/resources': ['packages/broker/src/observability/span-exporter.ts'],
+  'prom-client': ['packages/metrics/', 'packages/testkit/'],
+  preact: ['packages/console/browser/'],
+  '@preact/signals': ['packages/console/browser/'],
+  htm: ['packages/console/browser/'],
+  uplot: ['packages/console/browser/'],
+  msgpackr: [
+    'packages/broker/src/cluster/',
+    'packages/broker/src/controller/',
+    'packages/broker/src/metadata/',
+    'packages/raft/src/storage/',
+    'packages/raft/src/transport/',
+    'packages/console/src/records/'
+  ],
+  'node-forge': ['packages/base/src/node/keystore/', 'tests/security/'],
+  level: ['packages/broker/src/history/level-backend.ts'],
+  jose: ['packages/broker/', 'tests/compat/'],
+  '@bufbuild/protobuf': ['packages/schema-registry/'],
+  ajv: ['packages/schema-registry/'],
+  'ajv-draft-04': ['packages/schema-registry/'],
+  avsc: ['packages/schema-registry/'],
+  protobufjs: ['packages/schema-registry/'],
+  pino: [
+    'packages/broker/src/observability/',
+    'packages/broker/src/broker.ts',
+    'packages/broker/src/main.ts',
+    'packages/cli/'
+  ],
+  'pino-pretty': ['packages/cli/'],
+  yaml: ['packages/apply/src/file/', 'packages/broker/src/config/', 'tests/', 'tools/'],
+  commander: ['packages/cli/'],
+  '@bomb.sh/tab': ['packages/cli/']
+}
