@@ -35,7 +35,7 @@ groups:
           summary: "Produce p99 latency is above 100 ms"
           description: "Produce p99 latency on broker {{ $labels.instance }} is {{ $value | humanizeDuration }}. First step: open the dashboard and find the slow request phase."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/HighProduceLatency"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-performance?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-performance?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: HighAuthFailureRate
         expr: rate(streambus_authentication_failures_total[5m]) / rate(streambus_authentication_attempts_total[5m]) > 0.1
@@ -46,7 +46,7 @@ groups:
           summary: "More than 10 % of authentications fail"
           description: "Broker {{ $labels.instance }} rejects {{ $value | humanizePercentage }} of authentication attempts. First step: search its log for authentication_failed to find the user and address."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/HighAuthFailureRate"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-security?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-security?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: BrokerDown
         expr: up{job="streambus"} == 0
@@ -57,7 +57,7 @@ groups:
           summary: "Prometheus cannot scrape a broker"
           description: "Scrapes of broker {{ $labels.instance }} have failed for a minute. First step: check that its process is running, and run `streambus cluster status` against another broker."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/BrokerDown"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-overview?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-overview?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: HighStorageUsage
         expr: (streambus_storage_used_bytes / (streambus_storage_used_bytes + streambus_storage_available_bytes)) * 100 > 80
@@ -68,7 +68,7 @@ groups:
           summary: "Log directories are more than 80 % full"
           description: "Broker {{ $labels.instance }} uses {{ $value | printf `%.0f` }} % of the disk space available to it. First step: find the largest topics with `streambus cluster log-dirs`."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/HighStorageUsage"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: HighConsumerLag
         expr: (max without (instance, pod) (streambus_consumer_group_lag) or max without (instance, pod) (last_over_time(streambus_consumer_group_lag[2m]))) > 10000
@@ -79,7 +79,7 @@ groups:
           summary: "Consumer lag is above 10,000 records"
           description: "Group '{{ $labels.group }}' is {{ $value | printf `%.0f` }} records behind. First step: run `streambus group lag` for the group to find the partitions and their consumers."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/HighConsumerLag"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-group={{ $labels.group | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-group={{ $labels.group | urlquery }}"
 
       - alert: HighNetworkErrors
         expr: rate(streambus_network_errors_total[5m]) > 10
@@ -90,7 +90,7 @@ groups:
           summary: "More than 10 network errors per second"
           description: "Broker {{ $labels.instance }} sees {{ $value | humanize }} network errors per second. First step: search its log for connection_closed to find the reason and the client."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/HighNetworkErrors"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-overview?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-overview?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
   # Broker availability.
   - name: streambus-broker
@@ -118,7 +118,7 @@ groups:
           summary: "Registered brokers are not scraped"
           description: "{{ $value }} registered brokers are down or missing from the scrape configuration. First step: compare `streambus cluster status` with the Prometheus targets page."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/BrokersMissing"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}"
 
       - alert: BrokerFlapping
         expr: changes(streambus_start_timestamp_seconds[15m]) > 2
@@ -130,7 +130,7 @@ groups:
           summary: "A broker restarts repeatedly"
           description: "Broker {{ $labels.instance }} restarted {{ $value }} times in 15 minutes. First step: check its last exit code and search its log for event=fatal."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/BrokerFlapping"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: BrokerNotReady
         expr: streambus_ready == 0
@@ -142,7 +142,7 @@ groups:
           summary: "A broker is running but not ready"
           description: "Broker {{ $labels.instance }} has not been ready for 5 minutes. First step: read the reason at /health/ready on its admin port."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/BrokerNotReady"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: HealthCheckFailing
         expr: streambus_health_check_status == 0
@@ -154,7 +154,7 @@ groups:
           summary: "A health check is failing"
           description: "The {{ $labels.check }} check of broker {{ $labels.instance }} has failed for 2 minutes. First step: read the cause at /health?verbose=1 on its admin port."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/HealthCheckFailing"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       # Which brokers count a leaderless partition changes with the controller, so this takes the maximum. Without a
       # controller the count may be incomplete; the second operand keeps the alert active until a controller reports.
@@ -174,7 +174,7 @@ groups:
           summary: "Partitions are offline"
           description: "At least {{ $value }} partitions have no leader or an unusable log. First step: run `streambus cluster status` and restart the brokers that are down."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/OfflinePartitions"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}"
 
   # Request errors and latency. The group streambus-slo covers longer windows.
   - name: streambus-requests
@@ -190,7 +190,7 @@ groups:
           summary: "Produce p99 latency is above 500 ms"
           description: "Produce p99 latency on broker {{ $labels.instance }} is {{ $value | humanizeDuration }}. First step: check its fsync latency and stop other load on its disk."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ProduceLatencyCritical"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-performance?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-performance?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       # More than 1 % of slow requests means that p99 exceeds slow.request.ms. The broker excludes long polls.
       - alert: RequestLatencyHigh
@@ -203,7 +203,7 @@ groups:
           summary: "More than 1 % of requests are slow"
           description: "{{ $value | humanizePercentage }} of {{ $labels.api }} requests on broker {{ $labels.instance }} exceed slow.request.ms, excluding long polls. First step: search its log for slow_request to find the slow phase."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/RequestLatencyHigh"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-performance?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-performance?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       # Both sides count per-partition results: one failed partition of ten in every response is 10 %.
       - alert: RequestErrorRateHigh
@@ -216,7 +216,7 @@ groups:
           summary: "Server error rate is above 1 %"
           description: "{{ $value | humanizePercentage }} of the results in {{ $labels.api }} responses of broker {{ $labels.instance }} are server errors. First step: search its log for request_failed to find the error code."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/RequestErrorRateHigh"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-performance?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-performance?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: RequestErrorRateHigh
         expr: sum without (outcome) (rate(streambus_request_results_total{outcome="bad"}[5m])) / sum without (outcome) (rate(streambus_request_results_total[5m])) > 0.05
@@ -228,7 +228,7 @@ groups:
           summary: "Server error rate is above 5 %"
           description: "{{ $value | humanizePercentage }} of the results in {{ $labels.api }} responses of broker {{ $labels.instance }} are server errors. First step: search its log for request_failed to find the error code."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/RequestErrorRateHigh"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-performance?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-performance?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: RequestHandlerFailed
         expr: increase(streambus_request_failures_total[5m]) > 0
@@ -240,7 +240,7 @@ groups:
           summary: "A request handler failed"
           description: "A broker bug failed {{ $value | printf `%.0f` }} {{ $labels.api }} requests on {{ $labels.instance }} in 5 minutes and closed their connections. First step: save the handler_failed log line with its stack trace and report it."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/RequestHandlerFailed"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-performance?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-performance?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: ConnectionsNearLimit
         expr: streambus_connections_active / streambus_connections_limit > 0.9
@@ -252,7 +252,7 @@ groups:
           summary: "A listener is near its connection limit"
           description: "Listener {{ $labels.listener }} of broker {{ $labels.instance }} is at {{ $value | humanizePercentage }} of its connection limit. First step: find the client that holds the connections, or raise max.connections."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ConnectionsNearLimit"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-performance?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-performance?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: ConnectionChurnHigh
         expr: rate(streambus_connections_created_total[5m]) > 50
@@ -264,7 +264,7 @@ groups:
           summary: "Connection churn is high"
           description: "Listener {{ $labels.listener }} of broker {{ $labels.instance }} accepts {{ $value | humanize }} new connections per second. First step: look for a client that is crash-looping or connects once per record."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ConnectionChurnHigh"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-performance?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-performance?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: ConnectionsRejected
         expr: rate(streambus_connections_rejected_total[5m]) > 1
@@ -276,7 +276,7 @@ groups:
           summary: "Connections are rejected"
           description: "Listener {{ $labels.listener }} of broker {{ $labels.instance }} rejects {{ $value | humanize }} connections per second ({{ $labels.reason }}). First step: search its log for connection_refused to find the client address."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ConnectionsRejected"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-security?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-security?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: ProducersOutOfOrder
         expr: rate(streambus_producer_out_of_order_total[5m]) > 1
@@ -288,7 +288,7 @@ groups:
           summary: "Idempotent producers have sequence gaps"
           description: "Broker {{ $labels.instance }} rejects {{ $value | humanize }} batches per second with OUT_OF_ORDER_SEQUENCE_NUMBER. First step: find the topic on the Topics dashboard and check the logs of its producers."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ProducersOutOfOrder"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-transactions?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-transactions?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: ProducersFenced
         expr: rate(streambus_producer_fenced_total[5m]) > 1
@@ -300,7 +300,7 @@ groups:
           summary: "Fenced producers keep sending"
           description: "Broker {{ $labels.instance }} rejects {{ $value | humanize }} batches per second from producers with a stale epoch. First step: look for two application instances with the same transactional.id."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ProducersFenced"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-transactions?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-transactions?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
   - name: streambus-storage
     interval: 30s
@@ -315,7 +315,7 @@ groups:
           summary: "Less than 10 % of disk space is free"
           description: "The filesystem of {{ $labels.log_dir }} on broker {{ $labels.instance }} has {{ $value | humanizePercentage }} free. First step: run `streambus cluster log-dirs`, then shorten the retention of the largest topic."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/StorageCritical"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       # Both forecasts need an hour of history, because the growth right after a start is not representative.
       - alert: DiskFullIn24h
@@ -328,7 +328,7 @@ groups:
           summary: "A disk will be full within 24 hours"
           description: "At the growth rate of the last 6 hours, {{ $labels.log_dir }} on broker {{ $labels.instance }} fills up within 24 hours. First step: find the growing topic on the Topics dashboard."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/DiskFullIn24h"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: DiskFullIn4h
         expr: predict_linear(streambus_log_dir_free_bytes[6h], 14400) < 0 and streambus_log_dir_free_bytes offset 1h
@@ -340,7 +340,7 @@ groups:
           summary: "A disk will be full within 4 hours"
           description: "At the growth rate of the last 6 hours, {{ $labels.log_dir }} on broker {{ $labels.instance }} fills up within 4 hours. First step: run `streambus cluster log-dirs`, then shorten the retention of the largest topic."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/DiskFullIn4h"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: WritesRefused
         expr: streambus_log_dir_writes_refused == 1
@@ -352,7 +352,7 @@ groups:
           summary: "A log directory rejects writes"
           description: "Broker {{ $labels.instance }} rejects writes to {{ $labels.log_dir }} ({{ $labels.reason }}). First step: for 'space' or 'full', free disk space; for 'stall', check the device with dmesg."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/WritesRefused"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: LogDirOffline
         expr: streambus_log_dir_offline == 1
@@ -364,7 +364,7 @@ groups:
           summary: "A log directory is offline"
           description: "Broker {{ $labels.instance }} cannot use {{ $labels.log_dir }}, and the replicas in it are offline. First step: check its mount and permissions; the log_dir_offline log line has the cause."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/LogDirOffline"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: StorageErrors
         expr: increase(streambus_storage_errors_total[5m]) > 0 or (streambus_storage_errors_total unless streambus_storage_errors_total offset 5m) > 0
@@ -376,7 +376,7 @@ groups:
           summary: "A disk operation failed"
           description: "{{ $labels.op }} failed with {{ $labels.code }} {{ $value | printf `%.0f` }} times in 5 minutes on broker {{ $labels.instance }}. First step: check dmesg and the free space on its host."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/StorageErrors"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: LogCorruption
         expr: increase(streambus_log_corruptions_total[5m]) > 0 or (streambus_log_corruptions_total unless streambus_log_corruptions_total offset 5m) > 0
@@ -388,7 +388,7 @@ groups:
           summary: "Corrupt data was detected"
           description: "Broker {{ $labels.instance }} detected corruption ({{ $labels.reason }}) {{ $value | printf `%.0f` }} times in 5 minutes. First step: run `streambus cluster status` to see whether the replica is being repaired from another broker."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/LogCorruption"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: FlushSlow
         expr: histogram_quantile(0.99, rate(streambus_log_flush_seconds_bucket[5m])) > 0.25
@@ -400,7 +400,7 @@ groups:
           summary: "Fsync p99 latency is above 250 ms"
           description: "Fsync p99 latency on broker {{ $labels.instance }} is {{ $value | humanizeDuration }}, which delays writes with acks=all. First step: check for other load on its disk and for volume IOPS limits."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/FlushSlow"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: UnflushedDataOld
         expr: streambus_log_unflushed_oldest_seconds > 60
@@ -412,7 +412,7 @@ groups:
           summary: "Records have awaited fsync for over a minute"
           description: "The oldest unflushed record on broker {{ $labels.instance }} is {{ $value | humanizeDuration }} old. First step: check whether flush.policy=os is set; if not, look for disk_stalled in its log."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/UnflushedDataOld"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: InodesLow
         expr: streambus_log_dir_free_inodes / streambus_log_dir_total_inodes < 0.05
@@ -424,7 +424,7 @@ groups:
           summary: "Less than 5 % of inodes are free"
           description: "The filesystem of {{ $labels.log_dir }} on broker {{ $labels.instance }} has {{ $value | humanizePercentage }} of its inodes free. First step: look for topics with a small segment.bytes or segment.ms."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/InodesLow"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: FilesNearLimit
         expr: process_open_fds{job="streambus"} / process_max_fds{job="streambus"} > 0.85
@@ -436,7 +436,7 @@ groups:
           summary: "File descriptors are near their limit"
           description: "Broker {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptor limit. First step: compare its connection and open segment counts, then raise the nofile limit."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/FilesNearLimit"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: CompactionStalled
         expr: time() - streambus_compaction_last_success_timestamp_seconds > 21600 and streambus_compaction_backlog_bytes > 0
@@ -448,7 +448,7 @@ groups:
           summary: "Log compaction makes no progress"
           description: "Broker {{ $labels.instance }} has a compaction backlog, and its last successful round was {{ $value | humanizeDuration }} ago. First step: search its log for compaction_failed."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/CompactionStalled"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: CompactionFailing
         expr: streambus_compaction_uncleanable_partitions > 0
@@ -460,7 +460,7 @@ groups:
           summary: "Partitions are uncleanable"
           description: "Broker {{ $labels.instance }} will not compact {{ $value }} partitions until it restarts. First step: search its log for compaction_failed."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/CompactionFailing"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: RetentionClockBehind
         expr: streambus_retention_clock_behind_seconds > 0
@@ -472,7 +472,7 @@ groups:
           summary: "The wall clock is ahead of the retention clock"
           description: "A clock jump or clock skew put broker {{ $labels.instance }} {{ $value | humanizeDuration }} ahead of its retention clock. First step: check NTP on its host, and correct a wrong clock within an hour."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/RetentionClockBehind"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
   - name: streambus-groups
     interval: 30s
@@ -487,7 +487,7 @@ groups:
           summary: "Consumer lag is above 5 minutes"
           description: "The oldest unconsumed record of group '{{ $labels.group }}' is {{ $value | humanizeDuration }} old. First step: run `streambus group lag` for the group to find the partitions and their consumers."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ConsumerLagSecondsHigh"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-group={{ $labels.group | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-group={{ $labels.group | urlquery }}"
 
       - alert: ConsumerLagSecondsHigh
         expr: (max without (instance, pod) (streambus_consumer_group_lag_seconds) or max without (instance, pod) (last_over_time(streambus_consumer_group_lag_seconds[2m]))) > 1800
@@ -499,7 +499,7 @@ groups:
           summary: "Consumer lag is above 30 minutes"
           description: "The oldest unconsumed record of group '{{ $labels.group }}' is {{ $value | humanizeDuration }} old. First step: run `streambus group lag` for the group to find the partitions and their consumers."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ConsumerLagSecondsHigh"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-group={{ $labels.group | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-group={{ $labels.group | urlquery }}"
 
       # Requires growth of 10 % per hour, because a merely fluctuating lag is rising half of the time.
       - alert: ConsumerLagGrowing
@@ -512,7 +512,7 @@ groups:
           summary: "Consumer lag keeps growing"
           description: "The lag of group '{{ $labels.group }}' has grown for 30 minutes, now by {{ $value | humanize }} records per hour. First step: run `streambus group lag` for the group to find the partitions and their consumers."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ConsumerLagGrowing"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-group={{ $labels.group | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-group={{ $labels.group | urlquery }}"
 
       - alert: ConsumerLagUnknown
         expr: (max without (instance, pod) (streambus_consumer_group_lag_unknown_partitions) or max without (instance, pod) (last_over_time(streambus_consumer_group_lag_unknown_partitions[2m]))) > 0
@@ -524,7 +524,7 @@ groups:
           summary: "Consumer lag is unknown"
           description: "The lag of group '{{ $labels.group }}' is unknown on {{ $value }} partitions, so its lag alerts cannot fire. First step: run `streambus cluster status` to find offline partitions and unreachable brokers."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ConsumerLagUnknown"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-group={{ $labels.group | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-group={{ $labels.group | urlquery }}"
 
       # A new coordinator needs a minute or more of commits before it can report a stall again.
       - alert: ConsumerGroupStalled
@@ -538,7 +538,7 @@ groups:
           summary: "A consumer group makes no progress"
           description: "Group '{{ $labels.group }}' has lag and status {{ $labels.status }} (STALL: the committed offset does not advance; STOP: no commits). First step: run `streambus group lag` for the group to find the partitions and their consumers."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ConsumerGroupStalled"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-group={{ $labels.group | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-group={{ $labels.group | urlquery }}"
 
       - alert: ConsumerDataLossRisk
         expr: (min without (instance, pod) (streambus_consumer_group_retention_headroom_seconds) or min without (instance, pod) (last_over_time(streambus_consumer_group_retention_headroom_seconds[2m]))) < 3600
@@ -550,7 +550,7 @@ groups:
           summary: "Retention is about to delete unconsumed records"
           description: "In {{ $value | humanizeDuration }}, retention may delete records of topic '{{ $labels.topic }}' that group '{{ $labels.group }}' has not consumed. First step: raise retention.ms of the topic if the disk has space."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ConsumerDataLossRisk"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-group={{ $labels.group | urlquery }}&var-topic={{ $labels.topic | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-group={{ $labels.group | urlquery }}&var-topic={{ $labels.topic | urlquery }}"
 
       - alert: ConsumerRecordsLost
         expr: (max without (instance, pod) (streambus_consumer_group_lost_records) or max without (instance, pod) (last_over_time(streambus_consumer_group_lost_records[2m]))) > 0
@@ -562,7 +562,7 @@ groups:
           summary: "Records were deleted before they were consumed"
           description: "{{ $value | humanize }} records of topic '{{ $labels.topic }}' were deleted before group '{{ $labels.group }}' consumed them. First step: raise retention.ms of the topic to protect the remaining records."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ConsumerRecordsLost"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-group={{ $labels.group | urlquery }}&var-topic={{ $labels.topic | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-group={{ $labels.group | urlquery }}&var-topic={{ $labels.topic | urlquery }}"
 
       - alert: ConsumerGroupEmptyWithLag
         expr: (max without (instance, pod) (streambus_consumer_group_lag) or max without (instance, pod) (last_over_time(streambus_consumer_group_lag[2m]))) > 0 and (max without (instance, pod) (streambus_consumer_group_members) or max without (instance, pod) (last_over_time(streambus_consumer_group_members[2m]))) == 0
@@ -574,7 +574,7 @@ groups:
           summary: "A consumer group has lag and no members"
           description: "Group '{{ $labels.group }}' has no members and is {{ $value | humanize }} records behind. First step: start its consumers, or delete the group if it is unused."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ConsumerGroupEmptyWithLag"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-group={{ $labels.group | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-group={{ $labels.group | urlquery }}"
 
       - alert: RebalanceStorm
         expr: sum without (instance, pod, reason) (increase(streambus_consumer_group_rebalances_total[10m])) > 5
@@ -586,7 +586,7 @@ groups:
           summary: "A consumer group rebalances repeatedly"
           description: "Group '{{ $labels.group }}' started {{ $value | printf `%.0f` }} rebalances in 10 minutes. First step: search the coordinator's log for rebalance_started to find the reason."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/RebalanceStorm"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-group={{ $labels.group | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-group={{ $labels.group | urlquery }}"
 
   - name: streambus-transactions
     interval: 30s
@@ -601,7 +601,7 @@ groups:
           summary: "More than 10 % of transactions abort"
           description: "{{ $value | humanizePercentage }} of the transactions coordinated by broker {{ $labels.instance }} abort. First step: check the abort reasons on the dashboard."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/TransactionAbortRateHigh"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-transactions?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-transactions?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: LongRunningTransaction
         expr: streambus_transaction_oldest_open_seconds > sum without (key) (streambus_config_value{key="transaction.max.timeout.ms"}) / 1000
@@ -613,7 +613,7 @@ groups:
           summary: "A transaction has outlived its timeout"
           description: "A transaction on broker {{ $labels.instance }} has been open for {{ $value | humanizeDuration }}, beyond transaction.max.timeout.ms, and blocks read_committed consumers. First step: run `streambus txn list --open`."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/LongRunningTransaction"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-transactions?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-transactions?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: HangingTransaction
         expr: streambus_transactions_hanging > 0
@@ -625,7 +625,7 @@ groups:
           summary: "Transactions are hanging"
           description: "{{ $value }} transactions are open in partitions of broker {{ $labels.instance }} but unknown to their coordinator. First step: run `streambus txn find-hanging`."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/HangingTransaction"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-transactions?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-transactions?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
   # These alerts need more than one broker.
   - name: streambus-replication
@@ -641,7 +641,7 @@ groups:
           summary: "Partitions are under min ISR"
           description: "{{ $value }} partitions led by broker {{ $labels.instance }} are below min.insync.replicas and reject writes with acks=all. First step: run `streambus cluster status` and restart the brokers that are down."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/PartitionsUnderMinIsr"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: UnderReplicatedPartitions
         expr: streambus_under_replicated_partitions > 0 unless on (job, cluster, namespace) max by (job, cluster, namespace) (streambus_reassigning_partitions) > 0
@@ -653,7 +653,7 @@ groups:
           summary: "Partitions are under-replicated"
           description: "{{ $value }} partitions led by broker {{ $labels.instance }} have replicas outside the ISR. First step: run `streambus cluster status` to find the follower that is down or behind."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/UnderReplicatedPartitions"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: UnderReplicatedPartitions
         expr: streambus_under_replicated_partitions > 0 unless on (job, cluster, namespace) max by (job, cluster, namespace) (streambus_reassigning_partitions) > 0
@@ -665,7 +665,7 @@ groups:
           summary: "Partitions have been under-replicated for 30 minutes"
           description: "{{ $value }} partitions led by broker {{ $labels.instance }} have replicas outside the ISR. First step: run `streambus cluster status` to find the follower that is down or behind."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/UnderReplicatedPartitions"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: IsrFlapping
         # One restart shrinks the ISR of every partition once, so the threshold scales with the partition count.
@@ -678,7 +678,7 @@ groups:
           summary: "The ISR shrinks repeatedly"
           description: "Partitions led by broker {{ $labels.instance }} had {{ $value | printf `%.0f` }} ISR shrinks in 15 minutes. First step: find the lagging follower on the dashboard and check its disk and event loop."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/IsrFlapping"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: UncleanLeaderElection
         expr: increase(streambus_leader_elections_total{type="unclean"}[15m]) > 0 or (streambus_leader_elections_total{type="unclean"} unless streambus_leader_elections_total{type="unclean"} offset 15m) > 0
@@ -690,7 +690,7 @@ groups:
           summary: "An unclean leader election occurred"
           description: "Controller {{ $labels.instance }} elected an out-of-sync replica {{ $value | printf `%.0f` }} times in 15 minutes, so acknowledged records may be lost. First step: copy the old leader's log directory before that broker restarts."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/UncleanLeaderElection"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: ReplicaLagHigh
         expr: streambus_replica_max_lag_seconds > 30
@@ -702,7 +702,7 @@ groups:
           summary: "A follower is more than 30 seconds behind"
           description: "Follower {{ $labels.peer }} is {{ $value | humanizeDuration }} behind leader {{ $labels.instance }}. First step: check the follower's disk, CPU and network."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ReplicaLagHigh"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: ReplicaLagHigh
         expr: streambus_replica_max_lag_seconds > 120
@@ -714,7 +714,7 @@ groups:
           summary: "A follower is more than 2 minutes behind"
           description: "Follower {{ $labels.peer }} is {{ $value | humanizeDuration }} behind leader {{ $labels.instance }}. First step: check the follower's disk, CPU and network."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ReplicaLagHigh"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: ReplicaFetchFailing
         expr: sum without (error) (rate(streambus_replica_fetch_failures_total[5m])) > 0.1
@@ -726,7 +726,7 @@ groups:
           summary: "Replica fetches are failing"
           description: "{{ $value | humanize }} fetches per second from follower {{ $labels.instance }} to leader {{ $labels.peer }} fail. First step: check that the follower can reach the leader's inter-broker port."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ReplicaFetchFailing"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: PreferredLeaderImbalance
         expr: streambus_preferred_leader_imbalance_ratio > 0.1
@@ -738,7 +738,7 @@ groups:
           summary: "Preferred leaders are not leading"
           description: "Broker {{ $labels.instance }} does not lead {{ $value | humanizePercentage }} of the partitions for which it is the preferred leader. First step: run `streambus cluster elect`."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/PreferredLeaderImbalance"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
   # The controller and the metadata log. A single broker is a quorum of one, so the disk alerts apply to it too.
   - name: streambus-metadata
@@ -754,7 +754,7 @@ groups:
           summary: "The cluster has no active controller"
           description: "No scraped broker is the active controller, so metadata changes and leader elections are blocked. First step: start enough voters to restore a majority."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/NoActiveController"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}"
 
       - alert: MultipleControllers
         expr: sum by (job, cluster, namespace) (streambus_active_controller) > 1
@@ -766,7 +766,7 @@ groups:
           summary: "Several brokers report being the controller"
           description: "{{ $value }} brokers report being the active controller. First step: check whether several clusters share one cluster label."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/MultipleControllers"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}"
 
       - alert: BrokerFenced
         expr: max by (job, cluster, namespace) (streambus_brokers{state="fenced"}) > 0
@@ -778,7 +778,7 @@ groups:
           summary: "A broker is fenced"
           description: "The controller has fenced {{ $value }} brokers, which lead no partitions. First step: run `streambus cluster status` to identify them."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/BrokerFenced"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}"
 
       # Uses the leader's view, or every voter's view if there is no leader. It never fires for a quorum of one.
       - alert: RaftQuorumAtRisk
@@ -791,7 +791,7 @@ groups:
           summary: "The metadata quorum is lost or one failure from it"
           description: "Broker {{ $labels.instance }} reaches only {{ $value }} voters of quorum '{{ $labels.group }}', including itself. First step: pause restarts and upgrades, and bring back the missing voter."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/RaftQuorumAtRisk"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: RaftLeaderChurn
         expr: increase(streambus_raft_leader_changes_total[15m]) >= 4
@@ -803,7 +803,7 @@ groups:
           summary: "The controller changes repeatedly"
           description: "Broker {{ $labels.instance }} saw {{ $value | printf `%.0f` }} leader changes in quorum '{{ $labels.group }}' in 15 minutes. First step: check fsync latency and event loop delay on the voters."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/RaftLeaderChurn"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: RaftFsyncSlow
         expr: histogram_quantile(0.99, rate(streambus_raft_fsync_seconds_bucket[5m])) > 0.25
@@ -815,7 +815,7 @@ groups:
           summary: "Metadata fsync p99 latency is above 250 ms"
           description: "Fsync p99 latency of the {{ $labels.group }} log on broker {{ $labels.instance }} is {{ $value | humanizeDuration }}. First step: check for other load on the disk that holds __cluster_metadata."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/RaftFsyncSlow"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: RaftFsyncSlow
         expr: histogram_quantile(0.99, rate(streambus_raft_fsync_seconds_bucket[5m])) > 1
@@ -827,7 +827,7 @@ groups:
           summary: "Metadata fsync p99 latency is above 1 s"
           description: "Fsync p99 latency of the {{ $labels.group }} log on broker {{ $labels.instance }} is {{ $value | humanizeDuration }}. First step: check for other load on the disk that holds __cluster_metadata."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/RaftFsyncSlow"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: RaftCommitSlow
         expr: histogram_quantile(0.99, rate(streambus_raft_commit_seconds_bucket[5m])) > 0.25
@@ -839,7 +839,7 @@ groups:
           summary: "Metadata commit p99 latency is above 250 ms"
           description: "Commit p99 latency of quorum '{{ $labels.group }}' on broker {{ $labels.instance }} is {{ $value | humanizeDuration }}. First step: compare fsync latency and voter round-trip time on the dashboard."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/RaftCommitSlow"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: RaftApplyBacklog
         expr: streambus_raft_unapplied_entries > 1000
@@ -851,7 +851,7 @@ groups:
           summary: "Committed metadata is not being applied"
           description: "Broker {{ $labels.instance }} has {{ $value | humanize }} committed but unapplied entries of quorum '{{ $labels.group }}'. First step: check its event loop delay."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/RaftApplyBacklog"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: RaftProposalsFailing
         expr: sum without (result) (rate(streambus_raft_proposals_total{result!="committed"}[5m])) > 0
@@ -863,7 +863,7 @@ groups:
           summary: "Metadata proposals are failing"
           description: "{{ $value | humanize }} proposals per second from broker {{ $labels.instance }} to quorum '{{ $labels.group }}' do not commit. First step: run `streambus cluster status` to check the quorum and the disks."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/RaftProposalsFailing"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: MetadataErrors
         expr: increase(streambus_metadata_errors_total[5m]) > 0
@@ -875,7 +875,7 @@ groups:
           summary: "The controller failed to write metadata"
           description: "{{ $value | printf `%.0f` }} commands of controller {{ $labels.instance }} failed in 5 minutes because their records were not written. First step: check its free disk space and search its log for disk_full."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/MetadataErrors"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: MetadataLagHigh
         expr: streambus_metadata_lag_records > 0
@@ -887,7 +887,7 @@ groups:
           summary: "A broker lags behind the metadata log"
           description: "Broker {{ $labels.instance }} has been behind for 5 minutes, now by {{ $value | humanize }} metadata records. First step: check its event loop delay and its connection to the controller."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/MetadataLagHigh"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
   # These alerts need the feature in question: SASL, ACLs, TLS, the audit log or the schema registry.
   - name: streambus-security
@@ -903,7 +903,7 @@ groups:
           summary: "A burst of authentication failures"
           description: "{{ $value | printf `%.0f` }} authentications failed on broker {{ $labels.instance }} in 10 minutes. First step: search its log for authentication_failed to find the user and address."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/AuthFailureBurst"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-security?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-security?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: AuthorizationDenialsHigh
         expr: rate(streambus_authorization_denials_total[5m]) > 5
@@ -915,7 +915,7 @@ groups:
           summary: "ACLs deny many requests"
           description: "Broker {{ $labels.instance }} denies {{ $value | humanize }} authorizations per second. First step: search its log for access_denied to find the principal and resource."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/AuthorizationDenialsHigh"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-security?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-security?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       # Inactive until the policy in streambus-recording.yml forbids plaintext connections.
       - alert: InsecureConnections
@@ -928,7 +928,7 @@ groups:
           summary: "Clients connect without TLS"
           description: "Listener {{ $labels.listener }} of broker {{ $labels.instance }} has {{ $value | humanize }} insecure connections ({{ $labels.reason }}), which your policy forbids. First step: move these clients to a TLS listener."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/InsecureConnections"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-security?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-security?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: TlsCertificateExpiring
         expr: streambus_tls_certificate_expiry_timestamp_seconds > 0 and streambus_tls_certificate_expiry_timestamp_seconds - time() < 30 * 86400
@@ -940,7 +940,7 @@ groups:
           summary: "A TLS certificate expires within 30 days"
           description: "The {{ $labels.role }} certificate of listener {{ $labels.listener }} on broker {{ $labels.instance }} expires within 30 days. First step: replace the certificate file; the broker reloads it without a restart."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/TlsCertificateExpiring"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-security?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-security?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: AuditEventsDropped
         expr: increase(streambus_audit_dropped_total[5m]) > 0 or (streambus_audit_dropped_total unless streambus_audit_dropped_total offset 5m) > 0
@@ -952,7 +952,7 @@ groups:
           summary: "Audit events were dropped"
           description: "Broker {{ $labels.instance }} dropped {{ $value | printf `%.0f` }} audit events for sink '{{ $labels.sink }}' in 5 minutes. First step: check the disk of audit.log.path and search the broker's log for audit_failed."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/AuditEventsDropped"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-security?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-security?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: SchemaRegistryErrors
         expr: sum without (route, status) (rate(streambus_schema_requests_total{status=~"5.."}[5m])) / sum without (route, status) (rate(streambus_schema_requests_total[5m])) > 0.01
@@ -964,7 +964,7 @@ groups:
           summary: "The schema registry returns server errors"
           description: "{{ $value | humanizePercentage }} of schema registry requests on broker {{ $labels.instance }} return 5xx. First step: run `streambus cluster status` and check that the _schemas topic is online."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/SchemaRegistryErrors"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-topics?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-topics?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: SchemaValidationErrorsHigh
         expr: rate(streambus_schema_validation_errors_total[5m]) / rate(streambus_schema_validations_total[5m]) > 0.05
@@ -976,7 +976,7 @@ groups:
           summary: "More than 5 % of schema checks fail"
           description: "{{ $value | humanizePercentage }} of schema compatibility and id checks on broker {{ $labels.instance }} fail. First step: find the producer whose schema changed."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/SchemaValidationErrorsHigh"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-topics?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-topics?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
   # Other Node.js programs export the same metric names, so these rules filter by job.
   - name: streambus-runtime
@@ -992,7 +992,7 @@ groups:
           summary: "Memory usage is above 90 % of the limit"
           description: "Broker {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory limit. First step: compare heap and buffer usage on the dashboard."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/HighMemoryUsage"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: HeapNearLimit
         expr: nodejs_heap_size_used_bytes{job="streambus"} / nodejs_heap_limit_bytes{job="streambus"} > 0.9
@@ -1004,7 +1004,7 @@ groups:
           summary: "The V8 heap is above 90 % of its limit"
           description: "Broker {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its heap limit and will crash at 100 %. First step: raise --max-old-space-size in NODE_OPTIONS and restart it."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/HeapNearLimit"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: HighCPUUsage
         expr: rate(process_cpu_seconds_total{job="streambus"}[5m]) / streambus_cpu_limit_cores > 0.8
@@ -1016,7 +1016,7 @@ groups:
           summary: "CPU usage is above 80 % of the limit"
           description: "Broker {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its CPU limit. First step: find the busiest APIs on the Performance dashboard."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/HighCPUUsage"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-capacity?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-capacity?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: CpuThrottled
         expr: rate(streambus_cpu_throttled_seconds_total[5m]) > 0.25
@@ -1028,7 +1028,7 @@ groups:
           summary: "A broker is CPU-throttled"
           description: "Its cgroup CPU quota throttles broker {{ $labels.instance }} {{ $value | humanizePercentage }} of the time. First step: raise or remove the container's CPU limit."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/CpuThrottled"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: EventLoopBlocked
         expr: histogram_quantile(0.99, rate(nodejs_eventloop_delay_seconds_bucket{job="streambus"}[5m])) > 0.1
@@ -1040,7 +1040,7 @@ groups:
           summary: "Event loop p99 delay is above 100 ms"
           description: "Event loop p99 delay on broker {{ $labels.instance }} is {{ $value | humanizeDuration }}, which delays every request. First step: check GC pauses, CPU throttling and disk latency."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/EventLoopBlocked"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: EventLoopBlocked
         expr: histogram_quantile(0.99, rate(nodejs_eventloop_delay_seconds_bucket{job="streambus"}[5m])) > 0.5
@@ -1052,7 +1052,7 @@ groups:
           summary: "Event loop p99 delay is above 500 ms"
           description: "Event loop p99 delay on broker {{ $labels.instance }} is {{ $value | humanizeDuration }}, which delays every request. First step: check GC pauses, CPU throttling and disk latency."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/EventLoopBlocked"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: EventLoopSaturated
         expr: sum without (state) (rate(nodejs_eventloop_time_seconds_total{job="streambus",state="active"}[5m])) / sum without (state) (rate(nodejs_eventloop_time_seconds_total{job="streambus"}[5m])) > 0.9
@@ -1064,7 +1064,7 @@ groups:
           summary: "Event loop utilization is above 90 %"
           description: "The event loop of broker {{ $labels.instance }} is busy {{ $value | humanizePercentage }} of the time. First step: check the batch sizes on the Performance dashboard; small batches cost the most."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/EventLoopSaturated"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: GcPressure
         expr: sum without (kind) (rate(nodejs_gc_duration_seconds_sum{job="streambus"}[5m])) > 0.1
@@ -1076,7 +1076,7 @@ groups:
           summary: "GC takes more than 10 % of the time"
           description: "Broker {{ $labels.instance }} spends {{ $value | humanizePercentage }} of its time in garbage collection. First step: check how close its heap is to the limit."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/GcPressure"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: ErrorLogBurst
         expr: sum without (level) (rate(streambus_log_messages_total{level=~"error|fatal"}[5m])) > 1
@@ -1088,7 +1088,7 @@ groups:
           summary: "A broker logs many errors"
           description: "Broker {{ $labels.instance }} logs {{ $value | humanize }} error or fatal lines per second. First step: group its error lines by their event field."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ErrorLogBurst"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
   # Multiwindow burn-rate alerts on the SLOs in streambus-recording.yml. Burn rate 1 exhausts the budget in 30 days. The
   # long window shows significance, the short one that the burn continues. Traffic below one event per second is
@@ -1107,7 +1107,7 @@ groups:
           summary: "The error budget lasts under 50 hours at this burn rate"
           description: "SLI {{ $labels.sli }} burns its 30-day error budget at {{ $value | humanize }} times the sustainable rate. First step: roll back the latest deployment or configuration change."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ErrorBudgetBurnFast"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-slo?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-slo?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}"
 
       - alert: ErrorBudgetBurnFast
         expr: job_sli:slo_burn:ratio_rate6h > 6 and job_sli:slo_burn:ratio_rate30m > 6 unless job_sli:streambus_sli_events:rate6h < 1
@@ -1120,7 +1120,7 @@ groups:
           summary: "The error budget lasts under 5 days at this burn rate"
           description: "SLI {{ $labels.sli }} burns its 30-day error budget at {{ $value | humanize }} times the sustainable rate. First step: roll back the latest deployment or configuration change."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ErrorBudgetBurnFast"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-slo?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-slo?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}"
 
       - alert: ErrorBudgetBurnSlow
         expr: job_sli:slo_burn:ratio_rate1d > 3 and job_sli:slo_burn:ratio_rate2h > 3 unless job_sli:streambus_sli_events:rate1d < 1
@@ -1133,7 +1133,7 @@ groups:
           summary: "The error budget lasts under 10 days at this burn rate"
           description: "SLI {{ $labels.sli }} burns its 30-day error budget at {{ $value | humanize }} times the sustainable rate. First step: find on the dashboard when the burn began."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ErrorBudgetBurnSlow"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-slo?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-slo?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}"
 
       - alert: ErrorBudgetBurnSlow
         expr: job_sli:slo_burn:ratio_rate3d > 1 and job_sli:slo_burn:ratio_rate6h > 1 unless job_sli:streambus_sli_events:rate3d < 1
@@ -1146,7 +1146,7 @@ groups:
           summary: "The error budget will not last 30 days at this burn rate"
           description: "SLI {{ $labels.sli }} burns its 30-day error budget at {{ $value | humanize }} times the sustainable rate. First step: find on the dashboard when the burn began."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ErrorBudgetBurnSlow"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-slo?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-slo?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}"
 
   # The monitoring stack.
   - name: streambus-monitoring
@@ -1175,7 +1175,7 @@ groups:
           summary: "A monitoring component is down"
           description: "Prometheus cannot scrape {{ $labels.job }} at {{ $labels.instance }}. First step: restart it, or remove it from the scrape configuration."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/MonitoringTargetDown"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-monitoring?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-monitoring?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: ScrapeSlow
         expr: scrape_duration_seconds{job="streambus"} > 5
@@ -1187,7 +1187,7 @@ groups:
           summary: "Scrapes take more than 5 seconds"
           description: "A scrape of broker {{ $labels.instance }} takes {{ $value | humanizeDuration }}; the default timeout is 10 s. First step: check its series count and event loop delay."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ScrapeSlow"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: MetricsSeriesDropped
         expr: increase(streambus_metrics_series_dropped_total[10m]) > 0
@@ -1199,7 +1199,7 @@ groups:
           summary: "A metric has reached its series limit"
           description: "Broker {{ $labels.instance }} aggregates new label values of {{ $labels.family }} under __other__. First step: look for generated topic or group names, or raise the metrics limits."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/MetricsSeriesDropped"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
       - alert: TelemetryExportFailing
         expr: sum without (result) (rate(streambus_otel_spans_total{result=~"failed|dropped"}[5m])) > 0
@@ -1211,4 +1211,4 @@ groups:
           summary: "Trace export is failing"
           description: "Broker {{ $labels.instance }} fails to export {{ $value | humanize }} spans per second. First step: check the collector at tracing.otlp.endpoint."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/TelemetryExportFailing"
-          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"

@@ -56,7 +56,7 @@ tests:
               summary: "Registered brokers are not scraped"
               description: "1 registered brokers are down or missing from the scrape configuration. First step: compare `streambus cluster status` with the Prometheus targets page."
               runbook_url: "http://localhost:8080/runbooks/BrokersMissing"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster="
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-namespace="
 
   # BrokerFlapping
   - interval: 1m
@@ -81,7 +81,7 @@ tests:
               summary: "A broker restarts repeatedly"
               description: "Broker b1:8080 restarted 3 times in 15 minutes. First step: check its last exit code and search its log for event=fatal."
               runbook_url: "http://localhost:8080/runbooks/BrokerFlapping"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # BrokerNotReady
   - interval: 1m
@@ -106,7 +106,7 @@ tests:
               summary: "A broker is running but not ready"
               description: "Broker b1:8080 has not been ready for 5 minutes. First step: read the reason at /health/ready on its admin port."
               runbook_url: "http://localhost:8080/runbooks/BrokerNotReady"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # HealthCheckFailing
   - interval: 1m
@@ -132,7 +132,7 @@ tests:
               summary: "A health check is failing"
               description: "The storage check of broker b1:8080 has failed for 2 minutes. First step: read the cause at /health?verbose=1 on its admin port."
               runbook_url: "http://localhost:8080/runbooks/HealthCheckFailing"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # OfflinePartitions
   - interval: 1m
@@ -156,4 +156,4 @@ tests:
               summary: "Partitions are offline"
               description: "At least 2 partitions have no leader or an unusable log. First step: run `streambus cluster status` and restart the brokers that are down."
               runbook_url: "http://localhost:8080/runbooks/OfflinePartitions"
-              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster="
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-namespace="

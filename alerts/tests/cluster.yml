@@ -105,7 +105,7 @@ tests:
               summary: "Consumer lag is unknown"
               description: "The lag of group 'orders' is unknown on 2 partitions, so its lag alerts cannot fire. First step: run `streambus cluster status` to find offline partitions and unreachable brokers."
               runbook_url: "https://streambus.example.com/runbooks/ConsumerLagUnknown"
-              dashboard_url: "https://grafana.example.com/d/streambus-consumers?var-job=streambus&var-cluster=a&var-group=orders"
+              dashboard_url: "https://grafana.example.com/d/streambus-consumers?var-job=streambus&var-cluster=a&var-namespace=&var-group=orders"
 
   # OfflinePartitions: the quorum is lost at 5m and the count drops to 0. b2 becomes the controller at 20m and reports
   # no offline partitions from 23m.

@@ -36,7 +36,7 @@ tests:
               summary: "Produce p99 latency is above 100 ms"
               description: "Produce p99 latency on broker b1:8080 is 248.5ms. First step: open the dashboard and find the slow request phase."
               runbook_url: "http://localhost:8080/runbooks/HighProduceLatency"
-              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # HighAuthFailureRate: b2 is at exactly 10 %; b3 has no attempts
   - interval: 1m
@@ -68,7 +68,7 @@ tests:
               summary: "More than 10 % of authentications fail"
               description: "Broker b1:8080 rejects 50% of authentication attempts. First step: search its log for authentication_failed to find the user and address."
               runbook_url: "http://localhost:8080/runbooks/HighAuthFailureRate"
-              dashboard_url: "http://localhost:3000/d/streambus-security?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-security?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # BrokerDown
   - interval: 1m
@@ -94,7 +94,7 @@ tests:
               summary: "Prometheus cannot scrape a broker"
               description: "Scrapes of broker b1:8080 have failed for a minute. First step: check that its process is running, and run `streambus cluster status` against another broker."
               runbook_url: "http://localhost:8080/runbooks/BrokerDown"
-              dashboard_url: "http://localhost:3000/d/streambus-overview?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-overview?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # HighStorageUsage
   - interval: 1m
@@ -122,7 +122,7 @@ tests:
               summary: "Log directories are more than 80 % full"
               description: "Broker b1:8080 uses 90 % of the disk space available to it. First step: find the largest topics with `streambus cluster log-dirs`."
               runbook_url: "http://localhost:8080/runbooks/HighStorageUsage"
-              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # HighConsumerLag
   - interval: 1m
@@ -146,7 +146,7 @@ tests:
               summary: "Consumer lag is above 10,000 records"
               description: "Group 'orders' is 10001 records behind. First step: run `streambus group lag` for the group to find the partitions and their consumers."
               runbook_url: "http://localhost:8080/runbooks/HighConsumerLag"
-              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-cluster=&var-group=orders"
+              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-cluster=&var-namespace=&var-group=orders"
 
   # HighNetworkErrors
   - interval: 1m
@@ -170,7 +170,7 @@ tests:
               summary: "More than 10 network errors per second"
               description: "Broker b1:8080 sees 11 network errors per second. First step: search its log for connection_closed to find the reason and the client."
               runbook_url: "http://localhost:8080/runbooks/HighNetworkErrors"
-              dashboard_url: "http://localhost:3000/d/streambus-overview?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-overview?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # Why these metrics have no labels: with a label on one side only, nothing matches and no alert fires.
   - interval: 1m

@@ -29,7 +29,7 @@ tests:
               summary: "Consumer lag is above 5 minutes"
               description: "The oldest unconsumed record of group 'orders' is 5m 1s old. First step: run `streambus group lag` for the group to find the partitions and their consumers."
               runbook_url: "http://localhost:8080/runbooks/ConsumerLagSecondsHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-cluster=&var-group=orders"
+              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-cluster=&var-namespace=&var-group=orders"
 
   # ConsumerLagSecondsHigh
   - interval: 1m
@@ -54,7 +54,7 @@ tests:
               summary: "Consumer lag is above 5 minutes"
               description: "The oldest unconsumed record of group 'orders' is 30m 1s old. First step: run `streambus group lag` for the group to find the partitions and their consumers."
               runbook_url: "http://localhost:8080/runbooks/ConsumerLagSecondsHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-cluster=&var-group=orders"
+              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-cluster=&var-namespace=&var-group=orders"
           - exp_labels:
               job: streambus
               group: audit
@@ -64,7 +64,7 @@ tests:
               summary: "Consumer lag is above 5 minutes"
               description: "The oldest unconsumed record of group 'audit' is 30m 0s old. First step: run `streambus group lag` for the group to find the partitions and their consumers."
               runbook_url: "http://localhost:8080/runbooks/ConsumerLagSecondsHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-cluster=&var-group=audit"
+              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-cluster=&var-namespace=&var-group=audit"
           - exp_labels:
               job: streambus
               group: orders
@@ -74,7 +74,7 @@ tests:
               summary: "Consumer lag is above 30 minutes"
               description: "The oldest unconsumed record of group 'orders' is 30m 1s old. First step: run `streambus group lag` for the group to find the partitions and their consumers."
               runbook_url: "http://localhost:8080/runbooks/ConsumerLagSecondsHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-cluster=&var-group=orders"
+              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-cluster=&var-namespace=&var-group=orders"
 
   # ConsumerLagGrowing: slow grows, but by a twentieth in an hour
   - interval: 1m
@@ -103,7 +103,7 @@ tests:
               summary: "Consumer lag keeps growing"
               description: "The lag of group 'orders' has grown for 30 minutes, now by 3.6k records per hour. First step: run `streambus group lag` for the group to find the partitions and their consumers."
               runbook_url: "http://localhost:8080/runbooks/ConsumerLagGrowing"
-              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-cluster=&var-group=orders"
+              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-cluster=&var-namespace=&var-group=orders"
 
   # ConsumerGroupStalled
   - interval: 1m
@@ -131,7 +131,7 @@ tests:
               summary: "A consumer group makes no progress"
               description: "Group 'orders' has lag and status STALL (STALL: the committed offset does not advance; STOP: no commits). First step: run `streambus group lag` for the group to find the partitions and their consumers."
               runbook_url: "http://localhost:8080/runbooks/ConsumerGroupStalled"
-              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-cluster=&var-group=orders"
+              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-cluster=&var-namespace=&var-group=orders"
 
   # ConsumerDataLossRisk
   - interval: 1m
@@ -159,7 +159,7 @@ tests:
               summary: "Retention is about to delete unconsumed records"
               description: "In 50m 0s, retention may delete records of topic 'clicks' that group 'orders' has not consumed. First step: raise retention.ms of the topic if the disk has space."
               runbook_url: "http://localhost:8080/runbooks/ConsumerDataLossRisk"
-              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-cluster=&var-group=orders&var-topic=clicks"
+              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-cluster=&var-namespace=&var-group=orders&var-topic=clicks"
 
   # ConsumerRecordsLost: ends by itself
   - interval: 1m
@@ -185,7 +185,7 @@ tests:
               summary: "Records were deleted before they were consumed"
               description: "250 records of topic 'clicks' were deleted before group 'orders' consumed them. First step: raise retention.ms of the topic to protect the remaining records."
               runbook_url: "http://localhost:8080/runbooks/ConsumerRecordsLost"
-              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-cluster=&var-group=orders&var-topic=clicks"
+              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-cluster=&var-namespace=&var-group=orders&var-topic=clicks"
       - eval_time: 8m
         alertname: ConsumerRecordsLost
         exp_alerts: []
@@ -221,7 +221,7 @@ tests:
               summary: "A consumer group has lag and no members"
               description: "Group 'orders' has no members and is 5 records behind. First step: start its consumers, or delete the group if it is unused."
               runbook_url: "http://localhost:8080/runbooks/ConsumerGroupEmptyWithLag"
-              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-cluster=&var-group=orders"
+              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-cluster=&var-namespace=&var-group=orders"
 
   # RebalanceStorm
   - interval: 1m
@@ -248,4 +248,4 @@ tests:
               summary: "A consumer group rebalances repeatedly"
               description: "Group 'orders' started 8 rebalances in 10 minutes. First step: search the coordinator's log for rebalance_started to find the reason."
               runbook_url: "http://localhost:8080/runbooks/RebalanceStorm"
-              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-cluster=&var-group=orders"
+              dashboard_url: "http://localhost:3000/d/streambus-consumers?var-job=streambus&var-cluster=&var-namespace=&var-group=orders"

@@ -31,7 +31,7 @@ tests:
               summary: "The cluster has no active controller"
               description: "No scraped broker is the active controller, so metadata changes and leader elections are blocked. First step: start enough voters to restore a majority."
               runbook_url: "http://localhost:8080/runbooks/NoActiveController"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=a"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=a&var-namespace="
 
   # MultipleControllers
   - interval: 1m
@@ -58,7 +58,7 @@ tests:
               summary: "Several brokers report being the controller"
               description: "2 brokers report being the active controller. First step: check whether several clusters share one cluster label."
               runbook_url: "http://localhost:8080/runbooks/MultipleControllers"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=a"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=a&var-namespace="
 
   # BrokerFenced
   - interval: 1m
@@ -85,7 +85,7 @@ tests:
               summary: "A broker is fenced"
               description: "The controller has fenced 1 brokers, which lead no partitions. First step: run `streambus cluster status` to identify them."
               runbook_url: "http://localhost:8080/runbooks/BrokerFenced"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=a"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=a&var-namespace="
 
   # RaftQuorumAtRisk: b2 is no leader, single is a quorum of one, five can lose one more; the leader of lost reaches
   # no other voter, and gone has no leader
@@ -146,7 +146,7 @@ tests:
               summary: "The metadata quorum is lost or one failure from it"
               description: "Broker b1:8080 reaches only 2 voters of quorum 'metadata', including itself. First step: pause restarts and upgrades, and bring back the missing voter."
               runbook_url: "http://localhost:8080/runbooks/RaftQuorumAtRisk"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
           - exp_labels:
               job: streambus
               instance: "lost:8080"
@@ -157,7 +157,7 @@ tests:
               summary: "The metadata quorum is lost or one failure from it"
               description: "Broker lost:8080 reaches only 1 voters of quorum 'metadata', including itself. First step: pause restarts and upgrades, and bring back the missing voter."
               runbook_url: "http://localhost:8080/runbooks/RaftQuorumAtRisk"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=lost%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-namespace=&var-instance=lost%3A8080"
           - exp_labels:
               job: cluster2
               instance: "gone:8080"
@@ -168,7 +168,7 @@ tests:
               summary: "The metadata quorum is lost or one failure from it"
               description: "Broker gone:8080 reaches only 1 voters of quorum 'metadata', including itself. First step: pause restarts and upgrades, and bring back the missing voter."
               runbook_url: "http://localhost:8080/runbooks/RaftQuorumAtRisk"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=cluster2&var-cluster=&var-instance=gone%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=cluster2&var-cluster=&var-namespace=&var-instance=gone%3A8080"
 
   # RaftLeaderChurn
   - interval: 1m
@@ -194,7 +194,7 @@ tests:
               summary: "The controller changes repeatedly"
               description: "Broker b1:8080 saw 6 leader changes in quorum 'metadata' in 15 minutes. First step: check fsync latency and event loop delay on the voters."
               runbook_url: "http://localhost:8080/runbooks/RaftLeaderChurn"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # RaftFsyncSlow
   - interval: 1m
@@ -228,7 +228,7 @@ tests:
               summary: "Metadata fsync p99 latency is above 250 ms"
               description: "Fsync p99 latency of the metadata log on broker b1:8080 is 497.5ms. First step: check for other load on the disk that holds __cluster_metadata."
               runbook_url: "http://localhost:8080/runbooks/RaftFsyncSlow"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # RaftFsyncSlow
   - interval: 1m
@@ -262,7 +262,7 @@ tests:
               summary: "Metadata fsync p99 latency is above 250 ms"
               description: "Fsync p99 latency of the metadata log on broker b1:8080 is 2.485s. First step: check for other load on the disk that holds __cluster_metadata."
               runbook_url: "http://localhost:8080/runbooks/RaftFsyncSlow"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
           - exp_labels:
               job: streambus
               instance: "b2:8080"
@@ -273,7 +273,7 @@ tests:
               summary: "Metadata fsync p99 latency is above 250 ms"
               description: "Fsync p99 latency of the metadata log on broker b2:8080 is 995ms. First step: check for other load on the disk that holds __cluster_metadata."
               runbook_url: "http://localhost:8080/runbooks/RaftFsyncSlow"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b2%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-namespace=&var-instance=b2%3A8080"
           - exp_labels:
               job: streambus
               instance: "b1:8080"
@@ -284,7 +284,7 @@ tests:
               summary: "Metadata fsync p99 latency is above 1 s"
               description: "Fsync p99 latency of the metadata log on broker b1:8080 is 2.485s. First step: check for other load on the disk that holds __cluster_metadata."
               runbook_url: "http://localhost:8080/runbooks/RaftFsyncSlow"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # RaftCommitSlow
   - interval: 1m
@@ -318,7 +318,7 @@ tests:
               summary: "Metadata commit p99 latency is above 250 ms"
               description: "Commit p99 latency of quorum 'metadata' on broker b1:8080 is 497.5ms. First step: compare fsync latency and voter round-trip time on the dashboard."
               runbook_url: "http://localhost:8080/runbooks/RaftCommitSlow"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # RaftApplyBacklog
   - interval: 1m
@@ -344,7 +344,7 @@ tests:
               summary: "Committed metadata is not being applied"
               description: "Broker b1:8080 has 1.001k committed but unapplied entries of quorum 'metadata'. First step: check its event loop delay."
               runbook_url: "http://localhost:8080/runbooks/RaftApplyBacklog"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # RaftProposalsFailing
   - interval: 1m
@@ -372,7 +372,7 @@ tests:
               summary: "Metadata proposals are failing"
               description: "100m proposals per second from broker b1:8080 to quorum 'metadata' do not commit. First step: run `streambus cluster status` to check the quorum and the disks."
               runbook_url: "http://localhost:8080/runbooks/RaftProposalsFailing"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # MetadataErrors: those of b2 are old
   - interval: 1m
@@ -397,7 +397,7 @@ tests:
               summary: "The controller failed to write metadata"
               description: "1 commands of controller b1:8080 failed in 5 minutes because their records were not written. First step: check its free disk space and search its log for disk_full."
               runbook_url: "http://localhost:8080/runbooks/MetadataErrors"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # MetadataLagHigh: b2 catches up in between
   - interval: 1m
@@ -422,4 +422,4 @@ tests:
               summary: "A broker lags behind the metadata log"
               description: "Broker b1:8080 has been behind for 5 minutes, now by 4 metadata records. First step: check its event loop delay and its connection to the controller."
               runbook_url: "http://localhost:8080/runbooks/MetadataLagHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"

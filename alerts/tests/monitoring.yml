@@ -44,7 +44,7 @@ tests:
               summary: "A monitoring component is down"
               description: "Prometheus cannot scrape grafana at g:3000. First step: restart it, or remove it from the scrape configuration."
               runbook_url: "http://localhost:8080/runbooks/MonitoringTargetDown"
-              dashboard_url: "http://localhost:3000/d/streambus-monitoring?var-job=grafana&var-cluster=&var-instance=g%3A3000"
+              dashboard_url: "http://localhost:3000/d/streambus-monitoring?var-job=grafana&var-cluster=&var-namespace=&var-instance=g%3A3000"
 
   # ScrapeSlow
   - interval: 1m
@@ -71,7 +71,7 @@ tests:
               summary: "Scrapes take more than 5 seconds"
               description: "A scrape of broker b1:8080 takes 6s; the default timeout is 10 s. First step: check its series count and event loop delay."
               runbook_url: "http://localhost:8080/runbooks/ScrapeSlow"
-              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # MetricsSeriesDropped
   - interval: 1m
@@ -97,7 +97,7 @@ tests:
               summary: "A metric has reached its series limit"
               description: "Broker b1:8080 aggregates new label values of streambus_topic_bytes_in_total under __other__. First step: look for generated topic or group names, or raise the metrics limits."
               runbook_url: "http://localhost:8080/runbooks/MetricsSeriesDropped"
-              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # TelemetryExportFailing: all of b2's arrive, b3 lost some once
   - interval: 1m
@@ -128,4 +128,4 @@ tests:
               summary: "Trace export is failing"
               description: "Broker b1:8080 fails to export 1.5 spans per second. First step: check the collector at tracing.otlp.endpoint."
               runbook_url: "http://localhost:8080/runbooks/TelemetryExportFailing"
-              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"

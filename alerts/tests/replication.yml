@@ -29,7 +29,7 @@ tests:
               summary: "Partitions are under min ISR"
               description: "3 partitions led by broker b1:8080 are below min.insync.replicas and reject writes with acks=all. First step: run `streambus cluster status` and restart the brokers that are down."
               runbook_url: "http://localhost:8080/runbooks/PartitionsUnderMinIsr"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # UnderReplicatedPartitions: in cluster b replicas are being moved
   - interval: 1m
@@ -61,7 +61,7 @@ tests:
               summary: "Partitions are under-replicated"
               description: "3 partitions led by broker b1:8080 have replicas outside the ISR. First step: run `streambus cluster status` to find the follower that is down or behind."
               runbook_url: "http://localhost:8080/runbooks/UnderReplicatedPartitions"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=a&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=a&var-namespace=&var-instance=b1%3A8080"
 
   # UnderReplicatedPartitions
   - interval: 1m
@@ -83,7 +83,7 @@ tests:
               summary: "Partitions are under-replicated"
               description: "3 partitions led by broker b1:8080 have replicas outside the ISR. First step: run `streambus cluster status` to find the follower that is down or behind."
               runbook_url: "http://localhost:8080/runbooks/UnderReplicatedPartitions"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
       - eval_time: 31m
         alertname: UnderReplicatedPartitions
         exp_alerts:
@@ -96,7 +96,7 @@ tests:
               summary: "Partitions are under-replicated"
               description: "3 partitions led by broker b1:8080 have replicas outside the ISR. First step: run `streambus cluster status` to find the follower that is down or behind."
               runbook_url: "http://localhost:8080/runbooks/UnderReplicatedPartitions"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
           - exp_labels:
               job: streambus
               instance: "b1:8080"
@@ -106,7 +106,7 @@ tests:
               summary: "Partitions have been under-replicated for 30 minutes"
               description: "3 partitions led by broker b1:8080 have replicas outside the ISR. First step: run `streambus cluster status` to find the follower that is down or behind."
               runbook_url: "http://localhost:8080/runbooks/UnderReplicatedPartitions"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # IsrFlapping
   - interval: 1m
@@ -139,7 +139,7 @@ tests:
               summary: "The ISR shrinks repeatedly"
               description: "Partitions led by broker b1:8080 had 15 ISR shrinks in 15 minutes. First step: find the lagging follower on the dashboard and check its disk and event loop."
               runbook_url: "http://localhost:8080/runbooks/IsrFlapping"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # UncleanLeaderElection
   - interval: 1m
@@ -165,7 +165,7 @@ tests:
               summary: "An unclean leader election occurred"
               description: "Controller b1:8080 elected an out-of-sync replica 1 times in 15 minutes, so acknowledged records may be lost. First step: copy the old leader's log directory before that broker restarts."
               runbook_url: "http://localhost:8080/runbooks/UncleanLeaderElection"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # ReplicaLagHigh
   - interval: 1m
@@ -191,7 +191,7 @@ tests:
               summary: "A follower is more than 30 seconds behind"
               description: "Follower 2 is 31s behind leader b1:8080. First step: check the follower's disk, CPU and network."
               runbook_url: "http://localhost:8080/runbooks/ReplicaLagHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # ReplicaLagHigh
   - interval: 1m
@@ -217,7 +217,7 @@ tests:
               summary: "A follower is more than 30 seconds behind"
               description: "Follower 2 is 2m 1s behind leader b1:8080. First step: check the follower's disk, CPU and network."
               runbook_url: "http://localhost:8080/runbooks/ReplicaLagHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
           - exp_labels:
               job: streambus
               instance: "b1:8080"
@@ -228,7 +228,7 @@ tests:
               summary: "A follower is more than 30 seconds behind"
               description: "Follower 3 is 2m 0s behind leader b1:8080. First step: check the follower's disk, CPU and network."
               runbook_url: "http://localhost:8080/runbooks/ReplicaLagHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
           - exp_labels:
               job: streambus
               instance: "b1:8080"
@@ -239,7 +239,7 @@ tests:
               summary: "A follower is more than 2 minutes behind"
               description: "Follower 2 is 2m 1s behind leader b1:8080. First step: check the follower's disk, CPU and network."
               runbook_url: "http://localhost:8080/runbooks/ReplicaLagHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # ReplicaFetchFailing
   - interval: 1m
@@ -267,7 +267,7 @@ tests:
               summary: "Replica fetches are failing"
               description: "200m fetches per second from follower b1:8080 to leader 2 fail. First step: check that the follower can reach the leader's inter-broker port."
               runbook_url: "http://localhost:8080/runbooks/ReplicaFetchFailing"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # PreferredLeaderImbalance
   - interval: 1m
@@ -292,4 +292,4 @@ tests:
               summary: "Preferred leaders are not leading"
               description: "Broker b1:8080 does not lead 25% of the partitions for which it is the preferred leader. First step: run `streambus cluster elect`."
               runbook_url: "http://localhost:8080/runbooks/PreferredLeaderImbalance"
-              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"

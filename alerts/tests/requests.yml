@@ -37,7 +37,7 @@ tests:
               summary: "Produce p99 latency is above 500 ms"
               description: "Produce p99 latency on broker b1:8080 is 995ms. First step: check its fsync latency and stop other load on its disk."
               runbook_url: "http://localhost:8080/runbooks/ProduceLatencyCritical"
-              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # RequestLatencyHigh: two phases of 0.6 s are a slow request; b2 is at exactly 1 %, idle has no requests
   - interval: 1m
@@ -71,7 +71,7 @@ tests:
               summary: "More than 1 % of requests are slow"
               description: "3% of Produce requests on broker b1:8080 exceed slow.request.ms, excluding long polls. First step: search its log for slow_request to find the slow phase."
               runbook_url: "http://localhost:8080/runbooks/RequestLatencyHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # RequestErrorRateHigh: b2 is at exactly 1 %, idle has no requests
   - interval: 1m
@@ -105,7 +105,7 @@ tests:
               summary: "Server error rate is above 1 %"
               description: "2% of the results in Produce responses of broker b1:8080 are server errors. First step: search its log for request_failed to find the error code."
               runbook_url: "http://localhost:8080/runbooks/RequestErrorRateHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # RequestErrorRateHigh: b1 fails in one partition of sixteen in every response, b2 is at exactly 5 %
   - interval: 1m
@@ -135,7 +135,7 @@ tests:
               summary: "Server error rate is above 1 %"
               description: "6.25% of the results in FetchConsumer responses of broker b1:8080 are server errors. First step: search its log for request_failed to find the error code."
               runbook_url: "http://localhost:8080/runbooks/RequestErrorRateHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
           - exp_labels:
               job: streambus
               instance: "b2:8080"
@@ -146,7 +146,7 @@ tests:
               summary: "Server error rate is above 1 %"
               description: "5% of the results in FetchConsumer responses of broker b2:8080 are server errors. First step: search its log for request_failed to find the error code."
               runbook_url: "http://localhost:8080/runbooks/RequestErrorRateHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-cluster=&var-instance=b2%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-cluster=&var-namespace=&var-instance=b2%3A8080"
           - exp_labels:
               job: streambus
               instance: "b1:8080"
@@ -157,7 +157,7 @@ tests:
               summary: "Server error rate is above 5 %"
               description: "6.25% of the results in FetchConsumer responses of broker b1:8080 are server errors. First step: search its log for request_failed to find the error code."
               runbook_url: "http://localhost:8080/runbooks/RequestErrorRateHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # RequestHandlerFailed: those of b2 are old
   - interval: 1m
@@ -183,7 +183,7 @@ tests:
               summary: "A request handler failed"
               description: "A broker bug failed 1 Fetch requests on b1:8080 in 5 minutes and closed their connections. First step: save the handler_failed log line with its stack trace and report it."
               runbook_url: "http://localhost:8080/runbooks/RequestHandlerFailed"
-              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # ConnectionsNearLimit
   - interval: 1m
@@ -213,7 +213,7 @@ tests:
               summary: "A listener is near its connection limit"
               description: "Listener PLAINTEXT of broker b1:8080 is at 95% of its connection limit. First step: find the client that holds the connections, or raise max.connections."
               runbook_url: "http://localhost:8080/runbooks/ConnectionsNearLimit"
-              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # ConnectionChurnHigh
   - interval: 1m
@@ -239,7 +239,7 @@ tests:
               summary: "Connection churn is high"
               description: "Listener PLAINTEXT of broker b1:8080 accepts 60 new connections per second. First step: look for a client that is crash-looping or connects once per record."
               runbook_url: "http://localhost:8080/runbooks/ConnectionChurnHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # ConnectionsRejected
   - interval: 1m
@@ -266,7 +266,7 @@ tests:
               summary: "Connections are rejected"
               description: "Listener PLAINTEXT of broker b1:8080 rejects 2 connections per second (max_connections). First step: search its log for connection_refused to find the client address."
               runbook_url: "http://localhost:8080/runbooks/ConnectionsRejected"
-              dashboard_url: "http://localhost:3000/d/streambus-security?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-security?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # ProducersOutOfOrder
   - interval: 1m
@@ -291,7 +291,7 @@ tests:
               summary: "Idempotent producers have sequence gaps"
               description: "Broker b1:8080 rejects 2 batches per second with OUT_OF_ORDER_SEQUENCE_NUMBER. First step: find the topic on the Topics dashboard and check the logs of its producers."
               runbook_url: "http://localhost:8080/runbooks/ProducersOutOfOrder"
-              dashboard_url: "http://localhost:3000/d/streambus-transactions?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-transactions?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # ProducersFenced
   - interval: 1m
@@ -316,4 +316,4 @@ tests:
               summary: "Fenced producers keep sending"
               description: "Broker b1:8080 rejects 2 batches per second from producers with a stale epoch. First step: look for two application instances with the same transactional.id."
               runbook_url: "http://localhost:8080/runbooks/ProducersFenced"
-              dashboard_url: "http://localhost:3000/d/streambus-transactions?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-transactions?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"

@@ -33,7 +33,7 @@ tests:
               summary: "Memory usage is above 90 % of the limit"
               description: "Broker b1:8080 uses 91% of its memory limit. First step: compare heap and buffer usage on the dashboard."
               runbook_url: "http://localhost:8080/runbooks/HighMemoryUsage"
-              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # HeapNearLimit
   - interval: 1m
@@ -66,7 +66,7 @@ tests:
               summary: "The V8 heap is above 90 % of its limit"
               description: "Broker b1:8080 uses 91% of its heap limit and will crash at 100 %. First step: raise --max-old-space-size in NODE_OPTIONS and restart it."
               runbook_url: "http://localhost:8080/runbooks/HeapNearLimit"
-              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # HighCPUUsage
   - interval: 1m
@@ -95,7 +95,7 @@ tests:
               summary: "CPU usage is above 80 % of the limit"
               description: "Broker b1:8080 uses 90% of its CPU limit. First step: find the busiest APIs on the Performance dashboard."
               runbook_url: "http://localhost:8080/runbooks/HighCPUUsage"
-              dashboard_url: "http://localhost:3000/d/streambus-capacity?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-capacity?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # CpuThrottled
   - interval: 1m
@@ -120,7 +120,7 @@ tests:
               summary: "A broker is CPU-throttled"
               description: "Its cgroup CPU quota throttles broker b1:8080 50% of the time. First step: raise or remove the container's CPU limit."
               runbook_url: "http://localhost:8080/runbooks/CpuThrottled"
-              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # EventLoopBlocked
   - interval: 1m
@@ -159,7 +159,7 @@ tests:
               summary: "Event loop p99 delay is above 100 ms"
               description: "Event loop p99 delay on broker b1:8080 is 248.5ms, which delays every request. First step: check GC pauses, CPU throttling and disk latency."
               runbook_url: "http://localhost:8080/runbooks/EventLoopBlocked"
-              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # EventLoopBlocked
   - interval: 1m
@@ -192,7 +192,7 @@ tests:
               summary: "Event loop p99 delay is above 100 ms"
               description: "Event loop p99 delay on broker b1:8080 is 995ms, which delays every request. First step: check GC pauses, CPU throttling and disk latency."
               runbook_url: "http://localhost:8080/runbooks/EventLoopBlocked"
-              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
           - exp_labels:
               job: streambus
               instance: "b2:8080"
@@ -202,7 +202,7 @@ tests:
               summary: "Event loop p99 delay is above 100 ms"
               description: "Event loop p99 delay on broker b2:8080 is 497.5ms, which delays every request. First step: check GC pauses, CPU throttling and disk latency."
               runbook_url: "http://localhost:8080/runbooks/EventLoopBlocked"
-              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-instance=b2%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-namespace=&var-instance=b2%3A8080"
           - exp_labels:
               job: streambus
               instance: "b1:8080"
@@ -212,7 +212,7 @@ tests:
               summary: "Event loop p99 delay is above 500 ms"
               description: "Event loop p99 delay on broker b1:8080 is 995ms, which delays every request. First step: check GC pauses, CPU throttling and disk latency."
               runbook_url: "http://localhost:8080/runbooks/EventLoopBlocked"
-              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # EventLoopSaturated
   - interval: 1m
@@ -241,7 +241,7 @@ tests:
               summary: "Event loop utilization is above 90 %"
               description: "The event loop of broker b1:8080 is busy 95% of the time. First step: check the batch sizes on the Performance dashboard; small batches cost the most."
               runbook_url: "http://localhost:8080/runbooks/EventLoopSaturated"
-              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # GcPressure
   - interval: 1m
@@ -268,7 +268,7 @@ tests:
               summary: "GC takes more than 10 % of the time"
               description: "Broker b1:8080 spends 20% of its time in garbage collection. First step: check how close its heap is to the limit."
               runbook_url: "http://localhost:8080/runbooks/GcPressure"
-              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # ErrorLogBurst
   - interval: 1m
@@ -297,4 +297,4 @@ tests:
               summary: "A broker logs many errors"
               description: "Broker b1:8080 logs 2 error or fatal lines per second. First step: group its error lines by their event field."
               runbook_url: "http://localhost:8080/runbooks/ErrorLogBurst"
-              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"

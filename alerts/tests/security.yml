@@ -29,7 +29,7 @@ tests:
               summary: "A burst of authentication failures"
               description: "10 authentications failed on broker b1:8080 in 10 minutes. First step: search its log for authentication_failed to find the user and address."
               runbook_url: "http://localhost:8080/runbooks/AuthFailureBurst"
-              dashboard_url: "http://localhost:3000/d/streambus-security?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-security?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
       - eval_time: 17m
         alertname: AuthFailureBurst
         exp_alerts: []
@@ -55,7 +55,7 @@ tests:
               summary: "A burst of authentication failures"
               description: "10 authentications failed on broker b1:8080 in 10 minutes. First step: search its log for authentication_failed to find the user and address."
               runbook_url: "http://localhost:8080/runbooks/AuthFailureBurst"
-              dashboard_url: "http://localhost:3000/d/streambus-security?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-security?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # AuthorizationDenialsHigh
   - interval: 1m
@@ -80,7 +80,7 @@ tests:
               summary: "ACLs deny many requests"
               description: "Broker b1:8080 denies 6 authorizations per second. First step: search its log for access_denied to find the principal and resource."
               runbook_url: "http://localhost:8080/runbooks/AuthorizationDenialsHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-security?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-security?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # TlsCertificateExpiring: 30 days are 2592000 s
   - interval: 5m
@@ -107,7 +107,7 @@ tests:
               summary: "A TLS certificate expires within 30 days"
               description: "The server certificate of listener SSL on broker b1:8080 expires within 30 days. First step: replace the certificate file; the broker reloads it without a restart."
               runbook_url: "http://localhost:8080/runbooks/TlsCertificateExpiring"
-              dashboard_url: "http://localhost:3000/d/streambus-security?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-security?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # AuditEventsDropped
   - interval: 1m
@@ -133,7 +133,7 @@ tests:
               summary: "Audit events were dropped"
               description: "Broker b1:8080 dropped 1 audit events for sink 'file' in 5 minutes. First step: check the disk of audit.log.path and search the broker's log for audit_failed."
               runbook_url: "http://localhost:8080/runbooks/AuditEventsDropped"
-              dashboard_url: "http://localhost:3000/d/streambus-security?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-security?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # SchemaRegistryErrors: b2 is at exactly 1 %, and what clients do wrong does not count
   - interval: 1m
@@ -162,7 +162,7 @@ tests:
               summary: "The schema registry returns server errors"
               description: "10% of schema registry requests on broker b1:8080 return 5xx. First step: run `streambus cluster status` and check that the _schemas topic is online."
               runbook_url: "http://localhost:8080/runbooks/SchemaRegistryErrors"
-              dashboard_url: "http://localhost:3000/d/streambus-topics?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-topics?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # SchemaValidationErrorsHigh: b2 is at exactly 5 %; b3 checks nothing
   - interval: 1m
@@ -195,7 +195,7 @@ tests:
               summary: "More than 5 % of schema checks fail"
               description: "10% of schema compatibility and id checks on broker b1:8080 fail. First step: find the producer whose schema changed."
               runbook_url: "http://localhost:8080/runbooks/SchemaValidationErrorsHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-topics?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-topics?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # InsecureConnections: none of b2's, and those of b3 are closed in time
   - interval: 1m
@@ -226,7 +226,7 @@ tests:
               summary: "Clients connect without TLS"
               description: "Listener PLAINTEXT of broker b1:8080 has 7 insecure connections (plaintext), which your policy forbids. First step: move these clients to a TLS listener."
               runbook_url: "http://localhost:8080/runbooks/InsecureConnections"
-              dashboard_url: "http://localhost:3000/d/streambus-security?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-security?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # InsecureConnections, where they are allowed
   - interval: 1m

@@ -68,7 +68,7 @@ tests:
               summary: "The error budget lasts under 50 hours at this burn rate"
               description: "SLI produce_availability burns its 30-day error budget at 30 times the sustainable rate. First step: roll back the latest deployment or configuration change."
               runbook_url: http://localhost:8080/runbooks/ErrorBudgetBurnFast
-              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus&var-cluster="
+              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus&var-cluster=&var-namespace="
       - eval_time: 30m
         alertname: ErrorBudgetBurnFast
         exp_alerts:
@@ -84,7 +84,7 @@ tests:
               summary: "The error budget lasts under 5 days at this burn rate"
               description: "SLI produce_availability burns its 30-day error budget at 30 times the sustainable rate. First step: roll back the latest deployment or configuration change."
               runbook_url: "http://localhost:8080/runbooks/ErrorBudgetBurnFast"
-              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus&var-cluster="
+              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus&var-cluster=&var-namespace="
       - eval_time: 50m
         alertname: ErrorBudgetBurnSlow
         exp_alerts: []
@@ -101,7 +101,7 @@ tests:
               summary: "The error budget lasts under 10 days at this burn rate"
               description: "SLI produce_availability burns its 30-day error budget at 30 times the sustainable rate. First step: find on the dashboard when the burn began."
               runbook_url: http://localhost:8080/runbooks/ErrorBudgetBurnSlow
-              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus&var-cluster="
+              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus&var-cluster=&var-namespace="
           - exp_labels: &slow1dFetch
               job: streambus
               sli: fetch_latency
@@ -112,7 +112,7 @@ tests:
               summary: "The error budget lasts under 10 days at this burn rate"
               description: "SLI fetch_latency burns its 30-day error budget at 5 times the sustainable rate. First step: find on the dashboard when the burn began."
               runbook_url: http://localhost:8080/runbooks/ErrorBudgetBurnSlow
-              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus&var-cluster="
+              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus&var-cluster=&var-namespace="
       - eval_time: 4h
         alertname: ErrorBudgetBurnSlow
         exp_alerts:
@@ -130,7 +130,7 @@ tests:
               summary: "The error budget will not last 30 days at this burn rate"
               description: "SLI produce_availability burns its 30-day error budget at 30 times the sustainable rate. First step: find on the dashboard when the burn began."
               runbook_url: "http://localhost:8080/runbooks/ErrorBudgetBurnSlow"
-              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus&var-cluster="
+              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus&var-cluster=&var-namespace="
           - exp_labels:
               job: streambus
               sli: fetch_latency
@@ -141,7 +141,7 @@ tests:
               summary: "The error budget will not last 30 days at this burn rate"
               description: "SLI fetch_latency burns its 30-day error budget at 5 times the sustainable rate. First step: find on the dashboard when the burn began."
               runbook_url: "http://localhost:8080/runbooks/ErrorBudgetBurnSlow"
-              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus&var-cluster="
+              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus&var-cluster=&var-namespace="
           - exp_labels:
               job: streambus
               sli: produce_latency
@@ -152,7 +152,7 @@ tests:
               summary: "The error budget will not last 30 days at this burn rate"
               description: "SLI produce_latency burns its 30-day error budget at 2 times the sustainable rate. First step: find on the dashboard when the burn began."
               runbook_url: "http://localhost:8080/runbooks/ErrorBudgetBurnSlow"
-              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus&var-cluster="
+              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus&var-cluster=&var-namespace="
 
   # An outage that is over: the long window is still above its limit, the short one no more.
   - interval: 1m
@@ -181,7 +181,7 @@ tests:
               summary: "The error budget lasts under 50 hours at this burn rate"
               description: "SLI produce_availability burns its 30-day error budget at 100 times the sustainable rate. First step: roll back the latest deployment or configuration change."
               runbook_url: http://localhost:8080/runbooks/ErrorBudgetBurnFast
-              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus&var-cluster="
+              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus&var-cluster=&var-namespace="
           - exp_labels:
               job: streambus
               sli: produce_availability
@@ -192,7 +192,7 @@ tests:
               summary: "The error budget lasts under 5 days at this burn rate"
               description: "SLI produce_availability burns its 30-day error budget at 100 times the sustainable rate. First step: roll back the latest deployment or configuration change."
               runbook_url: "http://localhost:8080/runbooks/ErrorBudgetBurnFast"
-              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus&var-cluster="
+              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus&var-cluster=&var-namespace="
       - eval_time: 55m
         alertname: ErrorBudgetBurnFast
         exp_alerts: []
@@ -235,7 +235,7 @@ tests:
               summary: "The error budget lasts under 50 hours at this burn rate"
               description: "SLI delivery_freshness burns its 30-day error budget at 50 times the sustainable rate. First step: roll back the latest deployment or configuration change."
               runbook_url: "http://localhost:8080/runbooks/ErrorBudgetBurnFast"
-              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus&var-cluster="
+              dashboard_url: "http://localhost:3000/d/streambus-slo?var-job=streambus&var-cluster=&var-namespace="
 
   # A group without members does not count; its earlier minutes do.
   - interval: 1m

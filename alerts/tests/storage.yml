@@ -34,7 +34,7 @@ tests:
               summary: "Less than 10 % of disk space is free"
               description: "The filesystem of /data on broker b1:8080 has 9% free. First step: run `streambus cluster log-dirs`, then shorten the retention of the largest topic."
               runbook_url: "http://localhost:8080/runbooks/StorageCritical"
-              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # DiskFullIn24h: b1 loses 1 GB a minute and has 1,400 minutes left of 1,440; b2 has 1,600
   - interval: 1m
@@ -60,7 +60,7 @@ tests:
               summary: "A disk will be full within 24 hours"
               description: "At the growth rate of the last 6 hours, /data on broker b1:8080 fills up within 24 hours. First step: find the growing topic on the Topics dashboard."
               runbook_url: "http://localhost:8080/runbooks/DiskFullIn24h"
-              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # DiskFullIn4h: b1 has 220 minutes left of 240, b2 320
   - interval: 1m
@@ -86,7 +86,7 @@ tests:
               summary: "A disk will be full within 4 hours"
               description: "At the growth rate of the last 6 hours, /data on broker b1:8080 fills up within 4 hours. First step: run `streambus cluster log-dirs`, then shorten the retention of the largest topic."
               runbook_url: "http://localhost:8080/runbooks/DiskFullIn4h"
-              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # WritesRefused
   - interval: 1m
@@ -115,7 +115,7 @@ tests:
               summary: "A log directory rejects writes"
               description: "Broker b1:8080 rejects writes to /data (space). First step: for 'space' or 'full', free disk space; for 'stall', check the device with dmesg."
               runbook_url: "http://localhost:8080/runbooks/WritesRefused"
-              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # LogDirOffline
   - interval: 1m
@@ -141,7 +141,7 @@ tests:
               summary: "A log directory is offline"
               description: "Broker b1:8080 cannot use /data, and the replicas in it are offline. First step: check its mount and permissions; the log_dir_offline log line has the cause."
               runbook_url: "http://localhost:8080/runbooks/LogDirOffline"
-              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # StorageErrors: the first error makes the series; those of b2 are old: they stop counting 5 minutes after the first scrape
   - interval: 1m
@@ -168,7 +168,7 @@ tests:
               summary: "A disk operation failed"
               description: "sync failed with EIO 1 times in 5 minutes on broker b1:8080. First step: check dmesg and the free space on its host."
               runbook_url: "http://localhost:8080/runbooks/StorageErrors"
-              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # StorageErrors: a series that was there before
   - interval: 1m
@@ -193,7 +193,7 @@ tests:
               summary: "A disk operation failed"
               description: "write failed with ENOSPC 4 times in 5 minutes on broker b1:8080. First step: check dmesg and the free space on its host."
               runbook_url: "http://localhost:8080/runbooks/StorageErrors"
-              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # LogCorruption: those of b2 are old
   - interval: 1m
@@ -219,7 +219,7 @@ tests:
               summary: "Corrupt data was detected"
               description: "Broker b1:8080 detected corruption (range) 1 times in 5 minutes. First step: run `streambus cluster status` to see whether the replica is being repaired from another broker."
               runbook_url: "http://localhost:8080/runbooks/LogCorruption"
-              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # LogCorruption: the first one makes the series
   - interval: 1m
@@ -243,7 +243,7 @@ tests:
               summary: "Corrupt data was detected"
               description: "Broker b1:8080 detected corruption (hole) 2 times in 5 minutes. First step: run `streambus cluster status` to see whether the replica is being repaired from another broker."
               runbook_url: "http://localhost:8080/runbooks/LogCorruption"
-              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # FlushSlow
   - interval: 1m
@@ -276,7 +276,7 @@ tests:
               summary: "Fsync p99 latency is above 250 ms"
               description: "Fsync p99 latency on broker b1:8080 is 497.5ms, which delays writes with acks=all. First step: check for other load on its disk and for volume IOPS limits."
               runbook_url: "http://localhost:8080/runbooks/FlushSlow"
-              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # UnflushedDataOld
   - interval: 1m
@@ -301,7 +301,7 @@ tests:
               summary: "Records have awaited fsync for over a minute"
               description: "The oldest unflushed record on broker b1:8080 is 1m 30s old. First step: check whether flush.policy=os is set; if not, look for disk_stalled in its log."
               runbook_url: "http://localhost:8080/runbooks/UnflushedDataOld"
-              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # InodesLow: the filesystem of b2 makes inodes as needed
   - interval: 1m
@@ -331,7 +331,7 @@ tests:
               summary: "Less than 5 % of inodes are free"
               description: "The filesystem of /data on broker b1:8080 has 4% of its inodes free. First step: look for topics with a small segment.bytes or segment.ms."
               runbook_url: "http://localhost:8080/runbooks/InodesLow"
-              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # FilesNearLimit
   - interval: 1m
@@ -364,7 +364,7 @@ tests:
               summary: "File descriptors are near their limit"
               description: "Broker b1:8080 uses 86% of its file descriptor limit. First step: compare its connection and open segment counts, then raise the nofile limit."
               runbook_url: "http://localhost:8080/runbooks/FilesNearLimit"
-              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-runtime?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # CompactionStalled: time begins at 0; b2 has nothing to compact
   - interval: 1m
@@ -393,7 +393,7 @@ tests:
               summary: "Log compaction makes no progress"
               description: "Broker b1:8080 has a compaction backlog, and its last successful round was 6h 16m 0s ago. First step: search its log for compaction_failed."
               runbook_url: "http://localhost:8080/runbooks/CompactionStalled"
-              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # CompactionFailing
   - interval: 1m
@@ -418,7 +418,7 @@ tests:
               summary: "Partitions are uncleanable"
               description: "Broker b1:8080 will not compact 1 partitions until it restarts. First step: search its log for compaction_failed."
               runbook_url: "http://localhost:8080/runbooks/CompactionFailing"
-              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # RetentionClockBehind
   - interval: 1m
@@ -443,4 +443,4 @@ tests:
               summary: "The wall clock is ahead of the retention clock"
               description: "A clock jump or clock skew put broker b1:8080 2h 0m 0s ahead of its retention clock. First step: check NTP on its host, and correct a wrong clock within an hour."
               runbook_url: "http://localhost:8080/runbooks/RetentionClockBehind"
-              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"

@@ -37,7 +37,7 @@ tests:
               summary: "More than 10 % of transactions abort"
               description: "20% of the transactions coordinated by broker b1:8080 abort. First step: check the abort reasons on the dashboard."
               runbook_url: "http://localhost:8080/runbooks/TransactionAbortRateHigh"
-              dashboard_url: "http://localhost:3000/d/streambus-transactions?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-transactions?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # LongRunningTransaction
   - interval: 1m
@@ -66,7 +66,7 @@ tests:
               summary: "A transaction has outlived its timeout"
               description: "A transaction on broker b1:8080 has been open for 16m 40s, beyond transaction.max.timeout.ms, and blocks read_committed consumers. First step: run `streambus txn list --open`."
               runbook_url: "http://localhost:8080/runbooks/LongRunningTransaction"
-              dashboard_url: "http://localhost:3000/d/streambus-transactions?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-transactions?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
   # HangingTransaction
   - interval: 1m
@@ -91,4 +91,4 @@ tests:
               summary: "Transactions are hanging"
               description: "1 transactions are open in partitions of broker b1:8080 but unknown to their coordinator. First step: run `streambus txn find-hanging`."
               runbook_url: "http://localhost:8080/runbooks/HangingTransaction"
-              dashboard_url: "http://localhost:3000/d/streambus-transactions?var-job=streambus&var-cluster=&var-instance=b1%3A8080"
+              dashboard_url: "http://localhost:3000/d/streambus-transactions?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"

@@ -6,10 +6,10 @@ import { type Annotation, type Dashboard, type DataSourceRef, SCHEMA_VERSION, ty
 import { layOut } from './layout.ts'
 import { navigation } from './links.ts'
 import { PROMETHEUS } from './panel.ts'
-import { cluster, instance, job, sourceVariable } from './variables.ts'
+import { cluster, instance, job, namespace, sourceVariable } from './variables.ts'
 
 const SOURCES: Readonly<Record<'prometheus' | 'loki', readonly Variable[]>> = {
-  prometheus: [sourceVariable('datasource', 'prometheus'), job, cluster, instance],
+  prometheus: [sourceVariable('datasource', 'prometheus'), job, cluster, namespace, instance],
   loki: [sourceVariable('loki_datasource', 'loki')]
 }
 

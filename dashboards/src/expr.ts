@@ -24,7 +24,7 @@ export type Where<D> = { readonly [Label in LabelOf<D>]?: Match }
 type Labelled<D> = LabelOf<D> | TargetLabel
 
 /** Selects the whole cluster. An empty variable matches series without the label. */
-export const CLUSTER = 'job=~"$job",cluster="$cluster"'
+export const CLUSTER = 'job=~"$job",cluster="$cluster",namespace="$namespace"'
 /** Applies the dashboard's cluster and broker selection. */
 export const TARGETS = `${CLUSTER},instance=~"$instance"`
 /** At least four scrapes, whatever the width of the panel. */

@@ -3,8 +3,10 @@ import { BOARDS, type BoardUid } from './board.ts'
 import type { DashboardLink, Link } from './grafana/model.ts'
 
 /** Links keep the time range, the cluster and the broker selection. */
-const KEPT =
-  '${__url_time_range}&${datasource:queryparam}&${job:queryparam}&${cluster:queryparam}&${instance:queryparam}'
+const KEPT = [
+  '${__url_time_range}',
+  ...['datasource', 'job', 'cluster', 'namespace', 'instance'].map(name => `\${${name}:queryparam}`)
+].join('&')
 
 /** A panel link to another dashboard. */
 export function to(uid: BoardUid, variables = ''): readonly Link[] {

@@ -84,16 +84,14 @@ export const job = queryVariable({
 })
 
 /** Single-valued: cluster-wide gauges and groups of the same name cannot be aggregated over several clusters. */
-export const cluster: Variable = {
-  ...queryVariable({
-    name: 'cluster',
-    description: 'The cluster label of the scrape targets. Empty if they have none.',
-    query: `label_values(up{${JOB}}, cluster)`
-  }),
-  current: {},
-  includeAll: false,
-  multi: false
+function clusterVariable(name: string, where: string): Variable {
+  const description = `The ${name} label of the scrape targets. Empty if they have none.`
+  const query = `label_values(up{${where}}, ${name})`
+  return { ...queryVariable({ name, description, query }), current: {}, includeAll: false, multi: false }
 }
+
+export const cluster = clusterVariable('cluster', JOB)
+export const namespace = clusterVariable('namespace', `${JOB},cluster="$cluster"`)
 
 export const instance = queryVariable({
   ...EVERYTHING,

@@ -2,7 +2,7 @@ import { catalogue as m } from '@streambus/metrics'
 import { describe, expect, test } from 'vitest'
 import { gauge, mean, promql, quantile, rate, ratio, sum, topk, total } from '../src/expr.ts'
 
-const WHERE = 'job=~"$job",cluster="$cluster",instance=~"$instance"'
+const WHERE = 'job=~"$job",cluster="$cluster",namespace="$namespace",instance=~"$instance"'
 
 describe('the compiler knows the metrics', () => {
   test('their types', () => {

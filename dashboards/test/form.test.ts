@@ -99,7 +99,8 @@ test('"All" means the broker jobs, is not offered for clusters, and matches ever
     })
   }
   for (const { name, allValue, includeAll, multi } of variables) {
-    if (name === 'cluster') expect({ includeAll, multi }).toEqual({ includeAll: false, multi: false })
+    if (name === 'cluster' || name === 'namespace')
+      expect({ includeAll, multi }).toEqual({ includeAll: false, multi: false })
     else if (name !== 'job') expect(allValue).toMatch(/^\.[+*]$/)
   }
 })

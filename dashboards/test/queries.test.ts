@@ -75,6 +75,7 @@ describe('each rule can fail', () => {
     ['streambus_broker_connections', '', 'streambus_broker_connections is not narrowed by instance=~$instance'],
     [`sum(streambus_broker_connections${where})`, '{{topic}}', 'A has no label topic'],
     [`streambus_topics${where}`, '', 'streambus_topics is not narrowed by cluster=$cluster'],
+    [`streambus_topics${where}`, '', 'streambus_topics is not narrowed by namespace=$namespace'],
     [`max(streambus_consumer_group_lag${where})`, '', 'disappears when its coordinator changes'],
     [`sum(streambus_consumer_group_lag${where})`, '', 'counts twice during failover'],
     ['sum(', '', 'syntax error at position 4']

@@ -1,6 +1,14 @@
 import { buckets, catalogue } from '@streambus/metrics'
 import { describe, expect, test } from 'vitest'
-import { type AlertRule, seriesOf, withRecorded } from '../../tools/promql/index.ts'
+import {
+  type AlertRule,
+  namesIn,
+  parsePromql,
+  resultLabels,
+  seriesOf,
+  walk,
+  withRecorded
+} from '../../tools/promql/index.ts'
 import { alertProblems, recordProblems } from './rule-problems.ts'
 import { context, rules } from './shipped.ts'
 
@@ -12,6 +20,22 @@ test('every alert asks for what there is, says what it must, has a runbook and u
 
 test('every recording rule asks for what there is and is tested', () => {
   expect(rules.records.flatMap(rule => recordProblems(rule, context))).toEqual([])
+})
+
+test('no rule mixes the series of two clusters', () => {
+  const identity = ['job', 'cluster', 'namespace']
+  const mixing = [...rules.alerts, ...rules.records].filter(({ expr }) => {
+    if (![...namesIn(expr)].some(name => name.includes('streambus_'))) return false
+    return [...walk(parsePromql(expr))].some(node => {
+      if (node.kind === 'aggregation') return identity.some(label => !resultLabels(node, context.known).has(label))
+      if (node.kind !== 'binary' || node.matching === null) return false
+      const { kind, labels } = node.matching
+      // Objectives and policies are constants without target labels.
+      const isShared = !resultLabels(node.right, context.known).has('job')
+      return !isShared && identity.some(label => labels.includes(label) !== (kind === 'on'))
+    })
+  })
+  expect(mixing.map(({ expr }) => expr)).toEqual([])
 })
 
 test('every runbook belongs to an alert', () => {

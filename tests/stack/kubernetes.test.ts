@@ -28,7 +28,7 @@ const serviceOf = (name: string): Service => services.find(({ metadata }) => met
 
 describe('deploy/kubernetes', () => {
   test('names every file in a kustomization', () => {
-    const named = kustomizedFiles(`${KUBERNETES}/operator`)
+    const named = ['operator', 'cluster'].flatMap(folder => kustomizedFiles(`${KUBERNETES}/${folder}`))
     const files = fs
       .readdirSync(inRepository(KUBERNETES), { recursive: true, encoding: 'utf8' })
       .filter(file => file.endsWith('.yaml') && !file.endsWith('kustomization.yaml') && !file.startsWith('prometheus/'))

@@ -153,7 +153,9 @@ const goldenSignals = section('Golden signals: latency, traffic, errors, saturat
 
 const ZERO_IS_GOOD = { bad: 1 } as const
 
-const firing = ofPrometheus('count(ALERTS{alertstate="firing",alertname!="Watchdog",cluster=~"$cluster|"})')
+const firing = ofPrometheus(
+  'count(ALERTS{alertstate="firing",alertname!="Watchdog",cluster=~"$cluster|",namespace=~"$namespace|"})'
+)
 
 /** Six on a line. */
 const SIXTH = { unit: 'none', width: 4 } as const

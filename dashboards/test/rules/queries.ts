@@ -73,7 +73,7 @@ function rangeProblems(where: string, expr: string): string[] {
 
 /** Every selector must apply the variables at the top; only per-group gauges and recorded series ignore the broker. */
 function targetProblems(where: string, expr: string): string[] {
-  if (where === 'variable job' || where === 'variable cluster') return []
+  if (/^variable (job|cluster|namespace)$/.test(where)) return []
   const nodes = [...walk(parsePromql(expr))]
   const merged = new Set(
     nodes.flatMap(node => (node.kind === 'aggregation' && /max|min/.test(node.op) ? [...walk(node.of)] : []))
@@ -82,7 +82,7 @@ function targetProblems(where: string, expr: string): string[] {
     if (node.kind !== 'selector' || OF_OTHERS.test(node.name ?? '')) return []
     const isPerGroup = PER_GROUP.test(node.name ?? '')
     const isClusterWide = isPerGroup || where === 'variable instance' || OF_A_JOB.test(node.name ?? '')
-    const wanted = ['job=~$job', 'cluster=$cluster', ...(isClusterWide ? [] : [BROKER])]
+    const wanted = ['job=~$job', 'cluster=$cluster', 'namespace=$namespace', ...(isClusterWide ? [] : [BROKER])]
     const has = node.matchers.map(({ label, op, value }) => `${label}${op}${value}`)
     const found = wanted.filter(one => !has.includes(one)).map(one => `is not narrowed by ${one}`)
     if (isPerGroup && has.includes(BROKER)) found.push('disappears when its coordinator changes')

@@ -4,7 +4,7 @@
 #   kubectl apply -n streambus -k deploy/kubernetes
 #
 # With the Prometheus operator, apply deploy/kubernetes/operator instead. For a plain Prometheus, see
-# deploy/kubernetes/prometheus and docs/DEPLOY.md.
+# deploy/kubernetes/prometheus and docs/KUBERNETES.md.
 
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
@@ -16,13 +16,6 @@ resources:
   - service-metrics.yaml
   - statefulset.yaml
   - pod-disruption-budget.yaml
-
-# Selectors, the ServiceMonitor and pod discovery use the label `app`, which becomes the Prometheus job.
-labels:
-  - pairs:
-      app.kubernetes.io/name: streambus
-      app.kubernetes.io/component: broker
-      app.kubernetes.io/part-of: streambus
 
 # The image is not published. Build it, push it to your registry and put its name here.
 images:

@@ -1,3 +1,4 @@
+# Generated from deploy/helm/streambus by "npm run kubernetes:manifests". Customize it with a patch.
 # Node drains evict one broker at a time. A single broker is unavailable while it moves.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -5,6 +6,9 @@ metadata:
   name: streambus
   labels:
     app: streambus
+    app.kubernetes.io/name: streambus
+    app.kubernetes.io/component: broker
+    app.kubernetes.io/part-of: streambus
 spec:
   maxUnavailable: 1
   # A broker that is not ready must not block a drain.

@@ -1,3 +1,4 @@
+# Generated from deploy/helm/streambus by "npm run kubernetes:manifests". Customize it with a patch.
 # The ServiceMonitor's target. If another Service with this `app` had a port `metrics`, brokers would be scraped twice.
 apiVersion: v1
 kind: Service
@@ -5,6 +6,9 @@ metadata:
   name: streambus-metrics
   labels:
     app: streambus
+    app.kubernetes.io/name: streambus
+    app.kubernetes.io/component: broker
+    app.kubernetes.io/part-of: streambus
 spec:
   selector:
     app: streambus

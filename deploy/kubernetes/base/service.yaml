@@ -1,10 +1,14 @@
-# The bootstrap address, streambus:9092, and the schema registry, http://streambus:8081.
+# Generated from deploy/helm/streambus by "npm run kubernetes:manifests". Customize it with a patch.
+# The bootstrap address and the schema registry.
 apiVersion: v1
 kind: Service
 metadata:
   name: streambus
   labels:
     app: streambus
+    app.kubernetes.io/name: streambus
+    app.kubernetes.io/component: broker
+    app.kubernetes.io/part-of: streambus
 spec:
   selector:
     app: streambus

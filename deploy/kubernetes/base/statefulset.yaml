@@ -1,17 +1,24 @@
+# Generated from deploy/helm/streambus by "npm run kubernetes:manifests". Customize it with a patch.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: streambus
   labels:
     app: streambus
+    app.kubernetes.io/name: streambus
+    app.kubernetes.io/component: broker
+    app.kubernetes.io/part-of: streambus
 spec:
-  # Use deploy/kubernetes/cluster for more. Scaling this manifest starts unrelated brokers behind one Service.
+  # These are the settings of a single broker. Scaling this object starts unrelated brokers behind one Service.
   replicas: 1
   serviceName: streambus-headless
-  # With OrderedReady, the first broker of a cluster would wait forever for a quorum.
+  # With OrderedReady, the first pod would wait forever for a quorum, and one failed pod would block recreating others.
   podManagementPolicy: Parallel
   updateStrategy:
     type: RollingUpdate
+    # Makes a pod that is deleted during an update return with the new revision.
+    rollingUpdate:
+      partition: 0
   # Data outlives the StatefulSet.
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
@@ -23,11 +30,13 @@ spec:
     metadata:
       labels:
         app: streambus
+        app.kubernetes.io/component: broker
+        app.kubernetes.io/name: streambus
+        app.kubernetes.io/part-of: streambus
       annotations:
-        # For annotation-based discovery.
-        prometheus.io/scrape: 'true'
         prometheus.io/path: /metrics
-        prometheus.io/port: '8080'
+        prometheus.io/port: "8080"
+        prometheus.io/scrape: "true"
     spec:
       serviceAccountName: streambus
       automountServiceAccountToken: false
@@ -36,15 +45,13 @@ spec:
       # Must exceed shutdown.grace.ms plus the final fsyncs.
       terminationGracePeriodSeconds: 60
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 1000
-        runAsGroup: 1000
-        # Changes the volume's group only once, because that takes minutes with many segments.
         fsGroup: 1000
         fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 1000
+        runAsNonRoot: true
+        runAsUser: 1000
         seccompProfile:
           type: RuntimeDefault
-      # Spreads brokers over nodes.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -72,7 +79,6 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
-            # The pod's ordinal. Needs Kubernetes 1.28 or later.
             - name: STREAMBUS_NODE_ID
               valueFrom:
                 fieldRef:
@@ -89,8 +95,9 @@ spec:
               value: /data/log
             - name: STREAMBUS_ENVIRONMENT
               value: production
-            # An OTLP/HTTP collector for traces.
-            #   value: http://otel-collector.monitoring.svc:4318
+            # For the CLI under `kubectl exec`.
+            - name: STREAMBUS_BOOTSTRAP
+              value: $(POD_NAME).streambus-headless.$(POD_NAMESPACE).svc:9092
           # Covers a slow node. The admin port responds during log recovery.
           startupProbe:
             httpGet:
@@ -116,13 +123,11 @@ spec:
             successThreshold: 1
             failureThreshold: 3
           resources:
+            limits:
+              memory: 2Gi
             requests:
               cpu: 250m
               memory: 512Mi
-            # No CPU limit, because a throttled broker misses heartbeats. The page cache counts as memory but is
-            # reclaimable.
-            limits:
-              memory: 2Gi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -145,8 +150,6 @@ spec:
           app: streambus
       spec:
         accessModes: [ReadWriteOnce]
-        # Prefer a fast local class to the default: every write with acks=all waits for an fsync.
-        # storageClassName: fast
         resources:
           requests:
             storage: 20Gi

@@ -1,3 +1,4 @@
+# Generated from deploy/helm/streambus by "npm run kubernetes:manifests". Customize it with a patch.
 # A three-broker cluster:
 #
 #   kubectl create namespace streambus
@@ -11,6 +12,7 @@ kind: Kustomization
 
 resources:
   - ../base
+  - update-guard.yaml
 
 patches:
   - target:
@@ -21,10 +23,6 @@ patches:
       - op: replace
         path: /spec/replicas
         value: 3
-      # A rolling update continues only when the restarted broker is back in sync.
-      - op: replace
-        path: /spec/template/spec/containers/0/readinessProbe/httpGet/path
-        value: /health/ready?synced=1
       - op: add
         path: /spec/minReadySeconds
         value: 15
@@ -33,7 +31,6 @@ patches:
         value:
           name: brokers
           containerPort: 9093
-      # The same list on every broker. On the first start, exactly one of them creates the cluster.
       - op: add
         path: /spec/template/spec/containers/0/env/-
         value:
@@ -44,3 +41,6 @@ patches:
         value:
           name: STREAMBUS_CLUSTER_ADVERTISED_LISTENER
           value: $(POD_NAME).streambus-headless:9093
+      - op: replace
+        path: /spec/template/spec/containers/0/readinessProbe/httpGet/path
+        value: /health/ready?synced=1&strict=1

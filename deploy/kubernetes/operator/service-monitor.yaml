@@ -1,12 +1,16 @@
+# Generated from deploy/helm/streambus by "npm run kubernetes:manifests". Customize it with a patch.
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: streambus
   labels:
     app: streambus
+    app.kubernetes.io/component: broker
+    app.kubernetes.io/name: streambus
+    app.kubernetes.io/part-of: streambus
 spec:
-  # Sets the job to `streambus`, which alerts select. The default would be the Service name, streambus-metrics.
-  jobLabel: app
+  # Sets the job to `streambus`, which alerts select. The default would be the Service name.
+  jobLabel: app.kubernetes.io/name
   selector:
     matchLabels:
       app: streambus
@@ -14,8 +18,3 @@ spec:
     - port: metrics
       path: /metrics
       interval: 30s
-      scrapeTimeout: 10s
-      # With several StreamBus clusters, set the label that the dashboards select by.
-      # relabelings:
-      #   - sourceLabels: [__meta_kubernetes_namespace]
-      #     targetLabel: cluster

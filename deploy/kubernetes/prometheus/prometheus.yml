@@ -1,5 +1,5 @@
 # Prometheus configuration with pod discovery, without the operator. Its service account needs rbac.yaml, and the rules
-# belong in /etc/prometheus/rules. See docs/DEPLOY.md.
+# belong in /etc/prometheus/rules. See docs/KUBERNETES.md.
 
 global:
   scrape_interval: 15s
@@ -23,10 +23,10 @@ scrape_configs:
         namespaces:
           names: [streambus]
     relabel_configs:
-      # deploy/kubernetes labels its pods `streambus`; `streambus-broker` is accepted too.
-      - source_labels: [__meta_kubernetes_pod_label_app]
+      # The pods of every Helm release, and pods whose label `app` is `streambus` or `streambus-broker`.
+      - source_labels: [__meta_kubernetes_pod_label_app, __meta_kubernetes_pod_label_app_kubernetes_io_name]
         action: keep
-        regex: streambus(-broker)?
+        regex: streambus(-broker)?;.*|.*;streambus
       # Discovery yields one target per container port; keep the admin port.
       - source_labels: [__meta_kubernetes_pod_container_port_name]
         action: keep
@@ -39,9 +39,10 @@ scrape_configs:
         target_label: instance
       - source_labels: [__meta_kubernetes_namespace]
         target_label: namespace
-      # With several StreamBus clusters, set the label that the dashboards select by.
-      # - source_labels: [__meta_kubernetes_namespace]
-      #   target_label: cluster
+      # Tells the Helm releases of one namespace apart. The default name gets no label, so its series keep their identity.
+      - source_labels: [__meta_kubernetes_pod_label_app]
+        regex: streambus(?:-broker)?|(.*)
+        target_label: cluster
       # BrokerDown and other alerts select job="streambus".
       - target_label: job
         replacement: streambus

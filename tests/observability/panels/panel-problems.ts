@@ -55,9 +55,9 @@ function missingLabels({ series }: TargetResult, { legendFormat = '' }: Target):
     .map(label => `the legend names {{${label}}}, which no series has`)
 }
 
-/** The cluster label is optional, so its variable may be empty. */
+/** The cluster and namespace labels are optional, so their variables may be empty. */
 function problemsOfVariables({ dashboard, variables }: BoardResult): string[] {
   return variables
-    .filter(({ name, options }) => options.length === 0 && name !== 'cluster')
+    .filter(({ name, options }) => options.length === 0 && name !== 'cluster' && name !== 'namespace')
     .map(({ name }) => `${dashboard.title} / $${name}: nothing to choose from`)
 }

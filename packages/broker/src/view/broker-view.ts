@@ -148,6 +148,8 @@ export interface ReplicaCounts {
   readonly preferredLed: number
   /** Partitions of which this broker has a replica that is not in sync, and that somebody else leads. */
   readonly behind: number
+  /** The brokers with a replica outside the ISR, apart from offline partitions and replicas that are being added. */
+  readonly laggingBrokers: ReadonlySet<number>
 }
 
 /** Partition counts of the whole cluster, according to this broker's metadata. */

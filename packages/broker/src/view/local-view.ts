@@ -100,7 +100,8 @@ const NO_REPLICAS: ReplicaCounts = {
   atMinIsr: 0,
   preferred: 0,
   preferredLed: 0,
-  behind: 0
+  behind: 0,
+  laggingBrokers: new Set()
 }
 const NOTHING_YET: ClusterSummary = { clusterId: '', controllerId: -1, brokers: [], term: 0, commitIndex: 0 }
 

@@ -26,7 +26,7 @@ export function countReplicas(
   // Offline replicas are counted separately.
   const damaged = [...partitions.damaged()].filter(({ replica }) => replica !== null).length
   const ofLeader = { led: 0, offline: 0, underReplicated: 0, underMinIsr: 0, atMinIsr: 0 }
-  const counts = { ...ofLeader, preferred: 0, preferredLed: 0, behind: 0, damaged }
+  const counts = { ...ofLeader, preferred: 0, preferredLed: 0, behind: 0, damaged, laggingBrokers: new Set<number>() }
   for (const topic of topics) {
     for (const state of topic.partitions) {
       const { index, leader, replicas, isr } = state
@@ -37,6 +37,9 @@ export function countReplicas(
         if (isLed) counts.preferredLed++
       }
       if (leader >= 0 && !isLed && replicas.includes(nodeId) && !isr.includes(nodeId)) counts.behind++
+      if (leader >= 0 && isr.length < replicas.length) {
+        for (const id of replicas) if (!isr.includes(id) && !state.adding?.includes(id)) counts.laggingBrokers.add(id)
+      }
       if (!isLed) continue
       const partition = partitions.find(topic.name, index)
       if (partition !== undefined) counts.led++

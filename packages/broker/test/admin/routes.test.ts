@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 import type { Transaction } from '../../src/coordinator/transaction/transaction.ts'
 import type { TransactionState } from '../../src/coordinator/transaction/transaction-probe.ts'
 import { directory, groupLag, topic } from '../observability/fake-broker-view.ts'
@@ -182,6 +182,24 @@ describe('liveness and readiness', () => {
       [200, { status: 'ready' }, 1],
       [200, { status: 'ready' }, 1]
     ])
+  })
+
+  it.each([
+    { state: 'in sync', lagging: [2], reason: undefined },
+    { state: 'without a controller', controllerId: -1, reason: 'quorum' },
+    { state: 'fenced', fenced: [1], reason: 'fenced' },
+    { state: 'lagging', lagging: [1], reason: 'lagging' },
+    { state: 'lagging like all others', lagging: [0, 1, 2], reason: 'lagging' },
+    { state: 'the first live one while all lag', lagging: [0, 1, 2], fenced: [0], reason: undefined }
+  ])('?strict=1 for a broker that is $state', async ({ controllerId = 1, fenced = [], lagging = [], reason }) => {
+    const brokers = [0, 1, 2].map(id => ({ id, host: 'b', port: 9092, rack: null, isFenced: fenced.includes(id) }))
+    const { currentCluster, currentReplicas } = admin.view
+    onTestFinished(() => void Object.assign(admin.view, { currentCluster, currentReplicas }))
+    admin.view.currentCluster = { ...currentCluster, controllerId, brokers }
+    admin.view.currentReplicas = { ...currentReplicas, laggingBrokers: new Set(lagging) }
+    const expected = reason === undefined ? [200, { status: 'ready' }, 1] : [503, { status: 'not ready', reason }, 1]
+    expect(await readiness('/health/ready?strict=1')).toEqual(expected)
+    expect((await get('/health/ready')).status).toBe(200)
   })
 
   it('a broker that refuses only producers is ready for consumers and for those who make room', async () => {

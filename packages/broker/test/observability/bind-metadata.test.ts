@@ -169,3 +169,14 @@ test('what a power cut may take is told by the record and by the age of the olde
   metrics.collect()
   expect([unflushedMessages.value, unflushedOldest.value]).toEqual([0, 0])
 })
+
+test('a broker lags for a replica outside the ISR, unless the partition is offline or the replica is being added', () => {
+  const states = [
+    { index: 0, leader: 1, replicas: [1, 2, 3], isr: [1], adding: [3] },
+    { index: 1, leader: -1, replicas: [4, 5], isr: [4] }
+  ]
+  const partitions = { find: () => undefined, offline: () => [], damaged: () => [] }
+  const topics = [{ name: 'orders', partitions: states }]
+  const counts = countReplicas(topics as never, partitions as never, { nodeId: 1, isController: false })
+  expect([...counts.laggingBrokers]).toEqual([2])
+})

@@ -87,7 +87,8 @@ export class FakeBrokerView implements BrokerView {
     atMinIsr: 0,
     preferred: 0,
     preferredLed: 0,
-    behind: 0
+    behind: 0,
+    laggingBrokers: new Set()
   }
   currentPartitionHealth: PartitionHealth = { total: 0, offline: 0, underMinIsr: 0, underReplicated: 0 }
   partitionHealth = (): PartitionHealth => this.currentPartitionHealth

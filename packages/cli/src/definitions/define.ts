@@ -28,10 +28,12 @@ export function lazy<Options>(definition: Definition, load: () => Promise<Body<O
       const body = await load()
       const isTimeoutGiven = definition.program.getOptionValueSource('timeout') === 'cli'
       const options = command.optsWithGlobals<GlobalOptions & Options>()
+      // A broker is not a client: STREAMBUS_COMMAND_CONFIG may be set for other commands in the same container.
+      const isBroker = command.name() === 'start' && definition.program.getOptionValueSource('commandConfig') !== 'cli'
       const call: Call<Options> = {
         io: definition.io,
         args: command.args,
-        options: { ...options, ...(await clientOptions(definition, options)), isTimeoutGiven }
+        options: { ...options, ...(isBroker ? {} : await clientOptions(definition, options)), isTimeoutGiven }
       }
       return body(call).catch(async (error: Error) => {
         const isFromCluster = error.name === 'BrokerError' || error.name === 'WireError'

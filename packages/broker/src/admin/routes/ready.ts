@@ -25,9 +25,22 @@ export function readyRoute(health: Health, view: BrokerView, path: '/ready' | '/
         if (behind > 0) return json(503, { status: 'not ready', reason: 'replicas', partitions_behind: behind })
         wasInSync = true
       }
-      return answer(await health.run(), view)
+      const reason = isAsked(query.get('strict')) ? replicationProblem(view) : null
+      return reason === null ? answer(await health.run(), view) : json(503, { status: 'not ready', reason })
     }
   }
+}
+
+/** For `?strict=1`: why no other broker may be stopped now, however long this one has been running. */
+function replicationProblem(view: BrokerView): 'quorum' | 'fenced' | 'lagging' | null {
+  const { controllerId, brokers } = view.cluster()
+  if (controllerId === -1) return 'quorum'
+  const live = brokers.filter(({ isFenced }) => !isFenced).map(({ id }) => id)
+  if (!live.includes(view.brokerId)) return 'fenced'
+  const { laggingBrokers } = view.replicas()
+  if (!laggingBrokers.has(view.brokerId)) return null
+  // If every broker lags, as under overload, one stays ready so that clients can still bootstrap.
+  return live.every(id => laggingBrokers.has(id) && id >= view.brokerId) ? null : 'lagging'
 }
 
 function answer(report: HealthReport, view: BrokerView): AdminResponse {

@@ -1,0 +1,11 @@
+{{- if include "streambus.files" . -}}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ include "streambus.name" . }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels:
+    {{- include "streambus.labels" . | nindent 4 }}
+data:
+  {{- include "streambus.files" . | trim | nindent 2 }}
+{{- end }}

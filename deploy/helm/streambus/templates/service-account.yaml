@@ -1,0 +1,9 @@
+# The broker does not use the Kubernetes API.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ include "streambus.name" . }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels:
+    {{- include "streambus.labels" . | nindent 4 }}
+automountServiceAccountToken: false

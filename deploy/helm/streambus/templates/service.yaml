@@ -1,0 +1,18 @@
+# The bootstrap address and the schema registry.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "streambus.name" . }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels:
+    {{- include "streambus.labels" . | nindent 4 }}
+spec:
+  selector:
+    app: {{ include "streambus.name" . }}
+  ports:
+    - name: kafka
+      port: {{ .Values.ports.kafka }}
+      targetPort: kafka
+    - name: schemas
+      port: {{ .Values.ports.schemas }}
+      targetPort: schemas

@@ -1,0 +1,39 @@
+// Checks the chart with Helm alone: lint, the generated manifests, packaging and invalid values.
+import assert from 'node:assert/strict'
+import { CHART, renderManifests } from '../../tools/kubernetes-manifests.ts'
+import { readText } from '../stack/files.ts'
+import type { ControlPlane } from './control-plane.ts'
+import type { Step } from './release.ts'
+
+const MONITORING = ['serviceMonitor', 'rules', 'dashboards'].map(part => `monitoring.${part}.enabled=true`).join()
+
+const INVALID: readonly (readonly [values: object, problem: RegExp])[] = [
+  [{ replicas: 0 }, /replicas/],
+  [{ tls: { enable: true } }, /enable/],
+  [{ config: { 'log.dirs': '/other' } }, /config has log\.dirs/],
+  [{ sasl: { enabled: true } }, /need tls\.enabled/],
+  [{ external: { enabled: true, host: 'kafka.example.test' } }, /must contain \{id\}/],
+  [{ external: { enabled: true, type: 'ClusterIP' } }, /external\.host is required/],
+  [{ fullnameOverride: 'x'.repeat(45) }, /at most 44 characters/]
+]
+
+export async function checkChart(plane: ControlPlane, step: Step): Promise<void> {
+  await step('helm lint --strict', async () => {
+    const features =
+      'rack.enabled=true,tls.enabled=true,tls.issuerRef.name=ca,external.enabled=true,external.type=NodePort'
+    for (const values of ['replicas=3', 'replicas=1', `${features},external.host=kafka.example.test,${MONITORING}`])
+      await plane.run('helm', ['lint', '--strict', CHART, `--set=${values}`])
+  })
+  await step('deploy/kubernetes is what the chart renders', async () => {
+    for (const [file, text] of renderManifests()) assert.equal(readText(file), text, file)
+  })
+  await step('the packaged chart contains the rules and dashboards', async () => {
+    const archive = /\S+\.tgz/.exec(await plane.run('helm', ['package', CHART, '-d', plane.folder]))?.[0] ?? ''
+    const rendered = await plane.run('helm', ['template', archive, `--set=${MONITORING}`])
+    assert.ok(rendered.includes('alert: BrokerDown') && rendered.includes('streambus-overview.json'))
+  })
+  await step('invalid values are rejected by name', async () => {
+    for (const [values, problem] of INVALID)
+      await assert.rejects(plane.run('helm', ['template', CHART, '--values=-'], JSON.stringify(values)), problem)
+  })
+}
