@@ -64,11 +64,11 @@ for (let lastProblem = ''; ; await sleep(RETRY_MS)) {
   try {
     const settings = await discover()
     fs.writeFileSync(target, JSON.stringify({ ...JSON.parse(fs.readFileSync(source, 'utf8')), ...settings }, null, 2))
-    console.log(JSON.stringify(settings))
+    process.stdout.write(`${JSON.stringify(settings)}\n`)
     break
   } catch (error) {
     const problem = error.cause?.message ?? error.message
-    if (problem !== lastProblem) console.error(`waiting: ${problem}`)
+    if (problem !== lastProblem) process.stderr.write(`waiting: ${problem}\n`)
     lastProblem = problem
   }
 }
