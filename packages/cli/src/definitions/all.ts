@@ -23,6 +23,7 @@ import { defineTxn } from './txn.ts'
 import { defineUser } from './user.ts'
 import { defineVerifyAudit } from './verify-audit.ts'
 import { defineVerifyLog } from './verify-log.ts'
+import { defineVerifyMirror } from './verify-mirror.ts'
 
 export function defineAll(definition: Definition): void {
   const all = [
@@ -47,6 +48,7 @@ export function defineAll(definition: Definition): void {
     defineDumpLog,
     defineVerifyLog,
     defineVerifyAudit,
+    defineVerifyMirror,
     defineBackup,
     defineCompletion
   ]

@@ -8,6 +8,8 @@ export interface PartitionOffset {
   readonly topic: string
   readonly partition: number
   readonly offset: number
+  /** The consumer's own text, if it committed any. */
+  readonly metadata?: string
 }
 
 export interface GroupOffsets {
@@ -57,6 +59,7 @@ interface TopicOffsets {
   readonly partitions: readonly {
     readonly partitionIndex: number
     readonly committedOffset: number
+    readonly metadata: string | null
     readonly errorCode: number
   }[]
 }
@@ -65,9 +68,9 @@ function groupOffsets(groupId: string, topics: readonly TopicOffsets[], errorCod
   check(`offsets of group ${groupId}`, { errorCode })
   const offsets: PartitionOffset[] = []
   for (const { name: topic, partitions } of topics) {
-    for (const { partitionIndex: partition, committedOffset: offset, errorCode: code } of partitions) {
+    for (const { partitionIndex: partition, committedOffset: offset, metadata, errorCode: code } of partitions) {
       check(`offset of group ${groupId} in partition ${partition} of ${topic}`, { errorCode: code })
-      if (offset >= 0) offsets.push({ topic, partition, offset })
+      if (offset >= 0) offsets.push({ topic, partition, offset, ...(metadata ? { metadata } : {}) })
     }
   }
   return { groupId, offsets }
@@ -108,10 +111,10 @@ export function offsetsByTopic(offsets: readonly PartitionOffset[]): TopicCommit
   const topics = Map.groupBy(offsets, ({ topic }) => topic)
   return [...topics].map(([name, partitions]) => ({
     name,
-    partitions: partitions.map(({ partition, offset }) => ({
+    partitions: partitions.map(({ partition, offset, metadata = '' }) => ({
       partitionIndex: partition,
       committedOffset: offset,
-      committedMetadata: ''
+      committedMetadata: metadata
     }))
   }))
 }

@@ -55,6 +55,8 @@ export async function fetchPartition(cluster: ClusterClient, read: PartitionRead
   })
   check(`topic ${topic}`, response)
   const result = response.responses[0]?.partitions[0]
+  // Over a quota, the broker returns no partitions and delays the connection's next request.
+  if (result === undefined && response.throttleTimeMs > 0) return fetchPartition(cluster, read)
   check(`partition ${partition} of ${topic} at offset ${offset}`, result)
   return result
 }

@@ -1,0 +1,92 @@
+// Compares a partition with its mirror, whose offsets differ, and translates offsets from one to the other.
+import type { LogRecord } from './read-records.ts'
+
+/** The mirror of a compacted partition is indexed in memory. */
+export const COMPACTED_RECORDS_MAX = 2_000_000
+
+export interface Logs {
+  readonly source: AsyncIterable<LogRecord>
+  /** Returns the offset at which it ended. */
+  readonly target: AsyncIterator<LogRecord, number>
+  /** Source offsets to translate. */
+  readonly offsets: readonly number[]
+}
+
+export interface Comparison {
+  /** Source records that were read. */
+  readonly records: number
+  /** The source offset of the first record that the target lacks. */
+  readonly firstMissing: number | null
+  /** Target records after the first match that have no counterpart. In a compacted topic: live keys. */
+  readonly extra: number
+  /** For each source offset, a target offset from which a consumer reads all that it had not read. */
+  readonly translated: ReadonlyMap<number, number>
+}
+
+/**
+ * The source must be a subsequence of the target, which may also have duplicates and records that the source has
+ * deleted. Each record is matched with its earliest copy, so a translated offset never skips a record.
+ */
+export async function compareInOrder({ source, target, offsets }: Logs): Promise<Comparison> {
+  const pending = offsets.toSorted((a, b) => b - a)
+  const translated = new Map<number, number>()
+  let [records, extra] = [0, 0]
+  let next = await target.next()
+  for await (const record of source) {
+    for (; !next.done && next.value.digest !== record.digest; next = await target.next()) if (records > 0) extra++
+    records++
+    if (next.done) return { records, firstMissing: record.offset, extra: 0, translated: new Map() }
+    while ((pending.at(-1) ?? Number.POSITIVE_INFINITY) <= record.offset) {
+      translated.set(pending.pop() as number, next.value.offset)
+    }
+    next = await target.next()
+  }
+  // An empty source has deleted all that the target holds.
+  while (records === 0 && !next.done) next = await target.next()
+  for (const offset of pending) translated.set(offset, next.done ? next.value : next.value.offset)
+  for (; !next.done; next = await target.next()) extra++
+  return { records, firstMissing: null, extra, translated }
+}
+
+/**
+ * The two logs are compacted independently, so only the latest record of each key must be on the target. With
+ * `isFinal` the source no longer changes, and that record must also be the target's latest.
+ */
+export async function compareByKey({ source, target, offsets }: Logs, isFinal: boolean): Promise<Comparison> {
+  const { firstOffsets, liveValues, end } = await indexOf(target)
+  const translated = new Map(offsets.map(offset => [offset, end]))
+  const missing = new Map<string, number>()
+  const sourceKeys = new Set<string>()
+  let records = 0
+  for await (const { offset, digest, key, isTombstone } of source) {
+    records++
+    const copy = firstOffsets.get(digest)
+    if (copy !== undefined) {
+      for (const [from, to] of translated) if (from <= offset && copy < to) translated.set(from, copy)
+    }
+    const id = key ?? digest
+    const isLatest = liveValues.get(id) === (isTombstone && key !== null ? undefined : digest)
+    if (isLatest || (!isFinal && copy !== undefined)) missing.delete(id)
+    else missing.set(id, offset)
+    if (liveValues.has(id)) sourceKeys.add(id)
+  }
+  if (missing.size === 0) return { records, firstMissing: null, extra: liveValues.size - sourceKeys.size, translated }
+  const firstMissing = [...missing.values()].reduce((a, b) => Math.min(a, b))
+  return { records, firstMissing, extra: 0, translated: new Map() }
+}
+
+async function indexOf(log: Logs['target']) {
+  const firstOffsets = new Map<string, number>()
+  const liveValues = new Map<string, string>()
+  for (;;) {
+    const next = await log.next()
+    if (next.done) return { firstOffsets, liveValues, end: next.value }
+    const { offset, digest, key, isTombstone } = next.value
+    if (!firstOffsets.has(digest)) firstOffsets.set(digest, offset)
+    if (isTombstone && key !== null) liveValues.delete(key)
+    else liveValues.set(key ?? digest, digest)
+    if (firstOffsets.size > COMPACTED_RECORDS_MAX) {
+      throw new RangeError(`more than ${COMPACTED_RECORDS_MAX} records in a compacted partition; use --since`)
+    }
+  }
+}
