@@ -1,7 +1,7 @@
 // `npm run test:long migration`: runs the commands of docs/MIGRATION.md, from Apache Kafka to three brokers and back.
 import fs from 'node:fs'
 import path from 'node:path'
-import { freePort, SpawnedBroker, startBroker, tempDir } from '@streambus/testkit'
+import { SpawnedBroker, startBroker, tempDir } from '@streambus/testkit'
 import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
 import { jars, KAFKA } from '../client-commands.ts'
 import { Application } from './application.ts'
@@ -14,7 +14,7 @@ const USAGE = `usage: npm run test:long migration -- [--classpath 'KAFKA_HOME/li
 Starts Apache Kafka and MirrorMaker 2. Needs java and jq.
 
   --classpath PATH  Kafka's libraries (default: Maven downloads those of 4.3.1)
-  --port N          the first of three consecutive ports for Kafka (default 29300)`
+  --port N          the first of nine consecutive ports for the brokers (default 29300)`
 const JVM_OPTIONS = [
   '-XX:TieredStopAtLevel=1',
   '-XX:+UseSerialGC',
@@ -48,17 +48,17 @@ try {
   stops.push(() => kafka.stop('SIGKILL'))
   const users = path.join(directory.path, 'users')
   fs.writeFileSync(users, ADMINISTRATOR)
-  const join = `127.0.0.1:${await freePort()}`
-  const addresses = await Promise.all([1, 2, 3].map(async () => `127.0.0.1:${await freePort()}`))
+  const local = (offset: number): string => `127.0.0.1:${port + offset}`
+  const addresses = [3, 4, 5].map(local)
   const brokers: SpawnedBroker[] = []
   // `startCluster` cannot authenticate.
   for (const [index, address] of addresses.entries()) {
     const config = {
       ...SECURITY,
-      ...(index === 0 ? {} : { 'cluster.join': join }),
+      ...(index === 0 ? {} : { 'cluster.join': local(6) }),
       'node.id': index + 1,
       listeners: `SASL_PLAINTEXT://${address}`,
-      'cluster.listener': index === 0 ? join : `127.0.0.1:${await freePort()}`,
+      'cluster.listener': local(6 + index),
       'scram.users.file': users,
       'group.initial.rebalance.delay.ms': 0,
       'log.retention.check.interval.ms': 1000
@@ -73,7 +73,7 @@ try {
   stops.push(() => application.kill())
   const migration = new Migration({ directory: directory.path, shell: new Shell(directory.path, java), application })
   stops.push(() => migration.close())
-  const apache = migration.side({ name: 'kafka', bootstrap: `127.0.0.1:${port}`, registry: registry.adminUrl, size: 1 })
+  const apache = migration.side({ name: 'kafka', bootstrap: local(0), registry: registry.adminUrl, size: 1 })
   const own = { name: 'streambus', bootstrap: addresses.join(), registry: brokers[0]?.adminUrl ?? '', size: 3 }
   const streambus = migration.side(own)
 
