@@ -23,6 +23,7 @@ const LONG_TESTS: readonly Script[] = [
   script('compat', 'tests/compat/main.ts', 'real Kafka clients and tools, also with TLS and SASL'),
   script('admin-tools', 'tests/compat/admin-tools/main.ts', "Kafka's admin tools on StreamBus and Apache Kafka"),
   script('security', 'tests/security/main.ts', 'the same security settings on StreamBus and Apache Kafka'),
+  script('migration', 'tests/migration/main.ts', 'the migration guide: from Apache Kafka to three brokers and back'),
   script('registry', 'tests/registry/main.ts', 'real schema registry clients, and generated schema pairs'),
   script('registry-interop', 'packages/schema-registry/test/interop/main.ts', 'Avro and Protobuf reference libraries'),
   script('json-schema', 'packages/schema-registry/test/json-suite/main.ts', 'the JSON Schema Test Suite'),
