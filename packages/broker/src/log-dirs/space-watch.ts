@@ -13,6 +13,11 @@ const RECOVERY_FACTOR = 1.1
 const QUIET_MS = 10_000
 const RECOVERED_BYTES_MIN = BALLAST_BYTES
 
+/** Producers are rejected while fewer bytes are free. */
+export function refusalLimit({ totalBytes }: DiskSpace, refuseBytes: number): number {
+  return Math.min(refuseBytes, totalBytes * REFUSE_SHARE_MAX)
+}
+
 export interface SpaceProbe {
   /** Called when space becomes low, and with a null `warning` when it recovers. */
   spaceLow(path: string, warning: string | null): void
@@ -58,7 +63,7 @@ export class SpaceWatch {
     const { warnBytes, refuseBytes } = limits()
     const free = `${state.path}: ${space.availableBytes} of ${space.totalBytes} bytes are free`
     const warnBelow = Math.min(warnBytes, space.totalBytes * WARN_SHARE_MAX)
-    const refuseBelow = Math.min(refuseBytes, space.totalBytes * REFUSE_SHARE_MAX)
+    const refuseBelow = refusalLimit(space, refuseBytes)
     const wasLow = this.#isLow
     const wasRefusing = this.#isRefusing
     this.#isLow = isBelow(space, warnBelow, wasLow)

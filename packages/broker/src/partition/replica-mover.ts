@@ -2,6 +2,7 @@
 import { type Clock, type Disk, DiskError, parentOf, syncedDirectory, type Timer } from '@streambus/base'
 import { isUnreadable, LogCopy, type LogDirectory } from '@streambus/storage-log'
 import type { DirectoryState } from '../log-dirs/directory-state.ts'
+import { refusalLimit } from '../log-dirs/space-watch.ts'
 import type { DirectoryAssignment } from '../metadata/directory-assignment.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { findMarkers, markerPath, setAside } from './partition-files.ts'
@@ -29,6 +30,8 @@ export interface ReplicaMoverOptions {
   /** Asks the controller to record the assignment. Never rejects. */
   readonly assign: (assignment: DirectoryAssignment) => Promise<unknown>
   readonly bytesPerSecond: () => number
+  /** `log.dir.free.refuse.bytes`. */
+  readonly refuseBytes: () => number
   /** `error` null: the replica is in `target` now. */
   readonly onEnded: (replica: Replica, target: LogDirectory, error: Error | null) => void
   readonly onFatal: (error: DiskError) => void
@@ -88,8 +91,8 @@ export class ReplicaMover {
     if (pending !== undefined) this.#drop(pending)
     if (target === source) return null
     try {
-      this.#check(replica, target, replica.log.sizeBytes)
       const path = markerPath(target.partitionPath(topic, index), replica.topicId, 'future')
+      this.#check(replica, target, this.#bytesNeeded(replica, path))
       disk.makeDirectory(path)
       const move = { replica, source, target, copy: new LogCopy(disk, replica.log, path) }
       this.#changed.add(target.path)
@@ -126,6 +129,8 @@ export class ReplicaMover {
     try {
       // After a crash during the switch, the metadata decides between the two copies.
       await this.#recordDirectory(replica)
+      // Earlier moves may have taken the space, and a copy that fills the target stops its producers.
+      if (this.#isWanted(move)) this.#check(replica, target, this.#bytesNeeded(replica, move.copy.directory))
       while (this.#isWanted(move) && !(await this.#catchUp(move)));
     } catch (error) {
       if (!isUnreadable(error)) throw error
@@ -177,14 +182,27 @@ export class ReplicaMover {
     }
   }
 
+  /** What a copy may take before the directory rejects producers. */
+  #usableBytes({ path }: LogDirectory): number {
+    const space = this.#options.disk.space(path)
+    return space.availableBytes - refusalLimit(space, this.#options.refuseBytes())
+  }
+
+  /** The files of an interrupted copy in `path` are deleted before the new one begins. */
+  #bytesNeeded({ log }: Replica, path: string): number {
+    const { disk } = this.#options
+    const files = disk.exists(path) ? disk.list(path) : []
+    return files.reduce((bytes, { name }) => bytes - (disk.sizeOf(`${path}/${name}`) ?? 0), log.sizeBytes)
+  }
+
   /** Throws DiskError if the move cannot succeed. */
   #check(replica: Replica, target: LogDirectory, neededBytes: number): void {
-    const { disk, stateOf } = this.#options
+    const { stateOf } = this.#options
     const refuse = (code: string, message: string): never => {
       throw new DiskError({ code, operation: 'move', path: target.path, message })
     }
     if (replica.isDamaged || replica.log.isFailed) refuse('EIO', 'the log is corrupt: move it once it is repaired')
-    const isTooSmall = neededBytes > 0 && disk.space(target.path).availableBytes < neededBytes
+    const isTooSmall = neededBytes > 0 && this.#usableBytes(target) < neededBytes
     if (isTooSmall || stateOf(target).isOutOfSpace) refuse('ENOSPC', `${target.path} has too little free space`)
   }
 

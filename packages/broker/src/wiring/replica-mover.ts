@@ -22,6 +22,7 @@ export function createReplicaMover(options: MoverOptions): ReplicaMover {
     stateOf: directory => diskWatch.stateOf(directory),
     assign: assignment => controller.assignDirectories(nodeId, [assignment]),
     bytesPerSecond: () => settings()['replica.alter.log.dirs.io.max.bytes.per.second'],
+    refuseBytes: () => settings()['log.dir.free.refuse.bytes'],
     onEnded({ topic, index: partition }, { path }, error) {
       const fields = { topic, partition, log_dir: path }
       if (error === null)

@@ -4,6 +4,7 @@ import { crashChoices, MemoryDisk, startBroker, TraceReplay } from '@streambus/t
 import { expect, onTestFinished, test } from 'vitest'
 
 const RATE = 'replica.alter.log.dirs.io.max.bytes.per.second'
+const RESERVE = 'log.dir.free.refuse.bytes'
 const VALUES = Array.from({ length: 3 }, (_, i) => String(i).repeat(600))
 
 /** A broker with log directories /a, which has the metadata, /b and /c. A new one has `VALUES` in t-0, in /a. */
@@ -129,6 +130,40 @@ test('a replica leaves a disk on which nothing can be written', async () => {
   await move('/c')
   await soon(() => directoriesOf(disk)).toEqual(['/c/t-0'])
   expect(await values()).toEqual([...VALUES, 'x'])
+})
+
+function limitTarget(disk: MemoryDisk, availableBytes: () => number): void {
+  const space = disk.space.bind(disk)
+  disk.space = path => (path === '/b' ? { ...space(path), availableBytes: availableBytes() } : space(path))
+}
+
+test('a queued move does not start on a target that has too little space by then', async () => {
+  const disk = new MemoryDisk()
+  const { move } = await open(disk, { [RESERVE]: 0 })
+  // The request finds enough space.
+  limitTarget(disk, () => (directoriesOf(disk).includes('/b/t-0 future') ? 100 : 2 ** 40))
+  expect(await move('/b')).toBe('NONE')
+  await soon(() => directoriesOf(disk)).toEqual(['/a/t-0'])
+})
+
+test('the files of an interrupted copy count as free space when it is resumed', async () => {
+  const disk = new MemoryDisk()
+  const first = await open(disk, { [RATE]: 10_000 })
+  await first.move('/b')
+  const future = `/b/${disk.list('/b').find(({ name }) => name.endsWith('-future'))!.name}`
+  await soon(() => disk.sizeOf(`${future}/00000000000000000000.log`)).toBeGreaterThan(600)
+  const { sizeBytes } = first.broker.broker.parts!.partitions.find('t', 0)!.log
+  await first.close()
+  limitTarget(disk, () => (disk.exists('/b/.ballast') ? sizeBytes - 600 : 2 ** 40))
+  const second = await open(disk, { [RATE]: 1, [RESERVE]: 0 })
+  expect(await second.places()).toEqual(['/a', '/b future'])
+})
+
+test('a move is rejected if the target would then reject producers', async () => {
+  const disk = new MemoryDisk()
+  const { move } = await open(disk, { [RESERVE]: 10_000 })
+  limitTarget(disk, () => 11_000)
+  expect(await move('/b')).toBe('KAFKA_STORAGE_ERROR')
 })
 
 test('a replica whose move the metadata lacks is not recreated empty when its new disk is missing', async () => {
