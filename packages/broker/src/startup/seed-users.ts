@@ -45,7 +45,7 @@ export async function seedUsers({ config, disk, log, controller }: SeedOptions):
   )
   if (typeof skipped === 'string') throw new Error(`${source}: the users cannot be added: ${skipped}`)
   for (const user of isMerged ? new Set(skipped.map(each => each.user)) : []) {
-    log.warn(`user ${user} exists and keeps its password: the one in ${path} does not work`, {
+    log.warn(`user ${user} exists and keeps its password: the one in ${hasFile ? path : source} does not work`, {
       event: 'user_not_seeded'
     })
   }

@@ -10,6 +10,7 @@ type Texts = Readonly<Record<string, string>>
 
 const DEFAULTS = 'advertised.listeners=PLAINTEXT://localhost:9092\nadmin.listener=:8080\nlog.dirs=/data'
 const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule required'
+const PROPERTIES = '/mnt/shared/config/server.properties'
 const SASL = { KAFKA_LISTENERS: 'SASL_PLAINTEXT://:9092', KAFKA_SASL_ENABLED_MECHANISMS: 'PLAIN' }
 const JAAS = { ...SASL, KAFKA_OPTS: '-Djava.security.auth.login.config=/jaas' }
 
@@ -74,6 +75,27 @@ describe('settings', () => {
   test('the advertised host name and port of old files become a listener', async () => {
     const { advertised } = await load({ KAFKA_ADVERTISED_HOST_NAME: 'kafka', KAFKA_ADVERTISED_PORT: '19092' })
     expect(advertised).toEqual([{ host: 'kafka', port: 19_092 }])
+  })
+
+  test('the advertised host name applies to given listeners too', async () => {
+    const { advertised } = await load({ KAFKA_LISTENERS: 'PLAINTEXT://:9092', KAFKA_ADVERTISED_HOST_NAME: 'kafka' })
+    expect(advertised).toEqual([{ host: 'kafka', port: 9092 }])
+  })
+
+  test.each(['CLUSTER_ID', 'KAFKA_CLUSTER_ID', 'KAFKA_KRAFT_CLUSTER_ID'])('%s may have padding', async variable => {
+    expect((await load({ KAFKA_NODE_ID: '1', [variable]: 'abc==' })).values['cluster.id']).toBe('abc')
+  })
+
+  test('a mounted server.properties is treated like the variables', async () => {
+    const { advertised } = await load({}, { [PROPERTIES]: 'listeners=PLAINTEXT://:9092' })
+    expect(advertised).toEqual([{ host: '', port: 9092 }])
+    expect(await problemOf({}, { [PROPERTIES]: 'zookeeper.connect=z\nbroker.id=2' })).toMatch(/through ZooKeeper/)
+  })
+
+  test('an unknown variable that asks for no security is ignored', async () => {
+    const { notes } = await load({ KAFKA_LISTENER_SECURITY_PROTOCOL: 'PLAINTEXT', KAFKA_SSL_SECRETS_DIR: '/x' })
+    expect(notes).toEqual(['Kafka variables ignored: KAFKA_LISTENER_SECURITY_PROTOCOL, KAFKA_SSL_SECRETS_DIR'])
+    expect(await problemOf({ KAFKA_LISTENER_SECURITY_PROTOCOL: 'SSL' })).toMatch(/unknown security setting/)
   })
 
   test("Bitnami's advertised port does not change the bound port", async () => {
@@ -165,6 +187,8 @@ describe('security', () => {
       return resolveListener(config, NO_DYNAMIC_SETTINGS, 'SSL')['ssl.client.auth']
     }
     expect(await clientAuth({})).toBe('required')
+    // Only Apache's and Confluent's images read this variable, so the KAFKA_CFG_ one is a leftover.
+    expect(await clientAuth({ KAFKA_SSL_KEYSTORE_FILENAME: 'kafka.jks' })).toBe('none')
     expect(await clientAuth({ KAFKA_TLS_CLIENT_AUTH: 'none' })).toBe('none')
     expect(await clientAuth({ KAFKA_TLS_CLIENT_AUTH: 'none', KAFKA_TLS_SSL_CLIENT_AUTH: 'requested' })).toBe(
       'requested'
@@ -183,6 +207,17 @@ describe('the log directory', () => {
     ['is the path with data', {}, { ...mounted, ...kafka }, '/tmp/kafka-logs', /kafka\/data is a data volume/],
     ['follows log.dir', { KAFKA_LOG_DIR: '/x' }, kafka, '/x', /holds Apache Kafka data, but is not used/],
     ['stays /data if that has data', { KAFKA_LOG_DIRS: '/x' }, { ...mounted, ...ours }, '/data', /already has data/],
+    ['is the volume despite log.dir', { KAFKA_LOG_DIR: '/x' }, mounted, '/var/lib/kafka/data', /^(?!.*not used)/s],
+    ['stays log.dir if that has data', { KAFKA_LOG_DIR: '/x' }, { ...mounted, '/x/meta.properties': '' }, '/x', /./],
+    [
+      "stays /data beside Kafka's data",
+      { KAFKA_LOG_DIRS: '/tmp/kafka-logs' },
+      { ...kafka, ...ours },
+      '/data',
+      /already/
+    ],
+    ["stays /data despite Kafka's file", {}, { ...ours, [PROPERTIES]: 'log.dirs=/x' }, '/data', /already has data/],
+    ['follows STREAMBUS_CONFIG', { STREAMBUS_CONFIG: '/f' }, { ...ours, '/f': 'log.dirs=/x' }, '/x', /^$/],
     ['follows STREAMBUS_LOG_DIRS', { STREAMBUS_LOG_DIRS: '/y' }, { ...mounted, ...ours }, '/y', /is not used/]
   ])('%s', async (...[, environment, files, directory, note]) => {
     const { values, notes } = await load(environment, files)

@@ -10,7 +10,7 @@ const DATA_PATHS: Readonly<Record<string, readonly string[]>> = {
   '/tmp/kafka-logs': []
 }
 
-/** Files that Kafka writes in a log directory and StreamBus does not. */
+/** Evidence of Kafka in a log directory that lacks `meta.properties.copy`, which only StreamBus writes. */
 const KAFKA_FILES = ['bootstrap.checkpoint', 'replication-offset-checkpoint', '__cluster_metadata-0/quorum-state']
 
 /** `exists`: whether a file exists. */
@@ -21,24 +21,33 @@ export function holdsKafkaData(directory: string, exists: (path: string) => bool
 export interface DirectoryInput {
   /** The log directory of the StreamBus image. */
   readonly preset: string
+  /** The configuration file is mounted where a Kafka image expects it. */
+  readonly hasKafkaFile: boolean
   readonly lookup: Lookup
   readonly readFile: ReadFile
 }
 
 /** Kafka's data counts as data: the broker then refuses the directory, instead of starting empty beside it. */
-export function chooseDataDirectory(image: ImageVariables, { preset, lookup, readFile }: DirectoryInput): void {
+export function chooseDataDirectory(image: ImageVariables, input: DirectoryInput): void {
+  const { preset, hasKafkaFile, lookup, readFile } = input
   const hasData = (directory: string): boolean => image.exists(`${directory}/meta.properties`)
+  const hasOwnData = (path: string): boolean => hasData(path) && !holdsKafkaData(path, file => image.exists(file))
   const directoriesInForce = (): readonly string[] =>
     (lookup('log.dirs') || lookup('log.dir') || preset).split(',').map(path => path.trim().replace(/(?<=.)\/+$/, ''))
   const mounts = mountPoints(readFile)
   const volumes = Object.entries(DATA_PATHS)
     .filter(([path, parents]) => hasData(path) || [path, ...parents].some(each => mounts.has(each)))
     .map(([path]) => path)
-  if (hasData(preset) && !directoriesInForce().some(hasData)) {
-    // Earlier releases ignored the variables, and their data must stay in use.
-    const dropped = ['log.dirs', 'log.dir'].filter(name => image.settings.delete(name))
-    if (dropped.length > 0) image.notes.push(`${preset} already has data, so it stays the log directory`)
+  if (hasOwnData(preset) && !directoriesInForce().some(hasOwnData)) {
+    // Earlier releases ignored the variables and Kafka's file, and their data must stay in use.
+    for (const name of ['log.dirs', 'log.dir']) image.settings.delete(name)
+    if (hasKafkaFile) image.set('log.dirs', preset)
+    if (directoriesInForce().includes(preset))
+      image.notes.push(`${preset} already has data, so it stays the log directory`)
   }
+  // The images of Confluent and Bitnami set log.dirs, which overrides log.dir.
+  const hasImageVolume = volumes.some(path => !path.startsWith('/tmp/') && !directoriesInForce().includes(path))
+  if (hasImageVolume && !directoriesInForce().some(hasData)) image.settings.delete('log.dir')
   if (lookup('log.dirs') === '' && lookup('log.dir') === '' && !hasData(preset)) {
     const chosen = volumes.find(hasData) ?? volumes[0]
     if (chosen !== undefined) image.setDefault('log.dirs', chosen)

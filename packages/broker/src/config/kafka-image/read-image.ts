@@ -37,23 +37,23 @@ const QUORUM_SETTINGS = /^(process\.roles|controller\.(listener\.names|quorum\.(
 const LOCAL_ADMIN = '127.0.0.1:8080'
 
 export function readKafkaImage(input: ImageInput, findings: Findings): ImageSettings {
-  const { environment, readFile, preset, file, overrides } = input
+  const { environment, readFile, preset, file, hasKafkaFile, overrides } = input
   const image = new ImageVariables(environment, readFile)
   const overriding = (name: string): string | undefined => textIn(overrides, ALIASES.get(name)?.name ?? name)
   const lookup: Lookup = name =>
     overriding(name) ?? image.settings.get(name)?.text ?? textIn([file], name) ?? image.defaults.get(name)?.text ?? ''
   const listeners = image.names.filter(name => name.endsWith('_LISTENERS')).map(name => image.text(name))
   readSettings(image, listenerNamesIn([lookup('listeners'), ...listeners].join(',')))
-  for (const variable of ['CLUSTER_ID', 'KAFKA_KRAFT_CLUSTER_ID']) {
+  for (const variable of ['KAFKA_CLUSTER_ID', 'CLUSTER_ID', 'KAFKA_KRAFT_CLUSTER_ID']) {
     const found = image.textOrFile(variable)
     // Kafka accepts Base64 with padding.
     image.set('cluster.id', found.text.replace(/=+$/, ''), found.variable)
   }
-  deriveListeners(image, lookup)
-  checkTopology(image, lookup)
+  deriveListeners(image, lookup, hasKafkaFile)
+  checkTopology(image, lookup, hasKafkaFile)
   const scramUsers = readSecurity(image, lookup, input)
   const directory = textIn([preset], 'log.dirs')
-  if (directory !== undefined) chooseDataDirectory(image, { preset: directory, lookup, readFile })
+  if (directory !== undefined) chooseDataDirectory(image, { preset: directory, hasKafkaFile, lookup, readFile })
   if (image.text('KAFKA_CREATE_TOPICS') !== '') {
     image.notes.push('KAFKA_CREATE_TOPICS creates no topics: list them in a file, and name it in STREAMBUS_APPLY')
   }

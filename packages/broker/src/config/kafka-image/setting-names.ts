@@ -14,7 +14,7 @@ const SECURITY = /^(listener\.(name|security)\.|ssl\.|sasl\.|authoriz|super\.use
 /** Client settings, which reach a broker through a shared `env_file`, and the variables that tls.ts reads. */
 const NO_BROKER_SECURITY = [
   /^sasl\.(user(name)?|password|mechanisms?|enabled?)$/,
-  /^ssl\.(enabled?|(ca|cert|certificate|key)\.?(location|file|path|pem)?)$/,
+  /^ssl\.(enabled?|secrets\.dir|(ca|cert|certificate|key)\.?(location|file|path|pem)?)$/,
   /^ssl\.(key|keystore|truststore)\.(filename|credentials)$/
 ]
 
@@ -33,10 +33,14 @@ export function readSettings(image: ImageVariables, listeners: readonly string[]
         image.problems.push(`${other.variables[0]} and ${variable} set ${name} to different values: remove one`)
       }
       image.set(name, text, variable)
-    } else if (SECURITY.test(name) && !NO_BROKER_SECURITY.some(pattern => pattern.test(name))) {
+    } else if (asksForSecurity(name, text)) {
       image.problems.push(`environment variable ${variable} is an unknown security setting: correct or remove it`)
     }
   }
+}
+
+function asksForSecurity(name: string, text: string): boolean {
+  return SECURITY.test(name) && text !== 'PLAINTEXT' && !NO_BROKER_SECURITY.some(pattern => pattern.test(name))
 }
 
 /** One underscore stands for a dot, two for an underscore and three for a hyphen. */

@@ -50,7 +50,8 @@ function readBitnamiStores(image: ImageVariables): void {
   const type = image.textOrFile('KAFKA_TLS_TYPE')
   const isPem = type.text.toUpperCase() === 'PEM'
   const keystore = find(isPem ? 'keystore.pem' : 'keystore.jks')
-  if (keystore === undefined && !image.isBitnami) return
+  // Files for the other images often have a stray KAFKA_CFG_ variable.
+  if (keystore === undefined && (!image.isBitnami || image.text('KAFKA_SSL_KEYSTORE_FILENAME') !== '')) return
   image.used.add(type.variable)
   image.setDefault('ssl.client.auth', 'required')
   const named = 'KAFKA_TLS_TRUSTSTORE_FILE'

@@ -10,15 +10,16 @@ const REPLICA_COUNTS = [
   'min.insync.replicas'
 ]
 
-export function deriveListeners(image: ImageVariables, lookup: Lookup): void {
-  if (lookup('advertised.listeners') === '') deriveFromHostName(image)
+export function deriveListeners(image: ImageVariables, lookup: Lookup, hasKafkaFile: boolean): void {
+  if (lookup('advertised.listeners') === '') deriveFromHostName(image, lookup)
   const advertised = image.settings.get('advertised.listeners')
   // Bitnami's image keeps port 9092, whatever is advertised.
   if (advertised?.variables[0] === 'KAFKA_ADVERTISED_LISTENERS') {
     image.setDefault('listeners', advertised.text.replaceAll(/:\/\/[^,]*:/g, '://:'), ...advertised.variables)
   }
   // Other containers would be sent to localhost, which the StreamBus image advertises by default.
-  if ((image.settings.has('listeners') || image.isBitnami) && !image.defaults.has('advertised.listeners')) {
+  const hasListeners = image.settings.has('listeners') || (hasKafkaFile && lookup('listeners') !== '')
+  if ((hasListeners || image.isBitnami) && !image.defaults.has('advertised.listeners')) {
     image.setDefault('advertised.listeners', '')
   }
   // Older Bitnami images have this default. Without it, the controller's port would be open to clients.
@@ -30,12 +31,13 @@ export function deriveListeners(image: ImageVariables, lookup: Lookup): void {
 }
 
 /** The settings that Kafka had before `listeners`. */
-function deriveFromHostName(image: ImageVariables): void {
+function deriveFromHostName(image: ImageVariables, lookup: Lookup): void {
   const variable = 'KAFKA_ADVERTISED_HOST_NAME'
-  if (image.text(variable) === '' || image.settings.has('listeners')) return
-  const port = image.text('KAFKA_PORT') || '9092'
+  const listeners = lookup('listeners') || `PLAINTEXT://:${image.text('KAFKA_PORT') || '9092'}`
+  const [, port] = /^PLAINTEXT:\/\/[^,]*:(\d+)$/i.exec(listeners) ?? []
+  if (image.text(variable) === '' || port === undefined) return
   const address = `${image.text(variable)}:${image.text('KAFKA_ADVERTISED_PORT') || port}`
-  image.setDefault('listeners', `PLAINTEXT://:${port}`, 'KAFKA_PORT')
+  if (lookup('listeners') === '') image.setDefault('listeners', listeners, 'KAFKA_PORT')
   image.setDefault('advertised.listeners', `PLAINTEXT://${address}`, variable, 'KAFKA_ADVERTISED_PORT')
 }
 
@@ -55,7 +57,7 @@ export function listenerProtocols(lookup: Lookup): ReadonlyMap<string, Protocol>
   return new Map(listeners.map((listener, at) => [listener.name, protocols[at] ?? 'PLAINTEXT']))
 }
 
-export function checkTopology(image: ImageVariables, lookup: Lookup): void {
+export function checkTopology(image: ImageVariables, lookup: Lookup, hasKafkaFile: boolean): void {
   for (const variable of image.names.filter(name => /(_ID|_VOTERS)_COMMAND$/.test(name) && image.text(name) !== '')) {
     image.problems.push(`environment variable ${variable} is a command, which is not run: set the value itself`)
   }
@@ -65,14 +67,16 @@ export function checkTopology(image: ImageVariables, lookup: Lookup): void {
     const reason = `${roles.where} asks for a controller-only node, but every StreamBus node is a broker`
     image.problems.push(`${reason}: remove the controller services, and ${JOIN}`)
   }
-  const zooKeeper = image.settings.get('zookeeper.connect')
+  const isInFile = hasKafkaFile && lookup('zookeeper.connect') !== ''
+  const zooKeeper = image.settings.get('zookeeper.connect')?.where ?? (isInFile ? 'server.properties' : undefined)
   const seeds = ['cluster.join', 'controller.quorum.voters', 'controller.quorum.bootstrap.servers']
   if (zooKeeper === undefined || seeds.some(name => lookup(name) !== '')) return
   // Brokers that know only ZooKeeper would each create a cluster of their own.
   const isSeveral =
-    REPLICA_COUNTS.some(name => Number(lookup(name)) > 1) || /^([2-9]|10+[2-9])$/.test(lookup('broker.id'))
+    REPLICA_COUNTS.some(name => Number(lookup(name)) > 1) ||
+    /^([2-9]|10+[2-9])$/.test(lookup('broker.id') || lookup('node.id'))
   if (isSeveral) {
-    const reason = `brokers cannot find each other through ZooKeeper (${zooKeeper.where})`
-    image.problems.push(`${reason}: ${JOIN}; for a single broker, remove the variable`)
+    const reason = `brokers cannot find each other through ZooKeeper (${zooKeeper})`
+    image.problems.push(`${reason}: ${JOIN}; for a single broker, remove the setting`)
   } else image.notes.push(`ZooKeeper is not used, and this broker runs alone. For a cluster, ${JOIN}`)
 }
