@@ -72,8 +72,11 @@ function option(name: string, value: string | undefined): readonly string[] {
 }
 
 async function topics(args: string[], io: Io): Promise<number> {
+  const isDefault = (at: number): boolean =>
+    /^--(partitions|replication-factor)$/.test(args[at] ?? '') && args[at + 1] === '-1'
   const { values } = parseArgs({
-    args,
+    // -1 asks for the broker's default, and parseArgs would take it for an option.
+    args: args.filter((_, at) => !isDefault(at) && !isDefault(at - 1)),
     options: {
       ...CONNECTION,
       list: FLAG,

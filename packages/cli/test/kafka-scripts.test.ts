@@ -29,6 +29,11 @@ test('kafka-topics creates, lists and describes topics', async () => {
   expect(await script(`${topics} --describe --topic b`)).toEqual([1, 'topic b does not exist\n'])
 })
 
+test("kafka-topics takes -1 for the broker's default", async () => {
+  const create = 'kafka-topics --bootstrap-server BROKER --create --topic c --partitions -1 --replication-factor -1'
+  expect(await script(create)).toEqual([0, expect.stringContaining('1 partition')])
+})
+
 test('cub kafka-ready succeeds only if the cluster has enough brokers', async () => {
   expect(await script('cub kafka-ready -b BROKER 1 0')).toEqual([0, ''])
   expect(await script('cub kafka-ready -b BROKER 2 0')).toEqual([1, 'the cluster has 1 of 2 brokers\n'])
