@@ -24,7 +24,9 @@ export async function verifyLogDirectory(options: VerifyDirectoryOptions): Promi
     const say = sayAbout(report, `${directory}/${name}`)
     const isPartition = isDirectory && parsePartitionDirectoryName(name) !== null
     if (isPartition) partitions.push(name)
-    else if (isDirectory && /-(delete|stray|future)$/.test(name))
+    else if (isDirectory && /-(future|moved)$/.test(name))
+      say('info', 'leftover', -1, 'part of an unfinished move between log directories')
+    else if (isDirectory && /-(delete|stray)$/.test(name))
       say('info', 'leftover', -1, 'a stray or deleted partition directory')
     else if (isDirectory && (name === METADATA_DIRECTORY || name === HISTORY_DIRECTORY)) continue
     else if (isDirectory) say('info', 'unknown-file', -1, 'not a partition directory')
