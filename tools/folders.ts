@@ -146,6 +146,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'tests/chaos': 'Many misbehaving clients at once',
   'tests/compaction': 'Many compaction rounds in one broker process',
   'tests/compat': 'The same scenarios with every real client',
+  'tests/compat/admin-tools': "Kafka's admin tools, compared on StreamBus and Apache Kafka",
   'tests/compat/groups': 'Consumer groups with every real client',
   'tests/compat/groups/workers': 'Clients in processes of their own',
   'tests/compat/secured': 'Every client with TLS and SASL',
