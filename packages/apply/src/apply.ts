@@ -15,6 +15,11 @@ import type { Target } from './target.ts'
 export async function planChanges(spec: Spec, target: Target, options: PlanOptions = {}): Promise<Plan> {
   const { file, topics, groups, brokerConfig, schemas, quotas, users, acls } = spec
   const plan = new Plan(target, options)
+  if (options.prune === true && spec.incompleteAt !== undefined) {
+    const message = 'cannot prune with a partial export; complete the file and remove its INCOMPLETE comments'
+    plan.errors.push({ at: spec.incompleteAt, message })
+    return plan
+  }
   if (brokerConfig !== undefined) await planBrokerConfig(plan, brokerConfig, spec)
   const brokerSteps = plan.steps.splice(0)
   if (topics !== undefined) {

@@ -1,9 +1,9 @@
 // Applies a file from inside a broker's process, for `streambus start --apply` and the testkit.
 import type { LocalAdmin } from '@streambus/broker'
-import { validateTopicConfigs } from '@streambus/broker/config'
+import { TOPIC_SETTINGS, validateTopicConfigs } from '@streambus/broker/config'
 import { sleep } from '@streambus/wire-client'
 import { applyPlan, planChanges } from './apply.ts'
-import { isVendorSetting, positionOf } from './plan/configs.ts'
+import { isForeignSetting, positionOf } from './plan/configs.ts'
 import { titleOf } from './plan/plan.ts'
 import { inProcessRegistry } from './plan/schema-rehearsal.ts'
 import { schemaErrorsOffline } from './plan/schemas.ts'
@@ -21,6 +21,7 @@ const RETRY_MS = 1_000
 /** The checks that need no broker. `brokersMax`: the size that the cluster cannot exceed. Throws SpecError. */
 export async function checkBeforeStart(spec: Spec, brokersMax = Infinity): Promise<void> {
   const problems: Problem[] = []
+  const known = new Map(Object.entries(TOPIC_SETTINGS))
   for (const topic of spec.topics ?? []) {
     const { name, at, replicationFactor = 1, config, defaults } = topic
     if (replicationFactor > brokersMax) {
@@ -29,7 +30,7 @@ export async function checkBeforeStart(spec: Spec, brokersMax = Infinity): Promi
         message: `topic ${name} needs ${replicationFactor} brokers, but there will be ${brokersMax}`
       })
     }
-    const settings = [...defaults, ...config].filter(([setting]) => !isVendorSetting(setting))
+    const settings = [...defaults, ...config].filter(([setting]) => !isForeignSetting(setting, known))
     for (const problem of validateTopicConfigs(new Map(settings.map(([setting, { value }]) => [setting, value])))) {
       problems.push({ at: positionOf(topic, problem.name), message: problem.message })
     }
@@ -54,7 +55,8 @@ function isSelfContained({ config, subjects = [] }: SchemasSpec): boolean {
 
 /** Applies the file without pruning, with replication factors capped at the broker count. Throws SpecError. */
 export async function applyForTest(spec: Spec, target: Target): Promise<void> {
-  const plan = await planChanges(spec, target, { replicationFactorMax: await liveBrokerCount(target) })
+  const replicationFactorMax = await liveBrokerCount(target)
+  const plan = await planChanges(spec, target, { replicationFactorMax, isAuthorizerOptional: true })
   if (plan.conflicts.length > 0) throw new SpecError(plan.conflicts)
   await applyPlan(plan)
 }

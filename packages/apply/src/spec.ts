@@ -81,6 +81,8 @@ export interface SchemasSpec extends Located {
 /** A section that the file omits is undefined: it is neither read nor pruned. */
 export interface Spec {
   readonly file: string
+  /** The position of the comment that marks a partial export. */
+  readonly incompleteAt: string | undefined
   readonly brokerConfig: Settings | undefined
   readonly topics: readonly TopicSpec[] | undefined
   readonly groups: readonly GroupSpec[] | undefined

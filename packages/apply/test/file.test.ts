@@ -73,6 +73,11 @@ it('treats a section without a value as absent, so that it is not pruned', () =>
   expect(parse('topics:\nacls: []\n')).toMatchObject({ topics: undefined, acls: [] })
 })
 
+it('keeps a no-break space or a code fence inside a value', () => {
+  const { groups = [] } = parse('groups:\n  g:\n    config:\n      key: |\n        \u00a0a\n        ```\n')
+  expect(groups[0]?.config.get('key')?.value).toBe('\u00a0a\n```\n')
+})
+
 describe('errors', () => {
   it.each([
     ['', /^f.yaml:1:1: the file is empty/],
@@ -81,6 +86,10 @@ describe('errors', () => {
     ['topics:\n  a:\n  a:', /^f.yaml:3:3: a appears twice; it is also at f.yaml:2:3$/],
     ['topics:\n  _schemas:', /^f.yaml:2:3: _schemas is an internal topic/],
     ['topics:\n\ta:', /^f.yaml:2:1: Tabs/],
+    ['topics:\n\u00a0\u00a0a: {}', /^f.yaml:2:1: U\+00A0 is not a space in YAML/],
+    ['topics:\n  a:\u00a0{}', /^f.yaml:2:5: U\+00A0 is not a space in YAML/],
+    ['```yaml\ntopics: {}\n```', /^f.yaml:1:1: remove the Markdown code fence$/],
+    ['topicDefaults: { retention.ms: 1d }', /^f.yaml:1:1: topicDefaults applies only to the topics of this file/],
     ['topics: {}\n---\nacls: []', /^f.yaml:2:1: the file must contain one YAML document$/],
     ['topics:\n  a: *b', /^f.yaml:2:3: this alias has no anchor/],
     ['topics: &t { <<: *t }', /merge keys nest too deeply$/],

@@ -11,12 +11,38 @@ import { parseYaml, type YamlValue } from './yaml-value.ts'
 const SECTIONS = ['brokerConfig', 'topicDefaults', 'topics', 'groups', 'users', 'acls', 'quotas', 'schemas'] as const
 const FILE_BYTES_MAX = 32 * 1024 * 1024
 const TOPIC_NAME = /^(?!\.\.?$)[\w.-]{1,249}$/
+/** A Unicode space in the indentation, or after `:` or `-`. */
+const FALSE_SPACE = /[\u00a0\u2000-\u200b\u202f\u3000](?<=(^ {0,80}|[:-]).)/m
 const INT16_MAX = 2 ** 15 - 1
 
 /** `file` names the source in messages. Throws SpecError with every error that it finds. */
 export function parseSpec(bytes: Uint8Array, file: string, inputs: Inputs): Spec {
+  const text = textOf(bytes, file).replace(/\r\n?/g, '\n')
+  try {
+    return specOf(text, file, inputs)
+  } catch (error) {
+    if (!(error instanceof SpecError)) throw error
+    // Text that is copied from a web page causes errors that do not name the cause.
+    const fence = /^```/m.exec(text)
+    if (fence !== null)
+      throw new SpecError([{ at: positionOf(file, fence), message: 'remove the Markdown code fence' }])
+    const space = FALSE_SPACE.exec(text)
+    if (space === null) throw error
+    const code = space[0].charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')
+    const message = `U+${code} is not a space in YAML; replace it with an ordinary space`
+    throw new SpecError([{ at: positionOf(file, space), message }, ...error.problems])
+  }
+}
+
+function positionOf(file: string, { input, index }: RegExpExecArray): string {
+  const lines = input.slice(0, index).split('\n')
+  return `${file}:${lines.length}:${(lines.at(-1) as string).length + 1}`
+}
+
+function specOf(text: string, file: string, inputs: Inputs): Spec {
   const problems: Problem[] = []
-  const root = parseYaml(textOf(bytes, file), file, problems)
+  const root = parseYaml(text, file, problems)
+  const incomplete = /^# INCOMPLETE: /m.exec(text)
   if (root.isEmpty) root.fail(`the file is empty; expected at least one of ${SECTIONS.join(', ')}`)
   const sections = root.fields(SECTIONS)
   // A truncated file or an unfilled template must not prune a whole section.
@@ -29,6 +55,7 @@ export function parseSpec(bytes: Uint8Array, file: string, inputs: Inputs): Spec
   const defaults = parseSettings(section('topicDefaults'))
   const spec: Spec = {
     file,
+    incompleteAt: incomplete === null ? undefined : positionOf(file, incomplete),
     brokerConfig: parsed('brokerConfig', parseSettings),
     topics: parsed('topics', topics => [...topics.entries()].map(([name, each]) => parseTopic(name, each, defaults))),
     groups: parsed('groups', groups =>
@@ -40,6 +67,9 @@ export function parseSpec(bytes: Uint8Array, file: string, inputs: Inputs): Spec
     acls: parsed('acls', parseAcls),
     quotas: parsed('quotas', parseQuotas),
     schemas: parsed('schemas', schemas => parseSchemas(schemas, inputs))
+  }
+  if (problems.length === 0 && spec.topics === undefined) {
+    section('topicDefaults')?.fail('topicDefaults applies only to the topics of this file; for all, use brokerConfig')
   }
   // A value that could not be read also fails the checks that follow; report the first error at each position.
   const first = [...Map.groupBy(problems, ({ at }) => at).values()].map(([problem]) => problem as Problem)

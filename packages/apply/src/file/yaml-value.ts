@@ -26,7 +26,7 @@ export function parseYaml(text: string, file: string, problems: Problem[]): Yaml
   }
   // The library's duplicate check is quadratic, and its pretty errors quote the source, which may hold a secret.
   const options = { schema: 'failsafe', uniqueKeys: false, prettyErrors: false, lineCounter } as const
-  const document = parseDocument(text.replace(/\r\n?/g, '\n'), options)
+  const document = parseDocument(text, options)
   const [error] = document.errors
   if (error !== undefined) {
     const message =

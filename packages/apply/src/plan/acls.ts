@@ -10,7 +10,9 @@ export async function planAcls(plan: Plan, acls: readonly AclSpec[], file: strin
   const { target } = plan
   const current = await readAcls(target)
   if (current === null) {
-    if (acls.length > 0) plan.notes.add('the ACLs are skipped: this cluster has no authorizer, so it allows everything')
+    if (acls[0] === undefined || plan.options.isAuthorizerOptional === true) return
+    const message = 'this cluster has no authorizer and allows everything; set authorizer.class.name or remove the ACLs'
+    plan.conflicts.push({ at: acls[0].at, message })
     return
   }
   const hasSubjects = await isStreamBus(target)
@@ -30,7 +32,11 @@ export async function planAcls(plan: Plan, acls: readonly AclSpec[], file: strin
   const unlisted = plan.pruned(current.filter(rule => !wanted.has(ruleKey(rule))))
   const deletions = unlisted
     .filter(rule => !grantsCaller(plan, rule))
-    .map(rule => ({ at: file, rule, change: change('delete', 'acl', ruleText(rule)) }))
+    .map(rule => ({
+      at: file,
+      rule,
+      change: { ...change('delete', 'acl', ruleText(rule)), warnings: lostAccess(rule) }
+    }))
   if (deletions.length < unlisted.length) {
     plan.notes.add(
       target.principal === null
@@ -44,6 +50,11 @@ export async function planAcls(plan: Plan, acls: readonly AclSpec[], file: strin
     })
     return filterResults.map(result => result.matchingAcls.find(({ errorCode }) => errorCode !== 0) ?? result)
   })
+}
+
+function lostAccess({ permission, principal }: AclRule): string[] {
+  const isForAll = permission === 'ALLOW' && principal === 'User:*'
+  return isForAll ? ['every user without another ACL loses this access, including you'] : []
 }
 
 /** An ACL for all users counts only on the cluster resource, which holds the right to restore any other ACL. */

@@ -1,5 +1,5 @@
 // Plans config changes of topics, groups and the cluster-wide broker default.
-import { isSecret, TOPIC_SETTINGS } from '@streambus/broker/config'
+import { isIgnoredSetting, isSecret, TOPIC_SETTINGS } from '@streambus/broker/config'
 import { incrementalAlterConfigsApi } from '@streambus/protocol'
 import {
   CONFIG_RESOURCES,
@@ -42,17 +42,20 @@ const VENDOR_PREFIXES = [
 ]
 const RETENTION = /^(log\.)?retention\.(ms|bytes)$/
 
-/** Topic settings that only some products or versions have. A cluster without one skips it; a typo is an error. */
-export function isVendorSetting(name: string): boolean {
-  return VENDOR_PREFIXES.some(prefix => name.startsWith(prefix))
+/** Whether only another product or version has this topic setting. It is skipped, whereas a typo is an error. */
+export function isForeignSetting(name: string, known: ReadonlyMap<string, unknown>): boolean {
+  const isOwnPrefix = name.startsWith('streambus.') && known.has('streambus.value.schema.validation')
+  return !known.has(name) && !isOwnPrefix && VENDOR_PREFIXES.some(prefix => name.startsWith(prefix))
 }
 
 /** The edits that turn `current` into `wanted`. An empty `current` means that the defaults are unknown. */
 export function editsOf(plan: Plan, { config, defaults = new Map(), keeps }: Wanted, current: Configs): Edit[] {
+  // Only a topic is described with all its settings, so only there a missing one is unknown.
+  const isComplete = current.has('cleanup.policy')
   const edits: Edit[] = []
   for (const [name, { value }] of new Map([...defaults, ...config])) {
     const found = current.get(name)
-    if (found === undefined && current.size > 0 && isVendorSetting(name)) {
+    if (isComplete && isForeignSetting(name, current)) {
       plan.notes.add(`${name} is skipped: this cluster does not have that setting`)
       continue
     }
@@ -148,8 +151,12 @@ export async function planBrokerConfig(plan: Plan, config: Settings, { file }: S
     plan.errors.push({ at, message: `${name} is sensitive and cannot be compared; use \`streambus config set\`` })
   }
   if (secrets.length > 0) return
+  const isKafka = !(await isStreamBus(plan.target))
+  for (const name of config.keys()) {
+    if (!isKafka && isIgnoredSetting(name)) plan.notes.add(`${name} has no effect in StreamBus`)
+  }
   // Apache Kafka sets this itself, and refuses to remove it while eligible leader replicas are enabled.
-  const keeps = (await isStreamBus(plan.target)) ? '' : 'min.insync.replicas'
+  const keeps = isKafka ? 'min.insync.replicas' : ''
   const edits = await planConfigs(plan, 'broker', [{ name: '', at: file, config, keeps }])
   for (const [name, { ancestors }] of Object.entries(TOPIC_SETTINGS)) {
     if (ancestors.some(ancestor => edits.some(edit => edit.name === ancestor.name))) plan.changingDefaults.add(name)

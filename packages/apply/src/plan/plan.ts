@@ -23,6 +23,8 @@ export interface PlanOptions {
   readonly prune?: boolean
   /** Lowers higher replication factors to this one, for tests. */
   readonly replicationFactorMax?: number
+  /** Skips the ACLs if the cluster has no authorizer, for tests. */
+  readonly isAuthorizerOptional?: boolean
 }
 
 /** One resource in a batched request. */

@@ -43,7 +43,7 @@ export async function planSchemas(plan: SchemaPlan, schemas: SchemasSpec, regist
   for (const subject of subjects) {
     const found = await readSubject(registry, subject.name)
     current.set(subject.name, found)
-    steps.push(...configSteps(subject, found.config))
+    steps.push(...(await importModeSteps(registry, subject)), ...configSteps(subject, found.config))
     const differences = await compareVersions(plan, registry, subject, found)
     missing = missing.concat(differences.missing)
     deletions.push(...differences.deletions)
@@ -69,6 +69,15 @@ export async function planSchemas(plan: SchemaPlan, schemas: SchemasSpec, regist
       step.run(registry).catch((error: Error) => Promise.reject(new Error(`${step.at}: ${error.message}`)))
     plan.steps.push({ changes: step.change === null ? [] : [step.change], run })
   }
+}
+
+/** An apply that is killed during an import leaves the subject in IMPORT mode, which rejects producers' schemas. */
+async function importModeSteps(registry: Registry, { name, at, versions }: SubjectSpec): Promise<SchemaStep[]> {
+  if (versions.every(({ id }) => id === undefined)) return []
+  const path = pathOf('mode', name)
+  if ((await find<{ mode: string }>(registry, 'GET', path))?.mode !== 'IMPORT') return []
+  const run = async (to: Registry): Promise<void> => void (await find(to, 'DELETE', path))
+  return [{ at, change: change('update', 'subject', name, ['mode: IMPORT -> (default)']), run }]
 }
 
 function configSteps({ name, at, config }: Omit<SubjectSpec, 'versions'>, current: RegistryConfig): SchemaStep[] {

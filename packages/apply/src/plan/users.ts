@@ -22,7 +22,10 @@ export async function planUsers(plan: Plan, users: readonly UserSpec[], file: st
   }
   plan.add(upserts, batch => alter(plan, batch))
 
-  const listed = new Map(users.map(({ name, mechanisms }) => [name, mechanisms]))
+  // Without a password, a deleted credential could not be replaced.
+  const listed = new Map(
+    users.map(({ name, mechanisms, password }) => [name, password === undefined ? current.get(name) : mechanisms])
+  )
   const unlisted = [...current].flatMap(([name, stored]): UserItem[] => {
     const mechanisms = stored.filter(mechanism => listed.get(name)?.includes(mechanism) !== true)
     const deletion = change('delete', 'user', name, listed.has(name) ? [`only ${mechanisms.join(', ')}`] : [])
@@ -42,6 +45,9 @@ async function changeOf(plan: Plan, user: UserSpec, stored: readonly ScramName[]
   const missing = mechanisms.filter(mechanism => !stored.includes(mechanism))
   if (password === undefined) {
     if (stored.length === 0) plan.notes.add(`user ${name} is not created: the file gives no password`)
+    else if (missing.length > 0) {
+      plan.notes.add(`user ${name} gets no ${missing.join(' or ')} credential: the file gives no password`)
+    }
     return 'none'
   }
   if (missing.length > 0) return change(stored.length === 0 ? 'create' : 'update', 'user', name, [missing.join(', ')])

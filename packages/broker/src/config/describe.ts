@@ -1,7 +1,8 @@
 // Describes broker, topic and group settings in the form that Kafka's tools show.
 import { ConfigSource, type DynamicLayers, dynamicProblem, effectiveValues, type Layer, layersOf } from './dynamic.ts'
 import { groupValue, OWN_GROUP_SETTING_NAMES, OWN_GROUP_SETTINGS } from './group.ts'
-import { isKafkaSetting, isSecret, KAFKA_SETTING_NAMES, kafkaTypeCode } from './kafka-settings.ts'
+import { isIgnoredSetting } from './ignored-dynamic.ts'
+import { isSecret, KAFKA_SETTING_NAMES, kafkaTypeCode } from './kafka-settings.ts'
 import { listenerSetting } from './listener-settings.ts'
 import type { Config } from './load.ts'
 import { isSettingName, SETTING_NAMES, SETTINGS } from './schema.ts'
@@ -89,9 +90,7 @@ function describeOfListeners(config: Config, dynamic: DynamicLayers): readonly D
 
 /** The Kafka settings without effect that were given, at startup or at run time. */
 function describeIgnored(config: Config, dynamic: DynamicLayers): readonly DescribedSetting[] {
-  const altered = [...dynamic.broker.keys(), ...dynamic.clusterDefault.keys()].filter(
-    name => !isSettingName(name) && listenerSetting(name) === null && isKafkaSetting(name)
-  )
+  const altered = [...dynamic.broker.keys(), ...dynamic.clusterDefault.keys()].filter(isIgnoredSetting)
   return [...new Set([...altered, ...config.ignored.keys()])].map(name => {
     const isSensitive = isSecret(name)
     const synonyms = givenLayers(name, dynamic, config.ignored.get(name)?.text, isSensitive)

@@ -1,6 +1,7 @@
 // Decides which Kafka settings without effect AlterConfigs accepts, so that tools written for Kafka keep working.
 import { isKafkaSetting, kafkaTypeCode, promiseOf } from './kafka-settings.ts'
-import { splitPrefix } from './listener-settings.ts'
+import { listenerSetting, splitPrefix } from './listener-settings.ts'
+import { isSettingName } from './schema.ts'
 import { boolean, int, long, type Setting } from './setting.ts'
 
 /** These describe how the cluster is formed. Kafka does not change them at run time either. */
@@ -22,6 +23,11 @@ const PARSERS = new Map<number, Pick<Setting<unknown>, 'parse'>>([
   [4, int({ doc: '', default: 0, min: -32_768, max: 32_767 })],
   [5, long({ doc: '', default: 0 })]
 ])
+
+/** Whether Apache Kafka has this broker setting and StreamBus does not. */
+export function isIgnoredSetting(name: string): boolean {
+  return !isSettingName(name) && listenerSetting(name) === null && isKafkaSetting(name)
+}
 
 /** Why the Kafka setting `name`, which this broker does not have, cannot be set at run time; null when it can. */
 export function ignoredSettingProblem(name: string, text: string): string | null {

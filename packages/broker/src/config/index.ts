@@ -2,6 +2,7 @@
 
 export { type JaasEntry, parseJaas } from '../security/sasl/jaas.ts'
 export { ConfigErrors } from './errors.ts'
+export { isIgnoredSetting } from './ignored-dynamic.ts'
 export { holdsKafkaData } from './kafka-image/data-directory.ts'
 export { isSecret } from './kafka-settings.ts'
 export { NO_DYNAMIC_SETTINGS, resolveListener } from './listener-settings.ts'

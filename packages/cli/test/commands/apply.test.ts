@@ -91,6 +91,8 @@ test.each([
   ['  b: { replicationFactor: 3 }', /^stdin:3:3: .*INVALID_REPLICATION_FACTOR/],
   ['  old: { partitions: 1 }', /^stdin:3:3: topic old has 2 partitions, not 1/],
   ['  old: { replicationFactor: 2 }', /^stdin:3:3: topic old has replication factor 1, not 2/],
+  ['  b: { config: { streambus.schema.validaton: id } }', /^stdin:3:18: .*validaton is not a topic setting/],
+  ['acls: [{ principal: a, topic: a, allow: read }]', /^stdin:3:8: .*no authorizer/],
   ['quotas:\n  - { user: a, limits: { speed: 1 } }', /^stdin:4:5: /],
   [
     `schemas: { subjects: { s: { versions: [\n {schema: '"int"'},\n {schema: '"string"'}] } } }`,
@@ -117,11 +119,61 @@ test('the plan names changes that lose data, and --dry-run makes none', async ()
 test('what only another product has is skipped with a note', async () => {
   const { apply } = await started()
   const file = `topics: { a: { config: { redpanda.remote.read: true } } }
-acls: [{ principal: a, topic: a, allow: read }]
 quotas: [{ eachIp: true, limits: { connection_creation_rate: 9 } }]`
-  const notes = expect.stringMatching(/redpanda.remote.read is skipped.*IP quotas are skipped.*no authorizer/s)
+  const notes = expect.stringMatching(/redpanda.remote.read is skipped.*IP quotas are skipped/s)
   expect(await apply(file)).toMatchObject({ exitCode: 0, stderr: notes })
   expect((await apply(file)).stdout).toBe('no changes\n')
+})
+
+test('a broker setting without effect is stored with a note, whatever else is set', async () => {
+  const { apply, exported } = await started()
+  await apply('brokerConfig: { message.max.bytes: 2MiB }')
+  const file = 'brokerConfig: { num.io.threads: 4, remote.fetch.max.wait.ms: 9 }'
+  expect(await apply(file)).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringMatching(/num.io.threads has no effect/)
+  })
+  expect(await exported()).toMatch(/remote.fetch.max.wait.ms: 9/)
+  expect((await apply(file)).stdout).toBe('no changes\n')
+})
+
+test('a test broker without an authorizer skips the ACLs of the file', async () => {
+  const { exported } = await started({
+    apply: fileWith('topics: { a: }\nacls: [{ principal: a, topic: a, allow: read }]')
+  })
+  expect(await exported()).toMatch(/topics:\n +a:/)
+})
+
+test('a second apply ends the IMPORT mode that an interrupted one left', async () => {
+  const { apply, broker } = await started()
+  const file = `schemas: { subjects: { s: { versions: [{ id: 7, version: 1, schema: '"int"' }] } } }`
+  await apply(file)
+  const mode = `${broker.adminUrl}/mode/s`
+  const headers = { 'Content-Type': 'application/json' }
+  await fetch(`${mode}?force=true`, { method: 'PUT', headers, body: '{"mode":"IMPORT"}' })
+  expect((await apply(file)).stdout).toMatch(/^~ subject s\n +mode: IMPORT -> \(default\)/)
+  expect((await fetch(mode)).status).toBe(404)
+  expect((await apply(file)).stdout).toBe('no changes\n')
+})
+
+test('--prune warns of an ACL for all users, and rejects a partial export', async () => {
+  const { apply, exported } = await started({ config: OPEN, topics: ['a'] })
+  await apply(`acls: [{ principal: '*', topic: a, allow: read }]`)
+  expect((await apply('acls: []', '--prune', '--dry-run')).stdout).toMatch(/^- acl .*\n +warning: .*including you/)
+  const partial = '# INCOMPLETE: topics may be missing\ntopics: {}'
+  const rejected = { exitCode: 1, stderr: expect.stringMatching(/^stdin:1:1: .*partial export/) }
+  expect(await apply(partial, '--prune', '--yes')).toMatchObject(rejected)
+  expect((await apply(partial)).exitCode).toBe(0)
+  expect(await exported()).toMatch(/topics:\n +a:/)
+})
+
+test('--prune keeps every credential of a listed user without a password', async () => {
+  const { apply } = await started()
+  await apply('users: { a: { password: { env: PASSWORD }, mechanisms: SCRAM-SHA-512 } }')
+  expect(await apply('users: { a: { mechanisms: SCRAM-SHA-256 } }', '--prune', '--yes')).toMatchObject({
+    stdout: 'no changes\n',
+    stderr: expect.stringMatching(/user a gets no SCRAM-SHA-256 credential/)
+  })
 })
 
 test('the example of the manual can be applied', async () => {
@@ -202,12 +254,12 @@ schemas: { subjects: { s: { versions: [{ schema: '"int"' }] } } }`)
   expect((await cli(['export', '--schema-registry', 'none'])).stdout).toMatch(/^# Note: schemas are not included/)
 })
 
-test('start --apply rejects a bad file before it creates a log directory', async () => {
-  const file = fileWith('topics:\n  a:\n    config:\n      cleanup.policy: keep')
+test.each(['cleanup.policy', 'flush.policy', 'streambus.typo'])('start --apply rejects a bad %s early', async name => {
+  const file = fileWith(`topics:\n  a:\n    config:\n      ${name}: keep`)
   const data = path.join(path.dirname(file), 'data')
   const args = ['start', '--log-dirs', data, '--listeners', 'PLAINTEXT://127.0.0.1:0', '--admin-listener', 'none']
   const outcome = await run(args, { env: { STREAMBUS_APPLY: file } })
-  expect(outcome).toMatchObject({ exitCode: 2, stderr: expect.stringContaining(`${file}:4:7: cleanup.policy`) })
+  expect(outcome).toMatchObject({ exitCode: 2, stderr: expect.stringContaining(`${file}:4:7: ${name}`) })
   expect(existsSync(data)).toBe(false)
 })
 
