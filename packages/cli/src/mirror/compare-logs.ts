@@ -8,6 +8,8 @@ export interface Logs {
   readonly source: AsyncIterable<LogRecord>
   /** Returns the offset at which it ended. */
   readonly target: AsyncIterator<LogRecord, number>
+  /** Whether the target has earlier records that are not read. */
+  readonly isTargetPartial?: boolean
   /** Source offsets to translate. */
   readonly offsets: readonly number[]
 }
@@ -52,7 +54,8 @@ export async function compareInOrder({ source, target, offsets }: Logs): Promise
  * The two logs are compacted independently, so only the latest record of each key must be on the target. With
  * `isFinal` the source no longer changes, and that record must also be the target's latest.
  */
-export async function compareByKey({ source, target, offsets }: Logs, isFinal: boolean): Promise<Comparison> {
+export async function compareByKey(logs: Logs, isFinal: boolean): Promise<Comparison> {
+  const { source, target, isTargetPartial, offsets } = logs
   const { firstOffsets, liveValues, end } = await indexOf(target)
   const translated = new Map(offsets.map(offset => [offset, end]))
   const missing = new Map<string, number>()
@@ -65,7 +68,9 @@ export async function compareByKey({ source, target, offsets }: Logs, isFinal: b
       for (const [from, to] of translated) if (from <= offset && copy < to) translated.set(from, copy)
     }
     const id = key ?? digest
-    const isLatest = liveValues.get(id) === (isTombstone && key !== null ? undefined : digest)
+    // The unread part of the target may hold a value that only a copy of the tombstone deletes.
+    const isDeleted = !liveValues.has(id) && (copy !== undefined || !isTargetPartial)
+    const isLatest = isTombstone && key !== null ? isDeleted : liveValues.get(id) === digest
     if (isLatest || (!isFinal && copy !== undefined)) missing.delete(id)
     else missing.set(id, offset)
     if (liveValues.has(id)) sourceKeys.add(id)

@@ -88,7 +88,7 @@ async function verifyPartition(mirror: Mirror, log: Log, end: number, offsets: r
     readUntil = yield* readLog(source, { ...log, start, end })
   }
   const copy = readLog(target, { ...log, start: targetStart, end: Number.POSITIVE_INFINITY })
-  const logs = { source: sourceRecords(), target: copy, offsets }
+  const logs = { source: sourceRecords(), target: copy, isTargetPartial: targetStart > targetLogStart, offsets }
   const comparison = await (log.isCompacted ? compareByKey(logs, isFinal) : compareInOrder(logs)).catch(error => {
     throw error instanceof RangeError ? new Error(`${name}: ${error.message}`) : error
   })

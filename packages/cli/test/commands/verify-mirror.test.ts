@@ -68,6 +68,22 @@ test('names a missing record; --since leaves it out unless a group has not read 
   expect(await committed('b')).toEqual([])
 })
 
+test('--since fails if the target lacks a tombstone for an older record', async () => {
+  const send = async (cluster: ClusterClient, key: string, value: Buffer | null, n: number): Promise<void> => {
+    const producer = await TransactionalProducer.open(cluster, 'keyed')
+    await producer.send('keyed', 0, [{ key: Buffer.from(key), value, timestamp: HOUR_AGO + n }])
+    await producer.commit()
+  }
+  for (const rig of [source, target])
+    await rig.text('topic', 'create', 'keyed', '-p', '1', '-c', 'cleanup.policy=compact')
+  for (const cluster of [from, to]) await send(cluster, 'a', Buffer.from('1'), 1)
+  await send(from, 'a', null, 2)
+  const since = ['keyed', '--since', String(HOUR_AGO + 2), '--commit-offsets']
+  await expect.poll(() => problem(...since)).toContain('keyed-0: the target lacks the record at source offset 2')
+  await send(to, 'a', null, 2)
+  await expect.poll(async () => (await verify(...since)).exitCode).toBe(0)
+})
+
 test('never overwrites an offset on the target, and fails if it skips records', async () => {
   await mirrored('early', [1, 2, 3, 4])
   await source.commit('c', 'early', { 0: 1 })
