@@ -32,6 +32,8 @@ const RENDERED = [
   'cluster/update-guard.yaml'
 ]
 const OVERLAY = 'cluster/kustomization.yaml'
+/** The templates of the base that differ in a cluster. */
+const PATCHED = ['statefulset.yaml', 'pod-disruption-budget.yaml']
 
 /** The text of every generated file, by its path in the repository. */
 export function renderManifests(helm = 'helm'): Map<string, string> {
@@ -46,11 +48,11 @@ export function renderManifests(helm = 'helm'): Map<string, string> {
       .trimEnd()}\n`
   }
   const files = RENDERED.map(file => [file, render(path.basename(file), file.startsWith('cluster/') ? 3 : 1)] as const)
-  const patch = jsonPatch(parse(render('statefulset.yaml', 1)), parse(render('statefulset.yaml', 3)))
-  return new Map([...files, [OVERLAY, overlay(patch)]].map(([file, text]) => [`${MANIFESTS}/${file}`, HEADER + text]))
+  const patches = PATCHED.map(template => patchEntry(parse(render(template, 1)), parse(render(template, 3))))
+  return new Map([...files, [OVERLAY, overlay(patches)]].map(([file, text]) => [`${MANIFESTS}/${file}`, HEADER + text]))
 }
 
-function overlay(patch: readonly object[]): string {
+function overlay(patches: readonly string[]): string {
   return `# A three-broker cluster:
 #
 #   kubectl create namespace streambus
@@ -66,13 +68,17 @@ resources:
   - ../base
   - update-guard.yaml
 
+# JSON patches, because a variable must follow the variables that it references.
 patches:
-  - target:
-      kind: StatefulSet
+${patches.join('')}`
+}
+
+function patchEntry(single: { readonly kind: string }, cluster: object): string {
+  return `  - target:
+      kind: ${single.kind}
       name: streambus
-    # A JSON patch, because a variable must follow the variables that it references.
     patch: |-
-${stringify(patch, { lineWidth: 0 }).replaceAll(/^(?=.)/gm, '      ')}`
+${stringify(jsonPatch(single, cluster), { lineWidth: 0 }).replaceAll(/^(?=.)/gm, '      ')}`
 }
 
 /** The RFC 6902 operations that turn `from` into `to`, which may only change and add values. */

@@ -5,13 +5,18 @@ import { readText } from '../stack/files.ts'
 import type { ControlPlane } from './control-plane.ts'
 import type { Step } from './release.ts'
 
+const FEATURES = 'rack.enabled=true,tls.enabled=true,tls.issuerRef.name=ca,external.enabled=true,external.type=NodePort'
 const MONITORING = ['serviceMonitor', 'rules', 'dashboards'].map(part => `monitoring.${part}.enabled=true`).join()
 
 const INVALID: readonly (readonly [values: object, problem: RegExp])[] = [
   [{ replicas: 0 }, /replicas/],
   [{ tls: { enable: true } }, /enable/],
   [{ config: { 'log.dirs': '/other' } }, /config has log\.dirs/],
+  [{ config: { log: { dirs: '/other' } } }, /config has log\.dirs/],
   [{ sasl: { enabled: true } }, /need tls\.enabled/],
+  [{ tls: { issuerRef: { name: 'ca' } } }, /tls\.issuerRef has no effect/],
+  [{ tls: { secretName: 'certificate' } }, /tls\.secretName has no effect/],
+  [{ ports: { kafka: 9093 } }, /ports\.brokers and ports\.kafka/],
   [{ external: { enabled: true, host: 'kafka.example.test' } }, /must contain \{id\}/],
   [{ external: { enabled: true, type: 'ClusterIP' } }, /external\.host is required/],
   [{ fullnameOverride: 'x'.repeat(45) }, /at most 44 characters/]
@@ -19,9 +24,7 @@ const INVALID: readonly (readonly [values: object, problem: RegExp])[] = [
 
 export async function checkChart(plane: ControlPlane, step: Step): Promise<void> {
   await step('helm lint --strict', async () => {
-    const features =
-      'rack.enabled=true,tls.enabled=true,tls.issuerRef.name=ca,external.enabled=true,external.type=NodePort'
-    for (const values of ['replicas=3', 'replicas=1', `${features},external.host=kafka.example.test,${MONITORING}`])
+    for (const values of ['replicas=3', 'replicas=1', `${FEATURES},external.host=kafka.example.test,${MONITORING}`])
       await plane.run('helm', ['lint', '--strict', CHART, `--set=${values}`])
   })
   await step('deploy/kubernetes is what the chart renders', async () => {
@@ -31,6 +34,11 @@ export async function checkChart(plane: ControlPlane, step: Step): Promise<void>
     const archive = /\S+\.tgz/.exec(await plane.run('helm', ['package', CHART, '-d', plane.folder]))?.[0] ?? ''
     const rendered = await plane.run('helm', ['template', archive, `--set=${MONITORING}`])
     assert.ok(rendered.includes('alert: BrokerDown') && rendered.includes('streambus-overview.json'))
+  })
+  await step('an external IP address is an IP SAN of the certificate', async () => {
+    const values = `--set=${FEATURES},external.host=192.0.2.1`
+    const rendered = await plane.run('helm', ['template', CHART, values, '--show-only=templates/certificates.yaml'])
+    assert.match(rendered, /\.svc'\s+ipAddresses:\s+- 192\.0\.2\.1\n/)
   })
   await step('invalid values are rejected by name', async () => {
     for (const [values, problem] of INVALID)

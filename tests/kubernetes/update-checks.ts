@@ -59,6 +59,24 @@ class Scene extends Release {
     assert.deepEqual(this.kubelet.deleted.slice(before), expected)
   }
 
+  /** Pod 0 must be down, and the others ready. */
+  async checkDrain(): Promise<void> {
+    const evict = (name: string): Promise<unknown> => {
+      const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } }
+      return this.plane.request(
+        'POST',
+        `/api/v1/namespaces/${this.namespace}/pods/${name}/eviction?dryRun=All`,
+        eviction
+      )
+    }
+    await poll(async () => void (await evict('streambus-0')))
+    await assert.rejects(evict('streambus-1'), /disruption budget/)
+    // A lagging broker is not ready, but the quorum needs its vote.
+    await this.set(1, 'running')
+    await poll(() => assert.rejects(evict('streambus-1'), /disruption budget/))
+    await this.set(1, 'ready')
+  }
+
   /** Waits until the API server enforces the policies, or no longer does. A pod other than the last must be down. */
   guarded(isExpected: boolean): Promise<void> {
     return poll(async () => {
@@ -102,11 +120,7 @@ async function checkGuard(scene: Scene, step: Step): Promise<void> {
     await scene.deletesOnly([], () => scene.set(2, 'running'))
     await scene.deletesOnly([], () => scene.set(2, 'ready'))
   })
-  await step('the PodDisruptionBudget rejects an eviction meanwhile', async () => {
-    const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: 'streambus-1' } }
-    const route = '/api/v1/namespaces/updates/pods/streambus-1/eviction'
-    await assert.rejects(scene.plane.request('POST', route, eviction), /disruption budget/)
-  })
+  await step('meanwhile a drain can evict the broker that is down, but no other', () => scene.checkDrain())
   await step('it continues when pod 0 is ready', async () => {
     assert.deepEqual(await scene.deletedBy(() => scene.set(0, 'ready')), [2, 1])
   })
@@ -179,6 +193,7 @@ export async function checkManifests(plane: ControlPlane, step: Step, previous?:
       await scene.deletedBy(() => patch({ minReadySeconds: 0 }))
       await scene.set(0, 'exited')
       await scene.guarded(true)
+      await scene.checkDrain()
       await scene.deletesOnly([], restart)
       assert.deepEqual(await scene.deletedBy(() => scene.set(0, 'ready')), [2, 1, 0])
     })

@@ -42,7 +42,7 @@ rack:
   nodeLabel: topology.kubernetes.io/zone
 
 tls:
-  # TLS on the Kafka listeners, and mTLS between brokers.
+  # TLS on the Kafka listeners, and mTLS between brokers. The schema registry and the admin port stay plain HTTP.
   enabled: false
   # A cert-manager issuer, such as {kind: ClusterIssuer, name: internal}. If set, cert-manager creates both Secrets.
   issuerRef: {}

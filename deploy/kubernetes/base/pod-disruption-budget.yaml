@@ -11,7 +11,7 @@ metadata:
     app.kubernetes.io/part-of: streambus
 spec:
   maxUnavailable: 1
-  # A broker that is not ready must not block a drain.
+  # In a cluster, an unready broker may still be a voter or a leader. A single unready broker must not block a drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:

@@ -14,11 +14,11 @@ resources:
   - ../base
   - update-guard.yaml
 
+# JSON patches, because a variable must follow the variables that it references.
 patches:
   - target:
       kind: StatefulSet
       name: streambus
-    # A JSON patch, because a variable must follow the variables that it references.
     patch: |-
       - op: replace
         path: /spec/replicas
@@ -44,3 +44,10 @@ patches:
       - op: replace
         path: /spec/template/spec/containers/0/readinessProbe/httpGet/path
         value: /health/ready?synced=1&strict=1
+  - target:
+      kind: PodDisruptionBudget
+      name: streambus
+    patch: |-
+      - op: replace
+        path: /spec/unhealthyPodEvictionPolicy
+        value: IfHealthyBudget

@@ -36,6 +36,17 @@ $(POD_NAME).{{ include "streambus.name" . }}-headless.$(POD_NAMESPACE).svc:{{ .V
 {{ .Values.tls.clusterCaSecretName | default (printf "%s-cluster-ca" (include "streambus.name" .)) }}
 {{- end }}
 
+{{/* The dotted names in a map of settings, separated by spaces. `--set config.a.b=1` creates nested maps. */}}
+{{- define "streambus.settingNames" -}}
+{{- $names := list }}
+{{- range $key, $value := . }}
+{{- if kindIs "map" $value }}
+{{- range include "streambus.settingNames" $value | splitList " " }}{{ $names = append $names (printf "%s.%s" $key .) }}{{ end }}
+{{- else }}{{ $names = append $names $key }}{{ end }}
+{{- end }}
+{{- join " " $names }}
+{{- end }}
+
 {{/* Not empty if the pods have the init container. */}}
 {{- define "streambus.discovers" -}}
 {{ if or .Values.rack.enabled .Values.external.enabled }}true{{ end }}

@@ -17,13 +17,19 @@ spec:
   usages: [digital signature, key encipherment, server auth, client auth]
   {{- $hosts := list $name (printf "%s.%s" $name $namespace) (printf "%s.%s.svc" $name $namespace) (printf "%s.%s.svc.cluster.local" $name $namespace) }}
   {{- $hosts = append $hosts (printf "*.%s-headless.%s.svc" $name $namespace) }}
+  {{- $isAddress := and .Values.external.enabled (regexMatch "^[0-9.]+$|:" (replace "{id}" "" .Values.external.host)) }}
+  {{- $external := list }}
   {{- if .Values.external.enabled }}
-  {{- range prepend (until (int .Values.replicas) | toStrings) "bootstrap" }}
-  {{- $hosts = append $hosts (replace "{id}" . $.Values.external.host) }}
+  {{- range concat (ternary list (list "bootstrap") $isAddress) (until (int .Values.replicas) | toStrings) }}
+  {{- $external = append $external (replace "{id}" . $.Values.external.host) | uniq }}
   {{- end }}
   {{- end }}
   dnsNames:
-    {{- uniq $hosts | toYaml | nindent 4 }}
+    {{- ternary $hosts (concat $hosts $external | uniq) $isAddress | toYaml | nindent 4 }}
+  {{- if $isAddress }}
+  ipAddresses:
+    {{- toYaml $external | nindent 4 }}
+  {{- end }}
 ---
 apiVersion: cert-manager.io/v1
 kind: Issuer

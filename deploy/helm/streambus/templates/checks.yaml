@@ -10,7 +10,7 @@
 {{- $managed := list "STREAMBUS_BROKER_ID" "STREAMBUS_LOG_DIR" "STREAMBUS_ADVERTISED_LISTENERS" }}
 {{- if .Values.rack.enabled }}{{ $managed = append $managed "STREAMBUS_BROKER_RACK" }}{{ end }}
 {{- range include "streambus.brokerEnv" . | fromYamlArray }}{{ $managed = append $managed .name }}{{ end }}
-{{- range keys .Values.config }}
+{{- range include "streambus.settingNames" .Values.config | splitList " " }}
 {{- if has (printf "STREAMBUS_%s" (. | replace "." "_" | upper)) $managed }}
 {{- fail (printf "config has %s, which the chart sets from its other values" .) }}
 {{- end }}
@@ -18,6 +18,18 @@
 
 {{- if and (or .Values.sasl.enabled (ne .Values.tls.clientAuth "none")) (not .Values.tls.enabled) }}
 {{- fail "sasl.enabled and tls.clientAuth need tls.enabled, which also protects the inter-broker port" }}
+{{- end }}
+
+{{- range $key, $value := pick .Values.tls "issuerRef" "secretName" "clusterCaSecretName" }}
+{{- if and $value (not $.Values.tls.enabled) }}
+{{- fail (printf "tls.%s has no effect without tls.enabled" $key) }}
+{{- end }}
+{{- end }}
+
+{{- $owners := dict }}
+{{- range $key, $port := ternary .Values.ports (omit .Values.ports "external") .Values.external.enabled }}
+{{- with get $owners (toString $port) }}{{ fail (printf "ports.%s and ports.%s must differ" . $key) }}{{ end }}
+{{- $_ := set $owners (toString $port) $key }}
 {{- end }}
 
 {{- with .Values.external }}

@@ -9,8 +9,8 @@ metadata:
     {{- include "streambus.labels" . | nindent 4 }}
 spec:
   maxUnavailable: 1
-  # A broker that is not ready must not block a drain.
-  unhealthyPodEvictionPolicy: AlwaysAllow
+  # In a cluster, an unready broker may still be a voter or a leader. A single unready broker must not block a drain.
+  unhealthyPodEvictionPolicy: {{ ternary "IfHealthyBudget" "AlwaysAllow" (gt (int .Values.replicas) 1) }}
   selector:
     matchLabels:
       app: {{ include "streambus.name" . }}
