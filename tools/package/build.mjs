@@ -14,6 +14,7 @@ export const DIST = path.join(ROOT, 'dist')
 export const STARTS = [
   'cli/bin/streambus.js',
   'testkit/src/index.ts',
+  'testkit/src/agent/child-main.ts',
   'broker/src/log-dirs/cleaner/worker-main.ts',
   'broker/src/log-dirs/recovery/worker-main.ts',
   'broker/src/schemas/worker-main.ts'

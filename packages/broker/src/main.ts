@@ -6,7 +6,7 @@ import os from 'node:os'
 import path from 'node:path'
 import { keepsNames, type LineOutput, lineOutput, nodeClock, nodeDisk, nodePrng, placeOf } from '@streambus/base/node'
 import { createBrokerMetrics } from '@streambus/metrics'
-import { type Addresses, Broker } from './broker.ts'
+import { type Addresses, Broker, type BrokerOptions } from './broker.ts'
 import { ConfigErrors } from './config/errors.ts'
 import type { Config } from './config/load.ts'
 import { startConfig } from './config/start-config.ts'
@@ -21,6 +21,7 @@ import { identified } from './startup/identity.ts'
 import { revisionIn } from './startup/revision.ts'
 import { StartCancelled } from './startup/start-cancelled.ts'
 import { startFailure } from './startup/start-failure.ts'
+import { collectYoungGarbage } from './startup/young-garbage.ts'
 import { stopSignals } from './stop-signals.ts'
 
 /** How the process of a broker ends. Service managers go by it. */
@@ -43,6 +44,8 @@ export interface RunOptions {
   readonly flags?: Readonly<Record<string, string>>
   /** Runs before the ready line. If it rejects, the broker shuts down and the start has failed. */
   readonly onStarted?: (admin: LocalAdmin, stopRequested: AbortSignal) => Promise<void>
+  /** For the testkit, which adds its hooks. Default: `new Broker(options)`. */
+  readonly createBroker?: (options: BrokerOptions) => Broker
 }
 
 /**
@@ -51,6 +54,7 @@ export interface RunOptions {
  * the process at once. Output that cannot be written changes nothing.
  */
 export async function runBroker(options: RunOptions): Promise<number> {
+  collectYoungGarbage(`${process.execArgv.join(' ')} ${process.env['NODE_OPTIONS']}`)
   const output = lineOutput(STDOUT)
   const errors = lineOutput(STDERR, lines =>
     log?.warn('log lines were dropped because the log output was not being read', { event: 'log_lines_lost', lines })
@@ -68,7 +72,7 @@ export async function runBroker(options: RunOptions): Promise<number> {
       cancelled: stopRequested
     }).catch((error: unknown) => notStarted(error, given, errors))
     if (typeof config === 'number') return config
-    const created = createBroker(config, errors)
+    const created = createBroker(config, errors, options.createBroker ?? (given => new Broker(given)))
     log = created.log
     return await serve(created, { ...options, stopRequested, output, errors })
   } catch (error) {
@@ -124,7 +128,7 @@ interface Created {
   readonly left: Promise<void>
 }
 
-function createBroker(config: Config, errors: LineOutput): Created {
+function createBroker(config: Config, errors: LineOutput, create: (options: BrokerOptions) => Broker): Created {
   const { values } = config
   const metrics = createBrokerMetrics(nodeClock, values['metrics.enabled'])
   const lines = bindLogLines(metrics)
@@ -150,7 +154,7 @@ function createBroker(config: Config, errors: LineOutput): Created {
   process.on('uncaughtException', die(ExitCode.failed))
   process.on('unhandledRejection', die(ExitCode.failed))
   const { promise: left, resolve: onLeft } = Promise.withResolvers<void>()
-  const broker: Broker = new Broker({
+  const broker: Broker = create({
     config,
     disk: nodeDisk,
     clock: nodeClock,

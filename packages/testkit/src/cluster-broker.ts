@@ -1,6 +1,8 @@
 // One broker of a test cluster, in its own process or in this one, that can be stopped and restarted.
+import type { AgentCommands } from './agent/agent.ts'
 import { freePort } from './free-port.ts'
 import { MemoryDisk } from './memory-disk.ts'
+import type { Rig } from './rig/rig.ts'
 import type { SettingValues } from './setting-values.ts'
 import { SpawnedBroker, type SpawnOptions } from './spawn-broker.ts'
 import { startBroker, type TestBroker } from './start-broker.ts'
@@ -18,6 +20,8 @@ export interface ClusterBroker {
    * @internal
    */
   readonly pid?: number | undefined
+  /** @internal */
+  readonly agent: AgentCommands | null
   /** Like `kill -9`. Does nothing if the broker is not running. */
   kill(): Promise<void>
   /** Graceful shutdown: leadership has moved when this resolves. Does nothing if the broker is not running. */
@@ -31,6 +35,8 @@ export interface ClusterBroker {
 export interface ClusterBrokerOptions extends SpawnOptions {
   readonly config: SettingValues
   readonly dataDir: string
+  /** @internal */
+  readonly rig: Rig
 }
 
 const FOR_TESTS = { 'group.initial.rebalance.delay.ms': 0 }
@@ -46,6 +52,9 @@ export async function processBroker(nodeId: number, options: ClusterBrokerOption
     nodeId,
     bootstrap: broker.bootstrap,
     adminUrl: broker.adminUrl,
+    get agent() {
+      return broker.agent
+    },
     get pid() {
       return broker.isRunning ? broker.pid : undefined
     },
@@ -71,11 +80,11 @@ export async function processBroker(nodeId: number, options: ClusterBrokerOption
   }
 }
 
-export async function memoryBroker(nodeId: number, { config }: ClusterBrokerOptions): Promise<ClusterBroker> {
+export async function memoryBroker(nodeId: number, { config, rig }: ClusterBrokerOptions): Promise<ClusterBroker> {
   const disk = new MemoryDisk()
   const ports = { kafka: await freePort(), admin: await freePort() }
   const places = { listeners: `PLAINTEXT://127.0.0.1:${ports.kafka}`, 'admin.listener': `127.0.0.1:${ports.admin}` }
-  const begin = (): Promise<TestBroker> => startBroker({ disk, config: { ...places, ...config } })
+  const begin = (): Promise<TestBroker> => startBroker({ disk, rig, config: { ...places, ...config } })
   let running: TestBroker | null = await begin()
   const end = async (how: 'kill' | 'stop'): Promise<void> => {
     const ending = running
@@ -88,6 +97,9 @@ export async function memoryBroker(nodeId: number, { config }: ClusterBrokerOpti
     adminUrl: running.adminUrl,
     get isRunning() {
       return running !== null
+    },
+    get agent() {
+      return running?.agent ?? null
     },
     kill: () => end('kill'),
     stop: () => end('stop'),

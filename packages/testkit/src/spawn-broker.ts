@@ -3,11 +3,15 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import fs from 'node:fs'
 import { fileURLToPath } from 'node:url'
+import type { AgentCommands } from './agent/agent.ts'
+import { Controls } from './controls.ts'
 import { freePort } from './free-port.ts'
+import { openChannel } from './rig/channel.ts'
+import { Rig } from './rig/rig.ts'
 import { environmentOf, type SettingValues } from './setting-values.ts'
 import { type TempDir, tempDir } from './temp-dir.ts'
 
-const MAIN = fileURLToPath(new URL('../../cli/bin/streambus.js', import.meta.url))
+const MAIN = fileURLToPath(new URL('./agent/child-main.ts', import.meta.url))
 const READY_MS_MAX = 120_000
 const STOP_MS_MAX = 20_000
 const OUTPUT_CHARACTERS_MAX = 64 * 1024
@@ -15,7 +19,7 @@ const OUTPUT_CHARACTERS_MAX = 64 * 1024
 export interface SpawnOptions {
   /** Settings by their Kafka names; they reach the broker as environment variables. */
   readonly config?: SettingValues
-  /** A resource file, which every start applies as `streambus start --apply` does. */
+  /** A resource file, which every start applies. Its replication factors are lowered to 1. */
   readonly apply?: string
   /** Kept on `stop`. Default: a temporary directory, removed on `stop`. */
   readonly dataDir?: string
@@ -31,10 +35,12 @@ export interface SpawnOptions {
   readonly launcher?: readonly string[]
   /** Receives all output as it arrives; `output` keeps only the tail. */
   readonly onOutput?: (text: string) => void
+  /** @internal The cluster that this broker belongs to. */
+  readonly rig?: Rig
 }
 
 /** The broker as users run it, in a process of its own that can be killed and started again on its data and ports. */
-export class SpawnedBroker {
+export class SpawnedBroker extends Controls {
   readonly bootstrap: string
   readonly adminUrl: string
   readonly dataDir: string
@@ -43,8 +49,12 @@ export class SpawnedBroker {
   readonly #environment: Readonly<Record<string, string>>
   #child: ChildProcess | null = null
   #output = ''
+  #agent: AgentCommands | null = null
+  #isPaused = false
 
   private constructor(options: SpawnOptions, ports: { readonly kafka: number; readonly admin: number }) {
+    super(options.rig ?? new Rig())
+    if (options.rig === undefined) this.rig.nodes.push(this)
     this.#options = options
     this.#temporary = options.dataDir === undefined ? tempDir('broker') : null
     this.dataDir = options.dataDir ?? (this.#temporary as TempDir).path
@@ -74,6 +84,11 @@ export class SpawnedBroker {
     return broker
   }
 
+  /** @internal */
+  get agent(): AgentCommands | null {
+    return this.isRunning && !this.#isPaused ? this.#agent : null
+  }
+
   get pid(): number {
     if (this.#child?.pid === undefined) throw new Error('the broker is not running')
     return this.#child.pid
@@ -98,39 +113,39 @@ export class SpawnedBroker {
   async start(): Promise<void> {
     if (this.isRunning) throw new Error('the broker is already running')
     const { launcher = [], nodeArguments = [], apply } = this.#options
-    const node = [
-      ...launcher,
-      process.execPath,
-      ...nodeArguments,
-      MAIN,
-      'start',
-      ...(apply === undefined ? [] : ['--apply', apply])
-    ]
+    const node = [...launcher, process.execPath, ...nodeArguments, MAIN, ...(apply === undefined ? [] : [apply])]
     const limit = this.#options.descriptorsMax
     const [command, ...rest] = limit === undefined ? node : ['sh', '-c', `ulimit -n ${limit}; exec "$@"`, 'sh', ...node]
     const child = spawn(command as string, rest, {
       env: { ...foreignEnvironment(), ...this.#options.environment, ...this.#environment },
-      stdio: ['ignore', 'pipe', 'pipe']
+      stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
+      serialization: 'advanced'
     })
     this.#child = child
+    this.#agent = null
+    this.#isPaused = false
+    const agent = openChannel<AgentCommands>(child, this.rig.host)
     const note = (chunk: Buffer): void => {
       const text = chunk.toString()
       this.#output = (this.#output + text).slice(-OUTPUT_CHARACTERS_MAX)
       this.#options.onOutput?.(text)
     }
-    child.stderr.on('data', note)
-    child.stdout.on('data', note)
+    child.stderr?.on('data', note)
+    child.stdout?.on('data', note)
     await this.#ready(child)
+    this.#agent = agent
   }
 
   /** Freezes the process and leaves its connections open, like a hung machine. `kill` still works. */
   pause(): void {
     process.kill(this.pid, 'SIGSTOP')
+    this.#isPaused = true
   }
 
   /** After `pause`. */
   resume(): void {
     process.kill(this.pid, 'SIGCONT')
+    this.#isPaused = false
   }
 
   /** kill −9: the page cache survives, nothing else does. Waits until the process is gone. */

@@ -5,7 +5,8 @@ import type { Clock, Disk, DiskError, Prng } from '@streambus/base'
 import { nodeClock, nodeDisk, nodePrng } from '@streambus/base/node'
 import {
   type Addresses,
-  Broker,
+  type Broker,
+  type BrokerOptions,
   identified,
   type Log,
   type LogControl,
@@ -16,11 +17,14 @@ import {
 import { inlineRunner } from '@streambus/broker/inline-compaction'
 import { type BrokerMetrics, registerIn } from '@streambus/metrics'
 import type { Registry, RegistryContentType } from 'prom-client'
+import { type AgentCommands, createAgent } from './agent/agent.ts'
 import { applyToBroker, checkedSpec } from './apply-file.ts'
+import { Controls } from './controls.ts'
 import { createTopics, type Topics } from './create-topics.ts'
 import { MemoryDisk } from './memory-disk.ts'
 import { refuseOldNode } from './node-version.ts'
 import { registerSchemas } from './register-schemas.ts'
+import { Rig } from './rig/rig.ts'
 import { type SettingValues, settingsAsText } from './setting-values.ts'
 import { type TempDir, tempDir } from './temp-dir.ts'
 
@@ -50,10 +54,14 @@ export interface StartOptions {
   readonly prng?: Prng
   /** @internal Default: a silent one. */
   readonly log?: Log
+  /** @internal The cluster that this broker belongs to. */
+  readonly rig?: Rig
 }
 
 /** A broker in this process, listening on the loopback interface. */
-export interface TestBroker {
+export interface TestBroker extends Controls {
+  /** @internal */
+  readonly agent: AgentCommands | null
   /** For clients: 'host:port'. */
   readonly bootstrap: string
   /** 'http://host:port' of the admin port; https if `admin.listener` says so. */
@@ -117,38 +125,21 @@ async function start(
   options: StartOptions & { readonly spec: Spec | null },
   place: { readonly dataDir: string; readonly temporary: TempDir | null; readonly isMemory: boolean }
 ): Promise<TestBroker> {
-  const { dataDir, temporary, isMemory } = place
-  const given = await loadConfig({
-    flags: { ...FOR_TESTS, 'log.dirs': dataDir, ...settingsAsText(options.config ?? {}) },
-    flagsFrom: 'startBroker'
-  })
-  const { prng = nodePrng, log = SILENT_LOG, clock = nodeClock, spec, topics = [] } = options
-  const disk = options.disk ?? (isMemory ? new MemoryDisk() : nodeDisk)
-  const config = await identified(given, { disk, clock, prng, log: () => log })
+  const { dataDir, temporary } = place
+  const { spec, topics = [], rig = new Rig() } = options
+  const base = await brokerOptionsOf(options, place)
   let fatal: DiskError | null = null
   let ended: Promise<void> | null = null
   const end = async (isClean: boolean): Promise<void> => {
     ended ??= broker.stop({ isClean }).finally(leaveRegistry)
     await ended
   }
-  const broker = new Broker({
-    config,
-    disk,
-    clock,
-    // Temporary data is never reopened, so its history need not be stored.
-    ...(temporary !== null && { historyBackend: null }),
-    // A worker thread cannot access an in-memory disk.
-    ...(isMemory ? { compaction: inlineRunner(disk, clock) } : {}),
-    prng,
-    log,
-    logControl: FIXED_LOG_CONTROL,
-    version: '0.0.0-test',
-    onFatal(error) {
-      fatal ??= error
-      // The caller of `stop` or `kill` receives this error.
-      end(false).catch(() => {})
-    }
-  })
+  const onFatal = (error: DiskError): void => {
+    fatal ??= error
+    // The caller of `stop` or `kill` receives this error.
+    end(false).catch(() => {})
+  }
+  const { broker, commands } = createAgent({ ...base, onFatal }, rig.host, rig.state)
   const { registry, leaveRegistry } = joinRegistry(options.registry, broker.metrics)
   const { kafka, admin, schemaRegistry } = await broker.start().catch(error => {
     leaveRegistry()
@@ -158,14 +149,14 @@ async function start(
   const adminUrl = admin === null ? '' : urlOf(admin)
   const schemaRegistryUrl = schemaRegistry === null ? adminUrl : urlOf(schemaRegistry)
   try {
-    if (spec !== null) await applyToBroker(spec, localAdmin(broker, clock, log))
+    if (spec !== null) await applyToBroker(spec, localAdmin(broker, base.clock, base.log))
     await createTopics(bootstrap, topics)
-    await registerSchemas(schemaRegistryUrl, topics, config.values['admin.tokens'][0])
+    await registerSchemas(schemaRegistryUrl, topics, base.config.values['admin.tokens'][0])
   } catch (error) {
     await end(false)
     throw error
   }
-  return {
+  const own = {
     bootstrap,
     adminUrl,
     schemaRegistryUrl,
@@ -175,11 +166,41 @@ async function start(
     get fatal() {
       return fatal
     },
+    get agent() {
+      return ended === null ? commands : null
+    },
     async stop() {
       await end(true)
       temporary?.remove()
     },
     kill: () => end(false)
+  }
+  if (options.rig === undefined) rig.nodes.push(own)
+  return Object.assign(own, new Controls(rig))
+}
+
+async function brokerOptionsOf(
+  options: StartOptions,
+  { dataDir, temporary, isMemory }: Parameters<typeof start>[1]
+): Promise<Omit<BrokerOptions, 'onFatal'>> {
+  const given = await loadConfig({
+    flags: { ...FOR_TESTS, 'log.dirs': dataDir, ...settingsAsText(options.config ?? {}) },
+    flagsFrom: 'startBroker'
+  })
+  const { prng = nodePrng, log = SILENT_LOG, clock = nodeClock } = options
+  const disk = options.disk ?? (isMemory ? new MemoryDisk() : nodeDisk)
+  return {
+    config: await identified(given, { disk, clock, prng, log: () => log }),
+    disk,
+    clock,
+    // Temporary data is never reopened, so its history need not be stored.
+    ...(temporary !== null && { historyBackend: null }),
+    // A worker thread cannot access an in-memory disk.
+    ...(isMemory ? { compaction: inlineRunner(disk, clock) } : {}),
+    prng,
+    log,
+    logControl: FIXED_LOG_CONTROL,
+    version: '0.0.0-test'
   }
 }
 

@@ -1,13 +1,14 @@
 // `startCluster(3)`: a replicated cluster for testing failover.
 import path from 'node:path'
 import { nodeClock } from '@streambus/base/node'
-import { describeQuorumApi, metadataApi } from '@streambus/protocol'
-import { Connection, parseBootstrap, sleep } from '@streambus/wire-client'
+import { sleep } from '@streambus/wire-client'
 import { applyToCluster, checkedSpec } from './apply-file.ts'
 import { type ClusterBroker, memoryBroker, processBroker } from './cluster-broker.ts'
+import { Controls } from './controls.ts'
 import { createTopics, type Topics } from './create-topics.ts'
 import { freePort } from './free-port.ts'
 import { refuseOldNode } from './node-version.ts'
+import { Rig } from './rig/rig.ts'
 import type { SettingValues } from './setting-values.ts'
 import type { SpawnOptions } from './spawn-broker.ts'
 import { tempDir } from './temp-dir.ts'
@@ -33,7 +34,7 @@ export interface ClusterOptions {
   readonly own?: (nodeId: number) => SpawnOptions
 }
 
-export interface TestCluster {
+export interface TestCluster extends Controls {
   /** For clients: the addresses of all brokers. */
   readonly bootstrap: string
   readonly brokers: readonly ClusterBroker[]
@@ -47,7 +48,6 @@ const READY_MS_MAX = 120_000
 const LOOK_MS = 20
 const BROKERS_MAX = 9
 const VOTERS_MAX = 5
-const ANSWER_MS_MAX = 2_000
 
 /**
  * Resolves when all brokers have joined and the metadata quorum is complete, so that the cluster tolerates one broker
@@ -67,6 +67,7 @@ export async function startCluster(count = 3, options: ClusterOptions = {}): Pro
   const hosts = Array.from({ length: count }, (_, index) => own(index + 1).host ?? '127.0.0.1')
   const listeners = await Promise.all(hosts.map(async host => `${host}:${await freePort()}`))
   const brokers: ClusterBroker[] = []
+  const rig = new Rig()
   const stop = async (): Promise<void> => {
     // Shut down gracefully only if the data is kept, and one at a time so that leadership can move.
     if (dataDir === undefined) await Promise.all(brokers.map(broker => broker.kill()))
@@ -80,10 +81,11 @@ export async function startCluster(count = 3, options: ClusterOptions = {}): Pro
       const special = own(index + 1)
       const ids = { 'node.id': index + 1, 'cluster.listener': listener, ...join }
       const config = { ...options.config, ...special.config, ...ids }
-      return open(index + 1, { dataDir: path.join(directory, String(index + 1)), ...special, config })
+      return open(index + 1, { dataDir: path.join(directory, String(index + 1)), ...special, config, rig })
     }
     const began = await Promise.allSettled(listeners.map(begin))
     brokers.push(...began.flatMap(each => (each.status === 'fulfilled' ? [each.value] : [])))
+    rig.nodes.push(...brokers)
     const failed = began.find(each => each.status === 'rejected')
     if (failed !== undefined) throw failed.reason
     await allIn(brokers)
@@ -94,6 +96,7 @@ export async function startCluster(count = 3, options: ClusterOptions = {}): Pro
     throw error
   }
   return {
+    ...new Controls(rig),
     bootstrap: brokers.map(({ bootstrap }) => bootstrap).join(','),
     brokers,
     leaderOf: (topic, partition = 0) => leaderOf(brokers, topic, partition),
@@ -104,32 +107,16 @@ export async function startCluster(count = 3, options: ClusterOptions = {}): Pro
 /** Until the quorum is complete, one broker's failure may stop the cluster. */
 async function allIn(brokers: readonly ClusterBroker[]): Promise<void> {
   const voters = Math.min(brokers.length % 2 === 0 ? brokers.length - 1 : brokers.length, VOTERS_MAX)
-  const topics = [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }]
   await until(`the ${brokers.length} brokers did not form a cluster`, async () => {
-    const states = await Promise.all(
-      brokers.map(broker =>
-        ask(broker, async connection => {
-          const quorum = await connection.send(describeQuorumApi, { topics })
-          const metadata = await connection.send(metadataApi, { topics: [] })
-          const { currentVoters = [] } = quorum.topics[0]?.partitions[0] ?? {}
-          return currentVoters.length >= voters && metadata.brokers.length === brokers.length
-        })
-      )
-    )
-    return states.every(isIn => isIn === true) ? true : null
+    const states = await Promise.all(brokers.map(async ({ agent }) => agent?.membership().catch(() => null)))
+    return states.every(state => state?.liveBrokers === brokers.length && state.voters >= voters) ? true : null
   })
 }
 
 function leaderOf(brokers: readonly ClusterBroker[], topic: string, partition: number): Promise<ClusterBroker> {
   return until(`no leader was elected for partition ${partition} of ${topic}`, async () => {
-    for (const broker of brokers.filter(({ isRunning }) => isRunning)) {
-      const leader = await ask(broker, async connection => {
-        const { topics } = await connection.send(metadataApi, {
-          topics: [{ name: topic }],
-          allowAutoTopicCreation: false
-        })
-        return topics[0]?.partitions.find(({ partitionIndex }) => partitionIndex === partition)?.leaderId
-      })
+    for (const { agent } of brokers) {
+      const leader = await agent?.leaderOf(topic, partition).catch(() => null)
       const found = brokers.find(({ nodeId, isRunning }) => nodeId === leader && isRunning)
       if (found !== undefined) return found
     }
@@ -144,22 +131,5 @@ async function until<T>(problem: string, look: () => Promise<T | null>): Promise
     if (found !== null) return found
     if (nodeClock.monotonicMs() > untilMs) throw new Error(`${problem} within ${READY_MS_MAX / 1000} s`)
     await sleep(nodeClock, LOOK_MS)
-  }
-}
-
-/** Null if the broker does not respond. */
-async function ask<T>({ bootstrap }: ClusterBroker, question: (of: Connection) => Promise<T>): Promise<T | null> {
-  const [address] = parseBootstrap(bootstrap)
-  if (address === undefined) return null
-  try {
-    const connection = await Connection.open({
-      address,
-      clientId: 'streambus-testkit',
-      connectTimeoutMs: ANSWER_MS_MAX,
-      requestTimeoutMs: ANSWER_MS_MAX
-    })
-    return await question(connection).finally(() => connection.destroy())
-  } catch {
-    return null
   }
 }

@@ -6,7 +6,6 @@ import { ExitCode } from '../exit-codes.ts'
 import type { Call, Io } from '../io.ts'
 import type { SharedOptions } from '../local-cluster/run.ts'
 import { parsePairs } from '../usage-error.ts'
-import { collectYoungGarbage } from '../young-garbage.ts'
 
 export interface StartOptions {
   readonly config?: string
@@ -25,7 +24,6 @@ export interface StartOptions {
 /** Resolves to the broker's exit code. */
 export async function start(call: Call<StartOptions>): Promise<number> {
   const { io, options } = call
-  collectYoungGarbage(`${process.execArgv.join(' ')} ${io.env['NODE_OPTIONS']}`)
   // Shut down when the parent process exits, even if it was killed.
   if (options.withParent === true) process.once('disconnect', () => process.kill(process.pid, 'SIGTERM'))
   try {

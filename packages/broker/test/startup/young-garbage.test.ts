@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 
-const MODULE = new URL('../src/young-garbage.ts', import.meta.url)
+const MODULE = new URL('../../src/startup/young-garbage.ts', import.meta.url)
 
 /** MiB for young objects in a process that has made many which live for a moment. */
 function youngMib(nodeOptions: string): number {

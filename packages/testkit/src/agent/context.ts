@@ -1,0 +1,19 @@
+// What the commands of an agent share.
+import type { Broker, LocalAdmin } from '@streambus/broker'
+
+/** What a broker must know when it starts or restarts. Structured-cloneable. */
+export type AgentState = Record<never, never>
+
+/** The test process, as an agent sees it. Arguments and results are structured-cloneable. */
+export interface AgentHost {
+  state(): Promise<AgentState>
+}
+
+export interface AgentContext {
+  readonly nodeId: number
+  readonly host: AgentHost
+  /** Throws unless the broker is running. */
+  parts(): NonNullable<Broker['parts']>
+  /** Requests that bypass listeners and ACLs. Throws unless the broker is running. */
+  admin(): LocalAdmin
+}

@@ -1,0 +1,29 @@
+// The brokers of one test setup as the test process sees them: one broker or a cluster, in this process or spawned.
+import type { AgentCommands } from '../agent/agent.ts'
+import type { AgentHost, AgentState } from '../agent/context.ts'
+
+export interface RigNode {
+  /** Null while the broker is starting, stopped or paused. */
+  readonly agent: AgentCommands | null
+}
+
+/** Outlives restarts of its brokers. */
+export class Rig {
+  /** In the order of their node ids. */
+  readonly nodes: RigNode[] = []
+  readonly state: AgentState = {}
+  /** What agents can call in the test process. */
+  readonly host: AgentHost = { state: async () => this.state }
+
+  /** The agents of the running brokers. */
+  get agents(): AgentCommands[] {
+    return this.nodes.flatMap(({ agent }) => agent ?? [])
+  }
+
+  /** Throws if no broker is running. */
+  get anyAgent(): AgentCommands {
+    const [agent] = this.agents
+    if (agent === undefined) throw new Error('no broker is running')
+    return agent
+  }
+}
