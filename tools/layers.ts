@@ -99,8 +99,11 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'broker',
     'broker/inline-compaction',
     'client',
+    'console/batches',
     'metrics',
     'protocol',
+    'protocol/records',
+    'schema-registry/codec',
     'wire-client'
   ],
   bench: [

@@ -1,10 +1,39 @@
 // What a test can do with any broker or cluster of the testkit.
+import { committedOffsets, waitForLag } from './data/groups.ts'
+import { produce } from './data/produce.ts'
+import { records, waitForRecords } from './data/records.ts'
+import type * as Data from './data/types.ts'
 import type { Rig } from './rig/rig.ts'
 
 /** Its members are own properties and need no `this`, so they can be spread and destructured. */
 export class Controls {
   /** @internal */
   readonly rig: Rig
+
+  /** Writes records with acks=all, encoded by the topic's schema. Resolves with the position of each. */
+  readonly produce = (
+    topic: string,
+    given: Data.Producible | readonly Data.Producible[]
+  ): Promise<Data.ProducedRecord[]> => produce(this.rig, topic, given)
+
+  /** The topic's records, by partition and offset. Rejects for an unknown topic or an offline partition. */
+  readonly records = <Value = unknown>(
+    topic: string,
+    options?: Data.RecordsOptions<Value>
+  ): Promise<Data.TopicRecord<Value>[]> => records(this.rig, topic, options)
+
+  /** Like `records`, once there are at least `count`. A timeout lists the records that were found. */
+  readonly waitForRecords = <Value = unknown>(
+    topic: string,
+    countOrOptions?: number | Data.WaitForRecordsOptions<Value>
+  ): Promise<Data.TopicRecord<Value>[]> => waitForRecords(this.rig, topic, countOrOptions)
+
+  /** Resolves once the group's lag is known and at most `max`, by default 0. A timeout lists the lag and members. */
+  readonly waitForLag = (group: string, maxOrOptions?: number | Data.WaitForLagOptions): Promise<void> =>
+    waitForLag(this.rig, group, maxOrOptions)
+
+  /** By topic and partition; empty if there is no such group. */
+  readonly committedOffsets = (group: string): Promise<Data.CommittedOffsets> => committedOffsets(this.rig, group)
 
   /** @internal */
   constructor(rig: Rig) {

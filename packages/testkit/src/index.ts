@@ -8,6 +8,17 @@ export type { ClusterBroker } from './cluster-broker.ts'
 export type { TopicOptions, TopicSchema, Topics } from './create-topics.ts'
 /** @internal */
 export { createTopics } from './create-topics.ts'
+export type {
+  CommittedOffsets,
+  HeaderValue,
+  ProducedRecord,
+  Producible,
+  RecordsOptions,
+  RecordToProduce,
+  TopicRecord,
+  WaitForLagOptions,
+  WaitForRecordsOptions
+} from './data/types.ts'
 /** @internal */
 export { freePort } from './free-port.ts'
 /** @internal */

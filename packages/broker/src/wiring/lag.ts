@@ -17,6 +17,7 @@ export interface LagOptions extends LocalBacklogsOptions, Pick<ClusterBacklogsOp
 
 export interface Lag {
   readonly groups: GroupLag
+  readonly backlogs: Pick<ClusterBacklogs, 'measure'>
   readonly services: RpcHandlers<keyof BacklogServices>
   start(): void
   /** Call before the logs are closed. */
@@ -46,5 +47,5 @@ export function createLag(options: LagOptions): Lag {
     groups.stop()
     local.stop()
   }
-  return { groups, services: backlogs.services, start, stop }
+  return { groups, backlogs, services: backlogs.services, start, stop }
 }

@@ -66,20 +66,9 @@ export class SchemaRegistry {
   }
 
   /** The texts of all that a schema refers to, by name; inner ones first. */
-  async referenced(
-    { references = [], subject: parent }: RegisteredSchema,
-    texts = new Map<string, string>()
-  ): Promise<Map<string, string>> {
-    for (const { name, subject, version } of references) {
-      if (texts.has(name)) continue
-      // A reference is in the context of its referrer, and stays readable after a soft delete.
-      const full = subject.startsWith(':.') ? subject : `${/^:\.[^:]*:/.exec(parent)?.[0] ?? ''}${subject}`
-      const schema = await this.ask<RegisteredSchema>(
-        `/subjects/${encodeURIComponent(full)}/versions/${version}?deleted=true`
-      )
-      await this.referenced(schema, texts)
-      texts.set(name, schema.schema)
-    }
-    return texts
+  async referenced(schema: RegisteredSchema): Promise<ReadonlyMap<string, string>> {
+    // Most commands need none of the codecs.
+    const { writtenSchema } = await import('@streambus/schema-registry/codec')
+    return (await writtenSchema(schema, path => this.ask(`${path}?deleted=true`))).references
   }
 }

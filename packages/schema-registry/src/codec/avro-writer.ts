@@ -21,10 +21,12 @@ export class AvroWriter {
   readonly #chunks: Uint8Array[] = []
   readonly #path: (string | number)[] = []
   readonly #warn: (text: string) => void
+  readonly #hasBareUnions: boolean
   /** In a default, a union does not name its branch and a string is never a decimal number. */
   #isDefault = false
 
-  constructor(warn: (text: string) => void) {
+  constructor(warn: (text: string) => void, hasBareUnions = false) {
+    this.#hasBareUnions = hasBareUnions
     this.#warn = text => void (this.#isDefault || warn(this.#placed(text)))
   }
 
@@ -116,6 +118,7 @@ export class AvroWriter {
         branches.findIndex(branch => isDefaultOf(branch, value)),
         value
       )
+    if (this.#hasBareUnions && this.#bareUnion(branches, value)) return
     if (isObject(value)) {
       const [[name, inner] = ['', null], ...more] = Object.entries(value)
       return write(more.length > 0 ? -1 : branches.findIndex(branch => branchName(branch) === name), inner)
@@ -123,6 +126,27 @@ export class AvroWriter {
     // A bare value is unambiguous where the only other branch is null.
     const [only, ...others] = branches.filter(({ kind }) => kind !== 'null')
     write(only === undefined || others.length > 0 ? -1 : branches.indexOf(only), value)
+  }
+
+  /** Writes the first branch that accepts the value. False: none does, but the value may name its branch. */
+  #bareUnion(branches: readonly AvroType[], value: Json): boolean {
+    const [chunkCount, depth] = [this.#chunks.length, this.#path.length]
+    const candidates = branches.filter(({ kind }) => kind !== 'null')
+    const isNamed = isObject(value) && branches.some(branch => Object.keys(value).join() === branchName(branch))
+    for (const branch of candidates) {
+      try {
+        this.#long(branches.indexOf(branch))
+        this.#value(branch, value)
+        return true
+      } catch (error) {
+        // The error of the only candidate names the field that is wrong.
+        if (candidates.length === 1 && !isNamed) throw error
+        this.#chunks.length = chunkCount
+        this.#path.length = depth
+        this.#isDefault = false
+      }
+    }
+    return false
   }
 
   #bytes(type: AvroPrimitive | AvroFixed, value: Json): Buffer {

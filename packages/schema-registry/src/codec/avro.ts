@@ -7,9 +7,10 @@ import { parseRecordJson } from './json-input.ts'
 
 export function avroCodec({ schema, references }: WrittenSchema, options: CodecOptions): RecordCodec {
   const { root } = new ParsedAvro(schema, references, false)
-  const { warn = () => {}, hasLogicalTypes = false } = options
+  const { warn = () => {}, hasLogicalTypes = false, hasBareUnions = false } = options
+  const style = hasBareUnions ? 'bare' : hasLogicalTypes ? 'logical' : 'avro'
   return {
-    decode: payload => avroJson(root, payload, hasLogicalTypes ? 'logical' : 'avro', warn),
-    encode: json => new AvroWriter(warn).encode(root, parseRecordJson(json))
+    decode: payload => avroJson(root, payload, style, warn),
+    encode: json => new AvroWriter(warn, hasBareUnions).encode(root, parseRecordJson(json))
   }
 }

@@ -13,6 +13,8 @@ export interface CodecOptions {
   readonly warn?: (text: string) => void
   /** `decode` prints decimals, dates, times and UUIDs in their text form. `encode` always accepts both forms. */
   readonly hasLogicalTypes?: boolean
+  /** Avro values are as in application code: a union does not name its branch, and a decimal is its text. */
+  readonly hasBareUnions?: boolean
   /** The Protobuf message that `encode` writes. Default: the first of the file. */
   readonly message?: string | undefined
 }

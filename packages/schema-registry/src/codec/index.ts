@@ -7,6 +7,7 @@ import { parseRecordJson } from './json-input.ts'
 import { protobufCodec } from './protobuf.ts'
 
 export type { CodecOptions, RecordCodec, WrittenSchema } from './codec.ts'
+export { type RegisteredSchema, writtenSchema } from './registered.ts'
 
 const UTF8 = new TextDecoder('utf-8', { fatal: true })
 

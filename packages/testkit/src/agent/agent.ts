@@ -2,9 +2,11 @@
 import { Broker, type BrokerOptions, localAdmin } from '@streambus/broker'
 import { type ClusterCommands, clusterCommands } from './cluster-commands.ts'
 import type { AgentContext, AgentHost, AgentState } from './context.ts'
+import { type GroupCommands, groupCommands } from './group-commands.ts'
+import { type RecordCommands, recordCommands } from './record-commands.ts'
 
 /** Arguments and results are structured-cloneable, because the broker may be another process. */
-export interface AgentCommands extends ClusterCommands {}
+export interface AgentCommands extends ClusterCommands, GroupCommands, RecordCommands {}
 
 export interface Agent {
   readonly broker: Broker
@@ -20,9 +22,10 @@ export function createAgent(options: BrokerOptions, host: AgentHost, _state: Age
   }
   const context: AgentContext = {
     nodeId: options.config.values['node.id'],
+    config: options.config,
     host,
     parts,
     admin: () => parts() && localAdmin(broker, options.clock, options.log)
   }
-  return { broker, commands: { ...clusterCommands(context) } }
+  return { broker, commands: { ...clusterCommands(context), ...groupCommands(context), ...recordCommands(context) } }
 }

@@ -1,5 +1,5 @@
 // What the commands of an agent share.
-import type { Broker, LocalAdmin } from '@streambus/broker'
+import type { Broker, Config, LocalAdmin } from '@streambus/broker'
 
 /** What a broker must know when it starts or restarts. Structured-cloneable. */
 export type AgentState = Record<never, never>
@@ -11,6 +11,8 @@ export interface AgentHost {
 
 export interface AgentContext {
   readonly nodeId: number
+  /** Without dynamic settings. */
+  readonly config: Config
   readonly host: AgentHost
   /** Throws unless the broker is running. */
   parts(): NonNullable<Broker['parts']>

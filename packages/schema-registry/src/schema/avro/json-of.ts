@@ -9,9 +9,10 @@ import { type AvroType, branchName } from './types.ts'
 
 /**
  * `avro` is the JSON encoding of the specification. `logical` is that with decimals, dates, times and UUIDs in text
- * form. `plain` is for the console: unions do not name their branch, and bytes are hexadecimal.
+ * form. `plain` is for the console: unions do not name their branch, and bytes are hexadecimal. `bare` is
+ * `plain` with bytes as in `avro`, so that it can be encoded again.
  */
-export type AvroStyle = 'avro' | 'logical' | 'plain'
+export type AvroStyle = 'avro' | 'logical' | 'plain' | 'bare'
 
 type Warn = (text: string) => void
 
@@ -68,7 +69,7 @@ class Decoder {
       case 'union': {
         const branch = type.branches[Number(reader.zigZag())] as AvroType
         const value = this.value(branch)
-        return this.#style === 'plain' || branch.kind === 'null'
+        return this.#style === 'plain' || this.#style === 'bare' || branch.kind === 'null'
           ? value
           : `{${JSON.stringify(branchName(branch))}:${value}}`
       }

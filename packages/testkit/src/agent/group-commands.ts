@@ -1,0 +1,81 @@
+// Agent commands that read a consumer group's offsets, members and lag from its coordinator and the partition leaders.
+import type { AgentContext } from './context.ts'
+import { partitionsOf } from './record-commands.ts'
+
+export interface GroupState {
+  readonly state: string
+  readonly members: readonly { readonly clientId: string; readonly assigned: ReadonlyMap<string, readonly number[]> }[]
+  readonly offsets: readonly { readonly topic: string; readonly partition: number; readonly offset: number }[]
+}
+
+export interface PartitionLag {
+  readonly topic: string
+  readonly partition: number
+  /** Null: the group has not committed one, and the lag counts from the log start. */
+  readonly committedOffset: number | null
+  /** Null: the leader is unavailable. `records` excludes markers, aborted records and compaction gaps. */
+  readonly backlog: { readonly records: number; readonly endOffset: number; readonly isHeldBack: boolean } | null
+}
+
+export interface GroupCommands {
+  /** Null: there is no such group. Rejects while the coordinator is unavailable. */
+  groupState(group: string): Promise<GroupState | null>
+  /** The lag of every partition of `topics`. Rejects if a topic does not exist. */
+  partitionLags(group: string, topics: readonly string[], offsets: GroupState['offsets']): Promise<PartitionLag[]>
+}
+
+const LEADER_TIMEOUT_MS = 200
+const COUNT_ONLY = { withAges: false, budgetMs: 1_000 }
+
+export function groupCommands(context: AgentContext): GroupCommands {
+  const { parts } = context
+  return {
+    async groupState(group) {
+      const { value, missingBrokers } = await parts().clusterView.group(group)
+      if (value === null && missingBrokers.length > 0)
+        throw new Error(`the coordinator of group ${group} is unavailable (broker ${missingBrokers.join(', ')})`)
+      if (value === null) return null
+      const { state, members } = value.description
+      return {
+        state,
+        members: members.map(({ clientId, owned }) => ({ clientId, assigned: owned ?? new Map() })),
+        offsets: value.lag.partitions
+          .filter(({ topic, committedOffset }) => committedOffset >= 0 && parts().controller.image.topicByName(topic))
+          .map(({ topic, partition, committedOffset }) => ({ topic, partition, offset: committedOffset }))
+      }
+    },
+    async partitionLags(group, topics, offsets) {
+      const lags = topics.map(topic => {
+        const committed = offsets.flatMap(each =>
+          each.topic === topic ? [[each.partition, each.offset] as const] : []
+        )
+        return topicLags(context, { group, topic }, new Map(committed))
+      })
+      return (await Promise.all(lags)).flat()
+    }
+  }
+}
+
+async function topicLags(
+  context: AgentContext,
+  { group, topic }: { readonly group: string; readonly topic: string },
+  committed: ReadonlyMap<number, number>
+): Promise<PartitionLag[]> {
+  const { data, lag } = context.parts()
+  const partitions = partitionsOf(context, topic).indexes
+  // This also waits until the high watermark covers what was acknowledged with acks=1.
+  const ends = await data.reader.offsets({ topic, partitions, timestamp: null }, { timeoutMs: LEADER_TIMEOUT_MS })
+  const queries = partitions.map(partition => ({
+    group,
+    topic,
+    partition,
+    committedOffset: committed.get(partition) ?? 0
+  }))
+  const backlogs = await lag.backlogs.measure(queries, COUNT_ONLY)
+  return partitions.map(partition => ({
+    topic,
+    partition,
+    committedOffset: committed.get(partition) ?? null,
+    backlog: ends[partition] instanceof Error ? null : (backlogs[partition] ?? null)
+  }))
+}

@@ -1,0 +1,190 @@
+// Agent commands that write and read records on the partition leaders, without a Kafka request.
+import { visitBatches } from '@streambus/console/batches'
+import { errorByCode } from '@streambus/protocol'
+import { type BatchRecord, partitionForKey, RecordBatchBuilder, type RecordInput } from '@streambus/protocol/records'
+import type { AgentContext } from './context.ts'
+
+export interface NewRecord extends Omit<RecordInput, 'timestamp'> {
+  readonly partition: number | undefined
+  readonly timestamp: number | undefined
+}
+
+export interface RecordPosition {
+  readonly partition: number
+  readonly offset: number
+}
+
+export interface TopicRead {
+  readonly topic: string
+  /** Default: all. */
+  readonly partition: number | undefined
+  readonly isReadCommitted: boolean
+  /** An earlier result to continue from. It is ignored if the topic has been recreated since. */
+  readonly after: Pick<TopicRecords, 'topicId' | 'nextOffsets'> | null
+  /** How long to retry across a failover. */
+  readonly timeoutMs: number
+}
+
+export interface TopicRecords {
+  readonly topicId: string
+  readonly records: readonly (BatchRecord & RecordPosition)[]
+  readonly nextOffsets: ReadonlyMap<number, number>
+  /** The partitions in which an open transaction hides records from this read. */
+  readonly heldBack: readonly number[]
+}
+
+export interface RecordCommands {
+  /** Resolves with whether this broker has all committed metadata; false: no controller confirms it. */
+  catchUp(): Promise<boolean>
+  /** Auto-creates the topic if the broker would for a producer. One position for each record, in order. */
+  appendRecords(topic: string, records: readonly NewRecord[]): Promise<RecordPosition[]>
+  /** Rejects unless every partition can be read. */
+  readRecords(read: TopicRead): Promise<TopicRecords>
+  /** A GET request to the schema registry. Null: not found. */
+  getSchema(path: string, query?: string): Promise<unknown>
+}
+
+const BATCH_RECORDS_MAX = 1_000
+const BATCH_BYTES_MAX = 256 * 1024
+const TOPICS_LISTED_MAX = 20
+
+export function recordCommands(context: AgentContext): RecordCommands {
+  const { parts, admin } = context
+  return {
+    catchUp: async () => parts().peers.isUpToDate(),
+    appendRecords: (topic, records) => appendRecords(context, topic, records),
+    readRecords: read => readRecords(context, read),
+    async getSchema(path, query = '') {
+      // The registry's code is not loaded for a broker without schemas.
+      if (parts().controller.image.topicByName('_schemas') === undefined) return null
+      const request = { method: 'GET', path, query: new URLSearchParams(query), accept: 'application/json', body: '' }
+      const { status, text } = await admin().handleSchemaRequest(request)
+      if (status >= 400 && status !== 404) throw new Error(`the schema registry cannot be read: ${text}`)
+      return status === 404 ? null : JSON.parse(text)
+    }
+  }
+}
+
+/** The topic's id and partition indexes, or only `partition`. Throws if either does not exist. */
+export function partitionsOf(
+  { parts }: AgentContext,
+  name: string,
+  partition?: number
+): { readonly topicId: string; readonly indexes: number[] } {
+  const { image } = parts().controller
+  const topic = image.topicByName(name)
+  if (topic === undefined) {
+    const names = Array.from(image.topics(), each => each.name).filter(each => !each.startsWith('_'))
+    const listed = names.sort().slice(0, TOPICS_LISTED_MAX).join(', ') + (names.length > TOPICS_LISTED_MAX ? ', …' : '')
+    throw new Error(`topic ${name} does not exist; ${listed === '' ? 'there are no topics' : `topics: ${listed}`}`)
+  }
+  const count = topic.partitions.length
+  if (partition !== undefined && partition >= count)
+    throw new RangeError(`topic ${name} has no partition ${partition}: its partition count is ${count}`)
+  return { topicId: topic.id, indexes: partition === undefined ? [...topic.partitions.keys()] : [partition] }
+}
+
+async function appendRecords(
+  context: AgentContext,
+  topic: string,
+  records: readonly NewRecord[]
+): Promise<RecordPosition[]> {
+  await autoCreate(context, topic)
+  const count = partitionsOf(context, topic).indexes.length
+  const nowMs = context.admin().clock.wallMs()
+  let keyless = 0
+  const placed = records.map(({ key = null, timestamp = nowMs, ...record }) => {
+    if (record.partition !== undefined) partitionsOf(context, topic, record.partition)
+    const partition = record.partition ?? (key === null ? keyless++ % count : partitionForKey(key, count))
+    return { ...record, key, timestamp, partition, offset: -1 }
+  })
+  // With a producer id, a retry after a failover cannot duplicate a batch.
+  const producerId = await context.parts().coordinators.transactions.producerIds.take()
+  const appends = Array.from(
+    Map.groupBy(placed, ({ partition }) => partition),
+    ([partition, share]) => appendToPartition(context, { topic, partition, producerId }, share)
+  )
+  const failed = (await Promise.allSettled(appends)).find(each => each.status === 'rejected')
+  if (failed === undefined) return placed.map(({ partition, offset }) => ({ partition, offset }))
+  const written = placed.filter(({ offset }) => offset >= 0).length
+  throw new Error(`${(failed.reason as Error).message}; ${written} of ${placed.length} records were acknowledged`)
+}
+
+async function autoCreate({ parts, config }: AgentContext, topic: string): Promise<void> {
+  const { controller } = parts()
+  if (controller.image.topicByName(topic) !== undefined || !config.values['auto.create.topics.enable']) return
+  const errorCode = (await controller.ensureTopics([topic])).get(topic)
+  if (errorCode !== undefined) throw new Error(`topic ${topic} was not created: ${errorByCode(errorCode).name}`)
+}
+
+/** Sets the `offset` of each acknowledged record. */
+async function appendToPartition(
+  { parts }: AgentContext,
+  { producerId, ...place }: { readonly topic: string; readonly partition: number; readonly producerId: number },
+  records: readonly (RecordInput & { offset: number })[]
+): Promise<void> {
+  const builder = new RecordBatchBuilder()
+  let recordsMax = BATCH_RECORDS_MAX
+  for (let sequence = 0; sequence < records.length; builder.reset()) {
+    for (const record of records.slice(sequence, sequence + recordsMax)) {
+      if (builder.sizeInBytes < BATCH_BYTES_MAX) builder.append(record)
+    }
+    const batch = builder.build({ producerId, producerEpoch: 0, baseSequence: sequence })
+    try {
+      const baseOffset = await parts().data.writer.append({ ...place, batch })
+      for (const [at, record] of records.slice(sequence, sequence + builder.recordCount).entries())
+        record.offset = baseOffset + at
+      sequence += builder.recordCount
+    } catch (error) {
+      const { errorName = 'UNKNOWN_SERVER_ERROR', message } = error as Error & { readonly errorName?: string }
+      // Like a producer, split a batch that exceeds max.message.bytes.
+      if (errorName !== 'MESSAGE_TOO_LARGE' || builder.recordCount === 1)
+        throw new Error(`partition ${place.partition} of ${place.topic} cannot be written: ${message} (${errorName})`)
+      recordsMax = builder.recordCount >> 1
+    }
+  }
+}
+
+async function readRecords(context: AgentContext, read: TopicRead): Promise<TopicRecords> {
+  const { topic, isReadCommitted, after, timeoutMs } = read
+  const { topicId, indexes } = partitionsOf(context, topic, read.partition)
+  const { reader } = context.parts().data
+  const nextOffsets = new Map(after?.topicId === topicId ? after.nextOffsets : [])
+  const records: (BatchRecord & RecordPosition)[] = []
+  const heldBack: number[] = []
+  const ends = await reader.offsets({ topic, partitions: indexes, timestamp: null }, { timeoutMs })
+  for (const [at, end] of ends.entries()) {
+    const partition = indexes[at] as number
+    const fail = (reason: string): never => {
+      throw new Error(`partition ${partition} of ${topic} cannot be read: ${reason}`)
+    }
+    if (end instanceof Error) return fail(end.message)
+    const untilOffset = isReadCommitted ? end.lastStableOffset : end.highWatermark
+    if (untilOffset < end.highWatermark) heldBack.push(partition)
+    let fromOffset = Math.max(end.logStartOffset, nextOffsets.get(partition) ?? 0)
+    while (fromOffset < untilOffset) {
+      const batches = await reader
+        .read({ topic, partition, fromOffset, isReadCommitted }, { timeoutMs })
+        .catch((error: Error) => fail(error.message))
+      const next = visitBatches(batches, {
+        fromOffset,
+        untilOffset,
+        find: '',
+        kind: isReadCommitted ? 'committed' : 'all',
+        onUndecodable: fail,
+        onRecord({ offset, timestamp, key, value, headers }) {
+          const copies = headers.map(header => ({ key: header.key, value: copyOf(header.value) }))
+          records.push({ partition, offset, timestamp, key: copyOf(key), value: copyOf(value), headers: copies })
+          return true
+        }
+      })
+      fromOffset = typeof next === 'string' ? fail(next) : next
+    }
+    nextOffsets.set(partition, fromOffset)
+  }
+  return { topicId, records, nextOffsets, heldBack }
+}
+
+function copyOf(bytes: Buffer | null): Buffer | null {
+  return bytes === null ? null : Buffer.from(bytes)
+}
