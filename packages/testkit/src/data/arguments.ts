@@ -1,0 +1,32 @@
+// Validates the arguments of JavaScript callers, so that a typo never makes an assertion pass.
+import { inspect } from 'node:util'
+
+/** A test, and the description of the values that pass it. */
+export type Rule = readonly [isValid: (value: unknown) => boolean, expected: string]
+
+export const COUNT: Rule = [value => Number.isSafeInteger(value) && (value as number) >= 0, 'an integer, 0 or more']
+export const NAME: Rule = [value => typeof value === 'string' && value !== '', 'a non-empty string']
+export const ANYTHING: Rule = [() => true, 'anything']
+
+export function oneOf(...values: readonly string[]): Rule {
+  return [value => values.includes(value as string), `one of ${values.join(', ')}`]
+}
+
+export function isPlainObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  // Not by prototype: Jest's sandbox has its own `Object`.
+  return Object.prototype.toString.call(value) === '[object Object]'
+}
+
+export function checkArgument(name: string, value: unknown, [isValid, expected]: Rule): void {
+  if (!isValid(value)) throw new TypeError(`${name} must be ${expected}, not ${inspect(value)}`)
+}
+
+/** Undefined fields count as absent. */
+export function checkFields(call: string, given: unknown, rules: Readonly<Record<string, Rule>>): void {
+  checkArgument(`${call}: the options`, given, [isPlainObject, 'an object'])
+  for (const [name, value] of Object.entries(given as object)) {
+    const rule = Object.hasOwn(rules, name) ? rules[name] : undefined
+    if (rule === undefined) throw new TypeError(`${call} has no option ${name}; use ${Object.keys(rules).join(', ')}`)
+    if (value !== undefined) checkArgument(`${call}: ${name}`, value, rule)
+  }
+}

@@ -1,0 +1,74 @@
+// `committedOffsets()` and `waitForLag()`: the progress of a consumer group.
+import type { GroupState, PartitionLag } from '../agent/group-commands.ts'
+import type { Rig } from '../rig/rig.ts'
+import { COUNT, checkArgument, checkFields, NAME, type Rule } from './arguments.ts'
+import { asSeen, currentAgent, FAILOVER_MS, type Observation, poll, WAIT_TIMEOUT_MS } from './poll.ts'
+import type { CommittedOffsets, WaitForLagOptions } from './types.ts'
+
+const LAG_OPTIONS: Readonly<Record<keyof WaitForLagOptions, Rule>> = {
+  max: COUNT,
+  topics: [value => Array.isArray(value) && value.length > 0 && value.every(NAME[0]), 'a list of topic names'],
+  timeoutMs: COUNT
+}
+const PARTITIONS_SHOWN = 20
+
+export async function committedOffsets(rig: Rig, group: string): Promise<CommittedOffsets> {
+  checkArgument('committedOffsets: the group', group, NAME)
+  const state = await poll(`expected the offsets of group ${group}`, FAILOVER_MS, async () =>
+    (await currentAgent(rig)).groupState(group).then(value => ({ value }), asSeen)
+  )
+  return Object.fromEntries(
+    Array.from(
+      Map.groupBy(state?.offsets ?? [], ({ topic }) => topic),
+      ([topic, offsets]) => [topic, Object.fromEntries(offsets.map(({ partition, offset }) => [partition, offset]))]
+    )
+  )
+}
+
+export async function waitForLag(rig: Rig, group: string, wanted: number | WaitForLagOptions = {}): Promise<void> {
+  const options = typeof wanted === 'number' ? { max: wanted } : wanted
+  checkArgument('waitForLag: the group', group, NAME)
+  checkFields('waitForLag', options, LAG_OPTIONS)
+  const { max = 0, topics, timeoutMs = WAIT_TIMEOUT_MS } = options
+  const expected = `expected group ${group} to reach a lag of ${max === 0 ? 0 : `at most ${max}`}`
+  await poll(expected, timeoutMs, () => observeLag(rig, group, max, topics).catch(asSeen))
+}
+
+async function observeLag(
+  rig: Rig,
+  group: string,
+  max: number,
+  given: readonly string[] | undefined
+): Promise<Observation<null>> {
+  const agent = await currentAgent(rig)
+  const state = await agent.groupState(group)
+  if (state === null) return { seen: 'the group does not exist' }
+  const assigned = state.members.flatMap(member => [...member.assigned.keys()])
+  const topics = [...new Set(given ?? [...assigned, ...state.offsets.map(({ topic }) => topic)])].sort()
+  if (topics.length === 0) return { seen: `it has no assignment and no committed offset\n${describeMembers(state)}` }
+  const lags = await agent.partitionLags(group, topics, state.offsets)
+  const total = lags.reduce((sum, { backlog }) => sum + (backlog?.records ?? Number.NaN), 0)
+  // A rebalance may assign a topic that the group has not consumed yet.
+  const areTopicsKnown = given !== undefined || state.state === 'Stable' || state.state === 'Empty'
+  if (total <= max && areTopicsKnown) return { value: null }
+  const summary = Number.isNaN(total) ? 'unknown' : `${total}${areTopicsKnown ? '' : ' during a rebalance'}`
+  const behind = lags.filter(({ backlog }) => backlog?.records !== 0)
+  const lines = behind.slice(0, PARTITIONS_SHOWN).map(describePartition)
+  if (behind.length > lines.length) lines.push(`  and ${behind.length - lines.length} more partitions`)
+  return { seen: [`its lag is ${summary}`, ...lines, describeMembers(state)].join('\n') }
+}
+
+function describePartition({ topic, partition, committedOffset, backlog }: PartitionLag): string {
+  const committed = committedOffset === null ? 'no committed offset' : `committed offset ${committedOffset}`
+  if (backlog === null) return `  ${topic}-${partition}: lag unknown, the leader is unavailable (${committed})`
+  const heldBack = backlog.isHeldBack ? ', behind an open transaction' : ''
+  return `  ${topic}-${partition}: lag ${backlog.records} (${committed}, end offset ${backlog.endOffset}${heldBack})`
+}
+
+function describeMembers({ state, members }: GroupState): string {
+  const described = members.map(({ clientId, assigned }) => {
+    const partitions = [...assigned].flatMap(([topic, indexes]) => indexes.map(index => `${topic}-${index}`))
+    return `${clientId} (${partitions.join(', ') || 'no partitions'})`
+  })
+  return `  state ${state}, ${described.length === 0 ? 'no members' : `members: ${described.join(', ')}`}`
+}

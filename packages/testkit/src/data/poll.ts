@@ -1,0 +1,49 @@
+// Polls the brokers until a condition holds, and reports the last observation on a timeout.
+import { nodeClock } from '@streambus/base/node'
+import { sleep } from '@streambus/wire-client'
+import type { AgentCommands } from '../agent/agent.ts'
+import type { Rig } from '../rig/rig.ts'
+
+export const WAIT_TIMEOUT_MS = 4_000
+/** For calls without a timeout option: longer than the failover of a broker that hangs. */
+export const FAILOVER_MS = 12_000
+const POLL_MS = 10
+/** The time that the last attempt may take beyond the timeout. */
+const GRACE_MS = 500
+
+/** The awaited value, or a description of what was seen instead. */
+export type Observation<T> = { readonly value: T } | { readonly seen: string }
+
+/** Throws `${expected} within … ms: ${seen}`. An error of `observe` ends the wait at once. */
+export async function poll<T>(expected: string, timeoutMs: number, observe: () => Promise<Observation<T>>): Promise<T> {
+  const deadlineMs = nodeClock.monotonicMs() + timeoutMs
+  let seen = 'the broker has not responded'
+  for (;;) {
+    const observation = await within(deadlineMs + GRACE_MS - nodeClock.monotonicMs(), observe())
+    if (observation !== null && 'value' in observation) return observation.value
+    seen = observation?.seen ?? seen
+    if (nodeClock.monotonicMs() >= deadlineMs) throw new Error(`${expected} within ${timeoutMs} ms: ${seen}`)
+    await sleep(nodeClock, POLL_MS)
+  }
+}
+
+/** For a failure that may pass, such as a missing topic or a failover. */
+export function asSeen(error: Error): { readonly seen: string } {
+  return { seen: error.message }
+}
+
+/**
+ * The agent of a broker that has all committed metadata, and so is not cut off by a network partition. Without a
+ * metadata quorum it is any agent, because partition leaders may still serve.
+ */
+export async function currentAgent(rig: Rig): Promise<AgentCommands> {
+  const confirmed = rig.agents.map(async agent => ((await agent.catchUp()) ? agent : Promise.reject(new Error())))
+  return Promise.any(confirmed).catch(() => rig.anyAgent)
+}
+
+/** Null after `ms`. */
+async function within<T>(ms: number, promise: Promise<T>): Promise<T | null> {
+  const expired = Promise.withResolvers<null>()
+  const timer = nodeClock.after(Math.min(Math.max(0, ms), 2 ** 31 - 1), () => expired.resolve(null))
+  return Promise.race([promise, expired.promise]).finally(() => timer.cancel())
+}

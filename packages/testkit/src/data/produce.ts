@@ -1,0 +1,75 @@
+// `produce()`: validates and encodes a test's records, and has an agent append them.
+import { types } from 'node:util'
+import type { AgentCommands } from '../agent/agent.ts'
+import type { NewRecord } from '../agent/record-commands.ts'
+import type { Rig } from '../rig/rig.ts'
+import { ANYTHING, COUNT, checkArgument, checkFields, isPlainObject, NAME, type Rule } from './arguments.ts'
+import { currentAgent } from './poll.ts'
+import { schemaEncoder, toJson } from './schemas.ts'
+import type { ProducedRecord, Producible, RecordToProduce } from './types.ts'
+
+const isRaw = (value: unknown): value is Uint8Array | null => value === null || types.isUint8Array(value)
+const isHeader = (value: unknown): boolean => typeof value === 'string' || isRaw(value)
+
+const FIELDS: Readonly<Record<keyof RecordToProduce, Rule>> = {
+  key: ANYTHING,
+  value: ANYTHING,
+  headers: [value => isPlainObject(value) && Object.values(value).flat().every(isHeader), 'an object of strings or bytes'],
+  partition: COUNT,
+  timestamp: [value => COUNT[0](types.isDate(value) ? value.getTime() : value), 'a Date or milliseconds since 1970']
+}
+
+/** Nothing is written unless every record can be encoded. */
+export async function produce(
+  rig: Rig,
+  topic: string,
+  given: Producible | readonly Producible[]
+): Promise<ProducedRecord[]> {
+  checkArgument('produce: the topic', topic, NAME)
+  const records = (Array.isArray(given) ? given : [given]).map(checkedRecord)
+  const agent = await currentAgent(rig)
+  const encodedField = (field: 'key' | 'value'): Promise<(Uint8Array | null)[]> =>
+    encodeAll(agent, { topic, field }, records)
+  const [keys, values] = await Promise.all([encodedField('key'), encodedField('value')])
+  const encoded = records.map(
+    ({ headers = {}, partition, timestamp }, at): NewRecord => ({
+      key: keys[at],
+      value: values[at],
+      headers: Object.entries(headers).flatMap(([key, all]) =>
+        [all].flat().map(value => ({ key, value: typeof value === 'string' ? Buffer.from(value) : value }))
+      ),
+      partition,
+      timestamp: timestamp === undefined ? undefined : Number(timestamp)
+    })
+  )
+  return agent.appendRecords(topic, encoded)
+}
+
+function checkedRecord(record: unknown): RecordToProduce {
+  if (typeof record === 'string' || types.isUint8Array(record)) return { value: record }
+  const hasValue = (given: unknown): boolean => isPlainObject(given) && given['value'] !== undefined
+  checkArgument('produce: a record', record, [hasValue, 'a string, bytes or { value: … } (null for a tombstone)'])
+  checkFields('produce', record, FIELDS)
+  return record as RecordToProduce
+}
+
+async function encodeAll(
+  agent: AgentCommands,
+  { topic, field }: { readonly topic: string; readonly field: 'key' | 'value' },
+  records: readonly RecordToProduce[]
+): Promise<(Uint8Array | null)[]> {
+  const values = records.map(record => record[field] ?? null)
+  if (values.every(isRaw)) return values
+  const encode = (await schemaEncoder(agent, `${topic}-${field}`)) ?? withoutSchema
+  return values.map((value, at) => {
+    try {
+      return isRaw(value) ? value : encode(value)
+    } catch (error) {
+      throw new TypeError(`produce: the ${field} of record ${at} ${(error as Error).message}`)
+    }
+  })
+}
+
+function withoutSchema(value: unknown): Buffer {
+  return Buffer.from(typeof value === 'string' ? value : toJson(value))
+}

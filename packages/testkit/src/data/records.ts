@@ -1,0 +1,137 @@
+// `records()` and `waitForRecords()`: read a topic through an agent, and decode its records.
+import { isUtf8 } from 'node:buffer'
+import { inspect } from 'node:util'
+import type { RecordHeader } from '@streambus/protocol/records'
+import type { AgentCommands } from '../agent/agent.ts'
+import type { TopicRecords } from '../agent/record-commands.ts'
+import type { Rig } from '../rig/rig.ts'
+import { COUNT, checkArgument, checkFields, NAME, oneOf, type Rule } from './arguments.ts'
+import { asSeen, currentAgent, FAILOVER_MS, poll, WAIT_TIMEOUT_MS } from './poll.ts'
+import { fromJson, SchemaDecoder } from './schemas.ts'
+import type { HeaderValue, RecordsOptions, TopicRecord, WaitForRecordsOptions } from './types.ts'
+
+const OPTIONS: Readonly<Record<keyof RecordsOptions, Rule>> = {
+  partition: COUNT,
+  isolation: oneOf('read_committed', 'read_uncommitted'),
+  as: oneOf('auto', 'string', 'buffer'),
+  where: [value => typeof value === 'function', 'a function']
+}
+/** A wait retries by itself, and needs the reason of a failure before its timeout. */
+const ATTEMPT_TIMEOUT_MS = 200
+const RECORDS_SHOWN = 10
+const ONE_LINE = { breakLength: Number.POSITIVE_INFINITY, compact: true, maxStringLength: 200, maxArrayLength: 10 }
+
+export async function records<Value>(
+  rig: Rig,
+  topic: string,
+  options: RecordsOptions<Value> = {}
+): Promise<TopicRecord<Value>[]> {
+  checkArgument('records: the topic', topic, NAME)
+  checkFields('records', options, OPTIONS)
+  const reader = new TopicReader(rig, topic, options)
+  await reader.readMore(FAILOVER_MS)
+  return reader.selected()
+}
+
+export async function waitForRecords<Value>(
+  rig: Rig,
+  topic: string,
+  wanted: number | WaitForRecordsOptions<Value> = {}
+): Promise<TopicRecord<Value>[]> {
+  const options = typeof wanted === 'number' ? { count: wanted } : wanted
+  checkArgument('waitForRecords: the topic', topic, NAME)
+  checkFields('waitForRecords', options, { count: COUNT, timeoutMs: COUNT, ...OPTIONS })
+  const { count = 1, timeoutMs = WAIT_TIMEOUT_MS, where } = options
+  const reader = new TopicReader(rig, topic, options)
+  const expected = `expected ${count} ${where ? 'matching ' : ''}${count === 1 ? 'record' : 'records'} in ${topic}`
+  return poll(expected, timeoutMs, async () => {
+    const failure = await reader.readMore(ATTEMPT_TIMEOUT_MS).catch(asSeen)
+    if (failure !== undefined) return failure
+    const selected = reader.selected()
+    return selected.length >= count ? { value: selected } : { seen: reader.describe(selected.length) }
+  })
+}
+
+/** Reads each record once, however often it is polled. */
+class TopicReader<Value> {
+  readonly #rig: Rig
+  readonly #topic: string
+  readonly #options: RecordsOptions<Value>
+  readonly #schemas = new SchemaDecoder()
+  #last: Omit<TopicRecords, 'records'> | null = null
+  #records: TopicRecord<Value>[] = []
+
+  constructor(rig: Rig, topic: string, options: RecordsOptions<Value>) {
+    this.#rig = rig
+    this.#topic = topic
+    this.#options = options
+  }
+
+  async readMore(timeoutMs: number): Promise<undefined> {
+    const { partition, isolation } = this.#options
+    const agent = await currentAgent(this.#rig)
+    const read = { topic: this.#topic, partition, isReadCommitted: isolation !== 'read_uncommitted', timeoutMs }
+    const { records, ...position } = await agent.readRecords({ ...read, after: this.#last })
+    const all = position.topicId === this.#last?.topicId ? [...this.#records] : []
+    for (const record of records) {
+      const key = await this.#decode(agent, record, 'key')
+      const value = (await this.#decode(agent, record, 'value')) as Value
+      all.push({ ...record, key, value, headers: this.#decodeHeaders(record.headers) })
+    }
+    this.#records = all.sort((a, b) => a.partition - b.partition || a.offset - b.offset)
+    this.#last = position
+  }
+
+  selected(): TopicRecord<Value>[] {
+    const { where } = this.#options
+    return this.#records.filter(record => where === undefined || where(record))
+  }
+
+  describe(selectedCount: number): string {
+    const count = this.#records.length
+    const summary = [`found ${this.#options.where === undefined ? count : `${selectedCount} among ${count}`}`]
+    const heldBack = this.#last?.heldBack ?? []
+    if (heldBack.length > 0) summary.push(`an open transaction hides more in partition ${heldBack.join(', ')}`)
+    if (count > RECORDS_SHOWN) summary.push(`the latest ${RECORDS_SHOWN} are`)
+    const latest = this.#records.toSorted((a, b) => a.timestamp - b.timestamp).slice(-RECORDS_SHOWN)
+    const lines = latest.map(
+      ({ partition, offset, key, value }) =>
+        `  partition ${partition}, offset ${offset}: ${inspect(key === null ? { value } : { key, value }, ONE_LINE)}`
+    )
+    return [summary.join('; '), ...lines].join('\n')
+  }
+
+  async #decode(agent: AgentCommands, record: TopicRecords['records'][number], field: 'key' | 'value'): Promise<unknown> {
+    const bytes = record[field]
+    if (bytes === null || this.#options.as === 'buffer') return bytes
+    if (this.#options.as === 'string') return bytes.toString()
+    const header = record.headers.findLast(({ key }) => key === `__${field}_schema_id`)?.value ?? null
+    const decoded = await this.#schemas.decode(agent, bytes, header)
+    return decoded === undefined ? jsonOrText(bytes) : decoded
+  }
+
+  #decodeHeaders(headers: readonly RecordHeader[]): TopicRecord['headers'] {
+    const decode = ({ value }: RecordHeader): HeaderValue =>
+      value === null || this.#options.as === 'buffer' ? value : textOrBytes(value)
+    const byName = Map.groupBy(headers, ({ key }) => key)
+    return Object.fromEntries(
+      Array.from(byName, ([name, all]) => [name, all.length === 1 ? decode(all[0] as RecordHeader) : all.map(decode)])
+    )
+  }
+}
+
+function jsonOrText(bytes: Buffer): unknown {
+  const text = textOrBytes(bytes)
+  if (typeof text !== 'string' || !/^\s*[[{]/.test(text)) return text
+  try {
+    return fromJson(text)
+  } catch {
+    return text
+  }
+}
+
+/** Text is UTF-8 without control characters, except tabs and line breaks. */
+function textOrBytes(bytes: Buffer): string | Buffer {
+  const isText = isUtf8(bytes) && bytes.every(byte => byte >= 0x20 || byte === 0x09 || byte === 0x0a || byte === 0x0d)
+  return isText ? bytes.toString() : bytes
+}

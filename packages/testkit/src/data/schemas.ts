@@ -1,0 +1,96 @@
+// Encodes and decodes keys and values in Confluent's wire format, with the schemas of the broker's registry.
+import { types } from 'node:util'
+import type { RecordCodec, RegisteredSchema } from '@streambus/schema-registry/codec'
+import type { AgentCommands } from '../agent/agent.ts'
+
+type Registry = Pick<AgentCommands, 'getSchema'>
+
+/** The magic byte selects a schema id or a GUID. */
+const MAGIC_ID = 0
+const MAGIC_GUID = 1
+const ID_BYTES = 5
+const GUID_BYTES = 17
+
+/** The encoder for the latest version of a subject; null if there is none. */
+export async function schemaEncoder(registry: Registry, subject: string): Promise<((value: unknown) => Buffer) | null> {
+  const path = `/subjects/${encodeURIComponent(subject)}/versions/latest`
+  const found = (await registry.getSchema(path)) as RegisteredSchema | null
+  if (found === null) return null
+  const codec = await codecOf(registry, found)
+  const prefix = Buffer.alloc(ID_BYTES)
+  prefix.writeInt32BE(found.id, 1)
+  return value => {
+    try {
+      return Buffer.concat([prefix, codec.encode(toJson(value, found.schemaType ?? 'AVRO'))])
+    } catch (error) {
+      const problem = `does not match version ${found.version} of ${subject}: ${(error as Error).message}`
+      throw new TypeError(`${problem}; a Buffer is written without a schema`)
+    }
+  }
+}
+
+/** Caches the schemas for one call. */
+export class SchemaDecoder {
+  readonly #codecs = new Map<string, RecordCodec | null>()
+
+  /** `header`: where newer serializers put the id. Undefined: no registered schema matches the bytes. */
+  async decode(registry: Registry, bytes: Buffer, header: Buffer | null): Promise<unknown> {
+    const id = schemaIdIn(header ?? bytes)
+    if (id === null) return undefined
+    if (!this.#codecs.has(id.path)) {
+      const found = (await registry.getSchema(id.path, 'subject=')) as RegisteredSchema | null
+      this.#codecs.set(id.path, found === null ? null : await codecOf(registry, found))
+    }
+    // In a header, Protobuf's message indexes follow the id.
+    const payload = header === null ? bytes.subarray(id.length) : Buffer.concat([header.subarray(id.length), bytes])
+    try {
+      const json = this.#codecs.get(id.path)?.decode(payload)
+      return json === undefined ? undefined : fromJson(json)
+    } catch {
+      return undefined
+    }
+  }
+}
+
+function schemaIdIn(bytes: Buffer): { readonly path: string; readonly length: number } | null {
+  if (bytes[0] === MAGIC_ID && bytes.length >= ID_BYTES && bytes.readInt32BE(1) > 0)
+    return { path: `/schemas/ids/${bytes.readInt32BE(1)}`, length: ID_BYTES }
+  if (bytes[0] !== MAGIC_GUID || bytes.length < GUID_BYTES) return null
+  const guid = bytes.toString('hex', 1, GUID_BYTES).replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
+  return { path: `/schemas/guids/${guid}`, length: GUID_BYTES }
+}
+
+async function codecOf(registry: Registry, found: RegisteredSchema): Promise<RecordCodec> {
+  // Loaded on demand: the codecs are large, and most tests have no schema.
+  const { recordCodec, writtenSchema } = await import('@streambus/schema-registry/codec')
+  const written = await writtenSchema(found, async path => {
+    const schema = await registry.getSchema(path, 'deleted=true')
+    if (schema === null) throw new Error(`the referenced schema ${path} does not exist`)
+    return schema as RegisteredSchema
+  })
+  return recordCodec(written, { hasBareUnions: true, hasLogicalTypes: written.schemaType === 'PROTOBUF' })
+}
+
+const { rawJSON } = JSON as unknown as { readonly rawJSON: (text: string) => unknown }
+
+/** Like `JSON.stringify`, but bigints keep their digits, and bytes and NaN take the form that the codec reads. */
+export function toJson(root: unknown, schemaType = 'JSON'): string {
+  const json = JSON.stringify(root, function (this: Record<string, unknown>, name, value: unknown) {
+    if (typeof value === 'bigint') return rawJSON(String(value))
+    if (schemaType === 'JSON') return value
+    const given = this[name]
+    if (types.isUint8Array(given)) return Buffer.from(given).toString(schemaType === 'AVRO' ? 'latin1' : 'base64')
+    return typeof value === 'number' && !Number.isFinite(value) ? String(value) : value
+  }) as string | undefined
+  if (json === undefined) throw new TypeError(`is a ${typeof root}, which has no JSON form`)
+  return json
+}
+
+/** Like `JSON.parse`, but an integer that a number cannot hold exactly is a bigint. */
+export function fromJson(json: string): unknown {
+  if (!/\d{16}/.test(json)) return JSON.parse(json)
+  return JSON.parse(json, (_name, value: unknown, { source = '' }: { readonly source?: string } = {}) => {
+    const isInexact = typeof value === 'number' && /^-?\d+$/.test(source) && !Number.isSafeInteger(value)
+    return isInexact ? BigInt(source) : value
+  })
+}
