@@ -4,6 +4,7 @@
 export const BROKER_LAYERS: readonly string[] = [
   'wiring',
   'startup',
+  'secure',
   'admin-tasks',
   'admin',
   'history',

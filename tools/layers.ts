@@ -65,7 +65,6 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   cli: [
     'apply',
     'base',
-    'base/certificates',
     'base/keystore',
     'base/node',
     'broker',
@@ -80,6 +79,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'broker/replica-plan',
     // A restore writes the metadata of a new cluster before it starts.
     'broker/restored-metadata',
+    'broker/secure',
     'client',
     'protocol',
     'protocol/consumer-protocol',
@@ -97,7 +97,9 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'base',
     'base/node',
     'broker',
+    'broker/config',
     'broker/inline-compaction',
+    'broker/secure',
     'client',
     'console/batches',
     'metrics',
@@ -166,6 +168,7 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'schema-registry/log',
     'security'
   ],
+  secure: ['base/certificates', 'config', 'wire-client'],
   history: ['console/history', 'coordinator', 'metrics', 'observability', 'protocol/records', 'scheduling', 'view'],
   startup: [
     'view',
@@ -347,6 +350,8 @@ const WORLD_ALLOWED = [
   'packages/broker/src/log-dirs/recovery/worker-',
   // The thread of the schema registry.
   'packages/broker/src/schemas/worker-',
+  // Generates files before a broker exists.
+  'packages/broker/src/secure/',
   'packages/broker/src/broker.ts',
   'packages/broker/src/main.ts',
   'packages/raft/bench/',

@@ -1,7 +1,7 @@
 export { applyPlan, planChanges } from './apply.ts'
 export { type Export, exportCluster } from './export.ts'
 export { loadSpec } from './file/load.ts'
-export { applyAtStartup, applyForTest, checkBeforeStart, localTarget } from './local.ts'
+export { applyAtStartup, applyForTest, checkBeforeStart, localTarget, startupHook } from './local.ts'
 export { changeLines, summaryOf } from './plan/format.ts'
 export type { Plan } from './plan/plan.ts'
 export { problemText, type Spec, SpecError } from './spec.ts'

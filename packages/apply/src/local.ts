@@ -1,5 +1,5 @@
 // Applies a file from inside a broker's process, for `streambus start --apply` and the testkit.
-import type { LocalAdmin } from '@streambus/broker'
+import type { Config, LocalAdmin, RunOptions } from '@streambus/broker'
 import { TOPIC_SETTINGS, validateTopicConfigs } from '@streambus/broker/config'
 import { sleep } from '@streambus/wire-client'
 import { applyPlan, planChanges } from './apply.ts'
@@ -17,6 +17,8 @@ const REMINDER_MS = 30_000
 /** Brokers that apply one file at once can invalidate each other's plans. */
 const ATTEMPTS_MAX = 5
 const RETRY_MS = 1_000
+/** The default replication factor grows with the cluster up to this. */
+const DEFAULT_REPLICAS_MAX = 3
 
 /** The checks that need no broker. `brokersMax`: the size that the cluster cannot exceed. Throws SpecError. */
 export async function checkBeforeStart(spec: Spec, brokersMax = Infinity): Promise<void> {
@@ -59,6 +61,18 @@ export async function applyForTest(spec: Spec, target: Target): Promise<void> {
   const plan = await planChanges(spec, target, { replicationFactorMax, isAuthorizerOptional: true })
   if (plan.conflicts.length > 0) throw new SpecError(plan.conflicts)
   await applyPlan(plan)
+}
+
+/** Checks the file and returns the hook that applies it. `brokers`: the cluster's size, if known. Throws SpecError. */
+export async function startupHook(
+  spec: Spec,
+  { values, sources, cluster }: Config,
+  brokers?: number
+): Promise<NonNullable<RunOptions['onStarted']>> {
+  await checkBeforeStart(spec, brokers ?? (values['cluster.listener'] === 'none' ? 1 : Infinity))
+  const seeds = Math.min(Math.max(cluster.seeds.length, 1), DEFAULT_REPLICAS_MAX)
+  const defaultReplicas = sources.has('default.replication.factor') ? values['default.replication.factor'] : seeds
+  return (admin, signal) => applyAtStartup(spec, admin, { defaultReplicas, signal })
 }
 
 export interface StartupOptions {

@@ -19,6 +19,7 @@ export {
   syncedDirectory,
   syncedFile
 } from './disk.ts'
+export { microtask } from './microtask.ts'
 export type { Prng } from './prng.ts'
 export type { ReadInto } from './read-into.ts'
 export { decodeText, type TextDecoding, TextError, textDecoding } from './user-text.ts'

@@ -4,6 +4,7 @@ import fs from 'node:fs'
 import { createRequire } from 'node:module'
 import os from 'node:os'
 import path from 'node:path'
+import type { Disk } from '@streambus/base'
 import { keepsNames, type LineOutput, lineOutput, nodeClock, nodeDisk, nodePrng, placeOf } from '@streambus/base/node'
 import { createBrokerMetrics } from '@streambus/metrics'
 import { type Addresses, Broker, type BrokerOptions } from './broker.ts'
@@ -43,9 +44,11 @@ export interface RunOptions {
   /** Settings by name; they win over environment and file. */
   readonly flags?: Readonly<Record<string, string>>
   /** Runs before the ready line. If it rejects, the broker shuts down and the start has failed. */
-  readonly onStarted?: (admin: LocalAdmin, stopRequested: AbortSignal) => Promise<void>
+  readonly onStarted?: (admin: LocalAdmin, stopRequested: AbortSignal, addresses: Addresses) => Promise<void>
   /** For the testkit, which adds its hooks. Default: `new Broker(options)`. */
   readonly createBroker?: (options: BrokerOptions) => Broker
+  /** For the testkit, whose `createBroker` may keep the data in memory. Default: the real disk. */
+  readonly disk?: Disk
 }
 
 /**
@@ -65,7 +68,7 @@ export async function runBroker(options: RunOptions): Promise<number> {
     const given = withPlaces(await startConfig({ ...options, environment: process.env, readFile }))
     const stopRequested = stopSignals(process, nodeClock, () => endProcess(ExitCode.failed))
     const config = await identified(given, {
-      disk: nodeDisk,
+      disk: options.disk ?? nodeDisk,
       clock: nodeClock,
       prng: nodePrng,
       log: () => createPinoLog({ ...logOptions(given, errors), clusterId: () => null }).log,
@@ -84,7 +87,7 @@ export async function runBroker(options: RunOptions): Promise<number> {
   }
 }
 
-interface ServeOptions extends Pick<RunOptions, 'onStarted'> {
+interface ServeOptions extends Pick<RunOptions, 'onStarted' | 'disk'> {
   readonly stopRequested: AbortSignal
   readonly output: LineOutput
   readonly errors: LineOutput
@@ -92,19 +95,19 @@ interface ServeOptions extends Pick<RunOptions, 'onStarted'> {
 
 async function serve(
   { broker, log, config, left }: Created,
-  { stopRequested, output, errors, onStarted }: ServeOptions
+  { stopRequested, output, errors, onStarted, disk }: ServeOptions
 ): Promise<number> {
   try {
     const addresses = await broker.start(stopRequested)
     if (onStarted !== undefined && !stopRequested.aborted) {
-      const hook = onStarted(localAdmin(broker, nodeClock, log), stopRequested)
+      const hook = onStarted(localAdmin(broker, nodeClock, log), stopRequested, addresses)
       await Promise.race([hook, once(stopRequested, 'abort')]).catch(async (error: unknown) => {
         await broker.stop()
         throw error
       })
     }
     output.write(`${readyLine(addresses)}\n`)
-    warnOfNames(addresses, log)
+    if (disk === undefined) warnOfNames(addresses, log)
   } catch (error) {
     return notStarted(error, config, errors)
   }

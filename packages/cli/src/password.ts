@@ -1,16 +1,8 @@
-// Reads passwords without echo, and generates new ones.
-import { randomBytes } from 'node:crypto'
+// Reads passwords without echo.
 import { createInterface } from 'node:readline/promises'
 import { Writable } from 'node:stream'
 import type { Io } from './io.ts'
 import { UsageError } from './usage-error.ts'
-
-const PASSWORD_BYTES = 24
-
-/** 32 characters that need no escaping in shells or configuration files. */
-export function newPassword(): string {
-  return randomBytes(PASSWORD_BYTES).toString('base64url')
-}
 
 /** Reads the first line of stdin; on a terminal, prompts without echo. Throws UsageError. */
 export async function readPassword({ stdin, stderr }: Io, question: string): Promise<string> {

@@ -1,9 +1,11 @@
 // Sets the password of a user, new or not: what `streambus user add` and `user set-password` have in common.
+
+import { newPassword } from '@streambus/broker/secure'
 import { withController } from './controller.ts'
 import { ExitCode } from './exit-codes.ts'
 import type { Call } from './io.ts'
 import { printJson } from './output/table.ts'
-import { newPassword, readPassword } from './password.ts'
+import { readPassword } from './password.ts'
 import { UsageError } from './usage-error.ts'
 import { describeUsers, setPassword } from './users.ts'
 

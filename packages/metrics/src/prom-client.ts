@@ -9,12 +9,14 @@ import type { Definition } from './definition.ts'
 import { SUMMARY_QUANTILES } from './exposition/labels.ts'
 
 /** One line of a scrape, as prom-client has it. */
-interface Sample {
+export interface Sample {
   /** When it differs from the name of the metric. */
   readonly metricName?: string
   readonly labels: Readonly<Record<string, string>>
   readonly value: number
 }
+
+type Collect = (name: string) => Promise<readonly Sample[]>
 
 /**
  * Registers all metrics, or those alone that are StreamBus's: `collectDefaultMetrics` of the registry's owner tells of
@@ -25,6 +27,15 @@ export function registerIn(
   metrics: BrokerMetrics,
   which: 'all' | 'own'
 ): () => void {
+  return registerSamples(registry, name => samplesOf(metrics, name), which)
+}
+
+/** As `registerIn`, for metrics that are collected elsewhere, such as in another process. */
+export function registerSamples(
+  registry: Registry<RegistryContentType>,
+  collect: Collect,
+  which: 'all' | 'own'
+): () => void {
   const registered: string[] = []
   const remove = (): void => {
     for (const name of registered.splice(0)) registry.removeSingleMetric(name)
@@ -33,7 +44,7 @@ export function registerIn(
     const { name } = definition
     if (which === 'own' && !name.startsWith('streambus_')) continue
     try {
-      registry.registerMetric(familyOf(definition, metrics))
+      registry.registerMetric(familyOf(definition, collect))
     } catch (error) {
       remove()
       throw error
@@ -43,7 +54,18 @@ export function registerIn(
   return remove
 }
 
-function familyOf({ name, help, type, labels }: Definition, metrics: BrokerMetrics): Metric {
+/** All families of a scrape call this in one event loop turn, and so share one snapshot. */
+export async function samplesOf(metrics: BrokerMetrics, name: string): Promise<Sample[]> {
+  const snapshot = (await metrics.snapshot()).find(({ definition }) => definition.name === name)
+  const values: Sample[] = []
+  for (const { labels, cell } of snapshot?.series ?? []) {
+    for (const line of linesOf(name, labels, cell))
+      values.push({ ...line, value: snapshot?.values[values.length] as number })
+  }
+  return values
+}
+
+function familyOf({ name, help, type, labels }: Definition, collect: Collect): Metric {
   const family = {
     // For OpenMetrics the registry takes the `_total` off, here, and puts it behind the samples.
     name,
@@ -51,14 +73,8 @@ function familyOf({ name, help, type, labels }: Definition, metrics: BrokerMetri
     type,
     labelNames: labels,
     aggregator: 'sum',
-    /** All families of a scrape ask in one turn, and get the numbers of one moment. */
     async get() {
-      const snapshot = (await metrics.snapshot()).find(({ definition }) => definition.name === name)
-      const values: Sample[] = []
-      for (const { labels: own, cell } of snapshot?.series ?? []) {
-        for (const line of linesOf(name, own, cell))
-          values.push({ ...line, value: snapshot?.values[values.length] as number })
-      }
+      const values = await collect(name)
       return { name: family.name, help, type, values, aggregator: 'sum' }
     },
     /** `registry.resetMetrics()` is for what its owner counts; a broker's counters go on. */

@@ -37,6 +37,10 @@ export {
 export { SeededPrng } from './seeded-prng.ts'
 /** @internal */
 export { environmentOf } from './setting-values.ts'
+export type { ClientSettings, Credentials } from './setup/client-settings.ts'
+export type { Logger } from './setup/logger.ts'
+export type { SetupOptions } from './setup/options.ts'
+export type { TestSetup } from './setup/test-setup.ts'
 /** @internal */
 export { SECTOR_BYTES } from './sim-disk/inode.ts'
 /** @internal */

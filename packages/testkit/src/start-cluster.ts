@@ -1,115 +1,114 @@
 // `startCluster(3)`: a replicated cluster for testing failover.
 import path from 'node:path'
-import { nodeClock } from '@streambus/base/node'
-import { sleep } from '@streambus/wire-client'
-import { applyToCluster, checkedSpec } from './apply-file.ts'
-import { type ClusterBroker, memoryBroker, processBroker } from './cluster-broker.ts'
-import { Controls } from './controls.ts'
-import { createTopics, type Topics } from './create-topics.ts'
+import { type ClusterBroker, clusterBroker } from './cluster-broker.ts'
 import { freePort } from './free-port.ts'
-import { refuseOldNode } from './node-version.ts'
-import { Rig } from './rig/rig.ts'
 import type { SettingValues } from './setting-values.ts'
-import type { SpawnOptions } from './spawn-broker.ts'
-import { tempDir } from './temp-dir.ts'
+import type { BrokerNode } from './setup/broker-node.ts'
+import { LocalNode } from './setup/local-node.ts'
+import { checkSetupOptions, type SetupOptions } from './setup/options.ts'
+import { ProcessNode } from './setup/process-node.ts'
+import type { ProcessOptions } from './setup/process-options.ts'
+import { type NodePlan, Setup, until } from './setup/setup.ts'
+import { TestSetup } from './setup/test-setup.ts'
 
-export interface ClusterOptions {
-  /** Topics to create, with a replication factor of 3, or of the broker count if that is lower. */
-  readonly topics?: Topics
-  /** A resource file, as for `streambus apply -f`. Its replication factors are capped at the broker count. */
-  readonly apply?: string
-  /** Settings of all brokers by their Kafka names, as for `startBroker`. */
-  readonly config?: SettingValues
+export interface ClusterOptions extends SetupOptions {
   /**
    * Runs all brokers in this process with their data in memory, which starts faster. They can be killed, but not
    * paused. Default: one process per broker, with data on disk.
    */
   readonly memory?: boolean
-  /** Contains one directory per broker, kept on `stop`. Default: a temporary directory, removed on `stop`. */
-  readonly dataDir?: string
   /**
    * What one of the processes has for itself, such as an address or a disk.
    * @internal
    */
-  readonly own?: (nodeId: number) => SpawnOptions
+  readonly own?: (nodeId: number) => ProcessOptions & Pick<SetupOptions, 'config' | 'dataDir'>
 }
 
-export interface TestCluster extends Controls {
-  /** For clients: the addresses of all brokers. */
-  readonly bootstrap: string
-  readonly brokers: readonly ClusterBroker[]
-  /** The partition's current leader; waits for an election if there is none. */
-  leaderOf(topic: string, partition?: number): Promise<ClusterBroker>
-  /** Stops all brokers, and removes their data unless `dataDir` was given. */
-  stop(): Promise<void>
-}
-
-const READY_MS_MAX = 120_000
-const LOOK_MS = 20
 const BROKERS_MAX = 9
 const VOTERS_MAX = 5
+const ASSIGNED_SETTINGS = ['node.id', 'broker.id', 'cluster.listener', 'cluster.join']
+const UNSHARED_SETTINGS = ['listeners', 'admin.listener', 'schema.registry.listener']
+
+export class TestCluster extends TestSetup {
+  readonly brokers: readonly ClusterBroker[]
+  readonly stop: () => Promise<void>
+  readonly kill: () => Promise<void>
+  /** Restarts or resumes every broker that is not running. */
+  readonly start: () => Promise<void>
+  /** The partition's current leader; waits for an election if there is none. */
+  readonly leaderOf: (topic: string, partition?: number) => Promise<ClusterBroker>
+
+  /** @internal */
+  constructor(setup: Setup) {
+    super(setup)
+    const brokers = setup.nodes.map((node, index) => clusterBroker(index + 1, node, setup))
+    this.brokers = brokers
+    this.stop = () => setup.stop()
+    this.kill = () => setup.kill()
+    this.start = async () => {
+      await Promise.all(brokers.filter(({ isRunning }) => !isRunning).map(broker => broker.start()))
+      await allJoined(setup.nodes)
+    }
+    this.leaderOf = (topic, partition = 0) => leaderOf(brokers, topic, partition)
+  }
+}
 
 /**
  * Resolves when all brokers have joined and the metadata quorum is complete, so that the cluster tolerates one broker
  * failure (two with five brokers). On failure, throws and leaves nothing running.
  */
 export async function startCluster(count = 3, options: ClusterOptions = {}): Promise<TestCluster> {
-  refuseOldNode()
+  const starter = 'startCluster'
   if (!Number.isInteger(count) || count < 1 || count > BROKERS_MAX) {
-    throw new RangeError(`a test cluster has 1 to ${BROKERS_MAX} brokers, not ${count}`)
+    const given = typeof count === 'object' ? 'an object: pass the count first, startCluster(3, options)' : count
+    throw new RangeError(`a test cluster has 1 to ${BROKERS_MAX} brokers, not ${given}`)
   }
-  const { memory = false, dataDir } = options
-  const own = (nodeId: number): SpawnOptions => options.own?.(nodeId) ?? {}
-  if (memory && dataDir !== undefined) throw new TypeError('memory and dataDir are mutually exclusive')
-  const spec = options.apply === undefined ? null : await checkedSpec(options.apply)
-  const temporary = memory || dataDir !== undefined ? null : tempDir('cluster')
-  const directory = dataDir ?? temporary?.path ?? ''
-  const hosts = Array.from({ length: count }, (_, index) => own(index + 1).host ?? '127.0.0.1')
-  const listeners = await Promise.all(hosts.map(async host => `${host}:${await freePort()}`))
-  const brokers: ClusterBroker[] = []
-  const rig = new Rig()
-  const stop = async (): Promise<void> => {
-    // Shut down gracefully only if the data is kept, and one at a time so that leadership can move.
-    if (dataDir === undefined) await Promise.all(brokers.map(broker => broker.kill()))
-    else for (const broker of brokers.toReversed()) await broker.stop()
-    temporary?.remove()
-  }
-  try {
-    const open = memory ? memoryBroker : processBroker
-    const begin = async (listener: string, index: number): Promise<ClusterBroker> => {
-      const join = index === 0 ? {} : { 'cluster.join': listeners[0] as string }
-      const special = own(index + 1)
-      const ids = { 'node.id': index + 1, 'cluster.listener': listener, ...join }
-      const config = { ...options.config, ...special.config, ...ids }
-      return open(index + 1, { dataDir: path.join(directory, String(index + 1)), ...special, config, rig })
-    }
-    const began = await Promise.allSettled(listeners.map(begin))
-    brokers.push(...began.flatMap(each => (each.status === 'fulfilled' ? [each.value] : [])))
-    rig.nodes.push(...brokers)
-    const failed = began.find(each => each.status === 'rejected')
-    if (failed !== undefined) throw failed.reason
-    await allIn(brokers)
-    if (spec !== null) await applyToCluster(spec, brokers[0] as ClusterBroker, options.config)
-    await createTopics(brokers[0]?.bootstrap ?? '', options.topics ?? [])
-  } catch (error) {
-    await stop()
-    throw error
-  }
-  return {
-    ...new Controls(rig),
-    bootstrap: brokers.map(({ bootstrap }) => bootstrap).join(','),
-    brokers,
-    leaderOf: (topic, partition = 0) => leaderOf(brokers, topic, partition),
-    stop
+  checkSetupOptions(starter, options, { own: 'function' })
+  checkSharedSettings(count, options)
+  const nodes = await planNodes(count, options)
+  return new TestCluster(await Setup.start(options, { starter, nodes, isCluster: true, onStarted: allJoined }))
+}
+
+function checkSharedSettings(count: number, { config = {}, memory }: ClusterOptions): void {
+  const assigned = ASSIGNED_SETTINGS.find(name => name in config)
+  if (assigned !== undefined) throw new TypeError(`startCluster sets ${assigned} for each broker: remove the setting`)
+  if (count === 1) return
+  const fixed = UNSHARED_SETTINGS.find(name => /:[1-9]\d*\s*(,|$)/.test(String(config[name])))
+  if (fixed !== undefined) throw new TypeError(`the brokers of a cluster cannot share the port in ${fixed}: use port 0`)
+  if ('log.dirs' in config && memory !== true) {
+    throw new TypeError('the brokers of a cluster cannot share log.dirs: use dataDir')
   }
 }
 
+async function planNodes(count: number, options: ClusterOptions): Promise<NodePlan<BrokerNode>[]> {
+  const owns = Array.from({ length: count }, (_, index) => options.own?.(index + 1) ?? {})
+  const listeners = await Promise.all(owns.map(async ({ host = '127.0.0.1' }) => `${host}:${await freePort()}`))
+  return owns.map((own, index) => ({
+    host: own.host,
+    config: {
+      ...auditLogOf(index + 1, options.config),
+      ...(own.dataDir !== undefined && { 'log.dirs': own.dataDir }),
+      ...own.config,
+      'node.id': index + 1,
+      'cluster.listener': listeners[index] as string,
+      ...(index > 0 && { 'cluster.join': listeners[0] as string })
+    },
+    create: shared => (options.memory === true ? new LocalNode(shared) : new ProcessNode({ ...own, ...shared }))
+  }))
+}
+
+/** One file per broker, named as by `streambus start --brokers`: audit-1.log. */
+function auditLogOf(nodeId: number, config: SettingValues = {}): SettingValues {
+  const { dir, name, ext } = path.parse(String(config['audit.log.path'] ?? ''))
+  return name === '' ? {} : { 'audit.log.path': path.join(dir, `${name}-${nodeId}${ext}`) }
+}
+
 /** Until the quorum is complete, one broker's failure may stop the cluster. */
-async function allIn(brokers: readonly ClusterBroker[]): Promise<void> {
-  const voters = Math.min(brokers.length % 2 === 0 ? brokers.length - 1 : brokers.length, VOTERS_MAX)
-  await until(`the ${brokers.length} brokers did not form a cluster`, async () => {
-    const states = await Promise.all(brokers.map(async ({ agent }) => agent?.membership().catch(() => null)))
-    return states.every(state => state?.liveBrokers === brokers.length && state.voters >= voters) ? true : null
+async function allJoined(nodes: readonly BrokerNode[]): Promise<void> {
+  const voters = Math.min(nodes.length % 2 === 0 ? nodes.length - 1 : nodes.length, VOTERS_MAX)
+  await until(`the ${nodes.length} brokers did not form a cluster`, async () => {
+    const states = await Promise.all(nodes.map(async ({ agent }) => agent?.membership().catch(() => null)))
+    return states.every(state => state?.liveBrokers === nodes.length && state.voters >= voters) ? true : null
   })
 }
 
@@ -122,14 +121,4 @@ function leaderOf(brokers: readonly ClusterBroker[], topic: string, partition: n
     }
     return null
   })
-}
-
-async function until<T>(problem: string, look: () => Promise<T | null>): Promise<T> {
-  const untilMs = nodeClock.monotonicMs() + READY_MS_MAX
-  for (;;) {
-    const found = await look()
-    if (found !== null) return found
-    if (nodeClock.monotonicMs() > untilMs) throw new Error(`${problem} within ${READY_MS_MAX / 1000} s`)
-    await sleep(nodeClock, LOOK_MS)
-  }
 }

@@ -1,7 +1,7 @@
 // Copies the files of `start --secure`, without which clients would not trust a restored broker.
 import fs from 'node:fs'
 import path from 'node:path'
-import { SECURE_DIRECTORY } from '../secure/directory.ts'
+import { SECURE_DIRECTORY } from '@streambus/broker/secure'
 import { copyWhole, makeDirectory, PRIVATE, syncPath } from './files.ts'
 
 /** With the same modes, from the first of `places` that has it. Returns the bytes; 0 where there is none. */

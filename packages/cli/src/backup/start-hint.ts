@@ -1,8 +1,8 @@
 // The command that starts a broker on restored log directories.
 import fs from 'node:fs'
 import path from 'node:path'
+import { SECURE_DIRECTORY } from '@streambus/broker/secure'
 import { shellWord } from '../output/shell.ts'
-import { SECURE_DIRECTORY } from '../secure/directory.ts'
 
 /** Without --secure the data of a secured broker would be served without TLS and authentication. */
 export function startHint(directories: readonly string[]): string {

@@ -1,11 +1,17 @@
 // `streambus secure init`: creates certificates and an administrator, and prints how to use them.
+
+import {
+  certificateHosts,
+  filesIn,
+  hostsOf,
+  hostsWithoutCertificate,
+  makeFiles,
+  settingsFor
+} from '@streambus/broker/secure'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { printJson } from '../output/table.ts'
-import { certificateHosts, hostsWithoutCertificate } from '../secure/certificate-hosts.ts'
 import { clientHints } from '../secure/client-hints.ts'
-import { filesIn, makeFiles } from '../secure/make-files.ts'
-import { hostsOf, settingsFor } from '../secure/secure-settings.ts'
 
 export interface SecureInitOptions {
   readonly dir: string

@@ -1,5 +1,5 @@
 // Connection examples for a secured broker. They reference secret files instead of printing secrets.
-import { ADMIN, type SecureFiles } from './make-files.ts'
+import { ADMIN, type SecureFiles } from '@streambus/broker/secure'
 
 /** Where clients reach the broker. */
 export interface Reachable {

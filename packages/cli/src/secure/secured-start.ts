@@ -3,20 +3,23 @@ import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import type { RunOptions } from '@streambus/broker'
 import { type Config, NO_DYNAMIC_SETTINGS, resolveListener, startConfig } from '@streambus/broker/config'
-import type { Io } from '../io.ts'
-import { beforeSecure } from './before-secure.ts'
-import { hostsWithoutCertificate } from './certificate-hosts.ts'
-import { clientHints } from './client-hints.ts'
-import { SECURE_DIRECTORY } from './directory.ts'
-import { ADMIN, filesIn, makeFiles, type SecureFiles } from './make-files.ts'
 import {
+  ADMIN,
+  filesIn,
   hostsOf,
+  hostsWithoutCertificate,
   lackingSuperUsers,
+  makeFiles,
   openListeners,
   passwordLogin,
+  SECURE_DIRECTORY,
+  type SecureFiles,
   secureSettings,
   toldHosts
-} from './secure-settings.ts'
+} from '@streambus/broker/secure'
+import type { Io } from '../io.ts'
+import { beforeSecure } from './before-secure.ts'
+import { clientHints } from './client-hints.ts'
 
 /**
  * The generated files are in the first log directory, so they persist with the data. Rejects with ConfigErrors and

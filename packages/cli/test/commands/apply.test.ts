@@ -277,10 +277,11 @@ test('the testkit caps the replication factor at its broker count', async () => 
 
 test('brokers that all start with the file wait for each other', async () => {
   const apply = fileWith(REPLICATED)
-  const cluster = await startCluster(3, { own: () => ({ apply }) })
+  const environment = { STREAMBUS_APPLY: apply }
+  const cluster = await startCluster(3, { own: () => ({ environment }) })
   onTestFinished(() => cluster.stop())
   const { exported, cli } = cliFor({ ...cluster, adminUrl: cluster.brokers[0]?.adminUrl ?? '' })
   await expect.poll(exported, { timeout: 30_000 }).toMatch(/replicationFactor: 3.*id: 7/s)
   expect((await cli(['topic', 'describe', '_schemas', '--json'])).stdout).toMatch(/"replicas": ?\[(\s*\d,?){3}\s*\]/)
-  await expect(SpawnedBroker.start({ apply })).rejects.toThrow(/topic a needs 3 brokers, but there will be 1/)
+  await expect(SpawnedBroker.start({ environment })).rejects.toThrow(/topic a needs 3 brokers, but there will be 1/)
 }, 120_000)

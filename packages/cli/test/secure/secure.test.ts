@@ -1,12 +1,17 @@
 import { X509Certificate } from 'node:crypto'
 import { mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { loadConfig } from '@streambus/broker/config'
+import {
+  filesIn,
+  makeFiles,
+  openListeners,
+  SECURE_DIRECTORY,
+  type SecureFiles,
+  secureSettings
+} from '@streambus/broker/secure'
 import { startBroker, tempDir } from '@streambus/testkit'
 import { afterAll, expect, test } from 'vitest'
 import { copySecure } from '../../src/backup/copy-secure.ts'
-import { SECURE_DIRECTORY } from '../../src/secure/directory.ts'
-import { filesIn, makeFiles, type SecureFiles } from '../../src/secure/make-files.ts'
-import { openListeners, secureSettings } from '../../src/secure/secure-settings.ts'
 import { run } from '../fake-io.ts'
 
 const directory = tempDir('secure')

@@ -4,9 +4,10 @@ import { type ClusterCommands, clusterCommands } from './cluster-commands.ts'
 import type { AgentContext, AgentHost, AgentState } from './context.ts'
 import { type GroupCommands, groupCommands } from './group-commands.ts'
 import { type RecordCommands, recordCommands } from './record-commands.ts'
+import { type SetupCommands, setupCommands } from './setup-commands.ts'
 
 /** Arguments and results are structured-cloneable, because the broker may be another process. */
-export interface AgentCommands extends ClusterCommands, GroupCommands, RecordCommands {}
+export interface AgentCommands extends ClusterCommands, SetupCommands, GroupCommands, RecordCommands {}
 
 export interface Agent {
   readonly broker: Broker
@@ -27,5 +28,13 @@ export function createAgent(options: BrokerOptions, host: AgentHost, _state: Age
     parts,
     admin: () => parts() && localAdmin(broker, options.clock, options.log)
   }
-  return { broker, commands: { ...clusterCommands(context), ...groupCommands(context), ...recordCommands(context) } }
+  return {
+    broker,
+    commands: {
+      ...clusterCommands(context),
+      ...setupCommands(context, broker.metrics),
+      ...groupCommands(context),
+      ...recordCommands(context)
+    }
+  }
 }

@@ -4,4 +4,4 @@ import module from 'node:module'
 process.env['UV_THREADPOOL_SIZE'] ??= '16'
 module.enableCompileCache?.()
 const { runChild } = await import('./child.ts')
-process.exit(await runChild(process.argv[2]))
+process.exit(await runChild(process.argv.includes('--memory')))

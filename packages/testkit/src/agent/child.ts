@@ -1,25 +1,64 @@
 // Runs a spawned test broker: the process of `streambus start`, with an agent that the test process calls over IPC.
-import { type LocalAdmin, runBroker } from '@streambus/broker'
+import { readFileSync } from 'node:fs'
+import { type Addresses, ConfigErrors, ExitCode, type RunOptions, runBroker } from '@streambus/broker'
+import { type Config, startConfig } from '@streambus/broker/config'
 import { openChannel } from '../rig/channel.ts'
-import { createAgent } from './agent.ts'
+import { type AgentCommands, createAgent } from './agent.ts'
 import type { AgentHost } from './context.ts'
+import { memoryStorage, onDisk } from './memory-storage.ts'
 
-/** Resolves with the exit code. `applyFile`: a resource file. */
-export async function runChild(applyFile: string | undefined): Promise<number> {
-  const commands = {}
-  const host = openChannel<AgentHost>(process, commands)
+/** The test process, as a spawned broker sees it. */
+export interface ChildHost extends AgentHost {
+  started(addresses: Addresses): Promise<void>
+}
+
+export interface ChildCommands extends AgentCommands {
+  /** Begins a graceful shutdown. Windows has no signal for that. */
+  shutDown(): Promise<void>
+}
+
+/** Resolves with the exit code. */
+export async function runChild(isMemory: boolean): Promise<number> {
+  // The test process is gone. A graceful shutdown would wait for peers that are exiting, too.
+  const exit = (): void => void process.kill(process.pid, 'SIGKILL')
+  if (!process.connected) exit()
+  process.once('disconnect', exit)
+  const commands = { shutDown: async () => void process.emit('SIGTERM', 'SIGTERM') }
+  const host = openChannel<ChildHost>(process, commands)
   const state = await host.state()
-  const onStarted = async (admin: LocalAdmin): Promise<void> => {
-    if (applyFile === undefined) return
-    const { applyToBroker, checkedSpec } = await import('../apply-file.ts')
-    await applyToBroker(await checkedSpec(applyFile), admin)
+  let prepared: Prepared
+  try {
+    prepared = await prepare(isMemory)
+  } catch (error) {
+    if (!(error instanceof ConfigErrors) && (error as Error).name !== 'SpecError') throw error
+    process.stderr.write(`${(error as Error).message}\n`)
+    return ExitCode.config
   }
+  const { disk, onStarted } = prepared
   return runBroker({
-    onStarted,
-    createBroker(options) {
+    ...prepared,
+    async onStarted(admin, stopRequested, addresses) {
+      await onStarted?.(admin, stopRequested, addresses)
+      await host.started(addresses)
+    },
+    createBroker(given) {
+      const { logChecker: _, ...withoutThreads } = given
+      const options = disk === undefined ? given : { ...withoutThreads, ...onDisk(disk, given.clock) }
       const agent = createAgent(options, host, state)
       Object.assign(commands, agent.commands)
       return agent.broker
     }
   })
+}
+
+type Prepared = Pick<RunOptions, 'disk' | 'onStarted'>
+
+/** STREAMBUS_APPLY works as it does for `streambus start`. */
+async function prepare(isMemory: boolean): Promise<Prepared> {
+  const file = process.env['STREAMBUS_APPLY']?.trim() ?? ''
+  const config = (): Promise<Config> => startConfig({ environment: process.env, readFile: file => readFileSync(file) })
+  const storage = isMemory ? { disk: memoryStorage((await config()).values['log.dirs']) } : {}
+  if (file === '') return storage
+  const { loadSpec, startupHook } = await import('@streambus/apply')
+  return { ...storage, onStarted: await startupHook(loadSpec(file, process.env), await config()) }
 }

@@ -1,11 +1,11 @@
 // `streambus backup --cluster`: copies all partitions and the metadata of a running cluster, over the network.
 import { nodeDisk } from '@streambus/base/node'
+import { SECURE_DIRECTORY } from '@streambus/broker/secure'
 import { describeLogDirsApi } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
 import { sayTryingAgain, withCluster } from '../../cluster.ts'
 import { DamagedError } from '../../damaged-error.ts'
 import type { Call } from '../../io.ts'
-import { SECURE_DIRECTORY } from '../../secure/directory.ts'
 import { copySecure } from '../copy-secure.ts'
 import { restrictTree } from '../files.ts'
 import { clusterOf } from '../log-directories.ts'

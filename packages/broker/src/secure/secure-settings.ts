@@ -1,7 +1,7 @@
 // The settings that make a broker require TLS and authentication.
 import fs from 'node:fs'
 import os from 'node:os'
-import { type Config, NO_DYNAMIC_SETTINGS, resolveListener, superUsersOf } from '@streambus/broker/config'
+import { type Config, NO_DYNAMIC_SETTINGS, resolveListener, superUsersOf } from '../config/index.ts'
 import { ADMIN, PASSWORD_MECHANISMS, type SecureFiles } from './make-files.ts'
 
 const REGISTRY = 'schema.registry.listener'

@@ -4,7 +4,6 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { type KeyAndCertificate, makeCertificate } from '@streambus/base/certificates'
 import { saltedPassword } from '@streambus/wire-client'
-import { newPassword } from '../password.ts'
 import { certificateHosts } from './certificate-hosts.ts'
 
 export const ADMIN = 'admin'
@@ -13,6 +12,7 @@ const SCRAM_MECHANISMS = ['SCRAM-SHA-512', 'SCRAM-SHA-256'] as const
 export const PASSWORD_MECHANISMS = [...SCRAM_MECHANISMS, 'PLAIN'] as const
 const ITERATIONS = 4_096
 const SALT_BYTES = 18
+const PASSWORD_BYTES = 24
 const AUTHORITY_DAYS = 3_650
 const SERVER_DAYS = 825
 const ONLY_ME = 0o600
@@ -31,6 +31,11 @@ export interface SecureFiles {
   readonly token: string
   /** Exists in setups that get the strict defaults. Earlier ones keep the behaviour that they were created with. */
   readonly strict: string
+}
+
+/** 32 characters that need no escaping in shells or configuration files. */
+export function newPassword(): string {
+  return randomBytes(PASSWORD_BYTES).toString('base64url')
 }
 
 export function filesIn(directory: string): SecureFiles {

@@ -1,0 +1,156 @@
+// A test broker that runs in this process.
+import type { Clock, Disk, DiskError, Prng } from '@streambus/base'
+import { nodeClock, nodeDisk, nodePrng } from '@streambus/base/node'
+import {
+  type Addresses,
+  type Broker,
+  type BrokerOptions,
+  type Config,
+  createPinoLog,
+  identified,
+  isLogLevel,
+  type Log,
+  type LogControl,
+  loadConfig,
+  SILENT_LOG
+} from '@streambus/broker'
+import { type Agent, type AgentCommands, createAgent } from '../agent/agent.ts'
+import { memoryStorage, onDisk } from '../agent/memory-storage.ts'
+import type { BrokerNode, NodeOptions } from './broker-node.ts'
+import { forwardLine } from './logger.ts'
+import { type Settings, withBoundPorts } from './settings.ts'
+
+export interface LocalOptions extends NodeOptions {
+  readonly disk?: Disk | undefined
+  readonly clock?: Clock | undefined
+  readonly prng?: Prng | undefined
+  readonly log?: Log | undefined
+  /** Temporary data needs no stored console history. */
+  readonly isTemporary?: boolean
+}
+
+const VERSION = '0.0.0-test'
+
+const FIXED_LOG_CONTROL: LogControl = {
+  rootLevel: 'fatal',
+  loggerLevels: new Map(),
+  loggerNames: new Set(),
+  setLevel() {},
+  setLoggerLevel: () => true
+}
+
+export class LocalNode implements BrokerNode {
+  addresses: Addresses | null = null
+  fatal: DiskError | null = null
+  readonly #options: LocalOptions
+  #settings: Settings
+  /** Undefined: the real disk. */
+  #disk: Disk | undefined
+  #lastRun: Agent | null = null
+  #isRunning = false
+  #starting: Promise<void> | null = null
+  #ended: Promise<void> | null = null
+
+  constructor(options: LocalOptions) {
+    this.#options = options
+    this.#settings = options.settings
+    this.#disk = options.disk
+  }
+
+  get isRunning(): boolean {
+    return this.#isRunning
+  }
+
+  get agent(): AgentCommands | null {
+    return this.#isRunning ? (this.#lastRun?.commands ?? null) : null
+  }
+
+  /** Of the current run, or of the last one. */
+  get broker(): Broker {
+    if (this.#lastRun === null) throw new Error('the broker has not started')
+    return this.#lastRun.broker
+  }
+
+  async start(): Promise<void> {
+    if (this.#isRunning || this.#starting !== null) throw new Error('the broker is already running')
+    this.#starting = this.#start()
+    await this.#starting.finally(() => {
+      this.#starting = null
+    })
+  }
+
+  stop(): Promise<void> {
+    return this.#end(true)
+  }
+
+  kill(): Promise<void> {
+    return this.#end(false)
+  }
+
+  async #start(): Promise<void> {
+    // The caller of `stop` or `kill` has received this error.
+    await this.#ended?.catch(() => {})
+    const { rig } = this.#options
+    const run = createAgent(await this.#brokerOptions(), rig.host, rig.state)
+    this.#lastRun = run
+    this.fatal = null
+    this.addresses = await run.broker.start()
+    this.#settings = withBoundPorts(this.#settings, this.addresses)
+    this.#ended = null
+    this.#isRunning = true
+  }
+
+  async #end(isClean: boolean): Promise<void> {
+    if (this.#starting !== null) await this.#starting.catch(() => {})
+    if (this.#isRunning) {
+      this.#isRunning = false
+      this.#ended = this.broker.stop({ isClean })
+    }
+    await this.#ended
+  }
+
+  async #brokerOptions(): Promise<BrokerOptions> {
+    const { starter, memory, isTemporary, prng = nodePrng, clock = nodeClock } = this.#options
+    const given = await loadConfig({ flags: this.#settings, flagsFrom: starter })
+    if (memory) this.#disk ??= memoryStorage(given.values['log.dirs'])
+    const storage = this.#disk === undefined ? { disk: nodeDisk } : onDisk(this.#disk, clock)
+    const { log, control } = this.#createLog(given, clock)
+    return {
+      ...storage,
+      config: await identified(given, { disk: storage.disk, clock, prng, log: () => log }),
+      clock,
+      ...(isTemporary === true && { historyBackend: null }),
+      prng,
+      log,
+      logControl: control,
+      version: VERSION,
+      onFatal: error => this.#fail(error, log)
+    }
+  }
+
+  /** Silent unless the caller has passed a logger or set `log.level`. */
+  #createLog({ values, sources }: Config, clock: Clock): { readonly log: Log; readonly control: LogControl } {
+    const { log, logger } = this.#options
+    if (log !== undefined || !sources.has('log.level')) return { log: log ?? SILENT_LOG, control: FIXED_LOG_CONTROL }
+    const level = values['log.level']
+    return createPinoLog({
+      level: isLogLevel(level) ? level : 'info',
+      destination: { write: line => (logger === undefined ? process.stderr.write(line) : forwardLine(logger, line)) },
+      format: values['log.format'] === 'text' ? 'text' : 'json',
+      clock,
+      version: VERSION,
+      environment: values['environment'],
+      brokerId: values['node.id'],
+      clusterId: () => this.#lastRun?.broker.clusterId ?? null
+    })
+  }
+
+  #fail(error: DiskError, log: Log): void {
+    if (this.fatal !== null) return
+    this.fatal = error
+    log.fatal('the broker is stopping because of a fatal error', { event: 'fatal', err: error })
+    // The caller of `stop` or `kill` receives this error.
+    this.kill().catch(() => {})
+    this.#options.onFatal(error)
+  }
+}

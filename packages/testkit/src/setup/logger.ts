@@ -1,0 +1,55 @@
+// Forwards the broker's JSON log lines to the caller's logger.
+type Level = 'debug' | 'info' | 'warn' | 'error' | 'fatal'
+
+/** The part of a pino logger that the testkit uses. Its `level` is the default of `log.level`. */
+export type Logger = Readonly<Record<Level, (fields: object, message: string) => void>> & { readonly level?: unknown }
+
+const LEVELS: readonly Level[] = ['debug', 'info', 'warn', 'error', 'fatal']
+
+/** @internal */
+export function checkLogger(logger: Logger): void {
+  const missing = LEVELS.filter(level => typeof logger[level] !== 'function')
+  if (missing.length > 0) throw new TypeError(`logger must be a pino logger: it has no method ${missing.join(', ')}`)
+}
+
+/** @internal */
+export function levelOf({ level }: Logger): Level {
+  if (level === 'trace') return 'debug'
+  if (level === 'silent') return 'fatal'
+  return LEVELS.find(each => each === level) ?? 'info'
+}
+
+/** @internal A line that is not the broker's JSON, such as a warning of Node, is logged as a warning. */
+export function forwardLine(logger: Logger, line: string): void {
+  // The logger adds its own time, and `service` would overwrite the name of the service that embeds the broker.
+  const { level, message, timestamp: _, service: __, err, ...fields } = parse(line)
+  const error = err === undefined ? {} : { err: errorOf(err) }
+  try {
+    logger[level]({ ...fields, ...error }, message)
+  } catch {
+    // A closed log stream must not fail the broker operation that logged.
+  }
+}
+
+interface Line {
+  readonly level: Level
+  readonly message: string
+  readonly err?: object
+  readonly [field: string]: unknown
+}
+
+function parse(text: string): Line {
+  try {
+    const line = JSON.parse(text) as Line
+    if (LEVELS.includes(line.level)) return line
+  } catch {
+    // Not JSON.
+  }
+  return { level: 'warn', message: text.trimEnd() }
+}
+
+function errorOf(serialized: object): unknown {
+  if (typeof serialized !== 'object') return serialized
+  const { type, ...rest } = serialized as { readonly type?: string }
+  return Object.assign(new Error(), { name: type ?? 'Error' }, rest)
+}

@@ -1,0 +1,56 @@
+// The options that `startBroker`, `SpawnedBroker.start` and `startCluster` share, and their validation.
+import type { Registry, RegistryContentType } from 'prom-client'
+import { checkOptions, type OptionKind } from '../check-options.ts'
+import { type Topics, topicEntries } from '../create-topics.ts'
+import type { SettingValues } from '../setting-values.ts'
+import { checkLogger, type Logger } from './logger.ts'
+
+export interface SetupOptions {
+  /** Topics to create: `['orders']`, or `{ orders: { partitions: 3 } }`. */
+  readonly topics?: Topics
+  /** Settings by their Kafka names. Test defaults: free loopback ports, and `group.initial.rebalance.delay.ms` 0. */
+  readonly config?: SettingValues
+  /** A resource file, as for `streambus apply -f`. Its replication factors are capped at the number of brokers. */
+  readonly apply?: string
+  /** Keeps all data in memory. */
+  readonly memory?: boolean
+  /** Kept on `stop`. Default: a temporary directory, removed on `stop` or when this process exits. */
+  readonly dataDir?: string
+  /**
+   * Your service's prom-client registry, which receives the `streambus_*` metrics until `stop`. Process metrics remain
+   * the service's own (`collectDefaultMetrics`).
+   */
+  readonly registry?: Registry<RegistryContentType>
+  /** Requires TLS and SASL, as `streambus start --secure` does. Connect with the settings in `clients`. */
+  readonly secure?: boolean
+  /** A pino logger, which receives the broker's log. */
+  readonly logger?: Logger
+  /** Called when a broker stops because of a fatal error, such as a failed fsync. Without it, `stop` rejects. */
+  readonly onFatal?: (error: Error) => void
+}
+
+const KINDS: Readonly<Record<keyof SetupOptions, OptionKind>> = {
+  topics: 'any',
+  config: 'object',
+  apply: 'string',
+  memory: 'boolean',
+  dataDir: 'string',
+  registry: 'object',
+  secure: 'boolean',
+  logger: 'object',
+  onFatal: 'function'
+}
+
+/** @internal `own`: the options that only this starter has. */
+export function checkSetupOptions(starter: string, options: SetupOptions, own: Record<string, OptionKind>): void {
+  checkOptions(starter, options, { ...KINDS, ...own })
+  const { topics = [], config = {}, memory, dataDir, logger } = options
+  topicEntries(topics)
+  if (logger !== undefined) checkLogger(logger)
+  if (dataDir === undefined) return
+  if (dataDir === '') throw new TypeError('dataDir is empty: pass a path, or omit it for a temporary directory')
+  if (memory === true) throw new TypeError('memory and dataDir are mutually exclusive: data in memory cannot be kept')
+  if ((config['log.dirs'] ?? dataDir) !== dataDir) {
+    throw new TypeError('dataDir and the setting log.dirs are mutually exclusive: both set the log directory')
+  }
+}

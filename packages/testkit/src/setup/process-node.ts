@@ -1,0 +1,202 @@
+// A test broker that runs in a child process.
+import { type ChildProcess, spawn } from 'node:child_process'
+import { createInterface } from 'node:readline'
+import type { Readable } from 'node:stream'
+import { fileURLToPath } from 'node:url'
+import { nodeClock } from '@streambus/base/node'
+import type { Addresses } from '@streambus/broker'
+import type { AgentCommands } from '../agent/agent.ts'
+import type { ChildCommands, ChildHost } from '../agent/child.ts'
+import { openChannel } from '../rig/channel.ts'
+import { environmentOf } from '../setting-values.ts'
+import type { BrokerNode, NodeOptions } from './broker-node.ts'
+import { forwardLine } from './logger.ts'
+import type { ProcessOptions } from './process-options.ts'
+import { reapOnExit } from './reaper.ts'
+import { type Settings, withBoundPorts } from './settings.ts'
+
+const MAIN = fileURLToPath(new URL('../agent/child-main.ts', import.meta.url))
+const READY_MS_MAX = 120_000
+const STOP_MS_MAX = 20_000
+/** A process that the launcher has started may keep the output pipes open. */
+const OUTPUT_MS_MAX = 1_000
+const OUTPUT_CHARACTERS_MAX = 64 * 1024
+const READY_LINE = 'streambus ready'
+
+interface Run {
+  readonly child: ChildProcess
+  readonly commands: ChildCommands
+  /** Resolves with the exit code, once the output is read. Null: a signal ended the process. */
+  readonly exited: Promise<number | null>
+  state: 'starting' | 'ready' | 'stopping'
+  isPaused: boolean
+}
+
+export class ProcessNode implements BrokerNode {
+  addresses: Addresses | null = null
+  fatal: Error | null = null
+  /** The tail of stdout and stderr. */
+  output = ''
+  readonly #options: NodeOptions & ProcessOptions
+  #settings: Settings
+  #run: Run | null = null
+
+  constructor(options: NodeOptions & ProcessOptions) {
+    this.#options = options
+    this.#settings = options.settings
+  }
+
+  get isRunning(): boolean {
+    const child = this.#run?.child
+    return child?.pid !== undefined && child.exitCode === null && child.signalCode === null
+  }
+
+  get isPaused(): boolean {
+    return this.isRunning && this.#current.isPaused
+  }
+
+  get agent(): AgentCommands | null {
+    return this.isRunning && !this.isPaused && this.#current.state === 'ready' ? this.#current.commands : null
+  }
+
+  get pid(): number {
+    return this.#current.child.pid as number
+  }
+
+  get #current(): Run {
+    if (this.#run === null || !this.isRunning) throw new Error('the broker is not running')
+    return this.#run
+  }
+
+  async start(): Promise<void> {
+    if (this.isRunning) throw new Error('the broker is already running')
+    if (this.#options.memory && this.addresses !== null) {
+      throw new Error('the data was in the memory of the process that exited: start the broker without `memory`')
+    }
+    const child = this.#spawn()
+    const started = async (addresses: Addresses): Promise<void> => {
+      this.addresses = addresses
+      this.#settings = withBoundPorts(this.#settings, addresses)
+    }
+    const host: ChildHost = Object.assign(Object.create(this.#options.rig.host) as ChildHost, { started })
+    const run: Run = {
+      child,
+      commands: openChannel(child, host),
+      exited: exitOf(child),
+      state: 'starting',
+      isPaused: false
+    }
+    this.#run = run
+    this.fatal = null
+    const problem = await startProblem(run)
+    if (problem !== null) {
+      await this.kill()
+      throw new Error(`the broker ${problem}; its output:\n${this.output}`)
+    }
+    run.state = 'ready'
+    void run.exited.then(code => this.#onExit(run, code))
+  }
+
+  pause(): void {
+    if (process.platform === 'win32') throw new Error('a broker cannot be paused on Windows, which has no SIGSTOP')
+    process.kill(this.pid, 'SIGSTOP')
+    this.#current.isPaused = true
+  }
+
+  resume(): void {
+    if (process.platform !== 'win32') process.kill(this.pid, 'SIGCONT')
+    this.#current.isPaused = false
+  }
+
+  async kill(): Promise<void> {
+    if (this.isRunning) {
+      this.#current.state = 'stopping'
+      this.#current.child.kill('SIGKILL')
+    }
+    await this.#run?.exited
+  }
+
+  /** Throws if the exit code is not 0. */
+  async stop(): Promise<void> {
+    if (!this.isRunning) return this.kill()
+    const code = await this.terminate()
+    if (code !== 0)
+      throw new Error(`the broker exited with ${code ?? 'a signal'} after SIGTERM; its output:\n${this.output}`)
+  }
+
+  /** Graceful shutdown. Resolves with the exit code; null if the process had to be killed. */
+  async terminate(): Promise<number | null> {
+    const run = this.#current
+    if (run.isPaused) this.resume()
+    // A second request would make the broker exit at once.
+    if (run.state !== 'stopping') {
+      if (process.platform === 'win32') run.commands.shutDown().catch(() => {})
+      else run.child.kill('SIGTERM')
+    }
+    run.state = 'stopping'
+    const killer = nodeClock.after(STOP_MS_MAX, () => run.child.kill('SIGKILL'))
+    return run.exited.finally(() => killer.cancel())
+  }
+
+  #spawn(): ChildProcess {
+    const { launcher = [], nodeArguments = [], descriptorsMax: limit, memory, logger, onOutput } = this.#options
+    const node = [...launcher, process.execPath, ...nodeArguments, MAIN, ...(memory ? ['--memory'] : [])]
+    const [command, ...rest] = limit === undefined ? node : ['sh', '-c', `ulimit -n ${limit}; exec "$@"`, 'sh', ...node]
+    const child = spawn(command as string, rest, {
+      env: { ...foreignEnvironment(), ...this.#options.environment, ...environmentOf(this.#settings) },
+      stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
+      serialization: 'advanced',
+      windowsHide: true
+    })
+    if (child.pid !== undefined) child.once('exit', reapOnExit(child.pid))
+    for (const stream of [child.stdout, child.stderr]) {
+      stream?.setEncoding('utf8').on('data', (text: string) => {
+        this.output = (this.output + text).slice(-OUTPUT_CHARACTERS_MAX)
+        onOutput?.(text)
+      })
+    }
+    if (logger !== undefined) createInterface(child.stderr as Readable).on('line', line => forwardLine(logger, line))
+    return child
+  }
+
+  /** A signal from outside is no error of the broker, and exit code 0 means that it has left its cluster. */
+  #onExit({ state, child }: Run, code: number | null): void {
+    const hasCrashed = code === null ? /ABRT|SEGV|BUS|ILL|TRAP/.test(child.signalCode ?? '') : code !== 0
+    if (state !== 'ready' || !hasCrashed) return
+    const error = new Error(`the broker exited with ${code ?? child.signalCode}; its output:\n${this.output}`)
+    if (this.#run?.child === child) this.fatal = error
+    this.#options.onFatal(error)
+  }
+}
+
+function exitOf(child: ChildProcess): Promise<number | null> {
+  return new Promise(resolve => {
+    child.once('close', resolve).once('exit', code => {
+      const late = nodeClock.after(OUTPUT_MS_MAX, () => resolve(code))
+      child.once('close', () => late.cancel())
+    })
+  })
+}
+
+/** Resolves with null when the broker has printed its ready line. */
+async function startProblem({ child, exited }: Run): Promise<string | null> {
+  const { promise, resolve } = Promise.withResolvers<string | null>()
+  const late = nodeClock.after(READY_MS_MAX, () => resolve('was not ready in time'))
+  void exited.then(code => resolve(`exited with code ${code} before it was ready`))
+  child.on('error', error => resolve(`could not be spawned: ${error.message}`))
+  let tail = ''
+  const onData = (text: string): void => {
+    tail = tail.slice(-READY_LINE.length) + text
+    if (tail.includes(READY_LINE)) resolve(null)
+  }
+  child.stdout?.on('data', onData)
+  return promise.finally(() => {
+    late.cancel()
+    child.stdout?.off('data', onData)
+  })
+}
+
+/** Without our own variables: settings of the test run must not reach the broker under test. */
+function foreignEnvironment(): NodeJS.ProcessEnv {
+  return Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('STREAMBUS_')))
+}

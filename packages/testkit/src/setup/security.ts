@@ -1,0 +1,59 @@
+// `secure: true`: generates the files of `streambus start --secure`, and adds its settings.
+import fs from 'node:fs'
+import path from 'node:path'
+import { nodeClock } from '@streambus/base/node'
+import { loadConfig } from '@streambus/broker/config'
+import {
+  ADMIN,
+  filesIn,
+  hostsOf,
+  makeFiles,
+  passwordLogin,
+  SECURE_DIRECTORY,
+  secureSettings
+} from '@streambus/broker/secure'
+import type { Credentials } from './client-settings.ts'
+import type { Settings } from './settings.ts'
+
+export interface Secured {
+  /** Of each broker. */
+  readonly settings: readonly Settings[]
+  readonly credentials: Credentials
+  /** The position of the listener that accepts the credentials. */
+  readonly listener: number
+}
+
+/** These would replace the generated certificate, user or token, so the returned credentials would not work. */
+const GENERATED = /^(ssl\.keystore\.(location|key|certificate\.chain)|scram\.users\.file|admin\.tokens\.file)$/
+
+/** Files that exist below `home` are kept, so the credentials stay valid for a kept `dataDir`. */
+export async function secure(brokers: readonly Settings[], home: string, starter: string): Promise<Secured> {
+  const conflict = brokers.flatMap(Object.keys).find(name => GENERATED.test(name))
+  if (conflict !== undefined) {
+    throw new TypeError(`secure and the setting ${conflict} are mutually exclusive: secure generates that file`)
+  }
+  const load = (flags: Settings) => loadConfig({ flags, flagsFrom: starter, willHaveClusterCa: true })
+  const plain = await Promise.all(brokers.map(load))
+  const directory = path.join(home, SECURE_DIRECTORY)
+  const files = filesIn(directory)
+  await makeFiles({ directory, hosts: plain.flatMap(hostsOf), nowMs: nodeClock.wallMs(), isRenewal: false })
+  const settings = plain.map((config, index) => ({ ...brokers[index], ...secureSettings(config, files) }))
+  const config = await load(settings[0] as Settings)
+  const login = passwordLogin(config)
+  if (login === null) {
+    throw new TypeError('secure needs a SASL_SSL listener with SCRAM or PLAIN: check listeners and their mechanisms')
+  }
+  const read = (file: string): string => fs.readFileSync(file, 'utf8')
+  const credentials = {
+    username: ADMIN,
+    password: read(files.password),
+    mechanism: login.mechanism as Credentials['mechanism'],
+    ca: read(files.authority),
+    caFile: files.authority,
+    adminToken: read(files.token).trim()
+  }
+  const listener = config.listeners.findIndex(
+    ({ port }, at) => port === login.port && config.protocols[at] === 'SASL_SSL'
+  )
+  return { settings, credentials, listener }
+}

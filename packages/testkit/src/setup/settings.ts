@@ -1,0 +1,46 @@
+// The settings of a test broker: the test defaults, and ports that stay the same across restarts.
+import type { Addresses } from '@streambus/broker'
+import { freePort } from '../free-port.ts'
+
+export type Settings = Readonly<Record<string, string>>
+
+const LISTENER_SETTINGS = ['listeners', 'admin.listener', 'schema.registry.listener'] as const
+const ANY_PORT = /:0\s*$/
+
+export function testDefaults(host: string): Settings {
+  const address = host.includes(':') ? `[${host}]:0` : `${host}:0`
+  return {
+    listeners: `PLAINTEXT://${address}`,
+    'admin.listener': address,
+    // The admin port serves it, too.
+    'schema.registry.listener': 'none',
+    // Clusters enable this explicitly.
+    'cluster.listener': 'none',
+    // Tests need fresh metrics on every scrape.
+    'metrics.cache.ms': '0',
+    'group.initial.rebalance.delay.ms': '0'
+  }
+}
+
+/** Replaces each port 0 with a free port, for a broker that registers its addresses before it listens. */
+export async function withFreePorts(settings: Settings): Promise<Settings> {
+  const items = LISTENER_SETTINGS.flatMap(name => settings[name]?.split(',') ?? [])
+  const ports = await Promise.all(items.filter(item => ANY_PORT.test(item)).map(() => freePort()))
+  return withPorts(settings, () => ports.pop())
+}
+
+/** Replaces each port 0 with the port that the broker has bound. */
+export function withBoundPorts(settings: Settings, { kafka, admin, schemaRegistry }: Addresses): Settings {
+  const bound = { listeners: kafka, 'admin.listener': [admin], 'schema.registry.listener': [schemaRegistry] }
+  return withPorts(settings, (name, index) => bound[name][index]?.port)
+}
+
+type PortOf = (name: (typeof LISTENER_SETTINGS)[number], index: number) => number | undefined
+
+function withPorts(settings: Settings, portOf: PortOf): Settings {
+  const replaced = LISTENER_SETTINGS.map(name => {
+    const items = settings[name]?.split(',') ?? []
+    return [name, items.map((item, index) => item.replace(ANY_PORT, () => `:${portOf(name, index) ?? 0}`)).join(',')]
+  })
+  return { ...settings, ...Object.fromEntries(replaced) }
+}

@@ -1,0 +1,219 @@
+// The steps that all three starters share: validation, settings, startup, topics and cleanup.
+import { createRequire } from 'node:module'
+import path from 'node:path'
+import type { Spec } from '@streambus/apply'
+import { microtask } from '@streambus/base'
+import { nodeClock } from '@streambus/base/node'
+import { registerSamples, type Sample } from '@streambus/metrics'
+import { sleep } from '@streambus/wire-client'
+import type { Registry } from 'prom-client'
+import { topicEntries } from '../create-topics.ts'
+import { refuseOldNode } from '../node-version.ts'
+import { Rig } from '../rig/rig.ts'
+import { type SettingValues, settingsAsText } from '../setting-values.ts'
+import { tempDir } from '../temp-dir.ts'
+import type { BrokerNode, NodeOptions } from './broker-node.ts'
+import { levelOf } from './logger.ts'
+import type { SetupOptions } from './options.ts'
+import { reapOnExit } from './reaper.ts'
+import type { Secured } from './security.ts'
+import { type Settings, testDefaults, withFreePorts } from './settings.ts'
+
+/** One broker of a setup. */
+export interface NodePlan<Node> {
+  readonly host?: string | undefined
+  /** These override the option `config`. */
+  readonly config?: SettingValues
+  create(options: NodeOptions): Node
+}
+
+export interface Plan<Node> {
+  readonly starter: string
+  readonly nodes: readonly NodePlan<Node>[]
+  /** Each broker of a cluster has a subdirectory, and an `instance` label on its metrics. */
+  readonly isCluster?: boolean
+  /** Collects a metric of a stopped broker, too. Default: through the agents. */
+  readonly collect?: (node: Node, name: string) => Promise<readonly Sample[]>
+  /** Runs when the brokers have started, before the topics are created. */
+  readonly onStarted?: (nodes: readonly Node[]) => Promise<void>
+}
+
+const MEMORY_DIRECTORY = '/data'
+const READY_MS_MAX = 120_000
+const POLL_MS = 5
+
+export class Setup<Node extends BrokerNode = BrokerNode> {
+  readonly rig = new Rig()
+  readonly nodes: Node[] = []
+  readonly dataDir: string
+  secured: Secured | null = null
+  readonly #options: SetupOptions
+  readonly #plan: Pick<Plan<never>, 'starter' | 'isCluster'>
+  readonly #cleanups: (() => void)[] = []
+  readonly #reported = new WeakSet<Error>()
+  #collect: (name: string) => Promise<readonly Sample[]> = name => this.#collectFromAgents(name)
+  #registry: Registry | undefined
+  #isStopped = false
+
+  private constructor(options: SetupOptions, plan: Plan<Node>) {
+    this.#options = options
+    this.#plan = plan
+    this.#registry = options.registry as Registry | undefined
+    this.dataDir = options.dataDir ?? (options.memory === true ? MEMORY_DIRECTORY : this.#temporaryDirectory())
+  }
+
+  /** On failure, throws and leaves nothing running. */
+  static async start<Node extends BrokerNode>(options: SetupOptions, plan: Plan<Node>): Promise<Setup<Node>> {
+    refuseOldNode()
+    const spec = options.apply === undefined ? null : await checkedSpec(options.apply)
+    const setup = new Setup(options, plan)
+    try {
+      await setup.#createNodes(plan)
+      await allSettled(setup.nodes.map(node => node.start()))
+      await plan.onStarted?.(setup.nodes)
+      await setup.#createResources(spec)
+    } catch (error) {
+      await setup.kill().catch(() => {})
+      setup.#cleanUp()
+      throw error
+    }
+    return setup
+  }
+
+  get registry(): Registry {
+    if (this.#registry === undefined) {
+      // Without the rest of prom-client, whose entry point takes 35 ms to load, twenty times as long.
+      const Type = createRequire(import.meta.url)('prom-client/lib/registry.js') as new () => Registry
+      this.#registry = new Type()
+      registerSamples(this.#registry, this.#collect, 'all')
+    }
+    return this.#registry
+  }
+
+  get fatal(): Error | null {
+    return this.nodes.find(({ fatal }) => fatal !== null)?.fatal ?? null
+  }
+
+  /** Restarts a broker on its data. */
+  async restart(node: Node): Promise<void> {
+    if (this.#isStopped && this.#options.dataDir === undefined) {
+      throw new Error('stop() has removed the data: restart a broker after kill(), or pass dataDir')
+    }
+    await node.start()
+    if (this.#isStopped) this.#joinRegistry()
+    this.#isStopped = false
+  }
+
+  kill(): Promise<void> {
+    return allSettled(this.nodes.map(node => node.kill()))
+  }
+
+  /** Rejects once with a fatal error that no `onFatal` has received. */
+  async stop(): Promise<void> {
+    try {
+      if (this.#plan.isCluster === true && this.#options.dataDir === undefined) await this.kill()
+      // One at a time, so that leadership can move.
+      else for (const node of this.nodes.toReversed()) await node.stop()
+    } finally {
+      await this.kill().catch(() => {})
+      this.#cleanUp()
+    }
+    const { fatal } = this
+    if (fatal === null || this.#options.onFatal !== undefined || this.#reported.has(fatal)) return
+    this.#reported.add(fatal)
+    throw new Error(`the broker had stopped because of a fatal error: ${fatal.message}`, { cause: fatal })
+  }
+
+  async #createNodes({ starter, nodes, isCluster, collect }: Plan<Node>): Promise<void> {
+    const { config = {}, memory = false, logger, secure } = this.#options
+    let all: readonly Settings[] = nodes.map(({ host = '127.0.0.1', config: own = {} }, index) => ({
+      ...testDefaults(host),
+      'log.dirs': isCluster === true ? path.join(this.dataDir, String(index + 1)) : this.dataDir,
+      ...(logger !== undefined && { 'log.level': levelOf(logger) }),
+      ...settingsAsText({ ...config, ...own }),
+      ...(logger !== undefined && { 'log.format': 'json' })
+    }))
+    if (all.some(settings => settings['cluster.listener'] !== 'none')) all = await Promise.all(all.map(withFreePorts))
+    if (secure === true) {
+      const home = memory ? this.#temporaryDirectory() : this.dataDir
+      this.secured = await (await import('./security.ts')).secure(all, home, starter)
+      all = this.secured.settings
+    }
+    const shared = { starter, memory, logger, rig: this.rig, onFatal: (error: Error) => this.#onFatal(error) }
+    this.nodes.push(...nodes.map((node, index) => node.create({ ...shared, settings: all[index] as Settings })))
+    this.rig.nodes.push(...this.nodes)
+    if (collect !== undefined) this.#collect = name => collect(this.nodes[0] as Node, name)
+    this.#joinRegistry()
+  }
+
+  async #createResources(spec: Spec | null): Promise<void> {
+    const { rig } = this
+    const { topics = [] } = this.#options
+    const names = topicEntries(topics).map(([name]) => name)
+    if (spec !== null) await rig.anyAgent.applySpec(spec)
+    if (names.length > 0) await rig.anyAgent.setUpTopics(topics)
+    if (this.#plan.isCluster !== true) return
+    names.push(...(spec?.topics ?? []).map(({ name }) => name))
+    await until('the topics did not reach all brokers', async () => {
+      const served = await Promise.all(rig.agents.map(agent => agent.servesTopics(names)))
+      return served.includes(false) ? null : true
+    })
+  }
+
+  #joinRegistry(): void {
+    const { registry } = this.#options
+    if (registry !== undefined) this.#cleanups.push(registerSamples(registry, this.#collect, 'own'))
+  }
+
+  /** A broker that is down has no series, as in Prometheus. */
+  async #collectFromAgents(name: string): Promise<Sample[]> {
+    const each = this.nodes.map(async ({ agent }, index) => {
+      const samples = (await agent?.metricSamples(name).catch(() => [])) ?? []
+      if (this.#plan.isCluster !== true) return samples
+      return samples.map(sample => ({ ...sample, labels: { ...sample.labels, instance: String(index + 1) } }))
+    })
+    return (await Promise.all(each)).flat()
+  }
+
+  #onFatal(error: Error): void {
+    const { onFatal } = this.#options
+    // Outside the broker's stack, so that an exception of the callback cannot interrupt the shutdown.
+    if (onFatal !== undefined) microtask(() => onFatal(error))
+  }
+
+  #temporaryDirectory(): string {
+    const directory = tempDir(this.#plan.isCluster === true ? 'cluster' : 'broker')
+    this.#cleanups.push(directory.remove, reapOnExit(directory.path))
+    return directory.path
+  }
+
+  #cleanUp(): void {
+    this.#isStopped = true
+    for (const cleanup of this.#cleanups.splice(0)) cleanup()
+  }
+}
+
+/** Polls until `look` returns a value. */
+export async function until<T>(problem: string, look: () => Promise<T | null>): Promise<T> {
+  const untilMs = nodeClock.monotonicMs() + READY_MS_MAX
+  for (;;) {
+    const found = await look()
+    if (found !== null) return found
+    if (nodeClock.monotonicMs() > untilMs) throw new Error(`${problem} within ${READY_MS_MAX / 1000} s`)
+    await sleep(nodeClock, POLL_MS)
+  }
+}
+
+/** Waits for all, and then rejects with the first error. */
+async function allSettled(promises: readonly Promise<void>[]): Promise<void> {
+  const failed = (await Promise.allSettled(promises)).find(({ status }) => status === 'rejected')
+  if (failed?.status === 'rejected') throw failed.reason
+}
+
+/** Throws with the file's errors, before anything is started. */
+async function checkedSpec(file: string): Promise<Spec> {
+  const { checkBeforeStart, loadSpec } = await import('@streambus/apply')
+  const spec = loadSpec(file, process.env)
+  await checkBeforeStart(spec)
+  return spec
+}

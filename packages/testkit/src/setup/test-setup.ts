@@ -1,0 +1,65 @@
+// The members that `startBroker`, `SpawnedBroker.start` and `startCluster` all return.
+/// <reference lib="esnext.disposable" preserve="true" />
+import type { Registry } from 'prom-client'
+import { Controls } from '../controls.ts'
+import { type BrokerNode, urlsOf } from './broker-node.ts'
+import { type ClientSettings, type Credentials, clientSettings } from './client-settings.ts'
+import type { Setup } from './setup.ts'
+
+type Started = Pick<Setup, 'rig' | 'nodes' | 'secured' | 'dataDir' | 'registry' | 'fatal'>
+
+/** A running broker or cluster. With `await using`, it stops at the end of the scope. */
+export abstract class TestSetup extends Controls {
+  /** For clients: 'host:port', separated by commas if there are several. */
+  readonly bootstrap: string
+  /** 'http://host:port' of the admin port, in a cluster the first broker's; https with `secure`. */
+  readonly adminUrl: string
+  /** For clients of the schema registry. */
+  readonly schemaRegistryUrl: string
+  /** In a cluster, it has one subdirectory per broker. */
+  readonly dataDir: string
+  /** Connection settings by client library, with TLS and SASL if `secure` is set. */
+  readonly clients: ClientSettings
+  /** Null without `secure`. */
+  readonly credentials: Credentials | null
+  readonly #setup: Started
+
+  /** @internal */
+  constructor(setup: Started) {
+    super(setup.rig)
+    const { nodes, secured } = setup
+    const kafka = nodes.map(node => urlsOf(node).kafka)
+    const first = urlsOf(nodes[0] as BrokerNode)
+    this.#setup = setup
+    this.bootstrap = kafka.flat().join(',')
+    this.adminUrl = first.adminUrl
+    this.schemaRegistryUrl = first.schemaRegistryUrl
+    this.dataDir = setup.dataDir
+    this.credentials = secured?.credentials ?? null
+    const addresses = kafka.map(listeners => listeners[secured?.listener ?? 0] as string)
+    this.clients = clientSettings(addresses, this.credentials)
+  }
+
+  /**
+   * Every metric: `await broker.registry.metrics()`. It is the option `registry`, if that was given. In a cluster, the
+   * label `instance` is the node id.
+   */
+  get registry(): Registry {
+    return this.#setup.registry
+  }
+
+  /** The fatal error that stopped a broker, such as a failed fsync; otherwise null. */
+  get fatal(): Error | null {
+    return this.#setup.fatal
+  }
+
+  /** Shuts down, and removes the data unless `dataDir` was given. Rejects if a fatal error has stopped a broker. */
+  abstract stop(): Promise<void>
+
+  /** Like `kill -9`: nothing is fsynced or marked clean. The data is kept. */
+  abstract kill(): Promise<void>
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.stop()
+  }
+}
