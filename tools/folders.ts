@@ -10,6 +10,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'bench/schemas': 'The schema registry with many subjects',
   'bench/scrape': 'The cost of scraping many series',
   'bench/storage': 'The storage engine against plain file operations',
+  'bench/testkit': 'Startup of test brokers and clusters',
   'bench/transactions': 'Many transactional ids and open transactions',
   'dashboards/src': 'Writes dashboards/provisioned/*.json, for Grafana',
   'dashboards/src/boards': 'One file for each dashboard',

@@ -72,6 +72,7 @@ const BENCHMARKS: readonly Script[] = [
   script('tls', 'bench/tls.ts', 'the CPU cost of TLS'),
   script('raft', 'packages/raft/bench/main.ts', 'Raft proposals per second and failover time, against etcd'),
   script('apply', 'bench/apply.ts', '`streambus apply` with 1,000 topics'),
+  script('testkit', 'bench/testkit/main.ts', 'startup of in-memory test brokers and clusters'),
   script('micro', 'bench/micro-main.ts', 'microbenchmarks of checksums, codecs and other primitives'),
   script('cores', 'bench/cores.ts', 'batch validation in a worker thread, against the event loop'),
   script('profile', 'bench/profile.ts', 'a CPU profile of the broker under one workload')

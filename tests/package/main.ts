@@ -34,6 +34,7 @@ const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   mocha: ['node_modules/mocha/bin/mocha.js', 'orders.mocha.cjs'],
   'node:test': ['--test', 'orders.node.mjs'],
   TypeScript: ['orders.mts'],
+  'broker time': ['time.mts'],
   'a broker that is killed': ['crash.mts'],
   'a cluster that loses a broker': ['cluster.mts']
 }

@@ -80,6 +80,7 @@ test.each([
   ['node:test', ['--test', 'orders.node.mjs']],
   ['TypeScript', ['orders.mts']],
   ['CommonJS', ['-e', "require('streambus/testkit').startBroker({ memory: true }).then(broker => broker.stop())"]],
+  ['broker time', ['time.mts']],
   ['a broker that is killed', ['crash.mts']],
   ['a cluster that loses a broker', ['cluster.mts']]
 ])('an example of docs/TESTING.md runs: %s', (_name, args) => {

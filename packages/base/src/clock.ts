@@ -1,4 +1,6 @@
 // Interface for wall clock, monotonic clock and timers, so that tests can control time.
+import type { TimeSkips } from './time-skips.ts'
+
 export interface Timer {
   cancel(): void
 }
@@ -11,4 +13,6 @@ export interface Clock {
   wallMs(): number
   /** Runs `run` once, not before `delayMs` (clamped to 0 … 2^31−1). */
   after(delayMs: number, run: () => void): Timer
+  /** For `ageMs`. The array grows in place, so a wrapping clock can copy the reference. */
+  readonly skips?: TimeSkips
 }

@@ -1,6 +1,7 @@
 export { type Addresses, Broker, type BrokerOptions } from './broker.ts'
 export { ConfigErrors } from './config/errors.ts'
 export { type Config, loadConfig } from './config/load.ts'
+export { CoordinatorError } from './inter-broker/coordinator-error.ts'
 export { type LocalAdmin, localAdmin } from './local-admin.ts'
 export { inlineRunner } from './log-dirs/cleaner/inline-runner.ts'
 export { ExitCode, type RunOptions, runBroker } from './main.ts'

@@ -16,7 +16,7 @@ export { EARLIEST, LATEST, LogOffsets, listOffsets, logOffsets, type Partitions 
 export { MissingBrokers } from './admin/missing-brokers.ts'
 export { SCRAM_MECHANISMS, scramUpsertion } from './admin/scram.ts'
 export { createTopic, createTopics, deleteTopic, type NewTopic } from './admin/topics.ts'
-export { durationOf, settingInBaseUnit } from './admin/units.ts'
+export { durationOf, settingInBaseUnit, spelledDurationOf } from './admin/units.ts'
 export { check } from './check.ts'
 export { type ClientOptions, createClient, withClient } from './connect.ts'
 export { Consumer, CorruptPartitionsError } from './consumer/consumer.ts'

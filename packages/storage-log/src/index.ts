@@ -1,5 +1,6 @@
 export { beginLog } from './begin-log.ts'
 export { type CheckedLog, checkLog } from './check-log.ts'
+export { hasHorizonPassed } from './compaction/batch-filter.ts'
 export {
   type CompactionHost,
   type CompactionInput,

@@ -213,6 +213,7 @@ export class LogLayout {
     const createdMs = replaced[0]?.createdMs ?? nowMs
     const cleaned = new Segment(this.#context, { ...group, createdMs })
     cleaned.writtenMs = replaced.at(-1)?.writtenMs ?? createdMs
+    cleaned.lastAppendMs = replaced.at(-1)?.lastAppendMs ?? -1
     this.segments.replace(replaced, cleaned)
     return true
   }

@@ -46,7 +46,7 @@ export class LogTail {
     this.#probe = options.probe
     this.#onFatal = options.onFatal
     this.#makeRoom = options.makeRoom ?? (() => false)
-    this.#rollPolicy = new RollPolicy(options.config, options.jitterShare ?? 0)
+    this.#rollPolicy = new RollPolicy(options.config, options.jitterShare ?? 0, options.clock.skips)
     this.#layout = layout
     this.#endOffset = layout.active.endOffset
     const name = options.directory.slice(options.directory.lastIndexOf('/') + 1)
@@ -113,12 +113,15 @@ export class LogTail {
     const { leaderEpoch } = options
     this.#layout.epochs.follow(leaderEpoch, baseOffset)
     stampOffsetAndEpoch(bytes, start, baseOffset, options.leaderEpoch)
+    const { active } = this.#layout
+    if (active.sizeBytes === 0) active.firstAppendMs = nowMs
     const startedMs = this.#clock.monotonicMs()
     this.#write(bytes, start, end, origin)
     const writtenMs = this.#clock.monotonicMs()
 
     const lastOffset = baseOffset + batch.lastOffsetDelta
-    if (batch.maxTimestamp < 0) this.#layout.active.writtenMs = nowMs
+    if (batch.maxTimestamp < 0) active.writtenMs = nowMs
+    active.lastAppendMs = nowMs
     this.#publish(batch, lastOffset, end - start)
     if (marker !== null) this.#applyMarker(marker, nowMs)
     else if (batch.producerId >= 0 && !isControl) this.#layout.producers.apply(batch, lastOffset, nowMs)
@@ -161,6 +164,7 @@ export class LogTail {
     if (isRollDue) this.#beforeAppend(() => this.roll(nowMs), 'client')
     const startedMs = this.#clock.monotonicMs()
     this.#write(bytes, start, end, 'client')
+    this.#layout.active.lastAppendMs = -1
     const writtenMs = this.#clock.monotonicMs()
     let recordCount = 0
     for (let at = start; at < end; at += batch.sizeBytes) {

@@ -427,7 +427,8 @@ export class Log {
   planRound(bounds: RoundBounds): CompactionRound {
     const { segments, producers } = this.#layout
     const generation = this.#generation
-    return planRound({ ...bounds, log: this, segments: segments.all, producers: producers.values(), generation })
+    const { skips } = this.#clock
+    return planRound({ ...bounds, log: this, segments: segments.all, producers: producers.values(), generation, skips })
   }
 
   /**
@@ -454,7 +455,7 @@ export class Log {
 
   /** Forgets idle producers (`producer.id.expiration.ms`). Returns how many. */
   expireProducers(nowMs: number): number {
-    const count = this.#layout.producers.expire(nowMs, this.config.producerIdExpirationMs)
+    const count = this.#layout.producers.expire(nowMs, this.config.producerIdExpirationMs, this.#clock.skips)
     if (count > 0) this.#probe.producersExpired(count)
     return count
   }
@@ -506,7 +507,14 @@ export class Log {
     const { all: segments } = this.#layout.segments
     const { logStartOffset, config, durableEndOffset } = this
     const deletableEndOffset = Math.min(highWatermark, durableEndOffset)
-    const count = countExpired({ segments, config, logStartOffset, deletableEndOffset, nowMs })
+    const count = countExpired({
+      segments,
+      config,
+      logStartOffset,
+      deletableEndOffset,
+      nowMs,
+      skips: this.#clock.skips
+    })
     if (count === 0) return false
     // Ended ones go first: they leave the room that a new segment takes.
     if (segments.length === 1) this.#tail.withRoom(() => this.#tail.roll(nowMs))

@@ -1,5 +1,7 @@
 // Decides how many of a log's oldest segments to delete, and how large or old a segment may grow.
+import type { TimeSkips } from '@streambus/base'
 import type { LogConfig } from './config.ts'
+import { type AppendTimes, skippedSinceAppend } from './segment/skipped-age.ts'
 
 /** A segment spans this share of what is kept. Records go with their whole segment: so much more is there at most. */
 const SEGMENT_SHARE = 1 / 4
@@ -57,7 +59,7 @@ export function keptAtMost(settings: KeepSettings): { readonly ms: number | null
 }
 
 /** What retention looks at; `maxTimestampMs` is read only when retention by time is on. */
-export interface RetainedSegment {
+export interface RetainedSegment extends AppendTimes {
   readonly baseOffset: number
   readonly endOffset: number
   readonly sizeBytes: number
@@ -76,6 +78,7 @@ export interface RetentionInput {
   /** Records at or above it are not deleted: the smaller of the durable end and the high watermark. */
   readonly deletableEndOffset: number
   readonly nowMs: number
+  readonly skips?: TimeSkips
 }
 
 /**
@@ -105,7 +108,7 @@ export function countExpired(input: RetentionInput): number {
 function isTooOld(segment: RetainedSegment, input: RetentionInput): boolean {
   if (input.config.retentionMs < 0) return false
   const newest = segment.maxTimestampMs >= 0 ? segment.maxTimestampMs : segment.writtenMs
-  return input.nowMs - newest > input.config.retentionMs
+  return input.nowMs - newest + skippedSinceAppend(input.skips, segment.lastAppendMs, newest) > input.config.retentionMs
 }
 
 function totalBytes(segments: readonly RetainedSegment[]): number {

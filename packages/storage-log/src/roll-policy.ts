@@ -1,6 +1,8 @@
 // Decides when a log starts a new segment: by size, by age, or when its indexes are full.
+import type { TimeSkips } from '@streambus/base'
 import { type LogConfig, segmentMsOf } from './config.ts'
 import type { Segment } from './segment/segment.ts'
+import { skippedSinceAppend } from './segment/skipped-age.ts'
 
 /** Indexes hold offsets relative to the segment in 32 bits. */
 export const MAX_RELATIVE_OFFSET = 2 ** 31 - 1
@@ -8,9 +10,11 @@ export const MAX_RELATIVE_OFFSET = 2 ** 31 - 1
 /** When a log begins a new segment. Pure: reads the active segment and the settings. */
 export class RollPolicy {
   readonly #jitterShare: number
+  readonly #skips: TimeSkips
   #config: LogConfig
 
-  constructor(config: LogConfig, jitterShare: number) {
+  constructor(config: LogConfig, jitterShare: number, skips?: TimeSkips) {
+    this.#skips = skips
     this.#config = config
     this.#jitterShare = jitterShare
   }
@@ -38,8 +42,14 @@ export class RollPolicy {
   /** Record time decides while there is any (−1: none), so that a replay of old records rolls like the original did. */
   isTimeOver(active: Segment, timestampMs: number, nowMs: number): boolean {
     if (active.sizeBytes === 0) return false
-    const usesRecords = active.firstTimestampMs >= 0 && timestampMs >= 0
-    const ageMs = usesRecords ? timestampMs - active.firstTimestampMs : nowMs - active.createdMs
-    return ageMs > segmentMsOf(this.#config, this.#jitterShare)
+    const { firstTimestampMs, firstAppendMs, createdMs } = active
+    const usesRecords = firstTimestampMs >= 0 && timestampMs >= 0
+    const ageMs = usesRecords ? timestampMs - firstTimestampMs : nowMs - createdMs
+    const skippedMs = skippedSinceAppend(
+      this.#skips,
+      firstAppendMs,
+      firstTimestampMs >= 0 ? firstTimestampMs : createdMs
+    )
+    return ageMs + skippedMs > segmentMsOf(this.#config, this.#jitterShare)
   }
 }

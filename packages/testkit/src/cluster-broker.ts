@@ -1,4 +1,5 @@
 // One broker of a test cluster, in its own process or in this one, that can be stopped and restarted.
+import { catchUpWithTime } from './advance-time.ts'
 import type { AgentCommands } from './agent/agent.ts'
 import { type BrokerNode, urlsOf } from './setup/broker-node.ts'
 import { ProcessNode } from './setup/process-node.ts'
@@ -57,8 +58,9 @@ export function clusterBroker(nodeId: number, node: BrokerNode, setup: Setup): C
       spawned.pause()
     },
     async start() {
-      if (spawned?.isPaused === true) spawned.resume()
-      else await setup.restart(node)
+      if (spawned?.isPaused !== true) return setup.restart(node)
+      spawned.resume()
+      if (node.agent !== null) await catchUpWithTime(setup.rig, node.agent)
     }
   }
 }

@@ -1,4 +1,6 @@
 // What a test can do with any broker or cluster of the testkit.
+
+import { timeAdvancer } from './advance-time.ts'
 import { committedOffsets, waitForLag } from './data/groups.ts'
 import { produce } from './data/produce.ts'
 import { records, waitForRecords } from './data/records.ts'
@@ -9,6 +11,11 @@ import type { Rig } from './rig/rig.ts'
 export class Controls {
   /** @internal */
   readonly rig: Rig
+  /**
+   * Makes all stored records, offsets and transactions older by a duration (`'7d'`, `'1h 30m'`, or milliseconds).
+   * Resolves when retention, compaction, expiry and transaction timeouts have run. Sessions and timestamps stay real.
+   */
+  readonly advanceTime: (duration: string | number) => Promise<void>
 
   /** Writes records with acks=all, encoded by the topic's schema. Resolves with the position of each. */
   readonly produce = (
@@ -38,5 +45,6 @@ export class Controls {
   /** @internal */
   constructor(rig: Rig) {
     this.rig = rig
+    this.advanceTime = timeAdvancer(rig)
   }
 }

@@ -149,7 +149,7 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
     id: '41',
     name: 'a tombstone is dropped before its time',
     file: 'packages/storage-log/src/compaction/batch-filter.ts',
-    edits: [['horizonMs < 0 || nowMs < horizonMs', 'horizonMs < 0']],
+    edits: [['this.#select(reader, isExpired)', 'this.#select(reader, horizonMs >= 0)']],
     test: COMPACTION
   },
   {

@@ -57,9 +57,9 @@ test('a new instance that does not fence the one before', async () => {
 
 test('a coordinator that forgets at its start what it has decided', async () => {
   const { loaded } = TransactionShard.prototype
-  vi.spyOn(TransactionShard.prototype, 'loaded').mockImplementation(function (this: TransactionShard, nowMs) {
+  vi.spyOn(TransactionShard.prototype, 'loaded').mockImplementation(function (this: TransactionShard) {
     const write = vi.spyOn(MarkerWriter.prototype, 'write').mockReturnValue(new Promise(() => {}))
-    loaded.call(this, nowMs)
+    loaded.call(this)
     write.mockRestore()
   })
   await expectFound()
@@ -103,7 +103,7 @@ test('partitions that join a transaction in memory only', async () => {
     const decision = add.apply(this, request)
     const known = this.find(request[0])
     if (known?.state !== 'Ongoing') return decision
-    for (const record of decision.records) this.replay(record, request[2].nowMs)
+    for (const record of decision.records) this.replay(record)
     return { ...decision, records: [] }
   })
   await expectFound()
@@ -132,8 +132,11 @@ test('offsets that are forgotten when their transaction is committed', async () 
 
 test('a transaction that nobody ends when its producer is gone', async () => {
   const { loaded } = TransactionShard.prototype
-  vi.spyOn(TransactionShard.prototype, 'loaded').mockImplementation(function (this: TransactionShard, nowMs) {
-    loaded.call(this, nowMs - 3_600_000)
+  vi.spyOn(TransactionShard.prototype, 'loaded').mockImplementation(function (this: TransactionShard) {
+    for (const { transactionalId, startedMs, ...rest } of this.transactions()) {
+      this.replay({ transactionalId, transaction: { ...rest, transactionalId, startedMs: startedMs + 3_600_000 } })
+    }
+    loaded.call(this)
   })
   await expectFound()
 })

@@ -1,5 +1,5 @@
 // The cluster's wall clock: a broker with clock skew uses its peers' time for timestamps and retention.
-import type { Clock, Timer } from '@streambus/base'
+import type { Clock, Timer, TimeSkips } from '@streambus/base'
 
 /** Smaller clock skew is tolerated: neither timestamps nor retention need that precision. */
 const SKEW_MS_MAX = 60_000
@@ -34,6 +34,7 @@ export class ClusterClock implements Clock {
    * brokers were wrong, a clock that was set back would reject correct client timestamps as being in the future.
    */
   readonly ofLogs: Clock
+  readonly skips: TimeSkips
   readonly #options: ClusterClockOptions
   readonly #offsets = new Map<number, number>()
   /** The bounds of the clock offset according to a majority of brokers. */
@@ -48,7 +49,9 @@ export class ClusterClock implements Clock {
   constructor(options: ClusterClockOptions) {
     this.#options = options
     const { clock } = options
+    this.skips = clock.skips
     this.ofLogs = {
+      skips: clock.skips,
       monotonicMs: () => clock.monotonicMs(),
       after: (delayMs, run) => clock.after(delayMs, run),
       wallMs: () => {

@@ -19,6 +19,11 @@ export interface Coordinators {
   readonly transactions: Transactions
   /** Once the partitions are open, and after every change of the partitions that are led here. */
   adopt(): void
+  /**
+   * After a time skip: resolves when all state that has expired is removed, and that is committed. Rejects with
+   * CoordinatorError while a shard is loading or moving.
+   */
+  catchUp(): Promise<void>
   /** Whoever waits gets the error, which should make clients try again. */
   close(error: ErrorName): void
 }
@@ -38,6 +43,10 @@ export function openCoordinators(options: CoordinatorsOptions): Coordinators {
     adopt() {
       groups.runtime.adopt()
       transactions.runtime.adopt()
+    },
+    async catchUp() {
+      await transactions.catchUp()
+      await groups.runtime.catchUp()
     },
     close(error) {
       transactions.close(error)

@@ -2,6 +2,7 @@
 import { type Clock, type Disk, DiskError, type Timer } from '@streambus/base'
 import { isShortage, type LogDirectory } from '@streambus/storage-log'
 import { SlicedWork } from '../scheduling/sliced-work.ts'
+import { runSliced } from '../scheduling/time-slices.ts'
 import type { PartitionSet } from './partition-set.ts'
 import type { Replica } from './replica.ts'
 import type { RetentionClock } from './retention-clock.ts'
@@ -52,9 +53,7 @@ export class Housekeeping {
     this.#every(FLUSH_MS, 'flush', () => partitions.flushIfDue())
     this.#every(CLOCK_MS, 'clock', () => void retentionClock.nowMs())
     this.#every(RETRY_MS, 'offline', () => partitions.retryOffline())
-    this.#inSlices(retentionCheckMs, 'retention', directory =>
-      this.#each(directory, replica => replica.retain(retentionClock.nowMs()))
-    )
+    this.#inSlices(retentionCheckMs, 'retention', directory => this.#retain(directory))
     this.#inSlices(SNAPSHOT_MS, 'snapshot', directory => this.#each(directory, ({ log }) => log.snapshotProducers()))
     this.#inSlices(checkpointMs, 'checkpoint', directory => this.#checkpoint(directory))
   }
@@ -75,6 +74,12 @@ export class Housekeeping {
     this.#sliced.add('deletable', this.#retainDeletable())
   }
 
+  /** After a time skip: applies retention to every replica now. */
+  async catchUp(): Promise<void> {
+    const { clock, directories } = this.#options
+    for (const directory of directories) await runSliced(clock, this.#retain(directory))
+  }
+
   stop(): void {
     for (const timer of this.#timers.values()) timer.cancel()
     this.#timers.clear()
@@ -88,6 +93,10 @@ export class Housekeeping {
       for (const { log } of partitions.in(directory)) log.saveCaches()
       this.#writeCheckpoints(directory)
     }
+  }
+
+  #retain(directory: LogDirectory): Generator<void, void> {
+    return this.#each(directory, replica => replica.retain(this.#options.retentionClock.nowMs()))
   }
 
   *#checkpoint(directory: LogDirectory): Generator<void, void> {

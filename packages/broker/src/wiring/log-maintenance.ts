@@ -42,6 +42,8 @@ export interface LogMaintenance {
   readonly cleaner: LogCleaner
   /** Called once, when the partitions are open. */
   start(): void
+  /** After a time skip: resolves when retention and compaction have run on every replica. */
+  catchUp(): Promise<void>
   /** Resolves when the running work has finished. */
   stop(): Promise<void>
 }
@@ -61,6 +63,10 @@ export function createLogMaintenance(options: LogMaintenanceOptions): LogMainten
       housekeeping.start()
       housekeeping.checkpointRecovered()
       if (settings()['log.cleaner.enable']) cleaner.start()
+    },
+    async catchUp() {
+      await housekeeping.catchUp()
+      if (settings()['log.cleaner.enable']) await cleaner.catchUp()
     },
     async stop() {
       housekeeping.stop()

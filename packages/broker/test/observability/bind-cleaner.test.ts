@@ -16,6 +16,7 @@ const STATS = {
   tombstonesDropped: 2,
   abortedDropped: 3,
   markersDropped: 1,
+  nextHorizonMs: -1,
   durationMs: 250
 }
 

@@ -40,8 +40,7 @@ export function settingInBaseUnit(name: string, text: string): string {
 }
 
 function timeOf(name: string, text: string, [, unitMs, unit]: (typeof TIMES)[number]): number {
-  const short = WORDS.reduce((so, [word, letter]) => so.replace(word, letter), text.toLowerCase()).replace(/\s+/g, '')
-  const ms = durationOf(short.startsWith('p') ? short.toUpperCase() : short) ?? Number.NaN
+  const ms = spelledDurationOf(text) ?? Number.NaN
   if (Number.isSafeInteger(ms / unitMs)) return ms / unitMs
   throw new RangeError(`${name} is '${text}'; expected a number of ${unit}, or a duration such as 90m, 12h or 3d`)
 }
@@ -60,6 +59,12 @@ function bytesOf(name: string, text: string): number {
 export function durationOf(text: string): number | null {
   const durationMs = Math.round(SHORT.test(text) ? shortMs(text) : isoMs(text))
   return Number.isSafeInteger(durationMs) && durationMs >= 1 ? durationMs : null
+}
+
+/** Like `durationOf`, also with spaces, capitals and unit words: `7 days`, `1h 30min`. */
+export function spelledDurationOf(text: string): number | null {
+  const short = WORDS.reduce((so, [word, letter]) => so.replace(word, letter), text.toLowerCase()).replace(/\s+/g, '')
+  return durationOf(short.startsWith('p') ? short.toUpperCase() : short)
 }
 
 function shortMs(text: string): number {

@@ -1,4 +1,5 @@
 // Decides which batches and records compaction keeps, by Kafka's rules.
+import { skippedMs, type TimeSkips } from '@streambus/base'
 import { DELETE_HORIZON_BIT, HEADER_BYTES, readBaseTimestamp, readRecordCount } from '@streambus/protocol/records'
 import { readMarker } from '../producer/producer-replay.ts'
 import type { StoredBatch } from '../segment/stored-batch.ts'
@@ -23,6 +24,7 @@ export interface FilterRules {
   /** The last batch before it stays, so that the log's end can be read from its batches. */
   readonly upToOffset: number
   readonly nowMs: number
+  readonly skips?: TimeSkips
   readonly deleteRetentionMs: number
   /** Tombstones and markers from here on stay, however old they are. */
   readonly purgeLimit: number
@@ -33,6 +35,14 @@ export interface FilterRules {
 
 /** `drop` it, `copy` its bytes, leave its header only (`empty`), or `rebuild` it from the records that are kept. */
 export type Verdict = 'drop' | 'copy' | 'empty' | 'rebuild'
+
+/** `horizonMs` −1: none. A horizon was set `delete.retention.ms` before it, and the skips since then count. */
+export function hasHorizonPassed(
+  horizonMs: number,
+  { nowMs, skips, deleteRetentionMs }: Pick<FilterRules, 'nowMs' | 'skips' | 'deleteRetentionMs'>
+): boolean {
+  return horizonMs >= 0 && horizonMs <= nowMs + skippedMs(skips, horizonMs - deleteRetentionMs)
+}
 
 /** Decides batch by batch, record by record what stays, in the order of the log. The rules are Kafka's. */
 export class BatchFilter {
@@ -61,24 +71,28 @@ export class BatchFilter {
     const { nowMs, stats, transactions } = this.#rules
     this.recordCount = readRecordCount(bytes, at)
     const horizonMs = (batch.attributes & DELETE_HORIZON_BIT) === 0 ? -1 : readBaseTimestamp(bytes, at)
+    const isExpired = hasHorizonPassed(horizonMs, this.#rules)
     const { isControl } = batch
     // The walk has to see every transactional batch.
     const isPointless = isControl
       ? transactions.isMarkerOfNothing(batch, readMarker(bytes.subarray(at, at + batch.sizeBytes), HEADER_BYTES))
       : transactions.isAborted(batch)
     stats.recordsRead += this.recordCount
-    if (isPointless && (!isControl || (horizonMs >= 0 && horizonMs <= nowMs && this.#purge(batch.lastOffset)))) {
+    if (isPointless && (!isControl || (isExpired && this.#purge(batch.lastOffset)))) {
       if (isControl) stats.markersDropped += this.recordCount
       else stats.abortedDropped += this.recordCount
       return this.#emptied(reader)
     }
-    this.#select(reader, horizonMs)
+    this.#select(reader, isExpired)
     stats.recordsKept += this.keptCount
     if (this.keptCount === 0) return this.#emptied(reader)
     const isAwaited = this.#hasTombstone || (isPointless && isControl)
     // Kafka starts the clock of tombstones that no round has reached yet, too; here a round's end is the start for all.
     const isHorizonDue = isAwaited && horizonMs < 0 && batch.lastOffset < this.#rules.endOffset
     this.newHorizonMs = isHorizonDue ? nowMs + this.#rules.deleteRetentionMs : -1
+    const keptUntilMs = isAwaited ? Math.max(horizonMs, this.newHorizonMs) : -1
+    if (keptUntilMs >= 0 && (stats.nextHorizonMs < 0 || keptUntilMs < stats.nextHorizonMs))
+      stats.nextHorizonMs = keptUntilMs
     return this.keptCount === this.recordCount && !isHorizonDue ? 'copy' : 'rebuild'
   }
 
@@ -96,7 +110,7 @@ export class BatchFilter {
     return batch.isControl && batch.producerEpoch === last.producerEpoch
   }
 
-  #select(reader: BatchReader, horizonMs: number): void {
+  #select(reader: BatchReader, isExpired: boolean): void {
     const { batch, bytes, at } = reader
     const { walk } = this
     walk.begin(reader, this.recordCount)
@@ -106,7 +120,7 @@ export class BatchFilter {
     this.maxTimestamp = -1
     this.#hasTombstone = false
     for (let i = 0; walk.next(); i++) {
-      const isKept = batch.isControl || this.#isKept(batch.baseOffset + walk.offsetDelta, horizonMs)
+      const isKept = batch.isControl || this.#isKept(batch.baseOffset + walk.offsetDelta, isExpired)
       this.keeps[i] = isKept ? 1 : 0
       if (!isKept) continue
       this.keptCount++
@@ -115,8 +129,8 @@ export class BatchFilter {
     }
   }
 
-  #isKept(offset: number, horizonMs: number): boolean {
-    const { map, endOffset, nowMs, stats } = this.#rules
+  #isKept(offset: number, isExpired: boolean): boolean {
+    const { map, endOffset, stats } = this.#rules
     if (offset >= endOffset) return true
     const { walk } = this
     if (walk.keyBytes < 0) {
@@ -124,7 +138,7 @@ export class BatchFilter {
       return false
     }
     if (offset < map.get(walk.records, walk.keyAt, walk.keyAt + walk.keyBytes)) return false
-    if (walk.valueBytes >= 0 || horizonMs < 0 || nowMs < horizonMs || !this.#purge(offset)) return true
+    if (walk.valueBytes >= 0 || !isExpired || !this.#purge(offset)) return true
     stats.tombstonesDropped++
     return false
   }

@@ -1,5 +1,5 @@
 // Runs one round of compaction on one log, from plain input to plain results, so that it fits a worker thread.
-import { assert, type Clock, type Disk } from '@streambus/base'
+import { assert, type Clock, type Disk, type TimeSkips } from '@streambus/base'
 import { BatchFilter, type LastRecord } from './batch-filter.ts'
 import { BatchReader } from './batch-reader.ts'
 import { buildKeyMap } from './build-map.ts'
@@ -28,6 +28,7 @@ export interface CompactionInput {
     'deleteRetentionMs' | 'segmentBytes' | 'indexBytesMax' | 'indexIntervalBytes' | 'maxMessageBytes'
   >
   readonly nowMs: number
+  readonly skips?: TimeSkips
   /** Tombstones and markers from here on stay, because another replica may still need them. Default: no limit. */
   readonly purgeLimit?: number
   /** Memory for keys, 24 bytes each at 90 % [log.cleaner.dedupe.buffer.size / log.cleaner.threads]. */
@@ -153,6 +154,7 @@ class Round {
     const filter = new BatchFilter({
       ...range,
       nowMs,
+      skips: this.#input.skips,
       purgeLimit,
       deleteRetentionMs: config.deleteRetentionMs,
       lastRecords: new Map(lastRecords.map(each => [each.producerId, each])),

@@ -1,7 +1,9 @@
 // Decides from an open log whether a round of compaction is due, and prepares its input.
+import type { TimeSkips } from '@streambus/base'
 import type { LogConfig } from '../config.ts'
 import type { ProducerEntry } from '../producer/producer-state.ts'
 import type { Segment } from '../segment/segment.ts'
+import { type AppendTimes, skippedSinceAppend } from '../segment/skipped-age.ts'
 import type { CompactionInput } from './compact-log.ts'
 import { lastRecordsOf } from './last-records.ts'
 import { type CompactionPlan, firstDirtyOffset, planCompaction, type SegmentFacts, segmentFacts } from './plan.ts'
@@ -37,16 +39,17 @@ export interface PlanRoundOptions extends RoundBounds {
   readonly segments: readonly Segment[]
   readonly producers: Iterable<ProducerEntry>
   readonly generation: number
+  readonly skips?: TimeSkips
 }
 
 /** Throws LogCorrupt, DiskError: ages of dirty segments may have to be read. */
 export function planRound(options: PlanRoundOptions): CompactionRound {
-  const { log, segments, nowMs, lastStableOffset, highWatermark } = options
+  const { log, segments, nowMs, lastStableOffset, highWatermark, skips } = options
   const { config, durableEndOffset } = log
   const dirtyFrom = firstDirtyOffset(options.checkpointed, log)
   const { indexIntervalBytes } = config
   const factsFrom = (firstDirtyOffset: number): SegmentFacts[] =>
-    segments.map(segment => segmentFacts(segment, { firstDirtyOffset, indexIntervalBytes }))
+    segments.map(segment => backdated(segmentFacts(segment, { firstDirtyOffset, indexIntervalBytes }), segment, skips))
   const facts = factsFrom(dirtyFrom)
   const plan = planCompaction({
     segments: facts,
@@ -66,7 +69,21 @@ export function planRound(options: PlanRoundOptions): CompactionRound {
     decidedOffset: Math.min(highWatermark, durableEndOffset),
     config,
     nowMs,
+    skips,
     lastRecords: lastRecordsOf(options.producers)
   })
   return { plan, generation: options.generation, input }
+}
+
+/** Moves the segment's times back by the skips since then, so that the rules of compaction see its age. */
+function backdated(facts: SegmentFacts, { firstAppendMs, lastAppendMs }: AppendTimes, skips: TimeSkips): SegmentFacts {
+  if (skips === undefined) return facts
+  const back = (ms: number, appendMs: number | undefined): number =>
+    ms < 0 ? ms : Math.max(0, ms - skippedSinceAppend(skips, appendMs, ms))
+  return {
+    ...facts,
+    firstTimestampMs: back(facts.firstTimestampMs, firstAppendMs),
+    maxTimestampMs: back(facts.maxTimestampMs, lastAppendMs),
+    lastModifiedMs: back(facts.lastModifiedMs, lastAppendMs)
+  }
 }

@@ -17,6 +17,8 @@ export interface CompactionStats {
   abortedDropped: number
   /** Commit and abort markers. */
   markersDropped: number
+  /** The earliest delete horizon of the tombstones and markers that were kept; −1: none. */
+  nextHorizonMs: number
   durationMs: number
 }
 
@@ -33,6 +35,7 @@ export function newStats(): CompactionStats {
     tombstonesDropped: 0,
     abortedDropped: 0,
     markersDropped: 0,
+    nextHorizonMs: -1,
     durationMs: 0
   }
 }

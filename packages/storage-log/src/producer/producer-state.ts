@@ -1,4 +1,5 @@
 // Tracks the sequences, epochs and transactions of producers, and rejects batches that are out of order.
+import { ageMs, type TimeSkips } from '@streambus/base'
 import { AppendRefused } from '../errors.ts'
 import type { AbortedTransaction } from '../lookup/transaction-index.ts'
 
@@ -270,10 +271,10 @@ export class ProducerState {
   }
 
   /** Forgets producers without an open transaction whose last write is older than `expirationMs`. Returns how many. */
-  expire(nowMs: number, expirationMs: number): number {
+  expire(nowMs: number, expirationMs: number, skips?: TimeSkips): number {
     const before = this.#producers.size
     for (const entry of this.#producers.values()) {
-      if (entry.txnFirstOffset < 0 && nowMs - entry.lastActiveMs >= expirationMs)
+      if (entry.txnFirstOffset < 0 && ageMs(skips, entry.lastActiveMs, nowMs) >= expirationMs)
         this.#producers.delete(entry.producerId)
     }
     return before - this.#producers.size

@@ -57,6 +57,9 @@ export class Segment {
   endOffset: number
   /** When a batch without timestamps was last written, as far as that is known; else as `createdMs`. */
   writtenMs: number
+  /** See AppendTimes. */
+  firstAppendMs = -1
+  lastAppendMs = -1
   /** Written to; a sealed one may forget its indexes. */
   isActive = false
   readonly #context: SegmentContext

@@ -1,13 +1,14 @@
 // The testkit's part inside a broker's process. Only the testkit creates one, so a production broker has none of this.
-import { Broker, type BrokerOptions, localAdmin } from '@streambus/broker'
+import { type Broker, type BrokerOptions, localAdmin } from '@streambus/broker'
 import { type ClusterCommands, clusterCommands } from './cluster-commands.ts'
 import type { AgentContext, AgentHost, AgentState } from './context.ts'
 import { type GroupCommands, groupCommands } from './group-commands.ts'
 import { type RecordCommands, recordCommands } from './record-commands.ts'
 import { type SetupCommands, setupCommands } from './setup-commands.ts'
+import { CatchingUpBroker, SkippedTime, type TimeCommands, timeCommands } from './time-commands.ts'
 
 /** Arguments and results are structured-cloneable, because the broker may be another process. */
-export interface AgentCommands extends ClusterCommands, SetupCommands, GroupCommands, RecordCommands {}
+export interface AgentCommands extends ClusterCommands, SetupCommands, TimeCommands, GroupCommands, RecordCommands {}
 
 export interface Agent {
   readonly broker: Broker
@@ -15,8 +16,9 @@ export interface Agent {
 }
 
 /** Creates the broker, not started, with the agent's hooks. An agent lasts for one run of its broker. */
-export function createAgent(options: BrokerOptions, host: AgentHost, _state: AgentState): Agent {
-  const broker = new Broker(options)
+export function createAgent(options: BrokerOptions, host: AgentHost, state: AgentState): Agent {
+  const time = new SkippedTime(options, state.timeSkips)
+  const broker = new CatchingUpBroker({ ...options, clock: time.clock })
   const parts = (): ReturnType<AgentContext['parts']> => {
     if (broker.parts === null) throw new Error('the broker is not running')
     return broker.parts
@@ -33,6 +35,7 @@ export function createAgent(options: BrokerOptions, host: AgentHost, _state: Age
     commands: {
       ...clusterCommands(context),
       ...setupCommands(context, broker.metrics),
+      ...timeCommands(context, time),
       ...groupCommands(context),
       ...recordCommands(context)
     }

@@ -1,8 +1,11 @@
 // What the commands of an agent share.
+import type { TimeSkip } from '@streambus/base'
 import type { Broker, Config, LocalAdmin } from '@streambus/broker'
 
 /** What a broker must know when it starts or restarts. Structured-cloneable. */
-export type AgentState = Record<never, never>
+export interface AgentState {
+  readonly timeSkips: TimeSkip[]
+}
 
 /** The test process, as an agent sees it. Arguments and results are structured-cloneable. */
 export interface AgentHost {

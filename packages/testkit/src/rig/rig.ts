@@ -11,7 +11,9 @@ export interface RigNode {
 export class Rig {
   /** In the order of their node ids. */
   readonly nodes: RigNode[] = []
-  readonly state: AgentState = {}
+  readonly state: AgentState = { timeSkips: [] }
+  /** Resolves when the last call of `advanceTime` has ended. */
+  advancing: Promise<void> = Promise.resolve()
   /** What agents can call in the test process. */
   readonly host: AgentHost = { state: async () => this.state }
 

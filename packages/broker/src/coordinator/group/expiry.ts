@@ -43,7 +43,7 @@ export class Expiry<G extends Group> {
   /** Begins with a pause. */
   start(): void {
     const { timers, settings } = this.#options
-    timers.set(EXPIRY, settings().expiryCheckMs, nowMs => this.#step(nowMs))
+    timers.setSweep(EXPIRY, settings().expiryCheckMs, nowMs => this.#step(nowMs))
   }
 
   #step(nowMs: number): Decision<GroupRecord, void> {
@@ -68,7 +68,7 @@ export class Expiry<G extends Group> {
       if (seenCount >= SEEN_MAX) break
     }
     if (this.#left === null) this.start()
-    else timers.set(EXPIRY, 0, laterMs => this.#step(laterMs))
+    else timers.setSweep(EXPIRY, 0, laterMs => this.#step(laterMs))
     const committed = (): void => {
       for (const group of gone) forget(group)
       if (expiredCount > 0) probe.offsetsExpired(expiredCount)
@@ -95,6 +95,6 @@ export class Expiry<G extends Group> {
     if (expiredCount > 0) return true
     const sinceMs = this.#bareSinceMs.get(group) ?? nowMs
     this.#bareSinceMs.set(group, sinceMs)
-    return nowMs - sinceMs >= BARE_MS
+    return this.#options.timers.ageMs(sinceMs, nowMs) >= BARE_MS
   }
 }

@@ -64,6 +64,11 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
     }
   }
 
+  /** See ShardHost.catchUp. A shard whose log cannot be read has no timers. */
+  async catchUp(): Promise<void> {
+    await Promise.all([...this.#hosts.values()].filter(host => !host.isFailed).map(host => host.catchUp()))
+  }
+
   /** What the partition of a key knows of a producer's transaction; null: it is not led here. */
   transactionOf(key: string, producerId: number): ReturnType<Log['transactionOf']> | null {
     const host = this.#hosts.get(this.partitionOf(key))

@@ -1,5 +1,5 @@
 // Connects a coordinator shard to its partition: loads its state, writes its records and sends its responses.
-import { type Clock, DiskError } from '@streambus/base'
+import { ageMs, type Clock, DiskError } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
 import { type EndMarker, RecordBatchBuilder } from '@streambus/protocol/records'
 import { AppendRefused } from '@streambus/storage-log'
@@ -7,7 +7,16 @@ import { CoordinatorError } from '../../inter-broker/coordinator-error.ts'
 import type { Leadership } from '../../partition/leadership.ts'
 import { PendingAnswers } from './pending-answers.ts'
 import { replayLog } from './replay-log.ts'
-import type { CoordinatorShard, Decision, RecordFormat, ShardTimers, TransactionalWrite } from './shard.ts'
+import {
+  type CoordinatorShard,
+  type Deadline,
+  type Decision,
+  nothing,
+  type RecordFormat,
+  type ShardTimers,
+  type TimerDecision,
+  type TransactionalWrite
+} from './shard.ts'
 import { Timers } from './timers.ts'
 
 /** A timer whose decision could not be written decides again after this time. */
@@ -36,6 +45,14 @@ export interface HostOptions<S extends CoordinatorShard<R>, R> {
   readonly probe: HostProbe
 }
 
+/** A timer that a time skip affects. */
+interface AgingTimer<R> {
+  readonly decide: TimerDecision<R>
+  readonly delayMs: number
+  /** Null for a sweep. */
+  readonly deadline: Deadline | null
+}
+
 type State = 'loading' | 'active' | 'failed' | 'closed'
 
 /**
@@ -47,6 +64,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
   readonly leadership: Leadership
   readonly #options: HostOptions<S, R>
   readonly #timers: Timers
+  readonly #aging = new Map<string, AgingTimer<R>>()
   readonly #pending: PendingAnswers
   readonly #builder = new RecordBatchBuilder()
   readonly #shard: S
@@ -64,7 +82,11 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     this.#shard = options.createShard(
       {
         set: (key, delayMs, decide) => this.#setTimer(key, delayMs, decide),
-        cancel: key => this.#timers.cancel(key),
+        setDeadline: (key, deadline, decide) =>
+          this.#setAging(key, { decide, deadline, delayMs: this.#leftMs(deadline) }),
+        setSweep: (key, delayMs, decide) => this.#setAging(key, { decide, deadline: null, delayMs }),
+        ageMs: (sinceMs, nowMs) => ageMs(options.clock.skips, sinceMs, nowMs),
+        cancel: key => this.#cancelTimer(key),
         has: key => this.#timers.has(key)
       },
       options.leadership.epoch
@@ -167,6 +189,21 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     })
   }
 
+  /**
+   * After a time skip: runs the sweeps and the deadlines that have passed. Resolves when their records are committed.
+   * Rejects with CoordinatorError, also while the shard is loading.
+   */
+  async catchUp(): Promise<void> {
+    this.#checkActive()
+    for (const [key, timer] of Array.from(this.#aging)) {
+      this.#setAging(key, { ...timer, delayMs: timer.deadline === null ? 0 : this.#leftMs(timer.deadline) })
+    }
+    // A long sweep continues through further timers without a delay.
+    const nextDue = (): [string, AgingTimer<R>] | undefined => [...this.#aging].find(([, { delayMs }]) => delayMs === 0)
+    for (let due = nextDue(); due !== undefined; due = nextDue()) await this.#fire(due[0], due[1].decide)
+    await this.decide(nothing)
+  }
+
   /** Nothing is decided here any more; whoever waits gets the error. */
   close(error: ErrorName): void {
     if (this.#state === 'closed') return
@@ -174,6 +211,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     this.#awaiting = []
     this.leadership.unwatch(this)
     this.#timers.cancelAll()
+    this.#aging.clear()
     this.#pending.failAll()
     this.#shard.unloaded(error)
   }
@@ -244,15 +282,44 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     return timestamp
   }
 
-  #setTimer(key: string, delayMs: number, decide: (nowMs: number) => Decision<R, void>): void {
+  #setTimer(key: string, delayMs: number, decide: TimerDecision<R>): void {
     if (this.#state === 'closed') return
+    this.#aging.delete(key)
     this.#timers.set(key, delayMs, () => {
       if (this.#state !== 'active') return
-      this.decide((_shard, nowMs) => decide(nowMs)).catch((error: unknown) => {
-        if (!(error instanceof CoordinatorError)) return this.#options.probe.bug(error)
-        if (this.#state === 'active') this.#setTimer(key, TIMER_RETRY_MS, decide)
+      this.#fire(key, decide).catch((error: unknown) => {
+        if (!(error instanceof CoordinatorError)) this.#options.probe.bug(error)
       })
     })
+  }
+
+  #setAging(key: string, timer: AgingTimer<R>): void {
+    this.#setTimer(key, timer.delayMs, timer.decide)
+    if (this.#state !== 'closed' && this.#options.clock.skips !== undefined) this.#aging.set(key, timer)
+  }
+
+  #cancelTimer(key: string): void {
+    this.#timers.cancel(key)
+    this.#aging.delete(key)
+  }
+
+  #leftMs({ sinceMs, afterMs }: Deadline): number {
+    const { clock } = this.#options
+    return Math.max(0, afterMs - ageMs(clock.skips, sinceMs, clock.wallMs()))
+  }
+
+  async #fire(key: string, decide: TimerDecision<R>): Promise<void> {
+    const isAging = this.#aging.has(key)
+    this.#cancelTimer(key)
+    try {
+      await this.decide((_shard, nowMs) => decide(nowMs))
+    } catch (error) {
+      if (error instanceof CoordinatorError && this.#state === 'active') {
+        if (isAging) this.#setAging(key, { decide, deadline: null, delayMs: TIMER_RETRY_MS })
+        else this.#setTimer(key, TIMER_RETRY_MS, decide)
+      }
+      throw error
+    }
   }
 }
 

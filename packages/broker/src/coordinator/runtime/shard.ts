@@ -44,10 +44,24 @@ export interface CoordinatorShard<R> {
   unloaded(error: ErrorName): void
 }
 
+export type TimerDecision<R> = (nowMs: number) => Decision<R, void>
+
+/** Due when what happened at the wall time `sinceMs` is `afterMs` old. */
+export interface Deadline {
+  readonly sinceMs: number
+  readonly afterMs: number
+}
+
 /** Timers of a shard, by key. What they decide is written like the decision of a request. */
 export interface ShardTimers<R> {
-  /** Replaces the timer of that key. */
-  set(key: string, delayMs: number, decide: (nowMs: number) => Decision<R, void>): void
+  /** Replaces the timer of that key. Counts real time only, as a session or rebalance timeout must. */
+  set(key: string, delayMs: number, decide: TimerDecision<R>): void
+  /** Like `set`, for a deadline of stored state, which a test's time skips bring closer. */
+  setDeadline(key: string, deadline: Deadline, decide: TimerDecision<R>): void
+  /** Like `set`, for a periodic search for expired state, which also runs after every time skip. */
+  setSweep(key: string, delayMs: number, decide: TimerDecision<R>): void
+  /** The age by which stored state expires: it includes time skips. */
+  ageMs(sinceMs: number, nowMs: number): number
   cancel(key: string): void
   has(key: string): boolean
 }

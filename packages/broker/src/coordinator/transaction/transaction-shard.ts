@@ -90,19 +90,19 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     return this.#transactions.get(transactionalId)
   }
 
-  replay({ transactionalId, transaction }: TransactionChange, writtenMs: number): void {
+  replay({ transactionalId, transaction }: TransactionChange): void {
     if (transaction === null) this.#transactions.delete(transactionalId)
     else this.#transactions.set(transactionalId, transaction)
-    if (this.#isLoaded) this.#follow(transactionalId, transaction, writtenMs)
+    if (this.#isLoaded) this.#follow(transactionalId, transaction)
   }
 
-  loaded(nowMs: number): void {
+  loaded(): void {
     this.#isLoaded = true
     for (const transaction of this.#transactions.values()) {
-      if (transaction.state === 'Ongoing') this.#follow(transaction.transactionalId, transaction, nowMs)
+      if (transaction.state === 'Ongoing') this.#follow(transaction.transactionalId, transaction)
       else if (isEnding(transaction)) this.#options.onDecided(transaction)
     }
-    this.#options.timers.set(EXPIRY, this.#options.settings().expiryCheckMs, laterMs => this.#expire(laterMs))
+    this.#options.timers.setSweep(EXPIRY, this.#options.settings().expiryCheckMs, laterMs => this.#expire(laterMs))
   }
 
   unloaded(): void {
@@ -274,13 +274,13 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     if (this.#transactions.get(transaction.transactionalId) === transaction) this.#options.onDecided(transaction)
   }
 
-  #follow(transactionalId: string, transaction: Transaction | null, nowMs: number): void {
+  #follow(transactionalId: string, transaction: Transaction | null): void {
     const { timers } = this.#options
     const timer = `timeout ${transactionalId}`
     if (transaction?.state === 'Ongoing') {
       if (timers.has(timer)) return
-      const leftMs = transaction.startedMs + transaction.timeoutMs - nowMs
-      return timers.set(timer, Math.max(0, leftMs), laterMs => this.#timeOut(transactionalId, laterMs))
+      const deadline = { sinceMs: transaction.startedMs, afterMs: transaction.timeoutMs }
+      return timers.setDeadline(timer, deadline, nowMs => this.#timeOut(transactionalId, nowMs))
     }
     timers.cancel(timer)
     if (transaction === null || !isEnding(transaction)) this.#ended(transactionalId)
@@ -308,11 +308,11 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     for (const transaction of this.#transactions.values()) {
       if (isFull()) break
       const isIdle = transaction.state !== 'Ongoing' && !isEnding(transaction)
-      if (!isIdle || nowMs - transaction.updatedMs < idExpirationMs) continue
+      if (!isIdle || timers.ageMs(transaction.updatedMs, nowMs) < idExpirationMs) continue
       records.push({ transactionalId: transaction.transactionalId, transaction: null })
       characters += transaction.transactionalId.length
     }
-    timers.set(EXPIRY, isFull() ? 0 : expiryCheckMs, laterMs => this.#expire(laterMs))
+    timers.setSweep(EXPIRY, isFull() ? 0 : expiryCheckMs, laterMs => this.#expire(laterMs))
     return { records, answer: undefined }
   }
 

@@ -176,6 +176,17 @@ export class Transactions {
     return [...hangingIn(led, this.all())]
   }
 
+  /** After a time skip. Also waits for the markers of the transactions that are ending. */
+  async catchUp(): Promise<void> {
+    await this.runtime.catchUp()
+    const ended = [...this.runtime.shards()].flatMap(shard =>
+      [...shard.transactions()]
+        .filter(isEnding)
+        .map(({ transactionalId }) => new Promise<void>(resolve => shard.whenEnded(transactionalId, resolve)))
+    )
+    await Promise.all(ended)
+  }
+
   /** Whoever waits gets the error, which should make clients try again. */
   close(error: ErrorName): void {
     this.hold.close()

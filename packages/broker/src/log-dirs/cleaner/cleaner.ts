@@ -4,6 +4,7 @@ import {
   type CleanedGroup,
   type CompactionInput,
   type CompactionRound,
+  hasHorizonPassed,
   isShortage,
   isUnreadable,
   type Log,
@@ -72,8 +73,10 @@ export class LogCleaner {
   readonly #uncleanable = new Set<CleanableReplica>()
   /** Their last round could not advance, because a marker that it needs is not durable yet. Skipped until a backoff. */
   readonly #blocked = new Set<CleanableReplica>()
+  /** The earliest delete horizon that a partition's last round left; −1: none. */
+  readonly #nextHorizons = new WeakMap<CleanableReplica, number>()
   #timer: Timer | null = null
-  #running: Promise<void> | null = null
+  #running: Promise<void> = Promise.resolve()
   #isStopped = false
 
   constructor(options: LogCleanerOptions) {
@@ -87,11 +90,21 @@ export class LogCleaner {
 
   start(): void {
     this.#timer = this.#options.clock.after(this.#options.settings().backoffMs, () => {
-      this.#running = this.#cleanAll().then(() => {
-        this.#running = null
+      this.#running = this.#running.then(async () => {
+        await this.#cleanAll()
         if (!this.#isStopped) this.start()
       })
     })
+  }
+
+  /** After a time skip: compacts every log that has a dirty segment or an expired tombstone, at any dirty ratio. */
+  catchUp(): Promise<void> {
+    this.#running = this.#running.then(async () => {
+      for (const home of this.#options.directories) {
+        for (const partition of Array.from(this.#options.partitions.in(home))) await this.#cleanFully(partition, home)
+      }
+    })
+    return this.#running
   }
 
   /** Resolves when the running round has finished. */
@@ -108,6 +121,26 @@ export class LogCleaner {
     for (;;) {
       const candidate = this.#isStopped ? null : this.#dirtiest()
       if (candidate === null || !(await this.#clean(candidate))) return
+    }
+  }
+
+  async #cleanFully(partition: CleanableReplica, home: LogDirectory): Promise<void> {
+    const { clock, ageNowMs, isStalled, isFull } = this.#options
+    this.#blocked.delete(partition)
+    const horizonMs = this.#nextHorizons.get(partition)
+    const time = { nowMs: ageNowMs(), skips: clock.skips, deleteRetentionMs: partition.log.config.deleteRetentionMs }
+    // A round needs a dirty segment, so to remove tombstones the whole log counts as dirty.
+    let isAllDirty = horizonMs === undefined || hasHorizonPassed(horizonMs, time)
+    while (
+      !this.#isStopped &&
+      !partition.isGone &&
+      !this.#blocked.has(partition) &&
+      !isStalled(home) &&
+      !isFull(home)
+    ) {
+      const round = this.#roundOf(partition, home, isAllDirty)
+      if (round === null || round.plan.dirtyBytes === 0 || !(await this.#clean({ partition, home, round }))) return
+      isAllDirty = false
     }
   }
 
@@ -138,10 +171,10 @@ export class LogCleaner {
   }
 
   /** Null when there is nothing to do. */
-  #roundOf(partition: CleanableReplica, home: LogDirectory): CompactionRound | null {
+  #roundOf(partition: CleanableReplica, home: LogDirectory, isAllDirty = false): CompactionRound | null {
     const { log } = partition
     if (!partition.settings.isCompacted || log.isFailed || this.#uncleanable.has(partition)) return null
-    const checkpointed = home.firstDirtyOffsetOf(partition.topic, partition.index)
+    const checkpointed = isAllDirty ? -1 : home.firstDirtyOffsetOf(partition.topic, partition.index)
     // Only the active segment is dirty, and that one is never compacted.
     if (checkpointed >= log.activeSegment.baseOffset || log.segmentCount === 1) return null
     const { lastStableOffset, highWatermark } = partition
@@ -187,6 +220,7 @@ export class LogCleaner {
         return true
       }
       home.saveFirstDirtyOffset(partition.topic, partition.index, result.endOffset)
+      this.#nextHorizons.set(partition, result.stats.nextHorizonMs)
       probe.compacted(partition, result.stats, Math.max(0, before - log.sizeBytes))
       return true
     } catch (error) {

@@ -1,7 +1,7 @@
 // Commits, deletes and expires the offsets of a group.
 import { type ErrorName, ZERO_UUID } from '@streambus/protocol'
 import type { GroupRecord } from '@streambus/protocol/group-records'
-import type { Decision } from '../../runtime/shard.ts'
+import type { Decision, ShardTimers } from '../../runtime/shard.ts'
 import type { CommitJudge, Group } from '../group.ts'
 import type { GroupProbe } from '../group-probe.ts'
 import type { GroupSettings } from '../group-settings.ts'
@@ -33,6 +33,7 @@ export interface Expired {
 }
 
 export interface OffsetOptions {
+  readonly timers: Pick<ShardTimers<GroupRecord>, 'ageMs'>
   readonly store: OffsetStore
   readonly pending: Pick<PendingOffsets, 'has' | 'open'>
   readonly settings: () => GroupSettings
@@ -133,7 +134,8 @@ export class OffsetVerbs {
   #isOver(group: Group, { commitMs, expireMs }: CommittedOffset, nowMs: number): boolean {
     const sinceMs = group.agingSinceMs(commitMs)
     if (sinceMs === null) return false
-    if (expireMs !== -1) return nowMs >= expireMs
-    return nowMs - sinceMs >= this.#options.settings().offsetsRetentionMs
+    const { timers, settings } = this.#options
+    if (expireMs !== -1) return timers.ageMs(commitMs, nowMs) >= expireMs - commitMs
+    return timers.ageMs(sinceMs, nowMs) >= settings().offsetsRetentionMs
   }
 }

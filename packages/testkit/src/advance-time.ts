@@ -1,0 +1,115 @@
+// `advanceTime`: makes everything that the brokers have stored older, and waits until they have acted on it.
+import { inspect } from 'node:util'
+import { nodeClock } from '@streambus/base/node'
+import { spelledDurationOf } from '@streambus/client'
+import { sleep } from '@streambus/wire-client'
+import type { AgentCommands } from './agent/agent.ts'
+import type { Pending } from './agent/time-commands.ts'
+import type { Rig } from './rig/rig.ts'
+
+/**
+ * The shares of the duration after which the brokers act. One expiry starts the next (a segment rolls, is compacted,
+ * and then its tombstones age), so a single step would leave such a chain unfinished.
+ */
+const STEPS = [1 / 4096, 1 / 256, ...Array.from({ length: 16 }, (_, index) => (index + 1) / 16)]
+/** Longer than the failover of a paused broker. */
+const WAIT_MS_MAX = 30_000
+const POLL_MS = 2
+
+/** Calls run one after the other. */
+export function timeAdvancer(rig: Rig): (duration: string | number) => Promise<void> {
+  return async duration => {
+    const durationMs = millisecondsOf(duration)
+    const done = rig.advancing.then(() => advance(rig, durationMs))
+    rig.advancing = done.catch(() => {})
+    await done
+  }
+}
+
+/** For a broker that was paused while time advanced. */
+export async function catchUpWithTime({ state }: Rig, agent: AgentCommands): Promise<void> {
+  if (state.timeSkips.length === 0) return
+  await agent.addTimeSkips(state.timeSkips)
+  await agent.expireLogs()
+}
+
+function millisecondsOf(duration: unknown): number {
+  const ms = typeof duration === 'string' ? spelledDurationOf(duration) : duration
+  if (typeof ms === 'number' && Number.isSafeInteger(ms) && ms > 0) return ms
+  const expected = "a positive duration such as '90s', '2h30m', '7 days' or 'P1D', or a whole number of milliseconds"
+  throw new RangeError(`advanceTime got ${inspect(duration)}; expected ${expected}`)
+}
+
+async function advance(rig: Rig, durationMs: number): Promise<void> {
+  const { timeSkips } = rig.state
+  /** How many skips each agent has. One that restarts meanwhile is a new agent. */
+  const sent = new Map<AgentCommands, number>()
+  const sendSkips = (agent: AgentCommands): Promise<void> => {
+    const skips = timeSkips.slice(sent.get(agent) ?? 0)
+    sent.set(agent, timeSkips.length)
+    return agent.addTimeSkips(skips)
+  }
+  await untilReplicated(rig)
+  let doneMs = 0
+  for (const untilMs of new Set(STEPS.map(share => Math.ceil(durationMs * share)))) {
+    const atMs = await endOfMillisecond(timeSkips.at(-1)?.atMs ?? -1)
+    timeSkips.push({ atMs, durationMs: untilMs - doneMs })
+    doneMs = untilMs
+    await onAll(rig, sendSkips)
+    await until(() => onAll(rig, agent => agent.expireCoordinatorState()))
+    await untilReplicated(rig)
+    await onAll(rig, agent => agent.expireLogs())
+  }
+  await onAll(rig, agent => agent.saveTimeSkips())
+}
+
+/** Waits until the wall clock has left a millisecond after `afterMs`, and returns it: all later events are newer. */
+async function endOfMillisecond(afterMs: number): Promise<number> {
+  const atMs = Math.max(nodeClock.wallMs(), afterMs + 1)
+  // At least one turn of the event loop, so that heartbeats are served between the steps.
+  do await sleep(nodeClock, 1)
+  while (nodeClock.wallMs() <= atMs)
+  return atMs
+}
+
+/** Retention and compaction stop at a replica's high watermark. Records that arrive meanwhile are not waited for. */
+async function untilReplicated(rig: Rig): Promise<void> {
+  const first = new Map<string, number>()
+  await until(async () => {
+    const ends = new Map<string, number>()
+    for (const led of await onAll(rig, agent => agent.ledEndOffsets())) {
+      for (const [name, end] of led) {
+        // A new leader's log can be shorter.
+        first.set(name, Math.min(end, first.get(name) ?? end))
+        ends.set(name, first.get(name) ?? end)
+      }
+    }
+    return onAll(rig, agent => agent.checkReplicated(ends))
+  })
+}
+
+async function until(attempt: () => Promise<readonly Pending[]>): Promise<void> {
+  const untilMs = nodeClock.monotonicMs() + WAIT_MS_MAX
+  for (;;) {
+    const pending = (await attempt()).find(each => each !== null)
+    if (pending === undefined) return
+    if (nodeClock.monotonicMs() > untilMs) {
+      throw new Error(
+        `advanceTime stopped before the end of its duration, after waiting ${WAIT_MS_MAX / 1000} s: ${pending}`
+      )
+    }
+    await sleep(nodeClock, POLL_MS)
+  }
+}
+
+/** A broker that stops during the call is left out. Throws if no broker is running. */
+async function onAll<T>(rig: Rig, call: (agent: AgentCommands) => Promise<T>): Promise<T[]> {
+  const { agents } = rig
+  if (agents.length === 0) throw new Error('advanceTime needs a running broker')
+  const results = await Promise.allSettled(agents.map(call))
+  return results.flatMap((result, index) => {
+    if (result.status === 'fulfilled') return [result.value]
+    if (rig.agents.includes(agents[index] as AgentCommands)) throw result.reason
+    return []
+  })
+}
