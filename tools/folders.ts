@@ -156,6 +156,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'tests/compat/groups': 'Consumer groups with every real client',
   'tests/compat/groups/workers': 'Clients in processes of their own',
   'tests/compat/secured': 'Every client with TLS and SASL',
+  'tests/leaks': 'Memory and handles after many starts and stops',
   'tests/migration': 'The migration guide, with Apache Kafka and MirrorMaker 2',
   'tests/docs': 'Checks the manual against the product',
   'tests/durability': 'Real processes on a real file system, and a ledger outside of them',

@@ -1,4 +1,5 @@
-import { Kafka, logLevel, type Message } from 'kafkajs'
+import { commitOffsets, withClient } from '@streambus/client'
+import { Kafka, type KafkaConfig, logLevel, type Message } from 'kafkajs'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import type { Controls } from '../src/controls.ts'
 import { beginTransaction, SpawnedBroker, startBroker, startCluster, tempDir } from '../src/index.ts'
@@ -69,7 +70,9 @@ test.each(TARGETS)('%s expires records, transactions and offsets, and keeps its 
   const committed = async (groupId: string) =>
     (await admin.fetchOffsets({ groupId, topics: ['week'] }))[0]?.partitions[0]?.offset
   await expect.poll(() => committed('active'), LONG).toBe('1')
-  await admin.setOffsets({ groupId: 'idle', topic: 'week', partitions: [{ partition: 0, offset: '1' }] })
+  await withClient({ bootstrap: target.bootstrap, clientId: 'test' }, client =>
+    commitOffsets(client, 'idle', [{ topic: 'week', partition: 0, offset: 1 }])
+  )
   const transaction = await beginTransaction(target.bootstrap, { transactionalId: 't', topic: 'open', partitions: [0] })
   const leaders = () => Promise.all(['week', 'open'].map(topic => admin.fetchTopicMetadata({ topics: [topic] })))
   const [before, joinsBefore] = [await leaders(), joins]
@@ -157,24 +160,42 @@ test('skipped time survives a restart on the same dataDir', LONG, async () => {
   expect(await range('orders')).toBe('1..1')
 })
 
-test.each([{ memory: true, end: 'kill' }] as const)(
-  'a broker catches up when it returns after $end',
-  LONG,
-  async ({ memory, end }) => {
-    const config = { 'broker.session.timeout.ms': 3000 }
-    const cluster = await started(startCluster(3, { memory, config, topics: TOPICS }))
-    const { admin, send, range } = await clientOf(cluster)
-    const leader = await cluster.leaderOf('orders')
-    const replicaAssignment = [{ partition: 0, replicas: [leader.nodeId] }]
-    await admin.createTopics({ topics: [{ topic: 'single', replicaAssignment }] })
-    for (const topic of ['orders', 'single']) await send(topic, { value: 'a' })
-    await leader[end]()
-    await cluster.advanceTime('8d')
-    await leader.start()
-    await cluster.leaderOf('single')
-    expect([await range('orders'), await range('single')]).toEqual(['1..1', '1..1'])
+test.each([
+  { memory: true, end: 'kill' },
+  { memory: false, end: 'pause' }
+] as const)('a broker catches up when it returns after $end', LONG, async ({ memory, end }) => {
+  const config = { 'broker.session.timeout.ms': 3000 }
+  const cluster = await started(startCluster(3, { memory, config, topics: TOPICS }))
+  const { admin, send } = await clientOf(cluster)
+  const leader = await cluster.leaderOf('orders')
+  const replicaAssignment = [{ partition: 0, replicas: [leader.nodeId] }]
+  await admin.createTopics({ topics: [{ topic: 'single', replicaAssignment }] })
+  for (const topic of ['orders', 'single']) await send(topic, { value: 'a' })
+  await leader[end]()
+  await cluster.advanceTime('8d')
+  await leader.start()
+  expect([await cluster.records('orders'), await cluster.records('single')]).toEqual([[], []])
+})
+
+test('SASL sessions and certificates stay valid', LONG, async () => {
+  const config = { 'connections.max.reauth.ms': 3_600_000 }
+  const broker = await started(startBroker({ memory: true, secure: true, config, topics: TOPICS }))
+  const connect = async () => {
+    const producer = new Kafka({
+      ...(broker.clients.kafkajs as KafkaConfig),
+      logLevel: logLevel.NOTHING,
+      retry: { retries: 0 }
+    }).producer()
+    await producer.connect()
+    onTestFinished(() => producer.disconnect())
+    return () => producer.send({ topic: 'kept', messages: [{ value: 'a' }] })
   }
-)
+  const send = await connect()
+  await send()
+  await broker.advanceTime('10000d')
+  await send()
+  expect(await (await connect())()).toMatchObject([{ baseOffset: '2' }])
+})
 
 test('rejects what is not a positive duration', async () => {
   const { advanceTime } = await started(startBroker({ memory: true }))

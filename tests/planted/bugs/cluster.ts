@@ -83,8 +83,8 @@ export const CLUSTER_BUGS: readonly Bug[] = [
     'if (appended.lastOffset >= 0) return waiter.committed()'
   ]),
   bug('c17', 'new brokers never get a vote', 'broker/src/cluster/membership.ts', [
-    "if (next !== null) await quorum.changeMembers({ kind: 'promote', id: peerIdOf(next) })",
-    ''
+    'return nextVoter({ voters, learners, isRegistered, isAlive, rackOf })',
+    'return null'
   ]),
   bug('c18', 'whoever asked hears the answer before he has what it rests on', 'broker/src/cluster/command-route.ts', [
     'await reached(index)',

@@ -1,6 +1,6 @@
 // Takes this broker through its states in the cluster: joining, unfenced, in controlled shutdown, decommissioned.
 
-import { sleep } from '../scheduling/sleep.ts'
+import { Sleeper, sleep } from '../scheduling/sleep.ts'
 import type { MemberContext } from './broker-liveness.ts'
 import { PeerCallFailed, type PeerId } from './peer-calls.ts'
 import { peerIdOf } from './peer-id.ts'
@@ -12,6 +12,7 @@ const JOIN_TIMEOUT_MS = 5_000
 /** A new controller needs time to expire the old registration of this node id. */
 const DUPLICATE_REGISTRATION_RETRY_MS = 2_500
 const RETRY_BACKOFF_MS = 250
+const LINK_POLL_MS = 2
 /** How often a broker without a quorum leader checks that it is still a member. */
 const REJOIN_INTERVAL_MS = 2_000
 const DECOMMISSION_POLL_MS = 100
@@ -26,13 +27,14 @@ export interface BrokerLifecycleOptions extends MemberContext {
 
 export class BrokerLifecycle {
   readonly #options: BrokerLifecycleOptions
+  readonly #sleeper: Sleeper
   /** The member that accepted this broker's join request. */
   #seed: PeerId | null = null
-  #isStopped = false
   #hasLeft = false
 
   constructor(options: BrokerLifecycleOptions) {
     this.#options = options
+    this.#sleeper = new Sleeper(options.clock)
   }
 
   /** Resolves when the quorum has added this broker, through one of `seeds`. */
@@ -45,7 +47,7 @@ export class BrokerLifecycle {
         const { id, isNew } = await network.meet(seed)
         if (!isNew) {
           network.follow([{ id, address: seed }])
-          await sleep(clock, RETRY_BACKOFF_MS)
+          await (at === 0 ? this.#untilLinked(id) : sleep(clock, RETRY_BACKOFF_MS))
           await this.#sendJoin(id, JOIN_TIMEOUT_MS)
           this.#seed = id
           return
@@ -65,10 +67,10 @@ export class BrokerLifecycle {
    * it was down. All members may also have new addresses, which are then found through `seeds`.
    */
   async rejoinWhenLeaderless(seeds: readonly string[]): Promise<void> {
-    const { clock, quorum, network, memberId } = this.#options
+    const { quorum, network, memberId } = this.#options
     for (;;) {
-      await sleep(clock, REJOIN_INTERVAL_MS)
-      if (this.#isStopped || this.#hasLeft) return
+      await this.#sleeper.sleep(REJOIN_INTERVAL_MS)
+      if (this.#sleeper.isStopped || this.#hasLeft) return
       if (quorum.status.leader !== null) continue
       for (const address of seeds) {
         network.meet(address).then(
@@ -110,7 +112,16 @@ export class BrokerLifecycle {
   }
 
   stop(): void {
-    this.#isStopped = true
+    this.#sleeper.stop()
+  }
+
+  /** A request and its response use different connections, so both must be open. Waits for one backoff at most. */
+  async #untilLinked(id: PeerId): Promise<void> {
+    const { clock, network } = this.#options
+    const untilMs = clock.monotonicMs() + RETRY_BACKOFF_MS
+    const isLinked = (): boolean => typeof network.lastContactOf(id) === 'number' && network.addressOf(id) !== null
+    do await sleep(clock, LINK_POLL_MS)
+    while (!isLinked() && clock.monotonicMs() < untilMs)
   }
 
   #sendJoin(to: PeerId, timeoutMs: number): Promise<unknown> {
@@ -119,11 +130,11 @@ export class BrokerLifecycle {
   }
 
   async #unfence(): Promise<void> {
-    const { clock, nodeId, store, routed } = this.#options
-    while (!this.#isStopped && store.image.brokers.get(nodeId)?.isFenced === true) {
+    const { nodeId, store, routed } = this.#options
+    while (!this.#sleeper.isStopped && store.image.brokers.get(nodeId)?.isFenced === true) {
       const brokerEpoch = store.image.brokers.get(nodeId)?.epoch ?? -1
       const state = { nodeId, isFenced: false, isStopping: false, brokerEpoch }
-      await routed.changeBroker(state).catch(() => sleep(clock, RETRY_BACKOFF_MS))
+      await routed.changeBroker(state).catch(() => this.#sleeper.sleep(RETRY_BACKOFF_MS))
     }
   }
 
@@ -136,8 +147,8 @@ export class BrokerLifecycle {
     }
     let hadLeaderMs = clock.monotonicMs()
     while (!isDemoted() && clock.monotonicMs() - hadLeaderMs < LEADERLESS_MS_MAX) {
-      await sleep(clock, DECOMMISSION_POLL_MS)
-      if (this.#isStopped || !this.#hasLeft) return
+      await this.#sleeper.sleep(DECOMMISSION_POLL_MS)
+      if (this.#sleeper.isStopped || !this.#hasLeft) return
       if (quorum.status.leader !== null) hadLeaderMs = clock.monotonicMs()
     }
     onLeft()

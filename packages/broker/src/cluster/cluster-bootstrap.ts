@@ -1,10 +1,12 @@
 // Finds the cluster of a broker without data: it joins the cluster of a seed, or creates one as bootstrap.ts decides.
 import type { Clock, Prng, Timer } from '@streambus/base'
 import { type Sockets, TcpTransport, type Welcome, whoIsAt } from '@streambus/raft/network'
+import { backoffMs, sleep } from '../scheduling/sleep.ts'
 import { BOOTSTRAP_REQUEST, encodeBallot, type Survey, surveyAll, tally } from './bootstrap.ts'
 import { type Admission, nodeIdRequest, readAdmission } from './node-ids.ts'
 
-const RETRY_MS = 250
+/** The first retries come sooner, because a seed that was started together with this broker is about to listen. */
+const RETRY_MS_MAX = 250
 /**
  * How long a rejection is retried: a broker that has just exited still holds its id, and a port may just be opening.
  */
@@ -102,7 +104,7 @@ class ClusterBootstrap {
 
   async find(): Promise<Belonging> {
     const { clock, checkCancelled } = this.#options
-    for (;;) {
+    for (let attempt = 0; ; attempt++) {
       checkCancelled()
       const next = await this.#attempt()
       if ('clusterId' in next) return next
@@ -111,7 +113,7 @@ class ClusterBootstrap {
         this.#refusedSinceMs = null
         this.#wait(next.obstacle)
       }
-      await new Promise<void>(resolve => void clock.after(RETRY_MS, resolve))
+      await sleep(clock, backoffMs(attempt, RETRY_MS_MAX))
     }
   }
 

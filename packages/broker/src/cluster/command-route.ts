@@ -2,11 +2,12 @@
 import type { Clock } from '@streambus/base'
 import { ProposalRefused } from '../controller/metadata-stream.ts'
 import { RPCS, type RpcHandlers, type RpcName } from '../inter-broker/table.ts'
+import { backoffMs, Sleeper } from '../scheduling/sleep.ts'
 import { PeerCallFailed, type PeerId } from './peer-calls.ts'
 import type { RpcResponse } from './rpc.ts'
 
 /** An election usually takes a fraction of a second. */
-const RETRY_MS = 50
+const RETRY_MS_MAX = 50
 
 export interface CommandRouteOptions {
   readonly clock: Clock
@@ -24,9 +25,16 @@ type Command = (...args: never[]) => Promise<unknown>
 
 export class CommandRoute {
   readonly #options: CommandRouteOptions
+  readonly #sleeper: Sleeper
 
   constructor(options: CommandRouteOptions) {
     this.#options = options
+    this.#sleeper = new Sleeper(options.clock)
+  }
+
+  /** Commands that are waiting for a controller are rejected. */
+  stop(): void {
+    this.#sleeper.stop()
   }
 
   /** Wraps the named commands of `target`. They run locally on the active controller, and are RPCs on other brokers. */
@@ -46,7 +54,7 @@ export class CommandRoute {
   async #execute(name: RpcName, args: readonly unknown[], here: () => Promise<unknown>): Promise<unknown> {
     const { clock, isHere, leader, call, reached, timeoutMs } = this.#options
     const untilMs = clock.monotonicMs() + timeoutMs()
-    for (;;) {
+    for (let attempt = 0; ; attempt++) {
       if (isHere()) return here()
       const to = leader()
       const leftMs = untilMs - clock.monotonicMs()
@@ -66,7 +74,8 @@ export class CommandRoute {
           if (!['unknown', 'unreachable', 'NOT_CONTROLLER'].includes(reason)) throw error
         }
       }
-      await new Promise<void>(resolve => clock.after(RETRY_MS, resolve))
+      await this.#sleeper.sleep(backoffMs(attempt, RETRY_MS_MAX))
+      if (this.#sleeper.isStopped) throw new ProposalRefused('NOT_CONTROLLER', 'this broker is stopping')
     }
   }
 }

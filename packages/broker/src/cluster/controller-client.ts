@@ -4,7 +4,7 @@ import type { Commands } from '../controller/controller.ts'
 import type { ControllerEvent } from '../controller/controller-probe.ts'
 import { ProposalRefused } from '../controller/metadata-stream.ts'
 import type { QuorumAdmin } from '../controller/quorum-admin.ts'
-import { sleep } from '../scheduling/sleep.ts'
+import { Sleeper, sleep } from '../scheduling/sleep.ts'
 import type { BrokerLiveness, MemberContext } from './broker-liveness.ts'
 import { CommandRoute } from './command-route.ts'
 import { CLUSTER_COMMANDS, CONTROLLER_COMMANDS, MEMBER_COMMANDS, type MemberCommands } from './controller-apis.ts'
@@ -32,6 +32,8 @@ export class ControllerClient {
   readonly routed: RoutedCommands
   readonly #options: ControllerClientOptions
   readonly #reads: Pick<MemberCommands, 'catchUp'>
+  readonly #routes: readonly CommandRoute[]
+  readonly #sleeper: Sleeper
 
   constructor(options: ControllerClientOptions) {
     const { clock, network, store, queue, liveness, quorumAdmin, apis } = options
@@ -47,6 +49,8 @@ export class ControllerClient {
       })
     const commands = routeFor(COMMAND_TIMEOUT_MS)
     const reads = routeFor(READ_TIMEOUT_MS)
+    this.#routes = [commands, reads]
+    this.#sleeper = new Sleeper(clock)
     this.#reads = reads.through(apis, ['catchUp'])
     this.cluster = commands.through(options.cluster, CLUSTER_COMMANDS)
     this.member = commands.through(apis, MEMBER_COMMANDS)
@@ -66,6 +70,12 @@ export class ControllerClient {
         changeVoter: change => changeVoter(change).catch(onRejected(refusal => refusal))
       }
     }
+  }
+
+  /** Ends all retries. */
+  stop(): void {
+    this.#sleeper.stop()
+    for (const route of this.#routes) route.stop()
   }
 
   /** See Peers.isUpToDate. */
@@ -142,7 +152,8 @@ export class ControllerClient {
       } catch (error) {
         if (!(error instanceof ProposalRefused)) throw error
         this.#options.beforeRetry()
-        await sleep(this.#options.clock, RETRY_BACKOFF_MS)
+        await this.#sleeper.sleep(RETRY_BACKOFF_MS)
+        if (this.#sleeper.isStopped) throw error
       }
     }
   }

@@ -29,6 +29,7 @@ export class Membership {
   readonly #recovery: LeaderRecovery
   readonly #quorumLoss: QuorumLossDetector
   #timer: Timer | null = null
+  #isPromoting = false
   #isStopped = false
 
   constructor(options: MembershipOptions) {
@@ -66,11 +67,20 @@ export class Membership {
   }
 
   start(): void {
+    // A new cluster tolerates no failure until its learners are voters, so their promotion does not wait for a tick.
+    this.#options.store.onImage(() => {
+      if (this.#options.queue.isActive && !this.#isStopped) this.#promote().catch(ignoreRefusal)
+      return null
+    })
+    this.#scheduleTick()
+  }
+
+  #scheduleTick(): void {
     this.#timer = this.#options.clock.after(TICK_MS, () => {
       this.#options.liveness.pauses.tick()
       this.#quorumLoss.tick()
       void this.reconcile().then(() => {
-        if (!this.#isStopped) this.start()
+        if (!this.#isStopped) this.#scheduleTick()
       })
     })
   }
@@ -101,8 +111,7 @@ export class Membership {
       // Last, because it is rejected until the learner has caught up.
       await this.#promote()
     } catch (error) {
-      // The next controller continues the work.
-      if (!(error instanceof ProposalRefused)) throw error
+      ignoreRefusal(error)
     }
   }
 
@@ -116,7 +125,20 @@ export class Membership {
     }
   }
 
+  /** One at a time, because each choice depends on the voters that the previous one left. */
   async #promote(): Promise<void> {
+    if (this.#isPromoting) return
+    this.#isPromoting = true
+    try {
+      for (let next = this.#nextVoter(); next !== null && !this.#isStopped; next = this.#nextVoter()) {
+        await this.#options.quorum.changeMembers({ kind: 'promote', id: peerIdOf(next) })
+      }
+    } finally {
+      this.#isPromoting = false
+    }
+  }
+
+  #nextVoter(): QuorumMember | null {
     const { quorum, store, clock, sessionTimeoutMs, liveness } = this.#options
     const { voters, learners } = quorum.status
     const sinceMs = clock.monotonicMs() - sessionTimeoutMs()
@@ -124,7 +146,11 @@ export class Membership {
       member.nodeId === this.#options.nodeId || (liveness.lastContactMs(member) ?? Number.NEGATIVE_INFINITY) >= sinceMs
     const isRegistered = ({ nodeId }: QuorumMember): boolean => store.image.brokers.has(nodeId)
     const rackOf = ({ nodeId }: QuorumMember): string | null => store.image.brokers.get(nodeId)?.rack ?? null
-    const next = nextVoter({ voters, learners, isRegistered, isAlive, rackOf })
-    if (next !== null) await quorum.changeMembers({ kind: 'promote', id: peerIdOf(next) })
+    return nextVoter({ voters, learners, isRegistered, isAlive, rackOf })
   }
+}
+
+/** The next tick or the next controller continues the work. */
+function ignoreRefusal(error: unknown): void {
+  if (!(error instanceof ProposalRefused)) throw error
 }

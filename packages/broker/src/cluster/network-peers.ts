@@ -405,6 +405,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     this.clock.stop()
     this.#components?.lifecycle.stop()
     this.#components?.membership.stop()
+    this.#components?.client.stop()
     this.replication.stop()
     this.network.close()
   }

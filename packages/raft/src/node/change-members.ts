@@ -4,7 +4,7 @@ import type { MembershipChange } from '../core/membership.ts'
 import type { Refusal } from '../core/raft.ts'
 import type { Driver } from './driver.ts'
 
-const RETRY_MS = 50
+const RETRY_MS_MAX = 50
 /** Soon over, as long as this node leads. How long a new member takes to catch up, nobody knows. */
 const PASSING: ReadonlySet<Refusal> = new Set(['change-pending', 'not-ready', 'busy'])
 
@@ -18,19 +18,21 @@ export async function changeMembers(
   clock: Clock
 ): Promise<Refusal | 'unknown' | null> {
   const { raft } = driver
+  let delayMs = 1
+  // A change usually commits within one round trip, so the first pauses are short.
+  const pause = (): Promise<void> => {
+    delayMs = Math.min(delayMs * 2, RETRY_MS_MAX)
+    return new Promise(resolve => void clock.after(delayMs, resolve))
+  }
   for (;;) {
     const outcome = raft.changeMembership(change)
     driver.work()
     if (typeof outcome !== 'string') {
       const isUnderWay = (): boolean => raft.commitIndex < outcome.index && raft.term === outcome.term
-      while (isUnderWay() && raft.role === 'leader') await pause(clock)
+      while (isUnderWay() && raft.role === 'leader') await pause()
       return raft.commitIndex >= outcome.index ? null : 'unknown'
     }
     if (!PASSING.has(outcome)) return outcome
-    await pause(clock)
+    await pause()
   }
-}
-
-function pause(clock: Clock): Promise<void> {
-  return new Promise(resolve => void clock.after(RETRY_MS, resolve))
 }
