@@ -105,7 +105,9 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'metrics',
     'protocol',
     'protocol/records',
+    'schema-registry',
     'schema-registry/codec',
+    'schema-registry/log',
     'wire-client'
   ],
   bench: [

@@ -14,6 +14,7 @@ export const DIST = path.join(ROOT, 'dist')
 export const STARTS = [
   'cli/bin/streambus.js',
   'testkit/src/index.ts',
+  'testkit/src/vitest.ts',
   'testkit/src/agent/child-main.ts',
   'broker/src/log-dirs/cleaner/worker-main.ts',
   'broker/src/log-dirs/recovery/worker-main.ts',
@@ -46,9 +47,9 @@ function relativeImports(text, file, entries) {
     .replaceAll(/(["']\.{1,2}\/[^"']*)\.ts(["'])/g, '$1.js$2')
 }
 
-/** The declarations that are reached from this one. All others are nobody's business. */
-function reachedFrom(start) {
-  const reached = new Set([start])
+/** The declarations that are reached from these. All others are nobody's business. */
+function reachedFrom(starts) {
+  const reached = new Set(starts)
   for (const file of reached) {
     const text = readFileSync(path.join(DIST, file), 'utf8')
     for (const [, target] of text.matchAll(/["'](\.{1,2}\/[^"']*)\.js["']/g))
@@ -104,7 +105,7 @@ async function build() {
     const place = path.join(DIST, file)
     writeFileSync(place, relativeImports(readFileSync(place, 'utf8'), file, entries))
   }
-  const reached = reachedFrom('testkit/src/index.d.ts')
+  const reached = reachedFrom(['testkit/src/index.d.ts', 'testkit/src/vitest.d.ts'])
   for (const file of files) if (!reached.has(file)) rmSync(path.join(DIST, file))
   writeLicences([...(await bundle(STARTS, DIST)), ...(await bundleConsole())])
   return 0

@@ -4,6 +4,7 @@ import { timeAdvancer } from './advance-time.ts'
 import { committedOffsets, waitForLag } from './data/groups.ts'
 import { produce } from './data/produce.ts'
 import { records, waitForRecords } from './data/records.ts'
+import { reset } from './data/reset.ts'
 import type * as Data from './data/types.ts'
 import type { Rig } from './rig/rig.ts'
 
@@ -41,6 +42,9 @@ export class Controls {
 
   /** By topic and partition; empty if there is no such group. */
   readonly committedOffsets = (group: string): Promise<Data.CommittedOffsets> => committedOffsets(this.rig, group)
+
+  /** Returns to the state after the start: no records, groups, transactions, later topics, schemas or settings. */
+  readonly reset = (): Promise<void> => reset(this.rig)
 
   /** @internal */
   constructor(rig: Rig) {

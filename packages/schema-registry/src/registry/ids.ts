@@ -1,5 +1,6 @@
 // One id per schema: keeps the highest id through hard deletes, and detects stored records that contradict each other.
-import type { RegistryRecord, StoredSchema } from '../log/records.ts'
+import { decodeRecord, encodeRecord, type RegistryRecord, type StoredSchema } from '../log/records.ts'
+import type { NewRecord } from '../log/schema-log.ts'
 import type { RegistryState } from '../state.ts'
 import { contextOf } from '../subject-name.ts'
 import { modeInScope } from './settings.ts'
@@ -54,4 +55,20 @@ export function maxIdRecords(state: RegistryState, records: readonly RegistryRec
     const isRemoved = changes.some(({ subject, version }) => state.version(subject, version)?.id === id)
     return isRemoved || state.byId(context, id).length === 0 ? [{ kind: 'max-id', context, id } as const] : []
   })
+}
+
+/** The records that keep a new log from assigning any id that occurs in `log`. */
+export function idReservations(log: readonly NewRecord[]): NewRecord[] {
+  const maxIds = new Map<string, number>()
+  const reserve = (context: string, id: number): unknown => maxIds.set(context, Math.max(id, maxIds.get(context) ?? 0))
+  for (const stored of log) {
+    try {
+      const record = decodeRecord({ ...stored, offset: 0, timestampMs: 0 })
+      if (record?.kind === 'max-id') reserve(record.context, record.id)
+      else if (record?.kind === 'schema' && record.value !== null) reserve(contextOf(record.subject), record.value.id)
+    } catch {
+      // The registry skips a corrupt record too.
+    }
+  }
+  return Array.from(maxIds, ([context, id]) => encodeRecord({ kind: 'max-id', context, id }))
 }

@@ -4,11 +4,12 @@ import { type ClusterCommands, clusterCommands } from './cluster-commands.ts'
 import type { AgentContext, AgentHost, AgentState } from './context.ts'
 import { type GroupCommands, groupCommands } from './group-commands.ts'
 import { type RecordCommands, recordCommands } from './record-commands.ts'
+import { type ResetCommands, resetCommands } from './reset-commands.ts'
 import { type SetupCommands, setupCommands } from './setup-commands.ts'
 import { CatchingUpBroker, SkippedTime, type TimeCommands, timeCommands } from './time-commands.ts'
 
 /** Arguments and results are structured-cloneable, because the broker may be another process. */
-export interface AgentCommands extends ClusterCommands, SetupCommands, TimeCommands, GroupCommands, RecordCommands {}
+export interface AgentCommands extends ClusterCommands, SetupCommands, TimeCommands, GroupCommands, RecordCommands, ResetCommands {}
 
 export interface Agent {
   readonly broker: Broker
@@ -37,7 +38,8 @@ export function createAgent(options: BrokerOptions, host: AgentHost, state: Agen
       ...setupCommands(context, broker.metrics),
       ...timeCommands(context, time),
       ...groupCommands(context),
-      ...recordCommands(context)
+      ...recordCommands(context),
+      ...resetCommands(context)
     }
   }
 }

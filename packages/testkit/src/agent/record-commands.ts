@@ -84,7 +84,7 @@ export function partitionsOf(
   return { topicId: topic.id, indexes: partition === undefined ? [...topic.partitions.keys()] : [partition] }
 }
 
-async function appendRecords(
+export async function appendRecords(
   context: AgentContext,
   topic: string,
   records: readonly NewRecord[]
@@ -145,7 +145,7 @@ async function appendToPartition(
   }
 }
 
-async function readRecords(context: AgentContext, read: TopicRead): Promise<TopicRecords> {
+export async function readRecords(context: AgentContext, read: TopicRead): Promise<TopicRecords> {
   const { topic, isReadCommitted, after, timeoutMs } = read
   const { topicId, indexes } = partitionsOf(context, topic, read.partition)
   const { reader } = context.parts().data

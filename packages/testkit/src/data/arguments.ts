@@ -1,5 +1,6 @@
 // Validates the arguments of JavaScript callers, so that a typo never makes an assertion pass.
 import { inspect } from 'node:util'
+import { checkOptions } from '../check-options.ts'
 
 /** A test, and the description of the values that pass it. */
 export type Rule = readonly [isValid: (value: unknown) => boolean, expected: string]
@@ -23,10 +24,8 @@ export function checkArgument(name: string, value: unknown, [isValid, expected]:
 
 /** Undefined fields count as absent. */
 export function checkFields(call: string, given: unknown, rules: Readonly<Record<string, Rule>>): void {
-  checkArgument(`${call}: the options`, given, [isPlainObject, 'an object'])
+  checkOptions(call, given, Object.fromEntries(Object.keys(rules).map(name => [name, 'any'])))
   for (const [name, value] of Object.entries(given as object)) {
-    const rule = Object.hasOwn(rules, name) ? rules[name] : undefined
-    if (rule === undefined) throw new TypeError(`${call} has no option ${name}; use ${Object.keys(rules).join(', ')}`)
-    if (value !== undefined) checkArgument(`${call}: ${name}`, value, rule)
+    if (value !== undefined) checkArgument(`${call}: ${name}`, value, rules[name] as Rule)
   }
 }

@@ -14,7 +14,10 @@ const isHeader = (value: unknown): boolean => typeof value === 'string' || isRaw
 const FIELDS: Readonly<Record<keyof RecordToProduce, Rule>> = {
   key: ANYTHING,
   value: ANYTHING,
-  headers: [value => isPlainObject(value) && Object.values(value).flat().every(isHeader), 'an object of strings or bytes'],
+  headers: [
+    value => isPlainObject(value) && Object.values(value).flat().every(isHeader),
+    'an object of strings or bytes'
+  ],
   partition: COUNT,
   timestamp: [value => COUNT[0](types.isDate(value) ? value.getTime() : value), 'a Date or milliseconds since 1970']
 }

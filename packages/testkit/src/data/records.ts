@@ -101,7 +101,11 @@ class TopicReader<Value> {
     return [summary.join('; '), ...lines].join('\n')
   }
 
-  async #decode(agent: AgentCommands, record: TopicRecords['records'][number], field: 'key' | 'value'): Promise<unknown> {
+  async #decode(
+    agent: AgentCommands,
+    record: TopicRecords['records'][number],
+    field: 'key' | 'value'
+  ): Promise<unknown> {
     const bytes = record[field]
     if (bytes === null || this.#options.as === 'buffer') return bytes
     if (this.#options.as === 'string') return bytes.toString()

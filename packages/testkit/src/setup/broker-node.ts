@@ -22,6 +22,8 @@ export interface BrokerNode extends RigNode {
   /** The error that ended the last run. */
   readonly fatal: Error | null
   start(): Promise<void>
+  /** Only a process can be paused. */
+  resume?(): void
   /** Graceful shutdown. Does nothing if the broker is not running. */
   stop(): Promise<void>
   /** Does nothing if the broker is not running. */

@@ -8,6 +8,7 @@ import { registerSamples, type Sample } from '@streambus/metrics'
 import { sleep } from '@streambus/wire-client'
 import type { Registry } from 'prom-client'
 import { topicEntries } from '../create-topics.ts'
+import { recordBaseline } from '../data/reset.ts'
 import { refuseOldNode } from '../node-version.ts'
 import { Rig } from '../rig/rig.ts'
 import { type SettingValues, settingsAsText } from '../setting-values.ts'
@@ -72,6 +73,7 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
       await allSettled(setup.nodes.map(node => node.start()))
       await plan.onStarted?.(setup.nodes)
       await setup.#createResources(spec)
+      await recordBaseline(setup.rig, () => setup.#revive())
     } catch (error) {
       await setup.kill().catch(() => {})
       setup.#cleanUp()
@@ -122,6 +124,12 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
     if (fatal === null || this.#options.onFatal !== undefined || this.#reported.has(fatal)) return
     this.#reported.add(fatal)
     throw new Error(`the broker had stopped because of a fatal error: ${fatal.message}`, { cause: fatal })
+  }
+
+  async #revive(): Promise<void> {
+    if (this.#isStopped) throw new Error('reset() was called after stop()')
+    const down = this.nodes.filter(({ agent }) => agent === null)
+    await allSettled(down.map(async node => (node.isRunning ? node.resume?.() : node.start())))
   }
 
   async #createNodes({ starter, nodes, isCluster, collect }: Plan<Node>): Promise<void> {

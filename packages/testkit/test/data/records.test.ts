@@ -81,7 +81,10 @@ describe('produce and records', () => {
     expect(await valuesOf('avro')).toEqual([order, { id: 1, note: 7, to: null }, 'poison'])
     const [, raw] = (await valuesOf('avro', { as: 'buffer' })) as Buffer[]
     expect(raw).toEqual(Buffer.from([0, 0, 0, 0, 1, 2, 2, 14, 0]))
-    await broker.produce('in-header', { value: raw?.subarray(5), headers: { __value_schema_id: Buffer.of(0, 0, 0, 0, 1) } })
+    await broker.produce('in-header', {
+      value: raw?.subarray(5),
+      headers: { __value_schema_id: Buffer.of(0, 0, 0, 0, 1) }
+    })
     expect(await valuesOf('in-header')).toEqual([{ id: 1, note: 7, to: null }])
     await broker.produce('json', { value: { id: 1 } })
     expect(await valuesOf('json')).toEqual([{ id: 1 }])

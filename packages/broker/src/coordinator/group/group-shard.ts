@@ -232,10 +232,10 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     return this.#orphans.topicsDeleted(topics)
   }
 
-  /** False: some of its offsets are gone, the others take another call. */
-  deleteGroup(groupId: string): Decided<boolean> {
+  /** False: some of its offsets are gone, the others take another call. `withMembers` is for the testkit's reset. */
+  deleteGroup(groupId: string, { withMembers = false } = {}): Decided<boolean> {
     const group = this.#existing(groupId)
-    group.checkDeletion()
+    if (!withMembers) group.checkDeletion()
     const { records, isCut } = this.#offsets.deletion(groupId)
     if (isCut) return { records, answer: false }
     const committed = (): void => this.#options.probe.groupDeleted(groupId)

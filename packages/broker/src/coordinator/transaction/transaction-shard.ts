@@ -248,6 +248,14 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     }
   }
 
+  /** Expires the id now, for the testkit's reset. Its transaction must have ended, or it would hang. */
+  delete(transactionalId: string): Decided<void> {
+    const present = this.#transactions.get(transactionalId)
+    if (present !== undefined && (present.state === 'Ongoing' || isEnding(present)))
+      throw refused('CONCURRENT_TRANSACTIONS', `${transactionalId} has an open transaction`)
+    return { records: [{ transactionalId, transaction: null }], answer: undefined }
+  }
+
   /** Unless its own producer wants it, the same record shuts out what that one still sends. */
   #abort<T>(present: Transaction, of: { nowMs: number; reason: AbortReason; answer: T }): Decided<T> {
     const { nowMs: updatedMs, reason, answer } = of

@@ -1,0 +1,54 @@
+// `reset()`: returns the brokers of a rig to their state after the start, without a restart.
+import type { Baseline, ShardCount } from '../agent/reset-commands.ts'
+import type { Rig } from '../rig/rig.ts'
+import { asSeen, currentAgent, FAILOVER_MS, poll } from './poll.ts'
+
+/** A broker that was fenced or restarted must rejoin, and its coordinators must load. */
+const RESET_TIMEOUT_MS = 30_000
+
+interface Start {
+  /** An error: `_schemas` could not be read, which fails a reset but not the start. */
+  readonly baseline: Baseline | Error
+  /** Restarts or resumes the brokers that are down. */
+  readonly revive: () => Promise<void>
+}
+
+const starts = new WeakMap<Rig, Start>()
+
+/** Call once, when the options of the start have taken effect. */
+export async function recordBaseline(rig: Rig, revive: Start['revive']): Promise<void> {
+  const agent = await currentAgent(rig)
+  const baseline = await agent.baseline(rig.nodes.length > 1 ? FAILOVER_MS : 0).catch((error: Error) => error)
+  starts.set(rig, { baseline, revive })
+}
+
+export async function reset(rig: Rig): Promise<void> {
+  const { baseline, revive } = starts.get(rig) as Start
+  if (baseline instanceof Error) throw new Error(`the state after the start is unknown: ${baseline.message}`)
+  await revive()
+  await poll('expected the reset to complete', RESET_TIMEOUT_MS, () =>
+    attempt(rig, baseline).then(value => ({ value }), asSeen)
+  )
+}
+
+async function attempt(rig: Rig, baseline: Baseline): Promise<void> {
+  const { agents, anyAgent } = rig
+  const catchUp = async (): Promise<void> => {
+    const results = await Promise.all(agents.map(agent => agent.catchUp()))
+    if (results.includes(false)) throw new Error('a broker cannot reach the active controller')
+  }
+  await catchUp()
+  const { liveBrokers } = await anyAgent.membership()
+  if (liveBrokers < agents.length) throw new Error(`only ${liveBrokers} of ${agents.length} brokers are live`)
+  // First, so that no marker is written to a new topic.
+  checkCleared('transaction', await Promise.all(agents.map(agent => agent.deleteTransactions())))
+  await anyAgent.restore(baseline)
+  // Last, so that no running consumer leaves an offset of an old topic behind.
+  checkCleared('group', await Promise.all(agents.map(agent => agent.deleteGroups())))
+  await catchUp()
+}
+
+function checkCleared(coordinator: string, counts: readonly ShardCount[]): void {
+  const cleared = counts.reduce((sum, count) => sum + count.cleared, 0)
+  if (counts.some(({ total }) => total !== cleared)) throw new Error(`a ${coordinator} coordinator is unavailable`)
+}

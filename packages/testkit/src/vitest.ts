@@ -1,0 +1,65 @@
+// `streambus/vitest`: fixtures for `test.extend`. They are plain objects, so the package does not depend on Vitest.
+import { checkFields, oneOf } from './data/arguments.ts'
+import { type StartOptions, startBroker, type TestBroker } from './start-broker.ts'
+import { type ClusterOptions, startCluster, type TestCluster } from './start-cluster.ts'
+
+export interface FixtureOptions {
+  /** How long the brokers live. Default: 'file'. 'worker' spans files only with Vitest's `isolate: false`. */
+  readonly scope?: 'file' | 'worker'
+}
+
+type Use<Value> = (value: Value) => Promise<void>
+
+/** Lends the brokers that the tests of one scope share to one test at a time. */
+type Lender<Value> = (use: Use<Value>) => Promise<void>
+
+/** Omits the fixture that holds the lender, because Vitest infers a wrong type for a scoped fixture. */
+export type Fixture<Name extends string, Value> = Record<Name, (context: object, use: Use<Value>) => Promise<void>>
+
+/** `test.extend(brokerFixture(options))` gives each test a `broker`, in its state after the start. */
+export function brokerFixture(options: StartOptions & FixtureOptions = {}): Fixture<'broker', TestBroker> {
+  const { scope, ...start } = options
+  // Vitest finds a fixture's dependencies in the destructuring pattern of its first parameter.
+  return {
+    brokerLender: shared(() => startBroker(start), scope),
+    broker: ({ brokerLender }: { brokerLender: Lender<TestBroker> }, use) => brokerLender(use)
+  } as Fixture<'broker', TestBroker>
+}
+
+/** `test.extend(clusterFixture(3, options))` gives each test a `cluster`, in its state after the start. */
+export function clusterFixture(
+  count = 3,
+  options: ClusterOptions & FixtureOptions = {}
+): Fixture<'cluster', TestCluster> {
+  const { scope, ...start } = options
+  return {
+    clusterLender: shared(() => startCluster(count, start), scope),
+    cluster: ({ clusterLender }: { clusterLender: Lender<TestCluster> }, use) => clusterLender(use)
+  } as Fixture<'cluster', TestCluster>
+}
+
+function shared<Value extends TestBroker | TestCluster>(
+  start: () => Promise<Value>,
+  scope: FixtureOptions['scope'] = 'file'
+): readonly [fixture: unknown, options: FixtureOptions] {
+  checkFields('the fixture', { scope }, { scope: oneOf('file', 'worker') })
+  // biome-ignore lint/correctness/noEmptyPattern: Vitest requires the pattern
+  const fixture = async ({}: object, use: Use<Lender<Value>>): Promise<void> => {
+    let running = await start()
+    let previous: Promise<unknown> = Promise.resolve()
+    const lend = async (useInTest: Use<Value>): Promise<void> => {
+      // A test may have stopped the brokers, which removes their data.
+      if (running.rig.agents.length > 0) await running.reset()
+      else running = await running.stop().then(start)
+      await useInTest(running)
+    }
+    // Concurrent tests take turns, because a reset would delete another test's data.
+    await use(useInTest => {
+      const lent = previous.then(() => lend(useInTest))
+      previous = lent.catch(() => {})
+      return lent
+    })
+    await running.stop()
+  }
+  return [fixture, { scope }]
+}
