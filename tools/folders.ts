@@ -142,7 +142,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'packages/storage-log/src/verify': 'The offline check of log directories',
   'packages/testkit/src': 'Embedded brokers and shared test utilities',
   'packages/testkit/src/agent': "The testkit's hooks and commands inside a broker's process",
-  'packages/testkit/src/data': 'Arrange and assert without a client: records, offsets, lag and reset',
+  'packages/testkit/src/direct': 'Arrange and assert without a client: records, offsets, lag and reset',
   'packages/testkit/src/rig': 'The link from the test process to the agents of its brokers',
   'packages/testkit/src/setup': 'What startBroker, SpawnedBroker and startCluster share: options, settings and brokers',
   'packages/testkit/src/sim-disk': 'A simulated disk with power loss',

@@ -1,4 +1,5 @@
-// Times what a test suite repeats: starting an in-memory broker or cluster.
+// Times what a test suite repeats: starting an in-memory broker or cluster, and resetting it.
+import { commitOffsets, withClient } from '@streambus/client'
 import { startBroker, startCluster } from '@streambus/testkit'
 
 /** Times only the part that it passes to `timed`. */
@@ -26,6 +27,20 @@ export const SCENARIOS: readonly Scenario[] = [
     name: 'cluster',
     targetMs: 300,
     run: async timed => (await timed(() => startCluster(3, { memory: true }))).stop()
+  },
+  {
+    name: 'reset',
+    targetMs: 10,
+    async run(timed) {
+      const broker = await startBroker({ memory: true, topics: { orders: { partitions: 3 } } })
+      await broker.produce('orders', Array<string>(100).fill('one book'))
+      await broker.produce('invoices', 'one invoice')
+      await withClient({ bootstrap: broker.bootstrap, clientId: 'bench' }, client =>
+        commitOffsets(client, 'billing', [{ topic: 'orders', partition: 0, offset: 1 }])
+      )
+      await timed(() => broker.reset())
+      await broker.stop()
+    }
   },
   {
     name: 'advanceTime',

@@ -30,6 +30,8 @@ const MEBIBYTES_MAX = 21
 /** What runs the examples, with the name of the file that each begins with. */
 const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   vitest: ['node_modules/vitest/vitest.mjs', 'run', 'orders.test.js'],
+  'the Vitest fixture': ['node_modules/vitest/vitest.mjs', 'run', 'fixture.test.js'],
+  'arrange and assert': ['assert.mjs'],
   jest: ['node_modules/jest/bin/jest.js', 'orders.jest.test.js'],
   mocha: ['node_modules/mocha/bin/mocha.js', 'orders.mocha.cjs'],
   'node:test': ['--test', 'orders.node.mjs'],

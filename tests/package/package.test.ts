@@ -77,6 +77,8 @@ test('a start that traces says what to install', () => {
 
 test.each([
   ['vitest', ['node_modules/vitest/vitest.mjs', 'run', 'orders.test.js']],
+  ['the Vitest fixture', ['node_modules/vitest/vitest.mjs', 'run', 'fixture.test.js']],
+  ['arrange and assert', ['assert.mjs']],
   ['node:test', ['--test', 'orders.node.mjs']],
   ['TypeScript', ['orders.mts']],
   ['CommonJS', ['-e', "require('streambus/testkit').startBroker({ memory: true }).then(broker => broker.stop())"]],

@@ -1,11 +1,11 @@
 // What a test can do with any broker or cluster of the testkit.
 
 import { timeAdvancer } from './advance-time.ts'
-import { committedOffsets, waitForLag } from './data/groups.ts'
-import { produce } from './data/produce.ts'
-import { records, waitForRecords } from './data/records.ts'
-import { reset } from './data/reset.ts'
-import type * as Data from './data/types.ts'
+import { committedOffsets, waitForLag } from './direct/groups.ts'
+import { produce } from './direct/produce.ts'
+import { records, waitForRecords } from './direct/records.ts'
+import { reset } from './direct/reset.ts'
+import type * as Data from './direct/types.ts'
 import type { Rig } from './rig/rig.ts'
 
 /** Its members are own properties and need no `this`, so they can be spread and destructured. */

@@ -18,7 +18,7 @@ export type {
   TopicRecord,
   WaitForLagOptions,
   WaitForRecordsOptions
-} from './data/types.ts'
+} from './direct/types.ts'
 /** @internal */
 export { freePort } from './free-port.ts'
 /** @internal */

@@ -1,5 +1,5 @@
 // `streambus/vitest`: fixtures for `test.extend`. They are plain objects, so the package does not depend on Vitest.
-import { checkFields, oneOf } from './data/arguments.ts'
+import { checkFields, oneOf } from './direct/arguments.ts'
 import { type StartOptions, startBroker, type TestBroker } from './start-broker.ts'
 import { type ClusterOptions, startCluster, type TestCluster } from './start-cluster.ts'
 
@@ -43,7 +43,7 @@ function shared<Value extends TestBroker | TestCluster>(
   scope: FixtureOptions['scope'] = 'file'
 ): readonly [fixture: unknown, options: FixtureOptions] {
   checkFields('the fixture', { scope }, { scope: oneOf('file', 'worker') })
-  // biome-ignore lint/correctness/noEmptyPattern: Vitest requires the pattern
+  // oxlint-disable-next-line no-empty-pattern -- Vitest requires the pattern
   const fixture = async ({}: object, use: Use<Lender<Value>>): Promise<void> => {
     let running = await start()
     let previous: Promise<unknown> = Promise.resolve()

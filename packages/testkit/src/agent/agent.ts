@@ -9,7 +9,13 @@ import { type SetupCommands, setupCommands } from './setup-commands.ts'
 import { CatchingUpBroker, SkippedTime, type TimeCommands, timeCommands } from './time-commands.ts'
 
 /** Arguments and results are structured-cloneable, because the broker may be another process. */
-export interface AgentCommands extends ClusterCommands, SetupCommands, TimeCommands, GroupCommands, RecordCommands, ResetCommands {}
+export interface AgentCommands
+  extends ClusterCommands,
+    SetupCommands,
+    TimeCommands,
+    GroupCommands,
+    RecordCommands,
+    ResetCommands {}
 
 export interface Agent {
   readonly broker: Broker

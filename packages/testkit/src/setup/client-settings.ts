@@ -12,11 +12,8 @@ export interface Credentials {
   readonly adminToken: string
 }
 
-interface Sasl<Mechanism> {
-  mechanism: Mechanism
-  username: string
-  password: string
-}
+/** One member per mechanism, as the clients' own types have. */
+type Sasl<Mechanism> = Mechanism extends string ? { mechanism: Mechanism; username: string; password: string } : never
 
 export interface ClientSettings {
   /** For `new Kafka(…)` of KafkaJS. */
