@@ -20,12 +20,24 @@ const ISOLATED = [
   'packages/testkit/test/open-handles.test.ts'
 ]
 
+/** These run again on a MemoryDisk with the rules of Windows and of macOS. */
+const STORAGE = ['packages/storage-log/test/**/*.test.ts', 'packages/raft/test/storage/disk-storage.test.ts']
+/** The exhaustive ones take a minute per platform; `DISK_PLATFORM=win32 npx vitest run <files>` runs any test so. */
+const SLOW_STORAGE = [
+  '**/storage-log/test/{crash,lookup,verify}/**',
+  '**/{any-log,swap,lost-ranges,small-files,damaged-files}.test.ts'
+]
+
 export default defineConfig({
   test: {
     projects: [
       { extends: true, test: { name: 'isolated', include: ISOLATED } },
       // Loading the broker's modules takes longer than most test files, so each worker loads them once.
-      { extends: true, test: { name: 'shared', include: TESTS, exclude: ISOLATED, isolate: false } }
+      { extends: true, test: { name: 'shared', include: TESTS, exclude: ISOLATED, isolate: false } },
+      ...['win32', 'darwin'].map(name => ({
+        extends: true as const,
+        test: { name, include: STORAGE, exclude: SLOW_STORAGE, isolate: false, env: { DISK_PLATFORM: name } }
+      }))
     ],
     exclude: ['**/node_modules/**', 'tests/compat/**'],
     setupFiles: ['./tests/vitest-setup.ts'],

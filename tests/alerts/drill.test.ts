@@ -119,7 +119,7 @@ describe('a drill makes its numbers move, and leaves nothing behind', () => {
     await secured.stop()
   })
 
-  test('a Ctrl-C under npm, which is two signals, has it undone', async () => {
+  test.skipIf(process.platform === 'win32')('a Ctrl-C under npm, which is two signals, has it undone', async () => {
     const { bootstrap, adminUrl } = broker
     const args = ['lag', '--bootstrap', bootstrap, '--admin', adminUrl]
     const child = spawn(process.execPath, [SCRIPT, ...args], { stdio: ['ignore', 'pipe', 'inherit'] })

@@ -3,6 +3,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
+import { npmCommand } from '../../tools/npm-run.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 /** For those who change StreamBus, with its Node in front of theirs. */
@@ -41,7 +42,7 @@ test('no page counts commands: the count is wrong after the next one', () => {
 test('drills begin from a clone that nobody has set up, and with the Node of the clone', () => {
   expect(scripts['predrill']).toBe(scripts['prestart'])
   const options = { cwd: root, encoding: 'utf8' } as const
-  const listed = execFileSync('npm', ['run', '--silent', '--ignore-scripts', 'drill', '--', 'list'], options)
+  const listed = execFileSync(...npmCommand(['run', '--silent', '--ignore-scripts', 'drill', '--', 'list']), options)
   expect(listed).toContain('npm run drill -- [list | <drill>]')
   expect(listed).toContain('paused-broker --pid …')
 })

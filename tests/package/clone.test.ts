@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { type TempDir, tempDir } from '@streambus/testkit'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 
@@ -33,13 +34,13 @@ beforeEach(() => {
   write('packages/cli/src/main.ts', MAIN)
   write('packages/cli/src/word.ts', "export const word: string = 'one'")
   fs.mkdirSync(path.join(clone.path, 'node_modules'))
-  fs.symlinkSync(path.join(ROOT, 'node_modules/rolldown'), path.join(clone.path, 'node_modules/rolldown'))
+  fs.symlinkSync(path.join(ROOT, 'node_modules/rolldown'), path.join(clone.path, 'node_modules/rolldown'), 'junction')
 })
 
 afterEach(() => clone.remove())
 
 test('what was bundled does as the sources, until one changes', () => {
-  const place = path.join(clone.path, 'packages/cli/x')
+  const place = pathToFileURL(path.join(fs.realpathSync(clone.path), 'packages/cli/x')).pathname
   expect(run(COMMAND)).toBe(`sources one ${place}`)
   run('tools/package/for-clone.mjs')
   expect(run(COMMAND)).toBe(`bundle one ${place}`)

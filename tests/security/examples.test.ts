@@ -8,7 +8,9 @@ import { expect, test } from 'vitest'
 import { isOnPath } from '../installed.ts'
 
 const ROOT = path.join(import.meta.dirname, '../..')
-const hasTools = (await Promise.all(['bash', 'curl', 'openssl', 'grep', 'cp'].map(isOnPath))).every(Boolean)
+const hasTools =
+  process.platform !== 'win32' &&
+  (await Promise.all(['bash', 'curl', 'openssl', 'grep', 'cp'].map(isOnPath))).every(Boolean)
 
 /** `streambus start` runs in the background, in place of the brokers before it unless it joins them. */
 const PRELUDE = String.raw`set -e

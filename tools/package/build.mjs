@@ -76,7 +76,7 @@ export async function bundleConsole() {
 export function writeLicences(output) {
   const folders = output
     .flatMap(({ moduleIds = [] }) => moduleIds)
-    .flatMap(id => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(id) ?? [])
+    .flatMap(id => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(id.replaceAll(path.sep, '/')) ?? [])
   const licences = [...new Set(folders)]
     .sort((a, b) => (a < b ? -1 : 1))
     .map(folder => {

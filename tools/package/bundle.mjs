@@ -18,9 +18,14 @@ export const CLASSIC_LEVEL = fileURLToPath(new URL('../../node_modules/classic-l
 
 const OURS = /^(@streambus\/|[./])/
 
+/** With forward slashes on every platform, because the result goes into URLs and string literals. */
+function relativePath(from, to) {
+  return path.relative(from, to).replaceAll(path.sep, '/')
+}
+
 /** 'cli/src/main.ts' → 'cli/src/main.js': where a source would be if each had a file of its own. */
 function placeOf(id) {
-  return path.relative(PACKAGES, id).replaceAll(path.sep, '/').replace(/\.ts$/, '.js')
+  return relativePath(PACKAGES, id).replace(/\.ts$/, '.js')
 }
 
 /** '…/packages/broker/src/config/start-config.ts' → 'broker-config-start-config': stack traces name it. */
@@ -50,14 +55,14 @@ function places(folder, home, sources) {
     name: 'places',
     transform(code, id) {
       if (!id.startsWith(PACKAGES) || !code.includes('import.meta.')) return null
-      const place = isInstalled ? placeOf(id) : path.relative(PACKAGES, id)
+      const place = isInstalled ? placeOf(id) : relativePath(PACKAGES, id)
       return (isInstalled ? code.replaceAll(/(new URL\('[^']*)\.ts(', import\.meta\.url)/g, '$1.js$2') : code)
         .replaceAll('import.meta.url', `PLACE_OF("${place}")`)
         .replaceAll('import.meta.dirname', `FOLDER_OF("${path.posix.dirname(place)}")`)
-        .replaceAll('import.meta.main', sources.includes(path.relative(PACKAGES, id)) ? 'import.meta.main' : 'false')
+        .replaceAll('import.meta.main', sources.includes(relativePath(PACKAGES, id)) ? 'import.meta.main' : 'false')
     },
     renderChunk(code, { fileName }) {
-      const from = target => path.relative(path.dirname(path.join(folder, fileName)), path.join(home, target))
+      const from = target => relativePath(path.dirname(path.join(folder, fileName)), path.join(home, target))
       return code
         .replaceAll(/^import (?:(\w+),? ?)?(?:\{([^}]*)\} )?from "(node:[\w/]+)";/gm, withoutImport)
         .replaceAll(/PLACE_OF\("([^"]*)"\)/g, (_, place) => `new URL("${from(place)}", import.meta.url).href`)
@@ -76,7 +81,7 @@ function levelBinaries(folder, isInstalled) {
     transform: (code, id) =>
       /classic-level[\\/]binding\.js$/.test(id) ? code.replace('__dirname', 'LEVEL_FOLDER()') : null,
     renderChunk(code, { fileName }) {
-      const relative = path.relative(path.dirname(path.join(folder, fileName)), home).replaceAll(path.sep, '/')
+      const relative = relativePath(path.dirname(path.join(folder, fileName)), home)
       return code.replace('LEVEL_FOLDER()', `(import.meta.dirname + "/${relative}")`)
     },
     writeBundle() {
@@ -98,7 +103,7 @@ export async function bundle(sources, folder, home = folder) {
     logLevel: 'silent',
     // What a carried library needs comes with it.
     external: (id, importer = '', isResolved) =>
-      !isResolved && importer.startsWith(PACKAGES) && !OURS.test(id) && !CARRIED.test(id),
+      !isResolved && importer.startsWith(PACKAGES) && !OURS.test(id) && !path.isAbsolute(id) && !CARRIED.test(id),
     plugins: [places(folder, home, sources), levelBinaries(folder, folder === home)]
   })
   // A clone gets new files beside those that its brokers run from.

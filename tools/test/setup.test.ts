@@ -9,11 +9,12 @@ interface Setup {
   findNode(root: string, own?: string): string | undefined
   pathWithoutLocalBin(path: string): string
   bundleOnce(root: string, node: string): void
+  provideExec(root: string): void
 }
 
 // A variable, because plain JavaScript has no types to check.
 const file = pathToFileURL(path.resolve(import.meta.dirname, '../setup.mjs')).href
-const { bundleOnce, findNode, isInstalled, pathWithoutLocalBin } = (await import(file)) as Setup
+const { bundleOnce, findNode, isInstalled, pathWithoutLocalBin, provideExec } = (await import(file)) as Setup
 
 let root: string
 
@@ -49,7 +50,7 @@ test('npm ci does not run on the Node that it deletes', () => {
   )
 })
 
-test('the sources are bundled once for each commit', async () => {
+test.skipIf(process.platform === 'win32')('the sources are bundled once for each commit', async () => {
   const said = path.join(root, 'said')
   const node = path.join(root, 'node')
   fs.writeFileSync(node, `#!/bin/sh\necho "$1" >> ${said}\n`, { mode: 0o755 })
@@ -64,7 +65,7 @@ test('the sources are bundled once for each commit', async () => {
   expect(fs.readFileSync(said, 'utf8')).toContain(path.join(root, 'tools/package/for-clone.mjs'))
 })
 
-describe('the Node that runs the commands', () => {
+describe.skipIf(process.platform === 'win32')('the Node that runs the commands', () => {
   const fakeNode = (place: string, version: string): string => {
     const node = path.join(root, place)
     fs.writeFileSync(node, `#!/bin/sh\necho ${version}\n`, { mode: 0o755 })
@@ -87,6 +88,18 @@ describe('the Node that runs the commands', () => {
     expect(findNode(root, recent)).toBe(recent)
     expect(fs.existsSync(packaged)).toBe(false)
   })
+})
+
+test('every npm script uses only syntax that sh and cmd.exe share', () => {
+  const manifest = fs.readFileSync(path.resolve(import.meta.dirname, '../../package.json'), 'utf8')
+  const { scripts } = JSON.parse(manifest) as { readonly scripts: Readonly<Record<string, string>> }
+  for (const script of Object.values(scripts)) {
+    // cmd.exe gets its `exec` from the setup.
+    const rest = script.replace(/^\(node tools\/setup\.mjs( --bundle)?\) && (exec )?/, '')
+    for (const command of rest.split(' && ')) expect(command).toMatch(/^(node|vitest|tsc|oxlint|biome) [\w ./:-]+$/)
+  }
+  provideExec(root)
+  expect(fs.readFileSync(path.join(root, 'node_modules/.bin/exec.cmd'), 'utf8')).toBe('@%*\r\n')
 })
 
 describe('package-lock.json', () => {
@@ -119,7 +132,8 @@ describe('package-lock.json', () => {
     [['linux', 'x64', 'glibc']],
     [['linux', 'arm64', 'glibc']],
     [['darwin', 'arm64', undefined]],
-    [['darwin', 'x64', undefined]]
+    [['darwin', 'x64', undefined]],
+    [['win32', 'x64', undefined]]
   ])('%s has a Node and a native part of all that need one', system => {
     expect(families.length).toBeGreaterThan(3)
     const without = families.filter(([, parts]) => !parts.some(name => fits(name, system))).map(([place]) => place)

@@ -20,7 +20,20 @@ import {
 } from '../tidy.ts'
 
 /** At the top. */
-const PLACES = ['.ci', 'alerts', 'bench', 'bin', 'dashboards', 'deploy', 'docker', 'docs', 'packages', 'tests', 'tools']
+const PLACES = [
+  '.ci',
+  '.github',
+  'alerts',
+  'bench',
+  'bin',
+  'dashboards',
+  'deploy',
+  'docker',
+  'docs',
+  'packages',
+  'tests',
+  'tools'
+]
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const sources = readSources(root)
 const texts = readTexts(root)

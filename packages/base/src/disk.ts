@@ -1,4 +1,6 @@
 // Interface for files and directories, so that tests can replace the real disk.
+import { dirname } from 'node:path'
+
 /**
  * The disk as a parameter. Small writes and reads are synchronous on purpose: a 16 KB write into the page
  * cache costs 4 µs on the event loop and 18 µs through the thread pool.
@@ -54,6 +56,7 @@ export interface Disk {
   list(directory: string): readonly DirectoryEntry[]
   /** Recursive; fine when it exists. */
   makeDirectory(path: string): void
+  /** On Windows it fails if `to` is open, or if `from` is a directory with an open file: see `mayBeInUse`. */
   rename(from: string, to: string): void
   /** The name is gone when it returns; the space of a large file may be free only a little later. */
   unlink(path: string): void
@@ -87,6 +90,11 @@ export class DiskError extends Error {
     this.operation = options.operation
     this.path = options.path
   }
+}
+
+/** True for the error with which Windows rejects a rename because a file is open. */
+export function mayBeInUse(error: unknown): boolean {
+  return error instanceof DiskError && (error.code === 'EPERM' || error.code === 'EBUSY')
 }
 
 /** Reads a whole small file. */
@@ -151,16 +159,15 @@ function settled(begin: (done: (error: DiskError | null) => void) => void): Prom
 
 /** The directory that a path is in; '.' for a bare name. */
 export function parentOf(path: string): string {
-  const plain = path.replace(/(?<=.)\/+$/, '')
-  const at = plain.lastIndexOf('/')
-  return at < 0 ? '.' : plain.slice(0, Math.max(at, 1))
+  return dirname(path)
 }
 
 /** With all levels above it that are missing. A power cut leaves it there when this returns. */
 export function makeDurableDirectory(disk: Disk, path: string): void {
   if (disk.exists(path)) return
   const parent = parentOf(path)
-  if (parent !== '.' && parent !== '/') makeDurableDirectory(disk, parent)
+  // '.' and a root, such as `/`, `C:\` or `\\host\share\`, are their own parents.
+  if (parentOf(parent) !== parent) makeDurableDirectory(disk, parent)
   disk.makeDirectory(path)
   disk.syncDirectory(parent)
 }

@@ -11,6 +11,7 @@ export {
   type DiskSpace,
   type DiskWork,
   makeDurableDirectory,
+  mayBeInUse,
   type OpenOptions,
   parentOf,
   readWhole,

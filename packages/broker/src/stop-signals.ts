@@ -4,7 +4,8 @@ import type { Clock } from '@streambus/base'
 /** One Ctrl-C under npm arrives twice: from the terminal and, milliseconds later, from npm. */
 const SAME_SIGNAL_MS = 500
 
-const SIGNALS = ['SIGTERM', 'SIGINT', 'SIGQUIT', 'SIGHUP'] as const
+/** Windows delivers only SIGINT (Ctrl-C), SIGBREAK (Ctrl-Break) and SIGHUP (the console window is closed). */
+const SIGNALS = ['SIGTERM', 'SIGINT', 'SIGQUIT', 'SIGHUP', 'SIGBREAK'] as const
 
 /** What of `process` is used. */
 export interface SignalSource {

@@ -7,6 +7,14 @@ import module from 'node:module'
 /** The first that runs TypeScript, as in a clone, and that has zstd. */
 const [MAJOR_MIN, MINOR_MIN] = [22, 18]
 
+// Both report a recent Node version.
+const other = ['Bun', 'Deno'].find(name => process.versions[name.toLowerCase()] !== undefined)
+if (other !== undefined) {
+  process.stderr.write(
+    `streambus: ${other} is not supported, Node ${MAJOR_MIN}.${MINOR_MIN} or newer is needed (https://nodejs.org)\n`
+  )
+  process.exit(1)
+}
 const [major = 0, minor = 0] = process.versions.node.split('.').map(Number)
 if (major < MAJOR_MIN || (major === MAJOR_MIN && minor < MINOR_MIN)) {
   process.stderr.write(

@@ -1,4 +1,5 @@
 // The tail of a log: appends batches, and handles disk errors during writes.
+import { basename } from 'node:path'
 import { type Clock, DiskError } from '@streambus/base'
 import {
   type BatchSummary,
@@ -49,7 +50,7 @@ export class LogTail {
     this.#rollPolicy = new RollPolicy(options.config, options.jitterShare ?? 0, options.clock.skips)
     this.#layout = layout
     this.#endOffset = layout.active.endOffset
-    const name = options.directory.slice(options.directory.lastIndexOf('/') + 1)
+    const name = basename(options.directory)
     // A start has put back what belongs to this log. The rest is of files that somebody has taken away.
     if (layout.segments.sizeBytes === 0) options.journal?.forget([name])
     this.flusher = new Flusher({

@@ -60,7 +60,8 @@ test('the start is where it was promised after any power cut, and nowhere that n
 })
 
 test('a prepared deletion waits for nothing, and a log that was closed meanwhile keeps its files as they are', async () => {
-  const disk = newDisk({ syncs: 'manual' })
+  // The test renames the directory during an fsync, which Windows does not allow.
+  const disk = newDisk({ syncs: 'manual', platform: 'linux' })
   const { log, fatal } = openLog(disk)
   for (let i = 0; i < 3; i++) append(log)
   log.activeSegment.syncNow()

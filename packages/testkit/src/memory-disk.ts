@@ -10,6 +10,13 @@ import {
 import { type Fault, Faults, type FaultyOperation, type Touched } from './sim-disk/faults.ts'
 import { HiddenFiles } from './sim-disk/hidden-files.ts'
 import { MemoryDirectory, type MemoryInode } from './sim-disk/inode.ts'
+import {
+  checkWindowsName,
+  checkWindowsRename,
+  type DiskPlatform,
+  diskDefaults,
+  storedPath
+} from './sim-disk/platform-rules.ts'
 import { type CrashChoice, survivors } from './sim-disk/survival.ts'
 import { type DiskOperation, DiskTrace, type SyncOutcome } from './sim-disk/trace.ts'
 import { DiskTree, failure } from './sim-disk/tree.ts'
@@ -26,6 +33,11 @@ export interface MemoryDiskOptions {
    * closed, and its directory cannot be removed. Default false.
    */
   readonly hidesOpenFiles?: boolean
+  /**
+   * `darwin` ignores case. `win32` also rejects reserved names, an fsync or truncation of a read-only handle, and a
+   * rename that replaces an open file or moves a directory that contains one. Default `linux`.
+   */
+  readonly platform?: DiskPlatform | undefined
 }
 
 export interface CrashOptions {
@@ -58,6 +70,7 @@ interface PendingSync {
  */
 export class MemoryDisk implements Disk {
   readonly #options: MemoryDiskOptions
+  readonly platform: DiskPlatform
   readonly #locks = new Set<string>()
   readonly #faults = new Faults()
   #tree: DiskTree
@@ -74,6 +87,7 @@ export class MemoryDisk implements Disk {
 
   constructor(options: MemoryDiskOptions = {}, tree = new DiskTree()) {
     this.#options = options
+    this.platform = options.platform ?? diskDefaults.platform
     this.#tree = tree
   }
 
@@ -151,12 +165,14 @@ export class MemoryDisk implements Disk {
 
   open(path: string, options: OpenOptions = {}): DiskFile {
     this.hit('open', path)
-    let node = this.#tree.find(path)
+    const stored = this.#stored(path)
+    let node = this.#tree.find(stored)
     if (node instanceof MemoryDirectory) throw failure('EISDIR', 'open', path)
     if (node === undefined) {
       if (options.create !== true || options.readOnly === true) throw failure('ENOENT', 'open', path)
-      node = this.#tree.create(path)
-      this.note({ kind: 'create', path })
+      if (this.platform === 'win32') checkWindowsName('open', path)
+      node = this.#tree.create(stored)
+      this.note({ kind: 'create', path: stored })
     }
     this.openFiles++
     this.#hidden.opened(node)
@@ -165,34 +181,40 @@ export class MemoryDisk implements Disk {
   }
 
   exists(path: string): boolean {
-    return this.#tree.find(path) !== undefined
+    return this.#tree.find(this.#stored(path)) !== undefined
   }
 
   sizeOf(path: string): number | null {
-    const node = this.#tree.find(path)
+    const node = this.#tree.find(this.#stored(path))
     return node === undefined || node instanceof MemoryDirectory ? null : node.size
   }
 
   list(directory: string): readonly DirectoryEntry[] {
-    const node = this.#tree.directory(directory, 'readdir')
+    const node = this.#tree.directory(this.#stored(directory), 'readdir')
     return [...node.entries]
       .map(([name, entry]) => ({ name, isDirectory: entry instanceof MemoryDirectory }))
       .sort((a, b) => (a.name < b.name ? -1 : 1))
   }
 
   makeDirectory(path: string): void {
+    if (this.platform === 'win32') checkWindowsName('mkdir', path)
+    path = this.#stored(path)
     this.#tree.makeDirectory(path)
     this.note({ kind: 'makeDirectory', path })
   }
 
   rename(from: string, to: string): void {
     this.hit('rename', from)
+    from = this.#stored(from)
+    to = this.#stored(to)
+    if (this.platform === 'win32') checkWindowsRename(this.#tree, this.#hidden, from, to)
     this.#tree.rename(from, to)
     this.note({ kind: 'rename', path: from, to })
   }
 
   unlink(path: string): void {
     this.hit('unlink', path)
+    path = this.#stored(path)
     const node = this.#tree.find(path)
     const hiddenPath = this.#options.hidesOpenFiles === true ? this.#hidden.hide(path, node) : null
     if (hiddenPath !== null) return this.rename(path, hiddenPath)
@@ -201,6 +223,7 @@ export class MemoryDisk implements Disk {
   }
 
   removeDirectory(path: string): void {
+    path = this.#stored(path)
     if (this.#options.hidesOpenFiles === true && this.exists(path)) {
       const files = this.list(path).filter(({ isDirectory }) => !isDirectory)
       for (const { name } of files) this.unlink(`${path}/${name}`)
@@ -211,6 +234,7 @@ export class MemoryDisk implements Disk {
 
   syncDirectory(path: string): void {
     this.hit('syncDirectory', path)
+    path = this.#stored(path)
     if (!this.#faults.isLie(path)) {
       this.#tree.syncDirectory(path)
       this.note({ kind: 'syncDirectory', path })
@@ -219,6 +243,7 @@ export class MemoryDisk implements Disk {
   }
 
   syncDirectorySoon(path: string, done: (error: DiskError | null) => void): void {
+    path = this.#stored(path)
     const until = this.#tree.sequence.next
     this.enqueueSync(path, () => {
       const fault = this.takeFault('syncDirectory', path)
@@ -240,6 +265,7 @@ export class MemoryDisk implements Disk {
   }
 
   lock(path: string): { release(): void } {
+    path = this.#stored(path)
     if (this.#locks.has(path)) {
       const message = `${path} is held: another broker uses this directory`
       throw new DiskError({ code: 'ELOCKED', operation: 'lock', path, message })
@@ -300,6 +326,10 @@ export class MemoryDisk implements Disk {
     if (this.#options.syncs === 'manual') this.#pending.push({ finish })
     else queueMicrotask(finish)
   }
+
+  #stored(path: string): string {
+    return this.platform === 'linux' ? path : storedPath(this.#tree, path)
+  }
 }
 
 class MemoryFile implements DiskFile {
@@ -345,18 +375,22 @@ class MemoryFile implements DiskFile {
 
   sync(done: (error: DiskError | null) => void): void {
     this.#check('fdatasync')
+    if (this.#lacksWriteAccess)
+      return this.#disk.enqueueSync(this.path, () => done(failure('EPERM', 'fdatasync', this.path)))
     const end = this.#disk.beginSync(this.path, this.#inode)
     this.#disk.enqueueSync(this.path, () => done(end(this.#isOpen)))
   }
 
   syncNow(): void {
     this.#check('fdatasync')
+    if (this.#lacksWriteAccess) throw failure('EPERM', 'fdatasync', this.path)
     const error = this.#disk.beginSync(this.path, this.#inode)(true)
     if (error !== null) throw error
   }
 
   truncate(sizeBytes: number): void {
     this.#check('ftruncate', sizeBytes)
+    if (this.#lacksWriteAccess) throw failure('EPERM', 'ftruncate', this.path)
     this.#disk.hit('truncate', this.path)
     this.#inode.truncate(sizeBytes)
     this.#disk.note({ kind: 'truncate', path: this.path, file: this.#inode.id, sizeBytes })
@@ -371,6 +405,10 @@ class MemoryFile implements DiskFile {
     this.#check('close')
     this.#isOpen = false
     this.#disk.closed(this.#inode)
+  }
+
+  get #lacksWriteAccess(): boolean {
+    return this.#readOnly && this.#disk.platform === 'win32'
   }
 
   /** How many bytes are written, and the error code for the rest. Overwrites need no free space. */

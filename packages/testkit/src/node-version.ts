@@ -1,8 +1,15 @@
-// Rejects a Node version that is too old, before the broker fails obscurely.
+// Rejects Bun, Deno and a Node version that is too old, before the broker fails obscurely.
 const [MAJOR_MIN, MINOR_MIN] = [22, 18]
 
 /** The CLI repeats this check in its entry point, which any Node can run. */
 export function refuseOldNode(version: string = process.versions.node): void {
+  // Both report a recent Node version.
+  const other = ['Bun', 'Deno'].find(name => process.versions[name.toLowerCase()] !== undefined)
+  if (other !== undefined) {
+    throw new Error(
+      `${other} is not supported by StreamBus: run the tests with Node ${MAJOR_MIN}.${MINOR_MIN} or newer`
+    )
+  }
   const [major = 0, minor = 0] = version.split('.').map(Number)
   if (major > MAJOR_MIN || (major === MAJOR_MIN && minor >= MINOR_MIN)) return
   throw new Error(

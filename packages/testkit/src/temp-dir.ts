@@ -13,5 +13,5 @@ export interface TempDir {
 export function tempDir(label: string): TempDir {
   const parent = process.env['STREAMBUS_TEST_DIR'] ?? os.tmpdir()
   const directory = fs.mkdtempSync(path.join(parent, `streambus-${label}-`))
-  return { path: directory, remove: () => fs.rmSync(directory, { recursive: true, force: true }) }
+  return { path: directory, remove: () => fs.rmSync(directory, { recursive: true, force: true, maxRetries: 5 }) }
 }

@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 import { refuseOldNode } from '../src/node-version.ts'
 
@@ -7,4 +8,16 @@ test.each(['20.20.2', '22.17.9'])('Node %s is refused by name', version => {
 
 test.each(['22.18.0', '24.0.0', process.versions.node])('Node %s is accepted', version => {
   expect(() => refuseOldNode(version)).not.toThrow()
+})
+
+test.each(['Bun', 'Deno'])('the testkit and the CLI reject %s by name', name => {
+  const imitate = `process.versions.${name.toLowerCase()} = '2.0.0'`
+  const run = (file: string, then = ''): string => {
+    const script = `${imitate}; import(${JSON.stringify(new URL(file, import.meta.url).href)})${then}`
+    const { status, stderr } = spawnSync(process.execPath, ['-e', script], { encoding: 'utf8' })
+    expect(status).toBe(1)
+    return stderr
+  }
+  expect(run('../../cli/bin/streambus.js')).toContain(`${name} is not supported`)
+  expect(run('../src/node-version.ts', '.then(each => each.refuseOldNode())')).toContain(`${name} is not supported`)
 })

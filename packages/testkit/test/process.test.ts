@@ -59,81 +59,101 @@ function start(cwd: string, words: readonly string[], stdout: 'pipe' | number = 
   return { child, said, ended, says }
 }
 
-test.each(['SIGHUP', 'SIGQUIT', 'SIGTERM'] as const)('%s is a clean stop', { timeout: LIMIT_MS }, async signal => {
-  const cwd = newDirectory()
-  const { child, ended, says, said } = start(cwd, ['--log-dirs', './data'])
-  await says(/streambus ready/)
-  child.kill(signal)
-  expect([await ended, said.stderr.includes('"is_clean":true')]).toEqual([0, true])
-  expect(fs.readdirSync(`${cwd}/data`)).toContain('.kafka_cleanshutdown')
-})
-
-test('standard output on a full disk stops neither the start nor the broker', { timeout: LIMIT_MS }, async () => {
-  const full = fs.openSync('/dev/full', 'w')
-  const { child, ended, says, said } = start(newDirectory(), ['--log-dirs', './data'], full)
-  fs.closeSync(full)
-  await says(/broker_started/)
-  child.kill('SIGTERM')
-  expect([await ended, said.stderr.includes('"is_clean":true')]).toEqual([0, true])
-})
-
-test('readers of both outputs that went away do not end the broker', { timeout: LIMIT_MS }, async () => {
-  const cwd = newDirectory()
-  const { child, ended, says } = start(cwd, ['--log-dirs', './data', '--set', 'log.level=debug'])
-  await says(/streambus ready/)
-  child.stdout?.destroy()
-  child.stderr?.destroy()
-  child.kill('SIGTERM')
-  const [code] = (await once(child, 'exit')) as [number | null]
-  expect(code).toBe(0)
-  expect(fs.readdirSync(`${cwd}/data`)).toContain('.kafka_cleanshutdown')
-  await ended
-})
-
-test('a new directory may be named in any way, and its first start says where it is', {
-  timeout: LIMIT_MS
-}, async () => {
-  const cwd = newDirectory()
-  const names: [string, string][] = [
-    ['mydata', 'mydata'],
-    ['a/b/c/', 'a/b/c']
-  ]
-  for (const [given, meant] of names) {
-    const { child, said, ended, says } = start(cwd, ['--log-dirs', given])
+test.skipIf(process.platform === 'win32').each(['SIGHUP', 'SIGQUIT', 'SIGTERM'] as const)(
+  '%s is a clean stop',
+  { timeout: LIMIT_MS },
+  async signal => {
+    const cwd = newDirectory()
+    const { child, ended, says, said } = start(cwd, ['--log-dirs', './data'])
     await says(/streambus ready/)
-    expect(said.stdout).toMatch(/^streambus ready: kafka 127\.0\.0\.1:\d+, data in .*, admin port off\n$/)
-    expect(said.stdout).toContain(`data in ${fs.realpathSync(cwd)}/${meant} (new),`)
-    child.kill('SIGTERM')
-    expect(await ended).toBe(0)
+    child.kill(signal)
+    expect([await ended, said.stderr.includes('"is_clean":true')]).toEqual([0, true])
+    expect(fs.readdirSync(`${cwd}/data`)).toContain('.kafka_cleanshutdown')
   }
-  const again = start(cwd, ['--log-dirs', 'mydata', '--require-data'])
-  await again.says(/streambus ready/)
-  expect(again.said.stdout).toContain(`/mydata, admin`)
-})
+)
+
+test.skipIf(process.platform !== 'linux')(
+  'standard output on a full disk stops neither the start nor the broker',
+  { timeout: LIMIT_MS },
+  async () => {
+    const full = fs.openSync('/dev/full', 'w')
+    const { child, ended, says, said } = start(newDirectory(), ['--log-dirs', './data'], full)
+    fs.closeSync(full)
+    await says(/broker_started/)
+    child.kill('SIGTERM')
+    expect([await ended, said.stderr.includes('"is_clean":true')]).toEqual([0, true])
+  }
+)
+
+test.skipIf(process.platform === 'win32')(
+  'readers of both outputs that went away do not end the broker',
+  { timeout: LIMIT_MS },
+  async () => {
+    const cwd = newDirectory()
+    const { child, ended, says } = start(cwd, ['--log-dirs', './data', '--set', 'log.level=debug'])
+    await says(/streambus ready/)
+    child.stdout?.destroy()
+    child.stderr?.destroy()
+    child.kill('SIGTERM')
+    const [code] = (await once(child, 'exit')) as [number | null]
+    expect(code).toBe(0)
+    expect(fs.readdirSync(`${cwd}/data`)).toContain('.kafka_cleanshutdown')
+    await ended
+  }
+)
+
+test.skipIf(process.platform === 'win32')(
+  'a new directory may be named in any way, and its first start says where it is',
+  {
+    timeout: LIMIT_MS
+  },
+  async () => {
+    const cwd = newDirectory()
+    const names: [string, string][] = [
+      ['mydata', 'mydata'],
+      ['a/b/c/', 'a/b/c']
+    ]
+    for (const [given, meant] of names) {
+      const { child, said, ended, says } = start(cwd, ['--log-dirs', given])
+      await says(/streambus ready/)
+      expect(said.stdout).toMatch(/^streambus ready: kafka 127\.0\.0\.1:\d+, data in .*, admin port off\n$/)
+      expect(said.stdout).toContain(`data in ${fs.realpathSync(cwd)}/${meant} (new),`)
+      child.kill('SIGTERM')
+      expect(await ended).toBe(0)
+    }
+    const again = start(cwd, ['--log-dirs', 'mydata', '--require-data'])
+    await again.says(/streambus ready/)
+    expect(again.said.stdout).toContain(`/mydata, admin`)
+  }
+)
 
 test('--require-data refuses to begin anew, and writes nothing', { timeout: LIMIT_MS }, async () => {
   const cwd = newDirectory()
   fs.mkdirSync(`${cwd}/mount`)
   const { said, ended } = start(cwd, ['--log-dirs', './mount,./other', '--require-data'])
   expect(await ended).toBe(1)
-  expect(said.stderr).toMatch(/there is no broker data in \/.*\/mount, \/.*\/other: mount its disk/)
+  expect(said.stderr).toMatch(/there is no broker data in .*[\\/]mount, .*[\\/]other: mount its disk/)
   expect([fs.readdirSync(cwd), fs.readdirSync(`${cwd}/mount`)]).toEqual([['mount'], []])
 })
 
-test('what cannot be a log directory is refused with its reason', { timeout: LIMIT_MS }, async () => {
-  const cwd = newDirectory()
-  fs.writeFileSync(`${cwd}/file`, '')
-  fs.symlinkSync('/nowhere/at-all', `${cwd}/link`)
-  fs.mkdirSync(`${cwd}/d1`)
-  fs.symlinkSync('d1', `${cwd}/d2`)
-  const refusals: [string, number, string][] = [
-    ['./file', 1, 'it exists, but is not a directory'],
-    ['./link', 1, 'it is a link to /nowhere/at-all, which does not exist'],
-    ['./d1,./d2', 2, './d1 and ./d2 are the same directory']
-  ]
-  for (const [given, code, reason] of refusals) {
-    const { said, ended } = start(cwd, ['--log-dirs', given])
-    expect([given, await ended]).toEqual([given, code])
-    expect(said.stderr).toContain(reason)
+test.skipIf(process.platform === 'win32')(
+  'what cannot be a log directory is refused with its reason',
+  { timeout: LIMIT_MS },
+  async () => {
+    const cwd = newDirectory()
+    fs.writeFileSync(`${cwd}/file`, '')
+    fs.symlinkSync('/nowhere/at-all', `${cwd}/link`)
+    fs.mkdirSync(`${cwd}/d1`)
+    fs.symlinkSync('d1', `${cwd}/d2`)
+    const refusals: [string, number, string][] = [
+      ['./file', 1, 'it exists, but is not a directory'],
+      ['./link', 1, 'it is a link to /nowhere/at-all, which does not exist'],
+      ['./d1,./d2', 2, './d1 and ./d2 are the same directory']
+    ]
+    for (const [given, code, reason] of refusals) {
+      const { said, ended } = start(cwd, ['--log-dirs', given])
+      expect([given, await ended]).toEqual([given, code])
+      expect(said.stderr).toContain(reason)
+    }
   }
-})
+)

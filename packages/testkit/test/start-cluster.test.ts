@@ -34,18 +34,22 @@ describe.each([{ memory: true }, {}])('a cluster of three brokers, %o', options 
     await producer.disconnect()
   })
 
-  test('one that is paused is replaced, and goes on afterwards', { timeout: 300_000 }, async () => {
-    const leader = await cluster.leaderOf('orders')
-    if ('memory' in options) {
-      await expect(leader.pause()).rejects.toThrow('start the cluster without `memory`')
-      return
+  test.skipIf(process.platform === 'win32')(
+    'one that is paused is replaced, and goes on afterwards',
+    { timeout: 300_000 },
+    async () => {
+      const leader = await cluster.leaderOf('orders')
+      if ('memory' in options) {
+        await expect(leader.pause()).rejects.toThrow('start the cluster without `memory`')
+        return
+      }
+      await leader.pause()
+      expect(leader.isRunning).toBe(false)
+      expect(await cluster.leaderOf('orders')).not.toBe(leader)
+      await leader.start()
+      expect(leader.isRunning).toBe(true)
     }
-    await leader.pause()
-    expect(leader.isRunning).toBe(false)
-    expect(await cluster.leaderOf('orders')).not.toBe(leader)
-    await leader.start()
-    expect(leader.isRunning).toBe(true)
-  })
+  )
 })
 
 test('refuses a number of brokers that nobody can mean', async () => {

@@ -23,6 +23,7 @@ const SETTINGS = {
 }
 
 export interface MachineOptions {
+  readonly platform?: TimedDisk['platform'] | undefined
   readonly id: number
   readonly timeline: Timeline
   readonly trace: Trace
@@ -171,8 +172,8 @@ export class Machine {
   }
 
   #newDisk(): TimedDisk {
-    const { timeline, random, diskMsMax } = this.#options
-    return new TimedDisk(timeline, () => random.between(0, diskMsMax()))
+    const { timeline, random, diskMsMax, platform } = this.#options
+    return new TimedDisk(timeline, () => random.between(0, diskMsMax()), platform)
   }
 
   #say(what: string): void {

@@ -17,7 +17,7 @@ import { holds, Violation } from '../kit/violation.ts'
 import { Trace } from '../trace.ts'
 import { dialerOf, openClient } from './client.ts'
 import { type HealthOptions, healthProblem } from './health.ts'
-import { addressOf, LOG_DIR, Machine, nameOf } from './machine.ts'
+import { addressOf, LOG_DIR, Machine, type MachineOptions, nameOf } from './machine.ts'
 import { clusterLeave, Sink } from './parts.ts'
 
 /** Longer than `replica.lag.time.max.ms`. */
@@ -35,6 +35,8 @@ export interface SimClusterOptions {
   /** Upper bounds of the latency of the network and of an fsync. Default: 1. */
   readonly delayMsMax?: number
   readonly diskMsMax?: number
+  /** Whose file system rules the disks follow. */
+  readonly platform?: MachineOptions['platform']
   /** How many lines of the trace are kept. */
   readonly linesMax?: number
 }
@@ -121,6 +123,7 @@ export class SimCluster {
       trace: this.trace,
       random: this.random.fork(`machine ${id}`),
       tcp: this.#tcp,
+      platform: this.#options.platform,
       diskMsMax: () => this.diskMsMax,
       seeds: () => (this.machines.size === 1 ? [] : this.ids),
       settings: this.#options.settings ?? {},

@@ -9,8 +9,8 @@ export class TimedDisk extends MemoryDisk {
   #scheduled = 0
 
   /** `fsyncMs` draws the duration of each fsync. */
-  constructor(timeline: Timeline, fsyncMs: () => number) {
-    super({ syncs: 'manual' })
+  constructor(timeline: Timeline, fsyncMs: () => number, platform?: MemoryDisk['platform']) {
+    super({ syncs: 'manual', platform })
     this.#timeline = timeline
     this.#fsyncMs = fsyncMs
   }

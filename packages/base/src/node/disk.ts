@@ -1,8 +1,18 @@
 // The real disk of this machine, accessed through Node's file system functions.
 import fs from 'node:fs'
-import { dirname } from 'node:path'
+import { dirname, resolve, sep } from 'node:path'
 import { type Disk, DiskError, type DiskFile } from '../disk.ts'
 import { lockFile } from './lock-file.ts'
+import { retryTransient } from './windows-retry.ts'
+
+const isWindows = (): boolean => process.platform === 'win32'
+
+/** On Windows only: the files that this thread has open. */
+const openFiles = new Set<NodeFile>()
+
+function retried<T>(run: () => T): T {
+  return isWindows() ? retryTransient(run) : run()
+}
 
 function failure(error: unknown, operation: string, path: string): DiskError {
   const code = codeOf(error)
@@ -76,11 +86,14 @@ function isDirectory(path: string): boolean {
 
 class NodeFile implements DiskFile {
   readonly path: string
+  readonly fullPath: string
   readonly #fd: number
 
   constructor(path: string, fd: number) {
     this.path = path
+    this.fullPath = isWindows() ? resolve(path) : path
     this.#fd = fd
+    if (isWindows()) openFiles.add(this)
   }
 
   write(parts: readonly Uint8Array[], position: number): void {
@@ -144,6 +157,7 @@ class NodeFile implements DiskFile {
   }
 
   close(): void {
+    openFiles.delete(this)
     attempt('close', this.path, () => fs.closeSync(this.#fd))
   }
 }
@@ -156,6 +170,8 @@ const FREED_AT_ONCE_BYTES = 1024 * 1024
  * until it is closed.
  */
 function freeLater(path: string, run: () => void): void {
+  // On Windows the descriptor would make a rename fail.
+  if (isWindows()) return retryTransient(run)
   let fd: number
   try {
     fd = fs.openSync(path, 'r')
@@ -173,6 +189,13 @@ function freeLater(path: string, run: () => void): void {
   }
 }
 
+/** True if Windows rejects the rename because of a file that this thread has open, so that a retry cannot succeed. */
+function isBlockedHere(from: string, to: string): boolean {
+  if (openFiles.size === 0) return false
+  const [inside, target] = [resolve(from) + sep, resolve(to)]
+  return [...openFiles].some(({ fullPath }) => fullPath === target || fullPath.startsWith(inside))
+}
+
 function removeFiles(directory: string): void {
   for (const entry of fs.readdirSync(directory, { withFileTypes: true })) {
     const path = `${directory}/${entry.name}`
@@ -181,29 +204,42 @@ function removeFiles(directory: string): void {
   }
 }
 
-/** What file systems say that know no sync of a directory: shared folders of virtual machines, old CIFS. */
+/** The errors of file systems that cannot fsync a directory: shared folders of virtual machines, old CIFS. */
 const NO_DIRECTORY_SYNC: ReadonlySet<string> = new Set(['EINVAL', 'EBADF', 'ENOTSUP', 'EOPNOTSUPP'])
+/** The same on Windows, where libuv reports ERROR_INVALID_FUNCTION as EISDIR. */
+const NO_DIRECTORY_SYNC_ON_WINDOWS: ReadonlySet<string> = new Set(['EPERM', 'EISDIR'])
 
-/** False: the file system knows no such thing; names are durable when it pleases. */
+function lacksDirectorySync(error: unknown): boolean {
+  const code = codeOf(error)
+  return NO_DIRECTORY_SYNC.has(code) || (isWindows() && NO_DIRECTORY_SYNC_ON_WINDOWS.has(code))
+}
+
+/** FlushFileBuffers needs a handle with write access; POSIX cannot open a directory for writing. */
+const syncFlags = (): string => (isWindows() ? 'r+' : 'r')
+
+/** False if the file system cannot fsync a directory. */
 function syncDirectory(path: string): boolean {
-  const fd = fs.openSync(path, 'r')
+  let fd: number | undefined
   try {
+    fd = fs.openSync(path, syncFlags())
     fs.fsyncSync(fd)
     return true
   } catch (error) {
-    if (NO_DIRECTORY_SYNC.has(codeOf(error))) return false
+    if (lacksDirectorySync(error)) return false
     throw error
   } finally {
-    fs.closeSync(fd)
+    if (fd !== undefined) fs.closeSync(fd)
   }
 }
 
 function syncDirectorySoon(path: string, done: (error: DiskError | null) => void): void {
-  fs.open(path, 'r', (openError, fd) => {
-    if (openError !== null) return done(failure(openError, 'open', path))
+  const end = (error: unknown, operation: string): void =>
+    done(error === null || lacksDirectorySync(error) ? null : failure(error, operation, path))
+  fs.open(path, syncFlags(), (openError, fd) => {
+    if (openError !== null) return end(openError, 'open')
     fs.fsync(fd, error => {
       fs.closeSync(fd)
-      done(error === null || NO_DIRECTORY_SYNC.has(codeOf(error)) ? null : failure(error, 'fsync', path))
+      end(error, 'fsync')
     })
   })
 }
@@ -221,7 +257,15 @@ export const nodeDisk: Disk = {
   open(path, options = {}) {
     const { O_RDONLY, O_RDWR, O_CREAT } = fs.constants
     const flags = options.readOnly ? O_RDONLY : options.create ? O_RDWR | O_CREAT : O_RDWR
-    return attempt('open', path, () => new NodeFile(path, fs.openSync(path, flags, 0o644)))
+    return attempt(
+      'open',
+      path,
+      () =>
+        new NodeFile(
+          path,
+          retried(() => fs.openSync(path, flags, 0o644))
+        )
+    )
   },
   exists: path => fs.existsSync(path),
   sizeOf: path => attempt('stat', path, () => fs.statSync(path, { throwIfNoEntry: false })?.size ?? null),
@@ -236,7 +280,8 @@ export const nodeDisk: Disk = {
     makeLevels(path)
   },
   rename(from, to) {
-    attempt('rename', from, () => freeLater(to, () => fs.renameSync(from, to)))
+    const rename = (): void => fs.renameSync(from, to)
+    attempt('rename', from, () => (isBlockedHere(from, to) ? rename() : freeLater(to, rename)))
   },
   unlink(path) {
     attempt('unlink', path, () => freeLater(path, () => fs.unlinkSync(path)))
@@ -244,7 +289,7 @@ export const nodeDisk: Disk = {
   removeDirectory(path) {
     attempt('rmdir', path, () => {
       if (fs.existsSync(path)) removeFiles(path)
-      fs.rmSync(path, { recursive: true, force: true })
+      retried(() => fs.rmSync(path, { recursive: true, force: true }))
     })
   },
   syncDirectory(path) {

@@ -11,8 +11,8 @@ const BUSY = 5
 
 /**
  * Takes the exclusive lock of a file, creating it. Node has no flock, but the SQLite inside it locks its files with
- * fcntl: the kernel keeps the lock, whatever PID namespace or container asks, drops it with the process, and NFS
- * carries it. The file stays empty, for the transaction never writes, and stays when it is released: removing it would
+ * fcntl (LockFileEx on Windows): the kernel keeps the lock, across containers and over NFS, until the process
+ * exits. The file stays empty, for the transaction never writes, and stays when it is released: removing it would
  * let two in, one with the old file and one with the new.
  *
  * Nothing in this process may open the file by other means: closing any descriptor of it drops the lock (POSIX).

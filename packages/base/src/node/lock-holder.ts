@@ -3,6 +3,7 @@ import fs from 'node:fs'
 
 /** Who has locked a file that is known to be locked, in words. Linux lists the locks of those processes it shows. */
 export function kernelHolder(path: string): string {
+  if (process.platform !== 'linux') return 'another process'
   const { ino } = fs.statSync(path)
   const lines = readText('/proc/locks').split('\n')
   // `1: POSIX ADVISORY WRITE 1234 08:01:5678 0 EOF`; a waiting one has `->` behind the number.

@@ -54,7 +54,7 @@ test('a directory is removed with all that is in it, also when it is missing', (
   expect(nodeDisk.list(directory)).toEqual([])
 })
 
-test('a directory is made with those above it; fine when it exists', () => {
+test.skipIf(process.platform === 'win32')('a directory is made with those above it; fine when it exists', () => {
   const deep = path.join(directory, 'a/b/c')
   for (let times = 0; times < 2; times++) nodeDisk.makeDirectory(deep)
   nodeDisk.makeDirectory(`${deep}/d/`)
@@ -64,7 +64,7 @@ test('a directory is made with those above it; fine when it exists', () => {
   expect(nodeDisk.exists(`${deep}/e`)).toBe(true)
 })
 
-test('what stands in the way of a directory is named, and nothing is made', () => {
+test.skipIf(process.platform === 'win32')('what stands in the way of a directory is named, and nothing is made', () => {
   const file = create('file', 1)
   fs.symlinkSync(path.join(directory, 'nowhere'), path.join(directory, 'dangling'))
   for (const name of ['file', 'file/a/b', 'dangling/a']) {

@@ -31,31 +31,34 @@ function read(fd: number): string {
   return Buffer.concat(parts).toString()
 }
 
-test('a line is with the kernel when the call returns', () => {
+test.skipIf(process.platform === 'win32')('a line is with the kernel when the call returns', () => {
   const { reader, writer } = openPipe()
   lineOutput(writer).write('ready\n')
   expect(read(reader)).toBe('ready\n')
 })
 
-test('a reader that does not read holds nobody up, gets whole lines in order later, and what was lost is counted', async () => {
-  const { reader, writer } = openPipe()
-  const lost: number[] = []
-  const output = lineOutput(writer, lines => lost.push(lines))
-  const line = (index: number): string => `${index} ${'x'.repeat(10_000)}\n`
-  for (let index = 0; index < 100; index++) output.write(line(index))
-  let text = ''
-  for (let round = 0; round < 100 && lost.length === 0; round++) {
+test.skipIf(process.platform !== 'linux')(
+  'a reader that does not read holds nobody up, gets whole lines in order later, and what was lost is counted',
+  async () => {
+    const { reader, writer } = openPipe()
+    const lost: number[] = []
+    const output = lineOutput(writer, lines => lost.push(lines))
+    const line = (index: number): string => `${index} ${'x'.repeat(10_000)}\n`
+    for (let index = 0; index < 100; index++) output.write(line(index))
+    let text = ''
+    for (let round = 0; round < 100 && lost.length === 0; round++) {
+      text += read(reader)
+      await output.flushed(0)
+    }
     text += read(reader)
-    await output.flushed(0)
+    const kept = text.split('\n').length - 1
+    expect(kept).toBeGreaterThan(20)
+    expect(text).toBe(Array.from({ length: kept }, (_, index) => line(index)).join(''))
+    expect(lost).toEqual([100 - kept])
   }
-  text += read(reader)
-  const kept = text.split('\n').length - 1
-  expect(kept).toBeGreaterThan(20)
-  expect(text).toBe(Array.from({ length: kept }, (_, index) => line(index)).join(''))
-  expect(lost).toEqual([100 - kept])
-})
+)
 
-test('a full disk and a reader that went away throw nothing', async () => {
+test.skipIf(process.platform !== 'linux')('a full disk and a reader that went away throw nothing', async () => {
   const full = fs.openSync('/dev/full', 'w')
   const { reader, writer } = openPipe()
   fs.closeSync(reader)

@@ -16,7 +16,7 @@ afterEach(() => {
 })
 afterAll(() => fs.rmSync(directory, { recursive: true }))
 
-const MODULE = JSON.stringify(path.join(import.meta.dirname, '../../src/node/lock-file.ts'))
+const MODULE = JSON.stringify(new URL('../../src/node/lock-file.ts', import.meta.url).href)
 /** Takes the lock at each line of its input, says what became of it, and keeps it until the next line. */
 const TAKER = `
   import { lockFile } from ${MODULE}
@@ -45,11 +45,15 @@ function taker(command: readonly string[] = NODE): { child: ChildProcess; say(li
   }
 }
 
+/** Only Linux tells which process holds a lock. */
+const holder = (pid: number | undefined): string =>
+  process.platform === 'linux' ? `process ${pid}` : 'another process'
+
 test('a second holder is refused and told who the first is', () => {
   const lock = nodeDisk.lock(file)
   expect(() => nodeDisk.lock(file)).toThrow(DiskError)
-  expect(() => nodeDisk.lock(file)).toThrow(`held by process ${process.pid}`)
-  expect(lockHolder(file)).toBe(`process ${process.pid}`)
+  expect(() => nodeDisk.lock(file)).toThrow(`held by ${holder(process.pid)}`)
+  expect(lockHolder(file)).toBe(holder(process.pid))
   lock.release()
   expect(lockHolder(file)).toBeNull()
   nodeDisk.lock(file).release()
@@ -59,7 +63,7 @@ test('a second holder is refused and told who the first is', () => {
 test('a process that is killed holds nothing, and the next one does not wait', async () => {
   const { child, say } = taker()
   expect(await say('take')).toBe('taken')
-  expect(() => nodeDisk.lock(file)).toThrow(`held by process ${child.pid}`)
+  expect(() => nodeDisk.lock(file)).toThrow(`held by ${holder(child.pid)}`)
   child.kill('SIGKILL')
   await once(child, 'exit')
   nodeDisk.lock(file).release()
@@ -90,18 +94,21 @@ test('of processes that race for the lock of one that was killed, one wins', asy
 })
 
 describe('the lock file of an earlier version names its holder', () => {
-  test('a process that runs keeps it until it has ended, reaped or not', async () => {
-    const child = spawn('sleep', ['100'])
-    children.push(child)
-    await once(child, 'spawn')
-    const stat = fs.readFileSync(`/proc/${child.pid}/stat`, 'latin1')
-    fs.writeFileSync(file, `${child.pid} ${stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19]}\n`)
-    expect(() => nodeDisk.lock(file)).toThrow(`held by process ${child.pid}`)
-    expect(lockHolder(file)).toBe(`process ${child.pid}`)
-    child.kill('SIGKILL')
-    await once(child, 'exit')
-    nodeDisk.lock(file).release()
-  })
+  test.skipIf(process.platform !== 'linux')(
+    'a process that runs keeps it until it has ended, reaped or not',
+    async () => {
+      const child = spawn('sleep', ['100'])
+      children.push(child)
+      await once(child, 'spawn')
+      const stat = fs.readFileSync(`/proc/${child.pid}/stat`, 'latin1')
+      fs.writeFileSync(file, `${child.pid} ${stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19]}\n`)
+      expect(() => nodeDisk.lock(file)).toThrow(`held by process ${child.pid}`)
+      expect(lockHolder(file)).toBe(`process ${child.pid}`)
+      child.kill('SIGKILL')
+      await once(child, 'exit')
+      nodeDisk.lock(file).release()
+    }
+  )
 
   test.each([`${process.pid} 1\n`, 'nonsense\n'])('what names no process that runs holds nothing: %j', text => {
     fs.writeFileSync(file, text)

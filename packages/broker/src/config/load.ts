@@ -225,7 +225,8 @@ function paths(
   environment: Environment,
   problems: string[]
 ): Pick<ConfigValues, 'log.dirs' | 'admin.tokens.file'> {
-  const place = { home: environment['HOME'], isWindows: process.platform === 'win32' }
+  const isWindows = process.platform === 'win32'
+  const place = { home: environment[isWindows ? 'USERPROFILE' : 'HOME'] ?? environment['HOME'], isWindows }
   const meant = (name: SettingName, text: string): string => {
     const found = plainPath(text, place)
     if ('path' in found) return found.path

@@ -5,12 +5,17 @@ export interface Place {
   readonly isWindows: boolean
 }
 
+/** `file:///C:/data` → `C:/data`, and `~\data` → `~/data`. Windows accepts either separator. */
+function withSlashes(text: string): string {
+  return text.replace(/^file:\/\/(\/(?=[A-Za-z]:)|(?=\/))/, '').replace(/^~\\/, '~/')
+}
+
 /** The path that is meant, or the end of a sentence that says why it cannot be taken. */
 export function plainPath(
   text: string,
   { home, isWindows }: Place
 ): { readonly path: string } | { readonly problem: string } {
-  const path = text.replace(/^file:\/\/(?=\/)/, '')
+  const path = isWindows ? withSlashes(text) : text.replace(/^file:\/\/(?=\/)/, '')
   if (/["'“”„‘’]$|^["'“”„‘’]/u.test(path)) return { problem: 'it begins or ends with a quote: remove it' }
   if (/^\[|\]$/.test(path))
     return { problem: 'it begins or ends with a bracket: separate directories with commas only' }

@@ -1,4 +1,5 @@
 // Resolves the paths in `log.dirs`, and rejects directories that would conflict with each other.
+import { sep } from 'node:path'
 import { parsePartitionDirectoryName } from '@streambus/storage-log'
 import { ConfigErrors } from '../config/errors.ts'
 
@@ -44,7 +45,7 @@ function problemOf(path: string, place: Place, other: { readonly path: string; r
 
 /** The first component of `path` below `outer`, if it is a valid partition directory name. */
 function partitionNameWithin(path: string, outer: string): string | null {
-  if (!path.startsWith(`${outer}/`)) return null
-  const [name = ''] = path.slice(outer.length + 1).split('/')
+  if (!path.startsWith(outer + sep)) return null
+  const [name = ''] = path.slice(outer.length + 1).split(sep)
   return parsePartitionDirectoryName(name) === null ? null : name
 }

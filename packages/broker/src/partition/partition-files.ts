@@ -1,5 +1,6 @@
 // Names the directories of deleted, unknown and moving partitions.
-import type { Disk } from '@streambus/base'
+import { type Disk, mayBeInUse } from '@streambus/base'
+import { type AsideReason, moveOpenDirectory } from './move-open-directory.ts'
 
 export { readTopicId, topicIdFile, writeTopicId } from '@streambus/storage-log'
 
@@ -56,11 +57,18 @@ function strayPath(disk: Disk, directory: string, topicId: string): string {
  * Renames a directory so that it is no longer a partition. A 'stray' is kept for the operator, because data that the
  * metadata does not know is never deleted automatically. The caller fsyncs the log directory.
  */
-export function setAside(disk: Disk, directory: string, topicId: string, why: 'deleted' | 'stray'): string {
+export function setAside(disk: Disk, directory: string, topicId: string, why: AsideReason): string {
   const aside = why === 'deleted' ? hiddenPath(directory, topicId) : strayPath(disk, directory, topicId)
   if (why === 'deleted') disk.removeDirectory(aside)
   // An operator may have removed it while the broker was running.
-  if (disk.exists(directory)) disk.rename(directory, aside)
+  if (!disk.exists(directory)) return aside
+  try {
+    disk.rename(directory, aside)
+  } catch (error) {
+    if (!mayBeInUse(error)) throw error
+    // A slow consumer, a running fsync or the log cleaner still has a file of the closed log open.
+    moveOpenDirectory(disk, { from: directory, to: aside, trash: hiddenPath(directory, `empty.${topicId}`), why })
+  }
   return aside
 }
 

@@ -2,6 +2,7 @@
 import { type Disk, DiskError, parentOf } from '@streambus/base'
 import type { LogDirectory } from '@streambus/storage-log'
 import type { PartitionImage, TopicImage } from '../metadata/image.ts'
+import { interruptedMove } from './move-open-directory.ts'
 import { markerPath, readTopicId, setAside } from './partition-files.ts'
 
 /** A log is not where the metadata places it. It stays offline, because an empty log would hide the loss. */
@@ -112,12 +113,14 @@ export class PartitionHomes {
       const path = directory.partitionPath(topic.name, index)
       if (!disk.exists(path)) return []
       const id = readTopicId(disk, path)
+      const interrupted = interruptedMove(disk, path)
+      if (interrupted === 'deleted') return this.#delete(path, id ?? topic.id)
+      if (interrupted === 'stray') return this.#setAside(path, id ?? topic.id)
       if (id !== topic.id && this.#deletions?.wasDeleted(id ?? '') === true) return this.#delete(path, id ?? '')
       if (id !== topic.id) refuseOtherCase(disk, path)
       if (id === null || isSameTopic(id, topic.id)) return [{ directory, exists: true, hasTopicId: id === topic.id }]
       // A corrupt id, or a topic that the metadata does not know: quarantined.
-      this.#setAside(path, id)
-      return []
+      return this.#setAside(path, id)
     })
   }
 
@@ -129,11 +132,12 @@ export class PartitionHomes {
     return []
   }
 
-  #setAside(path: string, topicId: string): void {
+  #setAside(path: string, topicId: string): [] {
     const { disk, onStray } = this.#options
     const aside = setAside(disk, path, topicId, 'stray')
     disk.syncDirectory(parentOf(path))
     onStray(aside)
+    return []
   }
 
   #missing(topic: TopicImage, index: number, directoryId: string): PartitionMissing {

@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { ConfigErrors } from '../../src/config/errors.ts'
 import { type Config, type ConfigInput, loadConfig } from '../../src/config/load.ts'
+import { plainPath } from '../../src/config/paths.ts'
 import { storedText } from '../../src/config/stored-text.ts'
 
 async function problemOf(input: ConfigInput): Promise<string> {
@@ -95,7 +96,7 @@ describe('paths', () => {
     expect(await problemOf({ flags })).toContain('log.dirs has "~/data": the home directory is unknown')
   })
 
-  test.each([
+  test.skipIf(process.platform === 'win32').each([
     ['"/data', 'it begins or ends with a quote'],
     ['$HOME/data', 'variables are not expanded'],
     ['/srv/${NAME}', 'variables are not expanded'],
@@ -110,4 +111,13 @@ describe('paths', () => {
       `log.dirs has ${JSON.stringify(text)}: ${problem}`
     )
   })
+})
+
+test.each([
+  ['C:\\kafka', 'C:\\kafka'],
+  ['\\\\host\\share\\kafka', '\\\\host\\share\\kafka'],
+  ['file:///C:/kafka', 'C:/kafka'],
+  ['~\\kafka', 'D:\\ann/kafka']
+])('on Windows, the path %s means %s', (text, path) => {
+  expect(plainPath(text, { home: 'D:\\ann', isWindows: true })).toEqual({ path })
 })

@@ -20,7 +20,7 @@ test('a home directory and a slash too many are understood, everything else stay
   expect(pathsOf('~other/a')).toEqual(['~other/a'])
 })
 
-test('one directory under two names is said to be that', () => {
+test.skipIf(process.platform === 'win32')('one directory under two names is said to be that', () => {
   const at = root()
   fs.mkdirSync(`${at}/d1`)
   fs.symlinkSync('d1', `${at}/d2`)

@@ -1,12 +1,15 @@
 // File operations of backup and restore: fsync, and modes that keep secrets from other users.
 import fs from 'node:fs'
 import path from 'node:path'
+import { nodeDisk } from '@streambus/base/node'
 
 export const PRIVATE = 0o700
 
 /** Fsyncs a file or a directory. */
 export function syncPath(target: string): void {
-  const descriptor = fs.openSync(target, 'r')
+  if (fs.statSync(target).isDirectory()) return nodeDisk.syncDirectory(target)
+  // Windows cannot fsync a read-only handle.
+  const descriptor = fs.openSync(target, process.platform === 'win32' ? 'r+' : 'r')
   try {
     fs.fsyncSync(descriptor)
   } finally {

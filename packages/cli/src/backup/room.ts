@@ -10,7 +10,7 @@ const REFUSED_SHARE = 0.05
 
 /** Throws UsageError. */
 export function requireOutside(target: string, directories: readonly string[]): void {
-  const inside = directories.find(directory => `${target}/`.startsWith(`${directory}/`))
+  const inside = directories.find(directory => path.join(target, '/').startsWith(path.join(directory, '/')))
   if (inside !== undefined) throw new UsageError(`${target} is inside ${inside}; store backups on a separate disk`)
 }
 

@@ -24,8 +24,7 @@ export interface StartOptions {
 /** Resolves to the broker's exit code. */
 export async function start(call: Call<StartOptions>): Promise<number> {
   const { io, options } = call
-  // Shut down when the parent process exits, even if it was killed.
-  if (options.withParent === true) process.once('disconnect', () => process.kill(process.pid, 'SIGTERM'))
+  if (options.withParent === true) stopWithParent()
   try {
     const plain = givenSettings(options)
     const file = options.apply ?? (io.env['STREAMBUS_APPLY']?.trim() || undefined)
@@ -41,6 +40,14 @@ export async function start(call: Call<StartOptions>): Promise<number> {
     io.stderr.line(error.message)
     return ExitCode.usage
   }
+}
+
+/** Shuts down when the parent process closes the IPC channel or exits, even if it was killed. */
+function stopWithParent(): void {
+  // On Windows a real SIGTERM terminates the process, so it is sent only if the broker has no handler yet.
+  const stop = (): boolean => process.emit('SIGTERM', 'SIGTERM') || process.kill(process.pid, 'SIGTERM')
+  if (process.send !== undefined && !process.connected) stop()
+  else process.once('disconnect', stop)
 }
 
 async function startSeveral(count: number, given: SharedOptions, io: Io): Promise<number> {

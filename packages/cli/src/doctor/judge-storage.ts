@@ -30,7 +30,7 @@ export function judgeDisks({ brokers, admin }: Gathered): Finding[] {
 function withPlaces(moment: Moment, paths: readonly string[]): Moment {
   const placeOf = (name: string): string => {
     const [place, other] = paths.filter(path => path.endsWith(`/${name.replace(/^(?:\.\/)+/, '')}`))
-    return name.startsWith('/') || place === undefined || other !== undefined ? name : place
+    return /^([A-Za-z]:)?[\\/]/.test(name) || place === undefined || other !== undefined ? name : place
   }
   const scrape = new Map(
     [...moment.scrape].map(([metric, samples]) => [

@@ -17,7 +17,7 @@ export interface VerifyTarget {
 export function findTarget(path: string): VerifyTarget {
   const trimmed = path.length > 1 ? path.replace(/\/+$/, '') : path
   // The name of a partition is in the name of its directory.
-  const whole = /^\.{1,2}$/.test(basename(trimmed)) || !trimmed.includes('/') ? resolve(trimmed) : trimmed
+  const whole = /^\.{1,2}$/.test(basename(trimmed)) || basename(trimmed) === trimmed ? resolve(trimmed) : trimmed
   if (statOrRefuse(whole).isDirectory()) return { ...kindOf(whole), directory: whole, onlyPath: null }
   if (classifyFileName(basename(whole)) === null) throw new UsageError(`${path} is not a log file or checkpoint`)
   const directory = dirname(whole)

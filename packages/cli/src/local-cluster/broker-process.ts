@@ -33,6 +33,7 @@ export class BrokerProcess {
     // A separate process group: Ctrl-C signals the terminal's whole group, but the brokers must stop one at a time.
     const child = spawn(process.execPath, [...process.execArgv, MAIN, 'start', ...args, '--with-parent'], {
       detached: true,
+      windowsHide: true,
       stdio: ['ignore', 'pipe', 'pipe', 'ipc']
     })
     this.#child = child
@@ -61,7 +62,8 @@ export class BrokerProcess {
     const child = this.#child
     if (child === null) return
     const ended = once(child, 'exit')
-    child.kill('SIGTERM')
+    // Not SIGTERM, which on Windows terminates the process without a graceful shutdown.
+    if (child.connected) child.disconnect()
     await ended
   }
 }

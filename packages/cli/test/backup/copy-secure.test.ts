@@ -4,17 +4,20 @@ import { expect, test } from 'vitest'
 import { copySecure } from '../../src/backup/copy-secure.ts'
 import { run } from '../fake-io.ts'
 
-test('one of several brokers takes what all have in common, and a broker alone only its own', () => {
-  const { path, remove } = tempDir('copy-secure')
-  for (const name of ['.secure', '2', 'logs', 'copy-of-2', 'copy-of-logs']) mkdirSync(`${path}/${name}`)
-  writeFileSync(`${path}/.secure/ca.key`, 'secret', { mode: 0o600 })
-  expect(copySecure(`${path}/2`, `${path}/copy-of-2`)).toBe(6)
-  expect(readFileSync(`${path}/copy-of-2/.secure/ca.key`, 'utf8')).toBe('secret')
-  expect(statSync(`${path}/copy-of-2/.secure/ca.key`).mode & 0o777).toBe(0o600)
-  expect(copySecure(`${path}/logs`, `${path}/copy-of-logs`)).toBe(0)
-  expect(existsSync(`${path}/copy-of-logs/.secure`)).toBe(false)
-  remove()
-})
+test.skipIf(process.platform === 'win32')(
+  'one of several brokers takes what all have in common, and a broker alone only its own',
+  () => {
+    const { path, remove } = tempDir('copy-secure')
+    for (const name of ['.secure', '2', 'logs', 'copy-of-2', 'copy-of-logs']) mkdirSync(`${path}/${name}`)
+    writeFileSync(`${path}/.secure/ca.key`, 'secret', { mode: 0o600 })
+    expect(copySecure(`${path}/2`, `${path}/copy-of-2`)).toBe(6)
+    expect(readFileSync(`${path}/copy-of-2/.secure/ca.key`, 'utf8')).toBe('secret')
+    expect(statSync(`${path}/copy-of-2/.secure/ca.key`).mode & 0o777).toBe(0o600)
+    expect(copySecure(`${path}/logs`, `${path}/copy-of-logs`)).toBe(0)
+    expect(existsSync(`${path}/copy-of-logs/.secure`)).toBe(false)
+    remove()
+  }
+)
 
 test('the start command that restore prints keeps --secure', async () => {
   const { path, remove } = tempDir('restore-secure')
@@ -34,7 +37,7 @@ test('the start command that restore prints keeps --secure', async () => {
   }
 })
 
-test('restored brokers that start one by one each get .secure', async () => {
+test.skipIf(process.platform === 'win32')('restored brokers that start one by one each get .secure', async () => {
   const { path, remove } = tempDir('restore-secure-ids')
   const seed = `127.0.0.1:${await freePort()}`
   const brokers: TestBroker[] = []

@@ -142,16 +142,19 @@ describe('the command line', () => {
     expect((await verify(data, '--no-gaps')).exitCode).toBe(4)
   })
 
-  it('says who uses the directory, and takes a torn end for one that is being written', async () => {
-    const stat = readFileSync('/proc/self/stat', 'latin1')
-    const started = stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19] ?? ''
-    writeFileSync(join(data, '.lock'), `${process.pid} ${started}\n`)
-    rmSync(join(data, '.kafka_cleanshutdown'))
-    appendFileSync(segment, batch(5, 3).subarray(0, 40))
-    const { exitCode, objects, stderr } = await verify(data)
-    expect([exitCode, stderr]).toEqual([0, expect.stringContaining(`in use by process ${process.pid}`)])
-    expect(objects.find(each => each['file'] === segment)).toMatchObject({ findings: [{ severity: 'info' }] })
-    writeFileSync(join(data, '.lock'), `${process.pid} 1\n`)
-    expect((await verify(data)).stderr).toBe('')
-  })
+  it.skipIf(process.platform !== 'linux')(
+    'says who uses the directory, and takes a torn end for one that is being written',
+    async () => {
+      const stat = readFileSync('/proc/self/stat', 'latin1')
+      const started = stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19] ?? ''
+      writeFileSync(join(data, '.lock'), `${process.pid} ${started}\n`)
+      rmSync(join(data, '.kafka_cleanshutdown'))
+      appendFileSync(segment, batch(5, 3).subarray(0, 40))
+      const { exitCode, objects, stderr } = await verify(data)
+      expect([exitCode, stderr]).toEqual([0, expect.stringContaining(`in use by process ${process.pid}`)])
+      expect(objects.find(each => each['file'] === segment)).toMatchObject({ findings: [{ severity: 'info' }] })
+      writeFileSync(join(data, '.lock'), `${process.pid} 1\n`)
+      expect((await verify(data)).stderr).toBe('')
+    }
+  )
 })

@@ -143,7 +143,7 @@ describe('what comes back', () => {
 
 it('sends a whole file as one record with --raw', async () => {
   kafka = await FakeKafka.start()
-  const path = new URL(import.meta.url).pathname
+  const path = import.meta.filename
   await run(['produce', 't', '--raw', '-f', path, '-k', 'self', '-b', kafka.bootstrap])
   expect(values()).toEqual([readFileSync(path, 'utf8')])
 })

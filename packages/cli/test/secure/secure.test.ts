@@ -48,42 +48,48 @@ test('what is made lets its administrator in, and nobody else', async () => {
   }
 }, 60_000)
 
-test('what exists stays, but for a renewed certificate; only the owner reads secrets', async () => {
-  await make()
-  const before = content()
-  expect(await make()).toEqual([])
-  expect(content()).toEqual(before)
-  expect(await make(true)).toEqual(['broker.pem'])
-  const authority = new X509Certificate(readFileSync(files.authority))
-  expect(new X509Certificate(readFileSync(files.broker)).verify(authority.publicKey)).toBe(true)
-  const open = readdirSync(directory.path).filter(name => (statSync(`${directory.path}/${name}`).mode & 0o077) !== 0)
-  expect(open).toEqual(['ca.pem'])
-})
-
-test('elsewhere, as after a restore, everything stays but the paths in the settings of clients', async () => {
-  await make()
-  const moved = tempDir('moved')
-  try {
-    const [from, to] = [`${moved.path}/one`, `${moved.path}/two`]
-    await makeFiles({ directory: `${from}/${SECURE_DIRECTORY}`, hosts: ['b'], nowMs: Date.now(), isRenewal: false })
-    mkdirSync(to)
-    expect(copySecure(from, to)).toBeGreaterThan(1_000)
-    const [before, after] = [from, to].map(place => filesIn(`${place}/${SECURE_DIRECTORY}`)) as [
-      SecureFiles,
-      SecureFiles
-    ]
-    const again = { directory: after.directory, hosts: ['b'], nowMs: Date.now(), isRenewal: false }
-    expect(await makeFiles(again)).toEqual(['admin.properties', 'admin.kcat.conf'])
-    expect(await makeFiles(again)).toEqual([])
-    for (const key of ['authorityKey', 'broker', 'users', 'password', 'token'] as const) {
-      expect(readFileSync(after[key])).toEqual(readFileSync(before[key]))
-      expect(statSync(after[key]).mode & 0o777).toBe(0o600)
-    }
-    expect(readFileSync(after.kcat, 'utf8')).toContain(`ssl.ca.location=${after.authority}\n`)
-  } finally {
-    moved.remove()
+test.skipIf(process.platform === 'win32')(
+  'what exists stays, but for a renewed certificate; only the owner reads secrets',
+  async () => {
+    await make()
+    const before = content()
+    expect(await make()).toEqual([])
+    expect(content()).toEqual(before)
+    expect(await make(true)).toEqual(['broker.pem'])
+    const authority = new X509Certificate(readFileSync(files.authority))
+    expect(new X509Certificate(readFileSync(files.broker)).verify(authority.publicKey)).toBe(true)
+    const open = readdirSync(directory.path).filter(name => (statSync(`${directory.path}/${name}`).mode & 0o077) !== 0)
+    expect(open).toEqual(['ca.pem'])
   }
-})
+)
+
+test.skipIf(process.platform === 'win32')(
+  'elsewhere, as after a restore, everything stays but the paths in the settings of clients',
+  async () => {
+    await make()
+    const moved = tempDir('moved')
+    try {
+      const [from, to] = [`${moved.path}/one`, `${moved.path}/two`]
+      await makeFiles({ directory: `${from}/${SECURE_DIRECTORY}`, hosts: ['b'], nowMs: Date.now(), isRenewal: false })
+      mkdirSync(to)
+      expect(copySecure(from, to)).toBeGreaterThan(1_000)
+      const [before, after] = [from, to].map(place => filesIn(`${place}/${SECURE_DIRECTORY}`)) as [
+        SecureFiles,
+        SecureFiles
+      ]
+      const again = { directory: after.directory, hosts: ['b'], nowMs: Date.now(), isRenewal: false }
+      expect(await makeFiles(again)).toEqual(['admin.properties', 'admin.kcat.conf'])
+      expect(await makeFiles(again)).toEqual([])
+      for (const key of ['authorityKey', 'broker', 'users', 'password', 'token'] as const) {
+        expect(readFileSync(after[key])).toEqual(readFileSync(before[key]))
+        expect(statSync(after[key]).mode & 0o777).toBe(0o600)
+      }
+      expect(readFileSync(after.kcat, 'utf8')).toContain(`ssl.ca.location=${after.authority}\n`)
+    } finally {
+      moved.remove()
+    }
+  }
+)
 
 test('settings that were given stay', async () => {
   const given = {

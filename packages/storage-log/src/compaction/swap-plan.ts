@@ -74,8 +74,9 @@ export function planSwapRecovery(input: SwapRecoveryInput): SwapRecovery {
     const replaced = parseManifest(input.manifests.get(name) ?? '')
     const damaged = replaced === null ? null : missingSegment(replaced, names)
     if (damaged !== null) return { steps: [], damaged }
+    const data = name.replace(SWAP_SUFFIX, '.log')
     if (replaced !== null) finish(replaced, names, steps)
-    else if (names.has(`${name.replace(SWAP_SUFFIX, '.log')}${CLEANED_SUFFIX}`)) undo(name, names, steps)
+    else if (names.has(data) && names.has(data + CLEANED_SUFFIX)) undo(name, names, steps)
     else {
       return { steps: [], damaged: { name, reason: 'the compaction swap manifest is corrupt' } }
     }

@@ -1,5 +1,5 @@
 // Replaces segments by their compacted version so that a crash at any moment does no harm.
-import { type Disk, readWhole } from '@streambus/base'
+import { type Disk, mayBeInUse, readWhole } from '@streambus/base'
 import { LogCorrupt } from '../errors.ts'
 import { logFileName } from '../file-names.ts'
 import {
@@ -101,9 +101,23 @@ export function namesIn(disk: Disk, directory: string): readonly string[] {
   return disk.list(directory).map(({ name }) => name)
 }
 
+/**
+ * Windows cannot replace a segment that a slow consumer is still reading, but can delete it. After a crash between the
+ * two steps, the manifest completes the swap.
+ */
+function replace(disk: Disk, from: string, to: string): void {
+  try {
+    disk.rename(from, to)
+  } catch (error) {
+    if (!mayBeInUse(error) || !disk.exists(to)) throw error
+    disk.unlink(to)
+    disk.rename(from, to)
+  }
+}
+
 function run(disk: Disk, directory: string, steps: readonly SwapStep[]): void {
   for (const step of steps) {
-    if (step.do === 'rename') disk.rename(`${directory}/${step.from}`, `${directory}/${step.to}`)
+    if (step.do === 'rename') replace(disk, `${directory}/${step.from}`, `${directory}/${step.to}`)
     else if (step.do === 'remove') disk.unlink(`${directory}/${step.name}`)
     else disk.syncDirectory(directory)
   }

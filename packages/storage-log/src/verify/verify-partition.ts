@@ -1,4 +1,5 @@
 // Checks one partition directory offline: segments, indexes, snapshots, leftover files and the log's end.
+import { basename } from 'node:path'
 import { type Disk, DiskError } from '@streambus/base'
 import { LOG_START_FILE, logFileName } from '../file-names.ts'
 import { type DirectoryContext, NO_CONTEXT } from './directory-context.ts'
@@ -62,7 +63,7 @@ class PartitionCheck {
   constructor(options: VerifyPartitionOptions) {
     this.#options = options
     this.#context = options.context ?? NO_CONTEXT
-    this.#name = options.directory.slice(options.directory.lastIndexOf('/') + 1)
+    this.#name = basename(options.directory)
     this.#isClean = this.#context.isClean && options.isLive !== true
     this.#recoveryPoint = this.#context.recoveryPoints.get(this.#name) ?? -1
   }

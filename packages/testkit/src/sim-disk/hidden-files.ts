@@ -9,6 +9,10 @@ export class HiddenFiles {
     this.#handles.set(file, (this.#handles.get(file) ?? 0) + 1)
   }
 
+  isOpen(file: MemoryInode): boolean {
+    return this.#handles.has(file)
+  }
+
   /** The name that `path` gets instead of none; null: nobody has it open. */
   hide(path: string, node: MemoryNode | undefined): string | null {
     if (!(node instanceof MemoryInode) || !this.#handles.has(node)) return null

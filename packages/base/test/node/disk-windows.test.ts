@@ -1,0 +1,54 @@
+// The Windows branches of the real disk, with the errors that libuv reports there injected into `fs`.
+import fs from 'node:fs'
+import { type TempDir, tempDir } from '@streambus/testkit'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { syncedDirectory } from '../../src/index.ts'
+import { keepsNames, nodeDisk } from '../../src/node/index.ts'
+
+const { platform } = process
+const setPlatform = (value: string): unknown => Object.defineProperty(process, 'platform', { value })
+const failing = (code: string) => (): never => {
+  throw Object.assign(new Error(code), { code })
+}
+let directory: TempDir
+
+beforeEach(() => {
+  directory = tempDir('windows')
+  setPlatform('win32')
+})
+
+afterEach(() => {
+  setPlatform(platform)
+  vi.restoreAllMocks()
+  directory.remove()
+})
+
+test('a directory is fsynced through a writable handle, and EPERM is an error only on other platforms', async () => {
+  await syncedDirectory(nodeDisk, directory.path)
+  const { openSync } = fs
+  const open = vi.spyOn(fs, 'openSync').mockImplementation(() => openSync(directory.path, 'r'))
+  vi.spyOn(fs, 'fsyncSync').mockImplementation(failing('EPERM'))
+  expect(keepsNames(directory.path)).toBe(false)
+  expect(open).toHaveBeenCalledWith(directory.path, 'r+')
+  setPlatform('linux')
+  expect(() => nodeDisk.syncDirectory(directory.path)).toThrow('EPERM')
+})
+
+test('a rename outlasts a virus scanner, and does not open the file that it replaces', () => {
+  for (const name of ['a', 'b']) fs.writeFileSync(`${directory.path}/${name}`, name)
+  const open = vi.spyOn(fs, 'openSync')
+  vi.spyOn(fs, 'renameSync').mockImplementationOnce(failing('EBUSY')).mockImplementationOnce(failing('EPERM'))
+  nodeDisk.rename(`${directory.path}/a`, `${directory.path}/b`)
+  expect(open).not.toHaveBeenCalled()
+  expect(fs.readFileSync(`${directory.path}/b`, 'utf8')).toBe('a')
+})
+
+test('a rename that this thread blocks with an open file is not retried', () => {
+  nodeDisk.makeDirectory(`${directory.path}/t-0`)
+  const file = nodeDisk.open(`${directory.path}/t-0/a.log`, { create: true })
+  const rename = vi.spyOn(fs, 'renameSync').mockImplementation(failing('EPERM'))
+  expect(() => nodeDisk.rename(`${directory.path}/t-0`, `${directory.path}/gone`)).toThrow('EPERM')
+  expect(() => nodeDisk.rename(`${directory.path}/new`, file.path)).toThrow('EPERM')
+  file.close()
+  expect(rename).toHaveBeenCalledTimes(2)
+})

@@ -1,0 +1,46 @@
+// The rules that the default file systems of macOS (APFS) and Windows (NTFS, through libuv) add to those of Linux.
+import type { HiddenFiles } from './hidden-files.ts'
+import { MemoryDirectory, type MemoryNode } from './inode.ts'
+import { type DiskTree, failure } from './tree.ts'
+
+export type DiskPlatform = 'linux' | 'darwin' | 'win32'
+
+/** For disks without a `platform` option. The test suite changes it to rerun the storage tests. */
+export const diskDefaults: { platform: DiskPlatform } = { platform: 'linux' }
+
+/**
+ * Reserved characters, a trailing dot or space, and device names. A device name with a suffix, such as `nul.x-0`, is
+ * allowed: Node passes paths with the `\\?\` prefix, which turns off device name parsing.
+ */
+const RESERVED_ON_WINDOWS = /[<>:"\\|?*\p{Cc}]|[. ]$|^(con|prn|aux|nul|com\d|lpt\d)$/iu
+
+/** The path as it is stored on a file system that ignores case. Components that do not exist keep their spelling. */
+export function storedPath(tree: DiskTree, path: string): string {
+  if (tree.find(path) !== undefined) return path
+  let node: MemoryNode | undefined = tree.root
+  const storedName = (name: string): string => {
+    if (name === '' || !(node instanceof MemoryDirectory)) return name
+    const { entries } = node
+    const lower = name.toLowerCase()
+    const stored = entries.has(name) ? name : ([...entries.keys()].find(each => each.toLowerCase() === lower) ?? name)
+    node = entries.get(stored)
+    return stored
+  }
+  return path.split('/').map(storedName).join('/')
+}
+
+export function checkWindowsName(operation: string, path: string): void {
+  if (path.split('/').some(name => name !== '.' && RESERVED_ON_WINDOWS.test(name)))
+    throw failure('EINVAL', operation, path)
+}
+
+/** MoveFileEx renames an open file, but cannot replace one or a directory, or move a directory with an open file. */
+export function checkWindowsRename(tree: DiskTree, files: HiddenFiles, from: string, to: string): void {
+  checkWindowsName('rename', to)
+  const isInUse = (node: MemoryNode): boolean =>
+    node instanceof MemoryDirectory ? [...node.entries.values()].some(isInUse) : files.isOpen(node)
+  const [source, target] = [tree.find(from), tree.find(to)]
+  const isSourceBlocked = source instanceof MemoryDirectory && isInUse(source)
+  const isTargetBlocked = target instanceof MemoryDirectory || (target !== undefined && files.isOpen(target))
+  if (isSourceBlocked || isTargetBlocked) throw failure('EPERM', 'rename', from)
+}

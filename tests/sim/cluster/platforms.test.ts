@@ -1,0 +1,127 @@
+// Whole brokers on disks with the rules of Windows and macOS, while readers keep segment files open.
+import type { DiskFile } from '@streambus/base'
+import { alterReplicaLogDirsApi } from '@streambus/protocol'
+import { describe, expect, test } from 'vitest'
+import type { PartitionRef } from '../../safety/session.ts'
+import { withSimCluster } from './scripted.ts'
+import type { SimCluster } from './sim-cluster.ts'
+
+const settings = {
+  'log.dirs': '/data,/second',
+  'log.cleaner.backoff.ms': '100',
+  'log.retention.check.interval.ms': '100'
+}
+const LARGE = 'x'.repeat(700)
+
+function directoriesOf(cluster: SimCluster): string[] {
+  const { disk } = cluster.machine(1)
+  return ['/data', '/second'].flatMap(home =>
+    disk
+      .list(home)
+      .filter(({ name, isDirectory }) => isDirectory && !name.startsWith('__'))
+      .map(({ name }) => `${home}/${name}`)
+  )
+}
+
+/** Opens every segment on broker 1, as slow consumers do. */
+function openSegments(cluster: SimCluster): DiskFile[] {
+  const { disk } = cluster.machine(1)
+  return directoriesOf(cluster)
+    .flatMap(directory => disk.list(directory).map(({ name }) => `${directory}/${name}`))
+    .filter(path => path.endsWith('.log'))
+    .map(path => disk.open(path, { readOnly: true }))
+}
+
+async function filled(cluster: SimCluster, name: string, configs = {}): Promise<PartitionRef> {
+  const topic = await cluster.admin.createTopic({
+    name,
+    assignment: [cluster.ids],
+    configs: { 'segment.bytes': '1024', ...configs }
+  })
+  for (let count = 0; count < 4; count++) await cluster.produce({ topic, index: 0 }, [{ key: 'k', value: LARGE }])
+  return { topic, index: 0 }
+}
+
+/** Requests a move of the only partition on broker 1, and returns its new directory. */
+async function move(cluster: SimCluster, { topic: { name } }: PartitionRef): Promise<string> {
+  const path = directoriesOf(cluster)[0]?.startsWith('/data') === true ? '/second' : '/data'
+  const node = await cluster.session().client.node(1)
+  await node.send(alterReplicaLogDirsApi, { dirs: [{ path, topics: [{ name, partitions: [0] }] }] })
+  return `${path}/${name}-0`
+}
+
+function untilOnly(cluster: SimCluster, ...expected: string[]): Promise<void> {
+  return cluster.until(() => (`${directoriesOf(cluster)}` === `${expected}` ? null : `${directoriesOf(cluster)} exist`))
+}
+
+async function restart(cluster: SimCluster, how: 'power' | 'kill' | 'graceful'): Promise<void> {
+  await cluster.stop(how, ...cluster.ids)
+  cluster.start(...cluster.ids)
+  await cluster.healed()
+}
+
+const countOf = async (cluster: SimCluster, partition: PartitionRef): Promise<number> =>
+  (await cluster.read(partition, 1)).records.length
+
+describe.each(['win32', 'darwin'] as const)('%s', platform => {
+  test('topics with reserved names are written, restarted, reassigned and deleted', () =>
+    withSimCluster({ brokers: 3, platform, settings }, async cluster => {
+      const partitions: PartitionRef[] = []
+      for (const name of ['con', 'nul.x', 'aux', 'dot.']) partitions.push(await filled(cluster, name))
+      await restart(cluster, 'power')
+      for (const partition of partitions) expect(await countOf(cluster, partition)).toBe(4)
+      openSegments(cluster)
+      const [first, ...others] = partitions as [PartitionRef, ...PartitionRef[]]
+      expect(await cluster.admin.reassign(first, [2, 3])).toBe('NONE')
+      for (const { topic } of others) expect(await cluster.admin.deleteTopic(topic)).toBe('NONE')
+      await untilOnly(cluster)
+      await restart(cluster, 'graceful')
+    }))
+
+  test('a topic whose name differs only in case is rejected', () =>
+    withSimCluster({ brokers: 1, platform }, async cluster => {
+      await filled(cluster, 'orders')
+      await expect(filled(cluster, 'Orders')).rejects.toThrow('INVALID_TOPIC_EXCEPTION')
+    }))
+
+  test.each([
+    ['compaction', { 'cleanup.policy': 'compact', 'min.cleanable.dirty.ratio': '0' }],
+    ['retention', { 'retention.bytes': '1' }]
+  ])('%s removes segments that are being read', (_, configs) =>
+    withSimCluster({ brokers: 1, platform, settings }, async cluster => {
+      const partition = await filled(cluster, 't', configs)
+      const files = openSegments(cluster)
+      for (let count = 0; count < 2; count++) await cluster.produce(partition, [{ key: 'k', value: LARGE }])
+      await cluster.sleep(3_000)
+      for (const file of files) file.read(Buffer.alloc(100), 0)
+      await restart(cluster, 'power')
+      expect(await countOf(cluster, partition)).toBeLessThan(3)
+    })
+  )
+
+  test('a replica that is being read moves to another log directory', () =>
+    withSimCluster({ brokers: 1, platform, settings }, async cluster => {
+      const partition = await filled(cluster, 't')
+      openSegments(cluster)
+      await untilOnly(cluster, await move(cluster, partition))
+      await restart(cluster, 'power')
+      expect(await countOf(cluster, partition)).toBe(4)
+    }))
+})
+
+test('win32: after a crash, the half-moved old directory of a replica does not replace the complete copy', () =>
+  withSimCluster({ brokers: 1, platform: 'win32', settings }, async cluster => {
+    const partition = await filled(cluster, 't')
+    const [old = ''] = directoriesOf(cluster)
+    const { disk } = cluster.machine(1)
+    await cluster.stop('graceful', 1)
+    // The state within the last step of a move: the metadata still names the old directory.
+    const copy = `${old.startsWith('/data') ? '/second' : '/data'}/t-0`
+    disk.rename(old, copy)
+    disk.makeDirectory(old)
+    disk.open(`${old}/.set-aside-deleted`, { create: true }).close()
+    cluster.start(1)
+    await cluster.healed()
+    await untilOnly(cluster, copy)
+    expect(await countOf(cluster, partition)).toBe(4)
+  }))
