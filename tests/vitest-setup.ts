@@ -1,7 +1,7 @@
 // Runs before each test file: enables Node's compile cache and sets the fast-check seed and MemoryDisk's platform.
 import { enableCompileCache } from 'node:module'
+import { type DiskPlatform, diskDefaults } from '@streambus/testkit/platform-rules'
 import { configureGlobal } from 'fast-check'
-import { type DiskPlatform, diskDefaults } from '../packages/testkit/src/sim-disk/platform-rules.ts'
 
 // The variable passes the cache on to child processes.
 const { directory } = enableCompileCache()

@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import fs from 'node:fs'
 import path from 'node:path'
 import { environmentOf } from '@streambus/testkit'
+import { npmCommand } from '../../tools/npm-run.ts'
 
 const STEP_MS_MAX = 900_000
 
@@ -22,7 +23,7 @@ export function createProject(folder: string, node: string = process.execPath): 
 /** `npm pack` of a folder; the path of the file that it makes in `target`. */
 export function pack(folder: string, target: string): string {
   const args = ['pack', '--silent', '--pack-destination', target]
-  const said = execFileSync('npm', args, { cwd: folder, encoding: 'utf8', stdio: 'pipe' })
+  const said = execFileSync(...npmCommand(args), { cwd: folder, encoding: 'utf8', stdio: 'pipe' })
   return path.join(target, said.trim().split('\n').at(-1) ?? '')
 }
 
