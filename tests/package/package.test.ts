@@ -34,7 +34,7 @@ beforeAll(() => {
   // Only what it declares, so that anything else that it imports is missed.
   for (const name of [...Object.keys(dependencies), ...TOOLS]) {
     fs.mkdirSync(path.dirname(path.join(modules, name)), { recursive: true })
-    fs.symlinkSync(path.join(ROOT, 'node_modules', name), path.join(modules, name))
+    fs.symlinkSync(path.join(ROOT, 'node_modules', name), path.join(modules, name), 'junction')
   }
   writeExamples(directory.path)
 })
