@@ -104,6 +104,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'console/batches',
     'metrics',
     'protocol',
+    'protocol/errors',
     'protocol/records',
     'schema-registry',
     'schema-registry/codec',

@@ -129,6 +129,7 @@ export class Broker {
     const graceMs = isClean ? settings()['shutdown.grace.ms'] : 0
     view.setStatus('stopping')
     this.#lifecycle.stopping()
+    this.#options.testHooks?.stopping()
     const historyClosed = this.#recorder?.stop(isClean)
     if (isClean) await this.#running?.peers.controlledShutdown()
     const stopping = [this.schemas, ...this.#listeners.map(({ listener }) => listener)].map(part => part.stop(graceMs))

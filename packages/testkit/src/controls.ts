@@ -6,6 +6,8 @@ import { produce } from './direct/produce.ts'
 import { records, waitForRecords } from './direct/records.ts'
 import { reset } from './direct/reset.ts'
 import type * as Data from './direct/types.ts'
+import { createFaults, readRequests } from './faults/faults.ts'
+import type { Faults, RequestFilter, RequestLog } from './faults/types.ts'
 import type { Rig } from './rig/rig.ts'
 
 /** Its members are own properties and need no `this`, so they can be spread and destructured. */
@@ -46,9 +48,15 @@ export class Controls {
   /** Returns to the state after the start: no records, groups, transactions, later topics, schemas or settings. */
   readonly reset = (): Promise<void> => reset(this.rig)
 
+  readonly faults: Faults
+
+  /** The clients' requests, oldest first. The result says if it is incomplete. */
+  readonly requests = (filter: RequestFilter = {}): Promise<RequestLog> => readRequests(this.rig, filter)
+
   /** @internal */
   constructor(rig: Rig) {
     this.rig = rig
+    this.faults = createFaults(rig)
     this.advanceTime = timeAdvancer(rig)
   }
 }

@@ -19,6 +19,18 @@ export type {
   WaitForLagOptions,
   WaitForRecordsOptions
 } from './direct/types.ts'
+export type { ApiName } from './faults/api-names.ts'
+export type {
+  ErrorName,
+  FaultHandle,
+  FaultScope,
+  Faults,
+  LoggedRequest,
+  RequestFaultHandle,
+  RequestFaultKind,
+  RequestFilter,
+  RequestLog
+} from './faults/types.ts'
 /** @internal */
 export { freePort } from './free-port.ts'
 /** @internal */

@@ -93,6 +93,13 @@ export class DiskWatch {
     this.#checkSpace()
   }
 
+  /** Checks the free space without waiting for the next interval. */
+  checkSpaceNow(): void {
+    if (this.#spaceTimer === null) return
+    this.#spaceTimer.cancel()
+    this.#checkSpace()
+  }
+
   stop(): void {
     this.#timer?.cancel()
     this.#timer = null

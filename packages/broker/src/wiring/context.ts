@@ -16,6 +16,7 @@ import type { Log, LogControl } from '../observability/log.ts'
 import { measuredDisk } from '../observability/measured-disk.ts'
 import { RepeatedLines } from '../observability/repeated-lines.ts'
 import type { Running } from './running.ts'
+import type { TestHooks } from './test-hooks.ts'
 
 /** Idle buffers that each pool keeps for reuse. */
 const IDLE_BUFFER_BYTES_MAX = 16 * 1024 * 1024
@@ -46,6 +47,8 @@ export interface BrokerOptions {
   readonly sockets?: Sockets
   /** Stores the console history. Null: it stays in memory. Default: LevelDB on the real disk, null on any other. */
   readonly historyBackend?: HistoryBackend | null
+  /** The testkit's fault injection. A production broker has none. */
+  readonly testHooks?: TestHooks
 }
 
 /** Accessors for what changes while the broker runs. */
@@ -76,7 +79,7 @@ export function createContext(options: BrokerOptions, state: BrokerState): Broke
   const metrics = options.metrics ?? createBrokerMetrics(clock, config.values['metrics.enabled'])
   const lines = bindLogLines(metrics)
   const repeated = new RepeatedLines(clock, () => lines.suppressed())
-  const disk = measuredDisk(options.disk, { ...options, metrics, repeated })
+  const disk = measuredDisk(options.testHooks?.disk(options.disk) ?? options.disk, { ...options, metrics, repeated })
   const auditTrail = new AuditTrail({ ...options, disk, values: config.values, metrics, repeated })
   return {
     ...options,

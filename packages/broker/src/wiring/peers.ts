@@ -16,6 +16,7 @@ import { membershipLines } from '../observability/membership-lines.ts'
 import type { RepeatedLines } from '../observability/repeated-lines.ts'
 import { peerLines, replicationLines } from '../observability/replication-lines.ts'
 import { listenText, machineAddress } from '../startup/identity.ts'
+import type { TestHooks } from './test-hooks.ts'
 
 /** An idle follower fetches twice a second. With a shorter session timeout, the controller fences one that hangs. */
 const FOLLOWER_SILENCE_MS_MIN = 1_000
@@ -42,6 +43,7 @@ export interface PeersOptions {
   readonly onLeft: () => void
   /** Default: according to the settings. */
   readonly sockets?: Sockets
+  readonly testHooks?: TestHooks
 }
 
 /** Without an inter-broker listener, the network code is not loaded. */
@@ -51,9 +53,10 @@ export async function createPeers(options: PeersOptions): Promise<Peers> {
   if (listener === null) return singleBroker(options.clock)
   const listen = listenText(listener)
   const { NetworkPeers } = await import('../cluster/network-peers.ts')
+  const sockets = options.sockets ?? (await peerSockets(config, { ...options, onRefused: peerLines(log, repeated) }))
   const peers: NetworkPeers = new NetworkPeers({
     ...options,
-    sockets: options.sockets ?? (await peerSockets(config, { ...options, onRefused: peerLines(log, repeated) })),
+    sockets: options.testHooks?.sockets(sockets) ?? sockets,
     readInto,
     listen,
     isPreset: listener.isPreset,

@@ -16,6 +16,7 @@ import type { BrokerContext } from './context.ts'
 import type { Monitoring } from './monitoring.ts'
 import type { Running } from './running.ts'
 import type { SchemaService } from './schemas.ts'
+import { hookedRegistry } from './test-hooks.ts'
 
 export interface RequestPipeline {
   readonly execute: Execute
@@ -39,7 +40,7 @@ export async function createRequestPipeline(
     topicNames: id => image.topicById(id)?.name
   })
   const pipeline = new Pipeline({
-    registry,
+    registry: hookedRegistry(registry, context.testHooks),
     probe: context.auditTrail.watching(requests.probe, registry.apis(), image),
     clock: instruments.requestClock,
     accessOf,

@@ -2,6 +2,8 @@
 import { type Broker, type BrokerOptions, localAdmin } from '@streambus/broker'
 import { type ClusterCommands, clusterCommands } from './cluster-commands.ts'
 import type { AgentContext, AgentHost, AgentState } from './context.ts'
+import { type ClusterFaultCommands, clusterFaultCommands } from './faults/cluster-fault-commands.ts'
+import { FaultAgent, type FaultCommands } from './faults/fault-agent.ts'
 import { type GroupCommands, groupCommands } from './group-commands.ts'
 import { type RecordCommands, recordCommands } from './record-commands.ts'
 import { type ResetCommands, resetCommands } from './reset-commands.ts'
@@ -11,6 +13,8 @@ import { CatchingUpBroker, SkippedTime, type TimeCommands, timeCommands } from '
 /** Arguments and results are structured-cloneable, because the broker may be another process. */
 export interface AgentCommands
   extends ClusterCommands,
+    ClusterFaultCommands,
+    FaultCommands,
     SetupCommands,
     TimeCommands,
     GroupCommands,
@@ -25,7 +29,8 @@ export interface Agent {
 /** Creates the broker, not started, with the agent's hooks. An agent lasts for one run of its broker. */
 export function createAgent(options: BrokerOptions, host: AgentHost, state: AgentState): Agent {
   const time = new SkippedTime(options, state.timeSkips)
-  const broker = new CatchingUpBroker({ ...options, clock: time.clock })
+  const faults: FaultAgent = new FaultAgent({ ...options, host, state: state.faults, parts: () => broker.parts })
+  const broker = new CatchingUpBroker({ ...options, clock: time.clock, testHooks: faults.hooks })
   const parts = (): ReturnType<AgentContext['parts']> => {
     if (broker.parts === null) throw new Error('the broker is not running')
     return broker.parts
@@ -41,6 +46,8 @@ export function createAgent(options: BrokerOptions, host: AgentHost, state: Agen
     broker,
     commands: {
       ...clusterCommands(context),
+      ...clusterFaultCommands(context),
+      ...faults.commands,
       ...setupCommands(context, broker.metrics),
       ...timeCommands(context, time),
       ...groupCommands(context),

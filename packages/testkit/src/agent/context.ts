@@ -1,14 +1,16 @@
 // What the commands of an agent share.
 import type { TimeSkip } from '@streambus/base'
 import type { Broker, Config, LocalAdmin } from '@streambus/broker'
+import type { FaultHost, FaultState } from '../faults/fault-state.ts'
 
 /** What a broker must know when it starts or restarts. Structured-cloneable. */
 export interface AgentState {
+  readonly faults: FaultState
   readonly timeSkips: TimeSkip[]
 }
 
 /** The test process, as an agent sees it. Arguments and results are structured-cloneable. */
-export interface AgentHost {
+export interface AgentHost extends FaultHost {
   state(): Promise<AgentState>
 }
 

@@ -25,10 +25,13 @@ export async function recordBaseline(rig: Rig, revive: Start['revive']): Promise
 export async function reset(rig: Rig): Promise<void> {
   const { baseline, revive } = starts.get(rig) as Start
   if (baseline instanceof Error) throw new Error(`the state after the start is unknown: ${baseline.message}`)
+  // First, because a broker that is cut off from the quorum cannot restart.
+  await rig.faults.clear()
   await revive()
   await poll('expected the reset to complete', RESET_TIMEOUT_MS, () =>
     attempt(rig, baseline).then(value => ({ value }), asSeen)
   )
+  await rig.faults.clearRequests()
 }
 
 async function attempt(rig: Rig, baseline: Baseline): Promise<void> {

@@ -1,6 +1,7 @@
 // The brokers of one test setup as the test process sees them: one broker or a cluster, in this process or spawned.
 import type { AgentCommands } from '../agent/agent.ts'
 import type { AgentHost, AgentState } from '../agent/context.ts'
+import { FaultBoard } from '../faults/fault-board.ts'
 
 export interface RigNode {
   /** Null while the broker is starting, stopped or paused. */
@@ -11,11 +12,12 @@ export interface RigNode {
 export class Rig {
   /** In the order of their node ids. */
   readonly nodes: RigNode[] = []
-  readonly state: AgentState = { timeSkips: [] }
+  readonly faults = new FaultBoard(() => this.agents)
+  readonly state: AgentState = { faults: this.faults.state, timeSkips: [] }
   /** Resolves when the last call of `advanceTime` has ended. */
   advancing: Promise<void> = Promise.resolve()
   /** What agents can call in the test process. */
-  readonly host: AgentHost = { state: async () => this.state }
+  readonly host: AgentHost = { ...this.faults.host, state: async () => this.state }
 
   /** The agents of the running brokers. */
   get agents(): AgentCommands[] {

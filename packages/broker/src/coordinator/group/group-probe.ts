@@ -12,6 +12,7 @@ export type RebalanceReason =
   | 'topics_changed'
   | 'revocation_timeout'
   | 'protocol_changed'
+  | 'forced'
 
 /** What is said of a member. */
 export interface ReportedMember {

@@ -176,6 +176,11 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     return this.#consumer.classicMembers.leave(group, leavers, nowMs)
   }
 
+  /** For the testkit: no request leads here. */
+  forceRebalance(group: ClassicGroup, nowMs: number): Decided<void> {
+    return this.#classic.forceRebalance(group, nowMs)
+  }
+
   /** Joins, goes on or leaves, by the request's member epoch. Throws CoordinatorError. */
   consumerHeartbeat(groupId: string, request: ConsumerHeartbeat, nowMs: number): Decided<HeartbeatAnswer> {
     const { verbs } = this.#consumer

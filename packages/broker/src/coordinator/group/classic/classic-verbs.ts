@@ -54,6 +54,10 @@ export class ClassicVerbs {
     this.#rebalance = new Rebalance(options)
   }
 
+  forceRebalance(group: ClassicGroup, nowMs: number): Step {
+    return this.#rebalance.memberChanged(group, { reason: 'forced', nowMs })
+  }
+
   /** `reply` is called once, now or when the others have joined. */
   join(group: ClassicGroup, request: JoinRequest, reply: JoinReply, nowMs: number): Step {
     const { memberId, protocolType, protocols } = request

@@ -1,0 +1,126 @@
+// Where the requests of each API name their topics, and which lists of a response mirror those of its request.
+import type { ApiName } from '../../faults/api-names.ts'
+
+/** A decoded message, or a structure in one. */
+export type Struct = Readonly<Record<string, unknown>>
+
+export interface ApiShape {
+  /** By the name of a list in the response: the request's list that it has one entry for each entry of. */
+  readonly lists?: Readonly<Record<string, string | ((request: Struct) => readonly unknown[])>>
+  /** The nested lists that lead to the request's topics. */
+  readonly topics?: readonly string[]
+  /** The same in the response. Default: `topics`. */
+  readonly results?: readonly string[]
+}
+
+const TOPIC_RESOURCE = 2
+
+const listOf = (struct: Struct, name: string): readonly Struct[] => (struct[name] ?? []) as readonly Struct[]
+
+function byTopic(request: string, response: string, partitions?: ApiShape['lists']): ApiShape {
+  return { lists: { [response]: request, ...partitions }, topics: [request], results: [response] }
+}
+
+const PARTITIONS = byTopic('topics', 'topics', { partitions: 'partitions' })
+const PARTITION_INDEXES = byTopic('topics', 'topics', { partitions: 'partitionIndexes' })
+
+/** An API without an entry has one error code for the whole response. */
+const SHAPES: { readonly [Api in ApiName]?: ApiShape | ((version: number) => ApiShape) } = {
+  Produce: byTopic('topicData', 'responses', { partitionResponses: 'partitionData' }),
+  Fetch: byTopic('topics', 'responses', { partitions: 'partitions' }),
+  ListOffsets: PARTITIONS,
+  Metadata: byTopic('topics', 'topics'),
+  OffsetCommit: PARTITIONS,
+  OffsetFetch: version =>
+    version < 8
+      ? PARTITION_INDEXES
+      : { lists: { groups: 'groups', ...PARTITION_INDEXES.lists }, topics: ['groups', 'topics'] },
+  FindCoordinator: { lists: { coordinators: 'coordinatorKeys' } },
+  DescribeGroups: { lists: { groups: 'groups' } },
+  CreateTopics: byTopic('topics', 'topics'),
+  DeleteTopics: version => byTopic(version < 6 ? 'topicNames' : 'topics', 'responses'),
+  DeleteRecords: PARTITIONS,
+  OffsetForLeaderEpoch: PARTITIONS,
+  AddPartitionsToTxn: byTopic('v3AndBelowTopics', 'resultsByTopicV3AndBelow', { resultsByPartition: 'partitions' }),
+  WriteTxnMarkers: { lists: { markers: 'markers', ...PARTITION_INDEXES.lists }, topics: ['markers', 'topics'] },
+  TxnOffsetCommit: PARTITIONS,
+  AlterUserScramCredentials: {
+    lists: {
+      results: request => {
+        const changes = [...listOf(request, 'deletions'), ...listOf(request, 'upsertions')]
+        return [...new Set(changes.map(change => change['name']))]
+      }
+    }
+  },
+  CreateAcls: { lists: { results: 'creations' } },
+  DeleteAcls: { lists: { filterResults: 'filters' } },
+  DescribeConfigs: byTopic('resources', 'results'),
+  AlterConfigs: byTopic('resources', 'responses'),
+  IncrementalAlterConfigs: byTopic('resources', 'responses'),
+  AlterReplicaLogDirs: {
+    lists: {
+      results: request => listOf(request, 'dirs').flatMap(directory => listOf(directory, 'topics')),
+      partitions: 'partitions'
+    },
+    topics: ['dirs', 'topics'],
+    results: ['results']
+  },
+  // Before version 3, only a log directory has an error code.
+  DescribeLogDirs: { lists: { results: () => [{}] } },
+  CreatePartitions: byTopic('topics', 'results'),
+  DeleteGroups: { lists: { results: 'groupsNames' } },
+  ElectLeaders: byTopic('topicPartitions', 'replicaElectionResults', { partitionResult: 'partitions' }),
+  AlterPartitionReassignments: byTopic('topics', 'responses', { partitions: 'partitions' }),
+  OffsetDelete: PARTITIONS,
+  AlterClientQuotas: { lists: { entries: 'entries' } },
+  DescribeProducers: PARTITION_INDEXES,
+  DescribeTransactions: { lists: { transactionStates: 'transactionalIds' } },
+  ConsumerGroupDescribe: { lists: { groups: 'groupIds' } },
+  DescribeTopicPartitions: byTopic('topics', 'topics')
+}
+
+const PLAIN: ApiShape = {}
+
+export function shapeOf(api: string, version: number): ApiShape {
+  const shape = SHAPES[api as ApiName] ?? PLAIN
+  return typeof shape === 'function' ? shape(version) : shape
+}
+
+export function namesTopics(api: ApiName): boolean {
+  return shapeOf(api, 0).topics !== undefined
+}
+
+/** Resolves a topic id; undefined if no topic has it. */
+export type TopicNames = (topicId: string) => string | undefined
+
+/** The topic of an entry in a request's list of topics; undefined for an unknown id or another kind of resource. */
+export function topicOf(entry: unknown, names: TopicNames): string | undefined {
+  if (typeof entry === 'string') return entry
+  const { name, topic, topicId, resourceType, resourceName } = entry as Readonly<Record<string, string | undefined>>
+  if (resourceType !== undefined) return Number(resourceType) === TOPIC_RESOURCE ? resourceName : undefined
+  return name || topic || (topicId === undefined ? undefined : names(topicId))
+}
+
+/** The entries of the innermost list of `path`. */
+export function entriesAt(struct: Struct, path: readonly string[] = []): readonly unknown[] {
+  const [name] = path
+  if (name === undefined) return []
+  const list = listOf(struct, name)
+  return path.length === 1 ? list : list.flatMap(entry => entriesAt(entry, path.slice(1)))
+}
+
+/** A copy whose innermost list of `path` has only the entries that pass `keep`. */
+export function filterAt(struct: Struct, path: readonly string[], keep: (entry: unknown) => boolean): Struct {
+  const [name = '', ...inner] = path
+  if (struct[name] === null) return struct
+  const list = listOf(struct, name)
+  return { ...struct, [name]: inner.length === 0 ? list.filter(keep) : list.map(entry => filterAt(entry, inner, keep)) }
+}
+
+/** A copy of `first` whose innermost list of `path` also has the entries of `second`. Outer lists must correspond. */
+export function concatAt(first: Struct, second: Struct, path: readonly string[]): Struct {
+  const [name = '', ...inner] = path
+  const [own, added] = [listOf(first, name), listOf(second, name)]
+  if (inner.length === 0) return { ...first, [name]: [...own, ...added] }
+  return { ...first, [name]: own.map((entry, at) => concatAt(entry, added[at] ?? {}, inner)) }
+}

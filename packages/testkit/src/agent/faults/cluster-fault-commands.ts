@@ -1,0 +1,144 @@
+// Agent commands that move leaders, force rebalances and fence producers, and the state that shows their effect.
+import { alterPartitionReassignmentsApi, electLeadersApi, errorByCode } from '@streambus/protocol'
+import type { AgentContext } from '../context.ts'
+
+const PREFERRED_ELECTION = 0
+const TIMEOUT_MS = 5_000
+
+export interface CoordinatorKey {
+  readonly type: 'groups' | 'transactions'
+  readonly key: string
+}
+
+/** By this broker's metadata. */
+export interface BrokerState {
+  readonly nodeId: number
+  readonly voters: readonly number[]
+  readonly brokers: readonly {
+    readonly nodeId: number
+    readonly isFenced: boolean
+    readonly isFull: boolean
+  }[]
+}
+
+/** By this broker's metadata. */
+export interface PartitionState {
+  readonly leader: number
+  readonly partitionEpoch: number
+  readonly replicas: readonly number[]
+  readonly isr: readonly number[]
+  readonly isReassigning: boolean
+  /** This broker serves the partition as its leader. */
+  readonly isLedHere: boolean
+}
+
+export interface ClusterFaultCommands extends CoordinatorCommands {
+  brokerState(): Promise<BrokerState>
+  partitionState(topic: string, partition: number): Promise<PartitionState | null>
+  /** Reorders the replicas and elects the first, so that leader balancing keeps it. Resolves with the outcome. */
+  electFirst(topic: string, partition: number, replicas: readonly number[]): Promise<string>
+}
+
+interface CoordinatorCommands {
+  /** Creates the internal topic if necessary; null if that fails. */
+  coordinatorPartition(key: CoordinatorKey): Promise<{ readonly topic: string; readonly partition: number } | null>
+  /** This broker is the coordinator, and has loaded its state. */
+  isCoordinator(key: CoordinatorKey): Promise<boolean>
+  /**
+   * A new epoch alone would change nothing for the members of a KIP-848 group, so they get empty target assignments.
+   * `finishRebalance` must follow with the returned epoch.
+   */
+  startRebalance(groupId: string): Promise<'no-members' | 'classic' | { readonly epoch: number }>
+  /** Lets the coordinator compute new targets once all members were told to revoke, or if `isForced`. */
+  finishRebalance(groupId: string, epoch: number, isForced: boolean): Promise<boolean>
+  /** False if the transactional id is unknown. Rejects while its open transaction is being aborted. */
+  fence(transactionalId: string): Promise<boolean>
+}
+
+export function clusterFaultCommands(context: AgentContext): ClusterFaultCommands {
+  const { nodeId, parts, admin } = context
+  return {
+    ...coordinatorCommands(context),
+    async brokerState() {
+      const { controller, quorum } = parts()
+      const brokers = Array.from(controller.image.brokers.values(), broker => ({
+        nodeId: broker.nodeId,
+        isFenced: broker.isFenced,
+        isFull: broker.isFull === true
+      }))
+      return { nodeId, voters: quorum.status.voters.map(voter => voter.nodeId), brokers }
+    },
+    async partitionState(topic, partition) {
+      const { controller, partitions } = parts()
+      const found = controller.image.topicByName(topic)?.partitions[partition]
+      if (found === undefined) return null
+      const { leader, partitionEpoch, replicas, isr, adding = [], removing = [] } = found
+      const isLedHere = typeof partitions.leader(topic, partition) !== 'string'
+      return { leader, partitionEpoch, replicas, isr, isReassigning: adding.length + removing.length > 0, isLedHere }
+    },
+    async electFirst(topic, partition, replicas) {
+      const { send } = admin()
+      const topics = [{ name: topic, partitions: [{ partitionIndex: partition, replicas }] }]
+      const reordered = await send(alterPartitionReassignmentsApi, { timeoutMs: TIMEOUT_MS, topics })
+      const problem = reordered.errorCode || reordered.responses[0]?.partitions[0]?.errorCode
+      if (problem) return `the reassignment failed with ${errorByCode(problem).name}`
+      const topicPartitions = [{ topic, partitions: [partition] }]
+      const request = { electionType: PREFERRED_ELECTION, topicPartitions, timeoutMs: TIMEOUT_MS }
+      const { errorCode, replicaElectionResults } = await send(electLeadersApi, request)
+      const outcome = errorCode || (replicaElectionResults[0]?.partitionResult[0]?.errorCode ?? 0)
+      return `the election ended with ${errorByCode(outcome).name}`
+    }
+  }
+}
+
+function coordinatorCommands({ parts }: AgentContext): CoordinatorCommands {
+  return {
+    async coordinatorPartition({ type, key }) {
+      const { topic, runtime } = parts().coordinators[type]
+      await topic.ensure()
+      const partition = runtime.partitionOf(key)
+      return partition < 0 ? null : { topic: topic.name, partition }
+    },
+    isCoordinator: async ({ type, key }) => parts().coordinators[type].runtime.shardOf(key) !== null,
+    startRebalance: groupId =>
+      parts().coordinators.groups.runtime.decide<'no-members' | 'classic' | { epoch: number }>(
+        groupId,
+        (shard, nowMs) => {
+          const group = shard.find(groupId)
+          if (group === undefined || group.isEmpty) return { records: [], answer: 'no-members' }
+          if (group.type === 'classic') return { ...shard.forceRebalance(group, nowMs), answer: 'classic' }
+          const epoch = group.epoch + 1
+          const targets = Array.from(
+            group.members.keys(),
+            memberId => ({ kind: 'target-member', groupId, memberId, value: { topicPartitions: [] } }) as const
+          )
+          const records = [
+            { kind: 'consumer-group', groupId, value: { epoch, metadataHash: group.metadataHash } },
+            ...targets,
+            // Without a timestamp, the assignment interval does not delay the next target.
+            { kind: 'target-assignment', groupId, value: { assignmentEpoch: epoch, assignmentTimestamp: 0 } }
+          ] as const
+          return { records, answer: { epoch } }
+        }
+      ),
+    finishRebalance: (groupId, epoch, isForced) =>
+      parts().coordinators.groups.runtime.decide<boolean>(groupId, shard => {
+        const group = shard.find(groupId)
+        if (group?.type !== 'consumer' || group.epoch !== epoch) return { records: [], answer: true }
+        // A static member that has left, with a negative epoch, sends no heartbeats.
+        const isUnaware = [...group.members.values()].some(
+          member => member.memberEpoch >= 0 && member.assigned.size > 0
+        )
+        if (isUnaware && !isForced) return { records: [], answer: false }
+        const value = { epoch: epoch + 1, metadataHash: group.metadataHash }
+        return { records: [{ kind: 'consumer-group', groupId, value }], answer: true }
+      }),
+    async fence(transactionalId) {
+      const { coordinator } = parts().coordinators.transactions
+      const transaction = await coordinator.describe(transactionalId)
+      if (transaction === null) return false
+      await coordinator.init(transactionalId, { timeoutMs: transaction.timeoutMs, current: null })
+      return true
+    }
+  }
+}

@@ -1,0 +1,97 @@
+// Builds the response that carries an injected error, for any API and version, from the protocol's message tables.
+import { type AnyApi, type ErrorName, Errors, type FieldSpec } from '@streambus/protocol'
+import { type ApiShape, type Struct, shapeOf } from './api-shapes.ts'
+
+export interface Failure {
+  readonly api: AnyApi
+  readonly version: number
+  readonly error: ErrorName
+  /** The error concerns single topics, so it goes to the innermost error codes rather than the outermost. */
+  readonly isPerTopic: boolean
+}
+
+const ERROR_FIELDS: ReadonlySet<string> = new Set(['errorCode', 'partitionErrorCode'])
+
+/** The fields that identify an entry of a response, each with its possible names in the request. */
+const KEYS: Readonly<Record<string, readonly string[]>> = {
+  name: ['name'],
+  topic: ['topic'],
+  topicName: ['name'],
+  topicId: ['topicId'],
+  index: ['index'],
+  partition: ['partition'],
+  partitionId: [],
+  partitionIndex: ['partitionIndex', 'partition'],
+  key: [],
+  user: [],
+  groupId: ['groupId'],
+  transactionalId: [],
+  producerId: ['producerId'],
+  resourceType: ['resourceType'],
+  resourceName: ['resourceName'],
+  entity: ['entity']
+}
+
+/** Numbers for which 0 would be a valid value. Kafka sends −1 with an error. */
+const UNKNOWN_NUMBER = /(offset|watermark|epoch|generationId|nodeId|producerId|port|timestamp)$/i
+
+/** In Fetch and Metadata, all other errors belong to a topic or partition. */
+const TOP_LEVEL_ERRORS: Readonly<Record<string, readonly ErrorName[]>> = {
+  Fetch: ['FETCH_SESSION_ID_NOT_FOUND', 'INVALID_FETCH_SESSION_EPOCH', 'FETCH_SESSION_TOPIC_ID_ERROR'],
+  Metadata: ['REBOOTSTRAP_REQUIRED']
+}
+
+/** Whether the error belongs to single topics even if the fault names none. */
+export function isTopicError(api: string, error: ErrorName): boolean {
+  return TOP_LEVEL_ERRORS[api]?.includes(error) === false
+}
+
+export function errorResponse(request: Struct, failure: Failure): Struct {
+  const { api, version } = failure
+  return failed(api.response.fields, request, { ...failure, lists: shapeOf(api.name, version).lists ?? {} })
+}
+
+/** `source` is the request, or its entry that this structure responds to: a structure, a name or an index. */
+function failed(
+  all: readonly FieldSpec[],
+  source: unknown,
+  failure: Failure & { readonly lists: NonNullable<ApiShape['lists']> }
+): Struct {
+  const { version, error, isPerTopic, lists } = failure
+  const fields = all.filter(({ versions }) => version >= versions.min && version <= versions.max)
+  const entriesOf = ({ name }: FieldSpec): readonly unknown[] | undefined => {
+    const list = lists[name]
+    if (list === undefined || typeof source !== 'object') return undefined
+    return typeof list === 'function' ? list(source as Struct) : ((source as Struct)[list] as unknown[] | undefined)
+  }
+  const hasCode = fields.some(({ name }) => ERROR_FIELDS.has(name))
+  const isHere = hasCode && !(isPerTopic && fields.some(field => entriesOf(field) !== undefined))
+  const valueOf = (field: FieldSpec): unknown => {
+    const { name, type } = field
+    if (ERROR_FIELDS.has(name)) return isHere ? Errors[error].code : Errors.NONE.code
+    if (name === 'errorMessage') return isHere ? `${Errors[error].message} (injected by the testkit)` : null
+    const entries = isHere ? undefined : entriesOf(field)
+    if (entries && type.kind === 'array' && type.element.kind === 'struct') {
+      const inner = type.element.fields
+      return entries.map(entry => failed(inner, entry, failure))
+    }
+    const isEntry = all !== failure.api.response.fields
+    const key = isEntry ? keyOf(field, source) : undefined
+    return key === undefined ? emptyValue(field, version) : key
+  }
+  return Object.fromEntries(fields.map(field => [field.name, valueOf(field)]))
+}
+
+function keyOf({ name, type }: FieldSpec, source: unknown): unknown {
+  const names = KEYS[name]
+  if (names === undefined) return undefined
+  if (typeof source === 'object') return names.map(each => (source as Struct)[each]).find(key => key !== undefined)
+  return type.kind === (typeof source === 'string' ? 'string' : 'int32') ? source : undefined
+}
+
+function emptyValue({ name, type, fallback, nullable }: FieldSpec, version: number): unknown {
+  if (type.kind === 'records') return Buffer.alloc(0)
+  if (fallback === 0 && UNKNOWN_NUMBER.test(name)) return -1
+  const isNullable = version >= nullable.min && version <= nullable.max
+  return fallback === null && type.kind === 'string' && !isNullable ? '' : fallback
+}

@@ -1,0 +1,99 @@
+// The hooks and commands through which one broker follows the faults that the test process has armed.
+import type { Clock } from '@streambus/base'
+import { type Broker, type Config, type TestHooks, Unanswered } from '@streambus/broker'
+import { canReach, type FaultHost, type FaultState } from '../../faults/fault-state.ts'
+import type { LoggedRequest, RequestFilter } from '../../faults/types.ts'
+import type { Struct } from './api-shapes.ts'
+import { DiskFiller } from './fillable-disk.ts'
+import { PeerLinks } from './peer-links.ts'
+import { RequestFaults } from './request-faults.ts'
+import { BrokerRequestLog, type BrokerRequests } from './request-log.ts'
+
+export interface FaultCommands {
+  setFaults(state: FaultState): Promise<void>
+  /** Sends the responses that the rule delays; with `andOlder`, also those of all older rules. */
+  endDelays(ruleId: number, andOlder: boolean): Promise<void>
+  requests(filter: RequestFilter): Promise<BrokerRequests & { readonly nodeId: number }>
+}
+
+export interface FaultAgentOptions {
+  readonly config: Config
+  readonly clock: Clock
+  readonly host: FaultHost
+  readonly state: FaultState
+  readonly parts: () => Broker['parts']
+}
+
+export class FaultAgent {
+  readonly hooks: TestHooks = {
+    handler: handler => (request, context) => {
+      const { brokerId = null } = context.session
+      if (brokerId === null) return this.#requests.handle(handler, request as Struct, context)
+      const isReachable = this.#links.admitFollower(brokerId, context.exchange)
+      return isReachable ? handler.handle(request, context) : new Unanswered({ responses: [] }, false)
+    },
+    disk: disk => this.#disk.wrap(disk),
+    sockets: sockets => this.#links.wrap(sockets),
+    stopping: () => {
+      this.#isStopping = true
+      this.#requests.endDelaysUpTo(Number.POSITIVE_INFINITY)
+    }
+  }
+  readonly commands: FaultCommands = {
+    setFaults: async state => this.#apply(state),
+    endDelays: async (ruleId, andOlder) =>
+      andOlder ? this.#requests.endDelaysUpTo(ruleId) : this.#requests.endDelay(ruleId),
+    requests: async filter => ({ ...this.#log.read(filter), nodeId: this.#options.nodeId })
+  }
+  readonly #options: FaultAgentOptions & { readonly nodeId: number }
+  readonly #requests: RequestFaults
+  readonly #disk = new DiskFiller()
+  readonly #links = new PeerLinks()
+  #log = new BrokerRequestLog()
+  #logGeneration = 0
+  #version = -1
+  #isStopping = false
+
+  constructor(options: FaultAgentOptions) {
+    this.#options = { ...options, nodeId: options.config.values['node.id'] }
+    this.#requests = new RequestFaults({
+      ...this.#options,
+      names: topicId => options.parts()?.controller.image.topicById(topicId)?.name,
+      log: entry => this.#record(entry)
+    })
+    this.#apply(options.state)
+    void this.#follow()
+  }
+
+  async #follow(): Promise<void> {
+    const { host, nodeId, config } = this.#options
+    const address = config.cluster.advertised ?? config.values['cluster.listener']
+    for (;;) {
+      // This fails only if the test process is gone.
+      const state = await host.nextFaults({ nodeId, address }, this.#version).catch(() => null)
+      if (state === null || this.#isStopping) return
+      this.#apply(state)
+    }
+  }
+
+  #apply(state: FaultState): void {
+    if (state.version <= this.#version) return
+    const { nodeId, parts } = this.#options
+    const isFirst = this.#version < 0
+    this.#version = state.version
+    this.#requests.rules = state.rules
+    if (state.logGeneration !== this.#logGeneration) this.#log = new BrokerRequestLog()
+    this.#logGeneration = state.logGeneration
+    this.#links.cut(new Map([...state.addresses].filter(([other]) => !canReach(state, nodeId, other))))
+    const isFilled = state.fullDisks.some(nodeIds => nodeIds?.includes(nodeId) ?? true)
+    if (isFilled === this.#disk.isFilled) return
+    this.#disk.isFilled = isFilled
+    if (!isFirst) parts()?.diskWatch.checkSpaceNow()
+  }
+
+  #record(entry: LoggedRequest): void {
+    const { host, nodeId } = this.#options
+    if (!this.#log.isStarted) host.requestLogStarted(nodeId, this.#logGeneration).catch(() => {})
+    this.#log.add(entry)
+  }
+}

@@ -1,0 +1,53 @@
+// Rejects a request, or one of its topics, with an injected error. The rejected part never reaches the handler.
+import { type Answer, Encoded, Unanswered } from '@streambus/broker'
+import { metadataApi } from '@streambus/protocol'
+import { concatAt, entriesAt, filterAt, type Struct, shapeOf, type TopicNames, topicOf } from './api-shapes.ts'
+import { errorResponse, type Failure, isTopicError } from './error-response.ts'
+
+export type Serve = (request: Struct) => Promise<Answer<object>>
+
+export interface Injection extends Omit<Failure, 'isPerTopic'> {
+  /** Undefined: the whole request fails. */
+  readonly topic: string | undefined
+  readonly names: TopicNames
+}
+
+/** A Metadata request for no topics, which only lists the brokers, has no place for a topic's error. */
+export function canCarry(request: Struct, { api, version, error }: Omit<Failure, 'isPerTopic'>): boolean {
+  if (api !== metadataApi || !isTopicError(api.name, error)) return true
+  return isForAllTopics(request, version) || entriesAt(request, ['topics']).length > 0
+}
+
+export async function injectError(request: Struct, injection: Injection, serve: Serve): Promise<Answer<object>> {
+  const body = await responseOf(request, injection, serve)
+  // A producer with acks=0 learns of an error only from the closed connection.
+  return request['acks'] === 0 ? new Unanswered(body, true) : body
+}
+
+export function bodyOf(response: Answer<object>): Struct {
+  return (response instanceof Encoded || response instanceof Unanswered ? response.body : response) as Struct
+}
+
+async function responseOf(request: Struct, injection: Injection, serve: Serve): Promise<Struct> {
+  const { api, version, error, topic, names } = injection
+  const failure = { ...injection, isPerTopic: topic !== undefined || isTopicError(api.name, error) }
+  const { topics: path = [], results = path } = shapeOf(api.name, version)
+  if (!failure.isPerTopic) return errorResponse(request, failure)
+  const isRejected = (entry: unknown): boolean => topic === undefined || topicOf(entry, names) === topic
+  const rejected = errorResponse(filterAt(request, path, isRejected), failure)
+  const rest = filterAt(request, path, entry => !isRejected(entry))
+  if (entriesAt(rest, path).length > 0) {
+    // A Fetch response with an error does not wait for records.
+    const served = await serve('maxWaitMs' in rest ? { ...rest, maxWaitMs: 0 } : rest)
+    return concatAt(bodyOf(served), rejected, results)
+  }
+  if (api !== metadataApi) return rejected
+  // The response still lists the brokers.
+  const served = bodyOf(await serve(rest))
+  const { topics } = isForAllTopics(request, version) ? errorResponse(served, failure) : rejected
+  return { ...served, topics }
+}
+
+function isForAllTopics(metadata: Struct, version: number): boolean {
+  return metadata['topics'] === null || (version === 0 && entriesAt(metadata, ['topics']).length === 0)
+}

@@ -1,0 +1,164 @@
+// Logs each client request, and applies the faults that match it.
+import type { Clock } from '@streambus/base'
+import { type Answer, type HookContext, type HookedHandler, Unanswered } from '@streambus/broker'
+import { type ProduceRequest, produceApi } from '@streambus/protocol'
+import type { ApiName } from '../../faults/api-names.ts'
+import { type FaultHost, matches, type Rule } from '../../faults/fault-state.ts'
+import type { LoggedRequest } from '../../faults/types.ts'
+import { entriesAt, type Struct, shapeOf, type TopicNames, topicOf } from './api-shapes.ts'
+import { errorResponse } from './error-response.ts'
+import { bodyOf, canCarry, injectError, type Serve } from './inject-error.ts'
+
+/** The client id of the testkit's own connections. */
+const TESTKIT_CLIENT_ID = 'streambus-testkit'
+const NONE: readonly never[] = Object.freeze([])
+
+type Entry = { -readonly [Field in keyof LoggedRequest]: LoggedRequest[Field] }
+
+export interface RequestFaultsOptions {
+  readonly nodeId: number
+  readonly clock: Clock
+  readonly host: FaultHost
+  readonly names: TopicNames
+  readonly log: (entry: LoggedRequest) => void
+}
+
+interface Call {
+  readonly handler: HookedHandler
+  readonly request: Struct
+  readonly context: HookContext
+}
+
+export class RequestFaults {
+  rules: readonly Rule[] = NONE
+  readonly #options: RequestFaultsOptions
+  /** The function that ends each running delay, with the id of its rule. */
+  readonly #delays = new Map<() => void, number>()
+  /** Delays of these rules and older ones have been ended, also for requests that are still being handled. */
+  #endedUpTo = 0
+  readonly #ended = new Set<number>()
+
+  constructor(options: RequestFaultsOptions) {
+    this.#options = options
+  }
+
+  handle(handler: HookedHandler, request: Struct, context: HookContext): Answer<object> | Promise<Answer<object>> {
+    // Connection 0 is the broker's own: the console, `apply` and the agent.
+    if (context.session.connectionId === 0 || context.clientId === TESTKIT_CLIENT_ID) {
+      return handler.handle(request, context)
+    }
+    const entry = this.#describe(handler.api.name as ApiName, request, context)
+    this.#options.log(entry)
+    if (this.rules.length === 0) return handler.handle(request, context)
+    const { api } = handler
+    const matching = this.rules.filter(
+      rule =>
+        matches(rule, entry) &&
+        (rule.kind !== 'error' || canCarry(request, { api, version: entry.version, error: rule.error }))
+    )
+    if (matching.length === 0) return handler.handle(request, context)
+    // Later requests of the connection must not overtake this one while the test process counts it.
+    context.holdBack()
+    return this.#affect(
+      { handler, request: api === produceApi ? withOwnRecords(request) : request, context },
+      entry,
+      matching
+    )
+  }
+
+  /** Sends the responses that one rule delays. */
+  endDelay(ruleId: number): void {
+    this.#ended.add(ruleId)
+    for (const [end, id] of this.#delays) if (id === ruleId) end()
+  }
+
+  /** Sends the responses that this rule and all older ones delay. */
+  endDelaysUpTo(ruleId: number): void {
+    this.#endedUpTo = Math.max(this.#endedUpTo, ruleId)
+    this.#ended.clear()
+    for (const [end, id] of this.#delays) if (id <= ruleId) end()
+  }
+
+  #describe(api: ApiName, request: Struct, { apiVersion: version, clientId }: HookContext): Entry {
+    const { nodeId, clock, names } = this.#options
+    const topics: string[] = []
+    for (const entry of entriesAt(request, shapeOf(api, version).topics)) {
+      const topic = topicOf(entry, names)
+      if (topic !== undefined) topics.push(topic)
+    }
+    const { groupId, groups, transactionalId, v3AndBelowTransactionalId } = request as RequestKeys
+    return {
+      api,
+      version,
+      clientId,
+      nodeId,
+      timestamp: clock.wallMs(),
+      topics,
+      group: groupId || (groups?.[0]?.groupId ?? null),
+      transactionalId: transactionalId ?? v3AndBelowTransactionalId ?? null,
+      faults: NONE
+    }
+  }
+
+  async #affect(call: Call, entry: Entry, matching: readonly Rule[]): Promise<Answer<object>> {
+    const { context } = call
+    const ids = matching.map(({ id }) => id)
+    // This fails only if the test process is gone, and its faults with it.
+    const rules = await this.#options.host.claimFaults(ids, entry.topics).catch(() => NONE)
+    entry.faults = rules.map(({ kind }) => kind)
+    const response = await this.#respond(call, rules)
+    for (const rule of rules) {
+      if (rule.kind === 'delay') await this.#delay(rule.id, rule.ms)
+      if (rule.kind === 'throttle') context.throttledMs = Math.max(context.throttledMs, rule.ms)
+    }
+    if (!entry.faults.includes('disconnect') && !entry.faults.includes('dropResponse')) return response
+    context.exchange.close('policy', 'a fault of the testkit closed the connection')
+    return new Unanswered(bodyOf(response), false)
+  }
+
+  async #respond({ handler, request, context }: Call, rules: readonly Rule[]): Promise<Answer<object>> {
+    const common = { api: handler.api, version: context.apiVersion, names: this.#options.names }
+    // Never sent; the broker's metrics count it.
+    if (rules.some(({ kind }) => kind === 'disconnect')) {
+      return errorResponse(request, { ...common, error: 'NETWORK_EXCEPTION', isPerTopic: false })
+    }
+    // With acks=1 the handler would return before the write is committed.
+    const mustCommit = request['acks'] === 1 && rules.some(({ kind }) => kind === 'dropResponse')
+    let serve: Serve = async rest => handler.handle(mustCommit ? { ...rest, acks: -1 } : rest, context)
+    for (const rule of rules.toReversed()) {
+      if (rule.kind !== 'error') continue
+      const next = serve
+      serve = rest => injectError(rest, { ...common, error: rule.error, topic: rule.topic }, next)
+    }
+    return serve(request)
+  }
+
+  async #delay(ruleId: number, ms: number): Promise<void> {
+    if (ruleId <= this.#endedUpTo || this.#ended.has(ruleId)) return
+    const { promise, resolve } = Promise.withResolvers<void>()
+    const timer = this.#options.clock.after(ms, resolve)
+    this.#delays.set(resolve, ruleId)
+    await promise
+    timer.cancel()
+    this.#delays.delete(resolve)
+  }
+}
+
+interface RequestKeys {
+  readonly groupId?: string
+  readonly groups?: readonly { readonly groupId?: string }[]
+  readonly transactionalId?: string | null
+  readonly v3AndBelowTransactionalId?: string
+}
+
+/** The records are views of the connection's read buffer, which is reused after the first await. */
+function withOwnRecords(request: Struct): Struct {
+  const topicData = (request as ProduceRequest).topicData.map(topic => ({
+    ...topic,
+    partitionData: topic.partitionData.map(({ index, records }) => ({
+      index,
+      records: records && Buffer.from(records)
+    }))
+  }))
+  return { ...request, topicData }
+}

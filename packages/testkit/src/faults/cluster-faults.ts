@@ -1,0 +1,209 @@
+// The faults that change the cluster: each acts through the agents, and waits until it has taken effect.
+import { nodeClock } from '@streambus/base/node'
+import { sleep } from '@streambus/wire-client'
+import type { AgentCommands } from '../agent/agent.ts'
+import type { BrokerState, CoordinatorKey, PartitionState } from '../agent/faults/cluster-fault-commands.ts'
+import type { Rig } from '../rig/rig.ts'
+import { canReach } from './fault-state.ts'
+import type { FaultHandle } from './types.ts'
+
+const WAIT_MS_MAX = 60_000
+const POLL_MS = 10
+
+interface Node extends BrokerState {
+  readonly agent: AgentCommands
+}
+
+/** What a poll is still waiting for. */
+class Pending {
+  readonly reason: string
+
+  constructor(reason: string) {
+    this.reason = reason
+  }
+}
+
+export class ClusterFaults {
+  readonly #rig: Rig
+
+  constructor(rig: Rig) {
+    this.#rig = rig
+  }
+
+  async rebalance(group: string): Promise<void> {
+    const key = { type: 'groups', key: group } as const
+    const action = `rebalance group ${group}`
+    const started = await this.#onCoordinator(action, key, agent => agent.startRebalance(group))
+    if (started === 'no-members') throw new Error(`cannot ${action}: it has no members`)
+    if (started === 'classic') return
+    // A member that has died never revokes its partitions, and the others must not wait for it without any.
+    const untilMs = nodeClock.monotonicMs() + WAIT_MS_MAX / 2
+    await this.#onCoordinator(action, key, async agent => {
+      const isDone = await agent.finishRebalance(group, started.epoch, nodeClock.monotonicMs() > untilMs)
+      return isDone || new Pending('a member has not sent a heartbeat')
+    })
+  }
+
+  async fenceProducer(id: string): Promise<void> {
+    const action = `fence producer ${id}`
+    const isKnown = await this.#onCoordinator(action, { type: 'transactions', key: id }, agent => agent.fence(id))
+    if (!isKnown) throw new Error(`cannot ${action}: no producer has used this transactional id`)
+  }
+
+  moveLeader(topic: string, partition: number): Promise<number> {
+    return this.#move(`move the leader of partition ${partition} of ${topic}`, topic, partition)
+  }
+
+  async moveCoordinator(key: CoordinatorKey): Promise<number> {
+    const action = `move the coordinator of ${key.key}`
+    const { topic, partition } = await until(action, async () => {
+      const [{ agent }] = await this.#quorumSide(action)
+      return (await agent.coordinatorPartition(key)) ?? new Pending('its internal topic cannot be created')
+    })
+    const nodeId = await this.#move(action, topic, partition)
+    await this.#onCoordinator(action, key, async () => true)
+    return nodeId
+  }
+
+  async fillDisk(nodeIds: readonly number[] | null): Promise<FaultHandle> {
+    const { faults } = this.#rig
+    if (nodeIds !== null) this.#checkNodeIds('fill the disk', nodeIds)
+    await faults.change({ fullDisks: [...faults.state.fullDisks, nodeIds] })
+    let isCleared = false
+    return {
+      async clear() {
+        const at = isCleared ? -1 : faults.state.fullDisks.indexOf(nodeIds)
+        isCleared = true
+        if (at >= 0) await faults.change({ fullDisks: faults.state.fullDisks.toSpliced(at, 1) })
+      }
+    }
+  }
+
+  async partition(side: readonly number[]): Promise<FaultHandle> {
+    const { faults } = this.#rig
+    const action = 'partition the network'
+    const { addresses } = faults.state
+    this.#checkNodeIds(action, side)
+    if (addresses.size === 1) throw new Error(`cannot ${action}: there is only one broker; use startCluster`)
+    if ([...addresses.keys()].every(nodeId => side.includes(nodeId))) {
+      throw new Error(`cannot ${action}: no broker is left for the other side`)
+    }
+    await faults.change({ partitions: [...faults.state.partitions, side] })
+    await this.#settled(action)
+    const remove = (): Promise<void> =>
+      faults.change({ partitions: faults.state.partitions.filter(other => other !== side) })
+    return { clear: () => this.heal(remove) }
+  }
+
+  /** If `change` ends a partition, waits until the brokers have rejoined. */
+  async heal(change: () => Promise<void>): Promise<void> {
+    const wasPartitioned = this.#rig.faults.state.partitions.length > 0
+    await change()
+    if (wasPartitioned) await this.#settled('heal the partition')
+  }
+
+  /** Waits until the brokers on the quorum's side are unfenced and those cut off are fenced. Needs a quorum to wait. */
+  #settled(action: string): Promise<true> {
+    return until(action, async () => {
+      const side = this.#withQuorum(await this.#nodes())
+      for (const { nodeId, brokers } of side) {
+        for (const { nodeId: other, isFenced } of brokers) {
+          const isCutOff = !canReach(this.#rig.faults.state, nodeId, other)
+          if (isCutOff && !isFenced) return new Pending(`broker ${other} is not fenced`)
+          if (isFenced && side.some(node => node.nodeId === other)) return new Pending(`broker ${other} is fenced`)
+        }
+      }
+      return true
+    })
+  }
+
+  async #move(action: string, topic: string, partition: number): Promise<number> {
+    const stateOn = ({ agent }: Node): Promise<PartitionState | null> => agent.partitionState(topic, partition)
+    let formerLeader = -1
+    return until(action, async () => {
+      const nodes = await this.#quorumSide(action)
+      if (nodes[0].brokers.length === 1) throw new Error(`cannot ${action}: there is only one broker; use startCluster`)
+      const states = await Promise.all(nodes.map(node => stateOn(node).catch(() => null)))
+      const known = states.filter(state => state !== null)
+      const [state] = known.sort((a, b) => b.partitionEpoch - a.partitionEpoch)
+      if (state === undefined) throw new Error(`cannot ${action}: the partition does not exist`)
+      if (state.replicas.length === 1) throw new Error(`cannot ${action}: the partition has only one replica`)
+      if (state.isReassigning) return new Pending('the partition is being reassigned')
+      if (state.leader < 0) return new Pending('the partition has no leader')
+      if (formerLeader < 0) formerLeader = state.leader
+      if (state.leader !== formerLeader) {
+        const isKnown = states.every(other => other?.leader === state.leader) && known.some(other => other.isLedHere)
+        return isKnown ? state.leader : new Pending(`broker ${state.leader} has not taken over`)
+      }
+      // The replicas rotate, so repeated moves visit all of them.
+      const at = state.replicas.indexOf(formerLeader)
+      const others = [...state.replicas.slice(at + 1), ...state.replicas.slice(0, at)]
+      const running = others.filter(nodeId => nodes.some(node => node.nodeId === nodeId))
+      if (running.length === 0) throw new Error(`cannot ${action}: no other replica is running and reachable`)
+      const usable = running.filter(id => nodes[0].brokers.some(({ nodeId, isFull }) => nodeId === id && !isFull))
+      if (usable.length === 0) throw new Error(`cannot ${action}: the disks of the other replicas are full`)
+      const target = usable.find(nodeId => state.isr.includes(nodeId))
+      if (target === undefined) return new Pending('no other replica is in the ISR')
+      const replicas = [target, ...others.filter(nodeId => nodeId !== target), formerLeader]
+      return new Pending(await nodes[0].agent.electFirst(topic, partition, replicas).catch(String))
+    })
+  }
+
+  /** Retries `run` while the coordinator is moving or loading. */
+  #onCoordinator<T>(
+    action: string,
+    key: CoordinatorKey,
+    run: (agent: AgentCommands) => Promise<T | Pending>
+  ): Promise<T> {
+    return until(action, async () => {
+      const nodes = await this.#quorumSide(action)
+      try {
+        await nodes[0].agent.coordinatorPartition(key)
+        for (const { agent } of nodes) if (await agent.isCoordinator(key)) return await run(agent)
+        return new Pending('the coordinator is not available')
+      } catch (error) {
+        return new Pending((error as Error).message)
+      }
+    })
+  }
+
+  #checkNodeIds(action: string, nodeIds: readonly number[]): void {
+    const { addresses } = this.#rig.faults.state
+    const unknown = nodeIds.find(nodeId => !addresses.has(nodeId))
+    if (unknown === undefined) return
+    const known = [...addresses.keys()].sort((a, b) => a - b).join(', ')
+    throw new Error(`cannot ${action}: there is no broker ${unknown}; the node ids are ${known}`)
+  }
+
+  async #nodes(): Promise<Node[]> {
+    const asked = this.#rig.agents.map(async agent => ({ ...(await agent.brokerState()), agent }))
+    return (await Promise.allSettled(asked)).flatMap(result => (result.status === 'fulfilled' ? [result.value] : []))
+  }
+
+  /** The brokers that reach a majority of the voters. */
+  #withQuorum(nodes: readonly Node[]): Node[] {
+    const { state } = this.#rig.faults
+    return nodes.filter(({ nodeId, voters }) => {
+      const reached = nodes.filter(other => voters.includes(other.nodeId) && canReach(state, nodeId, other.nodeId))
+      return reached.length * 2 > voters.length
+    })
+  }
+
+  async #quorumSide(action: string): Promise<[Node, ...Node[]]> {
+    const [first, ...rest] = this.#withQuorum(await this.#nodes())
+    if (first === undefined) throw new Error(`cannot ${action}: too few brokers are running and connected for a quorum`)
+    return [first, ...rest]
+  }
+}
+
+async function until<T>(action: string, poll: () => Promise<T | Pending>): Promise<T> {
+  const untilMs = nodeClock.monotonicMs() + WAIT_MS_MAX
+  for (;;) {
+    const result = await poll()
+    if (!(result instanceof Pending)) return result
+    if (nodeClock.monotonicMs() > untilMs) {
+      throw new Error(`cannot ${action} within ${WAIT_MS_MAX / 1000} s: ${result.reason}`)
+    }
+    await sleep(nodeClock, POLL_MS)
+  }
+}

@@ -1,0 +1,120 @@
+// Keeps the faults of one test setup in the test process, which makes counts exact across brokers and restarts.
+import type { AgentCommands } from '../agent/agent.ts'
+import type { FaultHost, FaultState, Rule, RuleAction } from './fault-state.ts'
+import type { RequestFaultHandle, RequestFilter, RequestLog } from './types.ts'
+
+/** Stands for a request that names no topic. */
+const NO_TOPIC = ''
+
+export class FaultBoard {
+  readonly state: FaultState = {
+    version: 0,
+    rules: [],
+    fullDisks: [],
+    partitions: [],
+    addresses: new Map(),
+    logGeneration: 0
+  }
+  readonly host: FaultHost = {
+    claimFaults: async (ruleIds, topics) => this.#claim(ruleIds, topics),
+    nextFaults: async ({ nodeId, address }, version) => {
+      this.state.addresses.set(nodeId, address)
+      return version < this.state.version ? this.state : new Promise(resolve => this.#waiting.set(nodeId, resolve))
+    },
+    requestLogStarted: async (nodeId, generation) => {
+      if (generation === this.state.logGeneration) this.#startedLogs.push(nodeId)
+    }
+  }
+  readonly #agents: () => readonly AgentCommands[]
+  /** By rule id, for the armed rules. */
+  readonly #tallies = new Map<number, { hits: number; readonly count: number }>()
+  /** By node id, so that a restart releases the previous agent. */
+  readonly #waiting = new Map<number, (state: FaultState) => void>()
+  /** A node id for each run of a broker that has logged a request. */
+  #startedLogs: number[] = []
+  #lastRuleId = 0
+
+  constructor(agents: () => readonly AgentCommands[]) {
+    this.#agents = agents
+  }
+
+  /** Resolves when every running broker has applied the change. */
+  async change(change: Partial<FaultState>): Promise<void> {
+    Object.assign(this.state, change, { version: this.state.version + 1 })
+    const applied = this.#tell(agent => agent.setFaults(this.state))
+    for (const resolve of this.#waiting.values()) resolve(this.state)
+    this.#waiting.clear()
+    await applied
+  }
+
+  async arm(rule: RequestFilter & RuleAction, count: number): Promise<RequestFaultHandle> {
+    const id = ++this.#lastRuleId
+    const tally = { hits: 0, count }
+    this.#tallies.set(id, tally)
+    await this.change({ rules: [...this.state.rules, { ...rule, id }] })
+    return {
+      get hits() {
+        return tally.hits
+      },
+      clear: async () => {
+        await this.#disarm(id)
+        await this.#tell(agent => agent.endDelays(id, false))
+      }
+    }
+  }
+
+  async clear(): Promise<void> {
+    const lastRuleId = this.#lastRuleId
+    this.#tallies.clear()
+    await this.change({ rules: [], fullDisks: [], partitions: [] })
+    await this.#tell(agent => agent.endDelays(lastRuleId, true))
+  }
+
+  async requests(filter: RequestFilter): Promise<RequestLog> {
+    const logs = await this.#tell(agent => agent.requests(filter))
+    const missing = [...this.#startedLogs]
+    for (const { nodeId, isStarted } of logs) {
+      if (isStarted && missing.includes(nodeId)) missing.splice(missing.indexOf(nodeId), 1)
+    }
+    const entries = logs.flatMap(log => log.entries).sort((a, b) => a.timestamp - b.timestamp)
+    return Object.defineProperties(entries, {
+      dropped: { value: logs.reduce((sum, { dropped }) => sum + dropped, 0) },
+      missingBrokers: { value: [...new Set(missing)].sort((a, b) => a - b) }
+    }) as RequestLog
+  }
+
+  clearRequests(): Promise<void> {
+    this.#startedLogs = []
+    return this.change({ logGeneration: this.state.logGeneration + 1 })
+  }
+
+  /** A request gets at most one delay, one throttle and one failure per topic; the oldest fault goes first. */
+  #claim(ruleIds: readonly number[], topics: readonly string[]): Rule[] {
+    const claimed: Rule[] = []
+    const unfailed = new Set(topics.length === 0 ? [NO_TOPIC] : topics)
+    const isApplicable = ({ kind, topic }: Rule): boolean => {
+      if (kind === 'delay' || kind === 'throttle') return claimed.every(other => other.kind !== kind)
+      const isOpen = topic === undefined ? unfailed.size > 0 : unfailed.delete(topic)
+      if (isOpen && (topic === undefined || kind === 'disconnect')) unfailed.clear()
+      return isOpen
+    }
+    for (const rule of this.state.rules) {
+      const tally = this.#tallies.get(rule.id)
+      if (tally === undefined || !ruleIds.includes(rule.id) || !isApplicable(rule)) continue
+      claimed.push(rule)
+      if (++tally.hits === tally.count) void this.#disarm(rule.id)
+    }
+    return claimed
+  }
+
+  #disarm(id: number): Promise<void> {
+    this.#tallies.delete(id)
+    return this.change({ rules: this.state.rules.filter(rule => rule.id !== id) })
+  }
+
+  /** Skips a broker that exits during the call: it gets the current state when it restarts. */
+  async #tell<T>(call: (agent: AgentCommands) => Promise<T>): Promise<T[]> {
+    const results = await Promise.allSettled(this.#agents().map(call))
+    return results.flatMap(result => (result.status === 'fulfilled' ? [result.value] : []))
+  }
+}

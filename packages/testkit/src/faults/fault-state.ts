@@ -1,0 +1,48 @@
+// What the test process and the agents tell each other about faults. Everything is structured-cloneable.
+import type { ErrorName, RequestFilter } from './types.ts'
+
+export type RuleAction =
+  | { readonly kind: 'error'; readonly error: ErrorName }
+  | { readonly kind: 'delay' | 'throttle'; readonly ms: number }
+  | { readonly kind: 'dropResponse' | 'disconnect' }
+
+/** An armed request fault. */
+export type Rule = RequestFilter & RuleAction & { readonly id: number }
+
+export interface FaultState {
+  /** Increases with every change. */
+  version: number
+  rules: readonly Rule[]
+  /** The node ids of each `fillDisk`; null means all brokers. */
+  fullDisks: readonly (readonly number[] | null)[]
+  /** One side of each network partition. */
+  partitions: readonly (readonly number[])[]
+  /** The inter-broker addresses by node id, also of stopped brokers. */
+  readonly addresses: Map<number, string>
+  /** Increases when the request log is cleared. */
+  logGeneration: number
+}
+
+export interface FaultHost {
+  /** Counts a request against the rules that match it, and returns those that affect it. */
+  claimFaults(ruleIds: readonly number[], topics: readonly string[]): Promise<readonly Rule[]>
+  /** Resolves once the state is newer than `version`. A paused or starting broker learns of changes this way. */
+  nextFaults(broker: { readonly nodeId: number; readonly address: string }, version: number): Promise<FaultState>
+  /** The broker's request log has its first entry, so the log is incomplete without it. */
+  requestLogStarted(nodeId: number, generation: number): Promise<void>
+}
+
+export function matches(
+  { api, topic, clientId }: RequestFilter,
+  request: { readonly api: string; readonly clientId: string; readonly topics: readonly string[] }
+): boolean {
+  return (
+    (api === undefined || api === request.api) &&
+    (clientId === undefined || clientId === request.clientId) &&
+    (topic === undefined || request.topics.includes(topic))
+  )
+}
+
+export function canReach({ partitions }: Pick<FaultState, 'partitions'>, from: number, to: number): boolean {
+  return partitions.every(side => side.includes(from) === side.includes(to))
+}

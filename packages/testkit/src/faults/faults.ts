@@ -1,0 +1,100 @@
+// `faults` and `requests`: checks their arguments, which JavaScript callers may get wrong, and arms the faults.
+import { inspect } from 'node:util'
+import { Errors } from '@streambus/protocol'
+import { namesTopics } from '../agent/faults/api-shapes.ts'
+import type { Rig } from '../rig/rig.ts'
+import { API_NAMES } from './api-names.ts'
+import { ClusterFaults } from './cluster-faults.ts'
+import type { RuleAction } from './fault-state.ts'
+import type { FaultScope, Faults, RequestFaultHandle, RequestFaultKind, RequestFilter, RequestLog } from './types.ts'
+
+/** The longest timer of Node, and the largest throttle time of the protocol. */
+const MS_MAX = 2 ** 31 - 1
+const FILTER_FIELDS = ['api', 'topic', 'clientId']
+const OWN_FIELDS = { error: ['error'], delay: ['ms'], throttle: ['ms'], dropResponse: [], disconnect: [] }
+
+export function createFaults(rig: Rig): Faults {
+  const cluster = new ClusterFaults(rig)
+  return {
+    error: fault => arm(rig, 'error', fault),
+    delay: fault => arm(rig, 'delay', fault),
+    dropResponse: (fault = {}) => arm(rig, 'dropResponse', fault),
+    disconnect: (fault = {}) => arm(rig, 'disconnect', fault),
+    throttle: fault => arm(rig, 'throttle', fault),
+    rebalance: async group => cluster.rebalance(text('group', group)),
+    moveLeader: async (topic, partition = 0) =>
+      cluster.moveLeader(text('topic', topic), integer('partition', partition, 0)),
+    async moveCoordinator(of) {
+      checkFields('faults.moveCoordinator', of, ['group', 'transactionalId'])
+      if (Object.keys(of).length !== 1) throw new TypeError('faults.moveCoordinator takes a group or a transactionalId')
+      if ('group' in of) return cluster.moveCoordinator({ type: 'groups', key: text('group', of.group) })
+      return cluster.moveCoordinator({ type: 'transactions', key: text('transactionalId', of.transactionalId) })
+    },
+    fenceProducer: async transactionalId => cluster.fenceProducer(text('transactionalId', transactionalId)),
+    fillDisk: async nodeIds => cluster.fillDisk(nodeIds === undefined ? null : nodeIdList(nodeIds)),
+    partition: async nodeIds => cluster.partition(nodeIdList(nodeIds)),
+    clear: () => cluster.heal(() => rig.faults.clear())
+  }
+}
+
+export async function readRequests(rig: Rig, filter: RequestFilter): Promise<RequestLog> {
+  checkFields('requests', filter, FILTER_FIELDS)
+  checkFilter(filter)
+  return rig.faults.requests(filter)
+}
+
+async function arm(
+  rig: Rig,
+  kind: RequestFaultKind,
+  fault: FaultScope & { readonly error?: string; readonly ms?: number }
+): Promise<RequestFaultHandle> {
+  checkFields(`faults.${kind}`, fault, [...FILTER_FIELDS, 'count', ...OWN_FIELDS[kind]])
+  checkFilter(fault)
+  const { count, ...rule } = fault
+  if (kind === 'delay' || kind === 'throttle') integer('ms', fault.ms, 1)
+  if (kind === 'error') {
+    if (fault.api === undefined) throw new TypeError("faults.error needs an api, such as 'Produce'")
+    const errors = Object.keys(Errors).filter(name => name !== 'NONE')
+    checkName('error', fault.error, errors)
+  }
+  const limit = count === undefined ? Number.POSITIVE_INFINITY : integer('count', count, 1)
+  return rig.faults.arm({ ...rule, kind } as RequestFilter & RuleAction, limit)
+}
+
+function checkFields(call: string, given: unknown, known: readonly string[]): void {
+  const fields = known.join(', ')
+  if (typeof given !== 'object' || given === null) throw new TypeError(`${call} takes an object with ${fields}`)
+  const unknown = Object.keys(given).find(name => !known.includes(name))
+  if (unknown !== undefined) throw new TypeError(`${call} has no option '${unknown}'; it takes ${fields}`)
+}
+
+function checkFilter({ api, topic, clientId }: RequestFilter): void {
+  if (api !== undefined) checkName('api', api, API_NAMES)
+  if (clientId !== undefined && clientId !== '') text('clientId', clientId)
+  if (topic === undefined) return
+  text('topic', topic)
+  if (api !== undefined && !namesTopics(api)) throw new TypeError(`${api} requests cannot be selected by topic`)
+}
+
+function checkName(field: string, given: unknown, names: readonly string[]): void {
+  if (names.includes(text(field, given))) return
+  const letters = (name: string): string => name.toLowerCase().replaceAll(/[^a-z]/g, '')
+  const meant = names.find(name => letters(name) === letters(given as string))
+  const advice = meant === undefined ? `use one of ${names.join(', ')}` : `did you mean '${meant}'?`
+  throw new TypeError(`unknown ${field} ${inspect(given)}; ${advice}`)
+}
+
+function text(field: string, given: unknown): string {
+  if (typeof given === 'string' && given !== '') return given
+  throw new TypeError(`${field} must be a non-empty string, not ${inspect(given)}`)
+}
+
+function integer(field: string, given: unknown, min: number): number {
+  if (typeof given === 'number' && Number.isInteger(given) && given >= min && given <= MS_MAX) return given
+  throw new RangeError(`${field} must be an integer from ${min} to ${MS_MAX}, not ${inspect(given)}`)
+}
+
+function nodeIdList(given: unknown): number[] {
+  if (Array.isArray(given) && given.length > 0) return given.map(nodeId => integer('a node id', nodeId, 0))
+  throw new TypeError(`nodeIds must be a non-empty list, such as [1], not ${inspect(given)}`)
+}
