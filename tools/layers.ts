@@ -16,7 +16,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'storage-log': ['base', 'protocol/records'],
   'wire-client': ['base', 'base/node', 'protocol'],
   client: ['base', 'base/node', 'protocol', 'protocol/consumer-protocol', 'protocol/records', 'wire-client'],
-  raft: ['base', 'base/node', 'protocol/records', 'storage-log'],
+  raft: ['base', 'base/node', 'base/timers', 'protocol/records', 'storage-log'],
   // Knows its topic through an interface, and nothing else of the broker.
   'schema-registry': [],
   // Reads the broker through interfaces of its own.
@@ -28,6 +28,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     // Loaded by the first listener with TLS.
     'base/keystore',
     'base/node',
+    'base/timers',
     // Its pages are loaded by the first browser; the history is kept from the start.
     'console',
     'console/history',
@@ -325,15 +326,16 @@ const FOLDERS_MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, readon
   raft: RAFT_MAY_IMPORT
 }
 
-const LOWEST = ['base', 'base/node']
+const LOWEST = ['base', 'base/node', 'base/timers']
 
 /** The world: files, sockets, time and chance. Who is not listed gets them as parameters. */
 const WORLD_MODULES =
-  /^(node:)?((fs|timers)(\/promises)?|net|tls|http|https|http2|dgram|dns|child_process|worker_threads|sqlite)$/
+  /^(node:)?((fs|timers)(\/promises)?|net|tls|http|https|http2|dgram|dns|child_process|worker_threads|sqlite)$|^@streambus\/base\/timers$/
 const WORLD_CALLS = new Set([
   'setTimeout',
   'setInterval',
   'setImmediate',
+  'queueMicrotask',
   'fetch',
   'Date.now',
   'new Date',

@@ -1,5 +1,5 @@
 // Updates the metrics of the process, the event loop and the garbage collector.
-import { constants, PerformanceObserver } from 'node:perf_hooks'
+import { constants, PerformanceObserver, performance } from 'node:perf_hooks'
 import { getHeapStatistics } from 'node:v8'
 import type { Clock, Timer } from '@streambus/base'
 import type { BrokerMetrics } from './broker-metrics.ts'

@@ -1,6 +1,8 @@
 // Starts a Raft node with the real clock, disk and sockets.
+
 import { type Clock, type Disk, makeDurableDirectory, type Prng } from '@streambus/base'
 import { nodeClock, nodeDisk, nodePrng } from '@streambus/base/node'
+import { inNextTurn } from '@streambus/base/timers'
 import type { RaftLimits } from './core/options.ts'
 import type { StoredState } from './core/raft.ts'
 import { firstMembers } from './founding.ts'
@@ -108,7 +110,7 @@ async function startLocked<Result>(options: RaftNodeOptions<Result>, closers: Cl
     snapshotAfterBytes: options.snapshotAfterBytes ?? 16 * 1024 * 1024,
     keepEntries: 1_000,
     send: message => transport.send(message),
-    defer: run => void setImmediate(run),
+    defer: inNextTurn,
     onMembership: ({ voters, learners }) => transport.follow([...voters, ...learners])
   })
   const close = (): Promise<void> => closeAll(closers)
@@ -141,7 +143,7 @@ function hexOf(prng: Prng, bytes: number): string {
 }
 
 function throwUncaught(error: Error): void {
-  setImmediate(() => {
+  inNextTurn(() => {
     throw error
   })
 }

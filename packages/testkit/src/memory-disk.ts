@@ -5,6 +5,7 @@ import {
   DiskError,
   type DiskFile,
   type DiskSpace,
+  microtask,
   type OpenOptions
 } from '@streambus/base'
 import { type Fault, Faults, type FaultyOperation, type Touched } from './sim-disk/faults.ts'
@@ -324,7 +325,7 @@ export class MemoryDisk implements Disk {
     }
     if (this.#faults.isStalled(path, finish)) return
     if (this.#options.syncs === 'manual') this.#pending.push({ finish })
-    else queueMicrotask(finish)
+    else microtask(finish)
   }
 
   #stored(path: string): string {

@@ -1,7 +1,7 @@
 // Compresses admin responses with gzip, once for all clients that request the same text.
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
-import { setImmediate as nextTurn } from 'node:timers/promises'
+import { nextTurn } from '@streambus/base/timers'
 
 /** Longer headers are not read to their end. */
 const CODINGS_MAX = 32

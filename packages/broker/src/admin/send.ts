@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
-import { setImmediate as nextTurn } from 'node:timers/promises'
+import { nextTurn } from '@streambus/base/timers'
 import type { AdminResponse } from './route.ts'
 
 /** A client that takes longer for a streamed answer is cut off: what it reads from may be large. */

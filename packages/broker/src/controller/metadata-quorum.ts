@@ -1,5 +1,5 @@
 // This broker's member of the metadata quorum: its Raft log, vote and snapshots.
-import { type Clock, type Disk, DiskError, type Prng, type Timer } from '@streambus/base'
+import { type Clock, type Disk, DiskError, microtask, type Prng, type Timer } from '@streambus/base'
 import {
   changeMembers,
   DiskStorage,
@@ -181,7 +181,7 @@ export class MetadataQuorum implements MetadataStream {
       onPieceSent: (to, piece) => sent.noticed(to, piece),
       ...(network !== null && {
         // One write for all messages of a packet.
-        defer: queueMicrotask,
+        defer: microtask,
         onMembership: ({ voters, learners }) => network.follow([...voters, ...learners])
       })
     })

@@ -1,6 +1,8 @@
 // One client connection: reads requests, sends responses in order, and pauses reading when necessary.
+
 import type net from 'node:net'
 import type { BufferPool, Clock, Timer } from '@streambus/base'
+import { microtask } from '@streambus/base'
 import type { Execute, NetworkErrorReason, OrderlyEnd, RequestName } from '../pipeline/exchange.ts'
 import type { RequestClock } from '../pipeline/request-clock.ts'
 import type { Session } from '../security/session.ts'
@@ -152,7 +154,7 @@ export class Connection implements OutboxOwner {
     if (this.#isInRead || this.#isFlushPlanned || this.#isClosed) return
     // Group commit completes many answers in one turn; one microtask later they leave in one write.
     this.#isFlushPlanned = true
-    queueMicrotask(() => {
+    microtask(() => {
       this.#isFlushPlanned = false
       this.#options.clock.read()
       this.#flush()

@@ -1,4 +1,5 @@
 // Divides the time of the event loop among connections, so that a busy one does not delay the others.
+import { inNextTurn } from '@streambus/base/timers'
 
 /** What one connection may do before others have their turn; and all that wait, together, as long as it can be had. */
 const SLICE_MS_MAX = 4
@@ -20,7 +21,7 @@ export class Turns {
   /** Runs `goOn` in the next turn. */
   next(goOn: () => void): void {
     this.#waitingCount++
-    setImmediate(() => {
+    inNextTurn(() => {
       this.#waitingCount--
       goOn()
     })

@@ -1,5 +1,5 @@
 // The entries on disk, in a storage-log.
-import { assert, type Clock, type Disk, type DiskError } from '@streambus/base'
+import { assert, type Clock, type Disk, type DiskError, microtask } from '@streambus/base'
 import { summaryOfBuilt } from '@streambus/protocol/records'
 import {
   type IndexFiles,
@@ -185,7 +185,7 @@ export class EntryLog {
     const endOffset = isNothingNew ? this.#log.durableEndOffset : this.#log.logEndOffset
     this.#waiting.push({ endOffset, durable })
     // Never called back before this has returned.
-    if (this.#log.durableEndOffset >= endOffset) queueMicrotask(() => this.#durable())
+    if (this.#log.durableEndOffset >= endOffset) microtask(() => this.#durable())
     else this.#log.requestSync()
   }
 

@@ -1,5 +1,7 @@
 // The outbound connection to one peer; the peer sends over its own connection.
+
 import type { Clock, Timer } from '@streambus/base'
+import { microtask } from '@streambus/base'
 import type { NodeId } from '../core/entry.ts'
 import { FrameReader, frame } from './frames.ts'
 import { HELLO_BYTES_MAX, type Hello, readWelcome, type Welcome } from './handshake.ts'
@@ -62,7 +64,7 @@ export class Link {
     // One write for all messages of a turn.
     if (socket.writableCorked === 0) {
       socket.cork()
-      queueMicrotask(() => socket.uncork())
+      microtask(() => socket.uncork())
     }
     socket.write(bytes)
     return true

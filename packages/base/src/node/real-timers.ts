@@ -1,0 +1,54 @@
+// Node's timers and clocks, unaffected by the fake timers of a test in the same process.
+//
+// Vitest, Jest, Sinon and node:test replace the globals and the exports of node:timers, so the originals are captured
+// when this module loads. If fakes are installed even before that, they are recognized and bypassed.
+import { performance } from 'node:perf_hooks'
+import { scheduler } from 'node:timers/promises'
+import type { Timer } from '../clock.ts'
+
+const { setTimeout: timeout, clearTimeout: clear, setImmediate: immediate } = globalThis
+/** Its methods call Node's internal timers. node:test replaces `wait` only on the instance. */
+const SCHEDULER = Object.getPrototypeOf(scheduler) as typeof scheduler
+
+/** Sinon's fakes, which Vitest and Jest use, refer to their clock. Those of node:test are bound methods. */
+function isOriginal(given: object & { readonly name: string }, name: string): boolean {
+  return given.name === name && !('clock' in given)
+}
+
+function afterByTimeout(delayMs: number, run: () => void): Timer {
+  const timer = timeout(run, delayMs)
+  return { cancel: () => clear(timer) }
+}
+
+function afterByScheduler(delayMs: number, run: () => void): Timer {
+  const controller = new AbortController()
+  const { signal } = controller
+  const fire = (): void => {
+    if (!signal.aborted) run()
+  }
+  SCHEDULER.wait.call(scheduler, delayMs, { signal }).then(fire, () => {})
+  return { cancel: () => controller.abort() }
+}
+
+export const after = isOriginal(timeout, 'setTimeout') ? afterByTimeout : afterByScheduler
+
+/** As `setImmediate`. */
+export const inNextTurn: (run: () => void) => void = isOriginal(immediate, 'setImmediate')
+  ? run => void immediate(run)
+  : run => void nextTurn().then(run)
+
+/** Resolves in the next event loop turn, after pending I/O. */
+export function nextTurn(): Promise<void> {
+  return SCHEDULER.yield.call(scheduler)
+}
+
+/** Fake timers replace the global `performance`, and spies shadow the method on the instance. */
+export const monotonicMs: () => number = (Object.getPrototypeOf(performance) as typeof performance).now.bind(
+  performance
+)
+
+/** A new context has its own Date, which costs a millisecond and is needed only if the global one is a fake. */
+export const wallMs: () => number =
+  String(Date).startsWith('function Date() { [native code]') && !('mock' in Date.now)
+    ? Date.now
+    : (process.getBuiltinModule('node:vm').runInNewContext('Date.now') as () => number)
