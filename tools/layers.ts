@@ -330,7 +330,7 @@ const LOWEST = ['base', 'base/node', 'base/timers']
 
 /** The world: files, sockets, time and chance. Who is not listed gets them as parameters. */
 const WORLD_MODULES =
-  /^(node:)?((fs|timers)(\/promises)?|net|tls|http|https|http2|dgram|dns|child_process|worker_threads|sqlite)$|^@streambus\/base\/timers$/
+  /^(node:)?((fs|timers)(\/promises)?|net|tls|http|https|http2|dgram|dns|child_process|worker_threads|sqlite)$/
 const WORLD_CALLS = new Set([
   'setTimeout',
   'setInterval',
@@ -553,7 +553,7 @@ function worldViolations(source: SourceFile): string[] {
   const say = (line: number, text: string): void => void found.push(`${source.path}:${line} ${text}`)
   if (!mayTouch(source.path, WORLD_ALLOWED)) {
     for (const { specifier, line } of source.imports) {
-      if (WORLD_MODULES.test(specifier))
+      if (WORLD_MODULES.test(specifier) || specifier === '@streambus/base/timers')
         say(line, `imports ${specifier}; take a Disk, Clock or connection as a parameter`)
     }
     for (const { name, line } of source.globals) {

@@ -1,5 +1,5 @@
 // A clone runs its sources, and what was bundled of them for as long as none has changed.
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -8,7 +8,8 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 
 const ROOT = path.join(import.meta.dirname, '../..')
 const COMMAND = 'packages/cli/bin/streambus.js'
-const COPIED = [COMMAND, 'tools/package/bundle.mjs', 'tools/package/for-clone.mjs']
+const CHILD = 'packages/testkit/src/agent/child-main.js'
+const COPIED = [COMMAND, CHILD, 'tools/package/bundle.mjs', 'tools/package/for-clone.mjs', 'tools/package/in-clone.mjs']
 const MAIN = `
 export async function main(): Promise<void> {
   const { word } = await import('./word.ts')
@@ -32,6 +33,7 @@ beforeEach(() => {
   for (const file of COPIED) write(file, fs.readFileSync(path.join(ROOT, file), 'utf8'))
   write('package.json', '{ "type": "module" }')
   write('packages/cli/src/main.ts', MAIN)
+  write('packages/testkit/src/agent/child.ts', "export { main as runChild } from '../../../cli/src/main.ts'")
   write('packages/cli/src/word.ts', "export const word: string = 'one'")
   fs.mkdirSync(path.join(clone.path, 'node_modules'))
   fs.symlinkSync(path.join(ROOT, 'node_modules/rolldown'), path.join(clone.path, 'node_modules/rolldown'), 'junction')
@@ -44,10 +46,23 @@ test('what was bundled does as the sources, until one changes', () => {
   expect(run(COMMAND)).toBe(`sources one ${place}`)
   run('tools/package/for-clone.mjs')
   expect(run(COMMAND)).toBe(`bundle one ${place}`)
+  expect(run(CHILD), 'a spawned test broker').toBe(`bundle one ${place}`)
   write('packages/cli/src/word.ts', "export const word: string = 'two'")
   expect(run(COMMAND)).toBe(`sources two ${place}`)
   run('tools/package/for-clone.mjs')
   expect(run(COMMAND)).toBe(`bundle two ${place}`)
   fs.rmSync(path.join(clone.path, 'packages/cli/src/word.ts'))
   expect(() => run(COMMAND)).toThrow('word.ts')
+})
+
+test('npm pack in a fresh clone installs the dependencies, and fails if it still cannot build', () => {
+  write('tools/package/build.mjs', fs.readFileSync(path.join(ROOT, 'tools/package/build.mjs'), 'utf8'))
+  write('tools/setup.mjs', "console.error('installing')")
+  const prepare = (command: string) =>
+    spawnSync(process.execPath, [fs.realpathSync(path.join(clone.path, 'tools/package/build.mjs'))], {
+      env: { ...process.env, npm_command: command },
+      encoding: 'utf8'
+    })
+  expect(prepare('pack')).toMatchObject({ status: 1, stderr: expect.stringMatching(/installing.*cannot be built/s) })
+  expect(prepare('ci'), 'an installation without dev dependencies').toMatchObject({ status: 0, stderr: '' })
 })

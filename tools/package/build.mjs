@@ -15,7 +15,7 @@ export const STARTS = [
   'cli/bin/streambus.js',
   'testkit/src/index.ts',
   'testkit/src/vitest.ts',
-  'testkit/src/agent/child-main.ts',
+  'testkit/src/agent/child-main.js',
   'broker/src/log-dirs/cleaner/worker-main.ts',
   'broker/src/log-dirs/recovery/worker-main.ts',
   'broker/src/schemas/worker-main.ts'
@@ -92,8 +92,17 @@ export function writeLicences(output) {
 
 async function build() {
   const compiler = path.join(ROOT, 'node_modules/typescript/bin/tsc')
-  // Installed for running alone (`--omit=dev`, NODE_ENV=production): a clone runs from its sources.
-  if (!existsSync(compiler)) return 0
+  if (!existsSync(compiler)) {
+    // Installed for running alone (`--omit=dev`, NODE_ENV=production): a clone runs from its sources.
+    if (!['pack', 'publish'].includes(process.env.npm_command)) return 0
+    // The installation must really happen, and must not print into the output of `npm pack`.
+    const env = { ...process.env, npm_config_dry_run: 'false' }
+    spawnSync(process.execPath, [path.join(ROOT, 'tools/setup.mjs')], { stdio: ['ignore', 'ignore', 'inherit'], env })
+    if (!existsSync(compiler)) {
+      console.error('the package cannot be built without the dev dependencies: run npm ci --include=dev')
+      return 1
+    }
+  }
   rmSync(DIST, { recursive: true, force: true })
   // Types are checked by `npm test`.
   const args = [compiler, '-p', path.join(ROOT, 'tools/package'), '--noCheck']

@@ -26,42 +26,7 @@ if (major < MAJOR_MIN || (major === MAJOR_MIN && minor < MINOR_MIN)) {
 process.env.UV_THREADPOOL_SIZE ??= '16'
 module.enableCompileCache?.()
 const home = new URL('../..', import.meta.url).href
-const isClone = home.endsWith('/packages/')
-const bundle = isClone ? bundleOfSources() : null
-if (isClone && bundle === null) resolveQuickly()
-const { main } = bundle === null ? await import('../src/main.ts') : await import(bundle)
+const { main } = home.endsWith('/packages/')
+  ? await (await import(`${home}../tools/package/in-clone.mjs`)).importInClone('cli/src/main.ts')
+  : await import('../src/main.ts')
 await main()
-
-/** What `npm start` has bundled (tools/package/for-clone.mjs); null when there is nothing, or a source has changed since. */
-function bundleOfSources() {
-  const { readFileSync, statSync } = process.getBuiltinModule('node:fs')
-  const sources = process.getBuiltinModule('node:url').fileURLToPath(home)
-  const folder = new URL('../node_modules/.cache/streambus/', home)
-  const isSame = ([file, size, changedMs]) => {
-    const found = statSync(sources + file)
-    return found.size === size && found.mtimeMs === changedMs
-  }
-  try {
-    const { main, files } = JSON.parse(readFileSync(new URL('sources.json', folder), 'utf8'))
-    return files.every(isSame) ? new URL(main, folder).href : null
-  } catch {
-    return null
-  }
-}
-
-/**
- * What a file below `home` imports by a path is the file there. Node would look for links and for package.json files at
- * each of 700 imports, which takes a fifth of a start.
- */
-function resolveQuickly() {
-  const formats = { '.ts': 'module-typescript', '.js': 'module' }
-  module.registerHooks?.({
-    resolve(specifier, context, nextResolve) {
-      const { parentURL = '' } = context
-      const format = specifier.startsWith('.') ? formats[specifier.slice(-3)] : undefined
-      const isOurs = parentURL.startsWith(home) && !parentURL.includes('/node_modules/', home.length)
-      if (format === undefined || !isOurs) return nextResolve(specifier, context)
-      return { url: new URL(specifier, parentURL).href, format, shortCircuit: true }
-    }
-  })
-}

@@ -49,6 +49,6 @@ export const monotonicMs: () => number = (Object.getPrototypeOf(performance) as 
 
 /** A new context has its own Date, which costs a millisecond and is needed only if the global one is a fake. */
 export const wallMs: () => number =
-  String(Date).startsWith('function Date() { [native code]') && !('mock' in Date.now)
+  isOriginal(Date, 'Date') && !('isMock' in Date) && !('mock' in Date.now)
     ? Date.now
     : (process.getBuiltinModule('node:vm').runInNewContext('Date.now') as () => number)

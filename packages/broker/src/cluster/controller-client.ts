@@ -127,6 +127,7 @@ export class ControllerClient {
       alterConfigs: async alteration => (await commands.alterAllConfigs([alteration]))[0] as Refusal,
       onImage: (listener, known) => controller.onImage(listener, known),
       execute: (event, decide, onRefused) => this.#execute(event, decide).catch(onRejected(onRefused)),
+      applied: () => controller.applied(),
       settled: () => controller.settled()
     }
     return commands

@@ -102,6 +102,7 @@ export type Commands = Pick<
   Controller,
   | 'image'
   | 'appliedIndex'
+  | 'applied'
   | 'onImage'
   | 'createTopics'
   | 'ensureTopics'
@@ -144,6 +145,11 @@ export class Controller {
   /** See MetadataStore. */
   get appliedIndex(): number {
     return this.#options.store.appliedIndex
+  }
+
+  /** Resolves when this broker has opened and closed its partitions as the current image requires. */
+  applied(): Promise<void> {
+    return this.#options.store.applied()
   }
 
   /** See MetadataStore. */

@@ -2,6 +2,7 @@
 import type { Prng } from '@streambus/base'
 import type { BrokerMetrics } from '@streambus/metrics'
 import type { Peers } from '../cluster/peers.ts'
+import type { Config } from '../config/load.ts'
 import type { ConfigValues } from '../config/schema.ts'
 import type { Commands } from '../controller/controller.ts'
 import { type Coordinators, openCoordinators } from '../coordinator/coordinators.ts'
@@ -24,16 +25,22 @@ export interface CoordinatorSources {
   readonly listener: GroupListener
   readonly timelines: GroupTimelines
   readonly peers: Peers
+  readonly config: Pick<Config, 'values'>
 }
 
 export function createCoordinators(options: CoordinatorSources): Coordinators {
-  const { metrics, timelines, peers } = options
+  const { metrics, timelines, peers, controller, config } = options
   const { clock } = peers
   const log = options.log.named('groups')
   const coordinators: Coordinators = openCoordinators({
     ...options,
     clock,
     others: peers,
+    pendingLeadership(topic, index) {
+      const leader = controller.image.topicByName(topic)?.partitions[index]?.leader
+      if (leader !== undefined && leader !== config.values['node.id']) return null
+      return leader === undefined ? peers.isUpToDate().then(() => controller.applied()) : controller.applied()
+    },
     patterns: new LazyPatterns(),
     groupProbe: bindGroups({ metrics, log, timelines, clock }),
     groupHosts: bindGroupHosts(metrics, log),

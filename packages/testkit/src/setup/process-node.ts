@@ -15,7 +15,7 @@ import type { ProcessOptions } from './process-options.ts'
 import { reapOnExit } from './reaper.ts'
 import { type Settings, withBoundPorts } from './settings.ts'
 
-const MAIN = fileURLToPath(new URL('../agent/child-main.ts', import.meta.url))
+const MAIN = fileURLToPath(new URL('../agent/child-main.js', import.meta.url))
 const READY_MS_MAX = 120_000
 const STOP_MS_MAX = 20_000
 /** A process that the launcher has started may keep the output pipes open. */

@@ -4,15 +4,15 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { startCluster } from '../../src/index.ts'
 
 /** Vitest, Jest and Sinon share one implementation. Node's own streams need `process.nextTick`. */
-const VITEST = `(await import('vitest')).vi.useFakeTimers({ now: 0, toFake: ['setTimeout', 'clearTimeout', 'setInterval',
-  'clearInterval', 'setImmediate', 'clearImmediate', 'Date', 'performance', 'hrtime', 'queueMicrotask'] })`
-const NODE_TEST = `(await import('node:test')).mock.timers.enable()`
-
-test('a cluster starts, fails over and times out under fake timers', async () => {
-  const startedMs = Date.now()
+function useFakeTimers(): void {
   const toFake = ['setTimeout', 'clearTimeout', 'setImmediate', 'Date', 'performance', 'queueMicrotask'] as const
   vi.useFakeTimers({ now: 0, toFake: [...toFake] })
   onTestFinished(() => void vi.useRealTimers())
+}
+
+test('a cluster starts, fails over and times out under fake timers', async () => {
+  const startedMs = Date.now()
+  useFakeTimers()
   const cluster = await startCluster(3, { memory: true, topics: ['orders'] })
   onTestFinished(() => cluster.stop())
   await (await cluster.leaderOf('orders')).kill()
@@ -24,13 +24,20 @@ test('a cluster starts, fails over and times out under fake timers', async () =>
   expect(vi.getTimerCount()).toBe(0)
 })
 
-test.each([
-  ['Vitest', VITEST],
-  ['node:test', NODE_TEST]
-])('the clock is real if the fake timers of %s are installed before it loads', async (_, install) => {
+test("the timers are real if Vitest's fakes are installed before they load", async () => {
+  const startedMs = Date.now()
+  useFakeTimers()
+  const fresh = `${import.meta.resolve('@streambus/base/timers')}?fresh`
+  const { after, inNextTurn, monotonicMs, wallMs } = (await import(fresh)) as typeof import('@streambus/base/timers')
+  const beforeMs = monotonicMs()
+  await new Promise<void>(resolve => after(5, () => inNextTurn(resolve)))
+  expect([Date.now(), wallMs() >= startedMs, monotonicMs() > beforeMs]).toEqual([0, true, true])
+})
+
+test('the clock is real if the fakes of node:test are installed before it loads', async () => {
   const script = `
     const startedMs = Date.now();
-    ${install}
+    (await import('node:test')).mock.timers.enable()
     const { nodeClock } = await import('@streambus/base/node')
     const { inNextTurn, nextTurn } = await import('@streambus/base/timers')
     const beforeMs = nodeClock.monotonicMs()

@@ -69,7 +69,9 @@ describe.each(STARTERS)('%s', (name, start, brokers) => {
     expect(setup.clients.librdkafka['security.protocol']).toBe(secure ? 'sasl_ssl' : undefined)
     expect(setup.schemaRegistryUrl).toMatch(secure ? /^https:/ : /^http:/)
     await expect(setup.produce('orders', { value: 7 }), 'the schema is registered').rejects.toThrow()
-    await expect.poll(() => lines).toContainEqual(expect.objectContaining({ service: 'shop', level: 30, logger: expect.any(String) }))
+    await expect
+      .poll(() => lines)
+      .toContainEqual(expect.objectContaining({ service: 'shop', level: 30, logger: expect.any(String) }))
     const uptime = await registry.getSingleMetric('streambus_broker_uptime_seconds')?.get()
     expect(uptime?.values.map(({ labels }) => labels)).toEqual(
       brokers === 1 ? [{}] : [{ instance: '1' }, { instance: '2' }]

@@ -7,7 +7,7 @@ import type { ConfigValues } from '../../config/schema.ts'
 import type { Commands } from '../../controller/controller.ts'
 import { OFFSETS_TOPIC } from '../../metadata/topic-names.ts'
 import type { PartitionSet } from '../../partition/partition-set.ts'
-import { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
+import { CoordinatorRuntime, type PendingLeadership } from '../runtime/coordinator-runtime.ts'
 import { InternalTopic } from '../runtime/internal-topic.ts'
 import type { HostProbe } from '../runtime/shard-host.ts'
 import type { LazyPatterns } from './consumer/lazy-patterns.ts'
@@ -31,6 +31,7 @@ export interface GroupsOptions {
   readonly patterns: LazyPatterns
   readonly probe: GroupProbe
   readonly hostProbe: HostProbe
+  readonly pendingLeadership?: PendingLeadership
 }
 
 /** The group coordinator of this broker over the partitions that it leads, and what there is to see of its groups. */
@@ -53,6 +54,7 @@ export class Groups {
       topic: OFFSETS_TOPIC,
       partitionCount: () => this.topic.partitionCount,
       leader: index => partitions.leader(OFFSETS_TOPIC, index),
+      pendingLeadership: options.pendingLeadership,
       clock,
       format: { encode: encodeGroupRecord, decode: decodeGroupRecord },
       createShard: timers => {

@@ -16,7 +16,14 @@ export interface RuntimeOptions<S extends CoordinatorShard<R>, R> extends Omit<H
   readonly partitionCount: () => number
   /** The leadership of a partition of the coordinator's topic, or an error name if this broker is not its leader. */
   readonly leader: (index: number) => Leadership | ErrorName
+  readonly pendingLeadership?: PendingLeadership | undefined
 }
+
+/**
+ * Called for a request whose partition is not open here; `index` is −1 if the topic is unknown. Resolves when this
+ * broker has applied the metadata that may make it the leader. Null: another broker is the leader.
+ */
+export type PendingLeadership = (topic: string, index: number) => Promise<unknown> | null
 
 /**
  * The shards of one coordinator on this broker, a host for each partition of its internal topic that is led here.
@@ -47,10 +54,14 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
 
   /** Rejects with CoordinatorError, or with what the decision threw. */
   decide<T>(key: string, run: (shard: S, nowMs: number) => Decision<R, T>): Promise<T> {
-    const index = this.partitionOf(key)
-    const host = index < 0 ? undefined : this.#hostOf(index)
-    if (host === undefined) return Promise.reject(this.#noHost())
-    return host.decide(run)
+    const host = this.#hostOfKey(key)
+    if (host !== undefined) return host.decide(run)
+    // FindCoordinator may have named this broker before it has learned of the new topic, or opened the partition.
+    const pending = this.#isClosed
+      ? null
+      : this.#options.pendingLeadership?.(this.#options.topic, this.partitionOf(key))
+    const retry = (): Promise<T> => this.#hostOfKey(key)?.decide(run) ?? Promise.reject(this.#noHost())
+    return pending?.then(retry, retry) ?? Promise.reject(this.#noHost())
   }
 
   /** The same for every shard; those that are not active are left out, and `isLoading` says so. */
@@ -118,6 +129,11 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
     this.#isClosed = true
     for (const host of this.#hosts.values()) host.close(error)
     this.#hosts.clear()
+  }
+
+  #hostOfKey(key: string): ShardHost<S, R> | undefined {
+    const index = this.partitionOf(key)
+    return index < 0 ? undefined : this.#hostOf(index)
   }
 
   /** Loading, in turns with everything else, when it is new. */

@@ -35,7 +35,8 @@ export class InternalTopic {
 
   /** NONE when it is there now. */
   async ensure(): Promise<ErrorName> {
-    if (this.partitionCount > 0) return 'NONE'
+    // The image has the topic before its partitions are open, so concurrent callers also wait for the creation.
+    if (this.#creation === null && this.partitionCount > 0) return 'NONE'
     this.#creation ??= this.#create()
     try {
       return await this.#creation

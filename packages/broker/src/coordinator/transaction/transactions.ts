@@ -10,7 +10,7 @@ import type { RpcName } from '../../inter-broker/table.ts'
 import { TRANSACTIONS_TOPIC } from '../../metadata/topic-names.ts'
 import type { PartitionSet } from '../../partition/partition-set.ts'
 import type { Groups } from '../group/groups.ts'
-import { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
+import { CoordinatorRuntime, type PendingLeadership } from '../runtime/coordinator-runtime.ts'
 import { InternalTopic } from '../runtime/internal-topic.ts'
 import type { HostProbe } from '../runtime/shard-host.ts'
 import { CommitHold } from './commit-hold.ts'
@@ -33,6 +33,7 @@ export interface TransactionsOptions {
   readonly settings: () => ConfigValues
   readonly probe: TransactionProbe
   readonly hostProbe: HostProbe
+  readonly pendingLeadership?: PendingLeadership
   readonly others?: OtherBrokers
 }
 
@@ -70,6 +71,7 @@ export class Transactions {
       topic: TRANSACTIONS_TOPIC,
       partitionCount: () => this.topic.partitionCount,
       leader: index => partitions.leader(TRANSACTIONS_TOPIC, index),
+      pendingLeadership: options.pendingLeadership,
       clock,
       format: {
         encode: change => encodeTransactionRecord(toRecord(change)),
