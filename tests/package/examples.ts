@@ -10,6 +10,15 @@ export function examples(): ReadonlyMap<string, string> {
   return new Map(Array.from(blocks, ([, name = '', code = '']) => [name, code]))
 }
 
+/** Replaces the KafkaJS application of the fault examples, and returns the arguments for Node that run them. */
+export function faultExamplesWith(folder: string, client: 'platformatic' | 'confluent'): string[] {
+  const home = path.join(folder, client)
+  fs.mkdirSync(home, { recursive: true })
+  fs.copyFileSync(path.join(import.meta.dirname, 'apps', `${client}.mjs`), path.join(home, 'app.js'))
+  fs.writeFileSync(path.join(home, `${client}.test.js`), examples().get('faults.test.js') ?? '')
+  return ['node_modules/vitest/vitest.mjs', 'run', `${client}.test.js`]
+}
+
 export function writeExamples(folder: string): void {
   for (const [name, code] of examples()) fs.writeFileSync(path.join(folder, name), code)
 }

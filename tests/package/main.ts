@@ -3,7 +3,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { tempDir } from '@streambus/testkit'
 import { parseOptions } from '../../tools/script-options.ts'
-import { writeExamples } from './examples.ts'
+import { faultExamplesWith, writeExamples } from './examples.ts'
 import { createProject, type Project, pack, run, throughCommand } from './project.ts'
 
 const USAGE = `usage: npm run test:long package -- [options]
@@ -20,6 +20,11 @@ const TOOLS = [
   '@yarnpkg/cli-dist@4.18.1'
 ]
 const RUNNERS = ['kafkajs@2.2.4', 'vitest@5.1.0', 'jest@30.5.2', 'mocha@12.0.3', 'typescript@7.0.2']
+/** The fault examples also run with these. Confluent's client downloads or compiles a native module. */
+const CLIENTS = [
+  ['platformatic', '@platformatic/kafka@2.12.1'],
+  ['confluent', '@confluentinc/kafka-javascript@1.11.1']
+] as const
 const NODES = [22, 24, 26]
 
 /** What an application takes on with StreamBus. */
@@ -36,6 +41,7 @@ const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   mocha: ['node_modules/mocha/bin/mocha.js', 'orders.mocha.cjs'],
   'node:test': ['--test', 'orders.node.mjs'],
   TypeScript: ['orders.mts'],
+  faults: ['node_modules/vitest/vitest.mjs', 'run', 'faults.test.js'],
   'broker time': ['time.mts'],
   'a broker that is killed': ['crash.mts'],
   'a cluster that loses a broker': ['cluster.mts']
@@ -142,6 +148,12 @@ async function main(): Promise<void> {
   await step('attw', () => void run(tools, [bin('attw'), packed, '--profile', 'esm-only']))
   await step('npm install', () => footprint(install('alone', [packed])))
   await checkRunners()
+  for (const [client, name] of CLIENTS) {
+    await step(`faults with ${name}`, () => {
+      const project = install(client, [packed, name, ...RUNNERS.filter(runner => runner.startsWith('vitest@'))])
+      run(project, [project.node, ...faultExamplesWith(project.folder, client)])
+    })
+  }
   await step('@streambus/testkit', () => {
     const project = install('testkit', [packed, pack(path.join(ROOT, 'tools/package/testkit'), directory.path)])
     const code = "import('@streambus/testkit').then(async kit => (await kit.startBroker()).stop())"

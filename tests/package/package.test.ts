@@ -11,12 +11,12 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { encodeStore } from '../security/keystores.ts'
 import { checkedPorts, LOCAL_DEFAULTS } from '../security/listed-ports.ts'
 import { issue } from '../security/pki.ts'
-import { writeExamples } from './examples.ts'
+import { faultExamplesWith, writeExamples } from './examples.ts'
 import { createProject, type Project, pack, run, throughCommand } from './project.ts'
 
 const ROOT = path.join(import.meta.dirname, '../..')
 /** What the examples need beside StreamBus. */
-const TOOLS = ['kafkajs', 'vitest']
+const TOOLS = ['kafkajs', '@platformatic/kafka', 'vitest']
 
 let directory: TempDir
 let project: Project
@@ -82,11 +82,16 @@ test.each([
   ['node:test', ['--test', 'orders.node.mjs']],
   ['TypeScript', ['orders.mts']],
   ['CommonJS', ['-e', "require('streambus/testkit').startBroker({ memory: true }).then(broker => broker.stop())"]],
+  ['faults', ['node_modules/vitest/vitest.mjs', 'run', 'faults.test.js']],
   ['broker time', ['time.mts']],
   ['a broker that is killed', ['crash.mts']],
   ['a cluster that loses a broker', ['cluster.mts']]
 ])('an example of docs/TESTING.md runs: %s', (_name, args) => {
   run(project, [project.node, ...args])
+})
+
+test('the fault examples of docs/TESTING.md run with @platformatic/kafka', () => {
+  run(project, [project.node, ...faultExamplesWith(project.folder, 'platformatic')])
 })
 
 const HISTORY = `
