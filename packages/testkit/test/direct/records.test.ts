@@ -92,6 +92,21 @@ describe('produce and records', () => {
     expect(await valuesOf('proto')).toEqual([{ id: 1, tag: 'YQ==' }])
   })
 
+  it('resolve schema references, and decode by GUID', async () => {
+    const request = async (path: string, body?: object): Promise<{ readonly guid: string }> => {
+      const post = { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) }
+      return (await fetch(broker.schemaRegistryUrl + path, body && post)).json() as never
+    }
+    await request('/subjects/address/versions', { schema: JSON.stringify(ADDRESS) })
+    const schema = JSON.stringify({ type: 'record', name: 'Parcel', fields: [{ name: 'to', type: 'Address' }] })
+    const references = [{ name: 'Address', subject: 'address', version: 1 }]
+    await request('/subjects/parcels-value/versions', { schema, references })
+    const { guid } = await request('/subjects/parcels-value/versions/1')
+    const value = { to: { city: 'a' } }
+    await broker.produce('parcels', [{ value }, Buffer.from(`01${guid.replaceAll('-', '')}0261`, 'hex')])
+    expect(await valuesOf('parcels')).toEqual([value, value])
+  })
+
   it('write nothing if a record does not match the schema', async () => {
     const before = await valuesOf('avro')
     const produced = broker.produce('avro', [{ value: { id: 1 } }, { value: { id: 2, to: { city: 5 } } }])

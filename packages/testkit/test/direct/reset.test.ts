@@ -43,13 +43,10 @@ describe('reset', () => {
     const topics = { orders: { partitions: 2, config: { 'retention.ms': 5_000_000 } }, gone: {}, idle: {}, tuned: {} }
     const broker = await started({ topics })
     const { controller } = broker.broker.parts ?? expect.unreachable()
-    const state = (): unknown =>
-      controller.image
-        .records()
-        .filter(({ type }) => type !== 'cluster' && type !== 'producer-ids')
-        .map(record => ({ ...record, id: null, topicId: null, directories: null }))
-        .map(record => JSON.stringify(record, (_, v) => (v?.type ? Object.entries(v).sort() : v)))
-        .sort()
+    const state = (): Set<object> => {
+      const records = controller.image.records().filter(({ type }) => type !== 'cluster' && type !== 'producer-ids')
+      return new Set(records.map(record => ({ ...record, id: null, topicId: null, directories: null })))
+    }
     const [before, idleId] = [state(), controller.image.topicByName('idle')?.id]
     const admin = await connected(kafkaOf(broker).admin())
     await broker.produce('orders', ['a', 'b'])
