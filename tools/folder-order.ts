@@ -4,7 +4,6 @@
 export const BROKER_LAYERS: readonly string[] = [
   'wiring',
   'startup',
-  'secure',
   'admin-tasks',
   'admin',
   'history',
@@ -22,6 +21,7 @@ export const BROKER_LAYERS: readonly string[] = [
   'partition',
   'log-dirs',
   'metadata',
+  'secure',
   'config',
   'security',
   'inter-broker',

@@ -42,6 +42,7 @@ const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   'node:test': ['--test', 'orders.node.mjs'],
   TypeScript: ['orders.mts'],
   faults: ['node_modules/vitest/vitest.mjs', 'run', 'faults.test.js'],
+  'TLS and SASL': ['secure.mts'],
   'broker time': ['time.mts'],
   'a broker that is killed': ['crash.mts'],
   'a cluster that loses a broker': ['cluster.mts']

@@ -81,6 +81,7 @@ test.each([
   ['arrange and assert', ['assert.mjs']],
   ['node:test', ['--test', 'orders.node.mjs']],
   ['TypeScript', ['orders.mts']],
+  ['TLS and SASL', ['secure.mts']],
   ['CommonJS', ['-e', "require('streambus/testkit').startBroker({ memory: true }).then(broker => broker.stop())"]],
   ['faults', ['node_modules/vitest/vitest.mjs', 'run', 'faults.test.js']],
   ['broker time', ['time.mts']],

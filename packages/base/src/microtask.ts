@@ -3,5 +3,5 @@ const RESOLVED = Promise.resolve()
 
 /** As `queueMicrotask`, except that an exception of `run` becomes an unhandled rejection. */
 export function microtask(run: () => void): void {
-  void RESOLVED.then(() => void run())
+  void RESOLVED.then(() => run())
 }

@@ -15,7 +15,6 @@ export class SpawnedBroker extends TestSetup {
   readonly #setup: Setup<ProcessNode>
   readonly #node: ProcessNode
 
-  /** @internal */
   private constructor(setup: Setup<ProcessNode>) {
     super(setup)
     this.#setup = setup

@@ -1,5 +1,6 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
+import type * as timers from '@streambus/base/timers'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { startCluster } from '../../src/index.ts'
 
@@ -28,7 +29,7 @@ test("the timers are real if Vitest's fakes are installed before they load", asy
   const startedMs = Date.now()
   useFakeTimers()
   const fresh = `${import.meta.resolve('@streambus/base/timers')}?fresh`
-  const { after, inNextTurn, monotonicMs, wallMs } = (await import(fresh)) as typeof import('@streambus/base/timers')
+  const { after, inNextTurn, monotonicMs, wallMs } = (await import(fresh)) as typeof timers
   const beforeMs = monotonicMs()
   await new Promise<void>(resolve => after(5, () => inNextTurn(resolve)))
   expect([Date.now(), wallMs() >= startedMs, monotonicMs() > beforeMs]).toEqual([0, true, true])

@@ -33,7 +33,8 @@ function directory(): string {
 async function layoutOf({ clients }: TestSetup): Promise<Record<string, string>> {
   const admin = new Kafka({ ...clients.kafkajs, logLevel: logLevel.NOTHING }).admin()
   await admin.connect()
-  const { topics } = await admin.fetchTopicMetadata({ topics: ['orders', 'applied'] }).finally(() => admin.disconnect())
+  const { topics } = await admin.fetchTopicMetadata({ topics: ['orders', 'applied'] })
+  await admin.disconnect()
   return Object.fromEntries(
     topics.map(({ name, partitions }) => [name, `${partitions.length} x ${partitions[0]?.replicas.length}`])
   )
@@ -65,7 +66,8 @@ describe.each(STARTERS)('%s', (name, start, brokers) => {
     const layout = { orders: '3 x 1', applied: `2 x ${brokers}` }
     expect(await layoutOf(setup)).toEqual(layout)
     const admin = new Admin({ ...setup.clients.platformatic, clientId: 'test' })
-    expect(await admin.listTopics().finally(() => admin.close())).toContain('orders')
+    expect(await admin.listTopics()).toContain('orders')
+    await admin.close()
     expect(setup.clients.librdkafka['security.protocol']).toBe(secure ? 'sasl_ssl' : undefined)
     expect(setup.schemaRegistryUrl).toMatch(secure ? /^https:/ : /^http:/)
     await expect(setup.produce('orders', { value: 7 }), 'the schema is registered').rejects.toThrow()
