@@ -1,6 +1,5 @@
 // Where the testkit injects faults. Only code that constructs a Broker can pass hooks; no setting or request can.
 import type { Disk } from '@streambus/base'
-import type { AnyApi } from '@streambus/protocol'
 import type { Sockets } from '@streambus/raft/network'
 import type { Answer, AnyHandler, RequestContext } from '../handlers/handler.ts'
 import { HandlerRegistry } from '../handlers/registry.ts'
@@ -9,7 +8,7 @@ import type { PipelineContext } from '../pipeline/context.ts'
 export type HookContext = RequestContext & Pick<PipelineContext, 'exchange' | 'throttledMs'>
 
 export interface HookedHandler {
-  readonly api: AnyApi
+  readonly api: AnyHandler['api']
   handle(request: object, context: HookContext): Answer<object> | Promise<Answer<object>>
 }
 
