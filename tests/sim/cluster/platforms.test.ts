@@ -51,7 +51,10 @@ async function move(cluster: SimCluster, { topic: { name } }: PartitionRef): Pro
 }
 
 function untilOnly(cluster: SimCluster, ...expected: string[]): Promise<void> {
-  return cluster.until(() => (`${directoriesOf(cluster)}` === `${expected}` ? null : `${directoriesOf(cluster)} exist`))
+  return cluster.until(() => {
+    const found = directoriesOf(cluster).join()
+    return found === expected.join() ? null : `the partition directories are [${found}]`
+  })
 }
 
 async function restart(cluster: SimCluster, how: 'power' | 'kill' | 'graceful'): Promise<void> {
