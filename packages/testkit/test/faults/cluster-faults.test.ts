@@ -1,7 +1,15 @@
 import { apis, Errors } from '@streambus/protocol'
 import type { Connection } from '@streambus/wire-client'
+import { Kafka, type KafkaConfig, logLevel } from 'kafkajs'
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { beginTransaction, type ClusterBroker, startBroker, startCluster, type TestCluster } from '../../src/index.ts'
+import {
+  beginTransaction,
+  type ClusterBroker,
+  SpawnedBroker,
+  startBroker,
+  startCluster,
+  type TestCluster
+} from '../../src/index.ts'
 import { connect, kafkaJs, produce } from './clients.ts'
 
 const SLOW = { timeout: 120_000 }
@@ -148,6 +156,35 @@ test('a member of a KIP-848 group revokes its partitions and gets them back in a
   await expect.poll(heartbeat, POLL).toEqual([1, 0, 1])
   await begun
   expect(member.memberEpoch).toBeGreaterThan(epoch)
+})
+
+test('a paused broker learns of a fault when it resumes', SLOW, async context => {
+  context.skip(process.platform === 'win32', 'Windows cannot pause a process')
+  const broker = await SpawnedBroker.start()
+  onTestFinished(() => broker.stop())
+  const app = await connected(broker)
+  await expect.poll(() => broker.requests(), POLL).toHaveLength(1)
+  broker.pause()
+  await broker.faults.error({ api: 'ListGroups', error: 'POLICY_VIOLATION' })
+  expect((await broker.requests()).missingBrokers).toHaveLength(1)
+  broker.resume()
+  const errorCode = async (): Promise<number> => (await app.send(apis.listGroups, {})).errorCode
+  await expect.poll(errorCode, POLL).toBe(Errors.POLICY_VIOLATION.code)
+})
+
+test('faults work with TLS, SASL and ACLs', SLOW, async () => {
+  const cluster = await startCluster(3, { memory: true, secure: true, topics: ['orders'] })
+  onTestFinished(() => cluster.stop())
+  const config = { ...(cluster.clients.kafkajs as KafkaConfig), logLevel: logLevel.NOTHING }
+  const producer = new Kafka(config).producer({ retry: { initialRetryTime: 20, retries: 10 } })
+  await producer.connect()
+  const cut = await cluster.faults.partition([await cluster.faults.moveLeader('orders')])
+  await cut.clear()
+  await cluster.faults.dropResponse({ api: 'Produce', count: 1 })
+  await producer.send({ topic: 'orders', messages: [{ value: 'v' }] })
+  await producer.disconnect()
+  // The producer is not idempotent, so its retry is a duplicate.
+  expect(await cluster.records('orders')).toHaveLength(2)
 })
 
 describe.each([{ memory: true }, {}])('a full disk, %o', SLOW, options => {
