@@ -1,3 +1,4 @@
+import { commitOffsets, withClient } from '@streambus/client'
 import { Kafka, logLevel } from 'kafkajs'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { startBroker, startCluster } from '../../src/index.ts'
@@ -51,7 +52,9 @@ describe('waitForLag and committedOffsets', () => {
     const admin = kafkaOf(cluster).admin()
     await admin.createTopics({ topics: [{ topic: 'single', replicaAssignment: [{ partition: 0, replicas: [3] }] }] })
     await cluster.produce('single', 'a')
-    await admin.setOffsets({ groupId: 'billing', topic: 'single', partitions: [{ partition: 0, offset: '1' }] })
+    await withClient({ bootstrap: cluster.bootstrap, clientId: 'test' }, client =>
+      commitOffsets(client, 'billing', [{ topic: 'single', partition: 0, offset: 1 }])
+    )
     await admin.disconnect()
     await cluster.waitForLag('billing')
 

@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { withClient } from '@streambus/client'
+import { commitOffsets, withClient } from '@streambus/client'
 import { consumerGroupHeartbeatApi, Errors, listTransactionsApi } from '@streambus/protocol'
 import kafkajs, { Kafka, logLevel, Partitioners } from 'kafkajs'
 import { describe, expect, it, onTestFinished } from 'vitest'
@@ -170,7 +170,9 @@ describe('reset', () => {
     const admin = await connected(kafkaOf(cluster).admin())
     await admin.createTopics({ topics: [{ topic: 'single', replicationFactor: 1 }] })
     await cluster.produce('orders', ['a', 'b', 'c', 'd', 'e'])
-    await admin.setOffsets({ groupId: 'billing', topic: 'orders', partitions: [{ partition: 0, offset: '1' }] })
+    await withClient({ bootstrap: cluster.bootstrap, clientId: 'test' }, client =>
+      commitOffsets(client, 'billing', [{ topic: 'orders', partition: 0, offset: 1 }])
+    )
     await register(url, 'later', 'int')
     await cluster.brokers[0]?.kill()
 
