@@ -1,5 +1,5 @@
 import { commitOffsets, withClient } from '@streambus/client'
-import { Kafka, type KafkaConfig, logLevel, type Message } from 'kafkajs'
+import { Kafka, logLevel, type Message } from 'kafkajs'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import type { Controls } from '../src/controls.ts'
 import { beginTransaction, SpawnedBroker, startBroker, startCluster, tempDir } from '../src/index.ts'
@@ -174,7 +174,10 @@ test.each([
   await leader[end]()
   await cluster.advanceTime('8d')
   await leader.start()
-  expect([await cluster.records('orders'), await cluster.records('single')]).toEqual([[], []])
+  // Polled until the broker leads again, which is long before the next periodic retention check.
+  await expect
+    .poll(() => Promise.all([cluster.records('orders'), cluster.records('single')]), { timeout: 30_000 })
+    .toEqual([[], []])
 })
 
 test('SASL sessions and certificates stay valid', LONG, async () => {
@@ -182,7 +185,7 @@ test('SASL sessions and certificates stay valid', LONG, async () => {
   const broker = await started(startBroker({ memory: true, secure: true, config, topics: TOPICS }))
   const connect = async () => {
     const producer = new Kafka({
-      ...(broker.clients.kafkajs as KafkaConfig),
+      ...broker.clients.kafkajs,
       logLevel: logLevel.NOTHING,
       retry: { retries: 0 }
     }).producer()
