@@ -70,7 +70,8 @@ export async function startCluster(count = 3, options: ClusterOptions = {}): Pro
 }
 
 function checkSharedSettings(count: number, { config = {}, memory }: ClusterOptions): void {
-  const assigned = ASSIGNED_SETTINGS.find(name => name in config)
+  // A cluster.listener on any port is what each broker gets anyway.
+  const assigned = ASSIGNED_SETTINGS.find(name => name in config && !/^auto$|:0$/.test(String(config[name])))
   if (assigned !== undefined) throw new TypeError(`startCluster sets ${assigned} for each broker: remove the setting`)
   if (count === 1) return
   const fixed = UNSHARED_SETTINGS.find(name => /:[1-9]\d*\s*(,|$)/.test(String(config[name])))

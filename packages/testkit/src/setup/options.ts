@@ -50,7 +50,7 @@ export function checkSetupOptions(starter: string, options: SetupOptions, own: R
   if (dataDir === undefined) return
   if (dataDir === '') throw new TypeError('dataDir is empty: pass a path, or omit it for a temporary directory')
   if (memory === true) throw new TypeError('memory and dataDir are mutually exclusive: data in memory cannot be kept')
-  if ((config['log.dirs'] ?? dataDir) !== dataDir) {
-    throw new TypeError('dataDir and the setting log.dirs are mutually exclusive: both set the log directory')
+  if (!String(config['log.dirs'] ?? dataDir).includes(dataDir)) {
+    throw new TypeError('the setting log.dirs does not include dataDir: both set the log directory, so remove one')
   }
 }
