@@ -95,7 +95,7 @@ describe('faults.error', () => {
   test('closes the connection of a producer with acks=0', async () => {
     await broker.faults.error({ api: 'Produce', error })
     await app.sendOneWay(apis.produce, produceRequest([{ name: 'orders' }], 'v', 0))
-    await expect.poll(() => app.isOpen).toBe(false)
+    await expect(produce(app, 'orders')).rejects.toMatchObject({ failure: 'closed' })
     expect(await values('orders')).toEqual([])
   })
 })
