@@ -16,8 +16,10 @@ it('collects young garbage in one thread where it has few cores', async () => {
       '--trace-parallel-scavenge'
     ]
   })
-  // The first output is no sign of that here.
-  await expect.poll(() => broker.output, { timeout: 60_000 }).toContain('streambus ready')
+  // The flag is set after the modules are loaded, so the check needs two collections from after the start.
+  const collections = (): number => broker.output.match(/ms: Scavenge/g)?.length ?? 0
+  const before = collections()
+  for (let i = 0; i < 500 && collections() < before + 2; i++) await (await fetch(`${broker.adminUrl}/metrics`)).text()
   await broker.stop()
   // Each thread prints a line, and then comes that of the collection.
   const lines = broker.output.match(/scavenge\[|ms: Scavenge/g)
