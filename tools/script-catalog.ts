@@ -30,6 +30,7 @@ const LONG_TESTS: readonly Script[] = [
   script('fuzz', 'tests/fuzz/main.ts', 'malformed requests'),
   script('pre-auth', 'tests/fuzz/main.ts --before-login --frames 1000000', 'malformed requests before authentication'),
   script('chaos', 'tests/chaos/main.ts', 'oversized requests and file descriptor exhaustion'),
+  script('applications', 'tests/applications/main.ts', "planted application bugs that the testkit's chaos must find"),
   script('compaction', 'tests/compaction/main.ts', '10,000 compaction rounds in one broker process'),
   script('leaks', 'tests/leaks/main.ts', '1,000 starts and stops of test brokers: no memory or handle may leak'),
   script('crash', 'packages/storage-log/test/crash/main.ts', 'simulated power loss at every write and fsync of a log'),

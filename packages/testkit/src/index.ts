@@ -4,6 +4,10 @@
  */
 /** @internal */
 export { type BegunTransaction, beginTransaction, type TransactionOptions } from './begin-transaction.ts'
+export { type ChaosOptions, type ChaosResult, chaos } from './chaos/chaos.ts'
+export { ChaosError } from './chaos/report.ts'
+export type { ChaosRun, ChaosTarget } from './chaos/run.ts'
+export type { ChaosFault } from './chaos/schedule.ts'
 export type { ClusterBroker } from './cluster-broker.ts'
 export type { TopicOptions, TopicSchema, Topics } from './create-topics.ts'
 /** @internal */

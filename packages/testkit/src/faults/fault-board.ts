@@ -1,22 +1,30 @@
 // Keeps the faults of one test setup in the test process, which makes counts exact across brokers and restarts.
 import type { AgentCommands } from '../agent/agent.ts'
 import type { FaultHost, FaultState, Rule, RuleAction } from './fault-state.ts'
-import type { RequestFaultHandle, RequestFilter, RequestLog } from './types.ts'
+import type { LoggedRequest, RequestFaultHandle, RequestFilter, RequestLog } from './types.ts'
 
 /** Stands for a request that names no topic. */
 const NO_TOPIC = ''
+
+/** Chooses a fault for a request, which waits for the result. */
+type Interceptor = (request: LoggedRequest) => Promise<RuleAction | null>
 
 export class FaultBoard {
   readonly state: FaultState = {
     version: 0,
     rules: [],
+    isIntercepted: false,
     fullDisks: [],
     partitions: [],
     addresses: new Map(),
     logGeneration: 0
   }
   readonly host: FaultHost = {
-    claimFaults: async (ruleIds, topics) => this.#claim(ruleIds, topics),
+    claimFaults: async (ruleIds, request) => {
+      const claimed = this.#claim(ruleIds, request.topics)
+      const action = await this.#interceptor?.(request)
+      return action ? [...claimed, { ...action, id: ++this.#lastRuleId }] : claimed
+    },
     nextFaults: async ({ nodeId, address }, version) => {
       this.state.addresses.set(nodeId, address)
       return version < this.state.version ? this.state : new Promise(resolve => this.#waiting.set(nodeId, resolve))
@@ -33,6 +41,7 @@ export class FaultBoard {
   /** A node id for each run of a broker that has logged a request. */
   #startedLogs: number[] = []
   #lastRuleId = 0
+  #interceptor: Interceptor | null = null
 
   constructor(agents: () => readonly AgentCommands[]) {
     this.#agents = agents
@@ -61,6 +70,12 @@ export class FaultBoard {
         await this.#tell(agent => agent.endDelays(id, false))
       }
     }
+  }
+
+  /** Passes every client request to `interceptor`, also after `clear`. */
+  intercept(interceptor: Interceptor): Promise<void> {
+    this.#interceptor = interceptor
+    return this.change({ isIntercepted: true })
   }
 
   async clear(): Promise<void> {

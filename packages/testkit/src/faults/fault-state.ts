@@ -1,5 +1,5 @@
 // What the test process and the agents tell each other about faults. Everything is structured-cloneable.
-import type { ErrorName, RequestFilter } from './types.ts'
+import type { ErrorName, LoggedRequest, RequestFilter } from './types.ts'
 
 export type RuleAction =
   | { readonly kind: 'error'; readonly error: ErrorName }
@@ -13,6 +13,8 @@ export interface FaultState {
   /** Increases with every change. */
   version: number
   rules: readonly Rule[]
+  /** The test process decides on every request, also on one that matches no rule. */
+  isIntercepted: boolean
   /** The node ids of each `fillDisk`; null means all brokers. */
   fullDisks: readonly (readonly number[] | null)[]
   /** One side of each network partition. */
@@ -25,7 +27,7 @@ export interface FaultState {
 
 export interface FaultHost {
   /** Counts a request against the rules that match it, and returns those that affect it. */
-  claimFaults(ruleIds: readonly number[], topics: readonly string[]): Promise<readonly Rule[]>
+  claimFaults(ruleIds: readonly number[], request: LoggedRequest): Promise<readonly Rule[]>
   /** Resolves once the state is newer than `version`. A paused or starting broker learns of changes this way. */
   nextFaults(broker: { readonly nodeId: number; readonly address: string }, version: number): Promise<FaultState>
   /** The broker's request log has its first entry, so the log is incomplete without it. */

@@ -82,6 +82,7 @@ export class FaultAgent {
     const isFirst = this.#version < 0
     this.#version = state.version
     this.#requests.rules = state.rules
+    this.#requests.isIntercepted = state.isIntercepted
     if (state.logGeneration !== this.#logGeneration) this.#log = new BrokerRequestLog()
     this.#logGeneration = state.logGeneration
     this.#links.cut(new Map([...state.addresses].filter(([other]) => !canReach(state, nodeId, other))))

@@ -31,6 +31,7 @@ interface Call {
 
 export class RequestFaults {
   rules: readonly Rule[] = NONE
+  isIntercepted = false
   readonly #options: RequestFaultsOptions
   /** The function that ends each running delay, with the id of its rule. */
   readonly #delays = new Map<() => void, number>()
@@ -49,14 +50,14 @@ export class RequestFaults {
     }
     const entry = this.#describe(handler.api.name as ApiName, request, context)
     this.#options.log(entry)
-    if (this.rules.length === 0) return handler.handle(request, context)
+    if (this.rules.length === 0 && !this.isIntercepted) return handler.handle(request, context)
     const { api } = handler
     const matching = this.rules.filter(
       rule =>
         matches(rule, entry) &&
         (rule.kind !== 'error' || canCarry(request, { api, version: entry.version, error: rule.error }))
     )
-    if (matching.length === 0) return handler.handle(request, context)
+    if (matching.length === 0 && !this.isIntercepted) return handler.handle(request, context)
     // Later requests of the connection must not overtake this one while the test process counts it.
     context.holdBack()
     return this.#affect(
@@ -104,7 +105,7 @@ export class RequestFaults {
     const { context } = call
     const ids = matching.map(({ id }) => id)
     // This fails only if the test process is gone, and its faults with it.
-    const rules = await this.#options.host.claimFaults(ids, entry.topics).catch(() => NONE)
+    const rules = await this.#options.host.claimFaults(ids, entry).catch(() => NONE)
     entry.faults = rules.map(({ kind }) => kind)
     const response = await this.#respond(call, rules)
     for (const rule of rules) {

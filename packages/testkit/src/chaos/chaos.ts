@@ -1,0 +1,88 @@
+// `chaos({ seed }, test)`: runs a test under seeded faults, and shrinks a failure to the faults that matter.
+import { inspect } from 'node:util'
+import { nodeClock, nodePrng } from '@streambus/base/node'
+import { checkOptions } from '../check-options.ts'
+import { startBroker, type TestBroker } from '../start-broker.ts'
+import { SEED_VARIABLE } from './report.ts'
+import { type ChaosRun, type ChaosTarget, runOnce } from './run.ts'
+import { type ChaosFault, checkSchedule } from './schedule.ts'
+import { search } from './search.ts'
+
+export interface ChaosOptions<Target = TestBroker> {
+  /** The seed of the first run; each further run adds 1. `STREAMBUS_TEST_SEED` overrides it. Default: random. */
+  readonly seed?: number
+  /** The number of schedules to try. Default: 20, or 1 with `schedule`. */
+  readonly runs?: number
+  /** Starts a new broker or cluster for each run. Default: `() => startBroker({ memory: true })`. */
+  readonly start?: () => Promise<Target>
+  /** Replays exactly these faults, as a failure prints them. */
+  readonly schedule?: readonly ChaosFault[]
+  /** A run that takes longer fails. Default: 90,000, because a lost response can cost a client's session timeout. */
+  readonly timeoutMs?: number
+  /** After this time, shrinking starts no further run. Default: 30,000. */
+  readonly shrinkMs?: number
+  /** Ends the current run and rejects. Pass the test runner's signal, so that its timeout leaves nothing running. */
+  readonly signal?: AbortSignal
+}
+
+export interface ChaosResult {
+  /** The seed of the first run. */
+  readonly seed: number
+  readonly runs: number
+  /** The faults that were injected, over all runs. */
+  readonly injected: readonly ChaosFault[]
+}
+
+const OPTIONS = {
+  seed: 'any',
+  runs: 'any',
+  start: 'function',
+  schedule: 'array',
+  timeoutMs: 'any',
+  shrinkMs: 'any',
+  signal: 'object'
+} as const
+const SEED_MAX = 2 ** 32 - 1
+const INTEGER_MAX = 2 ** 31 - 1
+
+/** Rejects with a `ChaosError` if a run fails. The test is called many times, so it must create all of its state. */
+export async function chaos<Target extends ChaosTarget = TestBroker>(
+  options: ChaosOptions<Target>,
+  test: (target: Target, run: ChaosRun) => unknown
+): Promise<ChaosResult> {
+  if (typeof test !== 'function') throw new TypeError('chaos takes options and a test function')
+  checkOptions('chaos', options, OPTIONS)
+  const { schedule, signal, start = startInMemory as () => Promise<never> } = options
+  if (schedule !== undefined) checkSchedule(schedule)
+  const seed = seedFromEnvironment() ?? integer('seed', options.seed ?? nodePrng.u32(), 0, SEED_MAX)
+  const runs = integer('runs', options.runs ?? (schedule === undefined ? 20 : 1), 1, INTEGER_MAX)
+  const timeoutMs = integer('timeoutMs', options.timeoutMs ?? 90_000, 1, INTEGER_MAX)
+  const injected = await search({
+    seed,
+    runs,
+    schedule,
+    shrinkMs: integer('shrinkMs', options.shrinkMs ?? 30_000, 0, INTEGER_MAX),
+    clock: nodeClock,
+    run: (seed, schedule) => runOnce({ seed, schedule, timeoutMs, signal, start, test })
+  })
+  if (injected.length === 0 && schedule?.length !== 0) {
+    throw new Error(
+      `no fault was injected (seed ${seed}): connect the clients to the broker that the test receives, or raise runs`
+    )
+  }
+  return { seed, runs, injected }
+}
+
+function startInMemory(): Promise<TestBroker> {
+  return startBroker({ memory: true })
+}
+
+function seedFromEnvironment(): number | null {
+  const text = process.env[SEED_VARIABLE]?.trim() ?? ''
+  return text === '' ? null : integer(SEED_VARIABLE, /^\d+$/.test(text) ? Number(text) : text, 0, SEED_MAX)
+}
+
+function integer(name: string, value: unknown, min: number, max: number): number {
+  if (typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max) return value
+  throw new RangeError(`${name} must be an integer from ${min} to ${max}, not ${inspect(value)}`)
+}

@@ -1,0 +1,105 @@
+// One run of a chaos test: a new broker or cluster, the test under one schedule, and the cleanup.
+import { nodeClock } from '@streambus/base/node'
+import type { Controls } from '../controls.ts'
+import { Injector } from './inject.ts'
+import type { ChaosFault } from './schedule.ts'
+import type { Outcome } from './search.ts'
+
+/** A broker or cluster of the testkit. */
+export interface ChaosTarget extends Controls {
+  stop(): Promise<void>
+}
+
+/** Its members need no `this`, so they can be destructured. */
+export interface ChaosRun {
+  /** The seed of this run, for the test's own random data. */
+  readonly seed: number
+  /** Aborted when the run ends or times out. */
+  readonly signal: AbortSignal
+  /** Registers cleanup, which runs in reverse order before the brokers stop, also after a timeout. */
+  readonly defer: (cleanup: () => unknown) => void
+  /** Enables the fault `crash`. The function must kill the application without any cleanup, and start it again. */
+  readonly onCrash: (restart: () => unknown) => void
+}
+
+/** @internal */
+export interface RunPlan<Target> {
+  readonly seed: number
+  readonly schedule: readonly ChaosFault[]
+  readonly timeoutMs: number
+  readonly signal: AbortSignal | undefined
+  start(): Promise<Target>
+  test(target: Target, run: ChaosRun): unknown
+}
+
+class RunTimeout extends Error {
+  override readonly name = 'TimeoutError'
+}
+
+/**
+ * Throws only if the brokers fail to start or stop, or if `signal` is aborted.
+ * @internal
+ */
+export async function runOnce<Target extends ChaosTarget>(plan: RunPlan<Target>): Promise<Outcome> {
+  plan.signal?.throwIfAborted()
+  const target = await plan.start()
+  const interrupted = Promise.withResolvers<never>()
+  const injector = new Injector(target, plan.schedule, interrupted.reject)
+  try {
+    await injector.start()
+    const outcome = await runOn(target, plan, { injector, interrupted })
+    plan.signal?.throwIfAborted()
+    return outcome
+  } finally {
+    await target.stop()
+    await injector.settled()
+  }
+}
+
+async function runOn<Target extends ChaosTarget>(
+  target: Target,
+  plan: RunPlan<Target>,
+  { injector, interrupted }: { readonly injector: Injector; readonly interrupted: PromiseWithResolvers<never> }
+): Promise<Outcome> {
+  const { seed, timeoutMs } = plan
+  const ended = new AbortController()
+  const cleanups: (() => unknown)[] = []
+  const errors: unknown[] = []
+  const step = (what: string, work: () => unknown): Promise<unknown> =>
+    withTimeout(work, { what, timeoutMs }).catch(error => errors.push(error))
+  let isCleaned = false
+  const defer = (cleanup: () => unknown): void => {
+    // A test that has timed out may still be creating clients.
+    if (isCleaned) void step('the cleanup', cleanup)
+    else cleanups.push(cleanup)
+  }
+  plan.signal?.addEventListener('abort', interrupted.reject, { signal: ended.signal })
+  const onCrash = (restart: () => unknown): void => {
+    injector.restart = restart
+  }
+  const run: ChaosRun = { seed, signal: ended.signal, defer, onCrash }
+  await step('the run', () => {
+    plan.signal?.throwIfAborted()
+    return Promise.race([interrupted.promise, (async () => plan.test(target, run))()])
+  })
+  ended.abort()
+  await step('the crash hook', () => injector.stop())
+  for (let cleanup = cleanups.pop(); cleanup !== undefined; cleanup = cleanups.pop()) await step('the cleanup', cleanup)
+  isCleaned = true
+  const [error] = errors
+  const failure = errors.length === 0 ? null : { error, isTimeout: error instanceof RunTimeout }
+  return { injected: [...injector.injected], failure }
+}
+
+async function withTimeout(
+  work: () => unknown,
+  { what, timeoutMs }: { readonly what: string; readonly timeoutMs: number }
+): Promise<void> {
+  const { promise, reject } = Promise.withResolvers<never>()
+  const timer = nodeClock.after(timeoutMs, () => reject(new RunTimeout(`${what} timed out after ${timeoutMs} ms`)))
+  try {
+    await Promise.race([promise, work()])
+  } finally {
+    timer.cancel()
+  }
+}

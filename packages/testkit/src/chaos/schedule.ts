@@ -1,0 +1,111 @@
+// Generates the faults of one run from a seed. They are limited to what a healthy Kafka cluster may do to a client.
+import { inspect } from 'node:util'
+import { SeededPrng } from '../seeded-prng.ts'
+
+const LEADER_ERRORS = ['NOT_LEADER_OR_FOLLOWER'] as const
+const PRODUCE_ERRORS = [...LEADER_ERRORS, 'NOT_ENOUGH_REPLICAS', 'REQUEST_TIMED_OUT'] as const
+const COORDINATOR_ERRORS = ['NOT_COORDINATOR', 'COORDINATOR_NOT_AVAILABLE'] as const
+const LOADING_ERRORS = [...COORDINATOR_ERRORS, 'COORDINATOR_LOAD_IN_PROGRESS'] as const
+const TRANSACTION_ERRORS = [...LOADING_ERRORS, 'CONCURRENT_TRANSACTIONS'] as const
+
+const NETWORK_FAULTS = ['delay', 'disconnect', 'dropResponse'] as const
+const LEADER_FAULTS = ['throttle', 'moveLeader', 'crash'] as const
+const MEMBER_FAULTS = ['rebalance', 'moveCoordinator', 'crash'] as const
+const TRANSACTION_FAULTS = ['moveCoordinator', 'crash'] as const
+
+/** Admin APIs are absent, because tests use them to arrange and assert. A change here changes every seed's schedule. */
+const TARGETS = {
+  Produce: { isFrequent: true, errors: PRODUCE_ERRORS, faults: LEADER_FAULTS },
+  Fetch: { isFrequent: true, errors: LEADER_ERRORS, faults: LEADER_FAULTS },
+  ListOffsets: { isFrequent: false, errors: LEADER_ERRORS, faults: [] },
+  Metadata: { isFrequent: false, errors: [], faults: [] },
+  FindCoordinator: { isFrequent: false, errors: ['COORDINATOR_NOT_AVAILABLE'], faults: [] },
+  JoinGroup: { isFrequent: false, errors: LOADING_ERRORS, faults: [] },
+  SyncGroup: { isFrequent: false, errors: COORDINATOR_ERRORS, faults: [] },
+  Heartbeat: { isFrequent: true, errors: COORDINATOR_ERRORS, faults: MEMBER_FAULTS },
+  ConsumerGroupHeartbeat: { isFrequent: true, errors: LOADING_ERRORS, faults: MEMBER_FAULTS },
+  OffsetFetch: { isFrequent: false, errors: LOADING_ERRORS, faults: [] },
+  OffsetCommit: { isFrequent: true, errors: LOADING_ERRORS, faults: MEMBER_FAULTS },
+  InitProducerId: { isFrequent: false, errors: ['COORDINATOR_LOAD_IN_PROGRESS'], faults: [] },
+  AddPartitionsToTxn: { isFrequent: true, errors: TRANSACTION_ERRORS, faults: TRANSACTION_FAULTS },
+  AddOffsetsToTxn: { isFrequent: true, errors: TRANSACTION_ERRORS, faults: TRANSACTION_FAULTS },
+  TxnOffsetCommit: { isFrequent: true, errors: LOADING_ERRORS, faults: MEMBER_FAULTS },
+  EndTxn: { isFrequent: true, errors: TRANSACTION_ERRORS, faults: TRANSACTION_FAULTS }
+} as const
+
+type ChaosApi = keyof typeof TARGETS
+
+/** One fault, injected at the `nth` request of an API, counted from 1 over all clients and brokers. */
+export type ChaosFault = { readonly api: ChaosApi; readonly nth: number } & (
+  | { readonly fault: 'error'; readonly error: (typeof TARGETS)[ChaosApi]['errors'][number] }
+  | { readonly fault: 'delay' | 'throttle'; readonly ms: number }
+  | { readonly fault: 'disconnect' | 'dropResponse' | 'rebalance' | 'moveLeader' | 'moveCoordinator' | 'crash' }
+)
+
+/** Fewer than the five retries of KafkaJS, the lowest default among the clients. */
+export const FAULTS_PER_API_MAX = 3
+const DELAY_MS_MAX = 300
+/** How far into a test the faults of a frequent API reach, in requests. The short ones serve short tests. */
+const HORIZONS = [8, 32, 32, 256]
+const RARE_HORIZON = 6
+
+/** Depends on the seed only. A fault that the run does not reach, or that does not apply to it, is skipped. */
+export function scheduleOf(seed: number): ChaosFault[] {
+  const prng = new SeededPrng(seed)
+  const horizon = prng.pick(HORIZONS)
+  return (Object.keys(TARGETS) as ChaosApi[]).flatMap(api => {
+    const { isFrequent } = TARGETS[api]
+    const count = isFrequent ? prng.below(FAULTS_PER_API_MAX + 1) : Number(prng.chance(1 / 3))
+    // Log-uniform, because every test has early requests, and few have late ones.
+    const position = (): number => Math.floor(((isFrequent ? horizon : RARE_HORIZON) + 1) ** (prng.u32() / 2 ** 32))
+    const positions = [...new Set(Array.from({ length: count }, position))].sort((a, b) => a - b)
+    return positions.map(nth => faultAt(api, nth, prng))
+  })
+}
+
+function kindsOf(api: ChaosApi): ChaosFault['fault'][] {
+  const { errors, faults } = TARGETS[api]
+  return [...NETWORK_FAULTS, ...faults, ...(errors.length > 0 ? (['error'] as const) : [])]
+}
+
+function faultAt(api: ChaosApi, nth: number, prng: SeededPrng): ChaosFault {
+  const fault = prng.pick(kindsOf(api))
+  if (fault === 'error') return { api, nth, fault, error: prng.pick(TARGETS[api].errors) }
+  if (fault === 'delay' || fault === 'throttle') return { api, nth, fault, ms: 1 + prng.below(DELAY_MS_MAX) }
+  return { api, nth, fault }
+}
+
+/** Throws for a fault that could not be injected, so that an edited schedule cannot pass by a typo. */
+export function checkSchedule(schedule: readonly ChaosFault[]): void {
+  const taken = new Set<string>()
+  for (const entry of schedule) {
+    const request = `${entry.api} ${entry.nth}`
+    const problem = taken.has(request) ? 'another fault has the same api and nth' : problemOf(entry)
+    if (problem !== null) throw new TypeError(`invalid fault ${printFault(entry)}: ${problem}`)
+    taken.add(request)
+  }
+}
+
+function problemOf(entry: ChaosFault): string | null {
+  const { api, nth } = entry
+  if (!Object.hasOwn(TARGETS, api)) return `api must be one of ${Object.keys(TARGETS).join(', ')}`
+  if (!Number.isSafeInteger(nth) || nth < 1) return 'nth must be a positive integer'
+  if (!kindsOf(api).includes(entry.fault)) return `fault must be one of ${kindsOf(api).join(', ')}`
+  const known = ['api', 'nth', 'fault']
+  if (entry.fault === 'error') {
+    const errors: readonly string[] = TARGETS[api].errors
+    if (!errors.includes(entry.error)) return `error must be one of ${errors.join(', ')}`
+    known.push('error')
+  }
+  if (entry.fault === 'delay' || entry.fault === 'throttle') {
+    if (!Number.isSafeInteger(entry.ms) || entry.ms < 1) return 'ms must be a positive integer'
+    known.push('ms')
+  }
+  const unknown = Object.keys(entry).find(key => !known.includes(key))
+  return unknown === undefined ? null : `unknown field ${unknown}`
+}
+
+/** As a JavaScript literal. */
+export function printFault(fault: ChaosFault): string {
+  return inspect(fault, { breakLength: Number.POSITIVE_INFINITY })
+}

@@ -1,0 +1,62 @@
+// Runs a test under the schedules of consecutive seeds, and shrinks the first one that fails.
+import type { Clock } from '@streambus/base'
+import { ChaosError } from './report.ts'
+import { type ChaosFault, scheduleOf } from './schedule.ts'
+import { shrink } from './shrink.ts'
+
+export interface Outcome {
+  /** In the order of injection. */
+  readonly injected: readonly ChaosFault[]
+  readonly failure: { readonly error: unknown; readonly isTimeout: boolean } | null
+}
+
+export interface Search {
+  readonly seed: number
+  readonly runs: number
+  readonly shrinkMs: number
+  /** Replaces the generated schedules, and is not shrunk. */
+  readonly schedule: readonly ChaosFault[] | undefined
+  readonly clock: Clock
+  run(seed: number, schedule: readonly ChaosFault[]): Promise<Outcome>
+}
+
+/** Returns the faults of all runs if they pass, and throws a ChaosError otherwise. */
+export async function search(plan: Search): Promise<ChaosFault[]> {
+  const all: ChaosFault[] = []
+  for (let index = 0; index < plan.runs; index++) {
+    const seed = (plan.seed + index) >>> 0
+    const { injected, failure } = await plan.run(seed, plan.schedule ?? scheduleOf(seed))
+    if (failure !== null) throw await explain(plan, { seed, injected, failure })
+    all.push(...injected)
+  }
+  return all
+}
+
+async function explain(
+  { run, clock, shrinkMs, schedule }: Search,
+  first: { readonly seed: number; readonly failure: NonNullable<Outcome['failure']> } & Pick<Outcome, 'injected'>
+): Promise<ChaosError> {
+  const { seed, injected, failure } = first
+  const found = { seed, injected: injected.length, faults: injected, isReproduced: false, cause: failure.error }
+  if (schedule !== undefined || injected.length === 0) return new ChaosError({ ...found, shrinking: 'replay' })
+  const deadlineMs = clock.monotonicMs() + shrinkMs
+  const baseline = (await run(seed, [])).failure
+  if (baseline !== null) return new ChaosError({ ...found, faults: [], shrinking: 'complete', cause: baseline.error })
+  let isReproduced = false
+  const attempt = async (faults: readonly ChaosFault[]): Promise<Outcome['injected'] | null> => {
+    const outcome = await run(seed, faults)
+    // A timeout does not reproduce a failed assertion, or the reverse. Messages vary too much to be compared.
+    if (outcome.failure?.isTimeout !== failure.isTimeout) return null
+    isReproduced = true
+    return outcome.injected
+  }
+  const hasBudget = (): boolean => clock.monotonicMs() < deadlineMs
+  const { faults, isMinimal } = await shrink(injected, { attempt, hasBudget })
+  const isUnconfirmed = !isReproduced && hasBudget() && (await attempt(faults)) === null
+  return new ChaosError({
+    ...found,
+    faults,
+    shrinking: isMinimal ? 'complete' : 'incomplete',
+    isReproduced: !isUnconfirmed
+  })
+}

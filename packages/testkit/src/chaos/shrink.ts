@@ -1,0 +1,38 @@
+// Reduces a failing schedule to the faults that the failure needs.
+
+export interface Shrunk<T> {
+  /** The last list that failed. Empty if the failure needs no fault. */
+  readonly faults: readonly T[]
+  /** False if the budget ran out before every single removal was tried. */
+  readonly isMinimal: boolean
+}
+
+export interface Shrinking<T> {
+  /** Runs the test. Returns the faults that were injected if it failed, and null if it passed. */
+  attempt(faults: readonly T[]): Promise<readonly T[] | null>
+  hasBudget(): boolean
+}
+
+/** Real clients make a failure flaky, so a fault is kept only after this many runs without it have passed. */
+const PASSES_TO_KEEP = 3
+
+/**
+ * Delta debugging: removes halves, then quarters, down to single faults. A removal is accepted only after a run has
+ * failed, so a flaky failure can make the result longer, but never one that was not seen to fail.
+ */
+export async function shrink<T>(failing: readonly T[], { attempt, hasBudget }: Shrinking<T>): Promise<Shrunk<T>> {
+  let faults = failing
+  let size = Math.ceil(faults.length / 2)
+  let passes = 0
+  while (faults.length > 0 && passes < PASSES_TO_KEEP) {
+    const before = faults.length
+    // From the end, because removing a fault also removes its retries, which renumbers the later requests.
+    for (let end = before; end > 0; end = Math.min(end - size, faults.length)) {
+      if (!hasBudget()) return { faults, isMinimal: false }
+      faults = (await attempt([...faults.slice(0, Math.max(end - size, 0)), ...faults.slice(end)])) ?? faults
+    }
+    passes = size === 1 && faults.length === before ? passes + 1 : 0
+    size = Math.ceil(Math.min(size, faults.length) / 2)
+  }
+  return { faults, isMinimal: true }
+}
