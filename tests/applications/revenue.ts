@@ -1,6 +1,7 @@
 // A consumer that adds up sales in memory, and stores each partition's total and offset in one database write. Its bug
 // is state kept across a rebalance: the unsaved sum survives, and the redelivered sales are added to it again.
 import type { Consumer } from 'kafkajs'
+import { consume } from './startup.ts'
 
 export interface Subtotal {
   readonly sum: number
@@ -12,9 +13,7 @@ const SALES_PER_WRITE = 10
 export async function runRevenue(consumer: Consumer, database: Map<number, Subtotal>, hasBug: boolean): Promise<void> {
   const unsaved = new Map<number, number>()
   if (!hasBug) consumer.on(consumer.events.GROUP_JOIN, () => unsaved.clear())
-  await consumer.connect()
-  await consumer.subscribe({ topic: 'sales', fromBeginning: true })
-  await consumer.run({
+  await consume(consumer, 'sales', {
     autoCommit: false,
     async eachMessage({ topic, partition, message }) {
       const saved = database.get(partition) ?? { sum: 0, nextOffset: 0 }

@@ -1,15 +1,14 @@
 // A consumer that ships each order at least once. Its bug is to commit a batch before processing it: when a rebalance
 // interrupts the batch, the remaining orders are never shipped.
 import type { Consumer } from 'kafkajs'
+import { consume } from './startup.ts'
 
 export async function runShipping(
   consumer: Consumer,
   ship: (order: string) => Promise<void>,
   hasBug: boolean
 ): Promise<void> {
-  await consumer.connect()
-  await consumer.subscribe({ topic: 'orders', fromBeginning: true })
-  await consumer.run({
+  await consume(consumer, 'orders', {
     autoCommit: false,
     async eachBatch({ batch, heartbeat }) {
       const { topic, partition } = batch

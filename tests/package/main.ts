@@ -45,6 +45,7 @@ const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   'TLS and SASL': ['secure.mts'],
   'broker time': ['time.mts'],
   'a broker that is killed': ['crash.mts'],
+  chaos: ['chaos.mts'],
   'a cluster that loses a broker': ['cluster.mts']
 }
 

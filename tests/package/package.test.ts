@@ -86,6 +86,7 @@ test.each([
   ['faults', ['node_modules/vitest/vitest.mjs', 'run', 'faults.test.js']],
   ['broker time', ['time.mts']],
   ['a broker that is killed', ['crash.mts']],
+  ['chaos', ['chaos.mts']],
   ['a cluster that loses a broker', ['cluster.mts']]
 ])('an example of docs/TESTING.md runs: %s', (_name, args) => {
   run(project, [project.node, ...args])

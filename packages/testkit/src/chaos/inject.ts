@@ -63,7 +63,9 @@ export class Injector {
       case 'dropResponse':
       case 'crash':
         return { kind: 'dropResponse' }
-      default:
+      case 'rebalance':
+      case 'moveLeader':
+      case 'moveCoordinator':
         await this.#hold(due, request)
         return null
     }
