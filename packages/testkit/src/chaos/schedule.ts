@@ -55,7 +55,7 @@ export function scheduleOf(seed: number): ChaosFault[] {
   const horizon = prng.pick(HORIZONS)
   return (Object.keys(TARGETS) as ChaosApi[]).flatMap(api => {
     const { isFrequent } = TARGETS[api]
-    const count = isFrequent ? prng.below(FAULTS_PER_API_MAX + 1) : Number(prng.chance(1 / 3))
+    const count = isFrequent ? 1 + prng.below(FAULTS_PER_API_MAX) : Number(prng.chance(1 / 3))
     // Log-uniform, because every test has early requests, and few have late ones.
     const position = (): number => Math.floor(((isFrequent ? horizon : RARE_HORIZON) + 1) ** (prng.u32() / 2 ** 32))
     const positions = [...new Set(Array.from({ length: count }, position))].sort((a, b) => a - b)
@@ -69,7 +69,8 @@ function kindsOf(api: ChaosApi): ChaosFault['fault'][] {
 }
 
 function faultAt(api: ChaosApi, nth: number, prng: SeededPrng): ChaosFault {
-  const fault = prng.pick(kindsOf(api))
+  // A lost response counts twice, because it is the only fault that hides a request's outcome from the client.
+  const fault = prng.pick([...kindsOf(api), 'dropResponse'] as const)
   if (fault === 'error') return { api, nth, fault, error: prng.pick(TARGETS[api].errors) }
   if (fault === 'delay' || fault === 'throttle') return { api, nth, fault, ms: 1 + prng.below(DELAY_MS_MAX) }
   return { api, nth, fault }
