@@ -134,6 +134,7 @@ export class MetadataQuorum implements MetadataStream {
   #running: Running | null = null
   #ticking: Timer | null = null
   #pendingCount = 0
+  #isClosed = false
   #hasRemovedLostVoters = false
 
   constructor(options: MetadataQuorumOptions) {
@@ -199,7 +200,7 @@ export class MetadataQuorum implements MetadataStream {
   /** Changes the quorum's membership; only on its leader. Resolves when the change is committed. */
   async changeMembers(change: MembershipChange): Promise<void> {
     if (this.#running === null) throw refusalFor('not-leader')
-    const refusal = await changeMembers(this.#running.driver, change, this.#options.clock)
+    const refusal = await changeMembers(this.#running.driver, change, this.#options.clock, () => this.#isClosed)
     if (refusal !== null) throw refusalFor(refusal)
   }
 
@@ -290,6 +291,7 @@ export class MetadataQuorum implements MetadataStream {
 
   /** An unclean close writes nothing, like a crash. */
   async close(isClean: boolean): Promise<void> {
+    this.#isClosed = true
     if (this.#running === null) return
     const { driver, storage } = this.#running
     this.#ticking?.cancel()

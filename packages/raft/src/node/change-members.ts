@@ -15,7 +15,8 @@ const PASSING: ReadonlySet<Refusal> = new Set(['change-pending', 'not-ready', 'b
 export async function changeMembers(
   driver: Pick<Driver<unknown>, 'raft' | 'work'>,
   change: MembershipChange,
-  clock: Clock
+  clock: Clock,
+  isStopped: () => boolean = () => false
 ): Promise<Refusal | 'unknown' | null> {
   const { raft } = driver
   let delayMs = 1
@@ -29,10 +30,11 @@ export async function changeMembers(
     driver.work()
     if (typeof outcome !== 'string') {
       const isUnderWay = (): boolean => raft.commitIndex < outcome.index && raft.term === outcome.term
-      while (isUnderWay() && raft.role === 'leader') await pause()
+      while (isUnderWay() && raft.role === 'leader' && !isStopped()) await pause()
       return raft.commitIndex >= outcome.index ? null : 'unknown'
     }
     if (!PASSING.has(outcome)) return outcome
     await pause()
+    if (isStopped()) return 'not-leader'
   }
 }
