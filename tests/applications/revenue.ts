@@ -11,19 +11,22 @@ export interface Subtotal {
 const SALES_PER_WRITE = 10
 
 export async function runRevenue(consumer: Consumer, database: Map<number, Subtotal>, hasBug: boolean): Promise<void> {
-  const unsaved = new Map<number, number>()
-  if (!hasBug) consumer.on(consumer.events.GROUP_JOIN, () => unsaved.clear())
+  const unsaved = new Map<number, Subtotal>()
   await consume(consumer, 'sales', {
     autoCommit: false,
     async eachMessage({ topic, partition, message }) {
       const saved = database.get(partition) ?? { sum: 0, nextOffset: 0 }
+      const kept = unsaved.get(partition) ?? saved
+      // Another member may have advanced the partition since.
+      let current = kept.nextOffset > saved.nextOffset ? kept : saved
       const nextOffset = Number(message.offset) + 1
-      if (nextOffset > saved.nextOffset) unsaved.set(partition, (unsaved.get(partition) ?? 0) + Number(message.value))
-      if (nextOffset % SALES_PER_WRITE !== 0) return
-      if (nextOffset > saved.nextOffset) {
-        database.set(partition, { sum: saved.sum + (unsaved.get(partition) ?? 0), nextOffset })
-        unsaved.delete(partition)
+      // Clearing `unsaved` on GROUP_JOIN would not correct the bug: KafkaJS can rejoin in the middle of a batch.
+      if (nextOffset > (hasBug ? saved : current).nextOffset) {
+        current = { sum: current.sum + Number(message.value), nextOffset }
       }
+      unsaved.set(partition, current)
+      if (nextOffset % SALES_PER_WRITE !== 0) return
+      database.set(partition, current)
       await consumer.commitOffsets([{ topic, partition, offset: String(nextOffset) }])
     }
   })
