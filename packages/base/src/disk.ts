@@ -83,6 +83,8 @@ export class DiskError extends Error {
   readonly code: string
   readonly operation: string
   readonly path: string
+  /** Set by the disk, because on POSIX the same codes mean a missing permission or a mount point. */
+  mayBeInUse = false
 
   constructor(options: { code: string; operation: string; path: string; cause?: unknown; message?: string }) {
     super(options.message ?? `${options.operation} ${options.path}: ${options.code}`, { cause: options.cause })
@@ -92,9 +94,9 @@ export class DiskError extends Error {
   }
 }
 
-/** True for the error with which Windows rejects a rename because a file is open. */
+/** True if Windows may have rejected a rename because a file is open. Never true on other platforms. */
 export function mayBeInUse(error: unknown): boolean {
-  return error instanceof DiskError && (error.code === 'EPERM' || error.code === 'EBUSY')
+  return error instanceof DiskError && error.mayBeInUse
 }
 
 /** Reads a whole small file. */

@@ -16,7 +16,15 @@ function retried<T>(run: () => T): T {
 
 function failure(error: unknown, operation: string, path: string): DiskError {
   const code = codeOf(error)
-  return new DiskError({ code, operation, path, cause: error, message: messageOf(`${operation} ${path}`, code) })
+  const failed = new DiskError({
+    code,
+    operation,
+    path,
+    cause: error,
+    message: messageOf(`${operation} ${path}`, code)
+  })
+  failed.mayBeInUse = isWindows() && (code === 'EPERM' || code === 'EBUSY')
+  return failed
 }
 
 function codeOf(error: unknown): string {
@@ -211,7 +219,8 @@ const NO_DIRECTORY_SYNC_ON_WINDOWS: ReadonlySet<string> = new Set(['EPERM', 'EIS
 
 function lacksDirectorySync(error: unknown): boolean {
   const code = codeOf(error)
-  return NO_DIRECTORY_SYNC.has(code) || (isWindows() && NO_DIRECTORY_SYNC_ON_WINDOWS.has(code))
+  if (isWindows()) return NO_DIRECTORY_SYNC.has(code) || NO_DIRECTORY_SYNC_ON_WINDOWS.has(code)
+  return NO_DIRECTORY_SYNC.has(code) && (error as NodeJS.ErrnoException).syscall !== 'open'
 }
 
 /** FlushFileBuffers needs a handle with write access; POSIX cannot open a directory for writing. */

@@ -2,7 +2,7 @@
 import fs from 'node:fs'
 import { type TempDir, tempDir } from '@streambus/testkit'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { syncedDirectory } from '../../src/index.ts'
+import { mayBeInUse, syncedDirectory } from '../../src/index.ts'
 import { keepsNames, nodeDisk } from '../../src/node/index.ts'
 
 const { platform } = process
@@ -51,4 +51,23 @@ test('a rename that this thread blocks with an open file is not retried', () => 
   expect(() => nodeDisk.rename(`${directory.path}/new`, file.path)).toThrow('EPERM')
   file.close()
   expect(rename).toHaveBeenCalledTimes(2)
+})
+
+test('a failed rename means that a file may be open only on Windows', () => {
+  const file = nodeDisk.open(`${directory.path}/a`, { create: true })
+  vi.spyOn(fs, 'renameSync').mockImplementation(failing('EPERM'))
+  const rename = (): void => nodeDisk.rename(`${directory.path}/b`, file.path)
+  expect(rename).toThrow(expect.toSatisfy(mayBeInUse))
+  file.close()
+  setPlatform('linux')
+  expect(rename).toThrow(expect.toSatisfy((error: unknown) => !mayBeInUse(error)))
+})
+
+test('on other platforms, a directory that cannot be opened is an error, not a skipped fsync', () => {
+  setPlatform('linux')
+  const error = Object.assign(new Error('EINVAL'), { code: 'EINVAL', syscall: 'open' })
+  vi.spyOn(fs, 'openSync').mockImplementation(() => {
+    throw error
+  })
+  expect(() => nodeDisk.syncDirectory(directory.path)).toThrow('EINVAL')
 })

@@ -37,3 +37,12 @@ test.each(['kill', 'crash'] as const)('after a %s at any step, the directory is 
     return
   }
 })
+
+test.each(['EPERM', 'EBUSY'])('on Linux, a rename that fails with %s leaves the directory unchanged', code => {
+  const disk = new MemoryDisk({ platform: 'linux' })
+  makeDurableDirectory(disk, FROM)
+  for (const name of FILES) replaceWhole(disk, `${FROM}/${name}`, Buffer.from(name))
+  disk.failAlways('rename', { code })
+  expect(() => setAside(disk, FROM, 'id', 'deleted')).toThrow(code)
+  expect(disk.list(FROM).map(({ name }) => name)).toEqual(FILES)
+})

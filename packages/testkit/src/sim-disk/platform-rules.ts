@@ -42,5 +42,5 @@ export function checkWindowsRename(tree: DiskTree, files: HiddenFiles, from: str
   const [source, target] = [tree.find(from), tree.find(to)]
   const isSourceBlocked = source instanceof MemoryDirectory && isInUse(source)
   const isTargetBlocked = target instanceof MemoryDirectory || (target !== undefined && files.isOpen(target))
-  if (isSourceBlocked || isTargetBlocked) throw failure('EPERM', 'rename', from)
+  if (isSourceBlocked || isTargetBlocked) throw Object.assign(failure('EPERM', 'rename', from), { mayBeInUse: true })
 }
