@@ -1,6 +1,7 @@
 // What a test can do with any broker or cluster of the testkit.
 
 import { timeAdvancer } from './advance-time.ts'
+import { withoutSurplus } from './direct/arguments.ts'
 import { committedOffsets, waitForLag } from './direct/groups.ts'
 import { produce } from './direct/produce.ts'
 import { records, waitForRecords } from './direct/records.ts'
@@ -23,27 +24,40 @@ export class Controls {
   /** Writes records with acks=all, encoded by the topic's schema. Resolves with the position of each. */
   readonly produce = (
     topic: string,
-    given: Data.Producible | readonly Data.Producible[]
-  ): Promise<Data.ProducedRecord[]> => produce(this.rig, topic, given)
+    given: Data.Producible | readonly Data.Producible[],
+    ...surplus: never[]
+  ): Promise<Data.ProducedRecord[]> =>
+    withoutSurplus('produce(topic, { key, value, … })', surplus, () => produce(this.rig, topic, given))
 
   /** The topic's records, by partition and offset. Rejects for an unknown topic or an offline partition. */
   readonly records = <Value = unknown>(
     topic: string,
-    options?: Data.RecordsOptions<Value>
-  ): Promise<Data.TopicRecord<Value>[]> => records(this.rig, topic, options)
+    options?: Data.RecordsOptions<Value>,
+    ...surplus: never[]
+  ): Promise<Data.TopicRecord<Value>[]> =>
+    withoutSurplus('records(topic, options)', surplus, () => records(this.rig, topic, options))
 
   /** Like `records`, once there are at least `count`. A timeout lists the records that were found. */
   readonly waitForRecords = <Value = unknown>(
     topic: string,
-    countOrOptions?: number | Data.WaitForRecordsOptions<Value>
-  ): Promise<Data.TopicRecord<Value>[]> => waitForRecords(this.rig, topic, countOrOptions)
+    countOrOptions?: number | Data.WaitForRecordsOptions<Value>,
+    ...surplus: never[]
+  ): Promise<Data.TopicRecord<Value>[]> =>
+    withoutSurplus('waitForRecords(topic, { count, … })', surplus, () =>
+      waitForRecords(this.rig, topic, countOrOptions)
+    )
 
   /** Resolves once the group's lag is known and at most `max`, by default 0. A timeout lists the lag and members. */
-  readonly waitForLag = (group: string, maxOrOptions?: number | Data.WaitForLagOptions): Promise<void> =>
-    waitForLag(this.rig, group, maxOrOptions)
+  readonly waitForLag = (
+    group: string,
+    maxOrOptions?: number | Data.WaitForLagOptions,
+    ...surplus: never[]
+  ): Promise<void> =>
+    withoutSurplus('waitForLag(group, { max, … })', surplus, () => waitForLag(this.rig, group, maxOrOptions))
 
   /** By topic and partition; empty if there is no such group. */
-  readonly committedOffsets = (group: string): Promise<Data.CommittedOffsets> => committedOffsets(this.rig, group)
+  readonly committedOffsets = (group: string, ...surplus: never[]): Promise<Data.CommittedOffsets> =>
+    withoutSurplus('committedOffsets(group)', surplus, () => committedOffsets(this.rig, group))
 
   /** Returns to the state after the start: no records, groups, transactions, later topics, schemas or settings. */
   readonly reset = (): Promise<void> => reset(this.rig)

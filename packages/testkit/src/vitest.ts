@@ -18,10 +18,10 @@ export type Fixture<Name extends string, Value> = Record<Name, (context: object,
 
 /** `test.extend(brokerFixture(options))` gives each test a `broker`, in its state after the start. */
 export function brokerFixture(options: StartOptions & FixtureOptions = {}): Fixture<'broker', TestBroker> {
-  const { scope, ...start } = options
+  const { scope: _scope, ...start } = options
   // Vitest finds a fixture's dependencies in the destructuring pattern of its first parameter.
   return {
-    brokerLender: shared(() => startBroker(start), scope),
+    brokerLender: shared(() => startBroker(start), options),
     broker: ({ brokerLender }: { brokerLender: Lender<TestBroker> }, use) => brokerLender(use)
   } as Fixture<'broker', TestBroker>
 }
@@ -31,16 +31,16 @@ export function clusterFixture(
   count = 3,
   options: ClusterOptions & FixtureOptions = {}
 ): Fixture<'cluster', TestCluster> {
-  const { scope, ...start } = options
+  const { scope: _scope, ...start } = options
   return {
-    clusterLender: shared(() => startCluster(count, start), scope),
+    clusterLender: shared(() => startCluster(count, start), options),
     cluster: ({ clusterLender }: { clusterLender: Lender<TestCluster> }, use) => clusterLender(use)
   } as Fixture<'cluster', TestCluster>
 }
 
 function shared<Value extends TestBroker | TestCluster>(
   start: () => Promise<Value>,
-  scope: FixtureOptions['scope'] = 'file'
+  { scope = 'file', dataDir }: FixtureOptions & Pick<StartOptions, 'dataDir'>
 ): readonly [fixture: unknown, options: FixtureOptions] {
   checkFields('the fixture', { scope }, { scope: oneOf('file', 'worker') })
   // oxlint-disable-next-line no-empty-pattern -- Vitest requires the pattern
@@ -48,7 +48,9 @@ function shared<Value extends TestBroker | TestCluster>(
     let running = await start()
     let previous: Promise<unknown> = Promise.resolve()
     const lend = async (useInTest: Use<Value>): Promise<void> => {
-      // A test may have stopped the brokers, which removes their data.
+      // New brokers would take the previous test's data in `dataDir` for their initial state.
+      if (running.rig.agents.length === 0 && dataDir !== undefined) await running.start()
+      // Without `dataDir`, a test's stop() has removed the data.
       if (running.rig.agents.length > 0) await running.reset()
       else running = await running.stop().then(start)
       await useInTest(running)

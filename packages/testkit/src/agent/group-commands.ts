@@ -14,7 +14,8 @@ export interface PartitionLag {
   /** Null: the group has not committed one, and the lag counts from the log start. */
   readonly committedOffset: number | null
   /** Null: the leader is unavailable. `records` excludes markers, aborted records and compaction gaps. */
-  readonly backlog: { readonly records: number; readonly endOffset: number; readonly isHeldBack: boolean } | null
+  readonly backlog: { readonly records: number; readonly endOffset: number } | null
+  readonly hasOpenTransaction: boolean
 }
 
 export interface GroupCommands {
@@ -72,10 +73,11 @@ async function topicLags(
     committedOffset: committed.get(partition) ?? 0
   }))
   const backlogs = await lag.backlogs.measure(queries, COUNT_ONLY)
-  return partitions.map(partition => ({
+  return ends.map((end, partition) => ({
     topic,
     partition,
     committedOffset: committed.get(partition) ?? null,
-    backlog: ends[partition] instanceof Error ? null : (backlogs[partition] ?? null)
+    backlog: end instanceof Error ? null : (backlogs[partition] ?? null),
+    hasOpenTransaction: !(end instanceof Error) && end.lastStableOffset < end.highWatermark
   }))
 }

@@ -22,6 +22,16 @@ export function checkArgument(name: string, value: unknown, [isValid, expected]:
   if (!isValid(value)) throw new TypeError(`${name} must be ${expected}, not ${inspect(value)}`)
 }
 
+/** Rejects a call such as `waitForRecords(topic, 2, { where })`, whose last argument would be ignored. */
+export async function withoutSurplus<T>(
+  usage: string,
+  surplus: readonly unknown[],
+  call: () => Promise<T>
+): Promise<T> {
+  if (surplus.some(each => each !== undefined)) throw new TypeError(`too many arguments: call ${usage}`)
+  return call()
+}
+
 /** Undefined fields count as absent. */
 export function checkFields(call: string, given: unknown, rules: Readonly<Record<string, Rule>>): void {
   checkOptions(call, given, Object.fromEntries(Object.keys(rules).map(name => [name, 'any'])))

@@ -47,22 +47,30 @@ async function observeLag(
   const topics = [...new Set(given ?? [...assigned, ...state.offsets.map(({ topic }) => topic)])].sort()
   if (topics.length === 0) return { seen: `it has no assignment and no committed offset\n${describeMembers(state)}` }
   const lags = await agent.partitionLags(group, topics, state.offsets)
-  const total = lags.reduce((sum, { backlog }) => sum + (backlog?.records ?? Number.NaN), 0)
+  const total = lags.reduce((sum, lag) => sum + recordsBehind(lag), 0)
   // A rebalance may assign a topic that the group has not consumed yet.
   const areTopicsKnown = given !== undefined || state.state === 'Stable' || state.state === 'Empty'
   if (total <= max && areTopicsKnown) return { value: null }
   const summary = Number.isNaN(total) ? 'unknown' : `${total}${areTopicsKnown ? '' : ' during a rebalance'}`
-  const behind = lags.filter(({ backlog }) => backlog?.records !== 0)
+  const behind = lags.filter(lag => recordsBehind(lag) !== 0)
   const lines = behind.slice(0, PARTITIONS_SHOWN).map(describePartition)
   if (behind.length > lines.length) lines.push(`  and ${behind.length - lines.length} more partitions`)
   return { seen: [`its lag is ${summary}`, ...lines, describeMembers(state)].join('\n') }
 }
 
-function describePartition({ topic, partition, committedOffset, backlog }: PartitionLag): string {
+/** NaN: unknown. An offset beyond the log end is out of range, and says nothing about what was consumed. */
+function recordsBehind({ committedOffset, backlog }: PartitionLag): number {
+  return backlog === null || (committedOffset ?? 0) > backlog.endOffset ? Number.NaN : backlog.records
+}
+
+function describePartition(lag: PartitionLag): string {
+  const { topic, partition, committedOffset, backlog } = lag
   const committed = committedOffset === null ? 'no committed offset' : `committed offset ${committedOffset}`
   if (backlog === null) return `  ${topic}-${partition}: lag unknown, the leader is unavailable (${committed})`
-  const heldBack = backlog.isHeldBack ? ', behind an open transaction' : ''
-  return `  ${topic}-${partition}: lag ${backlog.records} (${committed}, end offset ${backlog.endOffset}${heldBack})`
+  const end = `end offset ${backlog.endOffset}`
+  if (Number.isNaN(recordsBehind(lag))) return `  ${topic}-${partition}: lag unknown, ${committed} is beyond ${end}`
+  const open = lag.hasOpenTransaction ? ', a transaction is open' : ''
+  return `  ${topic}-${partition}: lag ${backlog.records} (${committed}, ${end}${open})`
 }
 
 function describeMembers({ state, members }: GroupState): string {

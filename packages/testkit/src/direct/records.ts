@@ -1,6 +1,6 @@
 // `records()` and `waitForRecords()`: read a topic through an agent, and decode its records.
 import { isUtf8 } from 'node:buffer'
-import { inspect } from 'node:util'
+import { inspect, types } from 'node:util'
 import type { RecordHeader } from '@streambus/protocol/records'
 import type { AgentCommands } from '../agent/agent.ts'
 import type { TopicRecords } from '../agent/record-commands.ts'
@@ -84,7 +84,12 @@ class TopicReader<Value> {
 
   selected(): TopicRecord<Value>[] {
     const { where } = this.#options
-    return this.#records.filter(record => where === undefined || where(record))
+    return this.#records.filter(record => {
+      const isSelected = where === undefined || where(record)
+      // A promise is truthy, and would select every record.
+      if (types.isPromise(isSelected)) throw new TypeError('where must not be asynchronous')
+      return isSelected
+    })
   }
 
   describe(selectedCount: number): string {

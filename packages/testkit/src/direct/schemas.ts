@@ -73,10 +73,20 @@ async function codecOf(registry: Registry, found: RegisteredSchema): Promise<Rec
 
 const { rawJSON } = JSON as unknown as { readonly rawJSON: (text: string) => unknown }
 
+/** `JSON.stringify` writes these as `{}`. */
+function isOpaque(value: unknown): value is object {
+  return types.isPromise(value) || types.isMap(value) || types.isSet(value) || types.isAnyArrayBuffer(value)
+}
+
+function kindOf({ constructor: { name } }: object): string {
+  return `${name.startsWith('A') ? 'an' : 'a'} ${name}`
+}
+
 /** Like `JSON.stringify`, but bigints keep their digits, and bytes and NaN take the form that the codec reads. */
 export function toJson(root: unknown, schemaType = 'JSON'): string {
   const json = JSON.stringify(root, function (this: Record<string, unknown>, name, value: unknown) {
     if (typeof value === 'bigint') return rawJSON(String(value))
+    if (isOpaque(value)) throw new TypeError(`contains ${kindOf(value)}, which has no JSON form`)
     if (schemaType === 'JSON') return value
     const given = this[name]
     if (types.isUint8Array(given)) return Buffer.from(given).toString(schemaType === 'AVRO' ? 'latin1' : 'base64')

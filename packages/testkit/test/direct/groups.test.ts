@@ -39,11 +39,18 @@ describe('waitForLag and committedOffsets', () => {
     await producer.connect()
     const transaction = await producer.transaction()
     await transaction.send({ topic: 'orders', messages: [{ partition: 1, value: 'd' }] })
+    await expect(broker.waitForLag('billing', now)).rejects.toThrow('end offset 2, a transaction is open')
     await transaction.commit()
     const waiting = broker.waitForLag('billing')
     await consumer.commitOffsets([{ topic: 'orders', partition: 1, offset: '2' }])
     await waiting
     expect(await broker.committedOffsets('billing')).toEqual({ orders: { 0: 2, 1: 2 } })
+
+    // KafkaJS offsets are strings, so `offset + 1` commits '11' after offset 1.
+    await consumer.commitOffsets([{ topic: 'orders', partition: 0, offset: '11' }])
+    await expect(broker.waitForLag('billing', now)).rejects.toThrow(
+      'its lag is unknown\n  orders-0: lag unknown, committed offset 11 is beyond end offset 2'
+    )
   })
 
   it('work through any broker, and never take an offline partition for empty', async () => {

@@ -56,6 +56,29 @@ describe('produce and records', () => {
     expect((await valuesOf('mixed', { as: 'buffer' }))[0]).toEqual(Buffer.from('text'))
   })
 
+  it('reject a surplus argument and an asynchronous filter, which would let an assertion pass', async () => {
+    await broker.produce('strict', 'a')
+    const surplus = { where: () => false }
+    const calls = [
+      [broker.produce, 'strict', 'a', { key: 'k' }],
+      [broker.records, 'strict', {}, surplus],
+      [broker.waitForRecords, 'strict', 1, surplus],
+      [broker.waitForLag, 'group', 0, { timeoutMs: 1 }],
+      [broker.committedOffsets, 'group', 'strict']
+    ] as const
+    for (const [call, ...args] of calls)
+      await expect(Reflect.apply(call, null, args)).rejects.toThrow('too many arguments')
+    const where = (async () => false) as never
+    await expect(broker.waitForRecords('strict', { where })).rejects.toThrow('where must not be asynchronous')
+  })
+
+  it.each([Promise.resolve('a'), new Map([['a', 1]]), new ArrayBuffer(1), { tags: new Set(['a']) }])(
+    'reject %o, which JSON would write as {}',
+    async value => {
+      await expect(broker.produce('lossy', { value })).rejects.toThrow(/contains an? \w+, which has no JSON form/)
+    }
+  )
+
   it('partition keys as KafkaJS does, and read its compressed batches', async () => {
     const messages = Array.from({ length: 40 }, (_, at) => ({ key: `key-${at}`, value: 'v' }))
     await (await connectedProducer()).send({ topic: 'keyed', messages, compression: CompressionTypes.GZIP })

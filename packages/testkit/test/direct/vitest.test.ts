@@ -1,5 +1,5 @@
-import { test as base, describe, expect } from 'vitest'
-import type { TestBroker } from '../../src/index.ts'
+import { afterAll, test as base, describe, expect } from 'vitest'
+import { type TestBroker, tempDir } from '../../src/index.ts'
 import { brokerFixture, clusterFixture } from '../../src/vitest.ts'
 
 const options = { memory: true, topics: ['orders'] }
@@ -22,6 +22,19 @@ describe('brokerFixture', () => {
 
   test('rejects an unknown scope', () => {
     expect(() => brokerFixture({ scope: 'suite' as never })).toThrow('scope must be one of file, worker')
+  })
+})
+
+const directory = tempDir('fixture')
+afterAll(() => directory.remove())
+const onDisk = base.extend(brokerFixture({ dataDir: directory.path, topics: ['orders'] }))
+
+describe('brokerFixture with dataDir', () => {
+  onDisk.for(['kill', 'stop', 'stop'] as const)('resets a broker that was down (%#)', async (end, { broker }) => {
+    expect(await broker.produce('orders', 'a')).toEqual([{ partition: 0, offset: 0 }])
+    await expect(broker.records('later')).rejects.toThrow('does not exist')
+    await broker.produce('later', 'a')
+    await broker[end]()
   })
 })
 
