@@ -94,8 +94,8 @@ test('every npm script uses only syntax that sh and cmd.exe share', () => {
   const manifest = fs.readFileSync(path.resolve(import.meta.dirname, '../../package.json'), 'utf8')
   const { scripts } = JSON.parse(manifest) as { readonly scripts: Readonly<Record<string, string>> }
   for (const script of Object.values(scripts)) {
-    // cmd.exe gets its `exec` from the setup.
-    const rest = script.replace(/^\(node tools\/setup\.mjs( --bundle)?\) && (exec )?/, '')
+    // Without `exec`, a signal to npm ends only the shell. cmd.exe gets its `exec` from the setup.
+    const rest = script.replace(/^\(node tools\/setup\.mjs( --bundle)?\) && exec /, '')
     for (const command of rest.split(' && ')) expect(command).toMatch(/^(node|vitest|tsc|oxlint|biome) [\w ./:-]+$/)
   }
   provideExec(root)
