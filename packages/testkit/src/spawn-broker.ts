@@ -1,7 +1,7 @@
 // Runs a broker in a process of its own, which tests can kill and restart on the same data.
 import fs from 'node:fs'
 import type { AgentCommands } from './agent/agent.ts'
-import { checkSetupOptions, type SetupOptions } from './setup/options.ts'
+import { checkSetupOptions, rejectMemoryWithDataDir, type SetupOptions } from './setup/options.ts'
 import { ProcessNode } from './setup/process-node.ts'
 import { PROCESS_OPTIONS, type ProcessOptions } from './setup/process-options.ts'
 import { Setup } from './setup/setup.ts'
@@ -25,9 +25,13 @@ export class SpawnedBroker extends TestSetup {
   static async start(options: SpawnOptions = {}): Promise<SpawnedBroker> {
     const starter = 'SpawnedBroker.start'
     checkSetupOptions(starter, options, PROCESS_OPTIONS)
+    rejectMemoryWithDataDir(options)
+    // The test default would override the caller's variable.
+    const delayMs = options.environment?.['STREAMBUS_GROUP_INITIAL_REBALANCE_DELAY_MS']
+    const config = { ...(delayMs !== undefined && { 'group.initial.rebalance.delay.ms': delayMs }), ...options.config }
     const setup = await Setup.start<ProcessNode>(options, {
       starter,
-      nodes: [{ host: options.host, create: shared => new ProcessNode({ ...options, ...shared }) }]
+      nodes: [{ host: options.host, config, create: shared => new ProcessNode({ ...options, ...shared }) }]
     })
     return new SpawnedBroker(setup)
   }
@@ -56,7 +60,7 @@ export class SpawnedBroker extends TestSetup {
     return Number(/^VmRSS:\s+(\d+) kB/m.exec(status)?.[1] ?? Number.NaN) * 1024
   }
 
-  /** Restarts it on the same data and ports; it must not be running. Not available with `memory`. */
+  /** Restarts it on the same ports and data, unless `stop` has removed that. Not while running or with `memory`. */
   async start(): Promise<void> {
     await this.#setup.restart(this.#node)
   }

@@ -6,7 +6,7 @@ import type { AgentCommands } from './agent/agent.ts'
 import { LocalNode } from './setup/local-node.ts'
 import { checkSetupOptions, type SetupOptions } from './setup/options.ts'
 import { Setup } from './setup/setup.ts'
-import { TestSetup } from './setup/test-setup.ts'
+import { forwardGetters, TestSetup } from './setup/test-setup.ts'
 
 export interface StartOptions extends SetupOptions {
   /** @internal Instead of the real one or of `memory`: a disk that outlives the broker, or one with faults. */
@@ -21,7 +21,13 @@ export interface StartOptions extends SetupOptions {
 
 /** A broker in this process, listening on the loopback interface. */
 export class TestBroker extends TestSetup {
-  readonly #node: LocalNode
+  declare readonly isRunning: boolean
+  /** @internal */
+  declare readonly agent: AgentCommands | null
+  /** @internal The composed broker, for tests that look inside. */
+  declare readonly broker: Broker
+  /** @internal */
+  declare readonly fatal: DiskError | null
   readonly stop: () => Promise<void>
   readonly kill: () => Promise<void>
   /** Restarts the broker on its data and ports after `kill`. */
@@ -31,29 +37,10 @@ export class TestBroker extends TestSetup {
   constructor(setup: Setup<LocalNode>) {
     super(setup)
     const node = setup.nodes[0] as LocalNode
-    this.#node = node
+    forwardGetters(this, node, ['isRunning', 'agent', 'broker'])
     this.stop = () => setup.stop()
     this.kill = () => setup.kill()
     this.start = () => setup.restart(node)
-  }
-
-  get isRunning(): boolean {
-    return this.#node.isRunning
-  }
-
-  /** @internal */
-  get agent(): AgentCommands | null {
-    return this.#node.agent
-  }
-
-  /** @internal The composed broker, for tests that look inside. */
-  get broker(): Broker {
-    return this.#node.broker
-  }
-
-  /** @internal */
-  override get fatal(): DiskError | null {
-    return this.#node.fatal
   }
 }
 
@@ -65,6 +52,9 @@ export async function startBroker(options: StartOptions = {}): Promise<TestBroke
   const starter = 'startBroker'
   checkSetupOptions(starter, options, { disk: 'object', clock: 'object', prng: 'object', log: 'object' })
   const { disk, clock, prng, log } = options
+  if (options.memory === true && options.dataDir !== undefined) {
+    process.emitWarning(`memory overrides dataDir in ${starter}: no data is written to ${options.dataDir}`)
+  }
   const own = { disk, clock, prng, log, isTemporary: options.dataDir === undefined }
   const setup = await Setup.start<LocalNode>(disk === undefined ? options : { ...options, memory: true }, {
     starter,

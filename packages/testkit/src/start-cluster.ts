@@ -5,7 +5,7 @@ import { freePort } from './free-port.ts'
 import type { SettingValues } from './setting-values.ts'
 import type { BrokerNode } from './setup/broker-node.ts'
 import { LocalNode } from './setup/local-node.ts'
-import { checkSetupOptions, type SetupOptions } from './setup/options.ts'
+import { checkSetupOptions, rejectMemoryWithDataDir, type SetupOptions } from './setup/options.ts'
 import { ProcessNode } from './setup/process-node.ts'
 import type { ProcessOptions } from './setup/process-options.ts'
 import { type NodePlan, Setup, until } from './setup/setup.ts'
@@ -26,7 +26,7 @@ export interface ClusterOptions extends SetupOptions {
 
 const BROKERS_MAX = 9
 const VOTERS_MAX = 5
-const ASSIGNED_SETTINGS = ['node.id', 'broker.id', 'cluster.listener', 'cluster.join']
+const ASSIGNED_SETTINGS = ['node.id', 'cluster.listener']
 const UNSHARED_SETTINGS = ['listeners', 'admin.listener', 'schema.registry.listener']
 
 export class TestCluster extends TestSetup {
@@ -64,6 +64,7 @@ export async function startCluster(count = 3, options: ClusterOptions = {}): Pro
     throw new RangeError(`a test cluster has 1 to ${BROKERS_MAX} brokers, not ${given}`)
   }
   checkSetupOptions(starter, options, { own: 'function' })
+  rejectMemoryWithDataDir(options)
   checkSharedSettings(count, options)
   const nodes = await planNodes(count, options)
   return new TestCluster(await Setup.start(options, { starter, nodes, isCluster: true, onStarted: allJoined }))
@@ -71,9 +72,13 @@ export async function startCluster(count = 3, options: ClusterOptions = {}): Pro
 
 function checkSharedSettings(count: number, { config = {}, memory }: ClusterOptions): void {
   // A cluster.listener on any port is what each broker gets anyway.
-  const assigned = ASSIGNED_SETTINGS.find(name => name in config && !/^auto$|:0$/.test(String(config[name])))
-  if (assigned !== undefined) throw new TypeError(`startCluster sets ${assigned} for each broker: remove the setting`)
+  const isGiven = (name: string): boolean => name in config && !/^auto$|:0$/.test(String(config[name]))
+  for (const name of ASSIGNED_SETTINGS.filter(isGiven)) {
+    process.emitWarning(`startCluster overrides the setting ${name} for each broker: remove it`)
+  }
+  if (isGiven('cluster.join')) throw new TypeError('startCluster sets cluster.join for each broker: remove the setting')
   if (count === 1) return
+  if (isGiven('broker.id')) throw new TypeError('the brokers of a cluster cannot share broker.id: remove the setting')
   const fixed = UNSHARED_SETTINGS.find(name => /:[1-9]\d*\s*(,|$)/.test(String(config[name])))
   if (fixed !== undefined) throw new TypeError(`the brokers of a cluster cannot share the port in ${fixed}: use port 0`)
   if ('log.dirs' in config && memory !== true) {

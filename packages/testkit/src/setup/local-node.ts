@@ -49,6 +49,7 @@ export class LocalNode implements BrokerNode {
   #lastRun: Agent | null = null
   #isRunning = false
   #starting: Promise<void> | null = null
+  #cancelStart = new AbortController()
   #ended: Promise<void> | null = null
 
   constructor(options: LocalOptions) {
@@ -73,7 +74,8 @@ export class LocalNode implements BrokerNode {
 
   async start(): Promise<void> {
     if (this.#isRunning || this.#starting !== null) throw new Error('the broker is already running')
-    this.#starting = this.#start()
+    this.#cancelStart = new AbortController()
+    this.#starting = this.#start(this.#cancelStart.signal)
     await this.#starting.finally(() => {
       this.#starting = null
     })
@@ -87,20 +89,22 @@ export class LocalNode implements BrokerNode {
     return this.#end(false)
   }
 
-  async #start(): Promise<void> {
+  async #start(cancelled: AbortSignal): Promise<void> {
     // The caller of `stop` or `kill` has received this error.
     await this.#ended?.catch(() => {})
     const { rig } = this.#options
-    const run = createAgent(await this.#brokerOptions(), rig.host, rig.state)
+    const run = createAgent(await this.#brokerOptions(cancelled), rig.host, rig.state)
     this.#lastRun = run
     this.fatal = null
-    this.addresses = await run.broker.start()
+    this.addresses = await run.broker.start(cancelled)
     this.#settings = withBoundPorts(this.#settings, this.addresses)
     this.#ended = null
     this.#isRunning = true
   }
 
   async #end(isClean: boolean): Promise<void> {
+    // A broker without a quorum would never finish starting.
+    this.#cancelStart.abort()
     if (this.#starting !== null) await this.#starting.catch(() => {})
     if (this.#isRunning) {
       this.#isRunning = false
@@ -109,7 +113,7 @@ export class LocalNode implements BrokerNode {
     await this.#ended
   }
 
-  async #brokerOptions(): Promise<BrokerOptions> {
+  async #brokerOptions(cancelled: AbortSignal): Promise<BrokerOptions> {
     const { starter, memory, isTemporary, prng = nodePrng, clock = nodeClock } = this.#options
     const given = await loadConfig({ flags: this.#settings, flagsFrom: starter })
     if (memory) this.#disk ??= memoryStorage(given.values['log.dirs'])
@@ -117,7 +121,7 @@ export class LocalNode implements BrokerNode {
     const { log, control } = this.#createLog(given, clock)
     return {
       ...storage,
-      config: await identified(given, { disk: storage.disk, clock, prng, log: () => log }),
+      config: await identified(given, { disk: storage.disk, clock, prng, log: () => log, cancelled }),
       clock,
       ...(isTemporary === true && { historyBackend: null }),
       prng,

@@ -17,8 +17,8 @@ export interface SetupOptions {
   /** Kept on `stop`. Default: a temporary directory, removed on `stop` or when this process exits. */
   readonly dataDir?: string
   /**
-   * Your service's prom-client registry, which receives the `streambus_*` metrics until `stop`. Process metrics remain
-   * the service's own (`collectDefaultMetrics`).
+   * Your service's prom-client registry, which receives the `streambus_*` metrics until `stop` or `kill`. Process
+   * metrics remain the service's own (`collectDefaultMetrics`).
    */
   readonly registry?: Registry<RegistryContentType>
   /** Requires TLS and SASL, as `streambus start --secure` does. Connect with the settings in `clients`. */
@@ -44,13 +44,18 @@ const KINDS: Readonly<Record<keyof SetupOptions, OptionKind>> = {
 /** @internal `own`: the options that only this starter has. */
 export function checkSetupOptions(starter: string, options: SetupOptions, own: Record<string, OptionKind>): void {
   checkOptions(starter, options, { ...KINDS, ...own })
-  const { topics = [], config = {}, memory, dataDir, logger } = options
+  const { topics = [], config = {}, dataDir, logger } = options
   topicEntries(topics)
   if (logger !== undefined) checkLogger(logger)
   if (dataDir === undefined) return
   if (dataDir === '') throw new TypeError('dataDir is empty: pass a path, or omit it for a temporary directory')
-  if (memory === true) throw new TypeError('memory and dataDir are mutually exclusive: data in memory cannot be kept')
   if (!String(config['log.dirs'] ?? dataDir).includes(dataDir)) {
-    throw new TypeError('the setting log.dirs does not include dataDir: both set the log directory, so remove one')
+    process.emitWarning(`the setting log.dirs overrides dataDir in ${starter}: remove one of them`)
   }
+}
+
+/** @internal `startBroker` only warns, for compatibility. */
+export function rejectMemoryWithDataDir({ memory, dataDir }: SetupOptions): void {
+  if (memory !== true || dataDir === undefined) return
+  throw new TypeError('memory and dataDir are mutually exclusive: data in memory cannot be kept')
 }

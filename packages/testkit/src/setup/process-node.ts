@@ -148,7 +148,8 @@ export class ProcessNode implements BrokerNode {
       serialization: 'advanced',
       windowsHide: true
     })
-    if (child.pid !== undefined) child.once('exit', reapOnExit(child.pid))
+    // On Windows, the job object kills the child with this process, and its pid may be reused at once.
+    if (child.pid !== undefined && process.platform !== 'win32') child.once('exit', reapOnExit(child.pid))
     for (const stream of [child.stdout, child.stderr]) {
       stream?.setEncoding('utf8').on('data', (text: string) => {
         this.output = (this.output + text).slice(-OUTPUT_CHARACTERS_MAX)

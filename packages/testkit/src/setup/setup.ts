@@ -1,4 +1,5 @@
 // The steps that all three starters share: validation, settings, startup, topics and cleanup.
+import fs from 'node:fs'
 import { createRequire } from 'node:module'
 import path from 'node:path'
 import type { Spec } from '@streambus/apply'
@@ -12,7 +13,7 @@ import { recordBaseline } from '../direct/reset.ts'
 import { refuseOldNode } from '../node-version.ts'
 import { Rig } from '../rig/rig.ts'
 import { type SettingValues, settingsAsText } from '../setting-values.ts'
-import { tempDir } from '../temp-dir.ts'
+import { type TempDir, tempDir } from '../temp-dir.ts'
 import type { BrokerNode, NodeOptions } from './broker-node.ts'
 import { levelOf } from './logger.ts'
 import type { SetupOptions } from './options.ts'
@@ -51,9 +52,11 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
   readonly #options: SetupOptions
   readonly #plan: Pick<Plan<never>, 'starter' | 'isCluster'>
   readonly #cleanups: (() => void)[] = []
+  readonly #temporary: TempDir[] = []
   readonly #reported = new WeakSet<Error>()
   #collect: (name: string) => Promise<readonly Sample[]> = name => this.#collectFromAgents(name)
   #registry: Registry | undefined
+  #leaveRegistry: (() => void) | null = null
   #isStopped = false
 
   private constructor(options: SetupOptions, plan: Plan<Node>) {
@@ -70,7 +73,8 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
     const setup = new Setup(options, plan)
     try {
       await setup.#createNodes(plan)
-      await allSettled(setup.nodes.map(node => node.start()))
+      // The first failure ends the start, because the other brokers may be waiting for the failed one.
+      await Promise.all(setup.nodes.map(node => node.start()))
       await plan.onStarted?.(setup.nodes)
       await setup.#createResources(spec)
       await recordBaseline(setup.rig, () => setup.#revive())
@@ -98,15 +102,13 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
 
   /** Restarts a broker on its data. */
   async restart(node: Node): Promise<void> {
-    if (this.#isStopped && this.#options.dataDir === undefined) {
-      throw new Error('stop() has removed the data: restart a broker after kill(), or pass dataDir')
-    }
+    if (this.#isStopped) this.#reopen()
+    this.#joinRegistry()
     await node.start()
-    if (this.#isStopped) this.#joinRegistry()
-    this.#isStopped = false
   }
 
   kill(): Promise<void> {
+    this.#leave()
     return allSettled(this.nodes.map(node => node.kill()))
   }
 
@@ -126,8 +128,22 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
     throw new Error(`the broker had stopped because of a fatal error: ${fatal.message}`, { cause: fatal })
   }
 
+  /** After `stop`, a temporary directory starts empty. */
+  #reopen(): void {
+    const { memory = false, dataDir } = this.#options
+    if (memory || (this.secured !== null && dataDir === undefined)) {
+      throw new Error('stop() has removed the data: restart a broker after kill(), or pass dataDir')
+    }
+    for (const directory of this.#temporary) {
+      fs.mkdirSync(directory.path, { mode: 0o700 })
+      this.#removeOnStop(directory)
+    }
+    this.#isStopped = false
+  }
+
   async #revive(): Promise<void> {
     if (this.#isStopped) throw new Error('reset() was called after stop()')
+    this.#joinRegistry()
     const down = this.nodes.filter(({ agent }) => agent === null)
     await allSettled(down.map(async node => (node.isRunning ? node.resume?.() : node.start())))
   }
@@ -170,7 +186,13 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
 
   #joinRegistry(): void {
     const { registry } = this.#options
-    if (registry !== undefined) this.#cleanups.push(registerSamples(registry, this.#collect, 'own'))
+    if (registry !== undefined) this.#leaveRegistry ??= registerSamples(registry, this.#collect, 'own')
+  }
+
+  /** Frees the caller's registry for another broker. */
+  #leave(): void {
+    this.#leaveRegistry?.()
+    this.#leaveRegistry = null
   }
 
   /** A broker that is down has no series, as in Prometheus. */
@@ -185,14 +207,20 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
 
   #onFatal(error: Error): void {
     const { onFatal } = this.#options
+    if (this.nodes.length === 1) this.#leave()
     // Outside the broker's stack, so that an exception of the callback cannot interrupt the shutdown.
     if (onFatal !== undefined) microtask(() => onFatal(error))
   }
 
   #temporaryDirectory(): string {
     const directory = tempDir(this.#plan.isCluster === true ? 'cluster' : 'broker')
-    this.#cleanups.push(directory.remove, reapOnExit(directory.path))
+    this.#temporary.push(directory)
+    this.#removeOnStop(directory)
     return directory.path
+  }
+
+  #removeOnStop(directory: TempDir): void {
+    this.#cleanups.push(directory.remove, reapOnExit(directory.path))
   }
 
   #cleanUp(): void {

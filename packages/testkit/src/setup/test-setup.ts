@@ -22,7 +22,14 @@ export abstract class TestSetup extends Controls {
   readonly clients: ClientSettings
   /** Null without `secure`. */
   readonly credentials: Credentials | null
-  readonly #setup: Started
+  /**
+   * Every metric: `await broker.registry.metrics()`. It is the option `registry`, if that was given. In a cluster, the
+   * label `instance` is the node id.
+   */
+  declare readonly registry: Registry
+  /** The fatal error that stopped a broker, such as a failed fsync; otherwise null. */
+  declare readonly fatal: Error | null
+  readonly [Symbol.asyncDispose] = (): Promise<void> => this.stop()
 
   /** @internal */
   constructor(setup: Started) {
@@ -30,7 +37,6 @@ export abstract class TestSetup extends Controls {
     const { nodes, secured } = setup
     const kafka = nodes.map(node => urlsOf(node).kafka)
     const first = urlsOf(nodes[0] as BrokerNode)
-    this.#setup = setup
     this.bootstrap = kafka.flat().join(',')
     this.adminUrl = first.adminUrl
     this.schemaRegistryUrl = first.schemaRegistryUrl
@@ -38,19 +44,7 @@ export abstract class TestSetup extends Controls {
     this.credentials = secured?.credentials ?? null
     const addresses = kafka.map(listeners => listeners[secured?.listener ?? 0] as string)
     this.clients = clientSettings(addresses, this.credentials)
-  }
-
-  /**
-   * Every metric: `await broker.registry.metrics()`. It is the option `registry`, if that was given. In a cluster, the
-   * label `instance` is the node id.
-   */
-  get registry(): Registry {
-    return this.#setup.registry
-  }
-
-  /** The fatal error that stopped a broker, such as a failed fsync; otherwise null. */
-  get fatal(): Error | null {
-    return this.#setup.fatal
+    forwardGetters(this, setup, ['registry', 'fatal'])
   }
 
   /** Shuts down, and removes the data unless `dataDir` was given. Rejects if a fatal error has stopped a broker. */
@@ -58,8 +52,9 @@ export abstract class TestSetup extends Controls {
 
   /** Like `kill -9`: nothing is fsynced or marked clean. The data is kept. */
   abstract kill(): Promise<void>
+}
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.stop()
-  }
+/** @internal The getters are own and enumerable, so a spread copies their values. */
+export function forwardGetters<Source>(target: object, source: Source, names: readonly (keyof Source)[]): void {
+  for (const name of names) Object.defineProperty(target, name, { enumerable: true, get: () => source[name] })
 }

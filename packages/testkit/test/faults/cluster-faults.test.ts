@@ -213,3 +213,19 @@ describe.each([{ memory: true }, {}])('a full disk, %o', SLOW, options => {
     expect(await broker.records('orders')).toHaveLength(1)
   })
 })
+
+test('stop cancels the start of an in-memory broker that is cut off from the quorum', { timeout: 15_000 }, async () => {
+  const cluster = await startCluster(3, { memory: true })
+  const broker = cluster.brokers[2] as ClusterBroker
+  await broker.kill()
+  await cluster.faults.partition([broker.nodeId])
+  const outcome = broker.start().catch((error: Error) => error.message)
+  const health = (): Promise<unknown> =>
+    fetch(broker.adminUrl).then(
+      response => response.text(),
+      () => null
+    )
+  await expect.poll(health, POLL).not.toBeNull()
+  await cluster.stop()
+  expect(await outcome).toBe('the broker was stopped during startup')
+})

@@ -1,5 +1,12 @@
 import { expect, test } from 'vitest'
-import { type Logger, MemoryDisk, SpawnedBroker, type StartOptions, startBroker } from '../../src/index.ts'
+import {
+  type Logger,
+  MemoryDisk,
+  SpawnedBroker,
+  type StartOptions,
+  startBroker,
+  startCluster
+} from '../../src/index.ts'
 
 async function failedBroker(options: StartOptions = {}) {
   const disk = new MemoryDisk()
@@ -36,3 +43,8 @@ test('a spawned broker reports its crash', async () => {
   await expect.poll(() => broker.fatal?.message).toMatch(/exited with 1.*planted/s)
   await expect(broker.stop()).rejects.toThrow('planted')
 })
+
+test('a cluster whose first broker cannot start rejects without waiting for the others', async () => {
+  const own = (nodeId: number) => ({ config: { 'num.partitions': nodeId === 1 ? 'many' : 1 } })
+  await expect(startCluster(2, { memory: true, own })).rejects.toThrow('num.partitions')
+}, 10_000)

@@ -95,16 +95,18 @@ describe.each(STARTERS)('%s', (name, start, brokers) => {
     [{ topics: { orders: { partition: 3 } } }, 'topic orders has no option partition (did you mean partitions?)'],
     [{ topics: { orders: { schema: { xml: '' } } } }, 'exactly one of avro, json, protobuf'],
     [{ logger: console }, 'it has no method fatal'],
-    [{ memory: true, dataDir: 'data' }, 'memory and dataDir are mutually exclusive'],
-    [{ dataDir: 'data', config: { 'log.dirs': 'other' } }, 'both set the log directory'],
     [{ secure: true, config: { 'scram.users.file': 'users' } }, 'secure generates that file']
   ])('rejects %j', async (options, message) => {
     await expect(start(options)).rejects.toThrow(message)
   })
 })
 
+test.each(STARTERS.slice(1))('%s rejects memory with dataDir', async (_, start) => {
+  await expect(start({ memory: true, dataDir: 'data' })).rejects.toThrow('memory and dataDir are mutually exclusive')
+})
+
 test.each([
-  [{ 'node.id': 7 }, 'sets node.id for each broker'],
+  [{ 'broker.id': 7 }, 'cannot share broker.id'],
   [{ listeners: 'PLAINTEXT://127.0.0.1:9092' }, 'cannot share the port in listeners'],
   [{ 'log.dirs': 'data' }, 'cannot share log.dirs']
 ])('startCluster rejects the setting %j', async (config, message) => {
