@@ -29,7 +29,7 @@ export interface RequestFaultHandle extends FaultHandle {
   readonly hits: number
 }
 
-/** Each fault is active when its promise resolves. Faults affect clients only, never replication or the testkit. */
+/** Each fault is active when its promise resolves. Request faults never affect replication or the testkit. */
 export interface Faults {
   /** Responds with the error instead of handling the request. With `topic`, its other topics are served. */
   error(fault: FaultScope & { readonly api: ApiName; readonly error: ErrorName }): Promise<RequestFaultHandle>
