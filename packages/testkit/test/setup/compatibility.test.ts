@@ -18,6 +18,7 @@ test('a spread broker or cluster keeps its members and its type', async () => {
   const cluster = await startCluster(1, { memory: true })
   onTestFinished(broker.stop)
   onTestFinished(cluster.stop)
+  // oxlint-disable-next-line typescript/no-misused-spread -- the members are own properties
   const copies: [TestBroker, TestCluster] = [{ ...broker }, { ...cluster }]
   expect([copies[0].fatal, copies[0].broker === broker.broker]).toEqual([null, true])
   for (const copy of copies) {
