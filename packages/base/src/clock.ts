@@ -13,6 +13,8 @@ export interface Clock {
   wallMs(): number
   /** Runs `run` once, not before `delayMs` (clamped to 0 … 2^31−1). */
   after(delayMs: number, run: () => void): Timer
+  /** Runs `run` in the next event loop turn. Default: Node's own, as with `setImmediate`. */
+  nextTurn?(run: () => void): void
   /** For `ageMs`. The array grows in place, so a wrapping clock can copy the reference. */
   readonly skips?: TimeSkips
 }

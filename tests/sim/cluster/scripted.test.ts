@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest'
+import { metadataApi } from '@streambus/protocol'
+import { expect, test, vi } from 'vitest'
 import { withSimCluster } from './scripted.ts'
 
 test('a follower with a corrupt segment resyncs from its leader', () =>
@@ -26,4 +27,14 @@ test('a broker joins, and takes over the replicas of one that leaves', () =>
     cluster.start(...cluster.ids)
     await cluster.healed()
     expect((await cluster.read(orders, 4)).records).toMatchObject([{ key: 'k', value: 'a' }])
+  }))
+
+test('a connection that has used its time slice continues in simulated time', () =>
+  withSimCluster({ brokers: 1 }, async cluster => {
+    const life = cluster.machine(1).life!
+    const connection = await cluster.session().client.node(1)
+    const nextTurn = vi.spyOn(life, 'nextTurn')
+    life.msPerReading = 1
+    await Promise.all(Array.from({ length: 20 }, () => connection.send(metadataApi, { topics: [] })))
+    expect(nextTurn).toHaveBeenCalled()
   }))

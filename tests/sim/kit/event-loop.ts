@@ -37,16 +37,12 @@ export class EventLoop {
   async run<T>(script: () => Promise<T>): Promise<T> {
     const fail = (error: unknown): void => this.fail(error)
     process.on('unhandledRejection', fail).on('uncaughtException', fail)
-    // A broker that yields with setImmediate must continue at the same simulated time, not behind a batch of events.
-    const real = globalThis.setImmediate
-    globalThis.setImmediate = ((run: () => void) => this.#timeline.after(0, run)) as unknown as typeof real
     const result = script()
     result.then(() => (this.#isOver = true), fail)
     while (!this.#isOver) {
       for (let count = 0; count < EVENTS_PER_TURN; count++) setImmediate(this.#step)
       await new Promise(resolve => setImmediate(resolve))
     }
-    globalThis.setImmediate = real
     process.off('unhandledRejection', fail).off('uncaughtException', fail)
     if (this.#failure !== null) throw this.#failure.error
     return result

@@ -46,6 +46,11 @@ export class ProcessClock implements Clock {
     }
   }
 
+  /** At the same simulated time. Node's own turn would come behind a batch of events, even after a kill. */
+  nextTurn(run: () => void): void {
+    this.#timeline.after(0, () => this.turn(run))
+  }
+
   /** One turn of the process's event loop. */
   turn(run: () => void): void {
     if (this.isOver) return

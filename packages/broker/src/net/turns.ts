@@ -1,4 +1,5 @@
 // Divides the time of the event loop among connections, so that a busy one does not delay the others.
+import type { Clock } from '@streambus/base'
 import { inNextTurn } from '@streambus/base/timers'
 
 /** What one connection may do before others have their turn; and all that wait, together, as long as it can be had. */
@@ -11,7 +12,12 @@ const SHARED_MS = 8
  * after the sockets have been asked for what came meanwhile.
  */
 export class Turns {
+  readonly #nextTurn: (run: () => void) => void
   #waitingCount = 0
+
+  constructor(clock: Pick<Clock, 'nextTurn'> = {}) {
+    this.#nextTurn = clock.nextTurn?.bind(clock) ?? inNextTurn
+  }
 
   /** How long a connection may work at a time, in ms: less when many have more to do. */
   get sliceMs(): number {
@@ -21,7 +27,7 @@ export class Turns {
   /** Runs `goOn` in the next turn. */
   next(goOn: () => void): void {
     this.#waitingCount++
-    inNextTurn(() => {
+    this.#nextTurn(() => {
       this.#waitingCount--
       goOn()
     })

@@ -61,7 +61,7 @@ export function createListeners(options: ListenersOptions): readonly BrokerListe
   const { values } = config
   const budget = new MemoryBudget(values['queued.max.request.bytes'])
   const answerBudget = new ResponseMemoryLimit(values['output.bytes.max'])
-  const turns = new Turns()
+  const turns = new Turns(clock)
   let connectionCount = 0
   const connectionsMax = connectionsThatFit(values['max.connections'], openFilesMax())
   const own = config.listeners.map(listener => ({ ...listener, door: security.acceptorOf(listener.name) }))
