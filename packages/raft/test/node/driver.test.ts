@@ -100,3 +100,25 @@ test('who changes the members hears that a newcomer lacks too much, and that thi
   expect(await change({ kind: 'promote', id: 'n2' })).toBe('unknown')
   expect(driver.raft.role).not.toBe('leader')
 })
+
+test('a pending change of members ends when the node stops', async () => {
+  const clock = new ManualClock()
+  const { driver, finishDisk } = start(['n1'])
+  finishDisk()
+  let isStopped = false
+  const outcomes: unknown[] = []
+  // The first change is never persisted, and the second waits for it.
+  for (const id of ['n2', 'n3']) {
+    const change = { kind: 'add-learner', member: { id, address: `${id}:1` } } as const
+    void changeMembers(driver, change, clock, () => isStopped).then(outcome => outcomes.push(outcome))
+  }
+  const wait = async (): Promise<void> => {
+    clock.advance(50)
+    await new Promise(setImmediate)
+  }
+  await wait()
+  expect(outcomes).toEqual([])
+  isStopped = true
+  await wait()
+  expect(outcomes).toEqual(['unknown', 'not-leader'])
+})
