@@ -76,6 +76,23 @@ test('a cluster moves the leader and the coordinator, and rebalances the group',
   expect(injected).toEqual(schedule)
 })
 
+test('with `secure`, a transaction whose commit response is lost is committed once', async () => {
+  const schedule: ChaosFault[] = [{ api: 'EndTxn', nth: 1, fault: 'dropResponse' }]
+  const start = (): Promise<TestBroker> => startBroker({ ...SETUP, secure: true })
+  const { injected } = await chaos({ schedule, start }, async (broker, { defer }) => {
+    const kafka = new Kafka({ ...broker.clients.kafkajs, logLevel: logLevel.NOTHING })
+    const producer = kafka.producer({ transactionalId: 'orders', retry: { initialRetryTime: 10, retries: 10 } })
+    defer(() => producer.disconnect())
+    await producer.connect()
+    const transaction = await producer.transaction()
+    await transaction.send({ topic: 'orders', messages: [{ value: 'a' }] })
+    // KafkaJS may not retry, and then the application cannot know the outcome.
+    await transaction.commit().catch(() => {})
+    expect(await broker.waitForRecords('orders', 1)).toHaveLength(1)
+  })
+  expect(injected).toEqual(schedule)
+})
+
 test('a fault that does not apply is not counted, and a test without any fault does not pass', async () => {
   const schedule: ChaosFault[] = [
     { api: 'Produce', nth: 1, fault: 'moveLeader' },
