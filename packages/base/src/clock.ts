@@ -15,6 +15,6 @@ export interface Clock {
   after(delayMs: number, run: () => void): Timer
   /** Runs `run` in the next event loop turn. Default: Node's own, as with `setImmediate`. */
   nextTurn?(run: () => void): void
-  /** For `ageMs`. The array grows in place, so a wrapping clock can copy the reference. */
+  /** For `ageMs`. The array changes in place, so a wrapping clock can copy the reference. */
   readonly skips?: TimeSkips
 }

@@ -20,9 +20,7 @@ const POLL_MS = 2
 export function timeAdvancer(rig: Rig): (duration: string | number) => Promise<void> {
   return async duration => {
     const durationMs = millisecondsOf(duration)
-    const done = rig.advancing.then(() => advance(rig, durationMs))
-    rig.advancing = done.catch(() => {})
-    await done
+    await inTurn(rig, () => advance(rig, durationMs))
   }
 }
 
@@ -31,6 +29,21 @@ export async function catchUpWithTime({ state }: Rig, agent: AgentCommands): Pro
   if (state.timeSkips.length === 0) return
   await agent.addTimeSkips(state.timeSkips)
   await agent.expireLogs()
+  await agent.saveTimeSkips()
+}
+
+/** For `reset()`: a later record with an old timestamp must not age by the skips of an earlier test. */
+export function forgetSkippedTime(rig: Rig): Promise<void> {
+  return inTurn(rig, async () => {
+    rig.state.timeSkips.length = 0
+    await onAll(rig, agent => agent.forgetTimeSkips())
+  })
+}
+
+function inTurn(rig: Rig, work: () => Promise<void>): Promise<void> {
+  const done = rig.advancing.then(work)
+  rig.advancing = done.catch(() => {})
+  return done
 }
 
 function millisecondsOf(duration: unknown): number {

@@ -1,3 +1,4 @@
+import fs from 'node:fs'
 import { commitOffsets, withClient } from '@streambus/client'
 import { Kafka, logLevel, type Message } from 'kafkajs'
 import { describe, expect, onTestFinished, test } from 'vitest'
@@ -133,6 +134,21 @@ test('a record ages from its append, whatever its timestamp', async () => {
   expect(await range('orders')).toBe('1..2')
 })
 
+test('reset() forgets skipped time, also on followers and after a restart', LONG, async () => {
+  const cluster = await started(startCluster(3, { memory: true, topics: TOPICS }))
+  const timestamp = Date.now() - 60_000
+  await cluster.advanceTime('7d')
+  await cluster.reset()
+  await cluster.produce('orders', { value: 'a', timestamp })
+  const leader = await cluster.leaderOf('orders')
+  await leader.stop()
+  await leader.start()
+  await cluster.advanceTime('1m')
+  expect(await cluster.records('orders')).toHaveLength(1)
+  await cluster.advanceTime('1d')
+  expect(await cluster.records('orders')).toEqual([])
+})
+
 test('producer ids expire, and concurrent calls add up', async () => {
   const broker = await started(startBroker({ memory: true, topics: TOPICS }))
   const { send } = await clientOf(broker)
@@ -164,7 +180,8 @@ test.each([
   { memory: true, end: 'kill' },
   { memory: false, end: 'pause' }
 ] as const)('a broker catches up when it returns after $end', LONG, async ({ memory, end }) => {
-  const config = { 'broker.session.timeout.ms': 3000 }
+  // Retention deletes only what is fsynced, and a paused broker may have records that are not.
+  const config = { 'broker.session.timeout.ms': 3000, 'log.flush.policy': 'os' }
   const cluster = await started(startCluster(3, { memory, config, topics: TOPICS }))
   const { admin, send } = await clientOf(cluster)
   const leader = await cluster.leaderOf('orders')
@@ -178,6 +195,7 @@ test.each([
   await expect
     .poll(() => Promise.all([cluster.records('orders'), cluster.records('single')]), { timeout: 30_000 })
     .toEqual([[], []])
+  if (!memory) expect(fs.globSync('*/testkit-time-skips.json', { cwd: cluster.dataDir })).toHaveLength(3)
 })
 
 test('SASL sessions and certificates stay valid', LONG, async () => {

@@ -77,7 +77,8 @@ export class Housekeeping {
   /** After a time skip: applies retention to every replica now. */
   async catchUp(): Promise<void> {
     const { clock, directories } = this.#options
-    for (const directory of directories) await runSliced(clock, this.#retain(directory))
+    // Retention deletes only fsynced records. The first pass rolls segments, which fsyncs them.
+    for (const directory of [...directories, ...directories]) await runSliced(clock, this.#retain(directory))
   }
 
   stop(): void {

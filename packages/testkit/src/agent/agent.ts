@@ -30,7 +30,7 @@ export interface Agent {
 export function createAgent(options: BrokerOptions, host: AgentHost, state: AgentState): Agent {
   const time = new SkippedTime(options, state.timeSkips)
   const faults: FaultAgent = new FaultAgent({ ...options, host, state: state.faults, parts: () => broker.parts })
-  const broker = new CatchingUpBroker({ ...options, clock: time.clock, testHooks: faults.hooks })
+  const broker = new CatchingUpBroker({ ...options, testHooks: faults.hooks }, time)
   const parts = (): ReturnType<AgentContext['parts']> => {
     if (broker.parts === null) throw new Error('the broker is not running')
     return broker.parts

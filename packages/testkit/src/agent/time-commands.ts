@@ -17,6 +17,7 @@ export interface TimeCommands {
   /** Skips that are known already are ignored. */
   addTimeSkips(skips: readonly TimeSkip[]): Promise<void>
   saveTimeSkips(): Promise<void>
+  forgetTimeSkips(): Promise<void>
   /** For the partitions led here: the offset that the high watermark will reach without further writes. */
   ledEndOffsets(): Promise<EndOffsets>
   /** Whether every leader is among those that reported `ends`, and this broker's in-sync replicas have reached them. */
@@ -51,6 +52,12 @@ export class SkippedTime {
     for (const skip of skips) if (skip.atMs > (this.#skips.at(-1)?.atMs ?? -1)) this.#skips.push(skip)
   }
 
+  forget(): void {
+    if (this.#skips.length === 0) return
+    this.#skips.length = 0
+    this.save()
+  }
+
   save(): void {
     replaceWhole(this.#disk, this.#path, Buffer.from(JSON.stringify(this.#skips)))
   }
@@ -58,16 +65,19 @@ export class SkippedTime {
 
 /** Its start also applies retention and compaction for the time that was skipped while it was down. */
 export class CatchingUpBroker extends Broker {
-  readonly #clock: Clock
+  readonly #time: SkippedTime
 
-  constructor(options: BrokerOptions) {
-    super(options)
-    this.#clock = options.clock
+  constructor(options: BrokerOptions, time: SkippedTime) {
+    super({ ...options, clock: time.clock })
+    this.#time = time
   }
 
   override async start(cancelled: AbortSignal | null = null): Promise<Addresses> {
     const addresses = await super.start(cancelled)
-    if (this.#clock.skips?.length) await this.parts?.maintenance.catchUp()
+    if (this.#time.clock.skips?.length) {
+      this.#time.save()
+      await this.parts?.maintenance.catchUp()
+    }
     return addresses
   }
 }
@@ -77,6 +87,7 @@ export function timeCommands(context: AgentContext, time: SkippedTime): TimeComm
   return {
     addTimeSkips: async skips => time.add(skips),
     saveTimeSkips: async () => time.save(),
+    forgetTimeSkips: async () => time.forget(),
     async ledEndOffsets() {
       const { partitions } = parts()
       const ends = new Map<string, number>()

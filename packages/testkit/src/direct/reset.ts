@@ -1,4 +1,5 @@
 // `reset()`: returns the brokers of a rig to their state after the start, without a restart.
+import { forgetSkippedTime } from '../advance-time.ts'
 import type { Baseline, ShardCount } from '../agent/reset-commands.ts'
 import type { Rig } from '../rig/rig.ts'
 import { asSeen, currentAgent, FAILOVER_MS, poll } from './poll.ts'
@@ -28,6 +29,7 @@ export async function reset(rig: Rig): Promise<void> {
   // First, because a broker that is cut off from the quorum cannot restart.
   await rig.faults.clear()
   await revive()
+  await forgetSkippedTime(rig)
   await poll('expected the reset to complete', RESET_TIMEOUT_MS, () =>
     attempt(rig, baseline).then(value => ({ value }), asSeen)
   )
