@@ -34,7 +34,7 @@ test('a connection that has used its time slice continues in simulated time', ()
     const life = cluster.machine(1).life!
     const connection = await cluster.session().client.node(1)
     const nextTurn = vi.spyOn(life, 'nextTurn')
-    life.msPerReading = 1
-    await Promise.all(Array.from({ length: 20 }, () => connection.send(metadataApi, { topics: [] })))
+    life.msPerReading = 5
+    await connection.send(metadataApi, { topics: [] })
     expect(nextTurn).toHaveBeenCalled()
   }))

@@ -16,7 +16,7 @@ export class Turns {
   #waitingCount = 0
 
   constructor(clock: Pick<Clock, 'nextTurn'> = {}) {
-    this.#nextTurn = clock.nextTurn?.bind(clock) ?? inNextTurn
+    this.#nextTurn = clock.nextTurn === undefined ? inNextTurn : run => clock.nextTurn?.(run)
   }
 
   /** How long a connection may work at a time, in ms: less when many have more to do. */
