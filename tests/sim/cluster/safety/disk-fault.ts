@@ -1,5 +1,6 @@
 // Damages the files of one stopped broker, and works out which records had no other copy.
 import { readWhole } from '@streambus/base'
+import { readLeaderEpoch, walkBatches } from '@streambus/protocol/records'
 import { drawDamage, drawTarget, type Target } from '../../../safety/damage.ts'
 import type { Entry, PartitionLedger } from '../../../safety/ledger.ts'
 import { labelOf } from '../../../safety/session.ts'
@@ -37,6 +38,7 @@ export function damageBroker(context: Context, id: number, voters: readonly numb
     const hasOneCopy = target.isDirectory || (target.path.endsWith('.log') && cluster.machine(id).hasLostPower)
     return has('metadata-damage') && !(isOnlyVoter && hasOneCopy)
   }
+  const committedEpochs = leaderEpochs(context, (target, broker) => broker === id && target.class === 'segment')
   const forfeited = new Set<PartitionLedger>()
   const targets: Target[] = []
   // A single voter survives damage to one of its two copies only.
@@ -66,18 +68,27 @@ export function damageBroker(context: Context, id: number, voters: readonly numb
       !(broker === id && damaged.has(path))
     // A former replica may still have files, which it deletes when it starts.
     const { replicas = [] } = cluster.partition(ledger) ?? {}
-    const bytes = bytesOnDisks(context, (target, broker) => replicas.includes(broker) && isIntact(target, broker))
+    const isCopy = (target: Target, broker: number): boolean => replicas.includes(broker) && isIntact(target, broker)
+    const bytes = Buffer.concat(contentsOf(context, isCopy))
+    const epochs = leaderEpochs(context, isCopy)
+    // A deposed leader may have an attempt that was never committed, whose retry was. Truncating it is correct.
+    const isDivergent = ({ id: record }: Entry): boolean => {
+      const [committed, copied] = [committedEpochs.get(record), epochs.get(record)]
+      return committed !== undefined && copied !== undefined && !copied.some(epoch => committed.includes(epoch))
+    }
     ledger.isAbandoned = true
     count('only copy damaged')
     cluster.trace.add(`${labelOf(ledger)} had no other complete replica`)
-    return { ledger, survivors: ledger.required().filter(entry => bytes.includes(entry.id)) }
+    return { ledger, survivors: ledger.required().filter(entry => bytes.includes(entry.id) && !isDivergent(entry)) }
   })
 }
 
 /** Records with an intact copy may be set aside, but not deleted. */
 export function checkSurvivors(context: Context, { ledger, survivors }: Forfeit): void {
-  const bytes = bytesOnDisks(context, ({ isDirectory }) => !isDirectory)
-  const gone = survivors.filter(({ id }) => !bytes.includes(id)).map(({ offset }) => offset)
+  const bytes = Buffer.concat(contentsOf(context, ({ isDirectory }) => !isDirectory))
+  // A transaction that was open at the time of the damage may since have committed a newer value of the key.
+  const required = new Set(ledger.required())
+  const gone = survivors.filter(entry => required.has(entry) && !bytes.includes(entry.id)).map(({ offset }) => offset)
   holds(
     gone.length === 0,
     'DESTROYED',
@@ -99,10 +110,24 @@ function destroys(target: Target, directory: string): boolean {
   return target.directory === directory && target.class !== 'other'
 }
 
-function bytesOnDisks({ cluster }: Context, isChosen: (target: Target, broker: number) => boolean): Buffer {
-  const contents = cluster.ids.flatMap(id => {
+type FileFilter = (target: Target, broker: number) => boolean
+
+/** By record id, the leader epochs of the batches that contain it. */
+function leaderEpochs(context: Context, isSegment: FileFilter): Map<string, number[]> {
+  const epochs = new Map<string, number[]>()
+  for (const segment of contentsOf(context, isSegment)) {
+    walkBatches(segment, (at, sizeBytes) => {
+      for (const [id] of segment.toString('latin1', at, at + sizeBytes).matchAll(/<[\w-]+\/\d+\/\d+>/g)) {
+        epochs.set(id, [...(epochs.get(id) ?? []), readLeaderEpoch(segment, at)])
+      }
+    })
+  }
+  return epochs
+}
+
+function contentsOf({ cluster }: Context, isChosen: FileFilter): Buffer[] {
+  return cluster.ids.flatMap(id => {
     const files = cluster.files(id).filter(target => isChosen(target, id))
     return files.map(({ path }) => readWhole(cluster.machine(id).disk, path))
   })
-  return Buffer.concat(contents)
 }
