@@ -3,7 +3,7 @@ import { catchUpWithTime } from './advance-time.ts'
 import type { AgentCommands } from './agent/agent.ts'
 import { type BrokerNode, urlsOf } from './setup/broker-node.ts'
 import { ProcessNode } from './setup/process-node.ts'
-import type { Setup } from './setup/setup.ts'
+import { type Setup, until } from './setup/setup.ts'
 
 export interface ClusterBroker {
   readonly nodeId: number
@@ -60,7 +60,16 @@ export function clusterBroker(nodeId: number, node: BrokerNode, setup: Setup): C
     async start() {
       if (spawned?.isPaused !== true) return setup.restart(node)
       spawned.resume()
+      await untilUnfenced(setup, nodeId)
       if (node.agent !== null) await catchUpWithTime(setup.rig, node.agent)
     }
   }
+}
+
+/** Does not wait for a quorum, because the test may be about to resume the other brokers. */
+async function untilUnfenced({ rig }: Setup, nodeId: number): Promise<void> {
+  await until(`broker ${nodeId} was not unfenced`, async () => {
+    const isFenced = await Promise.any(rig.agents.map(agent => agent.isFenced(nodeId))).catch(() => false)
+    return isFenced ? null : true
+  })
 }

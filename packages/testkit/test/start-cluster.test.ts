@@ -1,5 +1,5 @@
 import { Kafka, logLevel } from 'kafkajs'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { startCluster, type TestCluster } from '../src/index.ts'
 
 describe.each([{ memory: true }, {}])('a cluster of three brokers, %o', options => {
@@ -55,3 +55,20 @@ describe.each([{ memory: true }, {}])('a cluster of three brokers, %o', options 
 test('refuses a number of brokers that nobody can mean', async () => {
   await expect(startCluster(0)).rejects.toThrow('a test cluster has 1 to 9 brokers, not 0')
 })
+
+test.skipIf(process.platform === 'win32')(
+  'a resumed broker that was fenced leads its sole replicas again when start() resolves',
+  async () => {
+    const config = { 'broker.session.timeout.ms': 1_000, 'default.replication.factor': 1 }
+    const cluster = await startCluster(3, { config, topics: ['t'] })
+    onTestFinished(() => cluster.stop())
+    await cluster.produce('t', ['a'])
+    const leader = await cluster.leaderOf('t')
+    const other = cluster.brokers.find(broker => broker !== leader)!
+    await leader.pause()
+    await expect.poll(() => other.agent!.leaderOf('t', 0), { timeout: 30_000 }).toBe(-1)
+    await leader.start()
+    expect(await cluster.records('t')).toMatchObject([{ value: 'a' }])
+  },
+  60_000
+)
