@@ -141,6 +141,14 @@ async function checkManagers(tools: Project): Promise<void> {
   }
 }
 
+/** Every module must load under Bun for the message to appear. */
+function checkBun(): void {
+  const project = install('bun', [packed, 'bun@1.5.0'])
+  const code = "import('streambus/testkit').then(kit => kit.startBroker()).catch(error => console.log(error.message))"
+  const printed = run(project, [path.join(project.folder, 'node_modules/.bin/bun'), '-e', code])
+  if (!printed.includes('Bun is not supported')) throw new Error(printed)
+}
+
 async function main(): Promise<void> {
   packed = pack(ROOT, directory.path)
   console.log(`packed ${path.basename(packed)}, ${(fs.statSync(packed).size / 1000).toFixed(0)} kB`)
@@ -161,6 +169,7 @@ async function main(): Promise<void> {
     const code = "import('@streambus/testkit').then(async kit => (await kit.startBroker()).stop())"
     run(project, [project.node, '-e', code])
   })
+  await step('Bun is rejected by name', checkBun)
   await checkManagers(tools)
   await step('npm install from Git, of what is committed', async () => {
     await checkCommand(install('git', [`git+file://${ROOT}`]))

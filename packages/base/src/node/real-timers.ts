@@ -42,10 +42,10 @@ export function nextTurn(): Promise<void> {
   return SCHEDULER.yield.call(scheduler)
 }
 
+/** Bun has it only on the instance, and must be able to load this module to be told that it is not supported. */
+const { now = performance.now } = Object.getPrototypeOf(performance) as Partial<typeof performance>
 /** Fake timers replace the global `performance`, and spies shadow the method on the instance. */
-export const monotonicMs: () => number = (Object.getPrototypeOf(performance) as typeof performance).now.bind(
-  performance
-)
+export const monotonicMs: () => number = now.bind(performance)
 
 /** A new context has its own Date, which costs a millisecond and is needed only if the global one is a fake. */
 export const wallMs: () => number =
