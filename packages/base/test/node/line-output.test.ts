@@ -60,7 +60,9 @@ test.skipIf(process.platform !== 'linux')(
 
 test.skipIf(process.platform !== 'linux')('a full disk and a reader that went away throw nothing', async () => {
   const full = fs.openSync('/dev/full', 'w')
-  const { reader, writer } = openPipe()
+  const { path, reader } = openPipe()
+  // Never closed: the output keeps retrying, and would write into the next file that gets this descriptor.
+  const writer = fs.openSync(path, fs.constants.O_WRONLY)
   fs.closeSync(reader)
   for (const fd of [full, writer]) {
     const output = lineOutput(fd)
