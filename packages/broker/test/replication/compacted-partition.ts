@@ -165,6 +165,8 @@ export class CompactedPartition {
     } as unknown as LogCleanerOptions)
     cleaner.start()
     clock.advance(1)
+    // The round is queued behind the previous one, so it starts in a microtask.
+    await Promise.resolve()
     if (!isIdle) await ended.promise
     await cleaner.stop()
   }

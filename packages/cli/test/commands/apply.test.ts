@@ -226,7 +226,7 @@ test('with SASL and ACLs: passwords are compared, the caller keeps access, and a
     'sasl.password=op secret'
   ]
   const { apply, cli } = cliFor(
-    { ...broker, adminUrl: 'none' },
+    { bootstrap: broker.bootstrap, adminUrl: 'none' },
     login.flatMap(pair => ['-X', pair])
   )
   const refused = await cli(['export'])
@@ -272,7 +272,7 @@ test('the testkit caps the replication factor at its broker count', async () => 
   const cluster = await startCluster(2, { memory: true, apply })
   onTestFinished(() => cluster.stop())
   const adminUrl = cluster.brokers[0]?.adminUrl ?? ''
-  expect(await cliFor({ ...cluster, adminUrl }).exported()).toMatch(/replicationFactor: 2.*id: 7/s)
+  expect(await cliFor({ bootstrap: cluster.bootstrap, adminUrl }).exported()).toMatch(/replicationFactor: 2.*id: 7/s)
 }, 60_000)
 
 test('brokers that all start with the file wait for each other', async () => {
@@ -280,7 +280,7 @@ test('brokers that all start with the file wait for each other', async () => {
   const environment = { STREAMBUS_APPLY: apply }
   const cluster = await startCluster(3, { own: () => ({ environment }) })
   onTestFinished(() => cluster.stop())
-  const { exported, cli } = cliFor({ ...cluster, adminUrl: cluster.brokers[0]?.adminUrl ?? '' })
+  const { exported, cli } = cliFor({ bootstrap: cluster.bootstrap, adminUrl: cluster.brokers[0]?.adminUrl ?? '' })
   await expect.poll(exported, { timeout: 30_000 }).toMatch(/replicationFactor: 3.*id: 7/s)
   expect((await cli(['topic', 'describe', '_schemas', '--json'])).stdout).toMatch(/"replicas": ?\[(\s*\d,?){3}\s*\]/)
   await expect(SpawnedBroker.start({ environment })).rejects.toThrow(/topic a needs 3 brokers, but there will be 1/)
