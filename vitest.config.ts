@@ -11,8 +11,10 @@ const TESTS = [
   'bench/test/**/*.test.ts'
 ]
 
-/** These inspect the whole worker (heap, open handles, loaded modules), so each gets a new one. */
+/** These inspect the whole worker (heap, handles, modules, timers) or leave timers in it, so each gets a new one. */
 const ISOLATED = [
+  'packages/testkit/test/setup/fake-timers.test.ts',
+  'packages/base/test/node/line-output.test.ts',
   'packages/broker/test/admin/diagnostics.test.ts',
   'packages/broker/test/admin/server.test.ts',
   'packages/broker/test/config/without-file.test.ts',
