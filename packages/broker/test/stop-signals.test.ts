@@ -11,7 +11,7 @@ function listen() {
   return { source, clock, forced, signal }
 }
 
-test.each(['SIGTERM', 'SIGINT', 'SIGQUIT', 'SIGHUP', 'SIGBREAK'])('%s stops in order', name => {
+test.each(['SIGTERM', 'SIGINT', 'SIGQUIT', 'SIGHUP', 'SIGBREAK'])('%s starts a graceful shutdown', name => {
   const { source, signal, forced } = listen()
   expect(signal.aborted).toBe(false)
   source.emit(name)

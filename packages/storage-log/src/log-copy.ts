@@ -149,7 +149,7 @@ export class LogCopy {
     }
   }
 
-  /** Position 0 begins the file anew. */
+  /** A write at position 0 creates or truncates the file. */
   #write(name: string, bytes: Buffer, position: number): void {
     const file = this.#disk.open(`${this.directory}/${name}`, { create: position === 0 })
     try {

@@ -5,7 +5,7 @@ import { freePort, startCluster } from '@streambus/testkit'
 import type { KafkaHost } from './kafka-host.ts'
 
 export interface Cluster {
-  /** Of broker 1, which is never stopped. */
+  /** The address of broker 1, which is never stopped. */
   readonly bootstrap: string
   /** Contains the log directories, and the files that the tools read. */
   readonly directory: string

@@ -38,7 +38,7 @@ test.skipIf(process.platform === 'win32')('a line is with the kernel when the ca
 })
 
 test.skipIf(process.platform !== 'linux')(
-  'a reader that does not read holds nobody up, gets whole lines in order later, and what was lost is counted',
+  'a stalled reader blocks no write, later gets whole lines in order, and dropped lines are counted',
   async () => {
     const { reader, writer } = openPipe()
     const lost: number[] = []

@@ -66,7 +66,7 @@ export class LocalNode implements BrokerNode {
     return this.#isRunning ? (this.#lastRun?.commands ?? null) : null
   }
 
-  /** Of the current run, or of the last one. */
+  /** The running broker, or the one that ran last. */
   get broker(): Broker {
     if (this.#lastRun === null) throw new Error('the broker has not started')
     return this.#lastRun.broker

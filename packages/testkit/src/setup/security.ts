@@ -16,7 +16,7 @@ import type { Credentials } from './client-settings.ts'
 import type { Settings } from './settings.ts'
 
 export interface Secured {
-  /** Of each broker. */
+  /** The settings of each broker. */
   readonly settings: readonly Settings[]
   readonly credentials: Credentials
   /** The position of the listener that accepts the credentials. */
