@@ -1,26 +1,17 @@
 // Reads a cluster's ACLs, SCRAM users and client quotas.
-import { type AclRule, ANY_CODE, aclsOf, RESOURCE_CODES } from '@streambus/broker/access-rules'
+import { type AclRule, ANY_ACL_FILTER, ANY_CODE, aclsOf, RESOURCE_CODES } from '@streambus/broker/access-rules'
 import { check, SCRAM_MECHANISMS } from '@streambus/client'
 import { describeAclsApi, describeClientQuotasApi, describeUserScramCredentialsApi, Errors } from '@streambus/protocol'
 import type { ScramName } from '@streambus/wire-client'
 import type { QuotaEntity, QuotaSpec } from '../spec.ts'
 import { isStreamBus, type Target } from '../target.ts'
 
-const ANY_ACL = {
-  resourceNameFilter: null,
-  patternTypeFilter: ANY_CODE,
-  principalFilter: null,
-  hostFilter: null,
-  operation: ANY_CODE,
-  permissionType: ANY_CODE
-}
-
 /** Null if the cluster has no authorizer. */
 export async function readAcls(target: Target): Promise<AclRule[] | null> {
   let rules: AclRule[] = []
   // Apache Kafka closes the connection if a request names the resource type SUBJECT.
   for (const type of (await isStreamBus(target)) ? [ANY_CODE, RESOURCE_CODES.SUBJECT] : [ANY_CODE]) {
-    const response = await target.send(describeAclsApi, { ...ANY_ACL, resourceTypeFilter: type })
+    const response = await target.send(describeAclsApi, { ...ANY_ACL_FILTER, resourceTypeFilter: type })
     if (response.errorCode === Errors.SECURITY_DISABLED.code) return null
     check('listing ACLs', response)
     rules = rules.concat(aclsOf(response))

@@ -1,6 +1,7 @@
 // Reads ACLs from a cluster and parses them from command lines.
 import {
   type AclRule,
+  ANY_ACL_FILTER,
   ANY_CODE,
   aclsOf,
   CLUSTER_NAME,
@@ -34,15 +35,6 @@ export interface Resource {
 
 export type AnyOperation = AclRule['operation']
 
-const ANY_FILTER = {
-  resourceNameFilter: null,
-  patternTypeFilter: ANY_CODE,
-  principalFilter: null,
-  hostFilter: null,
-  operation: ANY_CODE,
-  permissionType: ANY_CODE
-}
-
 /** All ACLs of the cluster, except those with unknown resource types. */
 export async function allRules(cluster: ClusterClient): Promise<AclRule[]> {
   const answers = await cluster.retry(async () => {
@@ -50,7 +42,7 @@ export async function allRules(cluster: ClusterClient): Promise<AclRule[]> {
     // Apache Kafka closes the connection for an unknown resource type. Brokers with this API know subjects.
     const types = broker.versionOf(exportMetadataApi) === null ? [ANY_CODE] : [ANY_CODE, RESOURCE_CODES.SUBJECT]
     return Promise.all(
-      types.map(resourceTypeFilter => broker.send(describeAclsApi, { ...ANY_FILTER, resourceTypeFilter }))
+      types.map(resourceTypeFilter => broker.send(describeAclsApi, { ...ANY_ACL_FILTER, resourceTypeFilter }))
     )
   })
   for (const answer of answers) check('ACLs', answer)

@@ -1,7 +1,7 @@
 /** The ACL API that can be imported without loading the broker. */
 export { Authorizer, type Decision } from './authorizer.ts'
 export { type AclRule, ruleKey, ruleProblem } from './rule.ts'
-export { aclsOf, creationOf, exactFilterOf } from './rule-requests.ts'
+export { ANY_ACL_FILTER, aclsOf, creationOf, exactFilterOf } from './rule-requests.ts'
 export { RuleSet } from './rule-set.ts'
 export {
   ANY_CODE,

@@ -1,7 +1,17 @@
 // Encodes ACLs for CreateAcls and DeleteAcls requests, and decodes them from DescribeAcls responses.
 import type { CreateAclsRequest, DeleteAclsRequest, DescribeAclsResponse } from '@streambus/protocol'
 import type { AclRule } from './rule.ts'
-import { OPERATION_CODES, PATTERN_CODES, PERMISSION_CODES, RESOURCE_CODES, wordOf } from './terms.ts'
+import { ANY_CODE, OPERATION_CODES, PATTERN_CODES, PERMISSION_CODES, RESOURCE_CODES, wordOf } from './terms.ts'
+
+/** With a `resourceTypeFilter`, it matches every ACL of that type. */
+export const ANY_ACL_FILTER = {
+  resourceNameFilter: null,
+  patternTypeFilter: ANY_CODE,
+  principalFilter: null,
+  hostFilter: null,
+  operation: ANY_CODE,
+  permissionType: ANY_CODE
+}
 
 export function creationOf(rule: AclRule): CreateAclsRequest['creations'][number] {
   return {
