@@ -4,6 +4,7 @@ import { Connection, parseBootstrap } from '@streambus/wire-client'
 import { Counter, collectDefaultMetrics, Registry } from 'prom-client'
 import { describe, expect, test } from 'vitest'
 import type { Topics } from '../src/create-topics.ts'
+import { ManualClock } from '../src/manual-clock.ts'
 import { MemoryDisk } from '../src/memory-disk.ts'
 import { startBroker, type TestBroker } from '../src/start-broker.ts'
 import { tempDir } from '../src/temp-dir.ts'
@@ -144,13 +145,17 @@ describe('a broker in the test process', () => {
   })
 })
 
-test('a log that cannot be closed clean keeps the others from nothing, and the next broker from no directory', async () => {
+test('if one log fails to close, stop rejects, closes the other logs and unlocks the log directory', async () => {
   const disk = new MemoryDisk()
-  const broker = await startBroker({ disk, topics: ['a', 'b'] })
+  // No timer fires: the checkpoint that follows startup could save the indexes, and leave shutdown nothing to write.
+  const broker = await startBroker({ disk, clock: new ManualClock(), topics: ['a', 'b'] })
+  const hasIndex = (): boolean => disk.exists('/data/b-0/00000000000000000000.index')
+  expect(hasIndex()).toBe(false)
   const { openFiles } = disk
   const repair = disk.failAlways('write', { code: 'EIO', path: 'a-0' })
   await expect(broker.stop()).rejects.toThrow('EIO')
   expect([openFiles > 0, disk.openFiles]).toEqual([true, 0])
+  expect([hasIndex(), disk.exists('/data/.kafka_cleanshutdown')]).toEqual([true, false])
   repair()
   const again = await startBroker({ disk })
   expect(await topicsOf(again)).toEqual(['a', 'b'])
