@@ -32,6 +32,8 @@ export interface HousekeepingOptions {
   readonly isStalled: (directory: LogDirectory) => boolean
   /** Background work failed for lack of disk space, and is retried in the next round. */
   readonly onShortage: (error: DiskError) => void
+  /** Any other disk error. */
+  readonly onFatal: (error: DiskError) => void
 }
 
 /** Each task has one timer for all partitions, so that an idle partition costs nothing. Long tasks are time-sliced. */
@@ -137,16 +139,18 @@ export class Housekeeping {
       const steps = work()
       if (steps !== undefined) yield* steps
     } catch (error) {
+      if (!(error instanceof DiskError && isShortage(error))) throw error
       // Continue, because work on the next replica may free space.
-      this.#failed(error)
+      this.#options.onShortage(error)
     }
     yield
   }
 
   /** A full disk is not fatal, because the broker can still serve consumers. Any other disk error is. */
   #failed(error: unknown): void {
-    if (!(error instanceof DiskError) || !isShortage(error)) throw error
-    this.#options.onShortage(error)
+    if (!(error instanceof DiskError)) throw error
+    if (isShortage(error)) this.#options.onShortage(error)
+    else this.#options.onFatal(error)
   }
 
   #inSlices(

@@ -1,4 +1,4 @@
-import { type Clock, DiskError, readWhole } from '@streambus/base'
+import { type Clock, readWhole } from '@streambus/base'
 import { produceApi } from '@streambus/protocol'
 import { LOG_CONFIG_DEFAULTS, Log, withChecksumLine } from '@streambus/storage-log'
 import { expect, onTestFinished, test, vi } from 'vitest'
@@ -24,6 +24,7 @@ async function setup(options: DataPlaneOptions & { partitionCount?: number; read
     after: (delayMs, run) => time.after(delayMs, run)
   }
   const shortages: string[] = []
+  const fatalErrors: string[] = []
   const seen = { isStalled: false, steps: 0 }
   const housekeeping: Housekeeping = new Housekeeping({
     clock,
@@ -42,7 +43,8 @@ async function setup(options: DataPlaneOptions & { partitionCount?: number; read
       seen.steps++
       return seen.isStalled
     },
-    onShortage: error => shortages.push(error.code)
+    onShortage: error => shortages.push(error.code),
+    onFatal: error => fatalErrors.push(error.code)
   })
   housekeeping.start()
   onTestFinished(() => housekeeping.stop())
@@ -50,7 +52,7 @@ async function setup(options: DataPlaneOptions & { partitionCount?: number; read
     const path = '/data/recovery-point-offset-checkpoint'
     return disk.exists(path) ? readWhole(disk, path).toString() : ''
   }
-  return { ...plane, housekeeping, shortages, seen, checkpoint }
+  return { ...plane, housekeeping, shortages, fatalErrors, seen, checkpoint }
 }
 
 async function produce(plane: DataPlane, values: readonly string[], index = 0): Promise<void> {
@@ -155,7 +157,7 @@ test('nothing that syncs is done on a stalled disk, and all of it once the disk 
   expect(plane.checkpoint()).toBe(withChecksumLine('0\n1\nt 0 1\n'))
 })
 
-test('no room for a checkpoint is reported and tried again; any other disk error is thrown', async () => {
+test('a checkpoint is retried after ENOSPC, and any other disk error is fatal', async () => {
   const plane = await setup()
   await produce(plane, ['a'])
   plane.disk.failNext('write', { code: 'ENOSPC', path: 'recovery-point' })
@@ -164,7 +166,8 @@ test('no room for a checkpoint is reported and tried again; any other disk error
   plane.clock.advance(MINUTE_MS)
   expect(plane.checkpoint()).toBe(withChecksumLine('0\n1\nt 0 1\n'))
   plane.disk.failNext('write', { code: 'EIO', path: 'recovery-point' })
-  expect(() => plane.clock.advance(MINUTE_MS)).toThrow(DiskError)
+  plane.clock.advance(MINUTE_MS)
+  expect([plane.shortages, plane.fatalErrors]).toEqual([['ENOSPC'], ['EIO']])
 })
 
 test('a wall clock that jumps a year ahead deletes nothing for an hour, and one that is right deletes in time', async () => {

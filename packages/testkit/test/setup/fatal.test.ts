@@ -7,6 +7,7 @@ import {
   startBroker,
   startCluster
 } from '../../src/index.ts'
+import { ManualClock } from '../../src/manual-clock.ts'
 
 async function failedBroker(options: StartOptions = {}) {
   const disk = new MemoryDisk()
@@ -22,6 +23,14 @@ test('stop rejects once with the fatal error of an embedded broker', async () =>
   expect(broker.isRunning).toBe(false)
   await expect(broker.stop()).rejects.toThrow(/fatal error.*EIO/)
   await broker.stop()
+})
+
+test('a disk error in the checkpoint after startup is fatal, not an uncaught exception', async () => {
+  const [disk, clock] = [new MemoryDisk(), new ManualClock()]
+  const broker = await startBroker({ disk, clock })
+  disk.failAlways('sync', { code: 'EIO', path: 'recovery-point' })
+  clock.advance(0)
+  await expect(broker.stop()).rejects.toThrow(/fatal error.*EIO/)
 })
 
 test('onFatal and the logger receive a fatal error, and stop then resolves', async () => {
@@ -47,4 +56,4 @@ test('a spawned broker reports its crash', async () => {
 test('a cluster whose first broker cannot start rejects without waiting for the others', async () => {
   const own = (nodeId: number) => ({ config: { 'num.partitions': nodeId === 1 ? 'many' : 1 } })
   await expect(startCluster(2, { memory: true, own })).rejects.toThrow('num.partitions')
-}, 10_000)
+})
