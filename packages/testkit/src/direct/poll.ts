@@ -1,4 +1,5 @@
 // Polls the brokers until a condition holds, and reports the last observation on a timeout.
+import type { Clock } from '@streambus/base'
 import { nodeClock } from '@streambus/base/node'
 import { sleep } from '@streambus/wire-client'
 import type { AgentCommands } from '../agent/agent.ts'
@@ -14,16 +15,24 @@ const GRACE_MS = 500
 /** The awaited value, or a description of what was seen instead. */
 export type Observation<T> = { readonly value: T } | { readonly seen: string }
 
-/** Throws `${expected} within … ms: ${seen}`. An error of `observe` ends the wait at once. */
-export async function poll<T>(expected: string, timeoutMs: number, observe: () => Promise<Observation<T>>): Promise<T> {
-  const deadlineMs = nodeClock.monotonicMs() + timeoutMs
+/**
+ * Throws `${expected} within … ms: ${seen}`. An error of `observe` ends the wait at once. The first attempt gets at
+ * least the default timeout, so that the result of a short wait does not depend on the machine's speed.
+ */
+export async function poll<T>(
+  expected: string,
+  timeoutMs: number,
+  observe: () => Promise<Observation<T>>,
+  clock: Clock = nodeClock
+): Promise<T> {
+  const deadlineMs = clock.monotonicMs() + timeoutMs
   let seen = 'the broker has not responded'
-  for (;;) {
-    const observation = await within(deadlineMs + GRACE_MS - nodeClock.monotonicMs(), observe())
+  for (let limitMs = Math.max(timeoutMs, WAIT_TIMEOUT_MS); ; limitMs = deadlineMs - clock.monotonicMs()) {
+    const observation = await within(clock, limitMs + GRACE_MS, observe())
     if (observation !== null && 'value' in observation) return observation.value
     seen = observation?.seen ?? seen
-    if (nodeClock.monotonicMs() >= deadlineMs) throw new Error(`${expected} within ${timeoutMs} ms: ${seen}`)
-    await sleep(nodeClock, POLL_MS)
+    if (clock.monotonicMs() >= deadlineMs) throw new Error(`${expected} within ${timeoutMs} ms: ${seen}`)
+    await sleep(clock, POLL_MS)
   }
 }
 
@@ -42,8 +51,8 @@ export async function currentAgent(rig: Rig): Promise<AgentCommands> {
 }
 
 /** Null after `ms`. */
-async function within<T>(ms: number, promise: Promise<T>): Promise<T | null> {
+async function within<T>(clock: Clock, ms: number, promise: Promise<T>): Promise<T | null> {
   const expired = Promise.withResolvers<null>()
-  const timer = nodeClock.after(Math.min(Math.max(0, ms), 2 ** 31 - 1), () => expired.resolve(null))
+  const timer = clock.after(Math.min(Math.max(0, ms), 2 ** 31 - 1), () => expired.resolve(null))
   return Promise.race([promise, expired.promise]).finally(() => timer.cancel())
 }
