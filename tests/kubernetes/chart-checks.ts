@@ -1,5 +1,6 @@
 // Checks the chart with Helm alone: lint, the generated manifests, packaging and invalid values.
 import assert from 'node:assert/strict'
+import { parseAllDocuments } from 'yaml'
 import { CHART, renderManifests } from '../../tools/kubernetes-manifests.ts'
 import { readText } from '../stack/files.ts'
 import type { ControlPlane } from './control-plane.ts'
@@ -19,7 +20,8 @@ const INVALID: readonly (readonly [values: object, problem: RegExp])[] = [
   [{ ports: { kafka: 9093 } }, /ports\.brokers and ports\.kafka/],
   [{ external: { enabled: true, host: 'kafka.example.test' } }, /must contain \{id\}/],
   [{ external: { enabled: true, type: 'ClusterIP' } }, /external\.host is required/],
-  [{ fullnameOverride: 'x'.repeat(45) }, /at most 44 characters/]
+  [{ fullnameOverride: 'x'.repeat(45) }, /at most 44 characters/],
+  [{ fullnameOverride: '123' }, /starts with a letter/]
 ]
 
 export async function checkChart(plane: ControlPlane, step: Step): Promise<void> {
@@ -39,6 +41,18 @@ export async function checkChart(plane: ControlPlane, step: Step): Promise<void>
     const values = `--set=${FEATURES},external.host=192.0.2.1`
     const rendered = await plane.run('helm', ['template', CHART, values, '--show-only=templates/certificates.yaml'])
     assert.match(rendered, /\.svc'\s+ipAddresses:\s+- 192\.0\.2\.1\n/)
+  })
+  await step('a name that YAML would read as a boolean or null stays a string', async () => {
+    const render = async (name: string): Promise<string> => {
+      const values = [`--set=${FEATURES},external.host=kafka.example.test,${MONITORING}`, '--values=-']
+      const input = JSON.stringify({ fullnameOverride: name, tls: { secretName: name, clusterCaSecretName: name } })
+      const rendered = await plane.run('helm', ['template', CHART, ...values], input)
+      // Kubernetes reads YAML 1.1.
+      const objects = JSON.stringify(parseAllDocuments(rendered, { version: '1.1' }))
+      return objects.replaceAll(/\b[0-9a-f]{64}\b/g, 'checksum')
+    }
+    const ordinary = await render('placeholder-name')
+    for (const name of ['no', 'null']) assert.equal(await render(name), ordinary.replaceAll('placeholder-name', name))
   })
   await step('invalid values are rejected by name', async () => {
     for (const [values, problem] of INVALID)

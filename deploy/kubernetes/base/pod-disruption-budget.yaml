@@ -3,9 +3,9 @@
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: streambus
+  name: "streambus"
   labels:
-    app: streambus
+    app: "streambus"
     app.kubernetes.io/name: streambus
     app.kubernetes.io/component: broker
     app.kubernetes.io/part-of: streambus
@@ -15,4 +15,4 @@ spec:
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
-      app: streambus
+      app: "streambus"

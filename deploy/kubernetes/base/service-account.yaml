@@ -3,9 +3,9 @@
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: streambus
+  name: "streambus"
   labels:
-    app: streambus
+    app: "streambus"
     app.kubernetes.io/name: streambus
     app.kubernetes.io/component: broker
     app.kubernetes.io/part-of: streambus

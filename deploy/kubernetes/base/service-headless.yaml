@@ -5,7 +5,7 @@ kind: Service
 metadata:
   name: streambus-headless
   labels:
-    app: streambus
+    app: "streambus"
     app.kubernetes.io/name: streambus
     app.kubernetes.io/component: broker
     app.kubernetes.io/part-of: streambus
@@ -14,7 +14,7 @@ spec:
   # Brokers must resolve each other before they are ready.
   publishNotReadyAddresses: true
   selector:
-    app: streambus
+    app: "streambus"
   ports:
     - name: kafka
       port: 9092

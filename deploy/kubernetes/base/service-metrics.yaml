@@ -5,13 +5,13 @@ kind: Service
 metadata:
   name: streambus-metrics
   labels:
-    app: streambus
+    app: "streambus"
     app.kubernetes.io/name: streambus
     app.kubernetes.io/component: broker
     app.kubernetes.io/part-of: streambus
 spec:
   selector:
-    app: streambus
+    app: "streambus"
   ports:
     - name: metrics
       port: 8080

@@ -3,15 +3,15 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: streambus
+  name: "streambus"
   labels:
-    app: streambus
+    app: "streambus"
     app.kubernetes.io/name: streambus
     app.kubernetes.io/component: broker
     app.kubernetes.io/part-of: streambus
 spec:
   selector:
-    app: streambus
+    app: "streambus"
   ports:
     - name: kafka
       port: 9092

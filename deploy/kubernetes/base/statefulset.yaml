@@ -2,9 +2,9 @@
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: streambus
+  name: "streambus"
   labels:
-    app: streambus
+    app: "streambus"
     app.kubernetes.io/name: streambus
     app.kubernetes.io/component: broker
     app.kubernetes.io/part-of: streambus
@@ -25,7 +25,7 @@ spec:
     whenScaled: Retain
   selector:
     matchLabels:
-      app: streambus
+      app: "streambus"
   template:
     metadata:
       labels:
@@ -38,7 +38,7 @@ spec:
         prometheus.io/port: "8080"
         prometheus.io/scrape: "true"
     spec:
-      serviceAccountName: streambus
+      serviceAccountName: "streambus"
       automountServiceAccountToken: false
       # Service variables would start with STREAMBUS_ and be taken for settings.
       enableServiceLinks: false
@@ -58,7 +58,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels:
-              app: streambus
+              app: "streambus"
       containers:
         - name: streambus
           image: streambus:0.1.0
@@ -147,7 +147,7 @@ spec:
     - metadata:
         name: data
         labels:
-          app: streambus
+          app: "streambus"
       spec:
         accessModes: [ReadWriteOnce]
         resources:

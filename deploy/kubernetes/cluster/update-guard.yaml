@@ -5,7 +5,7 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: streambus-update-pod
   labels:
-    app: streambus
+    app: "streambus"
     app.kubernetes.io/name: streambus
     app.kubernetes.io/component: broker
     app.kubernetes.io/part-of: streambus
@@ -22,7 +22,7 @@ spec:
         operations: [DELETE]
     objectSelector:
       matchLabels:
-        app: streambus
+        app: "streambus"
       matchExpressions:
         - key: apps.kubernetes.io/pod-index
           operator: Exists
@@ -54,7 +54,7 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: streambus-update-statefulset
   labels:
-    app: streambus
+    app: "streambus"
     app.kubernetes.io/name: streambus
     app.kubernetes.io/component: broker
     app.kubernetes.io/part-of: streambus
@@ -71,7 +71,7 @@ spec:
         operations: [DELETE]
     objectSelector:
       matchLabels:
-        app: streambus
+        app: "streambus"
       matchExpressions:
         - key: apps.kubernetes.io/pod-index
           operator: Exists
@@ -103,7 +103,7 @@ kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: streambus-update-pod
   labels:
-    app: streambus
+    app: "streambus"
     app.kubernetes.io/name: streambus
     app.kubernetes.io/component: broker
     app.kubernetes.io/part-of: streambus
@@ -114,7 +114,7 @@ spec:
   paramRef:
     selector:
       matchLabels:
-        app: streambus
+        app: "streambus"
     parameterNotFoundAction: Allow
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -122,7 +122,7 @@ kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: streambus-update-statefulset
   labels:
-    app: streambus
+    app: "streambus"
     app.kubernetes.io/name: streambus
     app.kubernetes.io/component: broker
     app.kubernetes.io/part-of: streambus
@@ -133,5 +133,5 @@ spec:
   paramRef:
     selector:
       matchLabels:
-        app: streambus
+        app: "streambus"
     parameterNotFoundAction: Allow

@@ -2,7 +2,7 @@
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: streambus
+  name: "streambus"
   labels:
     app: streambus
     app.kubernetes.io/component: broker
@@ -13,7 +13,7 @@ spec:
   jobLabel: app.kubernetes.io/name
   selector:
     matchLabels:
-      app: streambus
+      app: "streambus"
   endpoints:
     - port: metrics
       path: /metrics

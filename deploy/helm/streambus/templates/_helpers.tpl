@@ -9,7 +9,7 @@
 
 {{/* `app` identifies the release in selectors. `app.kubernetes.io/name` becomes the Prometheus job. */}}
 {{- define "streambus.labels" -}}
-app: {{ include "streambus.name" . }}
+app: {{ include "streambus.name" . | quote }}
 app.kubernetes.io/name: streambus
 app.kubernetes.io/component: broker
 app.kubernetes.io/part-of: streambus

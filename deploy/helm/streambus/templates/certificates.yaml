@@ -4,15 +4,15 @@
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
-  name: {{ include "streambus.name" . }}
+  name: {{ include "streambus.name" . | quote }}
   namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "streambus.labels" . | nindent 4 }}
 spec:
-  secretName: {{ include "streambus.tlsSecret" . }}
+  secretName: {{ include "streambus.tlsSecret" . | quote }}
   issuerRef:
     {{- toYaml .Values.tls.issuerRef | nindent 4 }}
-  commonName: {{ $name }}
+  commonName: {{ $name | quote }}
   # The CLI in the pod presents this certificate when tls.clientAuth is set.
   usages: [digital signature, key encipherment, server auth, client auth]
   {{- $hosts := list $name (printf "%s.%s" $name $namespace) (printf "%s.%s.svc" $name $namespace) (printf "%s.%s.svc.cluster.local" $name $namespace) }}
@@ -50,7 +50,7 @@ metadata:
   labels:
     {{- include "streambus.labels" . | nindent 4 }}
 spec:
-  secretName: {{ include "streambus.clusterCaSecret" . }}
+  secretName: {{ include "streambus.clusterCaSecret" . | quote }}
   issuerRef:
     kind: Issuer
     name: {{ $name }}-cluster-ca

@@ -2,7 +2,7 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ include "streambus.name" . }}
+  name: {{ include "streambus.name" . | quote }}
   namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "streambus.labels" . | nindent 4 }}

@@ -3,7 +3,7 @@
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ include "streambus.name" . }}
+  name: {{ include "streambus.name" . | quote }}
   namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "streambus.labels" . | nindent 4 }}
@@ -13,5 +13,5 @@ spec:
   unhealthyPodEvictionPolicy: {{ ternary "IfHealthyBudget" "AlwaysAllow" (gt (int .Values.replicas) 1) }}
   selector:
     matchLabels:
-      app: {{ include "streambus.name" . }}
+      app: {{ include "streambus.name" . | quote }}
 {{- end }}

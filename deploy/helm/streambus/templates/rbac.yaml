@@ -26,9 +26,9 @@ metadata:
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: {{ $kind }}
-  name: {{ $metadata.name }}
+  name: {{ $metadata.name | quote }}
 subjects:
   - kind: ServiceAccount
-    name: {{ $name }}
+    name: {{ $name | quote }}
     namespace: {{ $.Release.Namespace | quote }}
 {{- end }}

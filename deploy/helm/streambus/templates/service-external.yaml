@@ -28,7 +28,7 @@ spec:
   publishNotReadyAddresses: true
   {{- end }}
   selector:
-    app: {{ $name }}
+    app: {{ $name | quote }}
     {{- if $isBroker }}
     statefulset.kubernetes.io/pod-name: {{ $name }}-{{ $id }}
     {{- end }}

@@ -11,7 +11,7 @@ spec:
   # Brokers must resolve each other before they are ready.
   publishNotReadyAddresses: true
   selector:
-    app: {{ include "streambus.name" . }}
+    app: {{ include "streambus.name" . | quote }}
   ports:
     - name: kafka
       port: {{ .Values.ports.kafka }}

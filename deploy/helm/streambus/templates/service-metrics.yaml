@@ -8,7 +8,7 @@ metadata:
     {{- include "streambus.labels" . | nindent 4 }}
 spec:
   selector:
-    app: {{ include "streambus.name" . }}
+    app: {{ include "streambus.name" . | quote }}
   ports:
     - name: metrics
       port: {{ .Values.ports.metrics }}

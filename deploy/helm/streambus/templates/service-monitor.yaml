@@ -3,7 +3,7 @@
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: {{ include "streambus.name" $ }}
+  name: {{ include "streambus.name" $ | quote }}
   namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- merge dict $.Values.monitoring.labels (include "streambus.labels" $ | fromYaml) | toYaml | nindent 4 }}
@@ -12,7 +12,7 @@ spec:
   jobLabel: app.kubernetes.io/name
   selector:
     matchLabels:
-      app: {{ include "streambus.name" $ }}
+      app: {{ include "streambus.name" $ | quote }}
   endpoints:
     - port: metrics
       path: /metrics

@@ -2,13 +2,13 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ include "streambus.name" . }}
+  name: {{ include "streambus.name" . | quote }}
   namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "streambus.labels" . | nindent 4 }}
 spec:
   selector:
-    app: {{ include "streambus.name" . }}
+    app: {{ include "streambus.name" . | quote }}
   ports:
     - name: kafka
       port: {{ .Values.ports.kafka }}

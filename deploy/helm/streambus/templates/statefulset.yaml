@@ -5,7 +5,7 @@
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ $name }}
+  name: {{ $name | quote }}
   namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "streambus.labels" . | nindent 4 }}
@@ -35,7 +35,7 @@ spec:
     whenScaled: Retain
   selector:
     matchLabels:
-      app: {{ $name }}
+      app: {{ $name | quote }}
   template:
     metadata:
       labels:
@@ -45,7 +45,7 @@ spec:
       annotations:
         {{- mergeOverwrite $annotations .Values.podAnnotations | toYaml | nindent 8 }}
     spec:
-      serviceAccountName: {{ $name }}
+      serviceAccountName: {{ $name | quote }}
       automountServiceAccountToken: false
       # Service variables would start with STREAMBUS_ and be taken for settings.
       enableServiceLinks: false
@@ -68,7 +68,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels:
-              app: {{ $name }}
+              app: {{ $name | quote }}
         {{- if and .Values.rack.enabled (ne .Values.rack.nodeLabel "kubernetes.io/hostname") }}
         # Strict, because a zonal volume keeps a pod in its first zone forever.
         - maxSkew: 1
@@ -77,7 +77,7 @@ spec:
           nodeTaintsPolicy: Honor
           labelSelector:
             matchLabels:
-              app: {{ $name }}
+              app: {{ $name | quote }}
         {{- end }}
       {{- if $discovers }}
       initContainers:
@@ -187,7 +187,7 @@ spec:
         {{- if $files }}
         - name: config
           configMap:
-            name: {{ $name }}
+            name: {{ $name | quote }}
         {{- end }}
         {{- if $discovers }}
         - name: discovered
@@ -217,7 +217,7 @@ spec:
     - metadata:
         name: data
         labels:
-          app: {{ $name }}
+          app: {{ $name | quote }}
       spec:
         accessModes: [ReadWriteOnce]
         {{- with .Values.storage.className }}

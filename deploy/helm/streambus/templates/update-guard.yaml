@@ -31,7 +31,7 @@ spec:
         operations: [DELETE]
     objectSelector:
       matchLabels:
-        app: {{ $name }}
+        app: {{ $name | quote }}
       matchExpressions:
         - key: apps.kubernetes.io/pod-index
           operator: Exists
@@ -85,7 +85,7 @@ spec:
   paramRef:
     selector:
       matchLabels:
-        app: {{ $name }}
+        app: {{ $name | quote }}
     parameterNotFoundAction: Allow
 {{- end }}
 {{- end }}
