@@ -1,6 +1,6 @@
-// Installs the packages of a fresh clone if needed, and checks the Node that npm scripts will find on the PATH. Plain
-// JavaScript, because nothing is installed yet and Node may be as old as 20. The scripts call it themselves, because
-// npm skips `pre` scripts where `ignore-scripts` is set.
+// Installs the packages of a fresh clone if needed, and checks the Node that npm scripts will find on the PATH. Prints
+// that Node's path, except with `--quiet`. Plain JavaScript, because nothing is installed yet and Node may be as old as
+// 20. The scripts call it themselves, because npm skips `pre` scripts where `ignore-scripts` is set.
 //
 // `(node tools/setup.mjs) && exec node …` is valid in both sh and cmd.exe. The parentheses keep sh from caching the
 // location of the old Node. Without `exec`, dash stays between npm and the broker, and does not forward signals.
@@ -136,6 +136,7 @@ function main(root) {
   }
   if (process.argv.includes('--bundle')) bundleOnce(root, node)
   if (isWindows) provideExec(root)
+  if (!process.argv.includes('--quiet')) process.stdout.write(`${node}\n`)
   return 0
 }
 

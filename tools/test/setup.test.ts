@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
@@ -90,12 +91,21 @@ describe.skipIf(process.platform === 'win32')('the Node that runs the commands',
   })
 })
 
+test.skipIf(process.platform === 'win32')('prints the path of Node, except with --quiet', () => {
+  const script = path.join(fs.realpathSync(root), 'tools/setup.mjs')
+  fs.cpSync(new URL(file), script)
+  for (const lock of ['package-lock.json', 'node_modules/.package-lock.json'])
+    fs.writeFileSync(path.join(root, lock), '{ "packages": {} }')
+  const stdout = (...args: string[]): string => execFileSync(process.execPath, [script, ...args], { encoding: 'utf8' })
+  expect([stdout(), stdout('--quiet')]).toEqual([`${process.execPath}\n`, ''])
+})
+
 test('every npm script uses only syntax that sh and cmd.exe share', () => {
   const manifest = fs.readFileSync(path.resolve(import.meta.dirname, '../../package.json'), 'utf8')
   const { scripts } = JSON.parse(manifest) as { readonly scripts: Readonly<Record<string, string>> }
   for (const script of Object.values(scripts)) {
     // Without `exec`, a signal to npm ends only the shell. cmd.exe gets its `exec` from the setup.
-    const rest = script.replace(/^\(node tools\/setup\.mjs( --bundle)?\) && exec /, '')
+    const rest = script.replace(/^\(node tools\/setup\.mjs --quiet( --bundle)?\) && exec /, '')
     for (const command of rest.split(' && ')) expect(command).toMatch(/^(node|vitest|tsc|oxlint|biome) [\w ./:-]+$/)
   }
   provideExec(root)
