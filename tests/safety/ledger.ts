@@ -70,6 +70,13 @@ export class PartitionLedger implements PartitionRef {
     return [...this.#byOffset.values()].filter(entry => this.#isRequired(entry))
   }
 
+  /** Records that let compaction remove `entry`, if they were written and committed. */
+  replacementsOf(entry: Entry): Entry[] {
+    const mayReplace = ({ offset, transaction }: Entry): boolean =>
+      (offset < 0 || offset > entry.offset) && transaction?.outcome !== 'open' && transaction?.outcome !== 'aborted'
+    return this.isCompacted ? (this.#byKey.get(entry.key) ?? []).filter(mayReplace) : []
+  }
+
   /** Holds at any time for any replica: the view has only committed records, at their offsets, and skips none. */
   checkView({ records, endOffset }: ReplicaView, replica: string, fromOffset = 0): void {
     if (this.isAbandoned) return
@@ -121,10 +128,7 @@ export class PartitionLedger implements PartitionRef {
 
   #isRequired(entry: Entry): boolean {
     if (!isCommitted(entry) || entry.offset < this.deletableBefore) return false
-    if (!this.isCompacted) return true
-    const mayReplace = ({ offset, transaction }: Entry): boolean =>
-      (offset < 0 || offset > entry.offset) && transaction?.outcome !== 'open' && transaction?.outcome !== 'aborted'
-    return entry.value !== null && !this.#byKey.get(entry.key)?.some(mayReplace)
+    return !this.isCompacted || (entry.value !== null && this.replacementsOf(entry).length === 0)
   }
 
   #offsets(entries: readonly Entry[]): string {

@@ -24,9 +24,10 @@ export function damageBroker(context: Context, id: number, voters: readonly numb
   const sole = [...cluster.image.topics()].flatMap(topic =>
     topic.partitions
       .filter(partition => isOnlyCopy(context, topic, partition, id))
-      .map(({ index }) => ({
-        directory: `${topic.name}-${index}`,
-        ledger: model.topics.get(topic.id)?.partitions[index]
+      .map(partition => ({
+        directory: `${topic.name}-${partition.index}`,
+        ledger: model.topics.get(topic.id)?.partitions[partition.index],
+        complete: completeReplicas(partition)
       }))
   )
   const isOnlyVoter = voters.length === 1 && voters[0] === id
@@ -38,7 +39,11 @@ export function damageBroker(context: Context, id: number, voters: readonly numb
     const hasOneCopy = target.isDirectory || (target.path.endsWith('.log') && cluster.machine(id).hasLostPower)
     return has('metadata-damage') && !(isOnlyVoter && hasOneCopy)
   }
-  const committedEpochs = leaderEpochs(context, (target, broker) => broker === id && target.class === 'segment')
+  // A lagging replica or a quarantined directory may itself hold an attempt that was never committed.
+  const isCommittedLog: FileFilter = (target, broker) =>
+    target.class === 'segment' &&
+    sole.some(({ directory, complete }) => directory === target.directory && complete.includes(broker))
+  const committedEpochs = leaderEpochs(context, isCommittedLog)
   const forfeited = new Set<PartitionLedger>()
   const targets: Target[] = []
   // A single voter survives damage to one of its two copies only.
@@ -87,8 +92,12 @@ export function damageBroker(context: Context, id: number, voters: readonly numb
 export function checkSurvivors(context: Context, { ledger, survivors }: Forfeit): void {
   const bytes = Buffer.concat(contentsOf(context, ({ isDirectory }) => !isDirectory))
   // A transaction that was open at the time of the damage may since have committed a newer value of the key.
-  const required = new Set(ledger.required())
-  const gone = survivors.filter(entry => required.has(entry) && !bytes.includes(entry.id)).map(({ offset }) => offset)
+  // That value must be on a disk, unless it is a tombstone, which expires.
+  const isCompactedAway = (entry: Entry): boolean =>
+    ledger.replacementsOf(entry).some(({ id, value }) => value === null || bytes.includes(id))
+  const gone = survivors
+    .filter(entry => !bytes.includes(entry.id) && !isCompactedAway(entry))
+    .map(({ offset }) => offset)
   holds(
     gone.length === 0,
     'DESTROYED',
