@@ -59,16 +59,15 @@ test('refuses a number of brokers that nobody can mean', async () => {
 test.skipIf(process.platform === 'win32')(
   'a resumed broker that was fenced leads its sole replicas again when start() resolves',
   async () => {
-    const config = { 'broker.session.timeout.ms': 1_000, 'default.replication.factor': 1 }
+    const config = { 'broker.session.timeout.ms': 3_000, 'default.replication.factor': 1 }
     const cluster = await startCluster(3, { config, topics: ['t'] })
     onTestFinished(() => cluster.stop())
     await cluster.produce('t', ['a'])
     const leader = await cluster.leaderOf('t')
     const other = cluster.brokers.find(broker => broker !== leader)!
     await leader.pause()
-    await expect.poll(() => other.agent!.leaderOf('t', 0), { timeout: 30_000 }).toBe(-1)
+    await expect.poll(() => other.agent!.leaderOf('t', 0)).toBe(-1)
     await leader.start()
     expect(await cluster.records('t')).toMatchObject([{ value: 'a' }])
-  },
-  60_000
+  }
 )

@@ -85,19 +85,19 @@ test('a broker that is unregistered during its startup exits', () =>
     await cluster.healed()
   }))
 
-// The command may also end before the broker registers, which depends on the phase of the controller's timers.
-test('`cluster leave` repeats itself for a broker that registers again while it runs', async () => {
-  let hasLeft = false
-  for (let delayMs = 0; delayMs < 500 && !hasLeft; delayMs += 25) {
-    await withSimCluster({ brokers: 3 }, async cluster => {
-      await cluster.sleep(delayMs)
-      await cluster.stop('graceful', 3)
-      const left = cluster.leave(3)
-      while (cluster.image.brokers.has(3)) await cluster.sleep(1)
-      cluster.start(3)
-      hasLeft = await left
-      if (hasLeft) expect([...cluster.image.brokers.keys()].toSorted((a, b) => a - b)).toEqual([1, 2])
-    })
-  }
-  expect(hasLeft).toBe(true)
-})
+test.each([0, 125, 250])('`cluster leave` unregisters a broker that registers again (timer phase %i ms)', delayMs =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    await cluster.sleep(delayMs)
+    await cluster.stop('graceful', 3)
+    const command = cluster.newProcess()
+    const left = cluster.leave(3, command)
+    while (cluster.image.brokers.has(3)) await cluster.sleep(1)
+    // Otherwise the command could end before the broker registers.
+    command.pause()
+    cluster.start(3)
+    await cluster.until(() => (cluster.image.brokers.has(3) ? null : 'broker 3 does not register'))
+    command.resume()
+    expect(await left).toBe(true)
+    expect([...cluster.image.brokers.keys()].toSorted((a, b) => a - b)).toEqual([1, 2])
+  })
+)

@@ -205,10 +205,15 @@ export class SimCluster {
     return this.until(() => this.healthProblem(options))
   }
 
+  /** The clock of a client process, which a script can pause. */
+  newProcess(): ProcessClock {
+    return new ProcessClock(this.#timeline)
+  }
+
   /** A client with connections of its own. */
   session(): Session {
     const id = this.#clientCount++
-    const clock = new ProcessClock(this.#timeline)
+    const clock = this.newProcess()
     const sockets = this.#tcp.socketsOf(`client ${id}`, clock)
     const { ids } = this
     // The next brokers to join come last: the present ones may all leave.
@@ -239,8 +244,7 @@ export class SimCluster {
   }
 
   /** Runs `streambus cluster leave` once. Resolves with whether it succeeded; then the machine is forgotten. */
-  async leave(id: number): Promise<boolean> {
-    const clock = new ProcessClock(this.#timeline)
+  async leave(id: number, clock = this.newProcess()): Promise<boolean> {
     const client = this.#clientCount++
     const write = (line: Buffer, _: unknown, done: () => void): void => {
       this.trace.add(`cluster leave: ${line.toString().trim()}`)

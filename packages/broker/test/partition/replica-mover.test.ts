@@ -26,6 +26,8 @@ async function open(disk: MemoryDisk, config: Record<string, string | number> = 
     producer.append(null, Buffer.from(value))
     await producer.flush()
   }
+  // The checkpoint that follows startup must not consume a fault that a test arms for a move.
+  if (isNew) await soon(() => disk.exists('/c/recovery-point-offset-checkpoint')).toBe(true)
   for (const value of isNew ? VALUES : []) await produce(value)
   return {
     broker,
@@ -149,11 +151,14 @@ test('a queued move does not start on a target that has too little space by then
 test('the files of an interrupted copy count as free space when it is resumed', async () => {
   const disk = new MemoryDisk()
   const first = await open(disk, { [RATE]: 10_000 })
+  // The move cannot complete before the broker is killed.
+  const resume = disk.stallSyncs('-future/00000000000000000000.log')
   await first.move('/b')
   const future = `/b/${disk.list('/b').find(({ name }) => name.endsWith('-future'))!.name}`
   await soon(() => disk.sizeOf(`${future}/00000000000000000000.log`)).toBeGreaterThan(600)
   const { sizeBytes } = first.broker.broker.parts!.partitions.find('t', 0)!.log
   await first.close()
+  resume()
   limitTarget(disk, () => (disk.exists('/b/.ballast') ? sizeBytes - 600 : 2 ** 40))
   const second = await open(disk, { [RATE]: 1, [RESERVE]: 0 })
   expect(await second.places()).toEqual(['/a', '/b future'])

@@ -61,7 +61,7 @@ test('commits the translated offset with its metadata, and only when asked', asy
 test('names a missing record; --since leaves it out unless a group has not read it', async () => {
   await mirrored('gap', [1, 3, 4])
   const since = ['gap', '--since', String(HOUR_AGO + 3)]
-  expect(await problem('gap')).toContain('gap-0: the target lacks the record at source offset 1')
+  await expect.poll(() => problem('gap')).toContain('gap-0: the target lacks the record at source offset 1')
   await expect.poll(async () => (await verify(...since)).exitCode).toBe(0)
   await source.commit('b', 'gap', { 0: 1 })
   expect(await problem(...since, '--commit-offsets')).toContain('source offset 1')

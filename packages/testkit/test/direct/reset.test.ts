@@ -111,7 +111,7 @@ describe('reset', () => {
 
     await producer.send({ topic: 'orders', messages: [{ value: 'c' }] })
     await (await begin()).commit()
-    await expect.poll(() => [...new Set(consumed)], { timeout: 5_000 }).toEqual(['a', 'b', 'c', 'tx'])
+    await expect.poll(() => [...new Set(consumed)]).toEqual(['a', 'b', 'c', 'tx'])
     expect(await broker.committedOffsets('pending')).toEqual({ orders: { 0: 1 } })
   })
 

@@ -102,8 +102,10 @@ describe.each([
     const metadata = (...names: string[]) => other.send(apis.metadata, { topics: names.map(name => ({ name })) })
     expect((await metadata()).brokers).toHaveLength(count - 1)
     expect((await metadata('orders')).topics[0]?.partitions[0]?.leaderId).not.toBe(before.nodeId)
+    const produces = async (): Promise<number> => (await cluster.requests({ api: 'Produce' })).length
+    const earlier = await produces()
     const stale = produce(await connected(before), 'orders', 'stale').catch(String)
-    await expect.poll(() => cluster.requests({ api: 'Produce' }).then(log => log.at(-1)?.nodeId)).toBe(before.nodeId)
+    await expect.poll(produces).toBe(earlier + 1)
     await cut.clear()
     expect(await stale).not.toBe('NONE')
     expect((await metadata()).brokers).toHaveLength(count)
@@ -214,7 +216,7 @@ describe.each([{ memory: true }, {}])('a full disk, %o', SLOW, options => {
   })
 })
 
-test('stop cancels the start of an in-memory broker that is cut off from the quorum', { timeout: 15_000 }, async () => {
+test('stop cancels the start of an in-memory broker that is cut off from the quorum', async () => {
   const cluster = await startCluster(3, { memory: true })
   const broker = cluster.brokers[2] as ClusterBroker
   await broker.kill()
