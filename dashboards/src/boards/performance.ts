@@ -147,7 +147,7 @@ const waits = collapsed('Purgatory', [
     unit: 'cps'
   }),
   timeseries('Watch Keys', {
-    description: 'One per partition of each delayed request. Growth without more delayed requests indicates a leak.',
+    description: 'One per partition of each delayed request or fetch session. Growth without more of those is a leak.',
     queries: [{ expr: sum(gauge(m.purgatoryWatchKeys), ['operation']) }],
     width: 24,
     height: 6
@@ -193,6 +193,22 @@ const batches = collapsed('Batches', [
   heatmap('Batch Size Distribution', {
     queries: [{ expr: bucketsOf(m.produceBatchBytes), legend: '{{le}}' }],
     width: 16
+  }),
+  timeseries('Fetch Sessions', {
+    queries: [
+      { expr: sum(gauge(m.fetchSessions)), legend: 'sessions' },
+      { expr: sum(gauge(m.fetchSessionPartitions)), legend: 'cached partitions' }
+    ],
+    width: 12
+  }),
+  timeseries('Fetch Session Evictions', {
+    description: 'rejected or cache_full: the cache has reached its limit of sessions or partitions.',
+    queries: [
+      { expr: sum(rate(m.fetchSessionEvictions), ['reason']) },
+      { expr: sum(rate(m.fetchSessionRejections)), legend: 'rejected' }
+    ],
+    unit: 'cps',
+    width: 12
   })
 ])
 

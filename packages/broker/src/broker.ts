@@ -134,6 +134,7 @@ export class Broker {
     if (isClean) await this.#running?.peers.controlledShutdown()
     const stopping = [this.schemas, ...this.#listeners.map(({ listener }) => listener)].map(part => part.stop(graceMs))
     this.#running?.parked.releaseAll()
+    this.#running?.fetchSessions.close()
     this.#running?.coordinators.close('NOT_COORDINATOR')
     this.#running?.lag.stop()
     await Promise.all(stopping)

@@ -13,10 +13,12 @@ import { LazyPatterns } from '../src/coordinator/group/consumer/lazy-patterns.ts
 import { SILENT_GROUP_PROBE } from '../src/coordinator/group/group-probe.ts'
 import { SILENT_TRANSACTION_PROBE } from '../src/coordinator/transaction/transaction-probe.ts'
 import { currentConfigs } from '../src/handlers/current-configs.ts'
+import { CACHED_PARTITIONS_MAX, FetchSessions } from '../src/handlers/fetch/fetch-sessions.ts'
 import { createRegistry } from '../src/handlers/index.ts'
 import { NO_OTHER_BROKERS } from '../src/inter-broker/other-brokers.ts'
 import type { MetadataImage } from '../src/metadata/image.ts'
 import { INTERNAL_TOPICS } from '../src/metadata/topic-names.ts'
+import { bindFetchSessions } from '../src/observability/bind-fetch-sessions.ts'
 import { bindPartitions } from '../src/observability/bind-partitions.ts'
 import { bindRequests } from '../src/observability/bind-requests.ts'
 import { bindWaits } from '../src/observability/bind-waits.ts'
@@ -52,6 +54,8 @@ export interface DataPlaneOptions {
   readonly turns?: Clock
   /** Of the broker, where they differ from the defaults. */
   readonly brokerSettings?: Partial<ConfigValues>
+  /** Of all fetch sessions. */
+  readonly cachedPartitionsMax?: number
   readonly onDeletable?: (partition: Replica) => void
   /** What clients may do, by the rules in the metadata. Default: everything. */
   readonly accessOf?: (image: MetadataImage) => (session: Session) => Access
@@ -74,7 +78,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
   /** How long clients were made to wait. */
   const throttles: number[] = []
   /** Who sends what is injected. */
-  const who = { principal: ANONYMOUS }
+  const who = { principal: ANONYMOUS, connectionId: 1 }
   const { directory, directoryState, pool, partitions, quorum, queue, controller, cluster, registered } =
     openBareBroker({
       disk,
@@ -142,7 +146,15 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     'auto.create.topics.enable': options.autoCreate ?? true,
     ...options.brokerSettings
   })
+  const fetchSessions = new FetchSessions({
+    clock,
+    prng: new SeededPrng(2),
+    probe: bindFetchSessions(metrics),
+    slots: settings()['max.incremental.fetch.session.cache.slots'],
+    partitionsMax: options.cachedPartitionsMax ?? CACHED_PARTITIONS_MAX
+  })
   const registry = createRegistry({
+    fetchSessions,
     nodeId: 1,
     controller,
     cluster,
@@ -215,7 +227,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
       }
     }
     const session: Session = {
-      connectionId: 1,
+      connectionId: who.connectionId,
       host: '10.0.0.9',
       port: 50_000,
       principal: who.principal,

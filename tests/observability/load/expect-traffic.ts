@@ -96,7 +96,7 @@ function expectFetched(expected: Expectations, { fetched }: WireTally): void {
     .is('streambus_log_read_bytes_total', fetched.bytes.total)
     .from('fetch answers')
     .is('streambus_consume_latency_seconds_count', answers)
-    .is('streambus_fetches_total', fetched.answersWithRecords, { kind: 'sessionless' })
+    .sum('streambus_fetches_total', answers)
     .is('streambus_fetches_total', fetched.answersWithout, { kind: 'empty' })
     .from('partitions with records in fetch answers')
     .is('streambus_end_to_end_latency_seconds_count', fetched.partitionsWithRecords)

@@ -76,7 +76,7 @@ import type { StorageErrorListener } from './storage-error.ts'
 
 export interface HandlerDependencies
   extends AlterReplicaLogDirsDependencies,
-    Pick<FetchDependencies, 'followers' | 'nearest' | 'tellLeaders'> {
+    Pick<FetchDependencies, 'followers' | 'nearest' | 'tellLeaders' | 'fetchSessions' | 'endOfTurn'> {
   /** Resolves when it is known who leads what: clients are told then. Default: there is only this broker. */
   readonly settled?: () => Promise<void> | null
   /** See ExportMetadataDependencies. */
@@ -125,21 +125,14 @@ function versionsOf({ settings, controller }: HandlerDependencies): Versions {
 }
 
 function dataHandlers(dependencies: HandlerDependencies): AnyHandler[] {
-  const { nodeId, controller, partitions, offsetsTopic, transactions, parked, probe, clock } = dependencies
+  const { nodeId, controller, partitions, offsetsTopic, transactions, probe, clock } = dependencies
   const { settings, onStorageError, schemas, settled } = dependencies
   const told = dependencies.tellLeaders !== undefined && { tellLeaders: dependencies.tellLeaders }
   return [
     produceHandler({ ...told, partitions, probe, clock, schemas, transactions: transactions.starts }),
     fetchHandler({
-      ...told,
-      ...(dependencies.followers !== undefined && { followers: dependencies.followers }),
-      ...(dependencies.nearest !== undefined && { nearest: dependencies.nearest }),
-      partitions,
-      probe,
-      clock,
-      parked,
-      bytesMax: () => settings()['fetch.max.bytes'],
-      onStorageError
+      ...dependencies,
+      bytesMax: () => settings()['fetch.max.bytes']
     }),
     listOffsetsHandler({ partitions, clock, onStorageError }),
     metadataHandler({

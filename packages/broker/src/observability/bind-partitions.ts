@@ -23,7 +23,11 @@ export function bindPartitions({ cells }: BrokerMetrics, slots: TopicSlots): Par
   const series = new TopicSeries(cells, slots)
   const acks = new Map([-1, 0, 1].map(value => [value, cells.produceAcks.child(value === -1 ? 'all' : String(value))]))
   const otherAcks = cells.produceAcks.child('other')
-  const fetches = { sessionless: cells.fetches.child('sessionless'), empty: cells.fetches.child('empty') }
+  const fetches = {
+    session: cells.fetches.child('session'),
+    sessionless: cells.fetches.child('sessionless'),
+    empty: cells.fetches.child('empty')
+  }
   const shared = new SharedCells(cells)
   return {
     forTopic: name => new BoundTopic({ shared, series, slots }, name),
@@ -31,8 +35,10 @@ export function bindPartitions({ cells }: BrokerMetrics, slots: TopicSlots): Par
       const counter = acks.get(asked) ?? otherAcks
       counter.value++
     },
-    fetchHandled(isEmpty) {
-      fetches[isEmpty ? 'empty' : 'sessionless'].value++
+    fetchHandled(isEmpty, isInSession = false) {
+      if (isEmpty) fetches.empty.value++
+      else if (isInSession) fetches.session.value++
+      else fetches.sessionless.value++
     }
   }
 }

@@ -51,7 +51,7 @@ export interface TailWatcher {
   ended(): void
 }
 
-/** Notified when more can be read, or when the leadership has ended. */
+/** Notified when the high watermark or the log start has moved, or when the leadership has ended. */
 export interface FetchWatcher {
   wake(): void
 }
@@ -85,6 +85,7 @@ export class Leadership {
     this.#onLatency = latencyMs => replica.probe.committed(latencyMs)
     replica.log.announceEpoch(epoch)
     replica.onDurable = () => this.#acknowledge()
+    replica.onLogStart = () => this.#wakeWatchers()
   }
 
   /** The error for all further requests; null while this broker leads. */
@@ -184,7 +185,6 @@ export class Leadership {
     const target = offset === -1 ? highWatermark : offset
     if (target < 0 || target > highWatermark) throw new OffsetOutOfRange(target, log.logStartOffset, highWatermark)
     this.replica.moveLogStart(target)
-    this.#wakeWatchers()
     for (const watcher of this.#tailWatchers) watcher.committed()
     return log.logStartOffset
   }
@@ -356,6 +356,7 @@ export class Leadership {
   end(error: NotLed): void {
     this.#endedBy = error
     this.replica.onDurable = null
+    this.replica.onLogStart = null
     this.#commits.end(error)
     this.#deletions.end(error)
     this.#wakeWatchers()

@@ -30,7 +30,7 @@ export interface PartitionProbe {
   /** A Produce request has completed, even if it has no response (acks=0). */
   produceHandled(acks: number): void
   /** A consumer's Fetch request has completed; `isEmpty`: without records. */
-  fetchHandled(isEmpty: boolean): void
+  fetchHandled(isEmpty: boolean, isInSession?: boolean): void
 }
 
 const SILENT_TOPIC_PROBE: TopicProbe = {

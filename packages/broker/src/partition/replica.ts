@@ -88,8 +88,10 @@ export class Replica {
   truncationCount = 0
   /** For the Leadership or Following: the log's durable end has moved. */
   onDurable: (() => void) | null = null
-  /** For a FollowerReader: the high watermark has advanced. */
+  /** For a FollowerReader: the high watermark or the log start has moved. */
   onCommitted: (() => void) | null = null
+  /** For the Leadership: the log start has moved. */
+  onLogStart: (() => void) | null = null
   readonly #onDeletable: () => void
   readonly #onDamaged: () => void
   /** The corruption is gone once the log start reaches this offset. */
@@ -331,6 +333,12 @@ export class Replica {
     this.log.restartAt(offset)
     this.watermark.truncated(offset)
     this.watermark.advance(offset, offset)
+    this.#logStartMoved()
+  }
+
+  #logStartMoved(): void {
+    this.onLogStart?.()
+    this.onCommitted?.()
   }
 
   /** Does the disk work of `moveLogStart(offset)` in advance, off the event loop. */
@@ -344,6 +352,7 @@ export class Replica {
     this.directory.checkSyncs()
     this.lastDeletion = { startOffset: this.log.logStartOffset, atMs: this.clock.monotonicMs() }
     this.log.deleteRecordsBefore(offset)
+    this.#logStartMoved()
     // A replica that forgot the deletion could still be elected, and would serve the records again.
     if (!this.isAlone) this.log.copyLogStart()
     this.#onDeletable()
@@ -362,12 +371,15 @@ export class Replica {
 
   /** Retention is the first to read a segment whose index is missing, and may find it corrupt. */
   #retainStep(nowMs: number): boolean {
+    const { logStartOffset } = this.log
     try {
       return this.log.retainStep(nowMs, this.highWatermark)
     } catch (error) {
       if (!(error instanceof LogCorrupt)) throw error
       if (!this.isAlone) this.damaged(error, this.log.logEndOffset)
       return false
+    } finally {
+      if (this.log.logStartOffset !== logStartOffset) this.#logStartMoved()
     }
   }
 

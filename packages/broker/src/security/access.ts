@@ -3,6 +3,8 @@ import type { Operation, ResourceType } from './acl/terms.ts'
 
 /** The rights of one client. */
 export interface Access {
+  /** Decisions hold until this changes. */
+  readonly version: number
   /** Asked for what the client wants to do: a no is a refusal, which is counted and noted. */
   isAllowed(operation: Operation, type: ResourceType, name: string): boolean
   /** Asked for what the client is to see or is told of: a no is nothing that anybody has to know. */
@@ -13,6 +15,7 @@ export interface Access {
 
 /** Without an authorizer everybody may do everything. */
 export const OPEN_ACCESS: Access = {
+  version: 0,
   isAllowed: () => true,
   wouldAllow: () => true,
   allowsSomewhere: () => true

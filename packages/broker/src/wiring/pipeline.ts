@@ -1,8 +1,10 @@
 // Creates the request handlers and the pipeline that authorizes, throttles and measures their requests.
+
 import { tellLeaders } from '../handlers/current-leaders.ts'
 import { createRegistry } from '../handlers/index.ts'
 import type { HandlerRegistry } from '../handlers/registry.ts'
 import { tlsChangeProblem } from '../net/tls-change-check.ts'
+import { Turns } from '../net/turns.ts'
 import { bindQuotas } from '../observability/bind-quotas.ts'
 import { clientText } from '../observability/log.ts'
 import { logDirViews } from '../observability/log-dir-views.ts'
@@ -68,6 +70,7 @@ function createHandlers(options: HandlerOptions, running: Running): HandlerRegis
   const { groups, transactions } = running.coordinators
   const { image } = controller
   const nodeId = config.values['node.id']
+  const turns = new Turns(clock)
   return createRegistry({
     hasAuthorizer: options.hasAuthorizer,
     localProblem: change => tlsChangeProblem({ ...options, configs, image }, change),
@@ -85,6 +88,8 @@ function createHandlers(options: HandlerOptions, running: Running): HandlerRegis
     offsetsTopic: groups.topic,
     transactions,
     parked,
+    fetchSessions: running.fetchSessions,
+    endOfTurn: run => turns.next(run),
     schemas: options.schemas.checks,
     quorumAdmin: running.quorumAdmin,
     directories,

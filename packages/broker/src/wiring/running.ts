@@ -6,6 +6,7 @@ import type { Coordinators } from '../coordinator/coordinators.ts'
 import type { GroupTimelines } from '../coordinator/group/timeline.ts'
 import type { ReplicaSizeReader } from '../data-access/replica-sizes.ts'
 import type { ConfigCatalogue } from '../handlers/config-catalogue.ts'
+import type { FetchSessions } from '../handlers/fetch/fetch-sessions.ts'
 import type { DiskWatch } from '../log-dirs/disk-watch.ts'
 import type { LogChecks } from '../log-dirs/recovery/log-checks.ts'
 import type { ParkedFetches } from '../partition/parked-fetches.ts'
@@ -27,6 +28,7 @@ export interface Running extends MetadataParts {
   readonly diskWatch: DiskWatch
   readonly maintenance: LogMaintenance
   readonly parked: ParkedFetches
+  readonly fetchSessions: FetchSessions
   /** For Kafka requests that originate in this process. */
   readonly connector: LocalConnector
   readonly coordinators: Coordinators

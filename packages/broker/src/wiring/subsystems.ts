@@ -6,9 +6,11 @@ import { ReplicaSizeReader } from '../data-access/replica-sizes.ts'
 import type { ConfigCatalogue } from '../handlers/config-catalogue.ts'
 import { configChanges } from '../handlers/config-changes.ts'
 import { currentConfigs } from '../handlers/current-configs.ts'
+import { FetchSessions } from '../handlers/fetch/fetch-sessions.ts'
 import { servicesOf } from '../inter-broker/other-brokers.ts'
 import type { DiskWatch } from '../log-dirs/disk-watch.ts'
 import { freeSpaceProblem } from '../log-dirs/free-space.ts'
+import { bindFetchSessions } from '../observability/bind-fetch-sessions.ts'
 import { bindLog } from '../observability/bind-log.ts'
 import { bindMetadataLog, bindQuorum } from '../observability/bind-metadata.ts'
 import { ParkedFetches } from '../partition/parked-fetches.ts'
@@ -91,6 +93,7 @@ export async function createSubsystems(options: SubsystemOptions): Promise<Runni
     configs,
     mover: createReplicaMover({ ...options, controller, partitions, diskWatch }),
     parked: new ParkedFetches(),
+    fetchSessions: createFetchSessions(options),
     connector: new LocalConnector(),
     coordinators,
     lag,
@@ -98,6 +101,11 @@ export async function createSubsystems(options: SubsystemOptions): Promise<Runni
     peers,
     clusterView: options.cluster
   }
+}
+
+function createFetchSessions({ config, clock, prng, metrics }: SubsystemOptions): FetchSessions {
+  const slots = config.values['max.incremental.fetch.session.cache.slots']
+  return new FetchSessions({ clock, prng, slots, probe: bindFetchSessions(metrics) })
 }
 
 function createLogProbe({ instruments, metrics, log, repeated, directories }: SubsystemOptions): LogProbe {

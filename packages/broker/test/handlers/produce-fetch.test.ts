@@ -340,7 +340,7 @@ test('leader epochs: older fenced, newer unknown; a diverging last-fetched epoch
   expect(fetched(fetch(again, { offset: 1, lastEpoch: 7 }))?.errorCode).toBe(Errors.OFFSET_OUT_OF_RANGE.code)
 })
 
-test('sessions are never granted, and a client that believes in one is told', async () => {
+test('a request without partitions gets no session, and an unknown session is rejected', async () => {
   const plane = await openDataPlane()
   await plane.createTopic('t')
   const ask = (sessionId: number, sessionEpoch: number) =>

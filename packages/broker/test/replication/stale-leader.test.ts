@@ -77,7 +77,7 @@ describe.each(Object.entries(SAYS))('when the cluster says %s', (word, { isUpToD
 
   test('the same in a later slice of a wide fetch', async () => {
     const clock = new ManualClock()
-    const partitions = [...Array.from({ length: 100 }, () => ({ ...AHEAD, fetchOffset: 1 })), AHEAD]
+    const partitions = [...Array.from({ length: 2_000 }, () => ({ ...AHEAD, fetchOffset: 1 })), AHEAD]
     // Each reading uses up a turn of the event loop.
     let nowMs = 0
     const slow = { monotonicMs: () => (nowMs += 1_000), after: (_: number, run: () => void) => queueMicrotask(run) }

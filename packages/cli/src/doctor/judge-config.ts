@@ -8,8 +8,6 @@ const CHECK = 'config'
 /** Kafka's value for "unlimited", which is MAX_SAFE_INTEGER here. */
 const LONG_MAX_TEXT = '9223372036854775807'
 const AUTHORIZER = 'authorizer.class.name'
-/** Stored and shown, without an effect in this version. */
-const WITHOUT_EFFECT = ['max.incremental.fetch.session.cache.slots'] as const
 
 /** Checks the configuration file, if given, and every broker's effective settings. */
 export function judgeConfig({ file, brokers }: Gathered): Finding[] {
@@ -56,9 +54,6 @@ function judgeFile({ path, config }: FileFacts, brokers: readonly BrokerFacts[])
   const running = brokers.find(({ id }) => id === config.value.values['node.id'])?.settings?.value
   return [
     ...judgeSettings(path, settingsOf(config.value), running ? dangersOf(running) : []),
-    ...WITHOUT_EFFECT.filter(name => config.value.sources.has(name)).map(name =>
-      warning(CHECK, `${path}: ${name} has no effect in this version`, 'remove it')
-    ),
     ...compare(path, config.value, brokers)
   ]
 }

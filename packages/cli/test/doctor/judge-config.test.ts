@@ -107,7 +107,6 @@ describe('the configuration', () => {
     const findings = judgeConfig(gathered({ brokers, file: await file(text) }))
     expect(findings).toMatchObject([
       { state: 'ok', found: expect.stringMatching(/^b\.yaml: none/) },
-      { state: 'warning', found: 'b.yaml: max.incremental.fetch.session.cache.slots has no effect in this version' },
       { state: 'warning', found: 'num.partitions is 4 in b.yaml, but 3 on broker 0' },
       { state: 'ok', found: expect.stringMatching(/^broker 0: none/) }
     ])

@@ -37,8 +37,19 @@ export const produceMetrics = {
     ),
     fetches: counter(
       'streambus_fetches_total',
-      'Consumer fetch responses with records (sessionless) or without (empty). Consumers get no fetch sessions.',
+      'Consumer fetch responses: with records in a fetch session (session) or outside one (sessionless), or without records (empty).',
       { labels: ['kind'] }
+    ),
+    fetchSessions: gauge('streambus_fetch_sessions', "Consumers' incremental fetch sessions in the cache."),
+    fetchSessionPartitions: gauge('streambus_fetch_session_partitions', "Partitions in consumers' fetch sessions."),
+    fetchSessionEvictions: counter(
+      'streambus_fetch_session_evictions_total',
+      'Fetch sessions that the broker removed: idle for ten minutes (expired), for lack of room (cache_full), or because their connection opened too many (connection_limit).',
+      { labels: ['reason'] }
+    ),
+    fetchSessionRejections: counter(
+      'streambus_fetch_session_rejections_total',
+      'Fetch requests that asked for a session and were served without one, because the cache was full.'
     ),
     endToEndLatency: histogram(
       'streambus_end_to_end_latency_seconds',

@@ -11,7 +11,7 @@ export const waitMetrics = ownedBy('waits', {
   ),
   purgatoryWatchKeys: gauge(
     'streambus_purgatory_watch_keys',
-    'Watch keys of delayed requests, one for each partition that can complete one. A value above zero with an empty purgatory indicates a leak.',
+    'Watch keys of delayed requests, one for each partition that can complete one. Fetch sessions keep theirs between requests.',
     operation
   ),
   purgatoryCompleted: counter(

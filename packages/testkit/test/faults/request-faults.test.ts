@@ -68,6 +68,26 @@ describe('faults.error', () => {
     expect(audit?.records?.length).toBeGreaterThan(0)
   })
 
+  test('reaches a topic that an incremental Fetch does not list, and closes the session', async () => {
+    const partitions = [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 999 }]
+    const topics = ['orders', 'audit'].map(topic => ({ topic, partitions }))
+    const fetch = (sessionId: number, sessionEpoch: number) => {
+      const request = { maxWaitMs: 0, minBytes: 1, sessionId, sessionEpoch, topics: sessionEpoch === 0 ? topics : [] }
+      return app.send(apis.fetch, request, { version: 12 })
+    }
+    const { sessionId } = await fetch(0, 0)
+    await produce(app, 'audit')
+    await broker.faults.error({ api: 'Fetch', topic: 'orders', error, count: 2 })
+    const responses = [
+      { topic: 'audit', partitions: [{ errorCode: 0, highWatermark: 1 }] },
+      { topic: 'orders', partitions: [{ errorCode: Errors[error].code }] }
+    ]
+    expect(await fetch(sessionId, 1)).toMatchObject({ sessionId: 0, responses })
+    expect(await fetch(0, 0)).toMatchObject({ sessionId: 0, responses })
+    expect((await fetch(0, 0)).sessionId).toBeGreaterThan(0)
+    expect(await broker.requests({ api: 'Fetch', topic: 'orders' })).toHaveLength(4)
+  })
+
   test.each([0, 12])('Metadata v%i still lists the brokers, and creates no rejected topic', async version => {
     const fault = await broker.faults.error({ api: 'Metadata', error: 'LEADER_NOT_AVAILABLE' })
     const errorCode = Errors.LEADER_NOT_AVAILABLE.code

@@ -4,6 +4,12 @@ import type { MetricKey } from '@streambus/metrics'
 /** Tests, below `packages/`, that move what an ordinary scenario does not: errors, short waits, other brokers. */
 const BY_TEST: Readonly<Record<string, readonly MetricKey[]>> = {
   'broker/test/observability/bind-lag.test.ts': ['consumerGroupLostRecords'],
+  'broker/test/handlers/fetch/fetch-sessions.test.ts': [
+    'fetchSessions',
+    'fetchSessionPartitions',
+    'fetchSessionEvictions',
+    'fetchSessionRejections'
+  ],
   'cli/test/cluster-lag.test.ts': ['consumerGroupLagUnknownPartitions'],
   'testkit/test/schemas/validation.test.ts': ['schemaIdFailures'],
   'broker/test/observability/bind-state.test.ts': [

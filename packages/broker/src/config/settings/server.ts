@@ -173,7 +173,7 @@ export const SERVER_SETTINGS = {
   'max.incremental.fetch.session.cache.slots': int({
     default: 1000,
     min: 0,
-    doc: 'No effect: incremental fetch sessions are not supported, so every fetch gets a full response.'
+    doc: "Maximum number of consumers' incremental fetch sessions; 0 turns them off. A consumer without a session lists all its partitions in every fetch. Followers' sessions do not count."
   }),
   'auto.create.topics.enable': boolean({
     default: true,

@@ -38,6 +38,10 @@ export class SessionAccess implements Access {
     this.#principal = session.principal
   }
 
+  get version(): number {
+    return this.#authorizer.version
+  }
+
   isAllowed(operation: Operation, type: ResourceType, name: string): boolean {
     const judgement = this.#judge(operation, type, name)
     this.#probe.decided(judgement)

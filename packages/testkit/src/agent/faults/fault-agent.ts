@@ -59,6 +59,7 @@ export class FaultAgent {
     this.#requests = new RequestFaults({
       ...this.#options,
       names: topicId => options.parts()?.controller.image.topicById(topicId)?.name,
+      sessionTopics: (request, context) => options.parts()?.fetchSessions.topicsOf(request, context) ?? null,
       log: entry => this.#record(entry)
     })
     this.#apply(options.state)

@@ -1,7 +1,7 @@
 // Logs each client request, and applies the faults that match it.
 import type { Clock } from '@streambus/base'
 import { type Answer, type HookContext, type HookedHandler, Unanswered } from '@streambus/broker'
-import { type ProduceRequest, produceApi } from '@streambus/protocol'
+import { type FetchRequest, fetchApi, type ProduceRequest, produceApi } from '@streambus/protocol'
 import type { ApiName } from '../../faults/api-names.ts'
 import { type FaultHost, matches, type Rule } from '../../faults/fault-state.ts'
 import type { LoggedRequest } from '../../faults/types.ts'
@@ -20,12 +20,16 @@ export interface RequestFaultsOptions {
   readonly clock: Clock
   readonly host: FaultHost
   readonly names: TopicNames
+  /** All topics that an incremental Fetch request reads. Null: it has no valid session. */
+  readonly sessionTopics: (request: FetchRequest, context: HookContext) => readonly object[] | null
   readonly log: (entry: LoggedRequest) => void
 }
 
 interface Call {
   readonly handler: HookedHandler
   readonly request: Struct
+  /** The form of the request into which errors are injected. */
+  readonly failing: Struct
   readonly context: HookContext
 }
 
@@ -48,10 +52,11 @@ export class RequestFaults {
     if (context.session.connectionId === 0 || context.clientId === TESTKIT_CLIENT_ID) {
       return handler.handle(request, context)
     }
-    const entry = this.#describe(handler.api.name as ApiName, request, context)
+    const { api } = handler
+    const full = api === fetchApi ? this.#withoutSession(request as FetchRequest, context) : request
+    const entry = this.#describe(api.name as ApiName, full, context)
     this.#options.log(entry)
     if (this.rules.length === 0 && !this.isIntercepted) return handler.handle(request, context)
-    const { api } = handler
     const matching = this.rules.filter(
       rule =>
         matches(rule, entry) &&
@@ -60,11 +65,17 @@ export class RequestFaults {
     if (matching.length === 0 && !this.isIntercepted) return handler.handle(request, context)
     // Later requests of the connection must not overtake this one while the test process counts it.
     context.holdBack()
-    return this.#affect(
-      { handler, request: api === produceApi ? withOwnRecords(request) : request, context },
-      entry,
-      matching
-    )
+    const own = api === produceApi ? withOwnRecords(request) : request
+    return this.#affect({ handler, request: own, failing: api === fetchApi ? full : own, context }, entry, matching)
+  }
+
+  /**
+   * The equivalent full request, which closes the session. An incremental one omits unchanged topics, and a session
+   * would be out of step with its consumer after a request that the handler saw only in part.
+   */
+  #withoutSession(request: FetchRequest, context: HookContext): Struct {
+    const topics = request.sessionEpoch > 0 ? this.#options.sessionTopics(request, context) : request.topics
+    return topics === null ? request : { ...request, topics, sessionEpoch: -1, forgottenTopicsData: [] }
   }
 
   /** Sends the responses that one rule delays. */
@@ -117,7 +128,7 @@ export class RequestFaults {
     return new Unanswered(bodyOf(response), false)
   }
 
-  async #respond({ handler, request, context }: Call, rules: readonly Rule[]): Promise<Answer<object>> {
+  async #respond({ handler, request, failing, context }: Call, rules: readonly Rule[]): Promise<Answer<object>> {
     const common = { api: handler.api, version: context.apiVersion, names: this.#options.names }
     // Never sent; the broker's metrics count it.
     if (rules.some(({ kind }) => kind === 'disconnect')) {
@@ -131,7 +142,7 @@ export class RequestFaults {
       const next = serve
       serve = rest => injectError(rest, { ...common, error: rule.error, topic: rule.topic }, next)
     }
-    return serve(request)
+    return serve(rules.some(({ kind }) => kind === 'error') ? failing : request)
   }
 
   async #delay(ruleId: number, ms: number): Promise<void> {

@@ -1,0 +1,121 @@
+// Decides when a consumer's Fetch request gets its response, and parks it until then.
+import type { Timer } from '@streambus/base'
+import type { FetchResponse, Input } from '@streambus/protocol'
+import type { ParkedFetches } from '../../partition/parked-fetches.ts'
+import type { Isolation, Replica } from '../../partition/replica.ts'
+import type { WaitResult } from '../handler.ts'
+import { divergence, type FetchPartition, isOutOfRange } from './fetch-partition.ts'
+import type { ParkedFetch } from './fetch-scope.ts'
+import { type PartitionReadDependencies, readErrorOf } from './partition-reads.ts'
+import { isolationOf, type LookupDependencies, lookUpReaders } from './reader-lookup.ts'
+import { type ConsumerFetch, ResponseBuilder, type ResponseDependencies } from './response-builder.ts'
+
+const WAIT_MS_MAX = 300_000
+/** The ready bytes of a partition whose response must not wait. */
+const URGENT = Number.POSITIVE_INFINITY
+
+export interface FetchCallDependencies extends LookupDependencies, PartitionReadDependencies, ResponseDependencies {
+  readonly parked: ParkedFetches
+  /** Runs `run` after the I/O callbacks of this event loop turn. Default: in a microtask. */
+  readonly endOfTurn?: (run: () => void) => void
+}
+
+type Response = Input<FetchResponse> | Promise<Input<FetchResponse>>
+
+export class FetchCall implements ParkedFetch {
+  readonly #dependencies: FetchCallDependencies
+  readonly #fetch: ConsumerFetch
+  readonly #isolation: Isolation
+  /** The partitions that have records, while these are fewer than `minBytes`. */
+  #readyBytes: Map<FetchPartition, number> | null = null
+  #missingBytes: number
+  #timer: Timer | null = null
+  #resolve: ((response: Response) => void) | null = null
+
+  readonly release = (): void => this.#finish('satisfied')
+
+  constructor(dependencies: FetchCallDependencies, fetch: ConsumerFetch) {
+    this.#dependencies = dependencies
+    this.#fetch = fetch
+    this.#isolation = isolationOf(fetch.request)
+    this.#missingBytes = fetch.request.minBytes
+  }
+
+  run(): Response {
+    const { request, context, scope } = this.#fetch
+    const partitions = scope.partitions()
+    lookUpReaders(partitions, this.#dependencies, request, context)
+    const waitMs = Math.min(request.maxWaitMs, WAIT_MS_MAX)
+    if (waitMs <= 0 || scope.isEmpty) return this.#respond()
+    for (const partition of partitions) if (!this.#isDue) this.#count(partition)
+    if (this.#isDue) return this.#respond()
+    const { clock, parked } = this.#dependencies
+    parked.add(this.release)
+    scope.park(this)
+    this.#timer = clock.after(waitMs, () => this.#finish(this.#isDue ? 'satisfied' : 'expired'))
+    return new Promise(resolve => {
+      this.#resolve = resolve
+    })
+  }
+
+  /** One fsync or replica fetch often commits many partitions. The response waits for the rest of the turn. */
+  changed(partition: FetchPartition): void {
+    if (this.#isDue) return
+    this.#count(partition)
+    if (!this.#isDue) return
+    const { endOfTurn } = this.#dependencies
+    if (endOfTurn === undefined) void Promise.resolve().then(this.release)
+    else endOfTurn(this.release)
+  }
+
+  get #isDue(): boolean {
+    return this.#missingBytes <= 0
+  }
+
+  #count(partition: FetchPartition): void {
+    const bytes = this.#bytesReadyIn(partition)
+    if (bytes === 0) return
+    this.#missingBytes -= bytes - (this.#readyBytes?.get(partition) ?? 0)
+    if (this.#isDue) return
+    this.#readyBytes ??= new Map()
+    this.#readyBytes.set(partition, bytes)
+  }
+
+  #bytesReadyIn({ reader, request, preferredReadReplica }: FetchPartition): number {
+    if (typeof reader === 'string' || reader.endedBy !== null || preferredReadReplica >= 0) return URGENT
+    const { replica } = reader
+    if (isOutOfRange(replica, request) || divergence(replica, request) !== null) return URGENT
+    const { fetchOffset } = request
+    if (fetchOffset >= replica.endFor(this.#isolation)) return 0
+    // A read covers one segment, and an older segment does not grow.
+    if (this.#fetch.request.minBytes <= 1 || fetchOffset < replica.log.activeSegment.baseOffset) return URGENT
+    return Math.min(this.#bytesFrom(replica, fetchOffset), Math.max(request.partitionMaxBytes, 0))
+  }
+
+  /** An unreadable log counts as full, so that the read reports the error. */
+  #bytesFrom(replica: Replica, offset: number): number {
+    try {
+      return replica.log.bytesBetween(offset, replica.endFor(this.#isolation))
+    } catch (error) {
+      readErrorOf(error, replica, this.#dependencies)
+      return URGENT
+    }
+  }
+
+  #finish(result: WaitResult): void {
+    const resolve = this.#resolve
+    if (resolve === null) return
+    const { context, scope } = this.#fetch
+    this.#resolve = null
+    this.#timer?.cancel()
+    this.#dependencies.parked.delete(this.release)
+    scope.unpark()
+    context.waitResult = result
+    context.unpark()
+    resolve(this.#respond())
+  }
+
+  #respond(): Response {
+    return new ResponseBuilder(this.#dependencies, this.#fetch).build()
+  }
+}

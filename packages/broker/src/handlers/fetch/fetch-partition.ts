@@ -1,0 +1,84 @@
+// One partition that a consumer fetches: its position, and the replica that serves it.
+import type { ErrorName, FetchRequest } from '@streambus/protocol'
+import type { EpochEnd } from '@streambus/storage-log'
+import type { ReplicaReader } from '../../partition/follower-reader.ts'
+import type { FetchWatcher } from '../../partition/leadership.ts'
+import type { Replica } from '../../partition/replica.ts'
+
+/** A request has the name up to v12, and the id from v13. */
+export interface FetchTopic {
+  readonly topic: string
+  readonly topicId: string
+}
+
+export type PartitionRequest = Pick<
+  FetchRequest['topics'][number]['partitions'][number],
+  'partition' | 'currentLeaderEpoch' | 'fetchOffset' | 'lastFetchedEpoch' | 'partitionMaxBytes'
+>
+
+export interface PartitionListener {
+  /** An offset of the partition has moved, or its reader has ended. */
+  changed(partition: FetchPartition): void
+}
+
+/** The reader before the lookup. */
+const UNRESOLVED = 'NOT_LEADER_OR_FOLLOWER'
+
+export class FetchPartition implements FetchWatcher {
+  readonly topic: FetchTopic
+  request: PartitionRequest
+  /** Or the error that says why this broker has none. Replace it with `readFrom`. */
+  reader: ReplicaReader | ErrorName = UNRESOLVED
+  /** −1: none. */
+  preferredReadReplica = -1
+  #listener: PartitionListener | null = null
+
+  constructor(topic: FetchTopic, request: PartitionRequest) {
+    this.topic = topic
+    this.request = request
+  }
+
+  readFrom(reader: ReplicaReader | ErrorName): void {
+    if (reader === this.reader) return
+    this.unwatch()
+    this.reader = reader
+  }
+
+  /** Releases the reader, so that a cached partition does not keep a closed log in memory. */
+  detach(): void {
+    this.readFrom(UNRESOLVED)
+  }
+
+  /** Lasts until `unwatch`, or until the reader is replaced. */
+  watch(listener: PartitionListener): void {
+    if (this.#listener === null && typeof this.reader !== 'string') this.reader.watch(this)
+    this.#listener = listener
+  }
+
+  unwatch(): void {
+    if (this.#listener !== null && typeof this.reader !== 'string') this.reader.unwatch(this)
+    this.#listener = null
+  }
+
+  wake(): void {
+    this.#listener?.changed(this)
+  }
+}
+
+/**
+ * Compares the client's last fetched epoch with the epoch cache (KIP-320). Null: the logs agree up to the fetch offset.
+ * 'unknown': the cache lacks that epoch. Otherwise, where the client must truncate.
+ */
+export function divergence(replica: Replica, request: PartitionRequest): EpochEnd | 'unknown' | null {
+  const { fetchOffset, lastFetchedEpoch } = request
+  if (lastFetchedEpoch < 0) return null
+  const { epoch, endOffset } = replica.log.endOffsetForEpoch(lastFetchedEpoch)
+  if (epoch < 0 || endOffset < 0) return 'unknown'
+  if (epoch === lastFetchedEpoch && endOffset >= fetchOffset) return null
+  const isInGap = endOffset < fetchOffset && fetchOffset <= replica.epochEndForConsumers(lastFetchedEpoch).endOffset
+  return isInGap ? null : { epoch, endOffset }
+}
+
+export function isOutOfRange({ log }: Replica, { fetchOffset }: PartitionRequest): boolean {
+  return fetchOffset < log.logStartOffset || fetchOffset > log.logEndOffset
+}

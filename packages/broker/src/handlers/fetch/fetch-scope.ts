@@ -1,0 +1,58 @@
+// The partitions that one Fetch request reads: all that it names, or those of its session that may have changed.
+import type { FetchRequest, FetchResponse, Input } from '@streambus/protocol'
+import { FetchPartition, type PartitionListener } from './fetch-partition.ts'
+
+export type PartitionResponse = Input<FetchResponse>['responses'][number]['partitions'][number]
+
+export interface ParkedFetch extends PartitionListener {
+  /** Responds now. */
+  release(): void
+}
+
+export interface FetchScope {
+  /** 0: no session. */
+  readonly sessionId: number
+  /** There is no partition to wait for. */
+  readonly isEmpty: boolean
+  /** In the order in which they share the response's byte limit. */
+  partitions(): readonly FetchPartition[]
+  park(fetch: ParkedFetch): void
+  unpark(): void
+  /** Called once for each partition that was read. False: the response omits it. */
+  report(partition: FetchPartition, response: PartitionResponse): boolean
+  /** The response is complete. */
+  responded(): void
+}
+
+export class SessionlessScope implements FetchScope {
+  readonly sessionId = 0
+  readonly #partitions: FetchPartition[] = []
+
+  constructor({ topics }: FetchRequest) {
+    for (const topic of topics) {
+      for (const request of topic.partitions) this.#partitions.push(new FetchPartition(topic, request))
+    }
+  }
+
+  get isEmpty(): boolean {
+    return this.#partitions.length === 0
+  }
+
+  partitions(): readonly FetchPartition[] {
+    return this.#partitions
+  }
+
+  park(fetch: ParkedFetch): void {
+    for (const partition of this.#partitions) partition.watch(fetch)
+  }
+
+  unpark(): void {
+    for (const partition of this.#partitions) partition.unwatch()
+  }
+
+  report(): boolean {
+    return true
+  }
+
+  responded(): void {}
+}

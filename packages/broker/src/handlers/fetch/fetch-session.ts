@@ -1,0 +1,219 @@
+// One consumer's incremental fetch session (KIP-227): its partitions, and which of them a request has to read.
+import type { Clock } from '@streambus/base'
+import { Errors, type FetchRequest } from '@streambus/protocol'
+import type { Isolation } from '../../partition/replica.ts'
+import type { RequestContext } from '../handler.ts'
+import { FetchPartition, type FetchTopic, type PartitionListener, type PartitionRequest } from './fetch-partition.ts'
+import type { FetchScope, ParkedFetch, PartitionResponse } from './fetch-scope.ts'
+import { isolationOf, replicaIdOf, usesTopicIds } from './reader-lookup.ts'
+
+const EPOCH_MAX = 0x7fff_ffff
+
+/** Epoch 0 opens a session, so the counter wraps to 1. */
+export function nextEpoch(epoch: number): number {
+  return epoch === EPOCH_MAX ? 1 : epoch + 1
+}
+
+/** Has the offsets that the consumer last received. */
+class CachedPartition extends FetchPartition {
+  /** −1: the next response includes the partition. */
+  highWatermark = -1
+  lastStableOffset = -1
+  logStartOffset = -1
+}
+
+interface CachedTopic extends FetchTopic {
+  readonly partitions: Map<number, CachedPartition>
+}
+
+export interface TopicRequest extends FetchTopic {
+  readonly partitions: readonly PartitionRequest[]
+}
+
+/**
+ * A partition is either pending or idle. Each request looks up and reads the pending ones. An idle one costs nothing
+ * until its reader wakes it or the consumer changes its position.
+ */
+export class FetchSession implements FetchScope, PartitionListener {
+  readonly sessionId: number
+  readonly principal: string
+  readonly usesTopicIds: boolean
+  readonly createdMs: number
+  /** Of the next request. */
+  epoch = 0
+  /** Of the latest request. */
+  connectionId = -1
+  partitionCount = 0
+  readonly #clock: Clock
+  readonly #topics = new Map<string, CachedTopic>()
+  /** In read order. */
+  readonly #pending = new Set<FetchPartition>()
+  #accessVersion = -1
+  #isolation: Isolation = 'uncommitted'
+  #rackId = ''
+  #replicaId = -1
+  #parked: ParkedFetch | null = null
+  #requestsInFlight = 0
+  #respondedMs: number
+  #isClosed = false
+
+  constructor(sessionId: number, context: RequestContext, clock: Clock) {
+    this.sessionId = sessionId
+    this.principal = context.session.principal
+    this.usesTopicIds = usesTopicIds(context)
+    this.#clock = clock
+    this.createdMs = clock.monotonicMs()
+    this.#respondedMs = this.createdMs
+  }
+
+  get isEmpty(): boolean {
+    return this.partitionCount === 0
+  }
+
+  idleMs(nowMs: number): number {
+    return this.#requestsInFlight > 0 ? 0 : nowMs - this.#respondedMs
+  }
+
+  /** Starts a request. As in Kafka, a partition that is both listed and forgotten is forgotten. */
+  update(request: FetchRequest, context: RequestContext): void {
+    this.#parked?.release()
+    this.#requestsInFlight++
+    this.epoch = nextEpoch(this.epoch)
+    for (const topic of request.topics) for (const partition of topic.partitions) this.#set(topic, partition)
+    for (const topic of request.forgottenTopicsData) for (const index of topic.partitions) this.#forget(topic, index)
+    if (this.#isSameConsumer(request, context)) return
+    this.connectionId = context.session.connectionId
+    this.#accessVersion = context.access.version
+    this.#isolation = isolationOf(request)
+    this.#rackId = request.rackId
+    this.#replicaId = replicaIdOf(request)
+    for (const { partitions } of this.#topics.values()) for (const each of partitions.values()) this.#pending.add(each)
+  }
+
+  /** The partitions that the session would have after `request`. */
+  topicsAfter(request: FetchRequest): TopicRequest[] {
+    const topics = new Map<string, FetchTopic & { readonly requests: Map<number, PartitionRequest> }>()
+    const set = ({ topic, topicId }: FetchTopic, partition: PartitionRequest): void => {
+      const key = this.#keyOf({ topic, topicId })
+      const entry = topics.get(key) ?? { topic, topicId, requests: new Map() }
+      topics.set(key, entry)
+      entry.requests.set(partition.partition, partition)
+    }
+    for (const topic of this.#topics.values()) for (const each of topic.partitions.values()) set(topic, each.request)
+    for (const topic of request.topics) for (const partition of topic.partitions) set(topic, partition)
+    for (const topic of request.forgottenTopicsData) {
+      for (const index of topic.partitions) topics.get(this.#keyOf(topic))?.requests.delete(index)
+    }
+    return Array.from(topics.values(), ({ requests, ...topic }) => ({
+      ...topic,
+      partitions: [...requests.values()]
+    })).filter(({ partitions }) => partitions.length > 0)
+  }
+
+  partitions(): readonly FetchPartition[] {
+    return [...this.#pending]
+  }
+
+  park(fetch: ParkedFetch): void {
+    this.#parked = fetch
+    for (const partition of this.#pending) partition.watch(this)
+  }
+
+  unpark(): void {
+    this.#parked = null
+  }
+
+  changed(partition: FetchPartition): void {
+    this.#pending.add(partition)
+    this.#parked?.changed(partition)
+    // The next request looks it up again. Until then, an abandoned session must not slow down every commit.
+    if (this.#requestsInFlight === 0) partition.detach()
+  }
+
+  report(partition: CachedPartition, response: PartitionResponse): boolean {
+    // A time-sliced read can outlast the session, or the partition's membership in it.
+    if (this.#isClosed || !this.#pending.has(partition)) return true
+    partition.watch(this)
+    const { highWatermark, lastStableOffset = -1, logStartOffset = -1 } = response
+    if (needsAction(response)) {
+      partition.highWatermark = -1
+      return true
+    }
+    const hasRecords = response.records?.length !== 0
+    if (hasRecords) {
+      // It moves behind the partitions that got no share of the byte limit (KAFKA-12330).
+      this.#pending.delete(partition)
+      this.#pending.add(partition)
+    } else if (partition.request.fetchOffset >= (this.#isolation === 'committed' ? lastStableOffset : highWatermark)) {
+      this.#pending.delete(partition)
+    }
+    const hasMoved =
+      highWatermark !== partition.highWatermark ||
+      lastStableOffset !== partition.lastStableOffset ||
+      logStartOffset !== partition.logStartOffset
+    partition.highWatermark = highWatermark
+    partition.lastStableOffset = lastStableOffset
+    partition.logStartOffset = logStartOffset
+    return hasRecords || hasMoved
+  }
+
+  responded(): void {
+    this.#requestsInFlight--
+    this.#respondedMs = this.#clock.monotonicMs()
+  }
+
+  close(): void {
+    this.#parked?.release()
+    this.#isClosed = true
+    for (const { partitions } of this.#topics.values()) for (const each of partitions.values()) each.unwatch()
+  }
+
+  /** False: the lookup or the read of an idle partition may now have another result. ACLs can name a client's host. */
+  #isSameConsumer(request: FetchRequest, { session, access }: RequestContext): boolean {
+    return (
+      session.connectionId === this.connectionId &&
+      access.version === this.#accessVersion &&
+      isolationOf(request) === this.#isolation &&
+      request.rackId === this.#rackId &&
+      replicaIdOf(request) === this.#replicaId
+    )
+  }
+
+  #set(named: FetchTopic, request: PartitionRequest): void {
+    const key = this.#keyOf(named)
+    let topic = this.#topics.get(key)
+    if (topic === undefined) {
+      topic = { topic: named.topic, topicId: named.topicId, partitions: new Map() }
+      this.#topics.set(key, topic)
+    }
+    let partition = topic.partitions.get(request.partition)
+    if (partition === undefined) {
+      partition = new CachedPartition(topic, request)
+      topic.partitions.set(request.partition, partition)
+      this.partitionCount++
+    }
+    partition.request = request
+    this.#pending.add(partition)
+  }
+
+  #forget(named: FetchTopic, index: number): void {
+    const key = this.#keyOf(named)
+    const partitions = this.#topics.get(key)?.partitions
+    const partition = partitions?.get(index)
+    if (partitions === undefined || partition === undefined) return
+    partition.unwatch()
+    this.#pending.delete(partition)
+    partitions.delete(index)
+    this.partitionCount--
+    if (partitions.size === 0) this.#topics.delete(key)
+  }
+
+  #keyOf({ topic, topicId }: FetchTopic): string {
+    return this.usesTopicIds ? topicId : topic
+  }
+}
+
+/** Every response repeats such a partition until the consumer reacts, or the cause is gone. */
+function needsAction({ errorCode, divergingEpoch, preferredReadReplica }: PartitionResponse): boolean {
+  return errorCode !== Errors.NONE.code || divergingEpoch !== undefined || preferredReadReplica !== undefined
+}

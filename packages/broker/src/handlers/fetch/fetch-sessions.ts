@@ -1,0 +1,202 @@
+// The bounded cache of consumers' fetch sessions: opens, finds, closes and evicts them.
+import type { Clock, Prng, Timer } from '@streambus/base'
+import type { FetchRequest } from '@streambus/protocol'
+import type { RequestContext } from '../handler.ts'
+import { FetchSession, type TopicRequest } from './fetch-session.ts'
+import { usesTopicIds } from './reader-lookup.ts'
+
+/** In all sessions together. */
+export const CACHED_PARTITIONS_MAX = 50_000
+/** Some clients open a session with every request and never close one. */
+export const SESSIONS_PER_CONNECTION_MAX = 4
+/** As in Kafka, a session is safe from other consumers until it has been idle, or has existed, for this long. */
+export const EVICTABLE_MS = 120_000
+/** An idle session is removed after this time even if the cache has room. */
+export const EXPIRY_MS = 600_000
+const SWEEP_MS = 60_000
+/** Of a cached topic name or rack id. No valid topic name is longer. */
+const NAME_LENGTH_MAX = 255
+const OPENING_EPOCH = 0
+const SESSIONLESS_EPOCH = -1
+
+export type SessionError = 'FETCH_SESSION_ID_NOT_FOUND' | 'INVALID_FETCH_SESSION_EPOCH' | 'FETCH_SESSION_TOPIC_ID_ERROR'
+
+export const EVICTION_REASONS = ['expired', 'cache_full', 'connection_limit'] as const
+export type EvictionReason = (typeof EVICTION_REASONS)[number]
+
+export interface FetchSessionProbe {
+  resized(sessionCount: number, partitionCount: number): void
+  evicted(reason: EvictionReason): void
+  /** A consumer asked for a session, and the cache had no room. */
+  rejected(): void
+}
+
+export interface FetchSessionsOptions {
+  readonly clock: Clock
+  readonly prng: Prng
+  readonly probe: FetchSessionProbe
+  /** `max.incremental.fetch.session.cache.slots` */
+  readonly slots: number
+  /** Default: CACHED_PARTITIONS_MAX. */
+  readonly partitionsMax?: number
+}
+
+export function isIncremental({ sessionEpoch }: FetchRequest): boolean {
+  return sessionEpoch !== OPENING_EPOCH && sessionEpoch !== SESSIONLESS_EPOCH
+}
+
+export class FetchSessions {
+  readonly #options: FetchSessionsOptions
+  readonly #partitionsMax: number
+  readonly #sessions = new Map<number, FetchSession>()
+  #partitionCount = 0
+  #sweep: Timer | null = null
+  #isClosed = false
+
+  constructor(options: FetchSessionsOptions) {
+    this.#options = options
+    this.#partitionsMax = options.partitionsMax ?? CACHED_PARTITIONS_MAX
+  }
+
+  /** Applies `request` to its session, which the caller must then respond from. Null: serve it without a session. */
+  sessionFor(request: FetchRequest, context: RequestContext): FetchSession | SessionError | null {
+    if (isIncremental(request)) return this.#continue(request, context)
+    const previous = this.#find(request, context)
+    if (previous !== undefined) this.#remove(previous)
+    return request.sessionEpoch === OPENING_EPOCH ? this.#open(request, context) : null
+  }
+
+  /** All partitions that an incremental request fetches, without applying it. Null: it gets a session error. */
+  topicsOf(request: FetchRequest, context: RequestContext): TopicRequest[] | null {
+    const session = this.#check(request, context)
+    return typeof session === 'string' ? null : session.topicsAfter(request)
+  }
+
+  close(): void {
+    this.#isClosed = true
+    for (const session of this.#sessions.values()) this.#remove(session)
+  }
+
+  /** The session of another principal does not exist for this one. */
+  #find({ sessionId }: FetchRequest, context: RequestContext): FetchSession | undefined {
+    const session = this.#sessions.get(sessionId)
+    return session !== undefined && session.principal === context.session.principal ? session : undefined
+  }
+
+  #check(request: FetchRequest, context: RequestContext): FetchSession | SessionError {
+    const session = this.#find(request, context)
+    if (session === undefined) return 'FETCH_SESSION_ID_NOT_FOUND'
+    if (session.epoch !== request.sessionEpoch) return 'INVALID_FETCH_SESSION_EPOCH'
+    return session.usesTopicIds === usesTopicIds(context) ? session : 'FETCH_SESSION_TOPIC_ID_ERROR'
+  }
+
+  #continue(request: FetchRequest, context: RequestContext): FetchSession | SessionError | null {
+    const session = this.#check(request, context)
+    if (typeof session === 'string') return session
+    this.#update(session, request, context)
+    if (session.isEmpty) {
+      // As in Kafka, the response has no partitions and session id 0.
+      this.#remove(session)
+      return null
+    }
+    if (hasShortNames(request) && (this.#partitionCount <= this.#partitionsMax || this.#makeRoom(0, 0))) return session
+    this.#evict(session, 'cache_full')
+    return 'FETCH_SESSION_ID_NOT_FOUND'
+  }
+
+  #open(request: FetchRequest, context: RequestContext): FetchSession | null {
+    const { clock, probe, slots } = this.#options
+    const partitionCount = request.topics.reduce((sum, { partitions }) => sum + partitions.length, 0)
+    if (slots === 0 || this.#isClosed || partitionCount === 0 || !hasShortNames(request)) return null
+    this.#limitConnection(context.session.connectionId)
+    if (!this.#makeRoom(1, partitionCount) && !this.#evictSmaller(partitionCount)) {
+      probe.rejected()
+      return null
+    }
+    const session = new FetchSession(this.#newId(), context, clock)
+    this.#sessions.set(session.sessionId, session)
+    // A full request has nothing to forget.
+    this.#update(session, { ...request, forgottenTopicsData: [] }, context)
+    this.#sweep ??= clock.after(SWEEP_MS, () => this.#expire())
+    return session
+  }
+
+  #update(session: FetchSession, request: FetchRequest, context: RequestContext): void {
+    const before = session.partitionCount
+    session.update(request, context)
+    this.#partitionCount += session.partitionCount - before
+    this.#options.probe.resized(this.#sessions.size, this.#partitionCount)
+  }
+
+  #limitConnection(connectionId: number): void {
+    const own = this.#idlestFirst(session => session.connectionId === connectionId)
+    const excess = Math.max(0, own.length + 1 - SESSIONS_PER_CONNECTION_MAX)
+    for (const session of own.slice(0, excess)) this.#evict(session, 'connection_limit')
+  }
+
+  /** Evicts idle sessions until the additional sessions and partitions fit. False: they do not. */
+  #makeRoom(sessionCount: number, partitionCount: number): boolean {
+    const fits = (): boolean =>
+      this.#sessions.size + sessionCount <= this.#options.slots &&
+      this.#partitionCount + partitionCount <= this.#partitionsMax
+    if (fits() || partitionCount > this.#partitionsMax) return fits()
+    for (const session of this.#idlestFirst((each, nowMs) => each.idleMs(nowMs) >= EVICTABLE_MS)) {
+      if (!fits()) this.#evict(session, 'cache_full')
+    }
+    return fits()
+  }
+
+  /** A session saves more the more partitions it has, so a new one may replace the smallest that makes room. */
+  #evictSmaller(partitionCount: number): boolean {
+    const nowMs = this.#options.clock.monotonicMs()
+    const neededCount = this.#partitionCount + partitionCount - this.#partitionsMax
+    let smallest: FetchSession | null = null
+    for (const session of this.#sessions.values()) {
+      if (nowMs - session.createdMs < EVICTABLE_MS || session.partitionCount < neededCount) continue
+      if (session.partitionCount < (smallest?.partitionCount ?? partitionCount)) smallest = session
+    }
+    if (smallest !== null) this.#evict(smallest, 'cache_full')
+    return smallest !== null
+  }
+
+  #expire(): void {
+    this.#sweep = this.#options.clock.after(SWEEP_MS, () => this.#expire())
+    for (const session of this.#idlestFirst((each, nowMs) => each.idleMs(nowMs) >= EXPIRY_MS)) {
+      this.#evict(session, 'expired')
+    }
+  }
+
+  #idlestFirst(isIncluded: (session: FetchSession, nowMs: number) => boolean): FetchSession[] {
+    const nowMs = this.#options.clock.monotonicMs()
+    const found: FetchSession[] = []
+    for (const session of this.#sessions.values()) if (isIncluded(session, nowMs)) found.push(session)
+    return found.sort((a, b) => b.idleMs(nowMs) - a.idleMs(nowMs))
+  }
+
+  #evict(session: FetchSession, reason: EvictionReason): void {
+    this.#remove(session)
+    this.#options.probe.evicted(reason)
+  }
+
+  #remove(session: FetchSession): void {
+    session.close()
+    this.#sessions.delete(session.sessionId)
+    this.#partitionCount -= session.partitionCount
+    this.#options.probe.resized(this.#sessions.size, this.#partitionCount)
+    if (this.#sessions.size > 0) return
+    this.#sweep?.cancel()
+    this.#sweep = null
+  }
+
+  /** Random, so that an id from before a restart does not name another consumer's session. */
+  #newId(): number {
+    for (;;) {
+      const id = this.#options.prng.u32() >>> 1
+      if (id !== 0 && !this.#sessions.has(id)) return id
+    }
+  }
+}
+
+function hasShortNames({ rackId, topics }: FetchRequest): boolean {
+  return rackId.length <= NAME_LENGTH_MAX && topics.every(({ topic }) => topic.length <= NAME_LENGTH_MAX)
+}

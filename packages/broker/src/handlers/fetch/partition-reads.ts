@@ -1,0 +1,137 @@
+// Reads the partitions of one Fetch response, within the byte limit that they share.
+import type { ByteSource, Clock } from '@streambus/base'
+import { type ErrorName, Errors } from '@streambus/protocol'
+import { countRecords, readMaxTimestamp } from '@streambus/protocol/records'
+import { isUnreadable, OffsetOutOfRange, type ReadResult } from '@streambus/storage-log'
+import type { ReplicaReader } from '../../partition/follower-reader.ts'
+import type { Isolation, Replica } from '../../partition/replica.ts'
+import type { StorageErrorListener } from '../storage-error.ts'
+import { divergence, type FetchPartition, isOutOfRange, type PartitionRequest } from './fetch-partition.ts'
+import type { PartitionResponse } from './fetch-scope.ts'
+import { LateRecords } from './late-records.ts'
+
+/** Clients expect records of length 0, never null. */
+const NO_RECORDS = Buffer.alloc(0)
+const NONE_ABORTED: readonly never[] = []
+
+export interface PartitionReadDependencies {
+  readonly clock: Clock
+  /** A log could not be read. Only its partition gets KAFKA_STORAGE_ERROR. */
+  readonly onStorageError: StorageErrorListener
+}
+
+export interface ReadLimits {
+  readonly isolation: Isolation
+  readonly bytesMax: number
+  /** See RequestContext. */
+  readonly bytesAtOnce: number
+}
+
+type Draft = { -readonly [Field in keyof PartitionResponse]: PartitionResponse[Field] }
+
+export class PartitionReads {
+  readonly #dependencies: PartitionReadDependencies
+  readonly #limits: ReadLimits
+  readonly #results: ReadResult[] = []
+  #bytes = 0
+
+  constructor(dependencies: PartitionReadDependencies, limits: ReadLimits) {
+    this.#dependencies = dependencies
+    this.#limits = limits
+  }
+
+  get hasRecords(): boolean {
+    return this.#results.length > 0
+  }
+
+  /** Returns the records' buffers to their pool. */
+  release(): void {
+    for (const result of this.#results) result.release()
+  }
+
+  read({ reader, request, preferredReadReplica }: FetchPartition): PartitionResponse {
+    if (typeof reader === 'string') return emptyResponse(request, Errors[reader].code, null)
+    if (reader.endedBy !== null) return emptyResponse(request, Errors[reader.endedBy].code, null)
+    const { replica } = reader
+    const divergingEpoch = divergence(replica, request)
+    if (divergingEpoch === 'unknown') return emptyResponse(request, Errors.OFFSET_OUT_OF_RANGE.code, replica)
+    const { isolation } = this.#limits
+    const response = emptyResponse(request, Errors.NONE.code, replica)
+    // read_uncommitted gets null.
+    if (isolation === 'committed') response.abortedTransactions = NONE_ABORTED
+    if (divergingEpoch !== null) return { ...response, divergingEpoch }
+    if (preferredReadReplica >= 0) return { ...response, preferredReadReplica }
+    if (isOutOfRange(replica, request)) return emptyResponse(request, Errors.OFFSET_OUT_OF_RANGE.code, replica)
+    if (request.fetchOffset >= replica.endFor(isolation)) return response
+    try {
+      this.#addRecords(response, reader, request)
+      return response
+    } catch (error) {
+      return emptyResponse(request, Errors[readErrorOf(error, replica, this.#dependencies)].code, replica)
+    }
+  }
+
+  #addRecords(response: Draft, reader: ReplicaReader, request: PartitionRequest): void {
+    const { isolation } = this.#limits
+    const { fetchOffset: fromOffset, partitionMaxBytes } = request
+    const bytesMax = Math.max(0, Math.min(partitionMaxBytes, this.#limits.bytesMax - this.#bytes))
+    // The first batch of a response may exceed every limit (KIP-74).
+    const minOneBatch = !this.hasRecords
+    if (bytesMax === 0 && !minOneBatch) return
+    const bytesAtOnce = Math.max(0, this.#limits.bytesAtOnce - this.#bytes)
+    const result = reader.read({ fromOffset, bytesMax, minOneBatch, bytesAtOnce }, isolation)
+    if (result.buffer === null) return
+    const { replica } = reader
+    if (isolation === 'committed') response.abortedTransactions = abortedIn(result, fromOffset, replica)
+    response.records = this.#recordsOf(result, result.buffer, replica)
+    this.#results.push(result)
+    this.#bytes += result.bytes
+  }
+
+  /** Counts the records as consumed. */
+  #recordsOf({ late }: ReadResult, buffer: Buffer, { probe }: Replica): Buffer | ByteSource {
+    const timestampMs = readMaxTimestamp(buffer, 0)
+    let ageMs = timestampMs < 0 ? -1 : this.#dependencies.clock.wallMs() - timestampMs
+    if (late === null) {
+      probe.consumed(countRecords(buffer), buffer.length, ageMs)
+      return buffer
+    }
+    return new LateRecords(late, (records, bytes) => {
+      probe.consumed(records, bytes, ageMs)
+      ageMs = -1
+    })
+  }
+}
+
+/** Reports a storage error, and rethrows what is not a read error. */
+export function readErrorOf(error: unknown, replica: Replica, dependencies: PartitionReadDependencies): ErrorName {
+  if (error instanceof OffsetOutOfRange) return 'OFFSET_OUT_OF_RANGE'
+  if (!isUnreadable(error)) throw error
+  dependencies.onStorageError(replica, error)
+  return 'KAFKA_STORAGE_ERROR'
+}
+
+function abortedIn(
+  result: ReadResult,
+  fromOffset: number,
+  { log }: Replica
+): ReturnType<typeof log.abortedTransactions> {
+  try {
+    return log.abortedTransactions(fromOffset, result.nextOffset)
+  } catch (error) {
+    result.release()
+    throw error
+  }
+}
+
+function emptyResponse({ partition }: PartitionRequest, errorCode: number, replica: Replica | null): Draft {
+  return {
+    partitionIndex: partition,
+    errorCode,
+    highWatermark: replica?.highWatermark ?? -1,
+    lastStableOffset: replica?.lastStableOffset ?? -1,
+    logStartOffset: replica?.log.logStartOffset ?? -1,
+    abortedTransactions: null,
+    records: NO_RECORDS
+  }
+}

@@ -1,0 +1,141 @@
+// Builds the response to a consumer's Fetch request, time-sliced if it has many partitions.
+import { Errors, type FetchRequest, type FetchResponse, type Input } from '@streambus/protocol'
+import { Leadership } from '../../partition/leadership.ts'
+import type { PartitionProbe } from '../../partition/partition-probe.ts'
+import { resultSoon } from '../../scheduling/time-slices.ts'
+import { confirmLeaders, type Unconfirmed } from '../confirm-leaders.ts'
+import { isMoved, type LeaderName, type TellLeaders, whenHeard } from '../current-leaders.ts'
+import type { RequestContext } from '../handler.ts'
+import type { FetchPartition, FetchTopic } from './fetch-partition.ts'
+import type { FetchScope, PartitionResponse } from './fetch-scope.ts'
+import { type PartitionReadDependencies, PartitionReads } from './partition-reads.ts'
+import { isolationOf } from './reader-lookup.ts'
+
+/** The time budget per event loop turn. */
+const TURN_MS = 5
+/** The work between two clock readings, in idle partitions. One with records or an error costs more. */
+const STEP_COST = 512
+const BUSY_COST = 16
+const LEADERS_SINCE = 16
+const NO_DIVERGENCE = { divergingEpoch: { epoch: -1, endOffset: -1 } }
+
+export interface ResponseDependencies extends PartitionReadDependencies {
+  readonly probe: PartitionProbe
+  /** The broker's `fetch.max.bytes`. */
+  readonly bytesMax: () => number
+  /** Default: no other broker is a leader. */
+  readonly tellLeaders?: TellLeaders
+}
+
+export interface ConsumerFetch {
+  readonly request: FetchRequest
+  readonly context: RequestContext
+  readonly scope: FetchScope
+}
+
+interface TopicResponse extends FetchTopic {
+  readonly partitions: PartitionResponse[]
+}
+
+export class ResponseBuilder {
+  readonly #dependencies: ResponseDependencies
+  readonly #fetch: ConsumerFetch
+  readonly #reads: PartitionReads
+  readonly #topics = new Map<FetchTopic, TopicResponse>()
+  /** Responses that report missing records: a newer leader may have them. */
+  readonly #unconfirmed: Unconfirmed[] = []
+  #hasMovedLeaders = false
+
+  constructor(dependencies: ResponseDependencies, fetch: ConsumerFetch) {
+    const { request, context } = fetch
+    this.#dependencies = dependencies
+    this.#fetch = fetch
+    this.#reads = new PartitionReads(dependencies, {
+      isolation: isolationOf(request),
+      bytesMax: Math.min(request.maxBytes, dependencies.bytesMax(), context.fetchBytesMax),
+      bytesAtOnce: context.bytesAtOnce
+    })
+  }
+
+  build(): Input<FetchResponse> | Promise<Input<FetchResponse>> {
+    const { clock } = this.#dependencies
+    const response = resultSoon(clock, this.#steps(), TURN_MS)
+    // A time-sliced read may find missing records in a later slice.
+    if (response instanceof Promise || this.#unconfirmed.length > 0) return this.#confirmed(response)
+    return whenHeard(response, clock)
+  }
+
+  /** After OFFSET_OUT_OF_RANGE or a diverging epoch a consumer resets its position, and skips or repeats records. */
+  async #confirmed(built: Input<FetchResponse> | Promise<Input<FetchResponse>>): Promise<Input<FetchResponse>> {
+    const response = await built
+    await confirmLeaders(this.#unconfirmed, NO_DIVERGENCE)
+    return response
+  }
+
+  *#steps(): Generator<void, Input<FetchResponse>> {
+    const { context, scope } = this.#fetch
+    const reads = this.#reads
+    const partitions = scope.partitions()
+    try {
+      for (let next = this.#step(partitions, 0); next < partitions.length; next = this.#step(partitions, next)) yield
+    } finally {
+      scope.responded()
+    }
+    if (reads.hasRecords) context.afterWrite(() => reads.release())
+    this.#dependencies.probe.fetchHandled(!reads.hasRecords, scope.sessionId !== 0)
+    const responses = [...this.#topics.values()]
+    const response = { errorCode: Errors.NONE.code, sessionId: scope.sessionId, responses }
+    return this.#hasMovedLeaders ? { ...response, ...this.#currentLeaders(responses) } : response
+  }
+
+  /** Returns the index at which the next step starts. */
+  #step(partitions: readonly FetchPartition[], start: number): number {
+    let at = start
+    for (let cost = 0; cost < STEP_COST && at < partitions.length; at++) {
+      const partition = partitions[at] as FetchPartition
+      const response = this.#reads.read(partition)
+      if (this.#fetch.scope.report(partition, response)) this.#add(partition, response)
+      cost += response.errorCode === Errors.NONE.code && response.records?.length === 0 ? 1 : BUSY_COST
+    }
+    return at
+  }
+
+  #add(partition: FetchPartition, response: PartitionResponse): void {
+    const { topic, reader } = partition
+    if (reportsMissing(response)) this.#doubt(partition, response)
+    this.#hasMovedLeaders ||= isMoved(response)
+    if (typeof reader !== 'string') reader.replica.probe.fetchResponded(response.errorCode)
+    const present = this.#topics.get(topic)
+    if (present !== undefined) present.partitions.push(response)
+    else this.#topics.set(topic, { topic: topic.topic, topicId: topic.topicId, partitions: [response] })
+  }
+
+  /** Only the current leader knows that records are missing. A follower knows only which ones were deleted. */
+  #doubt({ reader, request }: FetchPartition, response: PartitionResponse): void {
+    if (reader instanceof Leadership) {
+      if (reader.inSync !== null) this.#unconfirmed.push({ leader: reader, response })
+    } else if (typeof reader !== 'string' && request.fetchOffset >= reader.replica.log.logStartOffset) {
+      Object.assign(response, NO_DIVERGENCE, { errorCode: Errors.NOT_LEADER_OR_FOLLOWER.code })
+    }
+  }
+
+  #currentLeaders(responses: readonly TopicResponse[]): Pick<Input<FetchResponse>, 'nodeEndpoints'> {
+    const { tellLeaders } = this.#dependencies
+    const { apiVersion, session } = this.#fetch.context
+    if (tellLeaders === undefined || apiVersion < LEADERS_SINCE) return {}
+    const topics = responses.map(({ topic: name, topicId, partitions }) => ({
+      name,
+      topicId,
+      answers: partitions.map(response => ({
+        index: response.partitionIndex,
+        errorCode: response.errorCode,
+        tell: (leader: LeaderName) => void Object.assign(response, { currentLeader: leader })
+      }))
+    }))
+    return { nodeEndpoints: tellLeaders(topics, session) }
+  }
+}
+
+function reportsMissing({ errorCode, divergingEpoch }: PartitionResponse): boolean {
+  return errorCode === Errors.OFFSET_OUT_OF_RANGE.code || divergingEpoch !== undefined
+}
