@@ -25,6 +25,8 @@ export interface BrokerProcessOptions {
   readonly main?: string
   /** Data of a broker that was killed; without it there is none yet. */
   readonly directory?: string
+  /** Receives the broker's stdout and stderr. */
+  readonly onOutput?: (text: string) => void
 }
 
 /** The broker as users start it, in its own process, on free ports and a fresh data directory. */
@@ -68,6 +70,7 @@ export class BrokerProcess {
     let output = ''
     const note = (chunk: Buffer): void => {
       output = (output + chunk.toString()).slice(-4000)
+      options.onOutput?.(chunk.toString())
     }
     child.stdout?.on('data', note)
     child.stderr?.on('data', note)
@@ -82,6 +85,10 @@ export class BrokerProcess {
 
   get pid(): number {
     return this.#child.pid ?? 0
+  }
+
+  get isRunning(): boolean {
+    return this.#child.exitCode === null && this.#child.signalCode === null
   }
 
   /** Resident memory now, MiB. */
@@ -107,7 +114,7 @@ export class BrokerProcess {
 
   /** Ends it at once, if it still runs. Its data stays. */
   async kill(): Promise<void> {
-    if (this.#child.exitCode !== null || this.#child.signalCode !== null) return
+    if (!this.isRunning) return
     const exited = once(this.#child, 'exit')
     this.#child.kill('SIGKILL')
     await exited

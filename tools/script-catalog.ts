@@ -33,6 +33,7 @@ const LONG_TESTS: readonly Script[] = [
   script('applications', 'tests/applications/main.ts', "planted application bugs that the testkit's chaos must find"),
   script('compaction', 'tests/compaction/main.ts', '10,000 compaction rounds in one broker process'),
   script('leaks', 'tests/leaks/main.ts', '1,000 starts and stops of test brokers: no memory or handle may leak'),
+  script('soak', 'tests/soak/main.ts', 'three brokers under load for an hour: flat memory, no election or ISR change'),
   script('crash', 'packages/storage-log/test/crash/main.ts', 'simulated power loss at every write and fsync of a log'),
   script('model', 'packages/storage-log/test/model/main.ts', 'a log against an in-memory model'),
   script('planted', 'tests/planted/main.ts', 'mutation testing: each planted bug must fail its test'),
