@@ -2,17 +2,14 @@
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import fs from 'node:fs'
+import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
 import { BrokerProcess } from './broker-process.ts'
 import { type Figures, record } from './figures.ts'
 import { temporaryDirectory } from './temporary-directory.ts'
 
 /** After this the start's garbage has had time to go and nothing has been asked of the broker. */
 const IDLE_MS = 2_000
-
-const COMMAND = fileURLToPath(new URL('../packages/cli/bin/streambus.js', import.meta.url))
-const BUNDLER = fileURLToPath(new URL('../tools/package/for-clone.mjs', import.meta.url))
 
 const NAMES = [
   'node -e 0',
@@ -26,9 +23,9 @@ const NAMES = [
 ]
 
 /** The command as it is installed, and as `npm start` runs it from its second time on: in one file. */
-export function bundledCommand(): string {
-  execFileSync(process.execPath, [BUNDLER], { stdio: 'ignore' })
-  return COMMAND
+export function bundledCommand(checkout = path.dirname(import.meta.dirname)): string {
+  execFileSync(process.execPath, [path.join(checkout, 'tools/package/for-clone.mjs')], { stdio: 'ignore' })
+  return path.join(checkout, 'packages/cli/bin/streambus.js')
 }
 
 export function wantsFootprint(only: string): boolean {

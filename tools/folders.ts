@@ -9,6 +9,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'bench/overhead': 'The CPU cost of metrics',
   'bench/schemas': 'The schema registry with many subjects',
   'bench/scrape': 'The cost of scraping many series',
+  'bench/services': 'The service workload: small keyed records on three brokers',
   'bench/storage': 'The storage engine against plain file operations',
   'bench/testkit': 'Startup of test brokers and clusters',
   'bench/transactions': 'Many transactional ids and open transactions',

@@ -64,6 +64,7 @@ const LONG_TESTS: readonly Script[] = [
 const BENCHMARKS: readonly Script[] = [
   script('broker', 'bench/main.ts', 'throughput, latency and footprint, against a bare Node server'),
   script('kafka', 'bench/kafka/main.ts', 'throughput and latency, against a running Apache Kafka'),
+  script('services', 'bench/services/main.ts', 'small keyed records on three brokers, against Kafka and bare Node'),
   script('groups', 'bench/groups/main.ts', 'consumer group joins, rebalances, heartbeats and commits'),
   script('transactions', 'bench/transactions/main.ts', 'many transactional ids and open transactions'),
   script('storage', 'bench/storage/main.ts', 'the storage engine, against plain file operations'),

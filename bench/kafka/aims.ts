@@ -44,7 +44,8 @@ export function judged(figures: Figures, aims: readonly Aim[] = AIMS): string {
     const value = own / other
     const aim = atLeast > 0 ? `≥ ${short(atLeast)}` : `≤ ${short(atMost)}`
     const unit = of === null ? (figures.get(`${figure}\n${OWN}`)?.unit ?? '') : `× ${of}`
-    return [[value >= atLeast && value <= atMost ? 'yes' : 'NO', figure, short(value), aim, unit]]
+    const verdict = value >= atLeast && value <= atMost ? 'yes' : 'NO'
+    return [[Number.isNaN(value) ? 'unknown' : verdict, figure, short(value), aim, unit]]
   })
   return columns([['met', 'figure', 'is', 'aim', 'of'], ...rows], new Set([2, 3]))
 }
@@ -55,8 +56,9 @@ export function markdown(figures: Figures, systems: readonly string[]): string {
   const rows = names.map(key => {
     const [name = '', unit = ''] = key.split('\n')
     const cells = systems.map(system => {
-      const samples = figures.get(`${name}\n${system}`)?.samples
+      const samples = knownSamples(figures, name, system)
       if (samples === undefined) return ''
+      if (samples.length <= 1) return short(median(samples))
       return `${short(median(samples))} (${short(Math.min(...samples))}–${short(Math.max(...samples))})`
     })
     return `| ${name}, ${unit} | ${cells.join(' | ')} |`
@@ -64,12 +66,18 @@ export function markdown(figures: Figures, systems: readonly string[]): string {
   return [`| | ${systems.join(' | ')} |`, `|---|${systems.map(() => '---').join('|')}|`, ...rows].join('\n')
 }
 
-function medianOf(figures: Figures, name: string, system: string): number | null {
-  const figure = figures.get(`${name}\n${system}`)
-  return figure === undefined ? null : median(figure.samples)
+/** Null if the figure was not part of the run, and NaN if it could not be measured. */
+export function medianOf(figures: Figures, name: string, system: string): number | null {
+  const samples = knownSamples(figures, name, system)
+  return samples === undefined ? null : median(samples)
+}
+
+function knownSamples(figures: Figures, name: string, system: string): number[] | undefined {
+  return figures.get(`${name}\n${system}`)?.samples.filter(sample => !Number.isNaN(sample))
 }
 
 function short(value: number): string {
+  if (Number.isNaN(value)) return 'unknown'
   const digits = value >= 100 ? 0 : value >= 10 ? 1 : value >= 1 ? 2 : 3
   return value.toLocaleString('en-US', { maximumFractionDigits: digits })
 }

@@ -22,5 +22,5 @@ test('says of each aim that was measured whether it was met', () => {
   const lines = judged(figures, aims).split('\n').slice(1)
   expect(lines.map(line => line.split(/\s+/)[0])).toEqual(['yes', 'NO', 'yes'])
   expect(lines[0]).toContain('× Kafka')
-  expect(markdown(figures, [KAFKA, OWN])).toContain('| fetch, ms | 15 (15–15) | 30 (10–90) |')
+  expect(markdown(figures, [KAFKA, OWN])).toContain('| fetch, ms | 15 | 30 (10–90) |')
 })

@@ -1,0 +1,128 @@
+// `npm run bench services`: latency and cost of small keyed records on three brokers, beside Kafka and bare Node.
+import path from 'node:path'
+import { parseArgs } from 'node:util'
+import { type ClientCommand, KAFKA as GROUP, javaCommand, pythonCommand, SLF4J } from '../../tests/client-commands.ts'
+import { Cleanup } from '../../tests/durability/cleanup.ts'
+import { count, runBench } from '../command-line.ts'
+import { KAFKA, markdown, OWN } from '../kafka/aims.ts'
+import { Client } from './client.ts'
+import { Passes, type Plan } from './passes.ts'
+import { type System, startFloor, startStreamBus } from './systems.ts'
+import { judgedTargets, SHAPES, shapeOf } from './targets.ts'
+
+const HELP = `usage: npm run bench services -- [options]
+
+Sends keyed 1 KiB records at a fixed rate to three brokers (replication factor 3, idempotent, acks=all) and reads them
+with one consumer. Runs on all systems are interleaved. The floor, "bare Node", does the same I/O and nothing else.
+Needs Linux, Python with venv for librdkafka, and Java and Maven for the Java client.
+
+  --passes A,B       default timing
+                       timing  end-to-end latency, the brokers' CPU per record, and their peak resident memory
+                       counts  per record: system calls and fsyncs (perf, as root), inter-broker messages (TCP data
+                               segments, from ss) and bytes allocated on the main thread's V8 heap; one run per shape
+                       wire    TCP bytes per 100-byte record for a Java consumer of 2,000 mostly idle partitions
+  --kafka HOST:PORT  a running Apache Kafka with three brokers on this machine
+  --kafka-pids A,B   its process ids, without which its costs are unknown
+  --checkout PATH    another installed checkout of StreamBus; repeatable
+  --no-floor         skips bare Node
+  --shapes A,B       partitions x records per second (default ${SHAPES.join()})
+  --clients A,B      default librdkafka,java
+  --seconds N        of each run, after a lead-in of one second (default 6)
+  --repeats N        of the timing pass (default 3)
+  --warm-up N        seconds for Kafka, of which Node gets at most 16 (default 60)`
+
+const SOURCES = path.join(import.meta.dirname, 'clients')
+const CLIENTS: Readonly<Record<string, ClientCommand>> = {
+  librdkafka: () => pythonCommand(path.join(SOURCES, 'librdkafka.py')),
+  java: () => javaCommand(path.join(SOURCES, 'Client.java'), [`${GROUP}:kafka-clients:4.3.1`, SLF4J])
+}
+/** In this order: the later passes raise the peak memory that the first one reports. */
+const PASSES = ['timing', 'counts', 'wire'] as const
+
+interface Options extends Plan {
+  readonly passes: readonly (typeof PASSES)[number][]
+  readonly clients: readonly string[]
+  readonly kafka: System | null
+  readonly checkouts: readonly string[]
+  readonly hasFloor: boolean
+}
+
+function readOptions(): Options | null {
+  const { values } = parseArgs({
+    allowNegative: true,
+    options: {
+      passes: { type: 'string', default: 'timing' },
+      kafka: { type: 'string' },
+      'kafka-pids': { type: 'string' },
+      checkout: { type: 'string', multiple: true, default: [] },
+      floor: { type: 'boolean', default: true },
+      shapes: { type: 'string', default: SHAPES.join() },
+      clients: { type: 'string', default: Object.keys(CLIENTS).join() },
+      seconds: { type: 'string', default: '6' },
+      repeats: { type: 'string', default: '3' },
+      'warm-up': { type: 'string', default: '60' },
+      help: { type: 'boolean', default: false }
+    }
+  })
+  if (values.help) return null
+  const passes = chosen('passes', values.passes, PASSES)
+  const clients = chosen('clients', values.clients, Object.keys(CLIENTS))
+  if (passes.includes('wire') && !clients.includes('java')) throw new Error('the wire pass needs the java client')
+  const pids = values['kafka-pids']?.split(',').map(pid => count('kafka-pids', pid)) ?? []
+  if (values.kafka === undefined && pids.length > 0) throw new Error('--kafka-pids needs --kafka')
+  const kafka = { name: KAFKA, pids, inspectorPorts: [], close: async () => {} }
+  return {
+    passes,
+    clients,
+    kafka: values.kafka === undefined ? null : { ...kafka, bootstrap: values.kafka },
+    checkouts: values.checkout.map(checkout => path.resolve(checkout)),
+    hasFloor: values.floor && passes.some(pass => pass !== 'wire'),
+    shapes: values.shapes.split(',').map(shapeOf),
+    seconds: count('seconds', values.seconds),
+    repeats: count('repeats', values.repeats),
+    warmUpSeconds: values['warm-up'] === '0' ? 0 : count('warm-up', values['warm-up'])
+  }
+}
+
+function chosen<T extends string>(flag: string, text: string, choices: readonly T[]): T[] {
+  const names = text.split(',')
+  const unknown = names.find(name => !choices.includes(name as T))
+  if (unknown !== undefined) throw new Error(`--${flag} ${unknown}: choose from ${choices.join(', ')}`)
+  return choices.filter(choice => names.includes(choice))
+}
+
+async function clientOf(name: string): Promise<Client> {
+  const command = (await CLIENTS[name]?.()) ?? 'unknown'
+  if (typeof command === 'string') throw new Error(`the ${name} client cannot run: ${command}`)
+  return new Client(name, command)
+}
+
+async function measure(options: Options, cleanup: Cleanup): Promise<void> {
+  const clients = await Promise.all(options.clients.map(clientOf))
+  const systems = options.kafka === null ? [] : [options.kafka]
+  const add = (system: System): void => {
+    cleanup.add(system.name, () => system.close())
+    systems.push(system)
+  }
+  add(await startStreamBus(OWN))
+  for (const checkout of options.checkouts) add(await startStreamBus(checkout, checkout))
+  if (options.hasFloor) add(await startFloor())
+  const passes = new Passes(options, systems, clients)
+  cleanup.add('clients and topics', () => passes.close())
+  // Registered last, so that it runs first, also after an interrupt.
+  cleanup.add('figures', () => {
+    const names = systems.map(({ name }) => name)
+    console.log(`\n${markdown(passes.figures, names)}\n\n${judgedTargets(passes.figures, options.clients)}`)
+    if (options.kafka === null) console.log('The targets that are relative to Kafka need --kafka.')
+    if (passes.failures > 0) console.log(`${passes.failures} runs failed and are missing from the medians.`)
+  })
+  if (options.passes.some(pass => pass !== 'wire')) await passes.warmUp()
+  for (const pass of options.passes) await passes[pass]()
+  if (passes.failures > 0) process.exitCode = 1
+}
+
+await runBench(HELP, readOptions, async options => {
+  const cleanup = new Cleanup()
+  cleanup.onSignals()
+  await measure(options, cleanup).finally(() => cleanup.run())
+})

@@ -1,0 +1,158 @@
+// The passes of the service benchmark. Each interleaves its runs on all systems and records their figures.
+import { setTimeout as sleep } from 'node:timers/promises'
+import { createTopic, deleteTopic, LATEST, listOffsets, withClient } from '@streambus/client'
+import { quantile } from '../../tools/quantile.ts'
+import { type Figures, record } from '../figures.ts'
+import { BARE, KAFKA } from '../kafka/aims.ts'
+import { Client, type Meter, type Result, type Shape } from './client.ts'
+import { countingMeter, cpuMeter, peakResidentMb, wireMeter } from './meters.ts'
+import { FLOOR_CLIENT, type System } from './systems.ts'
+import { figureName, IDLE_SHAPE, PEAK_MEMORY, shapeOf } from './targets.ts'
+
+export interface Plan {
+  readonly shapes: readonly Shape[]
+  readonly seconds: number
+  readonly repeats: number
+  readonly warmUpSeconds: number
+}
+
+const WARM_UP_SHAPE = shapeOf('30x2000')
+/** V8 compiles the hot paths much sooner than a JVM. */
+const NODE_WARM_UP_SECONDS_MAX = 16
+const SETUP = { clientId: 'bench', retry: { totalMs: 120_000, pauseMs: 100, pauseMsMax: 1000 } }
+/** Followers create their replicas after the leaders respond. */
+const SETTLE_MS_PER_PARTITION = 5
+
+export class Passes {
+  readonly figures: Figures = new Map()
+  failures = 0
+  readonly #plan: Plan
+  readonly #systems: readonly System[]
+  readonly #clients: readonly Client[]
+  readonly #floorClient = new Client('node', FLOOR_CLIENT)
+  /** Unique, because an interrupted run leaves its topics in Kafka. */
+  readonly #prefix = `services-${Date.now().toString(36)}`
+  readonly #topics = new Map<System, Set<string>>()
+  #isClosed = false
+
+  constructor(plan: Plan, systems: readonly System[], clients: readonly Client[]) {
+    this.#plan = plan
+    this.#systems = systems
+    this.#clients = clients
+  }
+
+  /** Creates all topics first, so that every shape runs beside the same idle partitions. */
+  async warmUp(): Promise<void> {
+    const { shapes, warmUpSeconds } = this.#plan
+    for (const system of this.#systems) for (const shape of shapes) await this.#topicOn(system, shape)
+    if (warmUpSeconds === 0) return
+    for (const [system, client] of this.#pairs()) {
+      const total = system.name === KAFKA ? warmUpSeconds : Math.min(warmUpSeconds, NODE_WARM_UP_SECONDS_MAX)
+      const seconds = Math.ceil(total / Math.max(1, this.#clients.length))
+      console.error(`warming up ${system.name} with ${client.name} for ${seconds} s`)
+      await this.#run([system, client], WARM_UP_SHAPE, cpuMeter(system), seconds)
+    }
+  }
+
+  async timing(): Promise<void> {
+    for (const shape of this.#plan.shapes) {
+      for (let repeat = 0; repeat < this.#plan.repeats; repeat++) {
+        for (const pair of this.#pairs()) {
+          const { latenciesMs = [], perRecord = {} } = (await this.#run(pair, shape, cpuMeter(pair[0]))) ?? {}
+          this.#record(pair, shape, 'ms', { p50: quantile(latenciesMs, 0.5), p99: quantile(latenciesMs, 0.99) })
+          this.#record(pair, shape, 'per record', { 'CPU µs': Number.NaN, ...perRecord })
+        }
+      }
+    }
+    for (const { name: system, pids } of this.#systems) {
+      const peaks = pids.length === 0 ? [Number.NaN] : pids.map(peakResidentMb)
+      for (const [index, peak] of peaks.entries()) {
+        record(this.figures, { name: `peak RSS of broker ${index + 1}`, system, unit: 'MB' }, peak)
+      }
+      record(this.figures, { name: PEAK_MEMORY, system, unit: 'MB' }, Math.max(...peaks))
+    }
+  }
+
+  async counts(): Promise<void> {
+    for (const shape of this.#plan.shapes) {
+      for (const pair of this.#pairs()) {
+        const result = await this.#run(pair, shape, countingMeter(pair[0]))
+        this.#record(pair, shape, 'per record', result?.perRecord ?? {})
+      }
+    }
+  }
+
+  /** Replication does not change the consumer's traffic, so the topic has one replica. */
+  async wire(): Promise<void> {
+    for (const pair of this.#pairs().filter(([, client]) => client.name === 'java')) {
+      await this.#topicOn(pair[0], IDLE_SHAPE, 1)
+      const result = await this.#run(pair, IDLE_SHAPE, wireMeter)
+      this.#record(pair, IDLE_SHAPE, 'per record', { 'consumer bytes': Number.NaN, ...result?.perRecord })
+    }
+  }
+
+  /** Stops the clients and deletes the topics in Kafka. The other systems' data is discarded with them. */
+  async close(): Promise<void> {
+    this.#isClosed = true
+    await Promise.all([this.#floorClient, ...this.#clients].map(client => client.close()))
+    for (const [{ name, bootstrap }, topics] of this.#topics) {
+      if (name !== KAFKA) continue
+      for (const topic of topics) await withClient({ ...SETUP, bootstrap }, cluster => deleteTopic(cluster, topic))
+    }
+  }
+
+  #pairs(): (readonly [System, Client])[] {
+    const brokers = this.#systems.filter(({ name }) => name !== BARE)
+    const floors = this.#systems.filter(({ name }) => name === BARE)
+    return [
+      ...this.#clients.flatMap(client => brokers.map(system => [system, client] as const)),
+      ...floors.map(system => [system, this.#floorClient] as const)
+    ]
+  }
+
+  /** A failed run returns null and does not stop the others. */
+  async #run(
+    [system, client]: readonly [System, Client],
+    shape: Shape,
+    meter: Meter,
+    seconds = this.#plan.seconds
+  ): Promise<Result | null> {
+    try {
+      const topic = await this.#topicOn(system, shape)
+      if (this.#isClosed) throw new Error('interrupted')
+      return await client.run({ ...shape, bootstrap: system.bootstrap, topic, seconds }, meter)
+    } catch (error) {
+      if (this.#isClosed) throw error
+      this.failures++
+      console.error(`FAILED ${figureName(client.name, shape, system.name)}: ${(error as Error).message}`)
+      return null
+    }
+  }
+
+  /** The floor has its own client, and its figures appear in the rows of every other client. */
+  #record([system, client]: readonly [System, Client], shape: Shape, unit: string, values: Result['perRecord']): void {
+    const rows = client === this.#floorClient && this.#clients.length > 0 ? this.#clients : [client]
+    for (const [quantity, value] of Object.entries(values)) {
+      for (const { name } of rows) {
+        record(this.figures, { name: figureName(name, shape, quantity), system: system.name, unit }, value)
+      }
+    }
+    const line = Object.entries(values).map(([quantity, value]) => `${quantity} ${value.toFixed(2)}`)
+    console.error(`${figureName(client.name, shape, system.name)}: ${line.join(', ').replaceAll('NaN', 'unknown')}`)
+  }
+
+  /** Creates the topic on first use. */
+  async #topicOn(system: System, { partitions }: Shape, replicationFactor = 3): Promise<string> {
+    const name = `${this.#prefix}-${partitions}`
+    const created = this.#topics.get(system) ?? new Set()
+    if (system.name === BARE || created.has(name)) return name
+    await withClient({ ...SETUP, bootstrap: system.bootstrap }, async cluster => {
+      await createTopic(cluster, { name, partitions, replicationFactor })
+      this.#topics.set(system, created.add(name))
+      const all = Array.from({ length: partitions }, (_, partition) => partition)
+      await listOffsets(cluster, name, { partitions: all, timestampMs: LATEST })
+    })
+    await sleep(partitions * SETTLE_MS_PER_PARTITION)
+    return name
+  }
+}

@@ -1,0 +1,51 @@
+// The clusters that the service workload runs on: StreamBus from a checkout, a running Apache Kafka, and the floor.
+import fs from 'node:fs'
+import path from 'node:path'
+import { freePort } from '@streambus/testkit'
+import { bootstrapOf, discardBrokers, startBrokers } from '../broker-cluster.ts'
+import { bundledCommand } from '../footprint.ts'
+import { BARE } from '../kafka/aims.ts'
+import { temporaryDirectory } from '../temporary-directory.ts'
+import { LineProcess } from './client.ts'
+
+export interface System {
+  readonly name: string
+  readonly bootstrap: string
+  /** Empty if unknown. */
+  readonly pids: readonly number[]
+  /** The port on which each process opens Node's inspector after SIGUSR1. Empty for Kafka. */
+  readonly inspectorPorts: readonly number[]
+  close(): Promise<void>
+}
+
+export const FLOOR_CLIENT = [process.execPath, path.join(import.meta.dirname, 'floor-client.ts')]
+
+function threeFreePorts(): Promise<number[]> {
+  return Promise.all([freePort(), freePort(), freePort()])
+}
+
+/** `checkout` must be installed. Default: this one. */
+export async function startStreamBus(name: string, checkout?: string): Promise<System> {
+  const main = bundledCommand(checkout)
+  const inspectorPorts = await threeFreePorts()
+  const brokers = await startBrokers(id => ({ main, nodeArguments: [`--inspect-port=${inspectorPorts[id - 1]}`] }))
+  const pids = brokers.map(({ pid }) => pid)
+  return { name, bootstrap: bootstrapOf(brokers), pids, inspectorPorts, close: () => discardBrokers(brokers) }
+}
+
+export async function startFloor(): Promise<System> {
+  const directory = temporaryDirectory('floor')
+  const inspectorPorts = await threeFreePorts()
+  const main = path.join(import.meta.dirname, 'floor-server.ts')
+  const servers = inspectorPorts.map(
+    (port, index) => new LineProcess([process.execPath, `--inspect-port=${port}`, main, `${directory}/${index}.log`])
+  )
+  const ports = await Promise.all(servers.map(server => server.read()))
+  const replicationPorts = ports.map(each => each.split(':')[2])
+  await Promise.all(servers.map((server, index) => server.request(replicationPorts.toSpliced(index, 1).join(' '))))
+  const close = async (): Promise<void> => {
+    await Promise.all(servers.map(server => server.kill()))
+    fs.rmSync(directory, { recursive: true, force: true })
+  }
+  return { name: BARE, bootstrap: ports.join(), pids: servers.map(({ pid }) => pid), inspectorPorts, close }
+}
