@@ -49,13 +49,12 @@ interface Options extends Plan {
 
 function readOptions(): Options | null {
   const { values } = parseArgs({
-    allowNegative: true,
     options: {
       passes: { type: 'string', default: 'timing' },
       kafka: { type: 'string' },
       'kafka-pids': { type: 'string' },
       checkout: { type: 'string', multiple: true, default: [] },
-      floor: { type: 'boolean', default: true },
+      'no-floor': { type: 'boolean', default: false },
       shapes: { type: 'string', default: SHAPES.join() },
       clients: { type: 'string', default: Object.keys(CLIENTS).join() },
       seconds: { type: 'string', default: '6' },
@@ -76,7 +75,7 @@ function readOptions(): Options | null {
     clients,
     kafka: values.kafka === undefined ? null : { ...kafka, bootstrap: values.kafka },
     checkouts: values.checkout.map(checkout => path.resolve(checkout)),
-    hasFloor: values.floor && passes.some(pass => pass !== 'wire'),
+    hasFloor: !values['no-floor'] && passes.some(pass => pass !== 'wire'),
     shapes: values.shapes.split(',').map(shapeOf),
     seconds: count('seconds', values.seconds),
     repeats: count('repeats', values.repeats),
@@ -124,5 +123,9 @@ async function measure(options: Options, cleanup: Cleanup): Promise<void> {
 await runBench(HELP, readOptions, async options => {
   const cleanup = new Cleanup()
   cleanup.onSignals()
-  await measure(options, cleanup).finally(() => cleanup.run())
+  try {
+    await measure(options, cleanup)
+  } finally {
+    await cleanup.run()
+  }
 })

@@ -1,6 +1,6 @@
 // The clusters that the service workload runs on: StreamBus from a checkout, a running Apache Kafka, and the floor.
 import fs from 'node:fs'
-import path from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { freePort } from '@streambus/testkit'
 import { bootstrapOf, discardBrokers, startBrokers } from '../broker-cluster.ts'
 import { bundledCommand } from '../footprint.ts'
@@ -18,7 +18,7 @@ export interface System {
   close(): Promise<void>
 }
 
-export const FLOOR_CLIENT = [process.execPath, path.join(import.meta.dirname, 'floor-client.ts')]
+export const FLOOR_CLIENT = [process.execPath, fileURLToPath(new URL('./floor-client.ts', import.meta.url))]
 
 function threeFreePorts(): Promise<number[]> {
   return Promise.all([freePort(), freePort(), freePort()])
@@ -36,7 +36,7 @@ export async function startStreamBus(name: string, checkout?: string): Promise<S
 export async function startFloor(): Promise<System> {
   const directory = temporaryDirectory('floor')
   const inspectorPorts = await threeFreePorts()
-  const main = path.join(import.meta.dirname, 'floor-server.ts')
+  const main = fileURLToPath(new URL('./floor-server.ts', import.meta.url))
   const servers = inspectorPorts.map(
     (port, index) => new LineProcess([process.execPath, `--inspect-port=${port}`, main, `${directory}/${index}.log`])
   )

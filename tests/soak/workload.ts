@@ -116,7 +116,8 @@ export class Workload {
     const producer = await Producer.open(this.#serviceCluster, { topic: 'service', lingerMs: 0 })
     const key = Buffer.alloc(8)
     let due = 0
-    for (let lastMs = performance.now(); this.#isProducing; await sleep(TICK_MS)) {
+    let lastMs = performance.now()
+    while (this.#isProducing) {
       const nowMs = performance.now()
       // After a stall, the producer catches up on at most five seconds.
       due = Math.min(due + (this.rate * (nowMs - lastMs)) / 1000, 5 * this.rate)
@@ -127,6 +128,7 @@ export class Workload {
         producer.append(key, this.#value)
       }
       await producer.drained()
+      await sleep(TICK_MS)
     }
     await producer.flush()
   }
