@@ -4,6 +4,7 @@ import type { WireReader } from '../primitives/wire-reader.ts'
 import type { FieldSpec, PrimitiveKind, ValueType } from './field.ts'
 import { structFallback } from './fields.ts'
 import { minimumBytes } from './minimum-bytes.ts'
+import { type Members, structDecoder } from './struct-codec.ts'
 import { includesVersion } from './versions.ts'
 
 export type Decode = (reader: WireReader) => unknown
@@ -21,24 +22,12 @@ export interface Shape {
 export function compileStructDecode(fields: readonly FieldSpec[], shape: Shape): Decode {
   const present = fields.filter(field => includesVersion(field.versions, shape.version))
   const untagged = present.filter(field => field.tag === null)
-  const names = untagged.map(field => field.name)
-  const decoders = untagged.map(field => compileField(field, shape))
-  const tagged = shape.flexible ? compileTagged(present, shape) : null
-  // Copying a template keeps the property order and hidden class of all results equal and fills absent fields.
-  const template = structFallback(fields) as Record<string, unknown>
-  const count = names.length
-
-  return reader => {
-    const target = { ...template }
-    let index = 0
-    try {
-      for (; index < count; index++) target[names[index] as string] = (decoders[index] as Decode)(reader)
-    } catch (error) {
-      throw located(error, names[index] as string)
-    }
-    if (tagged !== null) tagged(reader, target)
-    return target
-  }
+  return structDecoder({
+    template: structFallback(fields) as Members,
+    names: untagged.map(field => field.name),
+    decoders: untagged.map(field => compileField(field, shape)),
+    decodeRest: shape.flexible ? compileTagged(present, shape) : () => {}
+  })
 }
 
 function compileField(field: FieldSpec, shape: Shape): Decode {
@@ -82,7 +71,7 @@ function compileArray(element: ValueType, nullable: boolean, shape: Shape): Deco
   }
 }
 
-type TaggedDecode = (reader: WireReader, target: Record<string, unknown>) => void
+type TaggedDecode = (reader: WireReader, target: Members) => void
 
 function compileTagged(present: readonly FieldSpec[], shape: Shape): TaggedDecode {
   const known = new Map<number, { readonly name: string; readonly decode: Decode }>()

@@ -4,13 +4,13 @@ import { type RecordBytes, WireWriter } from '../primitives/wire-writer.ts'
 import type { Shape } from './compile-decode.ts'
 import type { FieldSpec, PrimitiveKind, ValueType } from './field.ts'
 import { isFallback } from './is-fallback.ts'
+import { minimumBytes } from './minimum-bytes.ts'
+import { type Members, structEncoder } from './struct-codec.ts'
 import { formatVersions, includesVersion } from './versions.ts'
 
 export type Encode = (writer: WireWriter, value: unknown) => void
 /** The same in steps. */
 export type EncodeSteps = (writer: WireWriter, value: unknown) => Generator<void, void>
-
-type Members = Readonly<Record<string, unknown>>
 
 /** Tagged values are a few dozen bytes; they are written apart because their size goes in front of them. */
 const TAGGED_SCRATCH_BYTES = 128
@@ -18,20 +18,12 @@ const TAGGED_SCRATCH_BYTES = 128
 /** Builds the encoder of a structure for one version. */
 export function compileStructEncode(fields: readonly FieldSpec[], shape: Shape): Encode {
   const { untagged, encodeRest } = partsOf(fields, shape)
-  const names = untagged.map(field => field.name)
-  const encoders = untagged.map(field => compileField(field, shape))
-  const count = names.length
-
-  return (writer, value) => {
-    const members = value as Members
-    let index = 0
-    try {
-      for (; index < count; index++) (encoders[index] as Encode)(writer, members[names[index] as string])
-    } catch (error) {
-      throw located(error, names[index] as string)
-    }
-    encodeRest(writer, members)
-  }
+  return structEncoder({
+    names: untagged.map(field => field.name),
+    encoders: untagged.map(field => compileField(field, shape)),
+    restNames: fields.filter(field => !untagged.includes(field)).map(field => field.name),
+    encodeRest
+  })
 }
 
 /** As `compileStructEncode`, with a step for each element of the lists of structures that the structure has. */
@@ -70,7 +62,8 @@ function partsOf(fields: readonly FieldSpec[], shape: Shape) {
   const present = fields.filter(field => includesVersion(field.versions, shape.version))
   const refusals = fields.filter(field => !field.ignorable && !present.includes(field))
   const tagged = shape.flexible ? compileTagged(present, shape) : null
-  const encodeRest: TaggedEncode = (writer, members) => {
+  const encodeRest = (writer: WireWriter, members: Members | null): void => {
+    if (members === null) return tagged === null ? undefined : writer.unsignedVarint(0)
     for (const field of refusals) refuseUnlessFallback(field, members[field.name], shape)
     if (tagged !== null) tagged(writer, members)
   }
@@ -143,7 +136,7 @@ function compileTagged(present: readonly FieldSpec[], shape: Shape): TaggedEncod
   const tagged = present
     .filter(field => field.tag !== null)
     .sort((a, b) => (a.tag as number) - (b.tag as number))
-    .map(field => ({ field, tag: field.tag as number, encode: compileTaggedField(field, shape) }))
+    .map(field => ({ field, tag: field.tag as number, encode: compileSized(field, shape) }))
   if (tagged.length === 0) return writer => writer.unsignedVarint(0)
   return (writer, members) => {
     let count = 0
@@ -154,15 +147,30 @@ function compileTagged(present: readonly FieldSpec[], shape: Shape): TaggedEncod
       const value = members[field.name]
       if (isFallback(field, value)) continue
       try {
-        const apart = new WireWriter(TAGGED_SCRATCH_BYTES)
-        encode(apart, value)
         writer.unsignedVarint(tag)
-        writer.unsignedVarint(apart.byteLength)
-        for (const chunk of apart.chunks()) writer.raw(chunk)
+        encode(writer, value)
       } catch (error) {
         throw located(error, field.name)
       }
     }
+  }
+}
+
+/** A tagged value with its size in front. */
+function compileSized(field: FieldSpec, shape: Shape): Encode {
+  const encode = compileTaggedField(field, shape)
+  if (field.type.kind in FIXED) {
+    const sizeBytes = minimumBytes(field.type, shape)
+    return (writer, value) => {
+      writer.unsignedVarint(sizeBytes)
+      encode(writer, value)
+    }
+  }
+  return (writer, value) => {
+    const apart = new WireWriter(TAGGED_SCRATCH_BYTES)
+    encode(apart, value)
+    writer.unsignedVarint(apart.byteLength)
+    for (const chunk of apart.chunks()) writer.raw(chunk)
   }
 }
 

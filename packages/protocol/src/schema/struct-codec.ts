@@ -1,0 +1,110 @@
+// Generates the function that reads or writes the members of one structure.
+//
+// A loop over member names shares one property access among all structures, which V8 cannot optimize. Generated code
+// has its own access for each member. Only names from the message tables become source text.
+import { located } from '../primitives/codec-error.ts'
+import type { WireReader } from '../primitives/wire-reader.ts'
+import type { WireWriter } from '../primitives/wire-writer.ts'
+
+export type Members = Record<string, unknown>
+
+export interface StructDecoding {
+  /** Every member with its fallback, in the order of the result's properties. */
+  readonly template: Readonly<Members>
+  /** The untagged members of this version, in wire order, and their decoders. */
+  readonly names: readonly string[]
+  readonly decoders: readonly ((reader: WireReader) => unknown)[]
+  readonly decodeRest: (reader: WireReader, target: Members) => void
+}
+
+export interface StructEncoding {
+  /** The untagged members of this version, in wire order, and their encoders. */
+  readonly names: readonly string[]
+  readonly encoders: readonly ((writer: WireWriter, value: unknown) => void)[]
+  /** The other members. `encodeRest` may get null if none of them is set. */
+  readonly restNames: readonly string[]
+  readonly encodeRest: (writer: WireWriter, members: Readonly<Members> | null) => void
+}
+
+export function structDecoder(decoding: StructDecoding): (reader: WireReader) => unknown {
+  const { template, names, decoders, decodeRest } = decoding
+  const properties = Object.keys(template).map(name => {
+    const index = names.indexOf(name)
+    return `${JSON.stringify(name)}: ${index < 0 ? access('template', name) : `value${index}`}`
+  })
+  const source = `
+    const [${names.map((_, index) => `decode${index}`).join()}] = decoders
+    return reader => {
+      let index = 0, target
+      try {
+        ${names.map((_, index) => `const value${index} = decode${index}(reader); index++`).join('\n')}
+        target = { ${properties.join()} }
+      } catch (error) {
+        throw located(error, names[index])
+      }
+      decodeRest(reader, target)
+      return target
+    }`
+  return generate(source, { template, names, decoders, decodeRest, located }) ?? loopDecoder(decoding)
+}
+
+export function structEncoder(encoding: StructEncoding): (writer: WireWriter, value: unknown) => void {
+  const { names, encoders, restNames, encodeRest } = encoding
+  const hasRest = restNames.map(name => `${access('members', name)} !== undefined`).join(' || ') || 'false'
+  const source = `
+    const [${names.map((_, index) => `encode${index}`).join()}] = encoders
+    return (writer, members) => {
+      let index = 0
+      try {
+        ${names.map((name, index) => `encode${index}(writer, ${access('members', name)}); index++`).join('\n')}
+      } catch (error) {
+        throw located(error, names[index])
+      }
+      encodeRest(writer, ${hasRest} ? members : null)
+    }`
+  return generate(source, { names, encoders, encodeRest, located }) ?? loopEncoder(encoding)
+}
+
+function access(object: string, name: string): string {
+  return `${object}[${JSON.stringify(name)}]`
+}
+
+/** Null if Node runs with `--disallow-code-generation-from-strings`. */
+function generate<T>(source: string, scope: Readonly<Members>): T | null {
+  try {
+    // oxlint-disable-next-line typescript/no-implied-eval -- the source is built from the message tables
+    return new Function(...Object.keys(scope), source)(...Object.values(scope)) as T
+  } catch (error) {
+    if (error instanceof EvalError) return null
+    throw error
+  }
+}
+
+function loopDecoder({ template, names, decoders, decodeRest }: StructDecoding): (reader: WireReader) => unknown {
+  return reader => {
+    const target = { ...template }
+    for (const [index, name] of names.entries()) {
+      try {
+        target[name] = decoders[index]?.(reader)
+      } catch (error) {
+        throw located(error, name)
+      }
+    }
+    decodeRest(reader, target)
+    return target
+  }
+}
+
+function loopEncoder({ names, encoders, encodeRest }: StructEncoding): (writer: WireWriter, value: unknown) => void {
+  return (writer, value) => {
+    const members = value as Members
+    for (const [index, name] of names.entries()) {
+      try {
+        encoders[index]?.(writer, members[name])
+      } catch (error) {
+        throw located(error, name)
+      }
+    }
+    encodeRest(writer, members)
+  }
+}
