@@ -1,23 +1,25 @@
 // Keeps large buffers for reuse, because allocating new ones is slow.
 import { assert } from './assert.ts'
 
-const CLASS_BITS_MIN = 16
 const CLASS_BITS_MAX = 26
 
 /**
- * Reuses large buffers in power-of-two classes from 64 KiB to 64 MiB. A fresh megabyte costs its page faults each
+ * Reuses buffers in power-of-two classes up to 64 MiB. A fresh megabyte costs its page faults each
  * time (1.6× a read into a reused one, measured), and only that: contents are not cleared.
  * A buffer may be given back only after every I/O that references it has ended.
  */
 export class BufferPool {
   readonly #idle: Buffer[][] = []
   readonly #idleBytesMax: number
+  readonly #bitsMin: number
   #idleBytes = 0
   #takenBytes = 0
 
-  constructor(idleBytesMax: number) {
+  /** `bytesMin`: the smallest class, a power of two. */
+  constructor(idleBytesMax: number, bytesMin = 64 * 1024) {
+    this.#bitsMin = Math.log2(bytesMin)
     this.#idleBytesMax = idleBytesMax
-    for (let bits = CLASS_BITS_MIN; bits <= CLASS_BITS_MAX; bits++) this.#idle.push([])
+    for (let bits = this.#bitsMin; bits <= CLASS_BITS_MAX; bits++) this.#idle.push([])
   }
 
   /** Bytes handed out and not given back. */
@@ -31,10 +33,10 @@ export class BufferPool {
 
   /** At least `bytes` long; rounded up to the class. Above the largest class a plain buffer that is never kept. */
   take(bytes: number): Buffer {
-    const index = classIndex(bytes)
+    const index = this.#classOf(bytes)
     const list = this.#idle[index]
     const reused = list?.pop()
-    const buffer = reused ?? Buffer.allocUnsafeSlow(list === undefined ? bytes : 2 ** (index + CLASS_BITS_MIN))
+    const buffer = reused ?? Buffer.allocUnsafeSlow(list === undefined ? bytes : 2 ** (index + this.#bitsMin))
     if (reused !== undefined) this.#idleBytes -= reused.length
     this.#takenBytes += buffer.length
     return buffer
@@ -43,13 +45,13 @@ export class BufferPool {
   give(buffer: Buffer): void {
     this.#takenBytes -= buffer.length
     assert(this.#takenBytes >= 0, 'a buffer is given back once')
-    const list = this.#idle[classIndex(buffer.length)]
+    const list = this.#idle[this.#classOf(buffer.length)]
     if (list === undefined || this.#idleBytes + buffer.length > this.#idleBytesMax) return
     this.#idleBytes += buffer.length
     list.push(buffer)
   }
-}
 
-function classIndex(bytes: number): number {
-  return bytes <= 2 ** CLASS_BITS_MIN ? 0 : 32 - Math.clz32(bytes - 1) - CLASS_BITS_MIN
+  #classOf(bytes: number): number {
+    return bytes <= 1 << this.#bitsMin ? 0 : 32 - Math.clz32(bytes - 1) - this.#bitsMin
+  }
 }

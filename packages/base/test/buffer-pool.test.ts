@@ -11,6 +11,14 @@ test('a buffer is at least as long as asked and is reused within its class', () 
   expect(pool.take(100_000) === first).toBe(false)
 })
 
+test('the smallest class is an option', () => {
+  const pool = new BufferPool(1 << 24, 2048)
+  const small = pool.take(1)
+  expect([small.length, pool.take(2049).length, new BufferPool(0).take(1).length]).toEqual([2048, 4096, 65_536])
+  pool.give(small)
+  expect(pool.take(2048)).toBe(small)
+})
+
 test('never hands one buffer to two owners and never keeps more than its limit', () => {
   fc.assert(
     fc.property(fc.array(fc.integer({ min: -8, max: 3_000_000 }), { maxLength: 60 }), steps => {

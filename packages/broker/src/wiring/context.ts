@@ -20,6 +20,8 @@ import type { TestHooks } from './test-hooks.ts'
 
 /** Idle buffers that each pool keeps for reuse. */
 const IDLE_BUFFER_BYTES_MAX = 16 * 1024 * 1024
+/** A response holds one buffer per partition, often for a single small batch. */
+const FETCH_BUFFER_BYTES_MIN = 2 * 1024
 
 export interface BrokerOptions {
   readonly config: Config
@@ -90,7 +92,7 @@ export function createContext(options: BrokerOptions, state: BrokerState): Broke
     auditTrail,
     audit: auditTrail.events,
     pool: new BufferPool(IDLE_BUFFER_BYTES_MAX),
-    fetchPool: new BufferPool(IDLE_BUFFER_BYTES_MAX),
+    fetchPool: new BufferPool(IDLE_BUFFER_BYTES_MAX, FETCH_BUFFER_BYTES_MIN),
     openFiles: new OpenFiles(segmentFilesThatFit(openFilesMax()))
   }
 }
