@@ -1,5 +1,6 @@
 // The cluster's wall clock: a broker with clock skew uses its peers' time for timestamps and retention.
 import type { Clock, Timer, TimeSkips } from '@streambus/base'
+import { afterTurn } from '@streambus/base/timers'
 
 /** Smaller clock skew is tolerated: neither timestamps nor retention need that precision. */
 const SKEW_MS_MAX = 60_000
@@ -54,6 +55,7 @@ export class ClusterClock implements Clock {
       skips: clock.skips,
       monotonicMs: () => clock.monotonicMs(),
       after: (delayMs, run) => clock.after(delayMs, run),
+      nextTurn: run => afterTurn(clock, run),
       wallMs: () => {
         const ownMs = clock.wallMs()
         return Math.max(ownMs, this.#agreedMs(ownMs))

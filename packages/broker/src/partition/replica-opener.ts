@@ -1,5 +1,6 @@
 // Opens replicas in their log directories, and chooses the directory for new ones.
 import type { Clock, DiskError } from '@streambus/base'
+import { afterTurn } from '@streambus/base/timers'
 import {
   type CheckedLog,
   Log,
@@ -62,7 +63,10 @@ export class ReplicaOpener {
     this.lateSyncs = new LateSyncs(options.clock)
     this.#homes = new PartitionHomes(options, deletions)
     this.#byDirectory = new Map(directories.map(directory => [directory, new Set()]))
-    for (const { journal } of directories) journal.limitTo(openFiles.max / 2 / directories.length)
+    for (const { journal } of directories) {
+      journal.limitTo(openFiles.max / 2 / directories.length)
+      journal.batchWith(write => afterTurn(options.clock, write))
+    }
   }
 
   /** Throws LogCorrupt, PartitionMissing or DiskError. */

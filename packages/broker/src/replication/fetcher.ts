@@ -1,5 +1,5 @@
 // Fetches from one leader broker for all partitions that follow it.
-import type { Clock, Timer } from '@streambus/base'
+import { type Clock, microtask, type Timer } from '@streambus/base'
 import { Errors, errorByCode, type FetchRequest, type FetchResponse, type Input } from '@streambus/protocol'
 import { isUnreadable } from '@streambus/storage-log'
 import type { Following, FollowStep, LeaderResponse } from './following.ts'
@@ -71,6 +71,7 @@ export class Fetcher {
   #timer: Timer | null = null
   #watchdog: Timer | null = null
   #lastContactMs = 0
+  #isPumpScheduled = false
   #isPaused = false
   #isClosed = false
 
@@ -99,9 +100,16 @@ export class Fetcher {
     this.#pump()
   }
 
-  /** Called when the fetched records of `following` are fsynced. */
+  /** Called when the fetched records of `following` are fsynced. One request reports all partitions of that fsync. */
   durable(following: Following): void {
-    if (this.#syncing.delete(following)) this.#name(following)
+    if (!following.isDurable || !this.#syncing.delete(following)) return
+    this.#enqueue(following)
+    if (this.#isPumpScheduled) return
+    this.#isPumpScheduled = true
+    microtask(() => {
+      this.#isPumpScheduled = false
+      this.#pump()
+    })
   }
 
   close(): void {

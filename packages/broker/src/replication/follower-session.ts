@@ -1,5 +1,6 @@
 // The leader's side of one follower broker's fetch session.
 import type { ByteSource, Clock, Timer } from '@streambus/base'
+import { afterTurn } from '@streambus/base/timers'
 import { type ErrorName, Errors, type FetchRequest, type FetchResponse, type Input } from '@streambus/protocol'
 import { isUnreadable, type ReadResult } from '@streambus/storage-log'
 import type { FollowerContact } from '../partition/isr-tracker.ts'
@@ -100,24 +101,23 @@ export class FollowerSession implements FollowerContact {
     this.#respondToParked()
   }
 
-  /** Responds in a microtask, so that other changes of the same turn share the response. */
+  /** Responds after this event loop turn, so that all its changes share the response. */
   ready(partition: SentPartition): void {
     this.#ready.add(partition)
     if (this.#parked === null || this.#isResponding) return
     this.#isResponding = true
-    void Promise.resolve().then(() => {
+    afterTurn(this.#host.clock, () => {
       this.#isResponding = false
-      this.#respondToParked()
+      if (this.#ready.size > 0) this.#respondToParked()
     })
   }
 
-  /** Sends the new high watermark with the next records, or after COMMITTED_MS. */
+  /** Sends the new high watermark with the next response, or after COMMITTED_MS. */
   committed(partition: SentPartition): void {
     this.#behind.add(partition)
     this.#behindTimer ??= this.#host.clock.after(COMMITTED_MS, () => {
-      this.#behindTimer = null
-      for (const each of this.#behind) if (each.hasNews) this.ready(each)
-      this.#behind.clear()
+      this.#addBehind()
+      if (this.#ready.size > 0) this.#respondToParked()
     })
   }
 
@@ -128,6 +128,13 @@ export class FollowerSession implements FollowerContact {
   /** The follower has what was appended at `sinceMs`. */
   replicated(sinceMs: number): void {
     this.#host.probe.replicated(this.nowMs - sinceMs)
+  }
+
+  #addBehind(): void {
+    this.#behindTimer?.cancel()
+    this.#behindTimer = null
+    for (const partition of this.#behind) if (partition.hasNews) this.#ready.add(partition)
+    this.#behind.clear()
   }
 
   #name(topicId: string, requested: FollowedPartition): void {
@@ -165,6 +172,7 @@ export class FollowerSession implements FollowerContact {
   }
 
   #respond(request: FetchRequest, context: ResponseContext): Response {
+    this.#addBehind()
     const reads: ReadResult[] = []
     const byTopic = new Map<string, PartitionResponse[]>()
     let leftBytes = request.maxBytes
@@ -319,21 +327,21 @@ class SentPartition implements TailWatcher {
       return { response: { ...this.#respond('NONE', EMPTY), divergingEpoch, compaction }, read: null }
     }
     const purge = purgeStateOf(leadership.replica)
-    if (!this.#hasRecords) return { response: { ...this.#respond('NONE', EMPTY), ...purge }, read: null }
+    if (!this.#hasRecords) return { response: Object.assign(this.#respond('NONE', EMPTY), purge), read: null }
     const { replica } = leadership
     // The records were deleted while they waited for space in a response.
     if (requested.fetchOffset < replica.sharedLogStart)
       return { response: this.refuse('OFFSET_OUT_OF_RANGE'), read: null }
-    const bytesMax = Math.min(limits.bytesMax, requested.partitionMaxBytes)
     const read = replica.read({
-      ...limits,
-      bytesMax,
       fromOffset: requested.fetchOffset,
-      untilOffset: replica.log.logEndOffset
+      untilOffset: replica.log.logEndOffset,
+      bytesMax: Math.min(limits.bytesMax, requested.partitionMaxBytes),
+      minOneBatch: limits.minOneBatch,
+      bytesAtOnce: limits.bytesAtOnce
     })
     if (read.buffer === null) return null
     this.#isAwaited = false
-    return { response: { ...this.#respond('NONE', read.late ?? read.buffer), ...purge }, read }
+    return { response: Object.assign(this.#respond('NONE', read.late ?? read.buffer), purge), read }
   }
 
   refuse(error: ErrorName): PartitionResponse {

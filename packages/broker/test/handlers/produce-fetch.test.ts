@@ -59,6 +59,7 @@ test('acks=all is answered only after a sync that began after the write', async 
   const plane = await openDataPlane({ disk, syncs: 'manual' })
   await completed(disk, plane.createTopic('t'))
   const first = produce(plane, batchOf(['a']))
+  await plane.settle()
   const second = produce(plane, batchOf(['b']))
   await plane.settle()
   expect([first.outcome, second.outcome]).toEqual(['pending', 'pending'])

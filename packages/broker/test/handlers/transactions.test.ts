@@ -292,6 +292,7 @@ test('a decision that was answered is carried out after a power cut that took it
   await produce('tx', producer, 'a')
   const decide = plane.disk.stallSyncs('.journal')
   const reply = plane.inject(endTxnApi, 3, { transactionalId: 'tx', ...named(producer), committed: true })
+  await plane.settle()
   // The sync under way is the decision's, the next one the markers'.
   const release = plane.disk.stallSyncs('.journal')
   decide()

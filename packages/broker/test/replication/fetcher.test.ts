@@ -1,9 +1,10 @@
 import { Errors, type FetchRequest, type Input } from '@streambus/protocol'
+import { MemoryDisk } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { Fetcher, type LeaderLink } from '../../src/replication/fetcher.ts'
 import { Following, type LeaderResponse } from '../../src/replication/following.ts'
 import { ReassignmentThrottle } from '../../src/replication/reassignment-throttle.ts'
-import { batchOf, ManualClock, NO_EVENTS, NO_NEWS, newReplica, settle, TOPIC_ID } from './replicas.ts'
+import { batchOf, ManualClock, NO_EVENTS, NO_NEWS, newReplica, reopened, settle, TOPIC_ID } from './replicas.ts'
 
 function fetcherOver(
   link: LeaderLink,
@@ -103,5 +104,35 @@ test('a partition whose turn comes again while its answer is on the way waits fo
   answers[2]?.([{ ...NO_NEWS, records: batchOf('a') }])
   await settle()
   expect(replica.log.logEndOffset).toBe(1)
+  fetcher.close()
+})
+
+test('one request reports all partitions that the same fsync has made durable', async () => {
+  const clock = new ManualClock()
+  const requests: Input<FetchRequest>[] = []
+  const respond: ((partitions: readonly LeaderResponse[]) => void)[] = []
+  const link = {
+    fetch: (request: Input<FetchRequest>) =>
+      new Promise<never>(resolve => {
+        requests.push(request)
+        respond.push(partitions =>
+          resolve({ errorCode: 0, sessionId: 7, responses: [{ topicId: TOPIC_ID, partitions }] } as never)
+        )
+      }),
+    close() {}
+  }
+  const fetcher = fetcherOver(link, clock)
+  const disk = new MemoryDisk({ syncs: 'manual' })
+  const indexes = [0, 1, 2]
+  const onDurable = (following: Following): void => fetcher.durable(following)
+  for (const index of indexes) fetcher.add(new Following(reopened(disk, clock, 0, { index }), { ...LEADER, onDurable }))
+  respond[0]?.([])
+  await settle()
+  respond[1]?.(indexes.map(partitionIndex => ({ ...NO_NEWS, partitionIndex, records: batchOf('a') })))
+  await settle()
+  disk.completeSyncs()
+  await settle()
+  const offsets = requests.slice(2).map(({ topics }) => topics?.[0]?.partitions.map(({ fetchOffset }) => fetchOffset))
+  expect(offsets).toEqual([[1, 1, 1]])
   fetcher.close()
 })

@@ -1,5 +1,6 @@
 import { Errors } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
+import { MemoryDisk } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { Following } from '../../src/replication/following.ts'
 import {
@@ -12,6 +13,7 @@ import {
   NO_EVENTS,
   NO_NEWS,
   newReplica,
+  reopened,
   rolesOf,
   served,
   settle
@@ -81,6 +83,37 @@ test('a second request answers the first, and a new high watermark alone is told
   const told = answerIn(await waiting)
   expect(told && following.accept(told)).toBe('wait')
   expect(follower.highWatermark).toBe(1)
+})
+
+test('appends of separate callbacks in one event loop turn share a response', async () => {
+  const { leadership, sessions, following } = setup()
+  const waiting = ask(sessions, [following.request(1 << 20)], { maxWaitMs: 500 })
+  leadership.appendOwn(batchOf('a'))
+  for (let i = 0; i < 10; i++) await Promise.resolve()
+  leadership.appendOwn(batchOf('b'))
+  following.accept(answerIn(await waiting) ?? NO_NEWS)
+  expect(following.replica.log.logEndOffset).toBe(2)
+})
+
+test('a new high watermark travels with the records of another partition, and needs no response of its own', async () => {
+  const { clock, leadership, following } = setup()
+  const other = new Leadership(reopened(new MemoryDisk(), clock, 0, { index: 1 }), 1)
+  other.update(rolesOf([1, 2]), hostOf(clock))
+  const sessions = served(clock, leadership, other)
+  const otherRequest = { ...following.request(1 << 20), partition: 1 }
+  leadership.commitLater(leadership.appendOwn(batchOf('a')))
+  const first = await ask(sessions, [following.request(1 << 20), otherRequest])
+  following.accept(answerIn(first) ?? NO_NEWS)
+  await settle()
+  const { sessionId = 0 } = first
+  const waiting = ask(sessions, [following.request(1 << 20)], { sessionId, sessionEpoch: 1, maxWaitMs: 500 })
+  other.appendOwn(batchOf('b'))
+  const partitions = (await waiting).responses[0]?.partitions
+  expect(partitions?.map(each => [each.partitionIndex, each.highWatermark])).toEqual([
+    [1, 0],
+    [0, 1]
+  ])
+  expect(clock.timerCount).toBe(0)
 })
 
 test('planted: what a broker had before its restart counts for it afterwards', async () => {

@@ -1,4 +1,5 @@
 // Replicas of one partition without brokers around them, for tests of what passes between them.
+import { nextTurn } from '@streambus/base/timers'
 import type { FetchResponse, Input } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { Log, SILENT_LOG_PROBE } from '@streambus/storage-log'
@@ -18,7 +19,7 @@ export const NO_EVENTS: FollowingEvents = { truncated() {}, contradicted() {}, r
 
 export function newReplica(clock = new ManualClock(), settings: Partial<typeof TOPIC_DEFAULTS> = {}) {
   const disk = new MemoryDisk()
-  return { disk, replica: reopened(disk, clock, 0, settings) }
+  return { disk, replica: reopened(disk, clock, 0, { settings }) }
 }
 
 /** A replica on a disk that may have a past, of which `committedOffset` was written down. */
@@ -26,11 +27,11 @@ export function reopened(
   disk: MemoryDisk,
   clock: ManualClock,
   committedOffset: number,
-  settings: Partial<typeof TOPIC_DEFAULTS> = {}
+  { settings = {}, index = 0 }: { settings?: Partial<typeof TOPIC_DEFAULTS>; index?: number } = {}
 ): Replica {
   const log = Log.open({
     disk,
-    directory: '/data/t-0',
+    directory: `/data/t-${index}`,
     config: TOPIC_DEFAULTS.log,
     clock,
     probe: SILENT_LOG_PROBE,
@@ -42,7 +43,7 @@ export function reopened(
   return new Replica({
     topic: 't',
     topicId: TOPIC_ID,
-    index: 0,
+    index,
     log,
     settings: { ...TOPIC_DEFAULTS, ...settings },
     clock,
@@ -156,7 +157,7 @@ export function answerIn(response: Input<FetchResponse>): LeaderResponse | undef
 }
 
 export async function settle(): Promise<void> {
-  for (let turn = 0; turn < 10; turn++) await Promise.resolve()
+  for (let turn = 0; turn < 3; turn++) await nextTurn()
 }
 
 export { Leadership, ManualClock }

@@ -155,6 +155,12 @@ export class Flusher implements JournaledLog {
     this.#journal?.leave(this)
   }
 
+  extend(): void {
+    if (!this.#isRequested) return
+    this.#coverAll()
+    this.#nextSinceMs = -1
+  }
+
   syncFile(): void {
     this.segment.sync(this.#fileSynced)
   }
@@ -201,13 +207,17 @@ export class Flusher implements JournaledLog {
     this.#nextSinceMs = -1
   }
 
-  #start(trigger: FlushTrigger): void {
-    this.#trigger = trigger
+  #coverAll(): void {
     this.segment = this.#source.activeSegment()
     this.fromBytes = this.#coveredBytes
     this.untilBytes = this.segment.sizeBytes
     this.#target = this.#source.logEndOffset()
     this.#isRequested = false
+  }
+
+  #start(trigger: FlushTrigger): void {
+    this.#trigger = trigger
+    this.#coverAll()
     this.#isRunning = true
     this.#startedMs = this.#clock.monotonicMs()
     if (this.#journal?.take(this) !== true) this.syncFile()

@@ -24,9 +24,12 @@ export class Journal {
   readonly #directory: string
   readonly #onBegin: () => void
   readonly #frame = new FrameBuilder()
+  readonly #identities = new WeakMap<JournaledLog, Buffer>()
   #current: JournalFile
   #other: JournalFile
   #waiting: JournaledLog[] = []
+  #defer = (write: () => void): void => write()
+  /** A frame is scheduled or being fsynced. */
   #isBusy = false
   #isTurnDue = false
   #logsMax = Number.POSITIVE_INFINITY
@@ -47,6 +50,11 @@ export class Journal {
     this.#logsMax = logs
   }
 
+  /** An idle journal writes its next frame when `defer` calls back, so that the writes until then share its fsync. */
+  batchWith(defer: (write: () => void) => void): void {
+    this.#defer = defer
+  }
+
   /** A log is open. True: the last start has put back what its file may lack. */
   join(log: JournaledLog): boolean {
     const files = [this.#current, this.#other].filter(file => file.unopened.delete(log.name))
@@ -56,7 +64,7 @@ export class Journal {
 
   /** True: `synced` or `syncFile` of the log will be called. False: its own file has to be synced. */
   take(log: JournaledLog): boolean {
-    if (log.fromBytes < 0 || log.untilBytes - log.fromBytes > ENTRY_BYTES_MAX) return false
+    if (!fitsEntry(log)) return false
     const isNew = !this.#current.unsettled.has(log)
     const heldCount = this.#current.unsettled.size + this.#other.unsettled.size + this.#waiting.length
     if (isNew && heldCount >= this.#logsMax) {
@@ -64,7 +72,9 @@ export class Journal {
       return false
     }
     this.#waiting.push(log)
-    if (!this.#isBusy) this.#write()
+    if (this.#isBusy) return true
+    this.#isBusy = true
+    this.#defer(() => this.#write())
     return true
   }
 
@@ -114,6 +124,7 @@ export class Journal {
    * All logs are closed. False: the file of one that nobody has opened cannot be synced, and needs the journal.
    */
   close(): boolean {
+    this.#isTurnDue = false
     const isSettled = this.#settleUnopened(this.#current) && this.#settleUnopened(this.#other)
     this.#current.close()
     this.#other.close()
@@ -149,6 +160,7 @@ export class Journal {
 
   #write(): void {
     if (this.#isTurnDue) this.#turn()
+    this.#extendWaiting()
     const logs = this.#waiting.splice(0, this.#countForFrame())
     this.#isBusy = logs.length > 0
     if (logs.length === 0) return
@@ -168,6 +180,15 @@ export class Journal {
       this.#write()
       for (const log of logs) log.tell()
     })
+  }
+
+  /** What a log has written while it waited joins its entry. One that has outgrown an entry fsyncs its own file. */
+  #extendWaiting(): void {
+    for (const log of this.#waiting) log.extend()
+    if (this.#waiting.every(fitsEntry)) return
+    const large = this.#waiting.filter(log => !fitsEntry(log))
+    this.#waiting = this.#waiting.filter(fitsEntry)
+    for (const log of large) log.syncFile()
   }
 
   #countForFrame(): number {
@@ -196,7 +217,7 @@ export class Journal {
     let bytes = 0
     for (const log of logs) {
       const { name } = log
-      const identity = this.#current.hasInFilling(name) ? null : readIdentity(this.#disk, `${this.#directory}/${name}`)
+      const identity = this.#current.hasInFilling(name) ? null : this.#identityOf(log)
       if (identity !== null) identities.set(name, identity)
       bytes += bytesOf(log) + (identity === null ? 0 : entryBytes(name, identity.length))
     }
@@ -207,10 +228,21 @@ export class Journal {
     }
   }
 
+  /** A log keeps its topic id while it is open. Throws DiskError. */
+  #identityOf(log: JournaledLog): Buffer | null {
+    const identity = this.#identities.get(log) ?? readIdentity(this.#disk, `${this.#directory}/${log.name}`)
+    if (identity !== null) this.#identities.set(log, identity)
+    return identity
+  }
+
   #giveBack(logs: readonly JournaledLog[]): void {
     for (const log of logs) log.syncFile()
     this.#write()
   }
+}
+
+function fitsEntry({ fromBytes, untilBytes }: JournaledLog): boolean {
+  return fromBytes >= 0 && untilBytes - fromBytes <= ENTRY_BYTES_MAX
 }
 
 function bytesOf({ name, fromBytes, untilBytes }: JournaledLog): number {

@@ -10,6 +10,8 @@ export interface JournaledLog {
   /** What is to become durable of the segment's file. Not known: −1, and then the file itself has to be synced. */
   readonly fromBytes: number
   readonly untilBytes: number
+  /** The fsync has not begun yet, so it can also cover the writes for which another one was requested. */
+  extend(): void
   /** It is durable, or the disk has failed. What was written meanwhile may be taken at once. */
   synced(error: DiskError | null): void
   /** After `synced`: whoever waits for that may hear of it. */

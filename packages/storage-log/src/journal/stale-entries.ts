@@ -12,7 +12,7 @@ const CORRUPT_CHARACTERS_MAX = 4
 /** What tells a partition from an earlier one of the same name. Null: it has no topic id. Throws DiskError. */
 export function readIdentity(disk: Disk, directory: string): Buffer | null {
   const topicId = readTopicId(disk, directory)
-  return topicId === null ? null : Buffer.from(topicId)
+  return topicId === null ? null : Buffer.alloc(topicId.length, topicId)
 }
 
 /** Whether `directory` is known to belong to another topic than the entries with this identity. Throws DiskError. */

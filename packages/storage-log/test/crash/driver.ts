@@ -35,6 +35,9 @@ export class Driver {
   #opened: OpenedDisk | null = null
   #state: LedgerState
   #tags = 0
+  #syncCount = 0
+  /** The journal's write that waits for the end of the event loop turn. */
+  #deferred: (() => void) | null = null
   leaderEpoch = 0
 
   /** `sabotage` may spoil the disk before anything is written to it. */
@@ -95,12 +98,19 @@ export class Driver {
     this.endSync()
   }
 
+  /** Every second one leaves the journal's frame unwritten until `endSync`. */
   beginSync(): void {
-    this.#step('begin a sync', () => this.log.requestSync())
+    this.#step('begin a sync', () => {
+      this.log.requestSync()
+      if (this.#syncCount++ % 2 === 0) this.#endTurn()
+    })
   }
 
   endSync(): void {
-    this.#step('end of a sync', () => this.#disk.completeSyncs())
+    this.#step('end of a sync', () => {
+      this.#endTurn()
+      this.#disk.completeSyncs()
+    })
   }
 
   /** The sync fails and its pages count as clean from then on, which ends the process. */
@@ -109,6 +119,7 @@ export class Driver {
     this.#step('a sync fails', () => {
       this.#disk.failNext('sync', { code: 'EIO', path: this.#hasJournal ? '' : '.log', marksClean: true })
       this.log.requestSync()
+      this.#endTurn()
       this.#disk.completeSyncs()
       must(this.#now.fatal.length === 1, () => 'a failed sync ends the process')
     })
@@ -223,7 +234,17 @@ export class Driver {
   #open(step: string): void {
     this.#step(step, () => {
       this.#opened = openDisk(this.#disk, { config: this.config, nowMs: this.nowMs, hasJournal: this.#hasJournal })
+      this.#deferred = null
+      this.#opened.directory.journal.batchWith(write => {
+        this.#deferred = write
+      })
     })
+  }
+
+  #endTurn(): void {
+    const write = this.#deferred
+    this.#deferred = null
+    write?.()
   }
 
   #append(made: Made, timestamps: readonly number[], marker: WrittenBatch['marker']): void {

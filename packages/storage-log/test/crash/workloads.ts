@@ -333,6 +333,29 @@ const mixed: Workload = {
   }
 }
 
+/** Changes between the request for an fsync and its completion. Some writes are too large for the journal. */
+const overlapping: Workload = {
+  config: { segmentBytes: 60_000 },
+  run(driver, prng) {
+    const actions: readonly (() => void)[] = [
+      () => appendSome(driver, prng, 2),
+      () => driver.append({ timestamps: [driver.nowMs], valueBytes: 33_000 }),
+      () => driver.checkpoint(),
+      () => driver.roll(),
+      () => driver.truncate(Math.max(driver.state.startOffset, driver.state.endOffset - prng.below(6))),
+      () => driver.restartKilled()
+    ]
+    for (let i = 0; i < 8; i++) {
+      appendSome(driver, prng, 1)
+      driver.beginSync()
+      prng.pick(actions)()
+      if (prng.chance(0.5)) appendSome(driver, prng, 1)
+      if (prng.chance(0.7)) driver.beginSync()
+      driver.endSync()
+    }
+  }
+}
+
 const OWN_FILE: Readonly<Record<string, Workload>> = {
   append,
   room,
@@ -347,7 +370,8 @@ const OWN_FILE: Readonly<Record<string, Workload>> = {
   epochs,
   'disk-errors': diskErrors,
   compaction,
-  mixed
+  mixed,
+  overlapping
 }
 
 /** Each with syncs of the log's own file, and with the journal of its directory. */

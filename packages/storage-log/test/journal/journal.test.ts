@@ -18,6 +18,8 @@ class Logs {
   readonly #written = new Map<string, number[]>(NAMES.map(name => [name, []]))
   readonly #promised = new Map<string, number>()
   #nextMs = 1
+  /** The journal's write that waits for the end of the event loop turn. */
+  #deferred: (() => void)[] = []
 
   constructor() {
     this.disk = newDisk({ syncs: 'manual' })
@@ -33,6 +35,10 @@ class Logs {
 
   requestSync(name: string): void {
     this.#log(name).requestSync()
+  }
+
+  endTurn(): void {
+    for (const write of this.#deferred.splice(0)) write()
   }
 
   cut(name: string, count: number): void {
@@ -100,6 +106,8 @@ class Logs {
   }
 
   #openAll(): void {
+    this.#deferred = []
+    this.directory.journal.batchWith(write => void this.#deferred.push(write))
     for (const name of NAMES) this.#open(name)
   }
 
@@ -127,6 +135,7 @@ const anyStep: fc.Arbitrary<(logs: Logs) => void> = fc.oneof(
     })
   },
   { weight: 2, arbitrary: anyName.map(name => (logs: Logs) => logs.append(name)) },
+  { weight: 8, arbitrary: fc.constant((logs: Logs) => logs.endTurn()) },
   { weight: 6, arbitrary: fc.constant((logs: Logs) => logs.disk.completeSyncs(1)) },
   { weight: 2, arbitrary: fc.constant((logs: Logs) => logs.disk.completeSyncs()) },
   { weight: 2, arbitrary: fc.constant((logs: Logs) => logs.checkpoint()) },
@@ -150,7 +159,7 @@ const anyStep: fc.Arbitrary<(logs: Logs) => void> = fc.oneof(
 )
 
 test('whatever happens to logs with one journal, each keeps what was durable, and nothing comes back that was cut', () => {
-  const steps = fc.array(anyStep, { minLength: 1, maxLength: 60, size: 'max' })
+  const steps = fc.array(anyStep, { minLength: 1, maxLength: 80, size: 'max' })
   fc.assert(
     fc.property(steps, all => {
       const logs = new Logs()
@@ -193,6 +202,35 @@ test('what logs write during a sync becomes durable with the next one, all toget
   expect([first.durableEndOffset, second.durableEndOffset, disk.pendingSyncs]).toEqual([1, 0, 1])
   disk.completeSyncs(1)
   expect([first.durableEndOffset, second.durableEndOffset, disk.pendingSyncs]).toEqual([2, 1, 0])
+})
+
+test('the writes of one event loop turn share one fsync', () => {
+  const { disk, directory, first, second, write, reopened } = twoLogs()
+  const deferred: (() => void)[] = []
+  directory.journal.batchWith(run => void deferred.push(run))
+  for (const log of [first, second, first]) write(log)
+  expect([deferred.length, disk.pendingSyncs]).toEqual([1, 0])
+  deferred[0]?.()
+  write(second)
+  disk.completeSyncs(1)
+  expect([first.durableEndOffset, second.durableEndOffset, first.unsyncedSinceMs]).toEqual([2, 1, -1])
+  disk.crash()
+  expect(reopened('a').logEndOffset).toBe(2)
+})
+
+test('a log that outgrows its entry while it waits fsyncs its own file instead, once', () => {
+  const { disk, directory, write } = twoLogs()
+  const { journal } = directory
+  const config = { ...SMALL, segmentBytes: 1 << 20 }
+  const { log } = openLog(disk, { directory: '/data/c-0', journal, config })
+  const deferred: (() => void)[] = []
+  journal.batchWith(run => void deferred.push(run))
+  write(log)
+  append(log, { valueBytes: 40_000 })
+  log.requestSync()
+  deferred[0]?.()
+  disk.completeSyncs(1)
+  expect([log.durableEndOffset, disk.pendingSyncs, journal.has('c-0')]).toEqual([log.logEndOffset, 0, false])
 })
 
 test('planted: what was cut comes back out of the journal', () => {
