@@ -1,4 +1,4 @@
-import { Errors } from '@streambus/protocol'
+import { alterClientQuotasApi, Errors } from '@streambus/protocol'
 import { expect, test, vi } from 'vitest'
 import { nextEpoch } from '../../../src/handlers/fetch/fetch-session.ts'
 import { Authorizer } from '../../../src/security/acl/authorizer.ts'
@@ -190,6 +190,20 @@ test.each([
   await plane.createTopic('t')
   await append(plane, [0])
   expect(summaryOf(consumer.fetch())).toEqual([recreated])
+})
+
+test('a throttled response keeps the session, and what the quota held back follows', async () => {
+  const plane = await openWith(2)
+  const entity = [{ entityType: 'user', entityName: 'ANONYMOUS' }]
+  const ops = [{ key: 'consumer_byte_rate', value: 10, remove: false }]
+  plane.inject(alterClientQuotasApi, 1, { entries: [{ entity, ops }], validateOnly: false })
+  const value = 'x'.repeat(1_000)
+  await append(plane, [0, 1], value)
+  const consumer = new SessionConsumer(plane, [0, 1])
+  const first = consumer.fetch()
+  expect([summaryOf(first), first.throttleTimeMs > 0]).toEqual([[`0 0:${value}`, '1'], true])
+  consumer.seek(0, 1)
+  expect([summaryOf(consumer.fetch()), consumer.sessionId]).toEqual([[`1 0:${value}`], first.sessionId])
 })
 
 test('a session obeys ACL changes, and belongs to its principal', async () => {
