@@ -31,6 +31,7 @@ export const owners = {
   sockets: source('broker/src/observability/bind-sockets.ts', 'at a scrape'),
   waits: source('broker/src/observability/bind-waits.ts', 'when a wait ends; sizes at a scrape'),
   partitions: source('broker/src/observability/bind-partitions.ts', 'when a batch or a request is handled'),
+  fetchSessions: source('broker/src/observability/bind-fetch-sessions.ts', 'when the cache changes'),
   topics: source('broker/src/observability/topic-series.ts', 'when a batch or a request is handled'),
   topicState: source('broker/src/observability/partition-gauges.ts', 'at a scrape, time-sliced'),
   replicas: source('broker/src/observability/bind-replicas.ts', 'at a scrape'),

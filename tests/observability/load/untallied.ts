@@ -1,6 +1,8 @@
 // Lists the counters that the load test cannot check from outside the broker, each with the reason.
 /** Counters that something feeds and no tally can know, each with the reason. */
 export const UNTALLIED: Readonly<Record<string, string>> = {
+  streambus_fetch_session_evictions_total: 'an eviction is not visible on the wire until the session is used',
+  streambus_fetch_session_rejections_total: 'the load does not fill the fetch session cache',
   streambus_request_phase_time_seconds_total:
     'a time; how often each phase is passed is compared, as _count of request_phase_seconds',
   streambus_request_surplus_total:

@@ -40,6 +40,13 @@ export const produceMetrics = {
       'Consumer fetch responses: with records in a fetch session (session) or outside one (sessionless), or without records (empty).',
       { labels: ['kind'] }
     ),
+    endToEndLatency: histogram(
+      'streambus_end_to_end_latency_seconds',
+      "Age of the records sent to consumers: delivery time minus the maximum timestamp of each partition's first batch in a response.",
+      { unit: 'seconds', buckets: 'longSeconds' }
+    )
+  }),
+  ...ownedBy('fetchSessions', {
     fetchSessions: gauge('streambus_fetch_sessions', "Consumers' incremental fetch sessions in the cache."),
     fetchSessionPartitions: gauge('streambus_fetch_session_partitions', "Partitions in consumers' fetch sessions."),
     fetchSessionEvictions: counter(
@@ -50,11 +57,6 @@ export const produceMetrics = {
     fetchSessionRejections: counter(
       'streambus_fetch_session_rejections_total',
       'Fetch requests that asked for a session and were served without one, because the cache was full.'
-    ),
-    endToEndLatency: histogram(
-      'streambus_end_to_end_latency_seconds',
-      "Age of the records sent to consumers: delivery time minus the maximum timestamp of each partition's first batch in a response.",
-      { unit: 'seconds', buckets: 'longSeconds' }
     )
   }),
   ...ownedBy('logState', {
