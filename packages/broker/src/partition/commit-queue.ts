@@ -55,14 +55,17 @@ export class CommitQueue {
     let entry = this.#entries[this.#head]
     while (entry !== undefined && entry.lastOffset < highWatermark) {
       this.#head++
+      const { waiter } = entry
+      // The entry may stay in the array for a while, and must not keep the request and its response alive.
+      entry.waiter = null
       if (entry.appendedMs >= 0) {
         onLatency(nowMs - entry.appendedMs)
-        if (entry.waiter !== null) this.#waiters--
+        if (waiter !== null) this.#waiters--
       }
-      entry.waiter?.committed()
+      waiter?.committed()
       entry = this.#entries[this.#head]
     }
-    if (this.#head > 64 && this.#head * 2 > this.#entries.length) {
+    if (this.isEmpty || (this.#head > 64 && this.#head * 2 > this.#entries.length)) {
       this.#entries.splice(0, this.#head)
       this.#head = 0
     }
