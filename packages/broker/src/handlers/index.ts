@@ -76,7 +76,7 @@ import type { StorageErrorListener } from './storage-error.ts'
 
 export interface HandlerDependencies
   extends AlterReplicaLogDirsDependencies,
-    Pick<FetchDependencies, 'followers' | 'nearest' | 'tellLeaders' | 'fetchSessions' | 'endOfTurn'> {
+    Pick<FetchDependencies, 'followers' | 'nearest' | 'tellLeaders' | 'fetchSessions'> {
   /** Resolves when it is known who leads what: clients are told then. Default: there is only this broker. */
   readonly settled?: () => Promise<void> | null
   /** See ExportMetadataDependencies. */

@@ -1,7 +1,8 @@
 // Serves consumers that fetch from a follower (KIP-392), and debugging tools.
 import type { ReadOptions, ReadResult } from '@streambus/storage-log'
 import type { NotLed } from './commit-queue.ts'
-import type { FetchWatcher, Leadership } from './leadership.ts'
+import { type FetchWatcher, FetchWatchers } from './fetch-watchers.ts'
+import type { Leadership } from './leadership.ts'
 import type { Isolation, Replica } from './replica.ts'
 
 /** Kafka's replica id for tools that read any replica. They have a consumer's ACLs and high watermark. */
@@ -13,12 +14,12 @@ export type ReplicaReader = Pick<Leadership, 'replica' | 'endedBy' | 'read' | 'w
 /** Valid for one leader epoch, like a Leadership. Its high watermark trails the leader's slightly. */
 export class FollowerReader implements ReplicaReader {
   readonly replica: Replica
-  readonly #watchers = new Set<FetchWatcher>()
+  readonly #watchers = new FetchWatchers()
   #endedBy: NotLed | null = null
 
   constructor(replica: Replica) {
     this.replica = replica
-    replica.onCommitted = () => this.#wakeWatchers()
+    replica.onCommitted = () => this.#watchers.wakeAll()
   }
 
   get endedBy(): NotLed | null {
@@ -40,10 +41,6 @@ export class FollowerReader implements ReplicaReader {
   end(error: NotLed): void {
     this.#endedBy = error
     this.replica.onCommitted = null
-    this.#wakeWatchers()
-  }
-
-  #wakeWatchers(): void {
-    for (const watcher of this.#watchers) watcher.wake()
+    this.#watchers.wakeAll()
   }
 }

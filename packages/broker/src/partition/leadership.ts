@@ -19,6 +19,7 @@ import {
 } from '@streambus/storage-log'
 import { turnKeeper } from '../scheduling/time-slices.ts'
 import { CommitQueue, type CommitWaiter, type NotLed } from './commit-queue.ts'
+import { type FetchWatcher, FetchWatchers } from './fetch-watchers.ts'
 import { type FollowerContact, type IsrHost, IsrTracker, type LeaderEnd, type ReplicaRoles } from './isr-tracker.ts'
 import type { Isolation, Replica } from './replica.ts'
 
@@ -51,11 +52,6 @@ export interface TailWatcher {
   ended(): void
 }
 
-/** Notified when the high watermark or the log start has moved, or when the leadership has ended. */
-export interface FetchWatcher {
-  wake(): void
-}
-
 /**
  * This broker's leadership of a partition in one epoch, with the requests that wait for its high watermark. It handles
  * batches, not requests. Appends are synchronous from validation to offset assignment, so they need no lock.
@@ -66,7 +62,7 @@ export class Leadership {
   readonly #commits = new CommitQueue()
   /** DeleteRecords requests, by the last offset that they deleted. */
   readonly #deletions = new CommitQueue()
-  readonly #watchers = new Set<FetchWatcher>()
+  readonly #watchers = new FetchWatchers()
   readonly #onLatency: (latencyMs: number) => void
   /** The log end offset when this epoch began. */
   readonly #startOffset: number
@@ -85,7 +81,7 @@ export class Leadership {
     this.#onLatency = latencyMs => replica.probe.committed(latencyMs)
     replica.log.announceEpoch(epoch)
     replica.onDurable = () => this.#acknowledge()
-    replica.onLogStart = () => this.#wakeWatchers()
+    replica.onLogStart = () => this.#watchers.wakeAll()
   }
 
   /** The error for all further requests; null while this broker leads. */
@@ -359,7 +355,7 @@ export class Leadership {
     this.replica.onLogStart = null
     this.#commits.end(error)
     this.#deletions.end(error)
-    this.#wakeWatchers()
+    this.#watchers.wakeAll()
     for (const watcher of this.#tailWatchers) watcher.ended()
   }
 
@@ -373,7 +369,7 @@ export class Leadership {
     if (this.#inSync !== null) this.#followersMoved(this.#inSync)
     if (!hasRisen) return
     this.#commits.advance(watermark.highWatermark, clock.monotonicMs(), this.#onLatency)
-    this.#wakeWatchers()
+    this.#watchers.wakeAll()
     for (const watcher of this.#tailWatchers) watcher.committed()
   }
 
@@ -391,11 +387,6 @@ export class Leadership {
   #onWritten(isDuplicate: boolean): void {
     this.#acknowledge()
     if (!isDuplicate) this.replica.probe.committed(0)
-  }
-
-  #wakeWatchers(): void {
-    if (this.#watchers.size === 0) return
-    for (const watcher of this.#watchers) watcher.wake()
   }
 
   #rules(apiVersion: number): BatchRules {

@@ -1,4 +1,5 @@
-// Tunes V8's minor GC for a broker: single-threaded on few cores, with a small young generation.
+// Tunes V8's GC for a broker: a small young generation, collected by one thread on few cores, and a heap that stays
+// close to its live size.
 import { availableParallelism } from 'node:os'
 import { PerformanceObserver } from 'node:perf_hooks'
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
@@ -7,11 +8,14 @@ import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
 const LONE_COLLECTOR_CORES_MAX = 2
 /** Under load V8 would grow the young generation to four times this size permanently, without saving CPU time. */
 const YOUNG_BYTES_MAX = 8 * 1024 * 1024
+/** With much RAM, V8 would let the old generation reach four times its live size between two major GCs. */
+const HEAP_GROWTH_PERCENT = 50
 
-/** For broker processes. An explicit semi-space size in Node's options takes precedence. */
+/** For broker processes. Explicit values in Node's options take precedence. */
 export function collectYoungGarbage(nodeOptions: string): void {
   if (availableParallelism() <= LONE_COLLECTOR_CORES_MAX) setFlagsFromString('--no-parallel-scavenge')
   if (!/semi[-_]space/.test(nodeOptions)) limitYoungBytes()
+  if (!/heap[-_]growing/.test(nodeOptions)) setFlagsFromString(`--heap-growing-percent=${HEAP_GROWTH_PERCENT}`)
 }
 
 /** V8 reads the maximum size only at startup, but reads the growth factor on every collection. */

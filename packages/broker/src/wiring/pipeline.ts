@@ -4,7 +4,6 @@ import { tellLeaders } from '../handlers/current-leaders.ts'
 import { createRegistry } from '../handlers/index.ts'
 import type { HandlerRegistry } from '../handlers/registry.ts'
 import { tlsChangeProblem } from '../net/tls-change-check.ts'
-import { Turns } from '../net/turns.ts'
 import { bindQuotas } from '../observability/bind-quotas.ts'
 import { clientText } from '../observability/log.ts'
 import { logDirViews } from '../observability/log-dir-views.ts'
@@ -70,7 +69,6 @@ function createHandlers(options: HandlerOptions, running: Running): HandlerRegis
   const { groups, transactions } = running.coordinators
   const { image } = controller
   const nodeId = config.values['node.id']
-  const turns = new Turns(clock)
   return createRegistry({
     hasAuthorizer: options.hasAuthorizer,
     localProblem: change => tlsChangeProblem({ ...options, configs, image }, change),
@@ -89,7 +87,6 @@ function createHandlers(options: HandlerOptions, running: Running): HandlerRegis
     transactions,
     parked,
     fetchSessions: running.fetchSessions,
-    endOfTurn: run => turns.next(run),
     schemas: options.schemas.checks,
     quorumAdmin: running.quorumAdmin,
     directories,

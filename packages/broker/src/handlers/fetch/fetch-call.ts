@@ -1,5 +1,6 @@
 // Decides when a consumer's Fetch request gets its response, and parks it until then.
 import type { Timer } from '@streambus/base'
+import { afterTurn } from '@streambus/base/timers'
 import type { FetchResponse, Input } from '@streambus/protocol'
 import type { ParkedFetches } from '../../partition/parked-fetches.ts'
 import type { Isolation, Replica } from '../../partition/replica.ts'
@@ -16,8 +17,6 @@ const URGENT = Number.POSITIVE_INFINITY
 
 export interface FetchCallDependencies extends LookupDependencies, PartitionReadDependencies, ResponseDependencies {
   readonly parked: ParkedFetches
-  /** Runs `run` after the I/O callbacks of this event loop turn. Default: in a microtask. */
-  readonly endOfTurn?: (run: () => void) => void
 }
 
 type Response = Input<FetchResponse> | Promise<Input<FetchResponse>>
@@ -62,10 +61,7 @@ export class FetchCall implements ParkedFetch {
   changed(partition: FetchPartition): void {
     if (this.#isDue) return
     this.#count(partition)
-    if (!this.#isDue) return
-    const { endOfTurn } = this.#dependencies
-    if (endOfTurn === undefined) void Promise.resolve().then(this.release)
-    else endOfTurn(this.release)
+    if (this.#isDue) afterTurn(this.#dependencies.clock, this.release)
   }
 
   get #isDue(): boolean {

@@ -1,8 +1,8 @@
 // One partition that a consumer fetches: its position, and the replica that serves it.
 import type { ErrorName, FetchRequest } from '@streambus/protocol'
 import type { EpochEnd } from '@streambus/storage-log'
+import type { FetchWatcher } from '../../partition/fetch-watchers.ts'
 import type { ReplicaReader } from '../../partition/follower-reader.ts'
-import type { FetchWatcher } from '../../partition/leadership.ts'
 import type { Replica } from '../../partition/replica.ts'
 
 /** A request has the name up to v12, and the id from v13. */
