@@ -57,7 +57,7 @@ test('records at reused offsets are replicated after the operator has accepted t
     await expectEverywhere(cluster, orders, 'abxyz')
   }))
 
-test('a lost range is not skipped while a replica that may have it is down', () =>
+test.for([0, 2])('lost segment %i is not skipped while a replica that may have it is down', lost =>
   withSimCluster({ brokers: 5 }, async cluster => {
     const orders = await create(cluster, [3, 4, 5])
     await cluster.admin.setConfig(orders.topic, 'min.insync.replicas', '1')
@@ -65,12 +65,14 @@ test('a lost range is not skipped while a replica that may have it is down', () 
     await write(cluster, orders, 'abcdef')
     await cluster.stop('graceful', 4)
     await cluster.stop('graceful', 3)
-    cluster.damage(3, { kind: 'delete', path: segment(2) })
+    cluster.damage(3, { kind: 'delete', path: segment(lost) })
     cluster.start(3, 5)
     await cluster.sleep(5_000)
     expect(await cluster.admin.elect(orders, 'unclean')).toBe('NONE')
     await cluster.sleep(5_000)
     expect(cluster.partition(orders)?.isr).toEqual([3])
+    expect(await cluster.read(orders, 3)).toMatchObject({ startOffset: 0, problem: 'KAFKA_STORAGE_ERROR' })
     cluster.start(4)
     await expectEverywhere(cluster, orders, 'abcdef')
-  }))
+  })
+)

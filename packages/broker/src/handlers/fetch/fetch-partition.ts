@@ -79,6 +79,7 @@ export function divergence(replica: Replica, request: PartitionRequest): EpochEn
   return isInGap ? null : { epoch, endOffset }
 }
 
-export function isOutOfRange({ log }: Replica, { fetchOffset }: PartitionRequest): boolean {
-  return fetchOffset < log.logStartOffset || fetchOffset > log.logEndOffset
+/** A lost first segment is in range while another replica may have it: a consumer that resets would skip records. */
+export function isOutOfRange({ log, sharedLogStart }: Replica, { fetchOffset }: PartitionRequest): boolean {
+  return fetchOffset < sharedLogStart || fetchOffset > log.logEndOffset
 }
