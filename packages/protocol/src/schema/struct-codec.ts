@@ -29,8 +29,10 @@ export interface StructEncoding {
 export function structDecoder(decoding: StructDecoding): (reader: WireReader) => unknown {
   const { template, names, decoders, decodeRest } = decoding
   const properties = Object.keys(template).map(name => {
-    const index = names.indexOf(name)
-    return `${JSON.stringify(name)}: ${index < 0 ? access('template', name) : `value${index}`}`
+    const index = names.lastIndexOf(name)
+    // In an object literal, only a computed `__proto__` key defines a property.
+    const key = name === '__proto__' ? '["__proto__"]' : JSON.stringify(name)
+    return `${key}: ${index < 0 ? access('template', name) : `value${index}`}`
   })
   const source = `
     const [${names.map((_, index) => `decode${index}`).join()}] = decoders

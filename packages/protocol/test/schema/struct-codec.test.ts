@@ -4,6 +4,7 @@ import { WireReader } from '../../src/primitives/wire-reader.ts'
 import { WireWriter } from '../../src/primitives/wire-writer.ts'
 import { compileStructDecode } from '../../src/schema/compile-decode.ts'
 import { compileStructEncode } from '../../src/schema/compile-encode.ts'
+import { int8 } from '../../src/schema/fields.ts'
 import { arbitraryStruct } from '../support/arbitrary-message.ts'
 import { shapes } from '../support/tables.ts'
 
@@ -44,3 +45,13 @@ test.each(FETCH_AND_PRODUCE)('%s v%i is the same without code generation', (_nam
     { numRuns: 10 }
   )
 })
+
+test.each([[[]], [['__proto__', 'constructor']], [['a', 'b', 'a']], [['"\\\n', '1', '']]])(
+  'a structure with the field names %j decodes to own properties, and the last of equal names wins',
+  names => {
+    const fields = names.map(name => int8(name))
+    const decode = compileStructDecode(fields, { version: 0, flexible: false })
+    const decoded = decode(new WireReader(Buffer.from(names.map((_, index) => index)))) as object
+    expect(Object.entries(decoded)).toEqual(Object.entries(Object.fromEntries(names.map((name, at) => [name, at]))))
+  }
+)
