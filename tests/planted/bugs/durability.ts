@@ -87,6 +87,32 @@ export const DURABILITY_BUGS: readonly Bug[] = [
     test: JOURNAL_TEST
   },
   {
+    id: '1j',
+    name: 'an extended journal entry lacks the later writes that it reports as durable',
+    file: FLUSHER,
+    edits: [
+      [
+        'if (!this.#isRequested) return\n    this.#coverAll()',
+        'if (!this.#isRequested) return\n    this.#target = this.#source.logEndOffset()'
+      ]
+    ],
+    test: JOURNAL_TEST
+  },
+  {
+    id: '1k',
+    name: 'a journal entry is extended after its frame was written',
+    file: JOURNAL,
+    edits: [['this.#current.sync(error => {', 'this.#current.sync(error => {\nfor (const log of logs) log.extend()']],
+    test: JOURNAL_TEST
+  },
+  {
+    id: '1l',
+    name: 'a log that outgrew its journal entry is reported as durable without an fsync',
+    file: JOURNAL,
+    edits: [['for (const log of large) log.syncFile()', 'for (const log of large) log.synced(null)']],
+    test: JOURNAL_TEST
+  },
+  {
     id: '2',
     name: 'a sync under way is counted for later writes',
     file: FLUSHER,

@@ -218,6 +218,62 @@ test('the writes of one event loop turn share one fsync', () => {
   expect(reopened('a').logEndOffset).toBe(2)
 })
 
+/** `first` waits for the end of the event loop turn with one record, and has requested an fsync of a second one. */
+function waitingLog() {
+  const logs = twoLogs()
+  const deferred: (() => void)[] = []
+  logs.directory.journal.batchWith(run => void deferred.push(run))
+  logs.write(logs.first)
+  logs.write(logs.first)
+  return { ...logs, endTurn: () => deferred.shift()?.() }
+}
+
+test('planted: an extended journal entry lacks the later writes that it reports as durable', () => {
+  const { disk, first, endTurn, reopened } = waitingLog()
+  endTurn()
+  disk.completeSyncs(1)
+  expect(first.durableEndOffset).toBe(2)
+  disk.crash()
+  expect(reopened('a').logEndOffset).toBe(2)
+})
+
+test('planted: a journal entry is extended after its frame was written', () => {
+  const { disk, first, write, endTurn, reopened } = waitingLog()
+  endTurn()
+  write(first)
+  disk.completeSyncs(1)
+  const { durableEndOffset } = first
+  disk.crash()
+  expect([durableEndOffset, reopened('a').logEndOffset]).toEqual([2, 2])
+})
+
+test('planted: a log that outgrew its journal entry is reported as durable without an fsync', () => {
+  const { disk, directory, write, reopened } = twoLogs()
+  const { journal } = directory
+  const config = { ...SMALL, segmentBytes: 1 << 20 }
+  const { log } = openLog(disk, { directory: '/data/c-0', journal, config })
+  const deferred: (() => void)[] = []
+  journal.batchWith(run => void deferred.push(run))
+  write(log)
+  append(log, { valueBytes: 40_000 })
+  log.requestSync()
+  deferred[0]?.()
+  disk.completeSyncs()
+  const { logEndOffset, durableEndOffset } = log
+  disk.crash()
+  expect([durableEndOffset, reopened('c').logEndOffset]).toEqual([logEndOffset, logEndOffset])
+})
+
+test('a deferred frame does not touch the disk after the journal was closed', () => {
+  const { disk, directory, first, endTurn } = waitingLog()
+  directory.journal.turn()
+  first.closeUnclean()
+  directory.release()
+  const counts = { ...disk.counts }
+  endTurn()
+  expect([disk.counts, disk.pendingSyncs]).toEqual([counts, 0])
+})
+
 test('a log that outgrows its entry while it waits fsyncs its own file instead, once', () => {
   const { disk, directory, write } = twoLogs()
   const { journal } = directory
