@@ -1,5 +1,6 @@
 // Opens a broker without sockets on a disk in memory, for tests.
 import { BufferPool, type Clock, type DiskError, type Prng } from '@streambus/base'
+import { afterTurn } from '@streambus/base/timers'
 import { LOG_CONFIG_DEFAULTS, LogDirectory, OpenFiles, SILENT_LOG_PROBE } from '@streambus/storage-log'
 import { type MemoryDisk, SeededPrng } from '@streambus/testkit'
 import { type ConfigValues, SETTINGS } from '../src/config/schema.ts'
@@ -50,6 +51,18 @@ export interface BareBrokerOptions {
   readonly prng?: Prng
 }
 
+/** A test kills the broker through its disk. The broker's pending event loop turn must not run in a later test. */
+function untilKilled(clock: Clock, disk: MemoryDisk): Clock {
+  const { boot } = disk
+  return {
+    skips: clock.skips,
+    monotonicMs: () => clock.monotonicMs(),
+    wallMs: () => clock.wallMs(),
+    after: (delayMs, run) => clock.after(delayMs, run),
+    nextTurn: run => afterTurn(clock, () => disk.boot === boot && run())
+  }
+}
+
 /** Each start draws other ids, as a real one does. */
 let starts = 0
 
@@ -64,7 +77,7 @@ export function openBareBroker(options: BareBrokerOptions) {
   const pool = new BufferPool(1 << 20)
   const partitions = new PartitionSet({
     disk,
-    clock,
+    clock: untilKilled(clock, disk),
     nodeId: 1,
     directories: [directory],
     idOf: () => 'data',

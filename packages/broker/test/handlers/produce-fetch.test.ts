@@ -54,6 +54,27 @@ function fetch(
 const produced = (reply: ReturnType<typeof produce>) => reply.body?.responses[0]?.partitionResponses[0]
 const fetched = (reply: ReturnType<typeof fetch>) => reply.body?.responses[0]?.partitions[0]
 
+test('produce requests of one event loop turn share an fsync', async () => {
+  const disk = new MemoryDisk({ syncs: 'manual' })
+  const plane = await openDataPlane({ disk, syncs: 'manual' })
+  await completed(disk, plane.createTopic('t'))
+  const replies = ['a', 'b'].map(value => produce(plane, batchOf([value])))
+  await plane.settle()
+  disk.completeSyncs()
+  await plane.settle()
+  expect(replies.map(({ outcome }) => outcome)).toEqual(['answered', 'answered'])
+})
+
+test('a killed broker does not write the journal frame that waited for the end of its event loop turn', async () => {
+  const plane = await openDataPlane()
+  await plane.createTopic('t')
+  const reply = produce(plane, batchOf(['a']))
+  plane.disk.kill()
+  const counts = { ...plane.disk.counts }
+  await plane.settle()
+  expect([reply.outcome, plane.disk.counts]).toEqual(['pending', counts])
+})
+
 test('acks=all is answered only after a sync that began after the write', async () => {
   const disk = new MemoryDisk({ syncs: 'manual' })
   const plane = await openDataPlane({ disk, syncs: 'manual' })
