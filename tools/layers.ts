@@ -349,6 +349,8 @@ const WORLD_ALLOWED = [
   'packages/base/src/node/',
   'packages/broker/src/net/',
   'packages/broker/src/admin/',
+  // The default for a Clock without `nextTurn`.
+  'packages/broker/src/scheduling/after-turn.ts',
   // A thread of its own for compaction.
   'packages/broker/src/log-dirs/cleaner/worker-',
   // Threads that check logs.

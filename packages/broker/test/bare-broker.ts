@@ -1,6 +1,5 @@
 // Opens a broker without sockets on a disk in memory, for tests.
 import { BufferPool, type Clock, type DiskError, type Prng } from '@streambus/base'
-import { afterTurn } from '@streambus/base/timers'
 import { LOG_CONFIG_DEFAULTS, LogDirectory, OpenFiles, SILENT_LOG_PROBE } from '@streambus/storage-log'
 import { type MemoryDisk, SeededPrng } from '@streambus/testkit'
 import { type ConfigValues, SETTINGS } from '../src/config/schema.ts'
@@ -16,6 +15,7 @@ import { DirectoryState } from '../src/log-dirs/directory-state.ts'
 import type { PartitionProbe } from '../src/partition/partition-probe.ts'
 import { PartitionSet } from '../src/partition/partition-set.ts'
 import type { Replica } from '../src/partition/replica.ts'
+import { afterTurn } from '../src/scheduling/after-turn.ts'
 import { plainChanges } from './controller/harness.ts'
 
 export const TOPIC_DEFAULTS: TopicSettings = {

@@ -4,7 +4,7 @@
 // when this module loads. If fakes are installed even before that, they are recognized and bypassed.
 import { performance } from 'node:perf_hooks'
 import { scheduler } from 'node:timers/promises'
-import type { Clock, Timer } from '../clock.ts'
+import type { Timer } from '../clock.ts'
 
 const { setTimeout: timeout, clearTimeout: clear, setImmediate: immediate } = globalThis
 /** Its methods call Node's internal timers. node:test replaces `wait` only on the instance. */
@@ -36,12 +36,6 @@ export const after = isOriginal(timeout, 'setTimeout') ? afterByTimeout : afterB
 export const inNextTurn: (run: () => void) => void = isOriginal(immediate, 'setImmediate')
   ? run => void immediate(run)
   : run => void nextTurn().then(run)
-
-/** Runs `run` after the I/O callbacks of this event loop turn, or when `clock` simulates that. */
-export function afterTurn(clock: Pick<Clock, 'nextTurn'>, run: () => void): void {
-  if (clock.nextTurn === undefined) inNextTurn(run)
-  else clock.nextTurn(run)
-}
 
 /** Resolves in the next event loop turn, after pending I/O. */
 export function nextTurn(): Promise<void> {

@@ -1,6 +1,5 @@
 // Opens replicas in their log directories, and chooses the directory for new ones.
 import type { Clock, DiskError } from '@streambus/base'
-import { afterTurn } from '@streambus/base/timers'
 import {
   type CheckedLog,
   Log,
@@ -14,6 +13,7 @@ import type { TopicSettings } from '../config/topic.ts'
 import type { DirectoryState } from '../log-dirs/directory-state.ts'
 import type { DirectoryAssignment, Placement } from '../metadata/directory-assignment.ts'
 import type { PartitionImage, TopicImage } from '../metadata/image.ts'
+import { afterTurn } from '../scheduling/after-turn.ts'
 import { LateSyncs } from './late-syncs.ts'
 import { writeTopicId } from './partition-files.ts'
 import {

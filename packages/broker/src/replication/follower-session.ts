@@ -1,6 +1,5 @@
 // The leader's side of one follower broker's fetch session.
 import type { ByteSource, Clock, Timer } from '@streambus/base'
-import { afterTurn } from '@streambus/base/timers'
 import { type ErrorName, Errors, type FetchRequest, type FetchResponse, type Input } from '@streambus/protocol'
 import { isUnreadable, type ReadResult } from '@streambus/storage-log'
 import type { FollowerContact } from '../partition/isr-tracker.ts'
@@ -9,6 +8,7 @@ import { gapEnd } from '../partition/log-gaps.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
 import type { Replica } from '../partition/replica.ts'
 import type { ReplicationProbe } from '../partition/replication-probe.ts'
+import { afterTurn } from '../scheduling/after-turn.ts'
 import type { FollowedPartition } from './following.ts'
 import { PartitionMap } from './partition-map.ts'
 

@@ -1,6 +1,5 @@
 // The broker's side of `advanceTime`: keeps the time skips, and runs the work that they have made due.
 import { type Clock, readWhole, replaceWhole, type TimeSkip } from '@streambus/base'
-import { afterTurn } from '@streambus/base/timers'
 import { type Addresses, Broker, type BrokerOptions, CoordinatorError } from '@streambus/broker'
 import type { AgentContext } from './context.ts'
 
@@ -41,7 +40,7 @@ export class SkippedTime {
       monotonicMs: () => clock.monotonicMs(),
       wallMs: () => clock.wallMs(),
       after: (delayMs, run) => clock.after(delayMs, run),
-      nextTurn: run => afterTurn(clock, run),
+      ...(clock.nextTurn !== undefined && { nextTurn: run => clock.nextTurn?.(run) }),
       skips: this.#skips
     }
     this.#disk = disk

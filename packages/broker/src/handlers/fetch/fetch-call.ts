@@ -1,9 +1,9 @@
 // Decides when a consumer's Fetch request gets its response, and parks it until then.
 import type { Timer } from '@streambus/base'
-import { afterTurn } from '@streambus/base/timers'
 import type { FetchResponse, Input } from '@streambus/protocol'
 import type { ParkedFetches } from '../../partition/parked-fetches.ts'
 import type { Isolation, Replica } from '../../partition/replica.ts'
+import { afterTurn } from '../../scheduling/after-turn.ts'
 import type { WaitResult } from '../handler.ts'
 import { divergence, type FetchPartition, isOutOfRange } from './fetch-partition.ts'
 import type { ParkedFetch } from './fetch-scope.ts'
