@@ -19,6 +19,7 @@ export async function startBrokers(optionsOf: (nodeId: number) => BrokerProcessO
       const environment = {
         ...options.environment,
         STREAMBUS_NODE_ID: String(nodeId),
+        STREAMBUS_SCHEMA_REGISTRY_LISTENER: 'none',
         STREAMBUS_CLUSTER_LISTENER: listener,
         ...(firstListener !== undefined && { STREAMBUS_CLUSTER_JOIN: firstListener })
       }

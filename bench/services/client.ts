@@ -29,6 +29,14 @@ export interface Result {
 /** A run fails if it takes this much longer than its load. */
 const OVERTIME_MS_MAX = 90_000
 
+/** Latency counts from the send call, so it does not show a producer that could not keep its rate. */
+function warnIfBehind({ bootstrap, seconds }: Run, sendingMs: number): void {
+  if (sendingMs <= seconds * 1100) return
+  console.error(
+    `WARNING: the producer for ${bootstrap} took ${(sendingMs / 1000).toFixed(1)} s instead of ${seconds} s`
+  )
+}
+
 /** A child process that is controlled by lines on stdin and stdout. */
 export class LineProcess {
   readonly #child: ChildProcessByStdio<Writable, Readable, null>
@@ -91,13 +99,16 @@ export class Client {
       await consumer.request(`consume ${command}`)
       await Promise.all([consumer.request(), producer.request(`produce ${command}`)])
       const stop = await meter(consumer.pid)
+      const startMs = performance.now()
       const transfer = Promise.all([consumer.request(), producer.request()])
       await Promise.allSettled([transfer])
+      const tookMs = performance.now() - startMs
       const totals = Object.entries(await stop())
       const [latencies] = await transfer
       await Promise.all([consumer.request(), producer.request()])
       const latenciesMs = latencies.split(' ').map(ns => Number(ns) / 1e6)
       if (latenciesMs.length !== count) throw new Error(`${latenciesMs.length} records arrived instead of ${count}`)
+      warnIfBehind(run, tookMs - latenciesMs.reduce((a, b) => Math.max(a, b)))
       return { latenciesMs, perRecord: Object.fromEntries(totals.map(([name, total]) => [name, total / count])) }
     } catch (error) {
       await this.close()

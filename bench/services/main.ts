@@ -29,7 +29,7 @@ Needs Linux, Python with venv for librdkafka, and Java and Maven for the Java cl
   --clients A,B      default librdkafka,java
   --seconds N        of each run, after a lead-in of one second (default 6)
   --repeats N        of the timing pass (default 3)
-  --warm-up N        seconds for Kafka, of which Node gets at most 16 (default 60)`
+  --warm-up N        seconds for each cluster, of which bare Node gets at most 16 (default 60)`
 
 const SOURCES = path.join(import.meta.dirname, 'clients')
 const CLIENTS: Readonly<Record<string, ClientCommand>> = {

@@ -17,8 +17,8 @@ export interface Plan {
 }
 
 const WARM_UP_SHAPE = shapeOf('30x2000')
-/** V8 compiles the hot paths much sooner than a JVM. */
-const NODE_WARM_UP_SECONDS_MAX = 16
+/** The floor has little code to compile. */
+const FLOOR_WARM_UP_SECONDS_MAX = 16
 const SETUP = { clientId: 'bench', retry: { totalMs: 120_000, pauseMs: 100, pauseMsMax: 1000 } }
 /** Followers create their replicas after the leaders respond. */
 const SETTLE_MS_PER_PARTITION = 5
@@ -47,7 +47,7 @@ export class Passes {
     for (const system of this.#systems) for (const shape of shapes) await this.#topicOn(system, shape)
     if (warmUpSeconds === 0) return
     for (const [system, client] of this.#pairs()) {
-      const total = system.name === KAFKA ? warmUpSeconds : Math.min(warmUpSeconds, NODE_WARM_UP_SECONDS_MAX)
+      const total = system.name === BARE ? Math.min(warmUpSeconds, FLOOR_WARM_UP_SECONDS_MAX) : warmUpSeconds
       const seconds = Math.ceil(total / Math.max(1, this.#clients.length))
       console.error(`warming up ${system.name} with ${client.name} for ${seconds} s`)
       await this.#run([system, client], WARM_UP_SHAPE, cpuMeter(system), seconds)
