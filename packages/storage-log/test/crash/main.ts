@@ -16,7 +16,7 @@ const ROUNDS_MAX = 1000
 
 const USAGE = `usage: npm run test:long crash -- [options]
 
-  --images N               disk images to recover from, in total (default 50000)
+  --images N               the minimum of disk images, in rounds of all workloads (default 50000)
   --per-trace N|all        images per recorded run (default 1500)
   --workload A,B           of ${Object.keys(WORKLOADS).join(', ')} (default: all)
   --seed N                 the random seed (default: from the clock)
@@ -56,9 +56,7 @@ function sweepAll(): number {
   const kinds = new Map<string, number>()
   let images = 0
   for (let round = 0; images < imagesWanted && round < ROUNDS_MAX; round++) {
-    for (const name of names) {
-      if (images < imagesWanted) images += sweepOne(name, seed + round, kinds)
-    }
+    for (const name of names) images += sweepOne(name, seed + round, kinds)
   }
   const seconds = (performance.now() - startedMs) / 1000
   const failures = [...kinds.values()].reduce((sum, count) => sum + count, 0)
