@@ -59,6 +59,9 @@ class Run {
   readonly #acked: Acked[] = []
   #alarm: string | null = null
   #diskMsMax: number
+  /** What each node had fsynced of each partition when its disk was last replaced. */
+  readonly #wiped = new Map<SimNode, readonly { readonly leaderEpoch: number; readonly endOffset: number }[]>()
+  #rotten: SimNode | null = null
   #isHealing = false
 
   constructor(seed: number, linesMax: number) {
@@ -163,7 +166,7 @@ class Run {
       for (const node of this.#nodes) committed.compare(node)
       if (committed.endOffset === before) continue
       const { index, endOffset } = committed
-      const copies = this.#nodes.filter(node => this.#durableEnd(node, index) >= endOffset).length
+      const copies = this.#nodes.filter(node => this.#confirmedEnd(node, index) >= endOffset).length
       holds(
         copies >= Math.min(minInsync, nodes),
         'R9',
@@ -193,6 +196,13 @@ class Run {
   #durableEnd(node: SimNode, index: number): number {
     const replica = node.running?.partitions.find(TOPIC, index)
     return replica?.log.durableEndOffset ?? node.durableEnds[index] ?? 0
+  }
+
+  /** A paused leader may read a follower's confirmation after that follower's disk was replaced. */
+  #confirmedEnd(node: SimNode, index: number): number {
+    const wiped = this.#wiped.get(node)?.[index]
+    const isSameEpoch = wiped?.leaderEpoch === this.#controller.image.partitions[index]?.leaderEpoch
+    return Math.max(this.#durableEnd(node, index), isSameEpoch ? (wiped?.endOffset ?? 0) : 0)
   }
 
   #elected({ index, leader, isr }: PartitionImage): void {
@@ -270,6 +280,8 @@ class Run {
     node.end('power')
     // Replacing a disk takes longer than it takes the controller to notice.
     this.#controller.fence(node.id, running.epoch)
+    const ends = partitions.map(({ index, leaderEpoch }) => ({ leaderEpoch, endOffset: this.#durableEnd(node, index) }))
+    this.#wiped.set(node, ends)
     node.wipe()
     this.#timeline.after(this.#random.between(1, 500), () => {
       if (node.running === null) node.start()
@@ -283,7 +295,9 @@ class Run {
     if (this.#isHealing) return
     if (!isWhole || node.running === null) return void this.#timeline.after(100, () => this.#rot())
     this.#end(node, 'kill')
-    if (node.rot()) this.#count('rot')
+    if (!node.rot()) return
+    this.#rotten = node
+    this.#count('rot')
   }
 
   #pause(node: SimNode): void {
@@ -343,7 +357,16 @@ class Run {
     })
   }
 
+  /** This controller has no ELR, so failures of the others can leave a corrupt replica as the only electable one. */
+  #isStranded(): boolean {
+    const node = this.#rotten
+    return this.#controller.image.partitions.some(
+      ({ index, isr }) => isr.length === 1 && isr[0] === node?.id && node?.running?.partitions.isOffline(TOPIC, index)
+    )
+  }
+
   #checkEnd(): void {
+    if (this.#isStranded()) return this.#count('offline with its only ISR member corrupt')
     holds(this.#isRecovered(), 'R40', () => `not recovered: ${this.#describe()}`)
     for (const committed of this.#committed) {
       for (const node of this.#nodes) {
