@@ -199,6 +199,7 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'metadata',
     'pipeline',
     'protocol',
+    'scheduling',
     'security'
   ],
   pipeline: ['handlers', 'protocol', 'security'],

@@ -1,6 +1,6 @@
 // Divides the time of the event loop among connections, so that a busy one does not delay the others.
 import type { Clock } from '@streambus/base'
-import { inNextTurn } from '@streambus/base/timers'
+import { afterTurn } from '../scheduling/after-turn.ts'
 
 /** What one connection may do before others have their turn; and all that wait, together, as long as it can be had. */
 const SLICE_MS_MAX = 4
@@ -12,11 +12,11 @@ const SHARED_MS = 8
  * after the sockets have been asked for what came meanwhile.
  */
 export class Turns {
-  readonly #nextTurn: (run: () => void) => void
+  readonly #clock: Pick<Clock, 'nextTurn'>
   #waitingCount = 0
 
   constructor(clock: Pick<Clock, 'nextTurn'> = {}) {
-    this.#nextTurn = clock.nextTurn === undefined ? inNextTurn : run => clock.nextTurn?.(run)
+    this.#clock = clock
   }
 
   /** How long a connection may work at a time, in ms: less when many have more to do. */
@@ -27,7 +27,7 @@ export class Turns {
   /** Runs `goOn` in the next turn. */
   next(goOn: () => void): void {
     this.#waitingCount++
-    this.#nextTurn(() => {
+    afterTurn(this.#clock, () => {
       this.#waitingCount--
       goOn()
     })

@@ -1,5 +1,4 @@
 // Creates the request handlers and the pipeline that authorizes, throttles and measures their requests.
-
 import { tellLeaders } from '../handlers/current-leaders.ts'
 import { createRegistry } from '../handlers/index.ts'
 import type { HandlerRegistry } from '../handlers/registry.ts'

@@ -12,6 +12,7 @@ const CORRUPT_CHARACTERS_MAX = 4
 /** What tells a partition from an earlier one of the same name. Null: it has no topic id. Throws DiskError. */
 export function readIdentity(disk: Disk, directory: string): Buffer | null {
   const topicId = readTopicId(disk, directory)
+  // The journal caches it, and a slice of Node's buffer pool would keep the whole pool alive.
   return topicId === null ? null : Buffer.alloc(topicId.length, topicId)
 }
 
