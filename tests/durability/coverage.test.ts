@@ -42,20 +42,20 @@ describe('acknowledgements', () => {
     expect(earlyAcknowledgements(all, acknowledged(endPosition, atMs))).toEqual(found)
   })
 
-  test('an fsync of the journal covers the range whose frame was written before it', () => {
-    const journal = '/data/.journal-1'
+  test('an fsync of the journal covers the copies that were written before it', () => {
+    const file = '/data/.journal-1'
     const traced = [
-      `1000.010000 pwrite64(9<${journal}>, ""..., 2048, 0) = 2048 <0.001000>`,
-      `1000.012000 fdatasync(9<${journal}>) = 0 <0.001000>`,
-      `1000.020000 pwrite64(9<${journal}>, ""..., 150, 300) = 150 <0.001000>`,
-      `1000.030000 fdatasync(9<${journal}>) = 0 <0.010000>`
+      `1000.010000 pwrite64(9<${file}>, ""..., 2048, 0) = 2048 <0.001000>`,
+      `1000.012000 fdatasync(9<${file}>) = 0 <0.001000>`,
+      `1000.020000 pwrite64(9<${file}>, ""..., 150, 300) = 150 <0.001000>`,
+      `1000.030000 fdatasync(9<${file}>) = 0 <0.010000>`,
+      `1000.045000 pwrite64(9<${file}>, ""..., 150, 450) = 150 <0.001000>`
     ].map(line => parseCall(line, 0) as FileCall)
-    const ranges = [{ file: FILE, fromPosition: 100, endPosition: 200, journal, journalEndPosition: 450 }]
     const found = (endPosition: number, atMs: number) =>
-      earlyAcknowledgements(traced, acknowledged(endPosition, atMs), ranges)
-    expect(found(200, 1_000_040)).toEqual([])
-    expect(found(200, 1_000_025)).toEqual(['a batch: acknowledged, 15.0 ms before its sync ended'])
-    for (const outside of [100, 201]) expect(found(outside, 1_000_040)).toEqual([expect.stringContaining('no sync')])
+      earlyAcknowledgements(traced, [{ ...acknowledged(100, atMs)[0]!, copy: { file, endPosition } }])
+    expect(found(450, 1_000_040)).toEqual([])
+    expect(found(450, 1_000_025)).toEqual(['a batch: acknowledged, 15.0 ms before its sync ended'])
+    expect(found(600, 1_000_050)).toEqual(['a batch: acknowledged, no sync ever covered it'])
   })
 
   test('a failed sync covers nothing', () => {

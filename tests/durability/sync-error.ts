@@ -4,11 +4,9 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { readBaseOffset, readLastOffset, walkBatches } from '@streambus/protocol/records'
 import { SeededPrng, type SpawnedBroker, tempDir } from '@streambus/testkit'
-import { logFileName } from '../../packages/storage-log/src/file-names.ts'
-import { IDENTITY, readFilling } from '../../packages/storage-log/src/journal/journal-frame.ts'
 import { startBroker } from './broker.ts'
 import type { Cleanup } from './cleanup.ts'
-import { type Acknowledgement, earlyAcknowledgements, type JournaledRange, syncsAfterFailure } from './coverage.ts'
+import { type Acknowledgement, earlyAcknowledgements, syncsAfterFailure } from './coverage.ts'
 import { Load, type TopicPlan } from './load.ts'
 import { obstacle } from './mounts.ts'
 import type { Place } from './reader.ts'
@@ -122,8 +120,7 @@ async function runCase(injection: Case, { seed, cleanup }: RigOptions): Promise<
   const strace = await traceUntilEnd({ broker, load, injection, directory: `${home.path}/trace`, cleanup })
   const calls = strace.calls()
   const acknowledged = heard.flatMap(ack => acknowledgementOf(ack, `${home.path}/data`, load))
-  const journaled = journaledRanges(`${home.path}/data`)
-  for (const text of earlyAcknowledgements(calls, acknowledged, journaled)) load.faults.add('early-ack', text)
+  for (const text of earlyAcknowledgements(calls, acknowledged)) load.faults.add('early-ack', text)
   for (const text of syncsAfterFailure(calls)) load.faults.add('broker', text)
   if (injection.isFatal && !broker.output.includes('"event":"fatal"'))
     load.faults.add('broker', 'logged no fatal event')
@@ -183,33 +180,34 @@ function acknowledgementOf(
     .sort()
   const log = logs.findLast(file => Number(file.slice(0, -4)) <= baseOffset) ?? ''
   const file = path.join(directory, log)
-  const endPosition = endOf(fs.readFileSync(file), baseOffset)
+  const segment = fs.readFileSync(file)
+  const batch = batchOf(segment, baseOffset)
   const what = `${name}, offsets ${baseOffset} … ${baseOffset + recordCount - 1}`
-  if (endPosition < 0) load.faults.add('lost', `${what}: acknowledged, and not in ${log}`)
-  return endPosition < 0 ? [] : [{ file, endPosition, atMs, what }]
+  if (batch === null) {
+    load.faults.add('lost', `${what}: acknowledged, and not in ${log}`)
+    return []
+  }
+  return [{ file, endPosition: batch.end, atMs, what, copy: copyOf(segment.subarray(batch.at, batch.end), data) }]
 }
 
-/** A case is too short for the journal to reuse a file, so both still have all their frames. */
-function journaledRanges(data: string): JournaledRange[] {
-  const journals = fs.readdirSync(data).filter(name => name.startsWith('.journal-'))
-  return journals.flatMap(journalName => {
-    const journal = path.join(data, journalName)
-    const contents = fs.readFileSync(journal)
-    return readFilling(contents).entries.flatMap(({ name, baseOffset, position, bytes }) => {
-      if (bytes === null || baseOffset === IDENTITY) return []
-      const file = path.join(data, name, logFileName(baseOffset, 'log'))
-      const journalEndPosition = bytes.byteOffset - contents.byteOffset + bytes.length
-      return [{ file, fromPosition: position, endPosition: position + bytes.length, journal, journalEndPosition }]
-    })
-  })
-}
-
-/** Where the batch that holds `offset` ends; −1 when none does. */
-function endOf(segment: Buffer, offset: number): number {
-  let end = -1
+/** Where the batch that holds `offset` lies; null when none does. */
+function batchOf(segment: Buffer, offset: number): { readonly at: number; readonly end: number } | null {
+  let found: { at: number; end: number } | null = null
   walkBatches(segment, (at, sizeBytes) => {
-    if (readBaseOffset(segment, at) <= offset && offset <= readLastOffset(segment, at)) end = at + sizeBytes
-    return end < 0
+    if (readBaseOffset(segment, at) <= offset && offset <= readLastOffset(segment, at)) {
+      found = { at, end: at + sizeBytes }
+    }
+    return found === null
   })
-  return end
+  return found
+}
+
+/** A case is too short for the journal to reuse a file, so it still has all its frames. */
+function copyOf(batch: Buffer, data: string): Acknowledgement['copy'] {
+  for (const name of fs.readdirSync(data).filter(each => each.startsWith('.journal-'))) {
+    const file = path.join(data, name)
+    const at = fs.readFileSync(file).indexOf(batch)
+    if (at >= 0) return { file, endPosition: at + batch.length }
+  }
+  return undefined
 }
