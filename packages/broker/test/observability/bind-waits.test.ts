@@ -48,6 +48,7 @@ test('a producer waits for the disk until it has synced, or until its time is up
   disk.completeSyncs()
   await creating
   produce(plane, 1_000)
+  await plane.settle()
   plane.clock.advance(20)
   plane.metrics.collect()
   expect(cells.purgatorySize.child('produce').value).toBe(1)
