@@ -13,6 +13,7 @@ export const BROKER_LAYERS: readonly string[] = [
   'pipeline',
   'handlers',
   'view',
+  'share',
   'coordinator',
   'data-access',
   'cluster',

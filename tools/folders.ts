@@ -56,6 +56,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'packages/broker/src/data-access': 'PartitionReader and PartitionWriter: any partition, from any broker',
   'packages/broker/src/data-access/backlog':
     'What follows a committed offset: records, their age, and the retention headroom',
+  'packages/broker/src/share': 'Share partitions: the job queues of the partitions that this broker leads',
   'packages/broker/src/view': 'Read-only views of this broker and of the whole cluster',
   'packages/broker/src/view/lag': 'Consumer lag, its trend and its status',
   'packages/broker/src/wiring': 'One function per subsystem that builds it',

@@ -203,6 +203,17 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'security'
   ],
   pipeline: ['handlers', 'protocol', 'security'],
+  share: [
+    'config',
+    'data-access',
+    'inter-broker',
+    'metadata',
+    'partition',
+    'protocol',
+    'protocol/records',
+    'scheduling',
+    'storage-log'
+  ],
   handlers: [
     'config',
     'controller',

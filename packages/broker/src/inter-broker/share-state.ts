@@ -1,0 +1,52 @@
+// The state of a share partition, as its leader and the group's coordinator exchange it.
+
+/** One partition as one share group consumes it. */
+export interface SharePartitionId {
+  readonly groupId: string
+  readonly topicId: string
+  readonly partition: number
+}
+
+export interface ShareProgress {
+  /** The lowest unfinished offset, or `nextOffset`. −1: the leader applies share.auto.offset.reset. */
+  readonly startOffset: number
+  /** Every record below is finished unless a page lists it. No record from here on has been delivered. */
+  readonly nextOffset: number
+  /** The number of jobs in the pages. */
+  readonly unfinishedCount: number
+  /** The epoch of the leader that wrote this, by which a later leader detects a truncation. −1: none. */
+  readonly leaderEpoch: number
+}
+
+/** Unfinished jobs, in a format that only the leader reads. The leader reuses slots, which bounds the number of keys. */
+export interface SharePage {
+  readonly slot: number
+  /** Null deletes the page. */
+  readonly bytes: Uint8Array | null
+}
+
+/** Makes `ownerId` the only writer of the state, and reads it. A repeated request changes nothing. */
+export interface ShareLoad extends SharePartitionId {
+  /** Random, and new for each load. */
+  readonly ownerId: string
+  readonly leaderEpoch: number
+  /** Above 0, it continues a load and does not change the owner. */
+  readonly fromSlot: number
+}
+
+export interface ShareLoaded {
+  readonly progress: ShareProgress
+  /** By ascending slot. */
+  readonly pages: readonly SharePage[]
+  /** The `fromSlot` of the next request; null: these are the last pages. */
+  readonly nextSlot: number | null
+}
+
+/** Applied atomically. */
+export interface ShareWrite extends SharePartitionId {
+  readonly ownerId: string
+  /** Counts the owner's writes from 1. A write at or below the stored sequence succeeds without effect. */
+  readonly sequence: number
+  readonly progress: ShareProgress
+  readonly pages: readonly SharePage[]
+}

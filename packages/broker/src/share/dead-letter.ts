@@ -1,0 +1,19 @@
+// The interface through which a share partition hands over its dead letters.
+import type { BatchRecord } from '@streambus/protocol/records'
+import type { QueueName } from './share-probe.ts'
+
+export type DeathCause = 'rejected' | 'exhausted' | 'invalid_delay'
+
+export interface DeadLetter {
+  readonly record: BatchRecord
+  readonly deliveryCount: number
+  readonly cause: DeathCause
+}
+
+export interface DeadLetterSink {
+  /**
+   * Writes to the group's dead-letter topic. Resolves with one result for each letter, in order: null once it is
+   * durable, else why it is not. Never rejects.
+   */
+  write(queue: QueueName, letters: readonly DeadLetter[]): Promise<readonly (Error | null)[]>
+}
