@@ -54,8 +54,15 @@ import { consumerGroupHeartbeatApi } from './messages/68-consumer-group-heartbea
 import { consumerGroupDescribeApi } from './messages/69-consumer-group-describe.ts'
 import { listConfigResourcesApi } from './messages/74-list-config-resources.ts'
 import { describeTopicPartitionsApi } from './messages/75-describe-topic-partitions.ts'
+import { shareGroupHeartbeatApi } from './messages/76-share-group-heartbeat.ts'
+import { shareGroupDescribeApi } from './messages/77-share-group-describe.ts'
+import { shareFetchApi } from './messages/78-share-fetch.ts'
+import { shareAcknowledgeApi } from './messages/79-share-acknowledge.ts'
 import { addRaftVoterApi } from './messages/80-add-raft-voter.ts'
 import { removeRaftVoterApi } from './messages/81-remove-raft-voter.ts'
+import { describeShareGroupOffsetsApi } from './messages/90-describe-share-group-offsets.ts'
+import { alterShareGroupOffsetsApi } from './messages/91-alter-share-group-offsets.ts'
+import { deleteShareGroupOffsetsApi } from './messages/92-delete-share-group-offsets.ts'
 import { exportMetadataApi } from './messages/1000-export-metadata.ts'
 import { holdCommitsApi } from './messages/1001-hold-commits.ts'
 import type { ApiSchema } from './schema/index.ts'
@@ -115,6 +122,13 @@ export const apis = {
   listTransactions: listTransactionsApi,
   consumerGroupHeartbeat: consumerGroupHeartbeatApi,
   consumerGroupDescribe: consumerGroupDescribeApi,
+  shareGroupHeartbeat: shareGroupHeartbeatApi,
+  shareGroupDescribe: shareGroupDescribeApi,
+  shareFetch: shareFetchApi,
+  shareAcknowledge: shareAcknowledgeApi,
+  describeShareGroupOffsets: describeShareGroupOffsetsApi,
+  alterShareGroupOffsets: alterShareGroupOffsetsApi,
+  deleteShareGroupOffsets: deleteShareGroupOffsetsApi,
   listConfigResources: listConfigResourcesApi,
   describeTopicPartitions: describeTopicPartitionsApi,
   addRaftVoter: addRaftVoterApi,

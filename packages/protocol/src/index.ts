@@ -26,3 +26,4 @@ export { unsignedVarintSize, varintSize, varlongSize } from './primitives/varint
 export { OBJECTS_MAX, STRING_BYTES_MAX, TAGGED_FIELDS_MAX, WireReader } from './primitives/wire-reader.ts'
 export { type MessagePart, type RecordBytes, WireWriter } from './primitives/wire-writer.ts'
 export type { ApiSchema, FieldSpec, Input, Message, MessageCodec, VersionRange } from './schema/index.ts'
+export { AcknowledgeType, DELAY_HEADER, DELAY_MS_MAX } from './share.ts'

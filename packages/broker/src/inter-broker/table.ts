@@ -26,8 +26,10 @@ import * as view from './view-shapes.ts'
 export const LOG_COMPARISON_VERSION = 1
 /** Version 1: ACLs on schema subjects, which an older broker would neither enforce nor describe. */
 export const SUBJECT_ACL_VERSION = 1
+/** Version 2: share groups, whose records in `__consumer_offsets` an older broker cannot load. */
+export const SHARE_GROUP_VERSION = 2
 /** The highest version that this release supports. Version 0 is what releases without a version send. */
-export const LATEST_VERSION = 1
+export const LATEST_VERSION = 2
 
 /** Kafka clients and tools see the cluster's version as the level of the feature `metadata.version`. */
 export function metadataLevelOf(version: number): number {

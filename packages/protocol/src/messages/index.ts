@@ -372,6 +372,22 @@ export {
   describeTopicPartitionsResponse
 } from './75-describe-topic-partitions.ts'
 export {
+  type ShareGroupHeartbeatRequest,
+  type ShareGroupHeartbeatResponse,
+  shareGroupHeartbeatApi
+} from './76-share-group-heartbeat.ts'
+export {
+  type ShareGroupDescribeRequest,
+  type ShareGroupDescribeResponse,
+  shareGroupDescribeApi
+} from './77-share-group-describe.ts'
+export { type ShareFetchRequest, type ShareFetchResponse, shareFetchApi } from './78-share-fetch.ts'
+export {
+  type ShareAcknowledgeRequest,
+  type ShareAcknowledgeResponse,
+  shareAcknowledgeApi
+} from './79-share-acknowledge.ts'
+export {
   type AddRaftVoterRequest,
   type AddRaftVoterResponse,
   addRaftVoterApi,
@@ -385,5 +401,20 @@ export {
   removeRaftVoterRequest,
   removeRaftVoterResponse
 } from './81-remove-raft-voter.ts'
+export {
+  type DescribeShareGroupOffsetsRequest,
+  type DescribeShareGroupOffsetsResponse,
+  describeShareGroupOffsetsApi
+} from './90-describe-share-group-offsets.ts'
+export {
+  type AlterShareGroupOffsetsRequest,
+  type AlterShareGroupOffsetsResponse,
+  alterShareGroupOffsetsApi
+} from './91-alter-share-group-offsets.ts'
+export {
+  type DeleteShareGroupOffsetsRequest,
+  type DeleteShareGroupOffsetsResponse,
+  deleteShareGroupOffsetsApi
+} from './92-delete-share-group-offsets.ts'
 export { type ExportMetadataRequest, type ExportMetadataResponse, exportMetadataApi } from './1000-export-metadata.ts'
 export { type HoldCommitsRequest, type HoldCommitsResponse, holdCommitsApi } from './1001-hold-commits.ts'

@@ -1,0 +1,50 @@
+// Tables of the ShareGroupDescribe request and response.
+import { api, array, boolean, int16, int32, type Message, message, string, struct, uuid } from '../schema/index.ts'
+
+/** Describes the members of share groups (KIP-932). */
+export const shareGroupDescribeRequest = message({
+  name: 'ShareGroupDescribeRequest',
+  versions: '1',
+  flexible: '0+',
+  fields: [array('groupIds', 'string'), boolean('includeAuthorizedOperations')]
+})
+export type ShareGroupDescribeRequest = Message<typeof shareGroupDescribeRequest>
+
+/** One result per requested group. */
+export const shareGroupDescribeResponse = message({
+  name: 'ShareGroupDescribeResponse',
+  versions: '1',
+  flexible: '0+',
+  fields: [
+    int32('throttleTimeMs', { fallback: 0 }),
+    array('groups', [
+      int16('errorCode'),
+      string('errorMessage', { nullable: '0+', fallback: null }),
+      string('groupId'),
+      string('groupState'),
+      int32('groupEpoch'),
+      int32('assignmentEpoch'),
+      string('assignorName'),
+      array('members', [
+        string('memberId'),
+        string('rackId', { nullable: '0+', fallback: null }),
+        int32('memberEpoch'),
+        string('clientId'),
+        string('clientHost'),
+        array('subscribedTopicNames', 'string'),
+        struct('assignment', [
+          array('topicPartitions', [uuid('topicId'), string('topicName'), array('partitions', 'int32')])
+        ])
+      ]),
+      int32('authorizedOperations', { fallback: -2147483648 })
+    ])
+  ]
+})
+export type ShareGroupDescribeResponse = Message<typeof shareGroupDescribeResponse>
+
+export const shareGroupDescribeApi = api({
+  key: 77,
+  name: 'ShareGroupDescribe',
+  request: shareGroupDescribeRequest,
+  response: shareGroupDescribeResponse
+})

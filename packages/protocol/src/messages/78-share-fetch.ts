@@ -1,0 +1,91 @@
+// Tables of the ShareFetch request and response.
+import {
+  api,
+  array,
+  boolean,
+  int8,
+  int16,
+  int32,
+  int64,
+  type Message,
+  message,
+  records,
+  string,
+  struct,
+  uuid
+} from '../schema/index.ts'
+
+/**
+ * Acquires records, and acknowledges earlier ones. Session epoch 0 opens the share session and −1 closes it.
+ * Acquire mode: 0 batch-optimized, 1 record limit. A batch has one `AcknowledgeType` for all its offsets, or one each.
+ */
+export const shareFetchRequest = message({
+  name: 'ShareFetchRequest',
+  versions: '1-2',
+  flexible: '0+',
+  fields: [
+    string('groupId', { nullable: '0+', fallback: null }),
+    string('memberId', { nullable: '0+' }),
+    int32('shareSessionEpoch'),
+    int32('maxWaitMs'),
+    int32('minBytes'),
+    int32('maxBytes', { fallback: 0x7fffffff }),
+    int32('maxRecords'),
+    int32('batchSize'),
+    int8('shareAcquireMode', { since: 2, fallback: 0, ignorable: true }),
+    boolean('isRenewAck', { since: 2, fallback: false }),
+    array('topics', [
+      uuid('topicId'),
+      array('partitions', [
+        int32('partitionIndex'),
+        array('acknowledgementBatches', [
+          int64('firstOffset', { clamped: true }),
+          int64('lastOffset', { clamped: true }),
+          array('acknowledgeTypes', 'int8')
+        ])
+      ])
+    ]),
+    array('forgottenTopicsData', [uuid('topicId'), array('partitions', 'int32')])
+  ]
+})
+export type ShareFetchRequest = Message<typeof shareFetchRequest>
+
+/** `records` may hold more than `acquiredRecords` lists; the client skips the rest. */
+export const shareFetchResponse = message({
+  name: 'ShareFetchResponse',
+  versions: '1-2',
+  flexible: '0+',
+  fields: [
+    int32('throttleTimeMs', { fallback: 0 }),
+    int16('errorCode'),
+    string('errorMessage', { nullable: '0+', fallback: null }),
+    int32('acquisitionLockTimeoutMs'),
+    array('responses', [
+      uuid('topicId'),
+      array('partitions', [
+        int32('partitionIndex'),
+        int16('errorCode'),
+        string('errorMessage', { nullable: '0+', fallback: null }),
+        int16('acknowledgeErrorCode'),
+        string('acknowledgeErrorMessage', { nullable: '0+', fallback: null }),
+        struct('currentLeader', [int32('leaderId'), int32('leaderEpoch')]),
+        records('records'),
+        array('acquiredRecords', [int64('firstOffset'), int64('lastOffset'), int16('deliveryCount')])
+      ])
+    ]),
+    array('nodeEndpoints', [
+      int32('nodeId'),
+      string('host'),
+      int32('port'),
+      string('rack', { nullable: '0+', fallback: null })
+    ])
+  ]
+})
+export type ShareFetchResponse = Message<typeof shareFetchResponse>
+
+export const shareFetchApi = api({
+  key: 78,
+  name: 'ShareFetch',
+  request: shareFetchRequest,
+  response: shareFetchResponse
+})

@@ -1,0 +1,13 @@
+// Constants that share consumers and the broker agree on: acknowledge types and the delay header.
+
+/** The values of `acknowledgeTypes` in ShareFetch and ShareAcknowledge. `gap` marks an offset without a record. */
+export const AcknowledgeType = { gap: 0, accept: 1, release: 2, reject: 3, renew: 4 } as const
+export type AcknowledgeType = (typeof AcknowledgeType)[keyof typeof AcknowledgeType]
+
+/**
+ * A record header with a delay in milliseconds, in decimal ASCII, counted from the record's timestamp. It applies in
+ * share groups that have `share.delay.enable`.
+ */
+export const DELAY_HEADER = 'streambus.delay.ms'
+/** Seven days. */
+export const DELAY_MS_MAX = 604_800_000
