@@ -219,6 +219,11 @@ const partitionBatches = struct({
   uncommitted: array(struct({ producerId: number, firstOffset: number, abortedAt: nullable(number) }))
 })
 const SINCE_1 = { since: 1 }
+const shareOwner = { groupId: string, topicId: string, partition: number, ownerId: string }
+const shareState = {
+  progress: struct({ startOffset: number, nextOffset: number, unfinishedCount: number, leaderEpoch: number }),
+  pages: array(struct({ slot: number, bytes: nullable(bytes) }))
+}
 
 /** A value or an error, for one partition. */
 function result<T>(value: Shape<T>) {
@@ -344,6 +349,18 @@ export const RPCS = {
     SINCE_1
   ),
   abortTransaction: rpc('abortTransaction', [string, struct(producer)], boolean, SINCE_1),
+  loadShareState: rpc(
+    'loadShareState',
+    [struct({ ...shareOwner, leaderEpoch: number, fromSlot: number })],
+    struct({ ...shareState, nextSlot: nullable(number) }),
+    { ...IDEMPOTENT, since: 2 }
+  ),
+  writeShareStates: rpc(
+    'writeShareStates',
+    [array(struct({ ...shareOwner, sequence: number, ...shareState }))],
+    strings,
+    { ...IDEMPOTENT, since: 2 }
+  ),
 
   // Served by any broker.
   wallClock: rpc('wallClock', [], number),

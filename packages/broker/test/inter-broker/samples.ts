@@ -25,6 +25,14 @@ const refusal = { errorCode: 42, errorMessage: 'why' }
 const configs = new Map([['k', 'v']])
 const member = { nodeId: 1, directoryId: 'd' }
 const members = [{ ...member, lastIndex: 9, heardMs: 8, caughtUpMs: 7 }]
+const shareOwner = { groupId: 'g', topicId: 'T', partition: 2, ownerId: 'o' }
+const shareState = {
+  progress: { startOffset: 4, nextOffset: 9, unfinishedCount: 2, leaderEpoch: 3 },
+  pages: [
+    { slot: 1, bytes: Buffer.from('p') },
+    { slot: 4, bytes: null }
+  ]
+}
 const producer = { producerId: 2 ** 40, producerEpoch: 1 }
 const partitions = new Map([['t', new Set([0, 1])]])
 
@@ -148,6 +156,8 @@ export const RPC_SAMPLES: { [Name in RpcName]: [request: RpcRequest<Name>, respo
   committedOffsets: [['g'], [{ topic: 't', partition: 2, offset: 5 }]],
   resetOffsets: [['g', [{ topic: 't', partition: 2, from: 5, offset: 0 }]], [{ previous: 5, error: 'NONE' }]],
   abortTransaction: [['x', producer], true],
+  loadShareState: [[{ ...shareOwner, leaderEpoch: 3, fromSlot: 1 }], { ...shareState, nextSlot: 5 }],
+  writeShareStates: [[[{ ...shareOwner, sequence: 7, ...shareState }]], ['NONE']],
   schemaRequest: [
     [{ method: 'GET', path: '/subjects', accept: 'application/json', body: '' }, 'deleted=true'],
     { status: 200, contentType: 'application/json', text: '[]', route: '/subjects' }
