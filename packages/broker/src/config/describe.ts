@@ -1,6 +1,12 @@
 // Describes broker, topic and group settings in the form that Kafka's tools show.
 import { ConfigSource, type DynamicLayers, dynamicProblem, effectiveValues, type Layer, layersOf } from './dynamic.ts'
-import { groupValue, OWN_GROUP_SETTING_NAMES, OWN_GROUP_SETTINGS } from './group.ts'
+import { groupValue } from './group.ts'
+import {
+  type GroupSetting,
+  isOwnGroupSettingName,
+  OWN_GROUP_SETTING_NAMES,
+  OWN_GROUP_SETTINGS
+} from './group-schema.ts'
 import { isIgnoredSetting } from './ignored-dynamic.ts'
 import { isSecret, KAFKA_SETTING_NAMES, kafkaTypeCode } from './kafka-settings.ts'
 import { listenerSetting } from './listener-settings.ts'
@@ -148,10 +154,9 @@ export function describeGroup(
 ): readonly DescribedSetting[] {
   const broker = effectiveValues(config, dynamic)
   return OWN_GROUP_SETTING_NAMES.map(name => {
-    const { ancestor } = OWN_GROUP_SETTINGS[name]
-    const setting = SETTINGS[ancestor] as Setting<unknown>
+    const { setting, ancestor }: GroupSetting = OWN_GROUP_SETTINGS[name]
     const value = setting.format(groupValue(name, own, broker))
-    const inherited = layersOf(ancestor, config, dynamic)
+    const inherited = ancestor === undefined ? [defaultLayer(name, setting)] : layersOf(ancestor, config, dynamic)
     const isOwn = normalised(setting, own.get(name)) !== null
     const synonyms = isOwn ? [{ name, value, source: ConfigSource.group }, ...inherited] : inherited
     return describe(name, setting, { value, isReadOnly: false, synonyms })
@@ -170,7 +175,7 @@ export function ownSettingsProblem(resource: 'topic' | 'broker', own: ReadonlyMa
 
 /** Whether what somebody sets it to may be written down. Not of a name that is unknown: it may be a misspelt secret. */
 export function isShownSetting(name: string): boolean {
-  if (isTopicSettingName(name) || Object.hasOwn(OWN_GROUP_SETTINGS, name)) return true
+  if (isTopicSettingName(name) || isOwnGroupSettingName(name)) return true
   if (IGNORED_TOPIC_SETTINGS.has(name) || KAFKA_SETTING_NAMES.includes(name)) return !isSecret(name)
   const setting: Setting<unknown> | undefined = isSettingName(name) ? SETTINGS[name] : listenerSetting(name)?.setting
   return setting !== undefined && !setting.isSensitive && setting.redact === undefined && !isSecret(name)
@@ -197,8 +202,11 @@ function describe(
 function inheritedLayers(name: TopicSettingName, config: Config, dynamic: DynamicLayers): readonly Layer[] {
   const { setting, ancestors } = TOPIC_SETTINGS[name]
   if (ancestors.length > 0) return ancestors.flatMap(ancestor => layersOf(ancestor.name, config, dynamic))
-  const { format, default: value } = setting as Setting<unknown>
-  return [{ name, value: format(value), source: ConfigSource.default }]
+  return [defaultLayer(name, setting as Setting<unknown>)]
+}
+
+function defaultLayer(name: string, setting: Setting<unknown>): Layer {
+  return { name, value: setting.format(setting.default), source: ConfigSource.default }
 }
 
 /** A stored text as it would be written now; null when there is none or it cannot be read. */

@@ -1,6 +1,5 @@
 /** The data of the settings reference: broker settings by subject, topic settings and group settings. */
-import { OWN_GROUP_SETTING_NAMES, OWN_GROUP_SETTINGS } from './group.ts'
-import { SETTINGS } from './schema.ts'
+import { type GroupSetting, OWN_GROUP_SETTING_NAMES, OWN_GROUP_SETTINGS } from './group-schema.ts'
 import type { Setting, SettingKind } from './setting.ts'
 import { ACCESS_SETTINGS } from './settings/access.ts'
 import { ADMIN_SETTINGS } from './settings/admin.ts'
@@ -10,6 +9,7 @@ import { LOG_SETTINGS } from './settings/log.ts'
 import { METRICS_SETTINGS } from './settings/metrics.ts'
 import { ENTRY_SETTINGS, SASL_SETTINGS, TLS_SETTINGS } from './settings/security.ts'
 import { SERVER_SETTINGS } from './settings/server.ts'
+import { SHARE_GROUP_SETTINGS } from './settings/share-groups.ts'
 import { TRACING_SETTINGS } from './settings/tracing.ts'
 import { TRANSACTION_SETTINGS } from './settings/transactions.ts'
 import { TOPIC_SETTING_NAMES, TOPIC_SETTINGS } from './topic-schema.ts'
@@ -42,6 +42,7 @@ const SUBJECTS = [
   ['Logs', LOG_SETTINGS],
   ['Disks and clock', DISK_SETTINGS],
   ['Consumer groups', GROUP_SETTINGS],
+  ['Share groups', SHARE_GROUP_SETTINGS],
   ['Transactions', TRANSACTION_SETTINGS],
   ['Metrics', METRICS_SETTINGS],
   ['Admin port', ADMIN_SETTINGS],
@@ -60,8 +61,8 @@ export function settingsReference(): SettingsReference {
       return { ...row(name, setting as Setting<unknown>, names), isDynamic: true }
     }),
     group: OWN_GROUP_SETTING_NAMES.map(name => {
-      const { ancestor } = OWN_GROUP_SETTINGS[name]
-      return row(name, SETTINGS[ancestor] as unknown as Setting<unknown>, [ancestor])
+      const { setting, ancestor }: GroupSetting = OWN_GROUP_SETTINGS[name]
+      return { ...row(name, setting, ancestor === undefined ? [] : [ancestor]), isDynamic: true }
     })
   }
 }

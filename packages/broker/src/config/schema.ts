@@ -8,6 +8,7 @@ import { LOG_SETTINGS } from './settings/log.ts'
 import { METRICS_SETTINGS } from './settings/metrics.ts'
 import { ENTRY_SETTINGS, SASL_SETTINGS, TLS_SETTINGS } from './settings/security.ts'
 import { SERVER_SETTINGS } from './settings/server.ts'
+import { SHARE_GROUP_SETTINGS } from './settings/share-groups.ts'
 import { TRACING_SETTINGS } from './settings/tracing.ts'
 import { TRANSACTION_SETTINGS } from './settings/transactions.ts'
 
@@ -21,6 +22,7 @@ export const SETTINGS = {
   ...LOG_SETTINGS,
   ...DISK_SETTINGS,
   ...GROUP_SETTINGS,
+  ...SHARE_GROUP_SETTINGS,
   ...TRANSACTION_SETTINGS,
   ...METRICS_SETTINGS,
   ...ADMIN_SETTINGS,

@@ -32,8 +32,8 @@ const SCHEMAS = {
 } as const
 
 /**
- * Every topic setting of Kafka 4.3, flush.policy, and those for schemas. Those without an effect yet are kept and shown
- * all the same.
+ * Every topic setting of Kafka 4.3, flush.policy, and those for schemas and dead letters. Those without an effect are
+ * stored and described too.
  */
 export const TOPIC_SETTINGS = {
   'cleanup.policy': from('log.cleanup.policy'),
@@ -51,6 +51,9 @@ export const TOPIC_SETTINGS = {
     })
   ),
   'delete.retention.ms': from('log.cleaner.delete.retention.ms'),
+  'errors.deadletterqueue.group.enable': own(
+    boolean({ default: false, doc: 'Whether share groups may use this topic as their dead-letter topic.' })
+  ),
   'file.delete.delay.ms': from('log.segment.delete.delay.ms'),
   'flush.messages': from('log.flush.interval.messages'),
   'flush.ms': from('log.flush.interval.ms'),
@@ -134,10 +137,6 @@ export const TOPIC_SETTINGS = {
  */
 export const IGNORED_TOPIC_SETTINGS: ReadonlyMap<string, Setting<unknown>> = new Map(
   Object.entries({
-    'errors.deadletterqueue.group.enable': boolean({
-      default: false,
-      doc: 'No effect: share groups are not supported.'
-    }),
     'message.downconversion.enable': boolean({ default: true, doc: ONE_FORMAT }),
     'message.format.version': string({ default: '', doc: ONE_FORMAT }),
     'message.timestamp.difference.max.ms': long({

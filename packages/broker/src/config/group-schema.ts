@@ -1,0 +1,104 @@
+// The table of all group settings, and the broker settings that provide their defaults and bounds.
+import { DELAY_HEADER, DELAY_MS_MAX } from '@streambus/protocol'
+import { offsetResetSetting } from './offset-reset.ts'
+import { type ConfigValues, SETTINGS, type SettingName } from './schema.ts'
+import { boolean, int, oneOf, type Setting, string, type ValueOf } from './setting.ts'
+
+type NumberName = { [Name in SettingName]: ConfigValues[Name] extends number ? Name : never }[SettingName]
+
+export interface GroupSetting<T = unknown> {
+  readonly setting: Setting<T>
+  /** The broker setting that applies to a group without a value of its own. */
+  readonly ancestor?: NumberName
+  /** The broker settings with the lowest and the highest value that a group may have. */
+  readonly bounds?: readonly [NumberName, NumberName]
+}
+
+export const OWN_GROUP_SETTINGS = {
+  'consumer.assignment.interval.ms': {
+    setting: SETTINGS['group.consumer.assignment.interval.ms'],
+    ancestor: 'group.consumer.assignment.interval.ms'
+  },
+  'consumer.heartbeat.interval.ms': bounded('group.consumer.heartbeat.interval.ms'),
+  'consumer.session.timeout.ms': bounded('group.consumer.session.timeout.ms'),
+  'errors.deadletterqueue.copy.record.enable': {
+    setting: boolean({
+      default: false,
+      doc: "Whether a dead letter contains the record's key, value and headers. Otherwise it only says where the record is."
+    })
+  },
+  'errors.deadletterqueue.topic.name': {
+    setting: string({
+      default: '',
+      doc: 'Topic for the records that a share group rejects or that reach share.delivery.count.limit. The name must begin with errors.deadletterqueue.topic.name.prefix, and the topic needs errors.deadletterqueue.group.enable. Empty: such records are skipped.'
+    })
+  },
+  'share.assignment.interval.ms': {
+    setting: int({
+      default: 1_000,
+      min: 0,
+      doc: 'No effect: every member of a share group gets all partitions of its topics in its first heartbeat.'
+    })
+  },
+  'share.auto.offset.reset': {
+    setting: offsetResetSetting('Where a share group starts in a partition for which it has no state.')
+  },
+  'share.delay.enable': {
+    setting: boolean({
+      default: false,
+      doc: `Whether a record with the header ${DELAY_HEADER} is held back for that many milliseconds after its timestamp.`
+    })
+  },
+  'share.delivery.count.limit': {
+    ...bounded('group.share.delivery.count.limit'),
+    // As in Kafka, a group may exceed the range of the broker's default.
+    setting: int({ default: 5, min: 2, max: 25, doc: SETTINGS['group.share.delivery.count.limit'].doc })
+  },
+  'share.heartbeat.interval.ms': bounded('group.share.heartbeat.interval.ms'),
+  'share.isolation.level': {
+    setting: oneOf({
+      default: 'read_uncommitted',
+      values: ['read_uncommitted', 'read_committed'],
+      doc: 'With read_committed, a share group gets no records of open or aborted transactions.'
+    })
+  },
+  'share.key.ordering.enable': {
+    setting: boolean({
+      default: false,
+      doc: 'Whether a record is delivered only after all earlier records with its key in its partition are finished.'
+    })
+  },
+  'share.partition.max.record.locks': bounded('group.share.partition.max.record.locks'),
+  'share.record.lock.duration.ms': bounded('group.share.record.lock.duration.ms'),
+  'share.renew.acknowledge.enable': {
+    setting: boolean({ default: true, doc: 'Whether a member may renew the lock on a record that it is processing.' })
+  },
+  'share.retry.backoff.max.ms': {
+    setting: int({ default: 300_000, min: 0, max: DELAY_MS_MAX, doc: 'Upper limit of the wait before a redelivery.' })
+  },
+  'share.retry.backoff.ms': {
+    setting: int({
+      default: 0,
+      min: 0,
+      max: DELAY_MS_MAX,
+      doc: 'Wait before the first redelivery of a record. It doubles with each attempt, and jitter shortens it by up to half. 0: no wait.'
+    })
+  },
+  'share.session.timeout.ms': bounded('group.share.session.timeout.ms')
+} as const satisfies Record<string, GroupSetting>
+
+export type OwnGroupSettingName = keyof typeof OWN_GROUP_SETTINGS
+export type GroupValue<Name extends OwnGroupSettingName> = ValueOf<(typeof OWN_GROUP_SETTINGS)[Name]['setting']>
+
+export const OWN_GROUP_SETTING_NAMES = Object.keys(OWN_GROUP_SETTINGS) as readonly OwnGroupSettingName[]
+
+/** Safe for names that clients chose. */
+export function isOwnGroupSettingName(name: string): name is OwnGroupSettingName {
+  return Object.hasOwn(OWN_GROUP_SETTINGS, name)
+}
+
+/** Kafka names the bounds of `group.share.x` `group.share.min.x` and `group.share.max.x`. */
+function bounded(ancestor: NumberName): GroupSetting<number> {
+  const bound = (side: string): NumberName => ancestor.replace(/^group\.\w+\./, `$&${side}.`) as NumberName
+  return { setting: SETTINGS[ancestor], ancestor, bounds: [bound('min'), bound('max')] }
+}
