@@ -7,6 +7,9 @@ import * as header from './batch-header.ts'
 import { type RecordInput, RecordWriter, recordBodyBytes } from './record-writer.ts'
 import type { BatchSummary } from './validate-batch.ts'
 
+/** Every client reads gzip, but on a larger batch it blocks the event loop for too long. */
+const GZIP_BYTES_MAX = 2 * 1024 * 1024
+
 /** Everything a batch says besides its records. The defaults are those of a producer without idempotence. */
 export interface BatchOptions {
   readonly codec?: CodecName
@@ -64,6 +67,13 @@ export class RecordBatchBuilder {
     records.copy(batch, header.RECORDS_START)
     header.recomputeCrc(batch, 0, batch.length)
     return batch
+  }
+
+  /** Like `build`, but compresses a batch that exceeds `bytesMax`. The result may still exceed it. */
+  buildWithin(bytesMax: number, options: BatchOptions = {}): Buffer {
+    if (this.sizeInBytes <= bytesMax) return this.build(options)
+    const gzipped = this.sizeInBytes <= GZIP_BYTES_MAX ? this.build({ ...options, codec: 'gzip' }) : null
+    return gzipped !== null && gzipped.length <= bytesMax ? gzipped : this.build({ ...options, codec: 'zstd' })
   }
 
   reset(): void {

@@ -1,6 +1,7 @@
 export { compress, decompress } from '../compression/codec.ts'
 export { CODEC_NAMES, type CodecName, codecId, codecName } from '../compression/codec-name.ts'
 export { CorruptCompressedData, DecompressedTooLarge } from '../compression/compression-error.ts'
+export { DELAY_HEADER } from '../share.ts'
 export {
   type BatchOptions,
   buildEndMarker,
@@ -11,6 +12,12 @@ export {
 export * from './batch-header.ts'
 export { BatchRefused, type RecordError, UnpacksTooLarge } from './batch-refused.ts'
 export type { Pause } from './check-parts.ts'
+export {
+  type DeadLetterOrigin,
+  deadLetterHeaders,
+  readDeadLetterOrigin,
+  withoutDeadLetterHeaders
+} from './dead-letter-headers.ts'
 export { murmur2, partitionForKey } from './key-partition.ts'
 export { recompressBatch } from './recompress-batch.ts'
 export { RecordCounter } from './record-counter.ts'

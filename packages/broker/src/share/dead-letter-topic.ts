@@ -1,0 +1,68 @@
+// Finds or creates the dead-letter topic of a share group, and checks that the broker may write to it.
+import { Errors, errorByCode } from '@streambus/protocol'
+import type { ConfigValues } from '../config/schema.ts'
+import { topicSettings } from '../config/topic.ts'
+import type { Commands } from '../controller/controller.ts'
+import type { TopicImage } from '../metadata/image.ts'
+import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
+
+const OPT_IN = 'errors.deadletterqueue.group.enable'
+const PREFIX = 'errors.deadletterqueue.topic.name.prefix'
+const AUTO_CREATE = 'errors.deadletterqueue.auto.create.topics.enable'
+
+/** An auto-created topic accepts this much more than the source topic, for the added headers. */
+const HEADROOM_BYTES = 64 * 1024
+const INT32_MAX = 2 ** 31 - 1
+
+export interface DeadLetterTopicOptions {
+  readonly controller: Pick<Commands, 'image' | 'createTopics'>
+  readonly settings: () => ConfigValues
+}
+
+/**
+ * The broker writes without a client's ACLs, so the prefix and the topic's opt-in are all that keep a group out of
+ * other topics. Both can change at any time, and are checked for each write. Rejects with the remedy.
+ */
+export async function deadLetterTopic(
+  options: DeadLetterTopicOptions,
+  name: string,
+  source: string
+): Promise<TopicImage> {
+  const prefix = options.settings()[PREFIX]
+  const chooseAnother = "change the group's errors.deadletterqueue.topic.name"
+  if (INTERNAL_TOPICS.has(name)) throw new Error(`it is an internal topic: ${chooseAnother}`)
+  if (!name.startsWith(prefix))
+    throw new Error(`its name does not begin with "${prefix}" (${PREFIX}): ${chooseAnother}`)
+  const topic = options.controller.image.topicByName(name) ?? (await create(options, name, source))
+  if (!isDeadLetterTopic(topic)) throw new Error(`it does not accept dead letters: set ${OPT_IN}=true on it`)
+  return topic
+}
+
+export function isDeadLetterTopic(topic: TopicImage | undefined): boolean {
+  return topic?.configs.get(OPT_IN)?.trim().toLowerCase() === 'true'
+}
+
+async function create(
+  { controller, settings }: DeadLetterTopicOptions,
+  name: string,
+  source: string
+): Promise<TopicImage> {
+  const remedy = `create it with ${OPT_IN}=true`
+  if (!settings()[AUTO_CREATE]) throw new Error(`it does not exist: ${remedy}, or set ${AUTO_CREATE}=true`)
+  const { maxMessageBytes } = topicSettings(controller.image.topicByName(source)?.configs ?? new Map(), settings())
+  const configs = new Map([
+    [OPT_IN, 'true'],
+    // The broker's default may be compact, which would keep only the last letter of each key.
+    ['cleanup.policy', 'delete'],
+    ['max.message.bytes', String(Math.min(maxMessageBytes + HEADROOM_BYTES, INT32_MAX))]
+  ])
+  const request = { name, partitionCount: -1, replicationFactor: -1, assignments: null, configs }
+  const [result] = await controller.createTopics([request], { validateOnly: false })
+  const topic = controller.image.topicByName(name)
+  if (topic !== undefined) return topic
+  const errorCode = result?.errorCode ?? Errors.UNKNOWN_SERVER_ERROR.code
+  if (errorCode === Errors.NONE.code || errorCode === Errors.TOPIC_ALREADY_EXISTS.code)
+    throw new Error('this broker has not received its metadata yet: no action is needed')
+  const reason = result !== undefined && 'errorMessage' in result ? result.errorMessage : errorByCode(errorCode).message
+  throw new Error(`it cannot be auto-created (${reason}): ${remedy}`)
+}

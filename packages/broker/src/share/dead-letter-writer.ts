@@ -1,0 +1,158 @@
+// Writes the dead letters of share partitions to the dead-letter topics of their groups (KIP-1191).
+import type { Clock } from '@streambus/base'
+import type { ErrorName } from '@streambus/protocol'
+import {
+  deadLetterHeaders,
+  RecordBatchBuilder,
+  type RecordInput,
+  readDeadLetterOrigin,
+  withoutDeadLetterHeaders
+} from '@streambus/protocol/records'
+import { shareGroupSettings } from '../config/share-group.ts'
+import { topicSettings } from '../config/topic.ts'
+import { asOutcome, DataAccessError } from '../data-access/access-error.ts'
+import type { PartitionName } from '../data-access/partition-reader.ts'
+import type { PartitionWriter } from '../data-access/partition-writer.ts'
+import type { DeadLetter, DeadLetterSink, DeathCause } from './dead-letter.ts'
+import { type DeadLetterTopicOptions, deadLetterTopic, isDeadLetterTopic } from './dead-letter-topic.ts'
+import type { QueueName } from './share-probe.ts'
+
+/** The size of a batch of several letters, if max.message.bytes is no lower. */
+const BATCH_BYTES_MAX = 1024 * 1024
+/** Ends a cycle of groups that consume each other's dead-letter topics. */
+const HOPS_MAX = 8
+
+const MESSAGES: Readonly<Record<DeathCause, string>> = {
+  rejected: 'A worker rejected the record.',
+  exhausted: 'The record reached share.delivery.count.limit.',
+  invalid_delay: 'The streambus.delay.ms header is invalid.'
+}
+
+/** The errors that a single letter can cause, with their remedies. */
+const LETTER_ERRORS: Partial<Record<ErrorName, string>> = {
+  MESSAGE_TOO_LARGE: 'raise its max.message.bytes',
+  RECORD_LIST_TOO_LARGE: 'raise its segment.bytes',
+  INVALID_RECORD: 'use a dead-letter topic without compaction and schema validation'
+}
+
+export interface DeadLetterWriterOptions extends DeadLetterTopicOptions {
+  readonly writer: Pick<PartitionWriter, 'append'>
+  readonly clock: Pick<Clock, 'wallMs'>
+}
+
+interface Target extends PartitionName {
+  readonly maxMessageBytes: number
+}
+
+interface Entry {
+  readonly letter: DeadLetter
+  readonly record: RecordInput
+  readonly hops: number
+}
+
+/** The outcome of each letter so far. Null: it is durable. A string says why it is not. */
+type Outcomes = Map<DeadLetter, string | null>
+
+export class DeadLetterWriter implements DeadLetterSink {
+  readonly #options: DeadLetterWriterOptions
+
+  constructor(options: DeadLetterWriterOptions) {
+    this.#options = options
+  }
+
+  async write(queue: QueueName, letters: readonly DeadLetter[]): Promise<readonly (Error | null)[]> {
+    const { controller, settings } = this.#options
+    const group = shareGroupSettings(controller.image.configsOf('group', queue.groupId), settings())
+    const name = group.deadLetterTopic
+    if (name === null) return letters.map(() => new Error(`group ${queue.groupId} no longer has a dead-letter topic`))
+    // These records are in the dead-letter topic already. A copy would be delivered to the group again, endlessly.
+    if (name === queue.topic) return letters.map(() => null)
+    const outcomes: Outcomes = new Map()
+    const failure = (problem: string): Error => new Error(`dead-letter topic ${name} cannot be written: ${problem}`)
+    let remaining: Error | null = null
+    try {
+      const target = await this.#targetOf(name, queue)
+      const entries = letters.map(letter => this.#entryOf(letter, queue, group.copiesDeadLetters))
+      for (const { letter } of entries.filter(({ hops }) => hops > HOPS_MAX)) outcomes.set(letter, cycleProblem(letter))
+      const writable = entries.filter(({ letter }) => !outcomes.has(letter))
+      for (const batch of batchesOf(writable, target)) await this.#append(target, batch, outcomes)
+    } catch (error) {
+      remaining = failure((error as Error).message)
+    }
+    return letters.map(letter => {
+      const outcome = outcomes.get(letter)
+      if (outcome === undefined) return remaining
+      return outcome === null ? null : failure(outcome)
+    })
+  }
+
+  /** One target partition for each source partition keeps its letters in order, so there is no fallback to another. */
+  async #targetOf(name: string, queue: QueueName): Promise<Target> {
+    const { partitions, configs } = await deadLetterTopic(this.#options, name, queue.topic)
+    const { maxMessageBytes } = topicSettings(configs, this.#options.settings())
+    return { topic: name, partition: queue.partition % partitions.length, maxMessageBytes }
+  }
+
+  #entryOf(letter: DeadLetter, { groupId, topic, partition }: QueueName, isCopied: boolean): Entry {
+    const { record: job, deliveryCount, cause } = letter
+    const source = this.#options.controller.image.topicByName(topic)
+    const earlier = isDeadLetterTopic(source) ? readDeadLetterOrigin(job.headers) : null
+    const hops = earlier === null ? 0 : earlier.hops + 1
+    const place = { topic, topicId: source?.id ?? null, partition, offset: job.offset }
+    const headers = deadLetterHeaders({ ...place, group: groupId, deliveryCount, message: MESSAGES[cause], hops })
+    // With the job's timestamp, retention could delete the letter at once, or the topic could reject it.
+    const timestamp = Math.floor(this.#options.clock.wallMs())
+    if (!isCopied) return { letter, hops, record: { headers, timestamp } }
+    const copy = { key: job.key, value: job.value, headers: [...withoutDeadLetterHeaders(job.headers), ...headers] }
+    return { letter, hops, record: { ...copy, timestamp } }
+  }
+
+  /** Bisects a batch that the topic rejects. Other errors are thrown, so that no later letter overtakes it. */
+  async #append(target: Target, entries: readonly Entry[], outcomes: Outcomes): Promise<void> {
+    const { topic, partition, maxMessageBytes } = target
+    const builder = new RecordBatchBuilder()
+    for (const { record } of entries) builder.append(record)
+    const batch = builder.buildWithin(maxMessageBytes)
+    const result =
+      batch.length > maxMessageBytes
+        ? new DataAccessError('MESSAGE_TOO_LARGE', `it needs ${batch.length} bytes, the limit is ${maxMessageBytes}`)
+        : await this.#options.writer.append({ topic, partition, batch }).catch(asOutcome)
+    if (!(result instanceof DataAccessError)) {
+      for (const { letter } of entries) outcomes.set(letter, null)
+      return
+    }
+    const reason = `${result.errorName}, ${result.message.replace(/\.$/, '')}`
+    const remedy = LETTER_ERRORS[result.errorName]
+    if (remedy === undefined)
+      throw new Error(`partition ${partition} is unavailable (${reason}): check it with streambus cluster health`)
+    if (entries.length === 1) {
+      const { letter } = entries[0] as Entry
+      outcomes.set(letter, `it rejects the letter for offset ${letter.record.offset} (${reason}): ${remedy}`)
+      return
+    }
+    const half = Math.ceil(entries.length / 2)
+    await this.#append(target, entries.slice(0, half), outcomes)
+    await this.#append(target, entries.slice(half), outcomes)
+  }
+}
+
+function cycleProblem({ record }: DeadLetter): string {
+  const problem = `the record at offset ${record.offset} has passed through more than ${HOPS_MAX} dead-letter topics`
+  return `${problem}: remove errors.deadletterqueue.topic.name from a group that consumes one`
+}
+
+/** A letter that exceeds the limit gets a batch of its own. */
+function batchesOf(entries: readonly Entry[], { maxMessageBytes }: Target): Entry[][] {
+  const bytesMax = Math.min(maxMessageBytes, BATCH_BYTES_MAX)
+  const batches: Entry[][] = []
+  const builder = new RecordBatchBuilder()
+  for (const entry of entries) {
+    if (batches.length === 0 || builder.sizeInBytes + builder.sizeOf(entry.record) > bytesMax) {
+      builder.reset()
+      batches.push([])
+    }
+    builder.append(entry.record)
+    batches.at(-1)?.push(entry)
+  }
+  return batches
+}
