@@ -31,3 +31,5 @@ export { BatchWriter, type Header, type RecordExtras } from './producer/batch-wr
 export { Producer } from './producer/producer.ts'
 export { initProducerId, type ProducerId } from './producer/producer-id.ts'
 export { TransactionalProducer } from './producer/transactional-producer.ts'
+export { type AckResult, type Delivery, LockLostError, type Outcome } from './share/delivery.ts'
+export { ShareConsumer, type ShareConsumerOptions } from './share/share-consumer.ts'

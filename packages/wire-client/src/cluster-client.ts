@@ -44,11 +44,16 @@ export class ClusterClient {
   readonly #brokers = new Map<number, Address>()
   /** Addresses that accepted a connection before, so a later failure is not an advertised.listeners mistake. */
   readonly #reached = new Set<string>()
+  /** The addresses that `any` tries first. */
+  #seeds: readonly Address[]
+  /** The brokers of the latest metadata, which `forget` keeps. */
+  #lastBrokers: readonly Address[] = []
   #metadataFrom: Address | null = null
   #controllerId = -1
 
   constructor(options: ClusterClientOptions) {
     this.#options = options
+    this.#seeds = options.bootstrap
     this.#pool = new ConnectionPool(options.open)
   }
 
@@ -58,7 +63,7 @@ export class ClusterClient {
 
   /** A connection to any broker: a bootstrap address first, then those learned from metadata. */
   async any(lane = ''): Promise<Connection> {
-    const candidates = [...this.#options.bootstrap, ...this.#brokers.values()]
+    const candidates = [...this.#seeds, ...this.#brokers.values()]
     let first: unknown
     for (const address of candidates) {
       try {
@@ -103,6 +108,7 @@ export class ClusterClient {
     })
     this.#brokers.clear()
     for (const { nodeId, host, port } of response.brokers) this.#brokers.set(nodeId, { host, port })
+    this.#lastBrokers = [...this.#brokers.values()]
     this.#controllerId = response.controllerId
     this.#metadataFrom = connection.address
     for (const topic of response.topics) {
@@ -167,6 +173,17 @@ export class ClusterClient {
         this.#options.onRetry?.(error, attempt)
       }
     })
+  }
+
+  /**
+   * Makes `any` try this broker last, after all others of the latest metadata. A long-running client calls it for a
+   * broker that is down or does not respond, which may be its only bootstrap address.
+   */
+  avoid(address: Address): void {
+    const current = new Set([...this.#options.bootstrap, ...this.#lastBrokers].map(formatAddress))
+    const seeds = new Map([...this.#seeds, ...this.#lastBrokers].map(seed => [formatAddress(seed), seed]))
+    if (seeds.delete(formatAddress(address))) seeds.set(formatAddress(address), address)
+    this.#seeds = [...seeds.values()].filter(seed => current.has(formatAddress(seed)))
   }
 
   /** Drops cached metadata. */

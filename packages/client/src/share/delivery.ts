@@ -1,0 +1,24 @@
+// What a share consumer hands to its caller, and what becomes of an acknowledgement.
+import type { BatchRecord } from '@streambus/protocol/records'
+
+/** A record that this member has acquired. */
+export interface Delivery extends BatchRecord {
+  readonly partition: number
+  /** 1 on the first delivery. */
+  readonly deliveryCount: number
+  /** Call it exactly once, also after the lock was lost: the record counts against the capacity until then. */
+  acknowledge(outcome: Outcome): Promise<AckResult>
+}
+
+export type Outcome = 'accept' | 'release' | 'reject'
+
+/**
+ * A confirmed acknowledgement is durable. An unconfirmed one may still have been applied, if a response was lost;
+ * otherwise the record is delivered again.
+ */
+export type AckResult = { readonly isConfirmed: true } | { readonly isConfirmed: false; readonly error: LockLostError }
+
+/** The member no longer holds a record's lock, so another member may receive the record. */
+export class LockLostError extends Error {
+  override readonly name = 'LockLostError'
+}

@@ -1,0 +1,228 @@
+// The locks that a member holds in one partition, and their unsent acknowledgements. They outlive a share session.
+import { AcknowledgeType, Errors } from '@streambus/protocol'
+import type { BrokerError } from '@streambus/wire-client'
+import { type AckResult, type Delivery, LockLostError, type Outcome } from './delivery.ts'
+
+export interface Lock {
+  readonly delivery: Delivery
+  /** When the request that acquired or last renewed the lock was sent, so the broker's lock expires later. */
+  sinceMs: number
+  durationMs: number
+  canRenew: boolean
+  isRenewing: boolean
+  /** Set once the caller has acknowledged the record. */
+  settle: ((result: AckResult) => void) | null
+  /** Whether a request with the caller's acknowledgement is in flight. */
+  isSettling: boolean
+  lost: LockLostError | null
+}
+
+/** An acknowledgement of one locked record, or of a range of offsets that were not delivered. */
+export interface Ack {
+  readonly firstOffset: number
+  readonly lastOffset: number
+  readonly type: number
+  readonly lock: Lock | null
+  /** Whether it must be the partition's only acknowledgement in its request. */
+  readonly isAlone: boolean
+}
+
+export interface PartitionLocksOptions {
+  readonly topic: string
+  readonly partition: number
+  /** Not called for a record that the caller has acknowledged. */
+  readonly onLockLost: (delivery: Delivery, error: LockLostError) => void
+}
+
+const CONFIRMED: AckResult = { isConfirmed: true }
+/** A lock is renewed after this share of its duration, which leaves time for a failover. */
+const RENEWAL_SHARE = 1 / 3
+/** Brokers report share.renew.acknowledge.enable=false with the same error code as a lost lock. */
+const RENEWAL_DISABLED = /not enabled|disabled|share\.renew/i
+
+export class PartitionLocks {
+  readonly partition: number
+  readonly #options: PartitionLocksOptions
+  readonly #locks = new Map<number, Lock>()
+  /** Locks from an earlier session. Only a key-ordered group keeps them, which a renewal finds out. */
+  readonly #unverified = new Set<Lock>()
+  #renewals: Ack[] = []
+  #outcomes: Ack[] = []
+
+  constructor(options: PartitionLocksOptions) {
+    this.partition = options.partition
+    this.#options = options
+  }
+
+  get isEmpty(): boolean {
+    return this.#locks.size === 0 && this.#outcomes.length === 0
+  }
+
+  get hasRenewals(): boolean {
+    return this.#renewals.length > 0
+  }
+
+  get hasOutcomes(): boolean {
+    return this.#outcomes.length > 0
+  }
+
+  /** A fetch could acquire such a record again, and the old delivery's acknowledgement would apply to the new one. */
+  get hasUnverified(): boolean {
+    return this.#unverified.size > 0
+  }
+
+  /** Whether an acknowledgement of the caller still has no result. */
+  get hasUnsettled(): boolean {
+    return [...this.#locks.values()].some(lock => lock.settle !== null)
+  }
+
+  add(lock: Lock): void {
+    const earlier = this.#locks.get(lock.delivery.offset)
+    if (earlier?.isSettling === false) this.#lose(earlier, 'the broker has delivered the record again')
+    this.#locks.set(lock.delivery.offset, lock)
+  }
+
+  acknowledge(lock: Lock, outcome: Outcome): Promise<AckResult> {
+    if (lock.lost !== null) return Promise.resolve({ isConfirmed: false, error: lock.lost })
+    this.#outcomes.push(ackOf(lock, AcknowledgeType[outcome]))
+    return new Promise(resolve => {
+      lock.settle = resolve
+    })
+  }
+
+  /** Best effort: if the request fails, the offsets' locks expire. */
+  acknowledgeRange(firstOffset: number, lastOffset: number, type: number): void {
+    this.#outcomes.push({ firstOffset, lastOffset, type, lock: null, isAlone: false })
+  }
+
+  /** Gives up expired locks, and queues the renewals that are due. */
+  tick(nowMs: number): void {
+    for (const lock of this.#locks.values()) {
+      const ageMs = nowMs - lock.sinceMs
+      if (ageMs >= lock.durationMs && !lock.isSettling) {
+        const cause = lock.canRenew ? 'it could not be renewed in time' : 'the broker or group does not allow renewal'
+        this.#lose(lock, `it expired after ${lock.durationMs} ms, because ${cause}`)
+      } else if (ageMs >= lock.durationMs * RENEWAL_SHARE) this.#renew(lock)
+    }
+  }
+
+  /** Called when the partition leaves its session. */
+  verifyAll(): void {
+    for (const lock of this.#locks.values()) {
+      if (!lock.canRenew && lock.settle === null) this.#lose(lock, 'its share session has ended')
+      else this.#unverified.add(lock)
+      this.#renew(lock)
+    }
+  }
+
+  loseAll(reason: string, cause?: unknown): void {
+    for (const lock of this.#locks.values()) this.#lose(lock, reason, cause)
+    this.#outcomes = []
+    this.#renewals = []
+  }
+
+  /** Removes the acknowledgements for one request from the queue, sorted by offset. */
+  take(kind: 'renewals' | 'outcomes'): Ack[] {
+    const isRenewal = kind === 'renewals'
+    const queued = (isRenewal ? this.#renewals : this.#outcomes).filter(
+      ({ lock }) => lock === null || (lock.lost === null && !(isRenewal && lock.settle !== null))
+    )
+    const taken = queued.splice(0, queued[0]?.isAlone ? 1 : queued.length)
+    if (isRenewal) this.#renewals = queued
+    else {
+      this.#outcomes = queued
+      for (const { lock } of taken) if (lock !== null) lock.isSettling = true
+    }
+    return taken.sort((a, b) => a.firstOffset - b.firstOffset)
+  }
+
+  /** `durationMs` is the response's lock duration, or 0 if it has none. */
+  confirm(acks: readonly Ack[], sentMs: number, durationMs: number): void {
+    for (const { lock, type } of acks) {
+      if (lock === null || lock.lost !== null) continue
+      if (type === AcknowledgeType.renew) {
+        this.#unverified.delete(lock)
+        lock.isRenewing = false
+        lock.sinceMs = sentMs
+        if (durationMs > 0) lock.durationMs = durationMs
+      } else {
+        this.#remove(lock)
+        lock.settle?.(CONFIRMED)
+      }
+    }
+  }
+
+  /** Queues the acknowledgements of a failed request again. */
+  retry(acks: readonly Ack[], isAlone = false): void {
+    const again: Ack[] = []
+    for (const ack of acks) {
+      const { lock } = ack
+      if (lock === null || lock.lost !== null) continue
+      if (ack.type !== AcknowledgeType.renew) lock.isSettling = false
+      if (this.#locks.get(ack.firstOffset) === lock) again.push({ ...ack, isAlone })
+      else if (ack.type !== AcknowledgeType.renew) this.#lose(lock, 'the broker has delivered the record again')
+    }
+    if (again[0]?.type === AcknowledgeType.renew) this.#renewals = [...again, ...this.#renewals]
+    else this.#outcomes = [...again, ...this.#outcomes]
+  }
+
+  /** Handles a partition's acknowledgement error. Returns false if the error is not about the locks. */
+  fail(acks: readonly Ack[], error: BrokerError): boolean {
+    if (error.code !== Errors.INVALID_RECORD_STATE.code) {
+      this.retry(acks)
+      return false
+    }
+    const [first] = acks
+    if (first?.type === AcknowledgeType.renew && RENEWAL_DISABLED.test(error.message)) {
+      for (const { lock } of acks) if (lock !== null) this.#stopRenewing(lock, error)
+    } else if (acks.length > 1) {
+      // One invalid offset fails all acknowledgements of its partition.
+      this.retry(acks, true)
+    } else if (first?.lock && (first.type !== AcknowledgeType.renew || first.lock.settle === null)) {
+      this.#lose(first.lock, 'the broker has released it, after an expiry, a disconnect or a failover', error)
+    }
+    return true
+  }
+
+  #stopRenewing(lock: Lock, error: BrokerError): void {
+    lock.canRenew = false
+    if (this.#unverified.has(lock) && lock.settle === null) this.#lose(lock, 'its share session has ended', error)
+  }
+
+  #renew(lock: Lock): void {
+    if (!lock.canRenew || lock.isRenewing || lock.settle !== null || lock.lost !== null) return
+    lock.isRenewing = true
+    this.#renewals.push(ackOf(lock, AcknowledgeType.renew))
+  }
+
+  #lose(lock: Lock, reason: string, cause?: unknown): void {
+    if (lock.lost !== null) return
+    const { topic, partition, onLockLost } = this.#options
+    const record = `offset ${lock.delivery.offset} in partition ${partition} of ${topic}`
+    const error = new LockLostError(`lost the lock on ${record}: ${reason}`, cause === undefined ? {} : { cause })
+    lock.lost = error
+    this.#remove(lock)
+    if (lock.settle === null) onLockLost(lock.delivery, error)
+    else lock.settle({ isConfirmed: false, error })
+  }
+
+  #remove(lock: Lock): void {
+    this.#unverified.delete(lock)
+    if (this.#locks.get(lock.delivery.offset) === lock) this.#locks.delete(lock.delivery.offset)
+  }
+}
+
+function ackOf(lock: Lock, type: number): Ack {
+  return { firstOffset: lock.delivery.offset, lastOffset: lock.delivery.offset, type, lock, isAlone: false }
+}
+
+/** Merges adjacent acknowledgements of one type. They must be sorted by offset. */
+export function acknowledgementBatches(acks: readonly Ack[]) {
+  const batches: { firstOffset: number; lastOffset: number; acknowledgeTypes: number[] }[] = []
+  for (const { firstOffset, lastOffset, type } of acks) {
+    const last = batches.at(-1)
+    if (last?.lastOffset === firstOffset - 1 && last.acknowledgeTypes[0] === type) last.lastOffset = lastOffset
+    else batches.push({ firstOffset, lastOffset, acknowledgeTypes: [type] })
+  }
+  return batches
+}

@@ -1,0 +1,356 @@
+// A share consumer of one topic (KIP-932). It keeps a session with each leader, and renews the locks that it holds.
+import { assert, microtask, type Prng, type Timer } from '@streambus/base'
+import { AcknowledgeType } from '@streambus/protocol'
+import type { BatchRecord } from '@streambus/protocol/records'
+import { type ClusterClient, DEFAULT_RETRY, pauseMs, type TopicMetadata, WireError } from '@streambus/wire-client'
+import { walkAcquired } from './acquired-records.ts'
+import type { Delivery, LockLostError } from './delivery.ts'
+import { isFatal } from './fatal-errors.ts'
+import { grantFetches } from './fetch-grants.ts'
+import { type Lock, PartitionLocks } from './partition-locks.ts'
+import { type Assignment, ShareMember } from './share-member.ts'
+import { type Acquired, type LockTerms, ShareSession } from './share-session.ts'
+
+export interface ShareConsumerOptions {
+  /** Several consumers may share it. The caller closes it. */
+  readonly cluster: ClusterClient
+  /** Generates the member id. */
+  readonly prng: Prng
+  readonly groupId: string
+  readonly topic: string
+  /**
+   * How many unacknowledged records the caller may hold now. Only a broker without ShareFetch v2 exceeds it, because
+   * it delivers whole batches.
+   */
+  readonly capacity: () => number
+  /** Callbacks must not throw. */
+  readonly onDelivery: (delivery: Delivery) => void
+  /** The caller should stop processing the record, and must still acknowledge it. */
+  readonly onLockLost?: (delivery: Delivery, error: LockLostError) => void
+  /** Called with each new assignment, which may be empty. */
+  readonly onAssignment?: (partitions: readonly number[]) => void
+  /** An error that the consumer retries, without a time limit. */
+  readonly onRetry?: (error: unknown) => void
+  /** Called once, after the consumer has stopped and lost its locks. */
+  readonly onFatal: (error: unknown) => void
+}
+
+/** How often locks are checked for renewal and expiry. */
+const TICK_MS = 250
+const METADATA_AGE_MS = 30_000
+/** The time without an error after which the backoff starts over. */
+const RECOVERED_MS = 5000
+const MEMBER_ID_BYTES = 16
+
+/** Starts at once, and runs until `close`, `destroy` or a fatal error. */
+export class ShareConsumer {
+  readonly memberId: string
+  readonly #options: ShareConsumerOptions
+  readonly #member: ShareMember
+  readonly #sessions = new Map<number, ShareSession>()
+  readonly #partitions = new Map<number, PartitionLocks>()
+  readonly #waiters = new Map<() => boolean, () => void>()
+  #assignment: Assignment = new Map()
+  #topicId = ''
+  #held = 0
+  #state: 'running' | 'draining' | 'stopped' = 'running'
+  #isDispatchDue = false
+  #ticker: Timer
+  #refresh: Timer | 'running' | null = null
+  #refreshedMs = 0
+  #failures = 0
+  #failedMs = Number.NEGATIVE_INFINITY
+
+  constructor(options: ShareConsumerOptions) {
+    this.#options = options
+    const { cluster, groupId, topic, prng } = options
+    this.memberId = Buffer.from(prng.bytes(MEMBER_ID_BYTES)).toString('base64url')
+    this.#member = new ShareMember({
+      cluster,
+      groupId,
+      topic,
+      memberId: this.memberId,
+      onAssignment: assignment => this.#assign(assignment),
+      onRetry: error => this.#report(error),
+      onFatal: error => this.#fail(error)
+    })
+    this.#member.start()
+    this.#ticker = cluster.clock.after(TICK_MS, () => this.#tick())
+  }
+
+  /** Acquires no more records. Resolves once the fetches in flight, which may still deliver some, have returned. */
+  stopFetching(): Promise<void> {
+    if (this.#state === 'running') this.#state = 'draining'
+    this.#dispatch()
+    return this.#until(() => [...this.#sessions.values()].every(session => session.reserved === 0))
+  }
+
+  /**
+   * Waits up to `timeoutMs` for the results of all acknowledgements, releases the other records and leaves the group.
+   * Never rejects.
+   */
+  async close(timeoutMs = 10_000): Promise<void> {
+    let isLate = false
+    const timer = this.#options.cluster.clock.after(timeoutMs, () => {
+      isLate = true
+      this.#dispatch()
+    })
+    void this.stopFetching()
+    const isSettled = (): boolean =>
+      [...this.#sessions.values()].every(session => session.isIdle) &&
+      [...this.#partitions.values()].every(locks => !locks.hasUnsettled)
+    await this.#until(() => isLate || isSettled())
+    timer.cancel()
+    if (this.#state === 'stopped') return
+    this.#stop('the consumer was closed')
+    await Promise.all([...this.#sessions.values()].map(session => session.close()))
+    await this.#member.leave()
+  }
+
+  /** Disconnects at once, as a crash would. */
+  destroy(cause?: unknown): void {
+    this.#stop('the consumer has stopped', cause)
+    for (const session of this.#sessions.values()) session.destroy()
+    this.#member.stop()
+  }
+
+  #stop(reason: string, cause?: unknown): void {
+    this.#state = 'stopped'
+    this.#ticker.cancel()
+    if (this.#refresh !== 'running') this.#refresh?.cancel()
+    for (const locks of this.#partitions.values()) locks.loseAll(reason, cause)
+    this.#wakeWaiters()
+  }
+
+  #fail(error: unknown): void {
+    if (this.#state === 'stopped') return
+    this.destroy(error)
+    this.#options.onFatal(error)
+  }
+
+  #report(error: unknown): void {
+    const { cluster, onRetry } = this.#options
+    if (error instanceof WireError) cluster.avoid(error.address)
+    cluster.forget()
+    onRetry?.(error)
+  }
+
+  /** Backs off, and then looks up the leaders again. */
+  #recover(error: unknown): void {
+    if (this.#state === 'stopped') return
+    if (isFatal(error)) return this.#fail(error)
+    this.#report(error)
+    if (this.#refresh === null) {
+      if (this.#nowMs() - this.#failedMs > RECOVERED_MS) this.#failures = 0
+      this.#refreshAfter(pauseMs(DEFAULT_RETRY, this.#failures++))
+    }
+    this.#failedMs = this.#nowMs()
+    this.#dispatchSoon()
+  }
+
+  #assign(assignment: Assignment): void {
+    const [before, after] = [this.#assignment, assignment].map(each => [...each].map(([id, own]) => [id, ...own]))
+    const isFirst = this.#topicId === '' && this.#refresh === null
+    if (!isFirst && String(before) === String(after)) return
+    this.#assignment = assignment
+    this.#options.onAssignment?.([...assignment.values()].flatMap(partitions => [...partitions]))
+    if (this.#refresh === null) void this.#lookUpLeaders()
+  }
+
+  #isAssigned(partition: number): boolean {
+    return this.#assignment.get(this.#topicId)?.has(partition) ?? false
+  }
+
+  #refreshAfter(delayMs: number): void {
+    if (this.#state === 'stopped') return
+    this.#refresh ??= this.#options.cluster.clock.after(delayMs, () => void this.#lookUpLeaders())
+  }
+
+  async #lookUpLeaders(): Promise<void> {
+    const { cluster, topic } = this.#options
+    this.#refresh = 'running'
+    try {
+      cluster.forget()
+      const metadata = await cluster.topic(topic)
+      this.#refresh = null
+      if (this.#state !== 'stopped') this.#route(metadata)
+    } catch (error) {
+      this.#refresh = null
+      this.#recover(error)
+    }
+  }
+
+  /** Puts each partition that is assigned or has locks into its leader's session. */
+  #route({ topicId, partitions }: TopicMetadata): void {
+    this.#refreshedMs = this.#nowMs()
+    if (topicId !== this.#topicId) this.#changeTopic(topicId)
+    const leaders = new Map(partitions.map(({ partitionIndex, leaderId }) => [partitionIndex, leaderId]))
+    const assigned = this.#assignment.get(topicId) ?? []
+    for (const partition of new Set([...assigned, ...this.#partitions.keys()])) {
+      const locks = this.#locksOf(partition)
+      const isNeeded = this.#isAssigned(partition) || !locks.isEmpty
+      const leaderId = leaders.get(partition) ?? -1
+      for (const [nodeId, session] of this.#sessions) if (nodeId !== leaderId) session.detach(locks)
+      if (isNeeded && leaderId >= 0) this.#sessionOf(leaderId).partitions.set(partition, locks)
+      else if (isNeeded) this.#refreshAfter(TICK_MS)
+    }
+    for (const [nodeId, session] of this.#sessions) {
+      if (session.partitions.size > 0) continue
+      session.destroy()
+      this.#sessions.delete(nodeId)
+    }
+    // The coordinator and the metadata disagree while a topic is created again.
+    if (this.#assignment.size > 0 && !this.#assignment.has(topicId)) this.#refreshAfter(DEFAULT_RETRY.pauseMsMax)
+    this.#dispatch()
+  }
+
+  #changeTopic(topicId: string): void {
+    for (const locks of this.#partitions.values()) locks.loseAll('the topic was deleted')
+    for (const session of this.#sessions.values()) session.destroy()
+    this.#partitions.clear()
+    this.#sessions.clear()
+    this.#topicId = topicId
+  }
+
+  #locksOf(partition: number): PartitionLocks {
+    const { topic, onLockLost = () => {} } = this.#options
+    const locks = this.#partitions.get(partition) ?? new PartitionLocks({ topic, partition, onLockLost })
+    this.#partitions.set(partition, locks)
+    return locks
+  }
+
+  #sessionOf(nodeId: number): ShareSession {
+    const known = this.#sessions.get(nodeId)
+    if (known !== undefined) return known
+    const { cluster, groupId, topic } = this.#options
+    const session = new ShareSession({
+      cluster,
+      nodeId,
+      groupId,
+      memberId: this.memberId,
+      topic,
+      topicId: this.#topicId,
+      isAssigned: partition => this.#isAssigned(partition),
+      locksOf: partition => this.#locksOf(partition),
+      onAcquired: (locks, acquired, terms) => this.#deliver(locks, acquired, terms),
+      onProgress: isFilled => {
+        // That leader may have more records, so the fetches parked at the others return their capacity.
+        if (isFilled) for (const other of this.#sessions.values()) other.interrupt()
+        this.#dispatchSoon()
+      },
+      onPartitionError: error => this.#recover(error),
+      onFailure: error => {
+        this.#sessions.delete(nodeId)
+        this.#recover(error)
+      }
+    })
+    this.#sessions.set(nodeId, session)
+    return session
+  }
+
+  #deliver(locks: PartitionLocks, acquired: Acquired, terms: LockTerms): number {
+    const { topic, onDelivery, onRetry } = this.#options
+    const deliveries: Delivery[] = []
+    walkAcquired(acquired, {
+      record: (record, deliveryCount) => deliveries.push(this.#lock(locks, record, deliveryCount, terms)),
+      gap: (first, last) => locks.acknowledgeRange(first, last, AcknowledgeType.gap),
+      unreadable: (first, last, cause) => {
+        locks.acknowledgeRange(first, last, AcknowledgeType.release)
+        const range = `offsets ${first} to ${last} in partition ${locks.partition} of ${topic}`
+        onRetry?.(new Error(`released ${range}, because a batch cannot be read: ${cause.message}`, { cause }))
+      }
+    })
+    const isDetached = ![...this.#sessions.values()].some(({ partitions }) => partitions.has(locks.partition))
+    if (isDetached) this.#refreshAfter(TICK_MS)
+    this.#held += deliveries.length
+    for (const delivery of deliveries) if (this.#state !== 'stopped') onDelivery(delivery)
+    return deliveries.length
+  }
+
+  #lock(locks: PartitionLocks, record: BatchRecord, deliveryCount: number, terms: LockTerms): Delivery {
+    let isAcknowledged = false
+    const { offset, timestamp, key, value, headers } = record
+    const acknowledge: Delivery['acknowledge'] = outcome => {
+      assert(!isAcknowledged, 'a delivery is acknowledged once')
+      isAcknowledged = true
+      this.#held--
+      this.#dispatchSoon()
+      return locks.acknowledge(lock, outcome)
+    }
+    const delivery = { partition: locks.partition, offset, timestamp, key, value, headers, deliveryCount, acknowledge }
+    const { sinceMs, durationMs, canRenew } = terms
+    const lock: Lock = {
+      delivery,
+      sinceMs,
+      durationMs,
+      canRenew,
+      isRenewing: false,
+      settle: null,
+      isSettling: false,
+      lost: null
+    }
+    locks.add(lock)
+    return delivery
+  }
+
+  #tick(): void {
+    const { cluster } = this.#options
+    const nowMs = this.#nowMs()
+    this.#ticker = cluster.clock.after(TICK_MS, () => this.#tick())
+    for (const locks of this.#partitions.values()) locks.tick(nowMs)
+    for (const session of this.#sessions.values()) {
+      const connection = session.overdue(nowMs)
+      if (connection === null) continue
+      cluster.avoid(connection.address)
+      this.#refreshAfter(TICK_MS)
+    }
+    if (this.#topicId !== '' && nowMs - this.#refreshedMs > METADATA_AGE_MS) this.#refreshAfter(0)
+    this.#dispatch()
+  }
+
+  /** Waits for the end of the turn, so that its acknowledgements share one request. */
+  #dispatchSoon(): void {
+    if (this.#isDispatchDue) return
+    this.#isDispatchDue = true
+    const { clock } = this.#options.cluster
+    const run = (): void => {
+      this.#isDispatchDue = false
+      this.#dispatch()
+    }
+    if (clock.nextTurn === undefined) microtask(run)
+    else clock.nextTurn(run)
+  }
+
+  #dispatch(): void {
+    if (this.#state === 'stopped') return
+    const sessions = [...this.#sessions.values()].filter(session => session.isOpen)
+    for (const session of sessions) session.flush('renewals')
+    const unheld = this.#state === 'running' ? this.#options.capacity() - this.#held : 0
+    const sources = sessions.filter(session => session.hasAssigned || session.reserved > 0)
+    for (const [session, grant] of grantFetches(sources, unheld, this.#nowMs())) session.fetch(grant)
+    for (const session of sessions) {
+      session.flush('outcomes')
+      if (session.reserved > unheld) session.interrupt()
+    }
+    this.#wakeWaiters()
+  }
+
+  #until(isMet: () => boolean): Promise<void> {
+    return new Promise(resolve => {
+      this.#waiters.set(isMet, resolve)
+      this.#wakeWaiters()
+    })
+  }
+
+  #wakeWaiters(): void {
+    for (const [isMet, resolve] of this.#waiters) {
+      if (this.#state !== 'stopped' && !isMet()) continue
+      this.#waiters.delete(isMet)
+      resolve()
+    }
+  }
+
+  #nowMs(): number {
+    return this.#options.cluster.clock.monotonicMs()
+  }
+}

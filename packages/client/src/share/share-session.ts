@@ -1,0 +1,300 @@
+// The share session with one leader: its connection, its epoch, and the requests that fetch and acknowledge.
+import {
+  Errors,
+  errorByCode,
+  type ShareFetchRequest,
+  type ShareFetchResponse,
+  shareAcknowledgeApi,
+  shareFetchApi
+} from '@streambus/protocol'
+import { BrokerError, type ClusterClient, type Connection } from '@streambus/wire-client'
+import { check } from '../check.ts'
+import type { Grant, Source } from './fetch-grants.ts'
+import { type Ack, acknowledgementBatches, type PartitionLocks } from './partition-locks.ts'
+
+export type Acquired = ShareFetchResponse['responses'][number]['partitions'][number]
+
+/** What a new lock starts with. */
+export interface LockTerms {
+  readonly sinceMs: number
+  readonly durationMs: number
+  readonly canRenew: boolean
+}
+
+export interface ShareSessionOptions {
+  readonly cluster: ClusterClient
+  readonly nodeId: number
+  readonly groupId: string
+  readonly memberId: string
+  readonly topic: string
+  readonly topicId: string
+  readonly isAssigned: (partition: number) => boolean
+  readonly locksOf: (partition: number) => PartitionLocks
+  /** Returns the number of records that it delivered. */
+  readonly onAcquired: (locks: PartitionLocks, acquired: Acquired, terms: LockTerms) => number
+  /** The session is open, or has handled a response. `isFilled` means that a parked fetch got all it asked for. */
+  readonly onProgress: (isFilled: boolean) => void
+  /** The partition has left the session. */
+  readonly onPartitionError: (error: BrokerError) => void
+  /** The session has ended. */
+  readonly onFailure: (error: unknown) => void
+}
+
+interface Request {
+  readonly acks: ReadonlyMap<PartitionLocks, readonly Ack[]>
+  readonly grant: Grant | null
+  readonly sentMs: number
+}
+
+type PartitionResult = Pick<Acquired, 'partitionIndex' | 'errorCode' | 'errorMessage'>
+
+const MISSING: PartitionResult = {
+  partitionIndex: -1,
+  errorCode: Errors.UNKNOWN_SERVER_ERROR.code,
+  errorMessage: 'the response has no result for its acknowledgements'
+}
+/** The second request ends a parked fetch, or joins the next commit while the first one waits for its own. */
+const IN_FLIGHT_MAX = 2
+/** Longer than a coordinator failover, during which a leader cannot commit. */
+const REQUEST_TIMEOUT_MS = 15_000
+/** A response that takes this long may mean that the leader has been replaced. */
+const OVERDUE_MS = 2000
+const RESPONSE_BYTES_MAX = 16 * 1024 * 1024
+/** First version with renewal and record_limit. */
+const RENEW_VERSION = 2
+const RECORD_LIMIT = 1
+const CLOSE_EPOCH = -1
+const EPOCH_MAX = 2 ** 31 - 1
+
+export class ShareSession implements Source {
+  /** The partitions that this leader serves: those assigned, and those in which the member still holds locks. */
+  readonly partitions = new Map<number, PartitionLocks>()
+  isBusy = true
+  fetchedMs = Number.NEGATIVE_INFINITY
+  reserved = 0
+  readonly #options: ShareSessionOptions
+  /** The partitions that the broker has in the session. */
+  readonly #registered = new Set<number>()
+  #requests: Request[] = []
+  #connection: Connection | null = null
+  #epoch = 0
+  #state: 'opening' | 'open' | 'ended' = 'opening'
+
+  constructor(options: ShareSessionOptions) {
+    this.#options = options
+    this.#open().catch(error => this.#fail(error))
+  }
+
+  get isOpen(): boolean {
+    return this.#state === 'open'
+  }
+
+  get isIdle(): boolean {
+    return this.#requests.length === 0
+  }
+
+  get hasOutcomes(): boolean {
+    return this.#some(locks => locks.hasOutcomes)
+  }
+
+  get hasAssigned(): boolean {
+    return this.#some(locks => this.#options.isAssigned(locks.partition))
+  }
+
+  get canFetch(): boolean {
+    const { isAssigned } = this.#options
+    if (!this.#canSend || (this.reserved > 0 && !this.hasOutcomes)) return false
+    // An acknowledgement in a fetch would add its partition to the session.
+    return !this.#some(locks => locks.hasUnverified || (locks.hasOutcomes && !isAssigned(locks.partition)))
+  }
+
+  /** The leader's connection, if a response from it is overdue. */
+  overdue(nowMs: number): Connection | null {
+    const [oldest] = this.#requests
+    return oldest !== undefined && nowMs - oldest.sentMs > OVERDUE_MS ? this.#connection : null
+  }
+
+  /** Removes a partition. Its locks must be verified in their next session. */
+  detach(locks: PartitionLocks): void {
+    if (this.partitions.delete(locks.partition)) locks.verifyAll()
+  }
+
+  /** Fetches, with the queued acknowledgements. */
+  fetch(grant: Grant): void {
+    const { topicId, isAssigned } = this.#options
+    const request = this.#begin('outcomes', grant)
+    const forgotten = [...this.#registered].filter(index => !this.partitions.has(index) || !isAssigned(index))
+    for (const index of forgotten) this.#registered.delete(index)
+    const listed = [...this.partitions.values()].filter(
+      locks => request.acks.has(locks) || (isAssigned(locks.partition) && !this.#registered.has(locks.partition))
+    )
+    for (const { partition } of listed) this.#registered.add(partition)
+    this.reserved += grant.maxRecords
+    this.fetchedMs = request.sentMs
+    const forgottenTopicsData = forgotten.length === 0 ? [] : [{ topicId, partitions: forgotten }]
+    this.#sendFetch(grant, { topics: this.#topics(listed, request), forgottenTopicsData })
+      .then(response => this.#fetched(request, grant, response))
+      .catch(error => this.#fail(error))
+  }
+
+  /** Sends the queued acknowledgements of one kind, as far as the pipeline allows. */
+  flush(kind: 'renewals' | 'outcomes'): void {
+    while (this.#canSend && this.#some(locks => (kind === 'renewals' ? locks.hasRenewals : locks.hasOutcomes))) {
+      this.#acknowledge(kind)
+    }
+  }
+
+  /** Ends a parked fetch. Apache Kafka handles the request only after the wait. */
+  interrupt(): void {
+    if (this.#canSend && (this.#requests.at(-1)?.grant?.maxWaitMs ?? 0) > 0) this.#acknowledge('outcomes')
+  }
+
+  /** Closes the session, which releases its locks. Never rejects. */
+  async close(): Promise<void> {
+    const connection = this.isOpen ? this.#connection : null
+    this.#state = 'ended'
+    const body = { ...this.#identity(), shareSessionEpoch: CLOSE_EPOCH, topics: [] }
+    // If this fails, the disconnect closes the session.
+    await connection?.send(shareAcknowledgeApi, body, { timeoutMs: OVERDUE_MS }).catch(() => {})
+    this.destroy()
+  }
+
+  /** Disconnects, and queues the acknowledgements in flight again. */
+  destroy(): void {
+    this.#state = 'ended'
+    this.#connection?.destroy()
+    for (const request of this.#requests.splice(0)) for (const [locks, acks] of request.acks) locks.retry(acks)
+    for (const locks of this.partitions.values()) this.detach(locks)
+    this.reserved = 0
+  }
+
+  get #canSend(): boolean {
+    return this.isOpen && this.#requests.length < IN_FLIGHT_MAX
+  }
+
+  #some(test: (locks: PartitionLocks) => boolean): boolean {
+    for (const locks of this.partitions.values()) if (test(locks)) return true
+    return false
+  }
+
+  /** The first request has no partitions, so that a member without free capacity can acknowledge in a new session. */
+  async #open(): Promise<void> {
+    const { cluster, nodeId, memberId } = this.#options
+    this.#connection = await cluster.node(nodeId, `share ${memberId}`)
+    if (this.#state === 'ended') return this.#connection.destroy()
+    const response = await this.#sendFetch({ maxRecords: 1, maxWaitMs: 0 }, { topics: [], forgottenTopicsData: [] })
+    check(this.#name, response)
+    if (this.#state !== 'opening') return
+    this.#state = 'open'
+    this.#options.onProgress(false)
+  }
+
+  get #name(): string {
+    return `share session of group ${this.#options.groupId} on broker ${this.#options.nodeId}`
+  }
+
+  #identity() {
+    const shareSessionEpoch = this.#epoch
+    this.#epoch = (shareSessionEpoch % EPOCH_MAX) + 1
+    return { groupId: this.#options.groupId, memberId: this.#options.memberId, shareSessionEpoch }
+  }
+
+  #sendFetch(
+    { maxRecords, maxWaitMs }: Grant,
+    partitions: Pick<ShareFetchRequest, 'topics' | 'forgottenTopicsData'>
+  ): Promise<ShareFetchResponse> {
+    const limits = { maxWaitMs, minBytes: 1, maxBytes: RESPONSE_BYTES_MAX, maxRecords, batchSize: maxRecords }
+    const body = { ...this.#identity(), ...limits, shareAcquireMode: RECORD_LIMIT, ...partitions }
+    return (this.#connection as Connection).send(shareFetchApi, body, { timeoutMs: REQUEST_TIMEOUT_MS })
+  }
+
+  #begin(kind: 'renewals' | 'outcomes', grant: Grant | null): Request {
+    const acks = new Map<PartitionLocks, readonly Ack[]>()
+    for (const locks of this.partitions.values()) {
+      const taken = locks.take(kind)
+      if (taken.length > 0) acks.set(locks, taken)
+    }
+    const request = { acks, grant, sentMs: this.#options.cluster.clock.monotonicMs() }
+    this.#requests.push(request)
+    return request
+  }
+
+  #topics(listed: readonly PartitionLocks[], { acks }: Request): ShareFetchRequest['topics'] {
+    const partitions = listed.map(locks => ({
+      partitionIndex: locks.partition,
+      acknowledgementBatches: acknowledgementBatches(acks.get(locks) ?? [])
+    }))
+    return partitions.length === 0 ? [] : [{ topicId: this.#options.topicId, partitions }]
+  }
+
+  #acknowledge(kind: 'renewals' | 'outcomes'): void {
+    const request = this.#begin(kind, null)
+    const isRenewAck = kind === 'renewals' && request.acks.size > 0
+    const body = { ...this.#identity(), isRenewAck, topics: this.#topics([...request.acks.keys()], request) }
+    const connection = this.#connection as Connection
+    connection
+      .send(shareAcknowledgeApi, body, { timeoutMs: REQUEST_TIMEOUT_MS })
+      .then(response => {
+        if (!this.isOpen) return
+        check(this.#name, response)
+        const results = response.responses.flatMap(topic => topic.partitions)
+        this.#complete(request, results, response.acquisitionLockTimeoutMs)
+        this.#options.onProgress(false)
+      })
+      .catch(error => this.#fail(error))
+  }
+
+  #fetched(request: Request, grant: Grant, response: ShareFetchResponse): void {
+    if (!this.isOpen) return
+    check(this.#name, response)
+    this.reserved -= grant.maxRecords
+    const partitions = response.responses.flatMap(topic => topic.partitions)
+    const results = partitions.map(({ partitionIndex, acknowledgeErrorCode, acknowledgeErrorMessage }) => {
+      return { partitionIndex, errorCode: acknowledgeErrorCode, errorMessage: acknowledgeErrorMessage }
+    })
+    const durationMs = response.acquisitionLockTimeoutMs
+    // Acknowledgements come first, because the response may deliver a record again that the request released.
+    this.#complete(request, results, durationMs)
+    const canRenew = (this.#connection?.versionOf(shareAcknowledgeApi) ?? 0) >= RENEW_VERSION
+    let count = 0
+    for (const acquired of partitions) {
+      // The partition may have left the session while the request was in flight.
+      const locks = this.#options.locksOf(acquired.partitionIndex)
+      if (acquired.errorCode !== 0) this.#failPartition(locks, this.#errorOf(locks, acquired))
+      else count += this.#options.onAcquired(locks, acquired, { sinceMs: request.sentMs, durationMs, canRenew })
+    }
+    this.isBusy = count > 0
+    this.#options.onProgress(grant.maxWaitMs > 0 && count >= grant.maxRecords)
+  }
+
+  #complete(request: Request, results: readonly PartitionResult[], durationMs: number): void {
+    this.#requests = this.#requests.filter(other => other !== request)
+    const failures: [PartitionLocks, BrokerError][] = []
+    for (const [locks, acks] of request.acks) {
+      const result = results.find(({ partitionIndex }) => partitionIndex === locks.partition) ?? MISSING
+      if (result.errorCode === 0) locks.confirm(acks, request.sentMs, durationMs)
+      else {
+        const error = this.#errorOf(locks, result)
+        if (!locks.fail(acks, error)) failures.push([locks, error])
+      }
+    }
+    for (const [locks, error] of failures) this.#failPartition(locks, error)
+  }
+
+  #errorOf({ partition }: PartitionLocks, { errorCode, errorMessage }: PartitionResult): BrokerError {
+    const { topic, groupId } = this.#options
+    return new BrokerError(errorByCode(errorCode), `group ${groupId}, partition ${partition} of ${topic}`, errorMessage)
+  }
+
+  #failPartition(locks: PartitionLocks, error: BrokerError): void {
+    if (!this.partitions.has(locks.partition)) return
+    this.detach(locks)
+    this.#options.onPartitionError(error)
+  }
+
+  #fail(error: unknown): void {
+    if (this.#state === 'ended') return
+    this.destroy()
+    this.#options.onFailure(error)
+  }
+}
