@@ -37,11 +37,13 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'packages/broker/src/controller':
     'The metadata quorum and the controller: topics, elections, ISR changes, reassignments',
   'packages/broker/src/coordinator': 'Group and transaction coordinators',
-  'packages/broker/src/coordinator/group': 'Consumer groups of both protocols',
+  'packages/broker/src/coordinator/group': 'Consumer groups of both protocols, and share groups',
   'packages/broker/src/coordinator/group/assignor': 'Server-side partition assignors',
   'packages/broker/src/coordinator/group/classic': 'The classic protocol, with client-side assignment',
   'packages/broker/src/coordinator/group/consumer': 'The consumer protocol (KIP-848), with server-side assignment',
   'packages/broker/src/coordinator/group/offsets': 'Committed offsets',
+  'packages/broker/src/coordinator/group/share':
+    'Share groups (KIP-932): members, and the stored state of their partitions',
   'packages/broker/src/coordinator/runtime': 'The log-backed state machine runtime of the coordinators',
   'packages/broker/src/coordinator/transaction': 'Transactions, and the ids of their producers',
   'packages/broker/src/handlers': 'One file for each API; its header says which versions are served and what they add',

@@ -12,10 +12,12 @@ import { openCoordinators } from '../src/coordinator/coordinators.ts'
 import { LazyPatterns } from '../src/coordinator/group/consumer/lazy-patterns.ts'
 import { SILENT_GROUP_PROBE } from '../src/coordinator/group/group-probe.ts'
 import { SILENT_TRANSACTION_PROBE } from '../src/coordinator/transaction/transaction-probe.ts'
+import { LocalReader } from '../src/data-access/local-reader.ts'
 import { currentConfigs } from '../src/handlers/current-configs.ts'
 import { CACHED_PARTITIONS_MAX, FetchSessions } from '../src/handlers/fetch/fetch-sessions.ts'
 import { createRegistry } from '../src/handlers/index.ts'
 import { NO_OTHER_BROKERS } from '../src/inter-broker/other-brokers.ts'
+import { SHARE_GROUP_VERSION } from '../src/inter-broker/table.ts'
 import type { MetadataImage } from '../src/metadata/image.ts'
 import { INTERNAL_TOPICS } from '../src/metadata/topic-names.ts'
 import { bindFetchSessions } from '../src/observability/bind-fetch-sessions.ts'
@@ -162,6 +164,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     partitions,
     groups: groups.coordinator,
     offsetsTopic: groups.topic,
+    reader: new LocalReader(partitions),
     transactions,
     parked,
     directories: [],
@@ -262,6 +265,19 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     await settle()
   }
 
+  /** The plane starts at inter-broker protocol version 0. */
+  async function enableShareGroups(): Promise<void> {
+    const records = [{ type: 'protocol-version', version: SHARE_GROUP_VERSION }] as const
+    const raised = controller.execute<string | null>(
+      'raise_version',
+      () => ({ records, respond: () => null }),
+      ({ errorMessage }) => errorMessage
+    )
+    await settle()
+    const rejection = await raised
+    if (rejection !== null) throw new Error(rejection)
+  }
+
   /** Lets syncs end and promises run until nothing moves. */
   async function settle(): Promise<void> {
     for (let quietTurns = 0; quietTurns < 5; quietTurns++) {
@@ -293,6 +309,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     injectFrame,
     leader,
     createTopic,
+    enableShareGroups,
     settle,
     groups,
     transactions

@@ -43,7 +43,7 @@ export class World {
     for (const groupId of this.#groupIds) {
       if (this.broker.shardOf(groupId) === null) continue
       const group = this.group(groupId)
-      const isStored = group?.type === 'consumer' || group?.state === 'Stable'
+      const isStored = group?.type === 'consumer' || group?.stateName === 'Stable'
       if (group?.isEmpty === false && (isStored || !this.#memberMs.has(groupId))) this.#memberMs.set(groupId, nowMs)
       // Who takes the last offset of a group away takes the group away with it.
       if (group !== null && !isStored) continue

@@ -8,6 +8,7 @@ import type { QuorumAdmin } from '../controller/quorum-admin.ts'
 import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
 import type { InternalTopic } from '../coordinator/runtime/internal-topic.ts'
 import type { Transactions } from '../coordinator/transaction/transactions.ts'
+import type { PartitionReader } from '../data-access/partition-reader.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { ParkedFetches } from '../partition/parked-fetches.ts'
 import type { PartitionProbe } from '../partition/partition-probe.ts'
@@ -64,7 +65,12 @@ import { consumerGroupHeartbeatHandler } from './68-consumer-group-heartbeat.ts'
 import { consumerGroupDescribeHandler } from './69-consumer-group-describe.ts'
 import { listConfigResourcesHandler } from './74-list-config-resources.ts'
 import { describeTopicPartitionsHandler } from './75-describe-topic-partitions.ts'
+import { shareGroupHeartbeatHandler } from './76-share-group-heartbeat.ts'
+import { shareGroupDescribeHandler } from './77-share-group-describe.ts'
 import { voterHandlers } from './80-change-voters.ts'
+import { describeShareGroupOffsetsHandler } from './90-describe-share-group-offsets.ts'
+import { alterShareGroupOffsetsHandler } from './91-alter-share-group-offsets.ts'
+import { deleteShareGroupOffsetsHandler } from './92-delete-share-group-offsets.ts'
 import { exportMetadataHandler } from './1000-export-metadata.ts'
 import { holdCommitsHandler } from './1001-hold-commits.ts'
 import type { AlterConfigsDependencies } from './alter-resources.ts'
@@ -88,6 +94,7 @@ export interface HandlerDependencies
   readonly partitions: PartitionSet
   readonly groups: GroupCoordinator
   readonly offsetsTopic: InternalTopic
+  readonly reader: Pick<PartitionReader, 'offsets'>
   readonly transactions: Transactions
   readonly parked: ParkedFetches
   readonly quorumAdmin: Pick<QuorumAdmin, 'describeQuorum' | 'changeVoter'>
@@ -107,6 +114,7 @@ export function createRegistry(dependencies: HandlerDependencies): HandlerRegist
   const registry: HandlerRegistry = new HandlerRegistry([
     ...dataHandlers(dependencies),
     ...groupHandlers(dependencies),
+    ...shareGroupHandlers(dependencies),
     ...transactionHandlers({ ...dependencies, image: dependencies.controller.image }),
     ...adminHandlers(dependencies),
     exportMetadataHandler({ ...dependencies, image: dependencies.controller.image }),
@@ -174,6 +182,16 @@ export function groupHandlers({
     offsetDeleteHandler({ groups, image }),
     consumerGroupHeartbeatHandler({ groups }),
     consumerGroupDescribeHandler({ groups, clock })
+  ]
+}
+
+function shareGroupHandlers({ groups, reader, controller: { image }, clock }: HandlerDependencies): AnyHandler[] {
+  return [
+    shareGroupHeartbeatHandler({ groups }),
+    shareGroupDescribeHandler({ groups, image, clock }),
+    describeShareGroupOffsetsHandler({ groups, reader, image, clock }),
+    alterShareGroupOffsetsHandler({ groups, image }),
+    deleteShareGroupOffsetsHandler({ groups, image })
   ]
 }
 

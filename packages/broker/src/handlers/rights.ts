@@ -63,8 +63,13 @@ export const RIGHTS = {
   ConsumerGroupDescribe: ['DESCRIBE GROUP'],
   ListConfigResources: ['DESCRIBE_CONFIGS CLUSTER'],
   DescribeTopicPartitions: ['DESCRIBE TOPIC'],
+  ShareGroupHeartbeat: ['READ GROUP', 'DESCRIBE TOPIC'],
+  ShareGroupDescribe: ['DESCRIBE GROUP'],
   AddRaftVoter: ['ALTER CLUSTER'],
   RemoveRaftVoter: ['ALTER CLUSTER'],
+  DescribeShareGroupOffsets: ['DESCRIBE GROUP', 'DESCRIBE TOPIC'],
+  AlterShareGroupOffsets: ['READ GROUP', 'READ TOPIC'],
+  DeleteShareGroupOffsets: ['DELETE GROUP', 'READ TOPIC'],
   ExportMetadata: ['CLUSTER_ACTION CLUSTER'],
   HoldCommits: ['CLUSTER_ACTION CLUSTER']
 } as const satisfies Readonly<Record<string, Needs>>

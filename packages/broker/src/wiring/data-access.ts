@@ -6,6 +6,7 @@ import type { Config } from '../config/load.ts'
 import type { Commands } from '../controller/controller.ts'
 import type { Coordinators } from '../coordinator/coordinators.ts'
 import { offsetResetHandlers } from '../coordinator/group/offset-reset.ts'
+import { shareStateHandlers } from '../coordinator/group/share/share-state-rpcs.ts'
 import { abortHandlers } from '../coordinator/transaction/abort.ts'
 import { DataAccessError } from '../data-access/access-error.ts'
 import { ClusterReader, ClusterWriter } from '../data-access/cluster-access.ts'
@@ -38,7 +39,7 @@ export interface DataAccess {
   readonly reader: PartitionReader
   readonly writer: PartitionWriter
   readonly router: Router
-  /** Sends a partition, offset or abort RPC to any broker, this one included. */
+  /** Sends a partition, offset, share state or abort RPC to any broker, this one included. */
   readonly broker: (brokerId: number) => PeerCall
 }
 
@@ -63,6 +64,7 @@ export function createDataAccess(options: DataAccessOptions): DataAccess {
   const handlers = {
     ...partitionRpcHandlers(localReader, localWriter),
     ...offsetResetHandlers(groups, image),
+    ...shareStateHandlers(groups, image),
     ...abortHandlers(transactions, partitions, clock)
   }
   const services = new Map(Object.entries(handlers)) as unknown as Services

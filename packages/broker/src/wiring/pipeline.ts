@@ -83,6 +83,7 @@ function createHandlers(options: HandlerOptions, running: Running): HandlerRegis
     followers: (request, context) => peers.replication?.serveFetch(request, context, context.session.brokerId) ?? null,
     groups: groups.coordinator,
     offsetsTopic: groups.topic,
+    reader: running.data.reader,
     transactions,
     parked,
     fetchSessions: running.fetchSessions,

@@ -166,6 +166,20 @@ export const REQUESTS: Readonly<Record<ServedApi, { readonly version: number; re
     }
   },
   ConsumerGroupDescribe: { version: 0, body: { groupIds: ['g'], includeAuthorizedOperations: false } },
+  ShareGroupHeartbeat: {
+    version: 1,
+    body: { groupId: 'g', memberId: 'm', memberEpoch: 0, subscribedTopicNames: ['t'] }
+  },
+  ShareGroupDescribe: { version: 1, body: { groupIds: ['g'], includeAuthorizedOperations: false } },
+  DescribeShareGroupOffsets: {
+    version: 1,
+    body: { groups: [{ groupId: 'g', topics: [{ topicName: 't', partitions: [0] }] }] }
+  },
+  AlterShareGroupOffsets: {
+    version: 0,
+    body: { groupId: 'g', topics: [{ topicName: 't', partitions: [{ partitionIndex: 0, startOffset: 0 }] }] }
+  },
+  DeleteShareGroupOffsets: { version: 0, body: { groupId: 'g', topics: [{ topicName: 't' }] } },
   ListConfigResources: { version: 1, body: { resourceTypes: [] } },
   DescribeTopicPartitions: { version: 0, body: { topics: [{ name: 't' }], responsePartitionLimit: 10, cursor: null } }
 }
@@ -204,7 +218,10 @@ export async function codesFor(api: ServedApi, rules: readonly AclRule[]): Promi
   const answers = await settled(plane, createAcls(plane.controller, rules))
   expect(answers.every(({ errorCode }) => errorCode === 0)).toBe(true)
   // Now the group is there.
-  plane.inject(protocol.offsetCommitApi, 8, REQUESTS.OffsetCommit.body as never)
+  if (api.includes('Share')) {
+    await plane.enableShareGroups()
+    plane.inject(protocol.alterShareGroupOffsetsApi, 0, REQUESTS.AlterShareGroupOffsets.body as never)
+  } else plane.inject(protocol.offsetCommitApi, 8, REQUESTS.OffsetCommit.body as never)
   await plane.settle()
   plane.who.principal = 'User:ann'
   const { version, body } = REQUESTS[api]

@@ -12,6 +12,11 @@ interface OfMember extends OfGroup {
   readonly memberId: string
 }
 
+interface OfSharePartition extends OfGroup {
+  readonly topicId: string
+  readonly partition: number
+}
+
 /** A null value is a tombstone: what the key names is gone. */
 type Record<Kind extends string, Key, Value> = Key & { readonly kind: Kind; readonly value: Value | null }
 
@@ -27,6 +32,17 @@ export type TargetAssignmentRecord = Record<'target-assignment', OfGroup, tables
 export type TargetMemberRecord = Record<'target-member', OfMember, tables.TargetMemberValue>
 export type CurrentAssignmentRecord = Record<'current-assignment', OfMember, tables.CurrentAssignmentValue>
 export type RegexRecord = Record<'regex', OfGroup & { readonly regularExpression: string }, tables.RegexValue>
+export type ShareGroupRecord = Record<'share-group', OfGroup, tables.ShareGroupValue>
+export type ShareMemberRecord = Record<'share-member', OfMember, tables.ShareMemberValue>
+export type ShareAssignmentRecord = Record<'share-assignment', OfMember, tables.ShareAssignmentValue>
+export type ShareProgressRecord = Record<'share-progress', OfSharePartition, tables.ShareProgressValue>
+export type SharePageRecord = Record<'share-page', OfSharePartition & { readonly slot: number }, tables.SharePageValue>
+export type ShareRecord =
+  | ShareGroupRecord
+  | ShareMemberRecord
+  | ShareAssignmentRecord
+  | ShareProgressRecord
+  | SharePageRecord
 
 /** One record of `__consumer_offsets`. */
 export type GroupRecord =
@@ -38,6 +54,7 @@ export type GroupRecord =
   | TargetMemberRecord
   | CurrentAssignmentRecord
   | RegexRecord
+  | ShareRecord
 
 interface Format {
   /** The int16 at the start of the key. */
@@ -60,7 +77,13 @@ const FORMATS: { readonly [Kind in GroupRecord['kind']]: Format } = {
   'target-assignment': format(6, tables.groupKey, tables.targetAssignmentValue),
   'target-member': format(7, tables.memberKey, tables.targetMemberValue),
   'current-assignment': format(8, tables.memberKey, tables.currentAssignmentValue),
-  regex: format(16, tables.regexKey, tables.regexValue)
+  regex: format(16, tables.regexKey, tables.regexValue),
+  'share-member': format(10, tables.memberKey, tables.shareMemberValue),
+  'share-group': format(11, tables.groupKey, tables.shareGroupValue),
+  'share-assignment': format(14, tables.memberKey, tables.shareAssignmentValue),
+  // Far from the types that Kafka assigns, so that its tools skip these records.
+  'share-progress': format(30_000, tables.shareProgressKey, tables.shareProgressValue),
+  'share-page': format(30_001, tables.sharePageKey, tables.sharePageValue)
 }
 
 const KINDS = new Map<number, GroupRecord['kind']>([

@@ -8,6 +8,12 @@ export {
   type GroupRecord,
   type OffsetRecord,
   type RegexRecord,
+  type ShareAssignmentRecord,
+  type ShareGroupRecord,
+  type ShareMemberRecord,
+  type SharePageRecord,
+  type ShareProgressRecord,
+  type ShareRecord,
   type TargetAssignmentRecord,
   type TargetMemberRecord
 } from './group-record.ts'

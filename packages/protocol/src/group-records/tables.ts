@@ -145,3 +145,66 @@ export const regexValue = message({
   fields: [array('topics', 'string'), int64('version'), int64('timestamp')]
 })
 export type RegexValue = Message<typeof regexValue>
+
+export const shareGroupValue = message({
+  name: 'ShareGroupMetadataValue',
+  versions: '0',
+  flexible: '0+',
+  fields: [int32('epoch'), int64('metadataHash', { clamped: true })]
+})
+export type ShareGroupValue = Message<typeof shareGroupValue>
+
+export const shareMemberValue = message({
+  name: 'ShareGroupMemberMetadataValue',
+  versions: '0',
+  flexible: '0+',
+  fields: [
+    string('rackId', { nullable: '0+' }),
+    string('clientId'),
+    string('clientHost'),
+    array('subscribedTopicNames', 'string')
+  ]
+})
+export type ShareMemberValue = Message<typeof shareMemberValue>
+
+export const shareAssignmentValue = message({
+  name: 'ShareGroupCurrentMemberAssignmentValue',
+  versions: '0',
+  flexible: '0+',
+  fields: [
+    int32('memberEpoch'),
+    int32('previousMemberEpoch'),
+    int8('state'),
+    array('assignedPartitions', TOPIC_PARTITIONS)
+  ]
+})
+export type ShareAssignmentValue = Message<typeof shareAssignmentValue>
+
+// The state of share partitions. Kafka has no such records: it keeps that state in a topic of its own.
+
+const SHARE_PARTITION = fields(string('groupId'), uuid('topicId'), int32('partition'))
+
+export const shareProgressKey = key('ShareProgressKey', SHARE_PARTITION)
+export const shareProgressValue = message({
+  name: 'ShareProgressValue',
+  versions: '0',
+  flexible: '0+',
+  fields: [
+    string('ownerId', { nullable: '0+' }),
+    int64('sequence'),
+    int64('startOffset'),
+    int64('nextOffset'),
+    int64('unfinishedCount'),
+    int32('leaderEpoch')
+  ]
+})
+export type ShareProgressValue = Message<typeof shareProgressValue>
+
+export const sharePageKey = key('SharePageKey', [...SHARE_PARTITION, int32('slot')])
+export const sharePageValue = message({
+  name: 'SharePageValue',
+  versions: '0',
+  flexible: '0+',
+  fields: [bytes('bytes')]
+})
+export type SharePageValue = Message<typeof sharePageValue>

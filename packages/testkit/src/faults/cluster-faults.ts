@@ -35,6 +35,7 @@ export class ClusterFaults {
     const action = `rebalance group ${group}`
     const started = await this.#onCoordinator(action, key, agent => agent.startRebalance(group))
     if (started === 'no-members') throw new Error(`cannot ${action}: it has no members`)
+    if (started === 'share') throw new Error(`cannot ${action}: a share group has no rebalances`)
     if (started === 'classic') return
     // A member that has died never revokes its partitions, and the others must not wait for it without any.
     const untilMs = nodeClock.monotonicMs() + WAIT_MS_MAX / 2

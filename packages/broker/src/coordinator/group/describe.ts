@@ -86,13 +86,16 @@ export interface NamedAssignment {
   readonly partitions: readonly number[]
 }
 
+/** Leaves out deleted topics. */
+export function namedAssignment(partitions: TopicPartitions, topics: GroupTopics): NamedAssignment[] {
+  return [...partitions].flatMap(([topicId, numbers]) => {
+    const topic = topics.topicById(topicId)
+    return topic === undefined ? [] : [{ topicId, topicName: topic.name, partitions: numbers }]
+  })
+}
+
 /** As it is now. */
 export function describeConsumer(group: ConsumerGroup, topics: GroupTopics): ConsumerDescription {
-  const named = (partitions: TopicPartitions): NamedAssignment[] =>
-    [...partitions].flatMap(([topicId, numbers]) => {
-      const topic = topics.topicById(topicId)
-      return topic === undefined ? [] : [{ topicId, topicName: topic.name, partitions: numbers }]
-    })
   return {
     groupId: group.groupId,
     state: group.stateName,
@@ -108,8 +111,8 @@ export function describeConsumer(group: ConsumerGroup, topics: GroupTopics): Con
       clientHost: member.clientHost,
       subscribedTopics: member.subscribedTopics,
       subscribedRegex: member.subscribedRegex,
-      assigned: named(heldBy(member)),
-      target: named(group.targetOf(member.memberId)),
+      assigned: namedAssignment(heldBy(member), topics),
+      target: namedAssignment(group.targetOf(member.memberId), topics),
       isClassic: member.classic !== null
     }))
   }

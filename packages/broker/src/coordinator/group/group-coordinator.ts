@@ -2,6 +2,7 @@
 import type { ErrorName } from '@streambus/protocol'
 import type { GroupRecord } from '@streambus/protocol/group-records'
 import { CoordinatorError } from '../../inter-broker/coordinator-error.ts'
+import type { MetadataImage } from '../../metadata/image.ts'
 import type { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
 import type { JoinAnswer, SyncAnswer } from './classic/classic-member.ts'
 import type { JoinRequest, Leaver, SyncRequest } from './classic/classic-verbs.ts'
@@ -14,6 +15,7 @@ import type { GroupType, OffsetCaller } from './group.ts'
 import type { CommitRequest, GroupShard } from './group-shard.ts'
 import type { CommittedOffset } from './offsets/offset-store.ts'
 import type { TopicPartition } from './offsets/offset-verbs.ts'
+import { ShareCoordinator } from './share/share-coordinator.ts'
 
 export interface GroupSummary {
   readonly groupId: string
@@ -30,7 +32,7 @@ export interface FetchedOffset extends TopicPartition {
 }
 
 export interface GroupCoordinatorOptions {
-  readonly topics: GroupTopics
+  readonly topics: GroupTopics & Pick<MetadataImage, 'protocolVersion'>
   readonly patterns: LazyPatterns
 }
 
@@ -39,12 +41,14 @@ export interface GroupCoordinatorOptions {
  * committed. Rejects with CoordinatorError.
  */
 export class GroupCoordinator {
+  readonly share: ShareCoordinator
   readonly #runtime: CoordinatorRuntime<GroupShard, GroupRecord>
   readonly #options: GroupCoordinatorOptions
 
   constructor(runtime: CoordinatorRuntime<GroupShard, GroupRecord>, options: GroupCoordinatorOptions) {
     this.#runtime = runtime
     this.#options = options
+    this.share = new ShareCoordinator(runtime, options.topics)
   }
 
   /**

@@ -36,3 +36,13 @@ export interface ConsumerSettings {
   /** `group.consumer.migration.policy`. */
   readonly migrationPolicy: 'bidirectional' | 'upgrade' | 'downgrade' | 'disabled'
 }
+
+/** The settings of one share group's membership. */
+export interface ShareSettings {
+  /** `share.session.timeout.ms`. */
+  readonly sessionTimeoutMs: number
+  /** `share.heartbeat.interval.ms`. */
+  readonly heartbeatIntervalMs: number
+  /** `group.share.max.size`. */
+  readonly membersMax: number
+}

@@ -22,17 +22,20 @@ import type { GroupTopics } from './consumer/subscriptions.ts'
 import { Expiry } from './expiry.ts'
 import type { OffsetCaller } from './group.ts'
 import type { GroupProbe } from './group-probe.ts'
-import type { GroupSettings, GroupTiming } from './group-settings.ts'
+import type { GroupSettings, GroupTiming, ShareSettings } from './group-settings.ts'
 import type { OffsetListener } from './offsets/offset-listener.ts'
 import { type CommittedOffset, OffsetStore } from './offsets/offset-store.ts'
 import { type Commit, OffsetVerbs, type TopicPartition } from './offsets/offset-verbs.ts'
 import { OrphanedOffsets } from './offsets/orphaned-offsets.ts'
 import { PendingOffsets } from './offsets/pending-offsets.ts'
+import { notConsumerGroup, type ShareGroup } from './share/share-group.ts'
+import { ShareShard } from './share/share-shard.ts'
 
 export interface GroupShardOptions {
   readonly timers: ShardTimers<GroupRecord>
   readonly settings: () => GroupSettings
   readonly timing: (groupId: string) => GroupTiming
+  readonly shareSettings: (groupId: string) => ShareSettings
   readonly prng: Prng
   readonly probe: GroupProbe
   readonly offsets: OffsetListener
@@ -49,7 +52,7 @@ export interface CommitRequest {
 }
 
 /** A group of any type. */
-export type AnyGroup = ClassicGroup | ConsumerGroup
+export type AnyGroup = ClassicGroup | ConsumerGroup | ShareGroup
 type Decided<T> = Decision<GroupRecord, T>
 /** The first version of OffsetCommit that knows an error for a group that does not exist. */
 const GROUP_NOT_FOUND_VERSION = 9
@@ -63,6 +66,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   readonly #offsets: OffsetVerbs
   readonly #orphans: OrphanedOffsets
   readonly #expiry: Expiry<AnyGroup>
+  readonly share: ShareShard
   readonly store = new OffsetStore()
   readonly #pending = new PendingOffsets()
   #isLoaded = false
@@ -71,6 +75,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     this.#options = options
     this.#classic = new ClassicVerbs({ ...options, find: groupId => this.#classicGroup(groupId) })
     this.#consumer = consumerParts({ ...options, find: groupId => this.#consumerGroup(groupId) })
+    this.share = new ShareShard({ ...options, groups: this.#groups })
     this.#offsets = new OffsetVerbs({ ...options, store: this.store, pending: this.#pending })
     this.#orphans = new OrphanedOffsets(this.store, this.#pending, options.timers)
     this.#expiry = new Expiry({
@@ -104,6 +109,12 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
       case 'current-assignment':
       case 'regex':
         return this.#replayConsumer(record, writtenMs)
+      case 'share-group':
+      case 'share-member':
+      case 'share-assignment':
+      case 'share-progress':
+      case 'share-page':
+        return this.share.replay(record, writtenMs)
       default:
         unreachable(record)
     }
@@ -123,8 +134,9 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     for (const groupId of this.store.groupIds()) if (!this.#groups.has(groupId)) this.#findOrCreate(groupId, nowMs)
     for (const group of this.#groups.values()) {
       if (group.type === 'classic') this.#classic.loaded(group, nowMs)
-      else this.#consumer.lifetimes.loaded(group)
+      else if (group.type === 'consumer') this.#consumer.lifetimes.loaded(group)
     }
+    this.share.loaded()
     this.#expiry.start()
   }
 
@@ -139,6 +151,10 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     const { sessionTimeoutMinMs, sessionTimeoutMaxMs } = this.#options.settings()
     if (sessionTimeoutMs < sessionTimeoutMinMs || sessionTimeoutMs > sessionTimeoutMaxMs) {
       reply(joinFailure('INVALID_SESSION_TIMEOUT', memberId))
+      return nothing()
+    }
+    if (this.share.find(groupId) !== undefined) {
+      reply(joinFailure('INCONSISTENT_GROUP_PROTOCOL', memberId))
       return nothing()
     }
     const present = this.#consumerGroup(groupId)
@@ -185,6 +201,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   consumerHeartbeat(groupId: string, request: ConsumerHeartbeat, nowMs: number): Decided<HeartbeatAnswer> {
     const { verbs } = this.#consumer
     checkHeartbeat(request, this.#options.settings().consumer.assignors)
+    if (this.share.find(groupId) !== undefined) throw notConsumerGroup(groupId)
     const present = this.#consumerGroup(groupId)
     if (present === undefined && request.memberEpoch !== JOIN_EPOCH) throw notFound(groupId)
     if (request.memberEpoch < JOIN_EPOCH) return verbs.leave(present ?? this.#newConsumerGroup(groupId), request, nowMs)
@@ -241,8 +258,9 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   deleteGroup(groupId: string, { withMembers = false } = {}): Decided<boolean> {
     const group = this.#existing(groupId)
     if (!withMembers) group.checkDeletion()
-    const { records, isCut } = this.#offsets.deletion(groupId)
-    if (isCut) return { records, answer: false }
+    const [offsets, shares] = [this.#offsets.deletion(groupId), this.share.deletion(groupId)]
+    const records = [...offsets.records, ...shares.records]
+    if (offsets.isCut || shares.isCut) return { records, answer: false }
     const committed = (): void => this.#options.probe.groupDeleted(groupId)
     return { records: [...records, ...group.tombstones()], answer: true, committed }
   }
@@ -316,11 +334,9 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     if (present.isEmpty) return { group, records: present.isStored ? present.tombstones() : [] }
     const { migration, lifetimes } = this.#consumer
     const records = migration.upgrade(present, nowMs)
-    if (records === null) {
-      throw new CoordinatorError('GROUP_ID_NOT_FOUND', `Group ${groupId} is not a consumer group.`)
-    }
+    if (records === null) throw notConsumerGroup(groupId)
     for (const record of records) {
-      if (record.kind !== 'offset' && record.kind !== 'classic-group') group.replay(record, nowMs)
+      if (record.kind !== 'offset' && record.kind !== 'classic-group') group.replay(record as ConsumerRecord, nowMs)
     }
     lifetimes.loaded(group)
     return { group, records }
@@ -332,9 +348,9 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     return group
   }
 
-  /** The group that somebody says he is a member of. */
-  #member(groupId: string): AnyGroup {
-    const group = this.#groups.get(groupId)
+  /** The group that a request of a classic member names. */
+  #member(groupId: string): ClassicGroup | ConsumerGroup {
+    const group = this.#classicGroup(groupId) ?? this.#consumerGroup(groupId)
     if (group !== undefined) return group
     throw new CoordinatorError('UNKNOWN_MEMBER_ID', `group ${groupId} does not exist`)
   }

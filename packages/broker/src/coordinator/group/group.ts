@@ -1,8 +1,8 @@
-// Interface that classic and consumer protocol groups share, used when offsets are committed or fetched.
+// The interface of groups of every type, used when offsets are committed or fetched.
 import type { ErrorName } from '@streambus/protocol'
 import type { GroupRecord } from '@streambus/protocol/group-records'
 
-export type GroupType = 'classic' | 'consumer'
+export type GroupType = 'classic' | 'consumer' | 'share'
 
 /** Who commits or fetches offsets, as the request says. */
 export interface OffsetCaller {

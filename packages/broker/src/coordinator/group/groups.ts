@@ -4,6 +4,7 @@ import type { ErrorName } from '@streambus/protocol'
 import { decodeGroupRecord, encodeGroupRecord, type GroupRecord } from '@streambus/protocol/group-records'
 import { groupValue } from '../../config/group.ts'
 import type { ConfigValues } from '../../config/schema.ts'
+import { shareGroupSettings } from '../../config/share-group.ts'
 import type { Commands } from '../../controller/controller.ts'
 import { OFFSETS_TOPIC } from '../../metadata/topic-names.ts'
 import type { PartitionSet } from '../../partition/partition-set.ts'
@@ -15,9 +16,10 @@ import type { GroupTopics } from './consumer/subscriptions.ts'
 import { type GroupDescription, overview } from './describe.ts'
 import { GroupCoordinator } from './group-coordinator.ts'
 import type { GroupProbe } from './group-probe.ts'
-import type { GroupSettings, GroupTiming } from './group-settings.ts'
+import type { GroupSettings, GroupTiming, ShareSettings } from './group-settings.ts'
 import { GroupShard } from './group-shard.ts'
 import type { GroupListener } from './offsets/offset-listener.ts'
+import type { ShareGroupSnapshot } from './share/share-shard.ts'
 
 export interface GroupsOptions {
   readonly controller: Commands
@@ -40,6 +42,7 @@ export class Groups {
   readonly runtime: CoordinatorRuntime<GroupShard, GroupRecord>
   readonly topic: InternalTopic
   readonly #topics: GroupTopics
+  #sweptVersion = -1
 
   constructor(options: GroupsOptions) {
     const { controller, partitions, clock, prng, patterns, settings, hostProbe, listener } = options
@@ -60,14 +63,17 @@ export class Groups {
       createShard: timers => {
         const shared = { prng, probe, offsets: listener, topics: this.#topics, patterns }
         const timing = (groupId: string) => groupTiming(controller.image.configsOf('group', groupId), settings())
-        return new GroupShard({ ...shared, timers, timing, settings: () => groupSettings(settings()) })
+        const shareSettings = (groupId: string) =>
+          shareMembership(controller.image.configsOf('group', groupId), settings())
+        return new GroupShard({ ...shared, timers, timing, shareSettings, settings: () => groupSettings(settings()) })
       },
       commitTimeoutMs: () => settings()['offsets.commit.timeout.ms'],
       probe: hostProbe
     })
-    this.coordinator = new GroupCoordinator(this.runtime, { topics: this.#topics, patterns })
+    this.coordinator = new GroupCoordinator(this.runtime, { topics: controller.image, patterns })
     controller.onImage(changed => {
       this.#forgetDeleted(changed)
+      this.#sweepShareState()
       return null
     })
   }
@@ -77,9 +83,29 @@ export class Groups {
     this.runtime.close(error)
   }
 
+  /** Null also for a share group. */
   describe(groupId: string): GroupDescription | null {
     const group = this.runtime.shardOf(groupId)?.find(groupId)
-    return group === undefined ? null : overview(group, this.#topics)
+    return group === undefined || group.type === 'share' ? null : overview(group, this.#topics)
+  }
+
+  /** The share groups of the shards that are active on this broker. */
+  *shareGroups(): Generator<ShareGroupSnapshot> {
+    for (const { share } of this.runtime.shards()) for (const group of share.groups()) yield share.snapshot(group)
+  }
+
+  /** Null: there is no such share group, or its shard is not active on this broker. */
+  shareGroup(groupId: string): ShareGroupSnapshot | null {
+    const share = this.runtime.shardOf(groupId)?.share
+    const group = share?.find(groupId)
+    return share === undefined || group === undefined ? null : share.snapshot(group)
+  }
+
+  /** Deletes the share state of deleted topics. A shard that is loading does so when it is loaded. */
+  #sweepShareState(): void {
+    if (this.#sweptVersion === this.#topics.topicsVersion) return
+    this.#sweptVersion = this.#topics.topicsVersion
+    for (const { share } of this.runtime.shards()) share.states.sweepIfNeeded()
   }
 
   /** In the same turn as their deletion, so that no commit for a topic of the same name comes between. */
@@ -106,6 +132,11 @@ function groupTiming(own: ReadonlyMap<string, string>, broker: ConfigValues): Gr
     heartbeatIntervalMs: groupValue('consumer.heartbeat.interval.ms', own, broker),
     assignmentIntervalMs: groupValue('consumer.assignment.interval.ms', own, broker)
   }
+}
+
+function shareMembership(own: ReadonlyMap<string, string>, broker: ConfigValues): ShareSettings {
+  const { sessionTimeoutMs, heartbeatIntervalMs } = shareGroupSettings(own, broker)
+  return { sessionTimeoutMs, heartbeatIntervalMs, membersMax: broker['group.share.max.size'] }
 }
 
 function groupSettings(values: ConfigValues): GroupSettings {

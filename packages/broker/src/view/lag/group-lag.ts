@@ -143,7 +143,8 @@ export class GroupLag implements GroupListener {
     for (const group of groupIds) {
       const shard = this.#options.shardOf(group)
       const found = shard?.find(group)
-      if (shard === null || found === undefined) continue
+      // A share group has no committed offsets, so a lag of 0 would be wrong.
+      if (shard === null || found === undefined || found.type === 'share') continue
       const pairs: Pair[] = []
       for (const [topic, offsets] of shard.store.of(group)) {
         for (const [partition, { offset: committedOffset, metadata, commitMs }] of offsets) {

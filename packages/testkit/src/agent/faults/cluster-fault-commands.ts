@@ -48,7 +48,7 @@ interface CoordinatorCommands {
    * A new epoch alone would change nothing for the members of a KIP-848 group, so they get empty target assignments.
    * `finishRebalance` must follow with the returned epoch.
    */
-  startRebalance(groupId: string): Promise<'no-members' | 'classic' | { readonly epoch: number }>
+  startRebalance(groupId: string): Promise<'no-members' | 'share' | 'classic' | { readonly epoch: number }>
   /** Lets the coordinator compute new targets once all members were told to revoke, or if `isForced`. */
   finishRebalance(groupId: string, epoch: number, isForced: boolean): Promise<boolean>
   /** False if the transactional id is unknown. Rejects while its open transaction is being aborted. */
@@ -101,11 +101,12 @@ function coordinatorCommands({ parts }: AgentContext): CoordinatorCommands {
     },
     isCoordinator: async ({ type, key }) => parts().coordinators[type].runtime.shardOf(key) !== null,
     startRebalance: groupId =>
-      parts().coordinators.groups.runtime.decide<'no-members' | 'classic' | { epoch: number }>(
+      parts().coordinators.groups.runtime.decide<'no-members' | 'share' | 'classic' | { epoch: number }>(
         groupId,
         (shard, nowMs) => {
           const group = shard.find(groupId)
           if (group === undefined || group.isEmpty) return { records: [], answer: 'no-members' }
+          if (group.type === 'share') return { records: [], answer: 'share' }
           if (group.type === 'classic') return { ...shard.forceRebalance(group, nowMs), answer: 'classic' }
           const epoch = group.epoch + 1
           const targets = Array.from(

@@ -3,7 +3,8 @@ import type {
   ClassicGroupRecord,
   ConsumerMemberRecord,
   GroupRecord,
-  OffsetRecord
+  OffsetRecord,
+  ShareRecord
 } from '@streambus/protocol/group-records'
 import { CoordinatorError } from '../../../inter-broker/coordinator-error.ts'
 import type { CommitJudge, Group, OffsetCaller } from '../group.ts'
@@ -18,7 +19,7 @@ const MEMBER_EPOCH_VERSION = 9
 export type ConsumerState = 'Empty' | 'Assigning' | 'Reconciling' | 'Stable'
 
 /** All records of groups of the consumer protocol. */
-export type ConsumerRecord = Exclude<GroupRecord, OffsetRecord | ClassicGroupRecord>
+export type ConsumerRecord = Exclude<GroupRecord, OffsetRecord | ClassicGroupRecord | ShareRecord>
 
 /** What is known of the topics that match a regular expression. */
 export interface ResolvedRegex {

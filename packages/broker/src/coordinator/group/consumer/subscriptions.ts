@@ -7,7 +7,7 @@ import type { ResolvedRegex } from './consumer-group.ts'
 import type { ConsumerMember } from './consumer-member.ts'
 
 /** What groups need to know of topics. `topicsVersion` grows with every topic that comes, goes or gets partitions. */
-export type GroupTopics = Pick<MetadataImage, 'topicByName' | 'topicById' | 'topics' | 'topicsVersion'>
+export type GroupTopics = Pick<MetadataImage, 'topicByName' | 'topicById' | 'topics' | 'topicsVersion' | 'wasDeleted'>
 export type Regexes = ReadonlyMap<string, ResolvedRegex>
 
 /** Every topic that somebody wants, by name or by a pattern. */

@@ -1,4 +1,4 @@
-// Collects the records that delete committed offsets, up to the size of one batch.
+// Collects the records that delete committed offsets or share state, up to the size of one batch.
 import type { GroupRecord } from '@streambus/protocol/group-records'
 
 /** In one decision, so that it fits in a batch and nobody waits long. */
@@ -14,10 +14,15 @@ export class Tombstones {
 
   /** False: there is no room, the rest is for the next batch. */
   add(groupId: string, topic: string, partition: number): boolean {
-    const bytes = this.#bytes + FRAME_BYTES + (groupId.length + topic.length) * UNIT_BYTES
+    return this.addRecord(tombstone(groupId, topic, partition), topic)
+  }
+
+  /** Like `add`. `topic`: the name or id in the record's key. */
+  addRecord(record: GroupRecord, topic: string): boolean {
+    const bytes = this.#bytes + FRAME_BYTES + (record.groupId.length + topic.length) * UNIT_BYTES
     if (this.records.length > 0 && (this.records.length >= COUNT_MAX || bytes > BYTES_MAX)) return false
     this.#bytes = bytes
-    this.records.push(tombstone(groupId, topic, partition))
+    this.records.push(record)
     return true
   }
 }

@@ -69,7 +69,7 @@ test("Kafka's records of a group lead from nothing to stable to empty", () => {
     if (record.groupId !== 'g-848') continue
     const group = groups.get(record.groupId) ?? new ConsumerGroup(record.groupId, () => 'uniform')
     groups.set(record.groupId, group)
-    group.replay(record, 0)
+    group.replay(record as ConsumerRecord, 0)
     if (states.at(-1) !== group.stateName) states.push(group.stateName)
     if (group.stateName !== 'Stable') continue
     const [only] = group.members.values()

@@ -1,0 +1,177 @@
+// Handles the heartbeats and session timeouts of share group members. Every member gets all its topics' partitions.
+import type { GroupRecord } from '@streambus/protocol/group-records'
+import { CoordinatorError } from '../../../inter-broker/coordinator-error.ts'
+import type { TopicImage } from '../../../metadata/image.ts'
+import { type Decision, nothing, type ShardTimers } from '../../runtime/shard.ts'
+import { type HeartbeatAnswer, JOIN_EPOCH } from '../consumer/heartbeat.ts'
+import type { GroupTopics } from '../consumer/subscriptions.ts'
+import { toList } from '../consumer/topic-partitions.ts'
+import type { GroupProbe } from '../group-probe.ts'
+import type { ShareSettings } from '../group-settings.ts'
+import { memberTombstones, nextEpochRecord, type ShareGroup, type ShareMember } from './share-group.ts'
+import { missingStarts } from './state-records.ts'
+import type { ShareStateStore } from './state-store.ts'
+
+export const LEAVE_EPOCH = -1
+/** While a subscribed topic is missing, the heartbeat interval grows from the first to the second value. */
+const MISSING_TOPIC_INTERVAL_MS = { min: 50, max: 1_000 }
+/** Kafka's member state: a share member has nothing to revoke or to wait for. */
+const STABLE = 0
+
+export interface ShareHeartbeat {
+  readonly memberId: string
+  readonly memberEpoch: number
+  readonly clientId: string
+  readonly clientHost: string
+  /** Null: unchanged. */
+  readonly rackId: string | null
+  /** Null: unchanged. */
+  readonly subscribedTopics: readonly string[] | null
+}
+
+export interface MembershipOptions {
+  readonly timers: ShardTimers<GroupRecord>
+  readonly shareSettings: (groupId: string) => ShareSettings
+  readonly topics: GroupTopics
+  readonly probe: GroupProbe
+  readonly store: ShareStateStore
+  /** A timer may outlive its group. */
+  readonly find: (groupId: string) => ShareGroup | undefined
+}
+
+/** Methods throw CoordinatorError. */
+export class Membership {
+  readonly #options: MembershipOptions
+
+  constructor(options: MembershipOptions) {
+    this.#options = options
+  }
+
+  /** After a coordinator failover, every member gets a full session timeout. */
+  loaded({ groupId, members }: ShareGroup): void {
+    for (const memberId of members.keys()) this.#touch(groupId, memberId)
+  }
+
+  /** `group` may be one that is not written yet. */
+  heartbeat(group: ShareGroup, request: ShareHeartbeat, nowMs: number): Decision<GroupRecord, HeartbeatAnswer> {
+    const { memberId, memberEpoch } = request
+    const { groupId } = group
+    if (memberEpoch === LEAVE_EPOCH) {
+      const answer = { memberId, memberEpoch, heartbeatIntervalMs: 0, assignment: null }
+      return { ...this.#remove(group, group.memberFor(memberId), 'left'), answer }
+    }
+    const settings = this.#options.shareSettings(groupId)
+    const before = admit(group, request, settings.membersMax)
+    const names = request.subscribedTopics ? [...new Set(request.subscribedTopics)].sort() : before?.subscribedTopics
+    const subscribed = names ?? []
+    const topics = subscribed.flatMap(name => this.#options.topics.topicByName(name) ?? [])
+    const described = memberRecord(groupId, before, { ...request, subscribedTopics: subscribed })
+    const isCurrent = before !== undefined && described === null && isAssigned(before, topics)
+    const assigned = isCurrent
+      ? before.assigned
+      : new Map(topics.map(({ id, partitions }) => [id, [...partitions.keys()]]))
+    const epoch = isCurrent ? before.memberEpoch : group.epoch + 1
+    const waitedMs = before === undefined || described !== null ? 0 : nowMs - before.subscribedMs
+    const intervalMs = topics.length < subscribed.length ? missingTopicIntervalMs(waitedMs) : Infinity
+    const answer = {
+      memberId,
+      memberEpoch: epoch,
+      heartbeatIntervalMs: Math.min(intervalMs, settings.heartbeatIntervalMs),
+      assignment: epoch !== memberEpoch || request.subscribedTopics !== null ? assigned : null
+    }
+    this.#touch(groupId, memberId, settings)
+    if (isCurrent) return { records: [], answer }
+
+    const assignedPartitions = toList(assigned)
+    const value = { memberEpoch: epoch, previousMemberEpoch: memberEpoch, state: STABLE, assignedPartitions }
+    const records: GroupRecord[] = [
+      nextEpochRecord(group),
+      ...(described === null ? [] : [described]),
+      { kind: 'share-assignment', groupId, memberId, value },
+      ...topics.flatMap(topic => missingStarts(this.#options.store, group, topic))
+    ]
+    const joined = { memberId, instanceId: null, clientId: request.clientId }
+    const committed = (): void => {
+      if (before === undefined) this.#options.probe.member(groupId, 'joined', joined)
+    }
+    return { records, answer, committed }
+  }
+
+  #remove(group: ShareGroup, member: ShareMember, event: 'left' | 'expired'): Decision<GroupRecord, void> {
+    const { groupId } = group
+    const { timers, probe } = this.#options
+    timers.cancel(sessionKey(groupId, member.memberId))
+    return {
+      records: [...memberTombstones(groupId, member.memberId), nextEpochRecord(group)],
+      answer: undefined,
+      committed: () => probe.member(groupId, event, member),
+      failed: () => this.#touch(groupId, member.memberId)
+    }
+  }
+
+  #touch(groupId: string, memberId: string, { sessionTimeoutMs } = this.#options.shareSettings(groupId)): void {
+    this.#options.timers.set(sessionKey(groupId, memberId), sessionTimeoutMs, () => {
+      const group = this.#options.find(groupId)
+      const member = group?.members.get(memberId)
+      return group === undefined || member === undefined ? nothing() : this.#remove(group, member, 'expired')
+    })
+  }
+}
+
+/** Throws CoordinatorError for a heartbeat that is invalid in any group. */
+export function checkShareHeartbeat({ memberId, memberEpoch, rackId, subscribedTopics }: ShareHeartbeat): void {
+  const invalid = (message: string) => new CoordinatorError('INVALID_REQUEST', message)
+  if (memberId.trim() === '') throw invalid("MemberId can't be empty.")
+  if (rackId?.trim() === '') throw invalid("RackId can't be empty.")
+  if (memberEpoch < LEAVE_EPOCH) throw invalid('MemberEpoch is invalid.')
+  if (memberEpoch !== JOIN_EPOCH || (subscribedTopics?.length ?? 0) > 0) return
+  throw invalid('SubscribedTopicNames must be set in first request.')
+}
+
+/** Returns the sender of a heartbeat, or undefined for a new member. */
+function admit(group: ShareGroup, request: ShareHeartbeat, membersMax: number): ShareMember | undefined {
+  const { memberId, memberEpoch } = request
+  if (memberEpoch === JOIN_EPOCH) {
+    if (group.members.has(memberId) || group.memberCount < membersMax) return group.members.get(memberId)
+    const message = `The share group has reached its maximum of ${membersMax} members; raise group.share.max.size.`
+    throw new CoordinatorError('GROUP_MAX_SIZE_REACHED', message)
+  }
+  const member = group.memberFor(memberId)
+  if (memberEpoch === member.memberEpoch || memberEpoch === member.previousEpoch) return member
+  const message = `Member ${memberId} has epoch ${member.memberEpoch}, not ${memberEpoch}; it must rejoin with epoch 0.`
+  throw new CoordinatorError('FENCED_MEMBER_EPOCH', message)
+}
+
+/** Null if the heartbeat changes nothing in the member's record. */
+function memberRecord(
+  groupId: string,
+  before: ShareMember | undefined,
+  request: ShareHeartbeat & Pick<ShareMember, 'subscribedTopics'>
+): GroupRecord | null {
+  const { memberId, clientId, clientHost, subscribedTopics } = request
+  const rackId = request.rackId ?? before?.rackId ?? null
+  const isSame =
+    before?.clientId === clientId &&
+    before.clientHost === clientHost &&
+    before.rackId === rackId &&
+    before.subscribedTopics.length === subscribedTopics.length &&
+    before.subscribedTopics.every((name, at) => name === subscribedTopics[at])
+  const value = { rackId, clientId, clientHost, subscribedTopicNames: subscribedTopics }
+  return isSame ? null : { kind: 'share-member', groupId, memberId, value }
+}
+
+function isAssigned({ assigned }: ShareMember, topics: readonly TopicImage[]): boolean {
+  if (assigned.size !== topics.length) return false
+  return topics.every(({ id, partitions }) => assigned.get(id)?.length === partitions.length)
+}
+
+/** A topic that the client auto-creates appears within moments; a misspelled one must not cause a flood. */
+function missingTopicIntervalMs(waitedMs: number): number {
+  const { min, max } = MISSING_TOPIC_INTERVAL_MS
+  return Math.min(max, Math.max(min, Math.floor(waitedMs / 4)))
+}
+
+/** The length keeps ids with spaces apart. */
+function sessionKey(groupId: string, memberId: string): string {
+  return `share session ${groupId.length} ${groupId} ${memberId}`
+}

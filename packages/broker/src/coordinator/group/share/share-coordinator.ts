@@ -1,0 +1,71 @@
+// The coordinator of share groups as request handlers use it, with one method for each kind of request.
+import type { GroupRecord } from '@streambus/protocol/group-records'
+import { CoordinatorError } from '../../../inter-broker/coordinator-error.ts'
+import { metadataLevelOf, SHARE_GROUP_VERSION } from '../../../inter-broker/table.ts'
+import type { MetadataImage } from '../../../metadata/image.ts'
+import type { CoordinatorRuntime } from '../../runtime/coordinator-runtime.ts'
+import type { Decision } from '../../runtime/shard.ts'
+import type { HeartbeatAnswer } from '../consumer/heartbeat.ts'
+import type { GroupShard } from '../group-shard.ts'
+import type { ShareHeartbeat } from './membership.ts'
+import type { ShareGroupSnapshot, ShareShard, StartOffsets } from './share-shard.ts'
+
+const LEVEL = metadataLevelOf(SHARE_GROUP_VERSION)
+const VERSION_TOO_LOW =
+  `Share groups need metadata.version ${LEVEL}. ` +
+  `Upgrade every broker, then run: streambus feature set metadata.version=${LEVEL}`
+const TOO_MANY_PARTITIONS =
+  'The state of these partitions does not fit in one batch of __consumer_offsets. ' +
+  'Name fewer topics at once, or raise max.message.bytes of that topic.'
+
+/** Methods resolve once all that they rest on is committed, and reject with CoordinatorError. */
+export class ShareCoordinator {
+  readonly #runtime: CoordinatorRuntime<GroupShard, GroupRecord>
+  readonly #image: Pick<MetadataImage, 'protocolVersion'>
+
+  constructor(runtime: CoordinatorRuntime<GroupShard, GroupRecord>, image: Pick<MetadataImage, 'protocolVersion'>) {
+    this.#runtime = runtime
+    this.#image = image
+  }
+
+  /** The member joins, stays or leaves. */
+  heartbeat(groupId: string, request: ShareHeartbeat): Promise<HeartbeatAnswer> {
+    return this.#decide(groupId, (shard, nowMs) => shard.heartbeat(groupId, request, nowMs))
+  }
+
+  describe(groupId: string): Promise<ShareGroupSnapshot> {
+    return this.#decide(groupId, shard => {
+      return { records: [], answer: shard.snapshot(shard.existing(groupId)), isLatest: true }
+    })
+  }
+
+  /** Empty if there is no such share group. */
+  partitions(groupId: string): Promise<ShareGroupSnapshot['partitions']> {
+    return this.#decide(groupId, shard => {
+      const group = shard.find(groupId)
+      return { records: [], answer: group === undefined ? [] : shard.snapshot(group).partitions, isLatest: true }
+    })
+  }
+
+  alterOffsets(groupId: string, starts: readonly StartOffsets[]): Promise<void> {
+    return this.#decide(groupId, shard => shard.alterOffsets(groupId, starts))
+  }
+
+  /** Resolves with the topics that had state. */
+  deleteOffsets(groupId: string, topicIds: readonly string[]): Promise<ReadonlySet<string>> {
+    return this.#decide(groupId, shard => shard.deleteOffsets(groupId, topicIds))
+  }
+
+  async #decide<T>(groupId: string, run: (shard: ShareShard, nowMs: number) => Decision<GroupRecord, T>): Promise<T> {
+    if (groupId === '') throw new CoordinatorError('INVALID_GROUP_ID', "GroupId can't be empty.")
+    try {
+      return await this.#runtime.decide(groupId, ({ share }, nowMs) => {
+        if (this.#image.protocolVersion >= SHARE_GROUP_VERSION) return run(share, nowMs)
+        throw new CoordinatorError('UNSUPPORTED_VERSION', VERSION_TOO_LOW)
+      })
+    } catch (error) {
+      const isTooLarge = error instanceof CoordinatorError && error.errorName === 'RECORD_LIST_TOO_LARGE'
+      throw isTooLarge ? new CoordinatorError('INVALID_REQUEST', TOO_MANY_PARTITIONS) : error
+    }
+  }
+}

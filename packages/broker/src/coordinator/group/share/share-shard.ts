@@ -1,0 +1,134 @@
+// The share groups of one shard: replays their records, and decides their heartbeats and offset administration.
+import type { GroupRecord, ShareRecord } from '@streambus/protocol/group-records'
+import { CoordinatorError } from '../../../inter-broker/coordinator-error.ts'
+import type { TopicImage } from '../../../metadata/image.ts'
+import type { Decision } from '../../runtime/shard.ts'
+import { type HeartbeatAnswer, JOIN_EPOCH } from '../consumer/heartbeat.ts'
+import type { Group } from '../group.ts'
+import { checkShareHeartbeat, Membership, type MembershipOptions, type ShareHeartbeat } from './membership.ts'
+import { nextEpochRecord, ShareGroup, type ShareMember } from './share-group.ts'
+import { firstBatch, missingStarts, progressTombstone, startRecord } from './state-records.ts'
+import { type SharePartitionState, ShareStateStore } from './state-store.ts'
+import { StateVerbs } from './state-verbs.ts'
+
+export interface ShareShardOptions extends Omit<MembershipOptions, 'store' | 'find'> {
+  /** The shard's groups of all types, which have one namespace. */
+  readonly groups: Pick<Map<string, Group>, 'get' | 'set' | 'delete' | 'values'>
+}
+
+/** A share group at one moment. */
+export interface ShareGroupSnapshot {
+  readonly groupId: string
+  readonly state: 'Empty' | 'Stable'
+  readonly epoch: number
+  readonly assignor: string
+  readonly members: readonly ShareMember[]
+  /** By topic name and partition. Topics that are not in this broker's metadata are left out. */
+  readonly partitions: readonly (SharePartitionState & { readonly topic: string })[]
+}
+
+export interface StartOffsets {
+  readonly topic: TopicImage
+  /** By partition. */
+  readonly offsets: ReadonlyMap<number, number>
+}
+
+/** Methods that decide throw CoordinatorError. */
+export class ShareShard {
+  readonly store = new ShareStateStore()
+  readonly states: StateVerbs
+  readonly #options: ShareShardOptions
+  readonly #membership: Membership
+
+  constructor(options: ShareShardOptions) {
+    this.#options = options
+    this.states = new StateVerbs({ ...options, store: this.store })
+    this.#membership = new Membership({ ...options, store: this.store, find: groupId => this.find(groupId) })
+  }
+
+  find(groupId: string): ShareGroup | undefined {
+    const group = this.#options.groups.get(groupId)
+    return group instanceof ShareGroup ? group : undefined
+  }
+
+  *groups(): Generator<ShareGroup> {
+    for (const group of this.#options.groups.values()) if (group instanceof ShareGroup) yield group
+  }
+
+  snapshot(group: ShareGroup): ShareGroupSnapshot {
+    const { groupId, stateName: state, epoch, protocolName: assignor } = group
+    const partitions = [...this.store.partitionsOf(groupId)].flatMap(each => {
+      const topic = this.#options.topics.topicById(each.topicId)?.name
+      return topic === undefined ? [] : [{ ...each, topic }]
+    })
+    partitions.sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1))
+    return { groupId, state, epoch, assignor, members: [...group.members.values()], partitions }
+  }
+
+  replay(record: ShareRecord, writtenMs: number): void {
+    if (record.kind === 'share-progress') return this.store.replayProgress(record)
+    if (record.kind === 'share-page') return this.store.replayPage(record)
+    const { groups } = this.#options
+    const { groupId } = record
+    let group = this.find(groupId)
+    if (group === undefined) {
+      if (record.value === null) return
+      groups.set(groupId, (group = new ShareGroup(groupId, this.store)))
+    }
+    if (group.replay(record, writtenMs)) groups.delete(groupId)
+  }
+
+  loaded(): void {
+    for (const group of this.groups()) this.#membership.loaded(group)
+    this.states.sweepIfNeeded()
+  }
+
+  existing(groupId: string): ShareGroup {
+    const group = this.find(groupId)
+    if (group !== undefined) return group
+    const isOtherType = this.#options.groups.get(groupId) !== undefined
+    const message = isOtherType ? `Group ${groupId} is not a share group.` : `Group ${groupId} not found.`
+    throw new CoordinatorError('GROUP_ID_NOT_FOUND', message)
+  }
+
+  heartbeat(groupId: string, request: ShareHeartbeat, nowMs: number): Decision<GroupRecord, HeartbeatAnswer> {
+    checkShareHeartbeat(request)
+    const group = request.memberEpoch === JOIN_EPOCH ? this.#existingOrNew(groupId) : this.existing(groupId)
+    return this.#membership.heartbeat(group, request, nowMs)
+  }
+
+  /** Creates the group if needed. */
+  alterOffsets(groupId: string, starts: readonly StartOffsets[]): Decision<GroupRecord, void> {
+    const group = this.#existingOrNew(groupId)
+    group.checkDeletion()
+    const records = starts.flatMap(({ topic, offsets }) => [
+      // Left without state, the topic's other partitions would later count as added, and start at 0.
+      ...missingStarts(this.store, group, topic).filter(({ partition }) => !offsets.has(partition)),
+      ...Array.from(offsets, ([partition, offset]) => startRecord({ groupId, topicId: topic.id, partition }, offset))
+    ])
+    this.states.sweepSoon()
+    return { records: [nextEpochRecord(group), ...records], answer: undefined }
+  }
+
+  /** Responds with the topics that had state. */
+  deleteOffsets(groupId: string, topicIds: readonly string[]): Decision<GroupRecord, ReadonlySet<string>> {
+    this.existing(groupId).checkDeletion()
+    const topics = this.store.topicsOf(groupId)
+    const found = new Set(topicIds.filter(topicId => topics.has(topicId)))
+    const states = [...this.store.partitionsOf(groupId)].filter(({ topicId }) => found.has(topicId))
+    this.states.sweepSoon()
+    return { records: states.map(progressTombstone), answer: found, ...(found.size === 0 && { isLatest: true }) }
+  }
+
+  /** The tombstones of a group's partitions; `isCut`: more remain. The sweep deletes their pages. */
+  deletion(groupId: string): ReturnType<typeof firstBatch> {
+    const batch = firstBatch(Array.from(this.store.partitionsOf(groupId), progressTombstone))
+    if (batch.records.length > 0) this.states.sweepSoon()
+    return batch
+  }
+
+  /** A new group exists once its first record is written. */
+  #existingOrNew(groupId: string): ShareGroup {
+    return this.#options.groups.get(groupId) ? this.existing(groupId) : new ShareGroup(groupId, this.store)
+  }
+}

@@ -1,0 +1,81 @@
+// The state of the share partitions in one shard, built from its records.
+import type { SharePageRecord, ShareProgressRecord } from '@streambus/protocol/group-records'
+import type { SharePartitionId, ShareProgress } from '../../../inter-broker/share-state.ts'
+
+export interface SharePartitionState extends SharePartitionId {
+  readonly progress: ShareProgress
+  /** Null: no leader has loaded the state since it was initialized or reset. */
+  readonly ownerId: string | null
+  /** The sequence of the owner's last write; 0: none. */
+  readonly sequence: number
+}
+
+type Partitions = Map<number, SharePartitionState>
+
+const NONE: ReadonlyMap<never, never> = new Map<never, never>()
+
+/**
+ * Pages count only while their partition has an owner. So a single record resets or deletes a partition atomically,
+ * although the tombstones of its pages may need many batches. Until then those pages are obsolete.
+ */
+export class ShareStateStore {
+  /** By group id, topic id and partition. */
+  readonly #states = new Map<string, Map<string, Partitions>>()
+  readonly #pages = new Map<string, { readonly id: SharePartitionId; readonly bySlot: Map<number, Uint8Array> }>()
+
+  groupIds(): IterableIterator<string> {
+    return this.#states.keys()
+  }
+
+  /** By topic id and partition. */
+  topicsOf(groupId: string): ReadonlyMap<string, ReadonlyMap<number, SharePartitionState>> {
+    return this.#states.get(groupId) ?? NONE
+  }
+
+  *partitionsOf(groupId: string): Generator<SharePartitionState> {
+    for (const partitions of this.topicsOf(groupId).values()) yield* partitions.values()
+  }
+
+  get({ groupId, topicId, partition }: SharePartitionId): SharePartitionState | undefined {
+    return this.#states.get(groupId)?.get(topicId)?.get(partition)
+  }
+
+  /** By slot, in no order; obsolete pages included. */
+  pagesOf(id: SharePartitionId): ReadonlyMap<number, Uint8Array> {
+    return this.#pages.get(keyOf(id))?.bySlot ?? NONE
+  }
+
+  *withObsoletePages(): Generator<SharePartitionId> {
+    for (const { id } of this.#pages.values()) if ((this.get(id)?.ownerId ?? null) === null) yield id
+  }
+
+  replayProgress({ groupId, topicId, partition, value }: ShareProgressRecord): void {
+    const topics = this.#states.get(groupId) ?? new Map<string, Partitions>()
+    const partitions: Partitions = topics.get(topicId) ?? new Map()
+    if (value === null) partitions.delete(partition)
+    else {
+      const { ownerId, sequence, startOffset, nextOffset, unfinishedCount, leaderEpoch } = value
+      const progress = { startOffset, nextOffset, unfinishedCount, leaderEpoch }
+      partitions.set(partition, { groupId, topicId, partition, progress, ownerId, sequence })
+    }
+    if (partitions.size > 0) topics.set(topicId, partitions)
+    else topics.delete(topicId)
+    if (topics.size > 0) this.#states.set(groupId, topics)
+    else this.#states.delete(groupId)
+  }
+
+  replayPage({ groupId, topicId, partition, slot, value }: SharePageRecord): void {
+    const id = { groupId, topicId, partition }
+    const key = keyOf(id)
+    const pages = this.#pages.get(key) ?? { id, bySlot: new Map<number, Uint8Array>() }
+    if (value === null) pages.bySlot.delete(slot)
+    // The copy keeps a page from pinning the buffer of a request or a log read.
+    else pages.bySlot.set(slot, new Uint8Array(value.bytes))
+    if (pages.bySlot.size > 0) this.#pages.set(key, pages)
+    else this.#pages.delete(key)
+  }
+}
+
+function keyOf({ groupId, topicId, partition }: SharePartitionId): string {
+  return `${topicId} ${partition} ${groupId}`
+}

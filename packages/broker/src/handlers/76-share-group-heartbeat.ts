@@ -1,0 +1,44 @@
+// Handles ShareGroupHeartbeat v1 (KIP-932): lets members of share groups join, stay and leave.
+import {
+  type ShareGroupHeartbeatRequest,
+  type ShareGroupHeartbeatResponse,
+  shareGroupHeartbeatApi
+} from '@streambus/protocol'
+import { toList } from '../coordinator/group/consumer/topic-partitions.ts'
+import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
+import {
+  coordinatorErrorFields,
+  type ErrorFields,
+  errorFields,
+  GROUP_DENIED,
+  NO_ERROR,
+  TOPIC_DENIED
+} from './group-errors.ts'
+import type { Handler } from './handler.ts'
+import { memberHost } from './member-host.ts'
+
+export function shareGroupHeartbeatHandler({
+  groups
+}: {
+  readonly groups: GroupCoordinator
+}): Handler<ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse> {
+  return {
+    api: shareGroupHeartbeatApi,
+    async handle({ groupId, subscribedTopicNames: subscribedTopics, ...member }, { clientId, session, access }) {
+      if (!access.isAllowed('READ', 'GROUP', groupId)) return failure(GROUP_DENIED)
+      if (subscribedTopics?.some(name => !access.isAllowed('DESCRIBE', 'TOPIC', name))) return failure(TOPIC_DENIED)
+      if (groupId.trim() === '') return failure(errorFields('INVALID_REQUEST', "GroupId can't be empty."))
+      const request = { ...member, subscribedTopics, clientId, clientHost: memberHost(session.host) }
+      try {
+        const { assignment, ...response } = await groups.share.heartbeat(groupId, request)
+        return { ...NO_ERROR, ...response, assignment: assignment && { topicPartitions: toList(assignment) } }
+      } catch (error) {
+        return failure(coordinatorErrorFields(error))
+      }
+    }
+  }
+}
+
+function failure(error: ErrorFields) {
+  return { ...error, memberEpoch: 0, heartbeatIntervalMs: 0 }
+}

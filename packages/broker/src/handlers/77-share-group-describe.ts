@@ -1,0 +1,72 @@
+// Handles ShareGroupDescribe v1 (KIP-932): shows the state and members of share groups.
+import type { Clock } from '@streambus/base'
+import {
+  type Input,
+  type ShareGroupDescribeRequest,
+  type ShareGroupDescribeResponse,
+  shareGroupDescribeApi
+} from '@streambus/protocol'
+import { namedAssignment } from '../coordinator/group/describe.ts'
+import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
+import type { MetadataImage } from '../metadata/image.ts'
+import type { Access } from '../security/access.ts'
+import { OPERATIONS_NOT_ASKED, operationsOn } from './authorized-operations.ts'
+import { coordinatorErrorFields, type ErrorFields, errorFields, GROUP_DENIED, NO_ERROR } from './group-errors.ts'
+import type { Handler } from './handler.ts'
+import { eachInTurns, encodedInTurns } from './one-by-one.ts'
+
+const HIDDEN_TOPICS = errorFields(
+  'TOPIC_AUTHORIZATION_FAILED',
+  'The group is assigned topics that the client is not authorized to describe.'
+)
+
+type DescribedGroup = Input<ShareGroupDescribeResponse>['groups'][number]
+
+export function shareGroupDescribeHandler({
+  groups,
+  image,
+  clock
+}: {
+  readonly groups: GroupCoordinator
+  readonly image: MetadataImage
+  readonly clock: Clock
+}): Handler<ShareGroupDescribeRequest, ShareGroupDescribeResponse> {
+  const describe = async (groupId: string, access: Access, withOperations: boolean): Promise<DescribedGroup> => {
+    if (!access.isAllowed('DESCRIBE', 'GROUP', groupId)) return failure(groupId, GROUP_DENIED)
+    const { state, epoch, assignor, ...group } = await groups.share.describe(groupId)
+    const members = group.members.map(member => {
+      const { memberId, rackId, memberEpoch, clientId, clientHost, subscribedTopics: subscribedTopicNames } = member
+      const assignment = { topicPartitions: namedAssignment(member.assigned, image) }
+      return { memberId, rackId, memberEpoch, clientId, clientHost, subscribedTopicNames, assignment }
+    })
+    const topics = members.flatMap(({ assignment }) => assignment.topicPartitions)
+    if (topics.some(({ topicName }) => !access.wouldAllow('DESCRIBE', 'TOPIC', topicName))) {
+      return failure(groupId, HIDDEN_TOPICS)
+    }
+    return {
+      ...NO_ERROR,
+      groupId,
+      groupState: state,
+      groupEpoch: epoch,
+      assignmentEpoch: epoch,
+      assignorName: assignor,
+      members,
+      authorizedOperations: withOperations ? operationsOn(access, 'GROUP', groupId) : OPERATIONS_NOT_ASKED
+    }
+  }
+  return {
+    api: shareGroupDescribeApi,
+    async handle({ groupIds, includeAuthorizedOperations }, { apiVersion: version, access }) {
+      const described = await eachInTurns(clock, groupIds, groupId =>
+        describe(groupId, access, includeAuthorizedOperations).catch((error: unknown) =>
+          failure(groupId, coordinatorErrorFields(error))
+        )
+      )
+      return encodedInTurns(clock, { response: shareGroupDescribeApi.response, version }, { groups: described })
+    }
+  }
+}
+
+function failure(groupId: string, error: ErrorFields): DescribedGroup {
+  return { ...error, groupId, groupState: '', groupEpoch: 0, assignmentEpoch: 0, assignorName: '', members: [] }
+}

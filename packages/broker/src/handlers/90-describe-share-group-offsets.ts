@@ -1,0 +1,108 @@
+// Handles DescribeShareGroupOffsets v0–1: the start offsets of share groups. v1: their lag (KIP-1226).
+import type { Clock } from '@streambus/base'
+import {
+  type DescribeShareGroupOffsetsRequest,
+  type DescribeShareGroupOffsetsResponse,
+  describeShareGroupOffsetsApi,
+  type Input,
+  ZERO_UUID
+} from '@streambus/protocol'
+import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
+import { asOutcome } from '../data-access/access-error.ts'
+import type { PartitionReader } from '../data-access/partition-reader.ts'
+import type { ShareProgress } from '../inter-broker/share-state.ts'
+import type { MetadataImage } from '../metadata/image.ts'
+import type { Access } from '../security/access.ts'
+import { coordinatorErrorFields, GROUP_DENIED, NO_ERROR, TOPIC_DENIED } from './group-errors.ts'
+import type { Handler } from './handler.ts'
+import { eachInTurns, encodedInTurns } from './one-by-one.ts'
+
+const LAG_VERSION = 1
+/** After this time without a response from a partition's leader, its lag is unknown. */
+const LEADER_TIMEOUT_MS = 2_000
+const UNKNOWN = { startOffset: -1, leaderEpoch: -1, lag: -1 }
+
+type RequestedGroup = DescribeShareGroupOffsetsRequest['groups'][number]
+type RequestedTopic = NonNullable<RequestedGroup['topics']>[number]
+type DescribedGroup = Input<DescribeShareGroupOffsetsResponse>['groups'][number]
+type DescribedTopic = DescribedGroup['topics'][number]
+
+interface Dependencies {
+  readonly groups: GroupCoordinator
+  readonly reader: Pick<PartitionReader, 'offsets'>
+  readonly image: MetadataImage
+  readonly clock: Clock
+}
+
+export function describeShareGroupOffsetsHandler(
+  dependencies: Dependencies
+): Handler<DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse> {
+  const { clock } = dependencies
+  return {
+    api: describeShareGroupOffsetsApi,
+    async handle({ groups }, { apiVersion: version, access }) {
+      const described = await eachInTurns(clock, groups, group =>
+        describeGroup(dependencies, group, access, version >= LAG_VERSION).catch((error: unknown) => {
+          return { ...coordinatorErrorFields(error), groupId: group.groupId, topics: [] }
+        })
+      )
+      return encodedInTurns(clock, { response: describeShareGroupOffsetsApi.response, version }, { groups: described })
+    }
+  }
+}
+
+async function describeGroup(
+  { groups, reader, image, clock }: Dependencies,
+  { groupId, topics }: RequestedGroup,
+  access: Access,
+  withLag: boolean
+): Promise<DescribedGroup> {
+  if (!access.isAllowed('DESCRIBE', 'GROUP', groupId)) return { ...GROUP_DENIED, groupId, topics: [] }
+  const byTopic = Map.groupBy(await groups.share.partitions(groupId), ({ topic }) => topic)
+  const requested =
+    topics ??
+    Array.from(byTopic, ([topicName, states]) => ({
+      topicName,
+      partitions: states.map(({ partition }) => partition)
+    })).filter(({ topicName }) => access.wouldAllow('DESCRIBE', 'TOPIC', topicName))
+  const describeTopic = async ({ topicName, partitions }: RequestedTopic): Promise<DescribedTopic> => {
+    if (!access.isAllowed('DESCRIBE', 'TOPIC', topicName)) {
+      const denied = partitions.map(partitionIndex => ({ ...TOPIC_DENIED, ...UNKNOWN, partitionIndex }))
+      return { topicName, topicId: ZERO_UUID, partitions: denied }
+    }
+    const topicId = image.topicByName(topicName)?.id ?? ZERO_UUID
+    const started = (byTopic.get(topicName) ?? []).filter(({ progress }) => progress.startOffset >= 0)
+    const progressOf = new Map(started.map(({ partition, progress }) => [partition, progress]))
+    const measured = withLag ? [...new Set(partitions)].filter(partition => progressOf.has(partition)) : []
+    const ends = await endOffsets(reader, topicName, measured)
+    const described = partitions.map(partitionIndex => {
+      return { ...NO_ERROR, ...offsetsOf(progressOf.get(partitionIndex), ends.get(partitionIndex)), partitionIndex }
+    })
+    return { topicName, topicId, partitions: described }
+  }
+  return { ...NO_ERROR, groupId, topics: await eachInTurns(clock, requested, describeTopic) }
+}
+
+/** High watermarks by partition, without those whose leader is unavailable. */
+async function endOffsets(
+  reader: Dependencies['reader'],
+  topic: string,
+  partitions: readonly number[]
+): Promise<ReadonlyMap<number, number>> {
+  const ends = new Map<number, number>()
+  if (partitions.length === 0) return ends
+  const request = { topic, partitions, timestamp: null }
+  const outcomes = await reader.offsets(request, { timeoutMs: LEADER_TIMEOUT_MS }).catch(asOutcome)
+  for (const [at, partition] of partitions.entries()) {
+    const outcome = outcomes instanceof Error ? undefined : outcomes[at]
+    if (outcome !== undefined && !(outcome instanceof Error)) ends.set(partition, outcome.highWatermark)
+  }
+  return ends
+}
+
+function offsetsOf(progress: ShareProgress | undefined, endOffset: number | undefined): typeof UNKNOWN {
+  if (progress === undefined) return UNKNOWN
+  const { startOffset, nextOffset, unfinishedCount, leaderEpoch } = progress
+  const lag = endOffset === undefined ? -1 : Math.max(0, endOffset - nextOffset) + unfinishedCount
+  return { startOffset, leaderEpoch, lag }
+}

@@ -1,0 +1,58 @@
+// Handles AlterShareGroupOffsets v0: sets the start offsets of a share group without members, and creates it if needed.
+import {
+  type AlterShareGroupOffsetsRequest,
+  type AlterShareGroupOffsetsResponse,
+  alterShareGroupOffsetsApi,
+  ZERO_UUID
+} from '@streambus/protocol'
+import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
+import type { MetadataImage, TopicImage } from '../metadata/image.ts'
+import {
+  coordinatorErrorFields,
+  errorFields,
+  GROUP_DENIED,
+  NO_ERROR,
+  TOPIC_DENIED,
+  UNKNOWN_PARTITION
+} from './group-errors.ts'
+import type { Handler } from './handler.ts'
+
+const INVALID_OFFSET = errorFields(
+  'INVALID_REQUEST',
+  'The start offset must be at least 0, or -1 to apply share.auto.offset.reset.'
+)
+
+export function alterShareGroupOffsetsHandler({
+  groups,
+  image
+}: {
+  readonly groups: GroupCoordinator
+  readonly image: MetadataImage
+}): Handler<AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse> {
+  return {
+    api: alterShareGroupOffsetsApi,
+    async handle({ groupId, topics }, { access }) {
+      if (!access.isAllowed('READ', 'GROUP', groupId)) return { ...GROUP_DENIED, responses: [] }
+      const accepted = new Map<TopicImage, Map<number, number>>()
+      const responses = topics.map(({ topicName, partitions }) => {
+        const isAllowed = access.isAllowed('READ', 'TOPIC', topicName)
+        const topic = isAllowed ? image.topicByName(topicName) : undefined
+        const results = partitions.map(({ partitionIndex, startOffset }) => {
+          if (!isAllowed) return { ...TOPIC_DENIED, partitionIndex }
+          if (topic?.partitions[partitionIndex] === undefined) return { ...UNKNOWN_PARTITION, partitionIndex }
+          if (startOffset < -1) return { ...INVALID_OFFSET, partitionIndex }
+          accepted.set(topic, (accepted.get(topic) ?? new Map<number, number>()).set(partitionIndex, startOffset))
+          return { ...NO_ERROR, partitionIndex }
+        })
+        return { topicName, topicId: topic?.id ?? ZERO_UUID, partitions: results }
+      })
+      try {
+        const starts = Array.from(accepted, ([topic, offsets]) => ({ topic, offsets }))
+        await groups.share.alterOffsets(groupId, starts)
+        return { ...NO_ERROR, responses }
+      } catch (error) {
+        return { ...coordinatorErrorFields(error), responses: [] }
+      }
+    }
+  }
+}

@@ -1,0 +1,50 @@
+// Handles DeleteShareGroupOffsets v0: deletes the state that a share group without members has for some topics.
+import {
+  type DeleteShareGroupOffsetsRequest,
+  type DeleteShareGroupOffsetsResponse,
+  deleteShareGroupOffsetsApi,
+  ZERO_UUID
+} from '@streambus/protocol'
+import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
+import type { MetadataImage } from '../metadata/image.ts'
+import {
+  coordinatorErrorFields,
+  errorFields,
+  GROUP_DENIED,
+  NO_ERROR,
+  TOPIC_DENIED,
+  UNKNOWN_PARTITION
+} from './group-errors.ts'
+import type { Handler } from './handler.ts'
+
+const NO_STATE = errorFields('UNKNOWN_TOPIC_OR_PARTITION', 'The share group has no offsets for this topic.')
+
+export function deleteShareGroupOffsetsHandler({
+  groups,
+  image
+}: {
+  readonly groups: GroupCoordinator
+  readonly image: MetadataImage
+}): Handler<DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse> {
+  return {
+    api: deleteShareGroupOffsetsApi,
+    async handle({ groupId, topics }, { access }) {
+      if (!access.isAllowed('DELETE', 'GROUP', groupId)) return { ...GROUP_DENIED, responses: [] }
+      const checked = topics.map(({ topicName }) => {
+        if (!access.isAllowed('READ', 'TOPIC', topicName)) return { topicName, topicId: ZERO_UUID, error: TOPIC_DENIED }
+        const topicId = image.topicByName(topicName)?.id ?? ZERO_UUID
+        return { topicName, topicId, error: topicId === ZERO_UUID ? UNKNOWN_PARTITION : null }
+      })
+      try {
+        const topicIds = checked.flatMap(({ topicId, error }) => (error === null ? [topicId] : []))
+        const deleted = await groups.share.deleteOffsets(groupId, topicIds)
+        const responses = checked.map(({ error, ...topic }) => {
+          return { ...topic, ...(error ?? (deleted.has(topic.topicId) ? NO_ERROR : NO_STATE)) }
+        })
+        return { ...NO_ERROR, responses }
+      } catch (error) {
+        return { ...coordinatorErrorFields(error), responses: [] }
+      }
+    }
+  }
+}
