@@ -47,6 +47,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'packages/broker/src/coordinator/runtime': 'The log-backed state machine runtime of the coordinators',
   'packages/broker/src/coordinator/transaction': 'Transactions, and the ids of their producers',
   'packages/broker/src/handlers': 'One file for each API; its header says which versions are served and what they add',
+  'packages/broker/src/handlers/share': 'Share sessions, and the parts of ShareFetch and ShareAcknowledge',
   'packages/broker/src/handlers/fetch': "Consumers' fetches: long polls, reads and fetch sessions",
   'packages/broker/src/history': "The console's graphs and group timelines, sampled and stored in LevelDB",
   'packages/broker/src/inter-broker':

@@ -156,6 +156,7 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'schema-registry/log',
     'schemas',
     'security',
+    'share',
     'startup',
     'storage-log',
     'view'
@@ -226,6 +227,7 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'protocol/records',
     'scheduling',
     'security',
+    'share',
     'storage-log'
   ],
   // Its shards' logs are partitions; the internal topics are made by the controller.

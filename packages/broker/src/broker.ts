@@ -135,6 +135,7 @@ export class Broker {
     const stopping = [this.schemas, ...this.#listeners.map(({ listener }) => listener)].map(part => part.stop(graceMs))
     this.#running?.parked.releaseAll()
     this.#running?.fetchSessions.close()
+    this.#running?.shares.close()
     this.#running?.coordinators.close('NOT_COORDINATOR')
     this.#running?.lag.stop()
     await Promise.all(stopping)

@@ -48,3 +48,16 @@ export function shareGroupSettings(own: ReadonlyMap<string, string>, broker: Con
     blockedMax: broker['group.share.partition.max.blocked.records']
   }
 }
+
+/** Like `shareGroupSettings`, but it parses again only after a change. The metadata image changes `own` in place. */
+export function cachedShareGroupSettings(): typeof shareGroupSettings {
+  const cache = new WeakMap<object, { own: [string, string][]; broker: ConfigValues; settings: ShareGroupSettings }>()
+  return (own, broker) => {
+    const cached = cache.get(own)
+    const isSame = cached?.broker === broker && cached.own.length === own.size
+    if (isSame && cached.own.every(([name, value]) => own.get(name) === value)) return cached.settings
+    const settings = shareGroupSettings(own, broker)
+    cache.set(own, { own: [...own], broker, settings })
+    return settings
+  }
+}

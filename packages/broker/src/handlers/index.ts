@@ -13,6 +13,7 @@ import type { MetadataImage } from '../metadata/image.ts'
 import type { ParkedFetches } from '../partition/parked-fetches.ts'
 import type { PartitionProbe } from '../partition/partition-probe.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
+import type { SharePartitions } from '../share/share-partitions.ts'
 import { produceHandler, type SchemaChecks } from './00-produce.ts'
 import { type FetchDependencies, fetchHandler } from './01-fetch.ts'
 import { listOffsetsHandler } from './02-list-offsets.ts'
@@ -67,6 +68,8 @@ import { listConfigResourcesHandler } from './74-list-config-resources.ts'
 import { describeTopicPartitionsHandler } from './75-describe-topic-partitions.ts'
 import { shareGroupHeartbeatHandler } from './76-share-group-heartbeat.ts'
 import { shareGroupDescribeHandler } from './77-share-group-describe.ts'
+import { shareFetchHandler } from './78-share-fetch.ts'
+import { shareAcknowledgeHandler } from './79-share-acknowledge.ts'
 import { voterHandlers } from './80-change-voters.ts'
 import { describeShareGroupOffsetsHandler } from './90-describe-share-group-offsets.ts'
 import { alterShareGroupOffsetsHandler } from './91-alter-share-group-offsets.ts'
@@ -78,6 +81,7 @@ import type { ConfigCatalogue } from './config-catalogue.ts'
 import type { Versions } from './features.ts'
 import type { AnyHandler } from './handler.ts'
 import { HandlerRegistry } from './registry.ts'
+import { ShareSessions } from './share/share-sessions.ts'
 import type { StorageErrorListener } from './storage-error.ts'
 
 export interface HandlerDependencies
@@ -97,6 +101,8 @@ export interface HandlerDependencies
   readonly reader: Pick<PartitionReader, 'offsets'>
   readonly transactions: Transactions
   readonly parked: ParkedFetches
+  /** Default: share groups cannot fetch. */
+  readonly shares?: SharePartitions
   readonly quorumAdmin: Pick<QuorumAdmin, 'describeQuorum' | 'changeVoter'>
   readonly probe: PartitionProbe
   readonly schemas: SchemaChecks
@@ -115,6 +121,7 @@ export function createRegistry(dependencies: HandlerDependencies): HandlerRegist
     ...dataHandlers(dependencies),
     ...groupHandlers(dependencies),
     ...shareGroupHandlers(dependencies),
+    ...shareHandlers(dependencies),
     ...transactionHandlers({ ...dependencies, image: dependencies.controller.image }),
     ...adminHandlers(dependencies),
     exportMetadataHandler({ ...dependencies, image: dependencies.controller.image }),
@@ -162,6 +169,14 @@ function dataHandlers(dependencies: HandlerDependencies): AnyHandler[] {
     }),
     offsetForLeaderEpochHandler({ partitions })
   ]
+}
+
+function shareHandlers({ shares, ...dependencies }: HandlerDependencies): AnyHandler[] {
+  if (shares === undefined) return []
+  const { settings } = dependencies
+  const shareSessions = new ShareSessions(shares, () => settings()['group.share.max.share.sessions'])
+  const own = { ...dependencies, shares, shareSessions, bytesMax: () => settings()['fetch.max.bytes'] }
+  return [shareFetchHandler(own), shareAcknowledgeHandler(own)]
 }
 
 export function groupHandlers({

@@ -86,6 +86,7 @@ function createHandlers(options: HandlerOptions, running: Running): HandlerRegis
     reader: running.data.reader,
     transactions,
     parked,
+    shares: running.shares,
     fetchSessions: running.fetchSessions,
     schemas: options.schemas.checks,
     quorumAdmin: running.quorumAdmin,

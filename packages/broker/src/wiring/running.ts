@@ -13,6 +13,7 @@ import type { ParkedFetches } from '../partition/parked-fetches.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
 import type { ReplicaMover } from '../partition/replica-mover.ts'
 import type { LocalConnector } from '../pipeline/local-connection.ts'
+import type { SharePartitions } from '../share/share-partitions.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
 import type { DataAccess } from './data-access.ts'
 import type { Lag } from './lag.ts'
@@ -32,6 +33,7 @@ export interface Running extends MetadataParts {
   /** For Kafka requests that originate in this process. */
   readonly connector: LocalConnector
   readonly coordinators: Coordinators
+  readonly shares: SharePartitions
   readonly lag: Lag
   readonly clusterView: ClusterView
   readonly timelines: GroupTimelines

@@ -30,6 +30,7 @@ import { createPeers } from './peers.ts'
 import { createReplicaMover } from './replica-mover.ts'
 import type { Running } from './running.ts'
 import type { SchemaService } from './schemas.ts'
+import { createShares } from './share.ts'
 
 export interface SubsystemOptions extends BrokerContext, Monitoring {
   readonly claimed: ClaimedDirectories
@@ -96,6 +97,7 @@ export async function createSubsystems(options: SubsystemOptions): Promise<Runni
     fetchSessions: createFetchSessions(options),
     connector: new LocalConnector(),
     coordinators,
+    shares: createShares({ ...options, ...local, clock: peers.clock, coordinators, data }),
     lag,
     timelines,
     peers,

@@ -18,6 +18,7 @@ export {
   readDeadLetterOrigin,
   withoutDeadLetterHeaders
 } from './dead-letter-headers.ts'
+export { IndexedBatch } from './indexed-batch.ts'
 export { murmur2, partitionForKey } from './key-partition.ts'
 export { recompressBatch } from './recompress-batch.ts'
 export { RecordCounter } from './record-counter.ts'

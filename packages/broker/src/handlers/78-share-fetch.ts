@@ -1,0 +1,88 @@
+// Handles ShareFetch v1–2 (KIP-932): acknowledges records and acquires more. v2: acquire modes (KIP-1206), which do not
+// differ here because a response never exceeds its record limit, and renewals (KIP-1222).
+import { type Input, type ShareFetchRequest, type ShareFetchResponse, shareFetchApi } from '@streambus/protocol'
+import type { SharePartitionId } from '../inter-broker/share-state.ts'
+import { invalidRequest, type ShareError } from '../share/acknowledge.ts'
+import { whenHeard } from './current-leaders.ts'
+import type { Handler } from './handler.ts'
+import { ShareFetchCall, type ShareFetchDependencies } from './share/share-fetch-call.ts'
+import { acknowledgeAll, byTopic, codeOf, NO_LEADER, type ShareRequest } from './share/share-request.ts'
+import { keyOf, ShareSession } from './share/share-session.ts'
+import { OPEN_EPOCH } from './share/share-sessions.ts'
+
+/** The longest that a response waits to keep a client without a session from retrying in a tight loop. */
+const LIMIT_WAIT_MS_MAX = 5_000
+const NO_RECORDS: Buffer = Buffer.alloc(0)
+
+type Response = Input<ShareFetchResponse>
+type PartitionResponse = ShareFetchResponse['responses'][number]['partitions'][number]
+type Draft = { -readonly [Field in keyof PartitionResponse]: PartitionResponse[Field] }
+
+export function shareFetchHandler(
+  dependencies: ShareFetchDependencies
+): Handler<ShareFetchRequest, ShareFetchResponse> {
+  return {
+    api: shareFetchApi,
+    // The session's next request ends the wait of this one, so that an acknowledgement is not delayed.
+    pipelined: true,
+    handle(request, context) {
+      const session = renewalProblem(request) ?? dependencies.shareSessions.forFetch(request, context)
+      if (session instanceof ShareSession) return respond(dependencies, { request, context, session })
+      const response = { ...codeOf(session), acquisitionLockTimeoutMs: 0, responses: [], nodeEndpoints: [] }
+      if (session.errorName !== 'SHARE_SESSION_LIMIT_REACHED') return response
+      const waitMs = Math.min(request.maxWaitMs, LIMIT_WAIT_MS_MAX)
+      return new Promise(resolve => void dependencies.clock.after(waitMs, () => resolve(response)))
+    }
+  }
+}
+
+function renewalProblem({
+  isRenewAck,
+  maxWaitMs,
+  minBytes,
+  maxBytes,
+  maxRecords
+}: ShareFetchRequest): ShareError | null {
+  if (!isRenewAck || [maxWaitMs, minBytes, maxBytes, maxRecords].every(limit => limit === 0)) return null
+  return invalidRequest('with IsRenewAck, MaxWaitMs, MinBytes, MaxBytes and MaxRecords must be 0')
+}
+
+async function respond(dependencies: ShareFetchDependencies, call: ShareRequest<ShareFetchRequest>): Promise<Response> {
+  const { request, context, session } = call
+  const partitions = new Map<string, readonly [string, Draft]>()
+  const responseOf = (id: SharePartitionId): Draft => {
+    const entry = partitions.get(keyOf(id)) ?? [id.topicId, emptyResponse(id.partition)]
+    partitions.set(keyOf(id), entry)
+    return entry[1]
+  }
+  if (request.shareSessionEpoch === OPEN_EPOCH) for (const { id } of session.partitions()) responseOf(id)
+  const [acknowledged, fetched] = await Promise.all([
+    acknowledgeAll(dependencies, call),
+    new ShareFetchCall(dependencies, call).run()
+  ])
+  for (const { id, error } of acknowledged) {
+    const response = responseOf(id)
+    if (error === null) continue
+    const { errorCode, errorMessage } = codeOf(error)
+    Object.assign(response, { acknowledgeErrorCode: errorCode, acknowledgeErrorMessage: errorMessage })
+  }
+  for (const { id, result } of fetched) {
+    const fields = 'errorName' in result ? codeOf(result) : { records: result.records, acquiredRecords: result.ranges }
+    Object.assign(responseOf(id), fields)
+  }
+  const acquisitionLockTimeoutMs = dependencies.shares.settingsOf(session.groupId).lockDurationMs
+  const topics = byTopic(dependencies, partitions.values(), context)
+  return whenHeard({ ...codeOf(null), acquisitionLockTimeoutMs, ...topics }, dependencies.clock)
+}
+
+function emptyResponse(partitionIndex: number): Draft {
+  return {
+    partitionIndex,
+    ...codeOf(null),
+    acknowledgeErrorCode: 0,
+    acknowledgeErrorMessage: null,
+    currentLeader: NO_LEADER,
+    records: NO_RECORDS,
+    acquiredRecords: []
+  }
+}

@@ -1,0 +1,151 @@
+// Acquires the records of one ShareFetch request, and parks it until there are some.
+import type { Timer } from '@streambus/base'
+import type { ShareFetchRequest } from '@streambus/protocol'
+import type { SharePartitionId } from '../../inter-broker/share-state.ts'
+import type { ParkedFetches } from '../../partition/parked-fetches.ts'
+import type { ShareError } from '../../share/acknowledge.ts'
+import type { Grant } from '../../share/dispatcher.ts'
+import type { JobWaiter, SharePartition } from '../../share/share-partition.ts'
+import type { WaitResult } from '../handler.ts'
+import { type ShareDependencies, type ShareRequest, topicError } from './share-request.ts'
+import type { SessionPartition } from './share-session.ts'
+
+const WAIT_MS_MAX = 300_000
+
+export interface ShareFetchDependencies extends ShareDependencies {
+  readonly parked: ParkedFetches
+  /** `fetch.max.bytes`. */
+  readonly bytesMax: () => number
+}
+
+export interface Fetched {
+  readonly id: SharePartitionId
+  /** A grant is committed. */
+  readonly result: Grant | ShareError
+}
+
+export class ShareFetchCall implements JobWaiter {
+  readonly #dependencies: ShareFetchDependencies
+  readonly #call: ShareRequest<ShareFetchRequest>
+  /** The partitions that may still contribute records. */
+  readonly #open = new Map<SharePartition, SessionPartition>()
+  readonly #reloaded = new Set<SessionPartition>()
+  readonly #fetched: (Fetched | Promise<Fetched>)[] = []
+  #recordsLeft: number
+  #bytesLeft: number
+  #hasRecords = false
+  /** The client must learn of an error at once. */
+  #isUrgent = false
+  #timer: Timer | null = null
+  #resolve: ((fetched: Promise<Fetched[]>) => void) | null = null
+
+  readonly #interrupt = (): void => this.#finish('satisfied')
+
+  constructor(dependencies: ShareFetchDependencies, call: ShareRequest<ShareFetchRequest>) {
+    const { request, context } = call
+    this.#dependencies = dependencies
+    this.#call = call
+    this.#recordsLeft = request.maxRecords
+    this.#bytesLeft = Math.min(request.maxBytes, dependencies.bytesMax(), context.fetchBytesMax)
+  }
+
+  run(): Promise<Fetched[]> {
+    const { request, session } = this.#call
+    if (session.isClosed || request.maxRecords <= 0 || request.maxBytes <= 0) return Promise.resolve([])
+    for (const partition of session.partitions()) this.#add(partition)
+    const waitMs = Math.min(request.maxWaitMs, WAIT_MS_MAX)
+    if (waitMs <= 0 || this.#isUrgent || this.#hasMinBytes()) this.#acquireAll()
+    if (waitMs <= 0 || this.#isUrgent || this.#hasRecords) return Promise.all(this.#fetched)
+    const { clock, parked } = this.#dependencies
+    parked.add(this.#interrupt)
+    session.interrupt = this.#interrupt
+    for (const queue of this.#open.keys()) queue.wait(this)
+    this.#timer = clock.after(waitMs, () => {
+      this.#acquireAll()
+      this.#finish(this.#hasRecords ? 'satisfied' : 'expired')
+    })
+    return new Promise(resolve => {
+      this.#resolve = resolve
+    })
+  }
+
+  wake(queue: SharePartition): void {
+    const partition = this.#open.get(queue)
+    if (partition === undefined) return
+    if (queue.closedBy !== null) this.#reload(queue, partition, queue.closedBy)
+    else if (this.#hasMinBytes()) this.#acquire(queue, partition)
+    if (!this.#isUrgent && !this.#hasRecords) return
+    this.#acquireAll()
+    this.#finish('satisfied')
+  }
+
+  #add(partition: SessionPartition): SharePartition | null {
+    const { context, session } = this.#call
+    const denied = topicError(this.#dependencies, partition.id.topicId, context)
+    const queue = denied === null ? session.open(partition) : denied.errorName
+    if (typeof queue !== 'string') {
+      this.#open.set(queue, partition)
+      return queue
+    }
+    this.#isUrgent = true
+    this.#fetched.push({ id: partition.id, result: { errorName: queue, message: null } })
+    return null
+  }
+
+  /** A second failure is reported only when the wait ends, so that the client does not retry in a tight loop. */
+  #reload(queue: SharePartition, partition: SessionPartition, error: ShareError): void {
+    this.#drop(queue)
+    if (this.#reloaded.has(partition) && queue.leadership.endedBy === null) {
+      this.#fetched.push({ id: partition.id, result: error })
+      return
+    }
+    this.#reloaded.add(partition)
+    this.#add(partition)?.wait(this)
+  }
+
+  #hasMinBytes(): boolean {
+    let missing = this.#call.request.minBytes
+    if (missing <= 1) return true
+    for (const queue of this.#open.keys()) if (missing > 0) missing -= queue.bytesAvailable()
+    return missing <= 0
+  }
+
+  #acquireAll(): void {
+    for (const [queue, partition] of this.#open) this.#acquire(queue, partition)
+  }
+
+  #acquire(queue: SharePartition, partition: SessionPartition): void {
+    const { session } = this.#call
+    const { id } = partition
+    if (this.#recordsLeft <= 0 || (this.#hasRecords && this.#bytesLeft <= 0)) return
+    const limits = { recordsMax: this.#recordsLeft, bytesMax: this.#bytesLeft, isFirst: !this.#hasRecords }
+    const result = queue.acquire({ holder: session.holder, ...limits })
+    if (result === null) return
+    this.#drop(queue)
+    if ('errorName' in result) return void this.#fetched.push({ id, result })
+    this.#hasRecords = true
+    this.#recordsLeft = result.isAlone ? 0 : this.#recordsLeft - result.count
+    this.#bytesLeft -= result.records.length
+    session.moveToEnd(partition)
+    this.#fetched.push(queue.commit().then(error => ({ id, result: error ?? result })))
+  }
+
+  #drop(queue: SharePartition): void {
+    queue.stopWaiting(this)
+    this.#open.delete(queue)
+  }
+
+  #finish(result: WaitResult): void {
+    const resolve = this.#resolve
+    if (resolve === null) return
+    const { context, session } = this.#call
+    this.#resolve = null
+    this.#timer?.cancel()
+    this.#dependencies.parked.delete(this.#interrupt)
+    session.interrupt = null
+    for (const queue of this.#open.keys()) this.#drop(queue)
+    context.waitResult = result
+    context.unpark()
+    resolve(Promise.all(this.#fetched))
+  }
+}

@@ -1,0 +1,115 @@
+// What ShareFetch and ShareAcknowledge have in common: topic ACLs, acknowledgements, and the parts of their responses.
+import type { Clock } from '@streambus/base'
+import { Errors, type ShareAcknowledgeRequest } from '@streambus/protocol'
+import type { SharePartitionId } from '../../inter-broker/share-state.ts'
+import type { PartitionSet } from '../../partition/partition-set.ts'
+import { type AcknowledgementBatch, malformed, type ShareError } from '../../share/acknowledge.ts'
+import type { SharePartitions } from '../../share/share-partitions.ts'
+import { isMoved, type LeaderName, type NodeEndpoint, type TellLeaders } from '../current-leaders.ts'
+import type { RequestContext } from '../handler.ts'
+import type { ShareSession } from './share-session.ts'
+import { CLOSE_EPOCH, type ShareSessions } from './share-sessions.ts'
+
+export interface ShareDependencies {
+  readonly shares: SharePartitions
+  readonly shareSessions: ShareSessions
+  readonly partitions: Pick<PartitionSet, 'nameOf'>
+  readonly clock: Clock
+  /** Default: there is no other broker. */
+  readonly tellLeaders?: TellLeaders
+}
+
+export interface ShareRequest<Request> {
+  readonly request: Request
+  readonly context: RequestContext
+  readonly session: ShareSession
+}
+
+export interface Acknowledged {
+  readonly id: SharePartitionId
+  /** Null: the acknowledgements are committed. */
+  readonly error: ShareError | null
+}
+
+export const NO_LEADER: LeaderName = { leaderId: -1, leaderEpoch: -1 }
+
+export function topicError(
+  { partitions }: ShareDependencies,
+  topicId: string,
+  context: RequestContext
+): ShareError | null {
+  const name = partitions.nameOf(topicId)
+  if (name === undefined) return { errorName: 'UNKNOWN_TOPIC_ID', message: null }
+  return context.access.isAllowed('READ', 'TOPIC', name)
+    ? null
+    : { errorName: 'TOPIC_AUTHORIZATION_FAILED', message: null }
+}
+
+/**
+ * Applies the request's acknowledgements before it returns, unless a partition is still loading, so that a fetch gets
+ * the freed locks and shares the commit. A request that closes its session then releases the remaining locks.
+ */
+export async function acknowledgeAll(
+  dependencies: ShareDependencies,
+  call: ShareRequest<ShareAcknowledgeRequest>
+): Promise<Acknowledged[]> {
+  const { request, session } = call
+  const results = request.topics.flatMap(({ topicId, partitions }) =>
+    partitions
+      .filter(({ acknowledgementBatches }) => acknowledgementBatches.length > 0)
+      .map(async ({ partitionIndex: partition, acknowledgementBatches }) => {
+        const id = { groupId: session.groupId, topicId, partition }
+        return { id, error: await acknowledgePartition(dependencies, call, id, acknowledgementBatches) }
+      })
+  )
+  if (request.shareSessionEpoch === CLOSE_EPOCH) session.releaseLocks(false)
+  return Promise.all(results)
+}
+
+async function acknowledgePartition(
+  dependencies: ShareDependencies,
+  { request, context, session }: ShareRequest<ShareAcknowledgeRequest>,
+  id: SharePartitionId,
+  batches: readonly AcknowledgementBatch[]
+): Promise<ShareError | null> {
+  const error = topicError(dependencies, id.topicId, context) ?? malformed(batches, request.isRenewAck)
+  if (error !== null) return error
+  const queue = dependencies.shares.open(id)
+  if (typeof queue === 'string') return { errorName: queue, message: null }
+  if (queue.isLoading) await queue.settled
+  return queue.acknowledge(session.holder, batches) ?? queue.commit()
+}
+
+export function codeOf(error: ShareError | null): { errorCode: number; errorMessage: string | null } {
+  return { errorCode: Errors[error?.errorName ?? 'NONE'].code, errorMessage: error?.message ?? null }
+}
+
+export interface PartitionResponse {
+  readonly partitionIndex: number
+  readonly errorCode: number
+  currentLeader: LeaderName
+}
+
+/** Groups the partitions' responses by topic, and names the new leaders of those that have moved. */
+export function byTopic<Response extends PartitionResponse>(
+  { tellLeaders }: ShareDependencies,
+  partitions: Iterable<readonly [topicId: string, Response]>,
+  context: RequestContext
+): { responses: { topicId: string; partitions: Response[] }[]; nodeEndpoints: NodeEndpoint[] } {
+  const responses = Array.from(
+    Map.groupBy(partitions, ([topicId]) => topicId),
+    ([topicId, entries]) => ({ topicId, partitions: entries.map(([, response]) => response) })
+  )
+  const moved = responses.map(({ topicId, partitions: all }) => ({
+    name: '',
+    topicId,
+    answers: all.filter(isMoved).map(response => ({
+      index: response.partitionIndex,
+      errorCode: response.errorCode,
+      tell: (leader: LeaderName) => {
+        response.currentLeader = leader
+      }
+    }))
+  }))
+  return { responses, nodeEndpoints: tellLeaders?.(moved, context.session) ?? [] }
+}

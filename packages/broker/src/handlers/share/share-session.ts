@@ -1,0 +1,90 @@
+// The partitions that one member of a share group fetches from this broker (KIP-932).
+import type { ShareFetchRequest } from '@streambus/protocol'
+import type { SharePartitionId } from '../../inter-broker/share-state.ts'
+import type { NotLed } from '../../partition/commit-queue.ts'
+import type { Session } from '../../security/session.ts'
+import { fingerprint } from '../../share/job.ts'
+import type { SharePartition } from '../../share/share-partition.ts'
+import type { SharePartitions } from '../../share/share-partitions.ts'
+
+export interface SessionPartition {
+  readonly id: SharePartitionId
+  /** Null until it is opened. */
+  queue: SharePartition | null
+}
+
+export class ShareSession {
+  readonly groupId: string
+  /** Identifies the member's locks, also in its later sessions. */
+  readonly holder: number
+  /** The session ends with the connection of its latest request. */
+  connection: Session
+  /** The epoch that the next request must have. */
+  epoch = 1
+  isClosed = false
+  /** Ends the wait of the latest ShareFetch request. */
+  interrupt: (() => void) | null = null
+  readonly #shares: SharePartitions
+  /** A partition that has returned records moves to the end, so that none starves. */
+  readonly #partitions = new Map<string, SessionPartition>()
+
+  constructor(shares: SharePartitions, member: { groupId: string; memberId: string }, connection: Session) {
+    this.#shares = shares
+    this.groupId = member.groupId
+    this.holder = fingerprint(Buffer.from(member.memberId))
+    this.connection = connection
+  }
+
+  get size(): number {
+    return this.#partitions.size
+  }
+
+  partitions(): SessionPartition[] {
+    return [...this.#partitions.values()]
+  }
+
+  /** A forgotten partition keeps the member's locks until they are acknowledged or expire. */
+  update({ topics, forgottenTopicsData }: ShareFetchRequest): void {
+    for (const { topicId, partitions } of topics) {
+      for (const { partitionIndex: partition } of partitions) {
+        const id = { groupId: this.groupId, topicId, partition }
+        if (!this.#partitions.has(keyOf(id))) this.#partitions.set(keyOf(id), { id, queue: null })
+      }
+    }
+    for (const { topicId, partitions } of forgottenTopicsData) {
+      for (const partition of partitions) {
+        const key = keyOf({ topicId, partition })
+        this.#partitions.get(key)?.queue?.workers.delete(this)
+        this.#partitions.delete(key)
+      }
+    }
+  }
+
+  open(partition: SessionPartition): SharePartition | NotLed {
+    if (partition.queue?.closedBy === null) return partition.queue
+    const queue = this.#shares.open(partition.id)
+    partition.queue = typeof queue === 'string' ? null : queue
+    partition.queue?.addWorker(this)
+    return queue
+  }
+
+  moveToEnd(partition: SessionPartition): void {
+    const key = keyOf(partition.id)
+    if (this.#partitions.delete(key)) this.#partitions.set(key, partition)
+  }
+
+  /** Nothing is acquired in this session any more. */
+  close(): void {
+    this.isClosed = true
+    this.interrupt?.()
+    for (const { queue } of this.#partitions.values()) queue?.workers.delete(this)
+  }
+
+  releaseLocks(isDisconnect: boolean): void {
+    for (const { queue } of this.#partitions.values()) queue?.releaseAll(this.holder, isDisconnect)
+  }
+}
+
+export function keyOf({ topicId, partition }: Omit<SharePartitionId, 'groupId'>): string {
+  return `${topicId}-${partition}`
+}

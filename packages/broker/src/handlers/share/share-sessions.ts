@@ -1,0 +1,113 @@
+// Opens, continues and closes the share sessions of this broker.
+import type { ShareFetchRequest } from '@streambus/protocol'
+import type { Session } from '../../security/session.ts'
+import { invalidRequest, type ShareError } from '../../share/acknowledge.ts'
+import type { SharePartitions } from '../../share/share-partitions.ts'
+import type { RequestContext } from '../handler.ts'
+import { ShareSession } from './share-session.ts'
+
+export const OPEN_EPOCH = 0
+export const CLOSE_EPOCH = -1
+const EPOCH_MAX = 2 ** 31 - 1
+const MEMBER_ID_LENGTH_MAX = 36
+/** In all sessions together. */
+const PARTITIONS_MAX = 500_000
+
+type SessionRequest = Pick<ShareFetchRequest, 'groupId' | 'memberId' | 'shareSessionEpoch'>
+
+export class ShareSessions {
+  readonly #shares: SharePartitions
+  readonly #sessionsMax: () => number
+  readonly #sessions = new Map<string, ShareSession>()
+  #partitionCount = 0
+
+  constructor(shares: SharePartitions, sessionsMax: () => number) {
+    this.#shares = shares
+    this.#sessionsMax = sessionsMax
+  }
+
+  /** Opens or continues the session, and updates its partitions. */
+  forFetch(request: ShareFetchRequest, context: RequestContext): ShareSession | ShareError {
+    const { shareSessionEpoch, topics } = request
+    const session = shareSessionEpoch === OPEN_EPOCH ? this.#open(request, context) : this.next(request, context)
+    if (!(session instanceof ShareSession) || session.isClosed) return session
+    const { size } = session
+    session.update(request)
+    this.#partitionCount += session.size - size
+    if (topics.length === 0 || this.#partitionCount <= PARTITIONS_MAX) return session
+    this.#remove(keyOf(request))
+    return limitReached(`the share sessions of this broker have more than ${PARTITIONS_MAX} partitions`)
+  }
+
+  /** Continues the session, or with CLOSE_EPOCH closes it. The caller then releases its locks. */
+  next(request: SessionRequest, context: RequestContext): ShareSession | ShareError {
+    const { shareSessionEpoch: epoch } = request
+    const refusal = refusalOf(request, context)
+    if (refusal !== null) return refusal
+    if (epoch === OPEN_EPOCH) return wrongEpoch('only a ShareFetch request opens a share session')
+    const session = this.#sessions.get(keyOf(request))
+    if (session === undefined) return { errorName: 'SHARE_SESSION_NOT_FOUND', message: 'open a new one with epoch 0' }
+    if (epoch === CLOSE_EPOCH) this.#remove(keyOf(request))
+    else if (epoch !== session.epoch) return wrongEpoch(`the epoch is ${epoch}, but must be ${session.epoch}`)
+    session.epoch = epoch === EPOCH_MAX ? 1 : epoch + 1
+    session.interrupt?.()
+    this.#bind(session, context.session)
+    return session
+  }
+
+  /** The member keeps the locks of a session that this one replaces. */
+  #open(request: ShareFetchRequest, context: RequestContext): ShareSession | ShareError {
+    const refusal = refusalOf(request, context)
+    if (refusal !== null) return refusal
+    if (request.topics.some(({ partitions }) => partitions.some(each => each.acknowledgementBatches.length > 0))) {
+      return invalidRequest('the request that opens a share session cannot acknowledge records')
+    }
+    this.#remove(keyOf(request))
+    if (this.#sessions.size >= this.#sessionsMax()) {
+      return limitReached(`this broker has ${this.#sessions.size} share sessions (group.share.max.share.sessions)`)
+    }
+    const member = { groupId: request.groupId as string, memberId: request.memberId as string }
+    const session = new ShareSession(this.#shares, member, context.session)
+    this.#sessions.set(keyOf(request), session)
+    this.#bind(session, context.session)
+    return session
+  }
+
+  #bind(session: ShareSession, connection: Session): void {
+    session.connection = connection
+    connection.onClosed ??= () => {
+      for (const [key, each] of this.#sessions) {
+        if (each.connection !== connection) continue
+        this.#remove(key)
+        each.releaseLocks(true)
+      }
+    }
+  }
+
+  #remove(key: string): void {
+    const session = this.#sessions.get(key)
+    if (session === undefined) return
+    this.#sessions.delete(key)
+    this.#partitionCount -= session.size
+    session.close()
+  }
+}
+
+function keyOf({ groupId, memberId }: SessionRequest): string {
+  return `${memberId?.length} ${memberId}${groupId}`
+}
+
+function refusalOf({ groupId, memberId }: SessionRequest, { access }: RequestContext): ShareError | null {
+  if (groupId === null || groupId === '') return invalidRequest('the group id is missing')
+  if (!access.isAllowed('READ', 'GROUP', groupId)) return { errorName: 'GROUP_AUTHORIZATION_FAILED', message: null }
+  if (memberId !== null && memberId !== '' && memberId.length <= MEMBER_ID_LENGTH_MAX) return null
+  return invalidRequest(`the member id must have 1 to ${MEMBER_ID_LENGTH_MAX} characters`)
+}
+
+function wrongEpoch(message: string): ShareError {
+  return { errorName: 'INVALID_SHARE_SESSION_EPOCH', message }
+}
+
+function limitReached(message: string): ShareError {
+  return { errorName: 'SHARE_SESSION_LIMIT_REACHED', message }
+}

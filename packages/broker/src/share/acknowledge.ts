@@ -1,0 +1,73 @@
+// Checks a member's acknowledgements for one partition, and applies all of them or none.
+import { AcknowledgeType, type ErrorName } from '@streambus/protocol'
+import type { Job } from './job.ts'
+import type { JobQueue } from './job-queue.ts'
+
+export interface AcknowledgementBatch {
+  readonly firstOffset: number
+  readonly lastOffset: number
+  /** One type for all offsets, or one for each. */
+  readonly acknowledgeTypes: readonly number[]
+}
+
+export interface ShareError {
+  readonly errorName: ErrorName
+  readonly message: string | null
+}
+
+export function invalidRequest(message: string): ShareError {
+  return { errorName: 'INVALID_REQUEST', message }
+}
+
+/** What is wrong with the batches, whatever the state of the queue. */
+export function malformed(batches: readonly AcknowledgementBatch[], mayRenew: boolean): ShareError | null {
+  let previousOffset = Number.NEGATIVE_INFINITY
+  for (const { firstOffset, lastOffset, acknowledgeTypes: types } of batches) {
+    const range = `offsets ${firstOffset} to ${lastOffset}`
+    if (firstOffset <= previousOffset || lastOffset < firstOffset) {
+      return invalidRequest(`${range} are out of order: acknowledged ranges must ascend and not overlap`)
+    }
+    if (types.length !== 1 && types.length !== lastOffset - firstOffset + 1) {
+      return invalidRequest(`${range} have ${types.length} acknowledge types: send one for all, or one for each`)
+    }
+    const unknown = types.find(type => type < AcknowledgeType.gap || type > AcknowledgeType.renew)
+    if (unknown !== undefined) return invalidRequest(`${range} have the unknown acknowledge type ${unknown}`)
+    if (!mayRenew && types.includes(AcknowledgeType.renew)) {
+      return invalidRequest(`${range} are renewed in a request without IsRenewAck`)
+    }
+    previousOffset = lastOffset
+  }
+  return null
+}
+
+/** The batches must not be `malformed`. */
+export function acknowledge(
+  queue: JobQueue,
+  holder: number,
+  batches: readonly AcknowledgementBatch[]
+): ShareError | null {
+  const { startOffset, nextOffset } = queue
+  const acknowledged: (readonly [Job, number])[] = []
+  for (const { firstOffset, lastOffset, acknowledgeTypes: types } of batches) {
+    if (lastOffset >= nextOffset) return invalidRequest(`offset ${lastOffset} has not been acquired`)
+    // As in Kafka, finished offsets below the start are ignored; but a worker that renews must learn of its lost lock.
+    const fromOffset = types.includes(AcknowledgeType.renew) ? firstOffset : Math.max(firstOffset, startOffset)
+    for (let offset = fromOffset; offset <= lastOffset; offset++) {
+      const type = types[types.length === 1 ? 0 : offset - firstOffset] as number
+      const job = queue.table.get(offset)
+      if (job?.holder !== holder) {
+        const message = `offset ${offset} is not locked by this member, or its lock has expired`
+        return { errorName: 'INVALID_RECORD_STATE', message }
+      }
+      if (type === AcknowledgeType.gap) return invalidRequest(`offset ${offset} is a record, not a gap`)
+      acknowledged.push([job, type])
+    }
+  }
+  for (const [job, type] of acknowledged) {
+    if (type === AcknowledgeType.accept) queue.finish(job, 'completed')
+    else if (type === AcknowledgeType.release) queue.release(job, 'released')
+    else if (type === AcknowledgeType.reject) queue.kill(job, 'rejected')
+    else queue.renew(job)
+  }
+  return null
+}

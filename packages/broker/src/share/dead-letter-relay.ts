@@ -1,0 +1,98 @@
+// Writes the dead letters of one share partition, and finishes each job once its letter is durable.
+import type { Clock, Timer } from '@streambus/base'
+import { type BatchRecord, readRecords } from '@streambus/protocol/records'
+import { isUnreadable } from '@streambus/storage-log'
+import type { DeadLetter, DeadLetterSink, DeathCause } from './dead-letter.ts'
+import type { Job } from './job.ts'
+import type { JobLog } from './job-log.ts'
+import type { JobQueue } from './job-queue.ts'
+import type { QueueName, QueueProbe } from './share-probe.ts'
+
+const LETTERS_MAX = 500
+const LETTER_BYTES_MAX = 1024 * 1024
+const RETRY_MS = 1_000
+
+export interface DeadLetterRelayOptions {
+  readonly name: QueueName
+  readonly queue: JobQueue
+  readonly log: JobLog
+  readonly sink: DeadLetterSink
+  readonly clock: Clock
+  readonly probe: QueueProbe
+  /** False: the state could not be written. */
+  readonly commit: () => Promise<boolean>
+  /** Called after each round, which may have finished jobs. */
+  readonly onRelayed: () => void
+}
+
+export class DeadLetterRelay {
+  readonly #options: DeadLetterRelayOptions
+  #state: 'idle' | 'busy' | 'stopped' = 'idle'
+  #retry: Timer | null = null
+
+  constructor(options: DeadLetterRelayOptions) {
+    this.#options = options
+  }
+
+  /** Starts a round, unless one is running or waiting to be retried. */
+  start(): void {
+    if (this.#state !== 'idle' || this.#options.queue.dead.size === 0) return
+    this.#state = 'busy'
+    void this.#run()
+  }
+
+  stop(): void {
+    this.#state = 'stopped'
+    this.#retry?.cancel()
+  }
+
+  async #run(): Promise<void> {
+    const { name, queue, sink, clock, probe, commit, onRelayed } = this.#options
+    const offsets: number[] = []
+    for (const offset of queue.dead) if (offsets.push(offset) === LETTERS_MAX) break
+    // A deposed leader must not bury a job that its successor has completed.
+    if (!(await commit()) || this.#state === 'stopped') return
+    const { letters, unreadable } = this.#read(offsets)
+    const errors = letters.length === 0 ? [] : await sink.write(name, letters)
+    if (this.#state !== 'busy') return
+    for (const [at, { record }] of letters.entries()) {
+      if (errors[at] !== null) queue.postponeDead(record.offset)
+      else if (queue.dead.has(record.offset)) queue.finish(queue.table.get(record.offset) as Job, 'dead_lettered')
+    }
+    const error = errors.find(each => each !== null) ?? unreadable
+    if (error !== null) probe.deadLetterFailed(error)
+    if (error === null || errors.includes(null)) this.#state = 'idle'
+    else {
+      this.#retry = clock.after(RETRY_MS, () => {
+        this.#state = 'idle'
+        onRelayed()
+      })
+    }
+    onRelayed()
+  }
+
+  #read(offsets: readonly number[]): { letters: DeadLetter[]; unreadable: Error | null } {
+    const { queue, log } = this.#options
+    const letters: DeadLetter[] = []
+    let unreadable: Error | null = null
+    let bytes = 0
+    for (const offset of offsets) {
+      if (!queue.dead.has(offset) || bytes >= LETTER_BYTES_MAX) continue
+      const job = queue.table.get(offset) as Job
+      try {
+        const place = log.find(offset)
+        if (place === null) queue.finish(job, 'deleted')
+        else {
+          const [record] = readRecords(place.batch.select([place.position])) as [BatchRecord]
+          letters.push({ record, deliveryCount: job.deliveryCount, cause: job.death as DeathCause })
+          bytes += place.batch.sizeOf(place.position)
+        }
+      } catch (error) {
+        if (!isUnreadable(error)) throw error
+        unreadable = error
+        queue.postponeDead(offset)
+      }
+    }
+    return { letters, unreadable }
+  }
+}

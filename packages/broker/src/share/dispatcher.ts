@@ -1,0 +1,177 @@
+// Turns the records of the log into jobs, and decides which of them a worker gets.
+import { skippedMs } from '@streambus/base'
+import { DELAY_MS_MAX } from '@streambus/protocol'
+import { forEachRecord, type RecordView } from '@streambus/protocol/records'
+import { isUnreadable } from '@streambus/storage-log'
+import type { ShareGroupSettings } from '../config/share-group.ts'
+import type { Replica } from '../partition/replica.ts'
+import { delayOf } from './delay-header.ts'
+import { fingerprint, type Job } from './job.ts'
+import type { JobLog, RecordPlace } from './job-log.ts'
+import type { JobQueue } from './job-queue.ts'
+import { type AcquiredRecords, PickedRecords } from './picked-records.ts'
+import type { QueueProbe } from './share-probe.ts'
+
+/** The work of one scan, in bytes of records. A batch or record costs at least STEP_BYTES. */
+const SCAN_BYTES_MAX = 2 * 1024 * 1024
+const STEP_BYTES = 256
+/** Where few records are ready jobs, a scan continues in steps of at least this many. */
+const SCAN_RECORDS_MIN = 64
+/** A scan waits for the state to be written beyond this number of changed pages. */
+const CHANGED_PAGES_MAX = 512
+
+/** The jobs without a record that one grant removes. */
+const DROPS_MAX = 1_000
+
+/** What a response still has room for. */
+export interface Demand {
+  readonly holder: number
+  readonly recordsMax: number
+  readonly bytesMax: number
+  /** The response has no records yet, so one record may exceed `bytesMax` (KIP-74). */
+  readonly isFirst: boolean
+}
+
+export interface Grant extends AcquiredRecords {
+  /** It is a job's last attempt, so the response must have no other records. */
+  readonly isAlone: boolean
+}
+
+export interface DispatcherOptions {
+  readonly queue: JobQueue
+  readonly log: JobLog
+  readonly replica: Replica
+  readonly settings: () => ShareGroupSettings
+  readonly probe: QueueProbe
+}
+
+/** Methods throw what `isUnreadable` recognizes, and have then locked nothing. */
+export class Dispatcher {
+  readonly #options: DispatcherOptions
+
+  constructor(options: DispatcherOptions) {
+    this.#options = options
+  }
+
+  /** The end of the records that the group may read. */
+  get endOffset(): number {
+    const { replica, settings } = this.#options
+    return replica.endFor(settings().isReadCommitted ? 'committed' : 'uncommitted')
+  }
+
+  get canScan(): boolean {
+    const { queue } = this.#options
+    return queue.nextOffset < this.endOffset && !queue.isFull && queue.table.changedPages < CHANGED_PAGES_MAX
+  }
+
+  /** False: `grant` would return null. */
+  get mayGrant(): boolean {
+    const { queue, settings } = this.#options
+    return queue.lockCount < settings().locksMax && (queue.readyCount > 0 || this.canScan)
+  }
+
+  /** Locks at most this worker's share of the backlog and of the lock limit. */
+  grant(demand: Demand, workers: number): Grant | null {
+    const { queue, settings } = this.#options
+    const { locksMax, isKeyOrdered, isDelayEnabled } = settings()
+    const most = Math.min(demand.recordsMax, locksMax - queue.lockCount, Math.ceil(locksMax / workers))
+    // Only a scan shows how many records are neither delayed nor blocked.
+    const isEveryRecordReady = !isKeyOrdered && !isDelayEnabled
+    try {
+      this.scan(isEveryRecordReady ? most : most * workers)
+    } catch (error) {
+      // The jobs before a corrupt batch are still delivered.
+      if (!isUnreadable(error) || queue.readyCount === 0) throw error
+    }
+    const unread = isEveryRecordReady ? Math.max(0, this.endOffset - queue.nextOffset) : 0
+    return this.#lock(demand, Math.min(most, Math.ceil((queue.readyCount + unread) / workers)))
+  }
+
+  /** Reads on until `readyCount` jobs are ready, or a limit is reached. */
+  scan(readyCount: number): void {
+    const { queue, log, settings } = this.#options
+    for (let bytes = 0; bytes < SCAN_BYTES_MAX && queue.readyCount < readyCount && this.canScan; bytes += STEP_BYTES) {
+      const { first, nextOffset } = log.from(queue.nextOffset, settings().isReadCommitted)
+      if (first === null) queue.nextOffset = Math.min(nextOffset, this.endOffset)
+      else bytes += this.#addJobs(first, Math.max(readyCount - queue.readyCount, SCAN_RECORDS_MIN))
+    }
+  }
+
+  /** Returns the work done. */
+  #addJobs({ batch, position }: RecordPlace, countMax: number): number {
+    const { queue } = this.#options
+    const count = Math.min(countMax, batch.offsets.length - position)
+    const records = batch.select(Array.from({ length: count }, (_, at) => position + at))
+    forEachRecord(records, {}, record => {
+      queue.add(this.#jobOf(record))
+      return !queue.isFull
+    })
+    return Math.max(records.length, count * STEP_BYTES)
+  }
+
+  #jobOf(record: RecordView): Job {
+    const { queue, replica, settings, probe } = this.#options
+    const { offset, key, timestamp } = record
+    const { isDelayEnabled, deadLetterTopic } = settings()
+    const nowMs = queue.now.wallMs
+    const { skips } = replica.clock
+    // The queue's time includes every skip; the record's includes those before it was written.
+    const writtenMs = timestamp <= 0 ? nowMs : timestamp + Math.floor(skippedMs(skips, 0) - skippedMs(skips, timestamp))
+    const delay = isDelayEnabled ? delayOf(record.headers) : 0
+    const isInvalid = typeof delay !== 'number'
+    if (isInvalid) probe.invalidDelay(offset, delay.problem)
+    const dueMs = isInvalid || delay === 0 ? 0 : Math.min(writtenMs + delay, nowMs + DELAY_MS_MAX)
+    return {
+      offset,
+      key: key === null ? 0 : fingerprint(key),
+      sinceMs: dueMs === 0 ? Math.min(writtenMs, nowMs) : dueMs,
+      dueMs,
+      deliveryCount: 0,
+      holder: 0,
+      death: isInvalid && deadLetterTopic !== null ? 'invalid_delay' : null
+    }
+  }
+
+  #lock({ holder, bytesMax, isFirst }: Demand, share: number): Grant | null {
+    const { queue, settings } = this.#options
+    const { deliveryCountLimit } = settings()
+    const available = Math.min(share, queue.readyCount)
+    const picked = new PickedRecords()
+    let countMax = available
+    let isAlone = false
+    for (let job = queue.peek(), drops = 0; job !== undefined && drops < DROPS_MAX; job = queue.peek()) {
+      const isLastAttempt = job.deliveryCount > 0 && job.deliveryCount + 1 >= deliveryCountLimit
+      const allowed = Math.min(countMax, isLastAttempt ? 1 : groupSizeFor(job, available, deliveryCountLimit))
+      if (picked.count >= allowed || (isLastAttempt && !isFirst)) break
+      const place = this.#find(job, picked)
+      if (place === 'later') break
+      if (place === null) {
+        queue.dropNext()
+        drops++
+        continue
+      }
+      if (picked.bytesWith(place) > bytesMax && (picked.count > 0 || !isFirst)) break
+      queue.lockNext(holder)
+      picked.add(job, place)
+      countMax = allowed
+      isAlone = isLastAttempt
+    }
+    return picked.count === 0 ? null : { ...picked.finish(), isAlone }
+  }
+
+  /** A read error waits for the next request if records are locked already. */
+  #find({ offset }: Job, picked: PickedRecords): RecordPlace | null | 'later' {
+    try {
+      return this.#options.log.find(offset)
+    } catch (error) {
+      if (!isUnreadable(error) || picked.count === 0) throw error
+      return 'later'
+    }
+  }
+}
+
+/** Late attempts come in ever smaller groups, so that a job that crashes its worker does not exhaust its neighbors. */
+function groupSizeFor({ deliveryCount }: Job, available: number, deliveryCountLimit: number): number {
+  const halvings = deliveryCount - Math.ceil(deliveryCountLimit / 2) + 1
+  return halvings <= 0 ? available : Math.max(1, Math.floor(available / 2 ** halvings))
+}

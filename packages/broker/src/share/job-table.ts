@@ -1,0 +1,190 @@
+// The unfinished jobs of a share partition by offset, in the pages in which they are stored.
+import { assert } from '@streambus/base'
+import type { SharePage } from '../inter-broker/share-state.ts'
+import { decodePage, encodePage, type Job, PAGE_JOBS_MAX } from './job.ts'
+import { firstWhere } from './sorted.ts'
+
+/** Pages beyond this number stay encoded, where a job takes a tenth of the memory. */
+const DECODED_PAGES_MAX = 128
+/** A page's record key and header, without the group id. */
+const PAGE_OVERHEAD_BYTES = 48
+
+interface Page {
+  readonly slot: number
+  /** No job of this page is below, and none of the previous page is at or above. */
+  readonly fromOffset: number
+  size: number
+  /** At least one of the two is not null. */
+  jobs: Job[] | null
+  bytes: Uint8Array | null
+}
+
+/** A job that `get` returns is a live object only until the next `takeChanges` or `trim`. */
+export class JobTable {
+  /** By offset. None is empty. */
+  readonly #pages: Page[] = []
+  /** By slot; null: the page is deleted. */
+  readonly #changed = new Map<number, Page | null>()
+  /** The oldest first. */
+  readonly #decoded = new Set<Page>()
+  readonly #freeSlots: number[] = []
+  #nextSlot = 0
+  #size = 0
+
+  get size(): number {
+    return this.#size
+  }
+
+  get changedPages(): number {
+    return this.#changed.size
+  }
+
+  get first(): Job | undefined {
+    const [page] = this.#pages
+    return page === undefined ? undefined : this.#jobsOf(page)[0]
+  }
+
+  /** Adds the stored pages, which come by ascending slot, to an empty table. One step per page. */
+  *restore(stored: readonly SharePage[]): Generator<void, void> {
+    for (const { slot, bytes } of stored) {
+      if (bytes === null) continue
+      const jobs = decodePage(bytes)
+      // The copy keeps the RPC's buffer from being retained.
+      const page = {
+        slot,
+        fromOffset: (jobs[0] as Job).offset,
+        size: jobs.length,
+        jobs: null,
+        bytes: Uint8Array.from(bytes)
+      }
+      this.#pages.push(page)
+      this.#size += page.size
+      while (this.#nextSlot < slot) this.#freeSlots.push(this.#nextSlot++)
+      this.#nextSlot = slot + 1
+      yield
+    }
+    this.#pages.sort((a, b) => a.fromOffset - b.fromOffset)
+  }
+
+  /** The jobs of the page that has the first job at or above `offset`, from that job on. */
+  pageFrom(offset: number): Job[] {
+    for (let at = Math.max(0, this.#indexOf(offset)); at < this.#pages.length; at++) {
+      const jobs = this.#jobsOf(this.#pages[at] as Page).filter(job => job.offset >= offset)
+      if (jobs.length > 0) return jobs
+    }
+    return []
+  }
+
+  get(offset: number): Job | undefined {
+    const page = this.#pages[this.#indexOf(offset)]
+    if (page === undefined) return undefined
+    const jobs = this.#jobsOf(page)
+    const job = jobs[positionOf(jobs, offset)]
+    return job?.offset === offset ? job : undefined
+  }
+
+  /** Its offset must be above all others. */
+  append(job: Job): void {
+    let page = this.#pages.at(-1)
+    if (page === undefined || page.size === PAGE_JOBS_MAX) {
+      const slot = this.#freeSlots.pop() ?? this.#nextSlot++
+      page = { slot, fromOffset: job.offset, size: 0, jobs: [], bytes: null }
+      this.#pages.push(page)
+      this.#decoded.add(page)
+    }
+    page.size = this.#edit(page).push(job)
+    this.#size++
+  }
+
+  /** Called after a job's fields have changed. */
+  update({ offset }: Job): void {
+    this.#edit(this.#pages[this.#indexOf(offset)] as Page)
+  }
+
+  delete({ offset }: Job): void {
+    const index = this.#indexOf(offset)
+    const page = this.#pages[index] as Page
+    const jobs = this.#edit(page)
+    const [deleted] = jobs.splice(positionOf(jobs, offset), 1)
+    assert(deleted?.offset === offset, 'only a listed job is deleted')
+    this.#size--
+    if (--page.size === 0) this.#deletePage(index)
+  }
+
+  /**
+   * The changed pages, up to about `bytesMax`, of which each page takes `keyBytes` more. The pages of one call must be
+   * stored atomically, and the calls in order: every job is then in exactly one stored page.
+   */
+  takeChanges(bytesMax: number, keyBytes: number): SharePage[] {
+    const taken: SharePage[] = []
+    let bytes = 0
+    const take = (slot: number, page: Page | null): void => {
+      this.#changed.delete(slot)
+      if (page === null) this.#freeSlots.push(slot)
+      else page.bytes ??= encodePage(this.#jobsOf(page))
+      taken.push({ slot, bytes: page?.bytes ?? null })
+      bytes += PAGE_OVERHEAD_BYTES + keyBytes + (page?.bytes?.length ?? 0)
+    }
+    // Deletions go first, so that no stored page lies inside the range of a merged one.
+    for (const [slot, page] of this.#changed) if (page === null && bytes < bytesMax) take(slot, null)
+    for (const [slot, page] of this.#changed) {
+      if (page === null || bytes >= bytesMax) break
+      const into = this.#mergeWithPrevious(page)
+      if (into !== null) take(into.slot, into)
+      take(slot, into === null ? page : null)
+    }
+    this.trim()
+    return taken
+  }
+
+  /** Releases the objects of the pages that were decoded longest ago. */
+  trim(): void {
+    for (const page of this.#decoded) {
+      if (this.#decoded.size <= DECODED_PAGES_MAX) return
+      page.bytes ??= encodePage(this.#jobsOf(page))
+      page.jobs = null
+      this.#decoded.delete(page)
+    }
+  }
+
+  /** Keeps the pages dense where most jobs finish and a few wait. Returns the page that has the jobs now. */
+  #mergeWithPrevious(page: Page): Page | null {
+    const index = this.#indexOf(page.fromOffset)
+    const previous = this.#pages[index - 1]
+    if (previous === undefined || previous.size + page.size > PAGE_JOBS_MAX / 2) return null
+    previous.size = this.#edit(previous).push(...this.#jobsOf(page))
+    this.#deletePage(index)
+    return previous
+  }
+
+  #deletePage(index: number): void {
+    const [page] = this.#pages.splice(index, 1) as [Page]
+    this.#decoded.delete(page)
+    this.#changed.set(page.slot, null)
+  }
+
+  /** −1: the offset is below every page. */
+  #indexOf(offset: number): number {
+    const pages = this.#pages
+    return firstWhere(pages.length, at => (pages[at] as Page).fromOffset > offset) - 1
+  }
+
+  #edit(page: Page): Job[] {
+    const jobs = this.#jobsOf(page)
+    page.bytes = null
+    this.#changed.set(page.slot, page)
+    return jobs
+  }
+
+  #jobsOf(page: Page): Job[] {
+    if (page.jobs === null) {
+      page.jobs = decodePage(page.bytes as Uint8Array)
+      this.#decoded.add(page)
+    }
+    return page.jobs
+  }
+}
+
+function positionOf(jobs: readonly Job[], offset: number): number {
+  return firstWhere(jobs.length, at => (jobs[at] as Job).offset >= offset)
+}

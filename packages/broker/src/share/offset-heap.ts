@@ -1,0 +1,65 @@
+// A min-heap of offsets by priority, in two arrays of numbers, because an object per entry would triple its memory.
+
+export class OffsetHeap {
+  #priorities: number[] = []
+  #offsets: number[] = []
+
+  get size(): number {
+    return this.#offsets.length
+  }
+
+  /** Infinity if it is empty. */
+  get firstPriority(): number {
+    return this.#priorities[0] ?? Number.POSITIVE_INFINITY
+  }
+
+  /** Takes linear time. Infinity if it is empty. */
+  get lowestOffset(): number {
+    return this.#offsets.reduce((lowest, offset) => Math.min(lowest, offset), Number.POSITIVE_INFINITY)
+  }
+
+  push(priority: number, offset: number): void {
+    let at = this.size
+    for (let parent = (at - 1) >> 1; at > 0 && this.#priorityAt(parent) > priority; parent = (at - 1) >> 1) {
+      at = this.#move(parent, at)
+    }
+    this.#priorities[at] = priority
+    this.#offsets[at] = offset
+  }
+
+  /** It must not be empty. */
+  pop(): number {
+    const first = this.#offsets[0] as number
+    const priority = this.#priorities.pop() as number
+    const offset = this.#offsets.pop() as number
+    const { size } = this
+    if (size === 0) return first
+    let at = 0
+    for (let child = 1; child < size; child = 2 * at + 1) {
+      if (child + 1 < size && this.#priorityAt(child + 1) < this.#priorityAt(child)) child++
+      if (this.#priorityAt(child) >= priority) break
+      at = this.#move(child, at)
+    }
+    this.#priorities[at] = priority
+    this.#offsets[at] = offset
+    return first
+  }
+
+  removeBelow(offset: number): void {
+    const [priorities, offsets] = [this.#priorities, this.#offsets]
+    this.#priorities = []
+    this.#offsets = []
+    for (const [at, each] of offsets.entries()) if (each >= offset) this.push(priorities[at] as number, each)
+  }
+
+  #priorityAt(at: number): number {
+    return this.#priorities[at] as number
+  }
+
+  /** Returns the position that has become free. */
+  #move(from: number, to: number): number {
+    this.#priorities[to] = this.#priorityAt(from)
+    this.#offsets[to] = this.#offsets[from] as number
+    return from
+  }
+}

@@ -1,0 +1,342 @@
+// One share group's queue on a partition that this broker leads: connects its state machine to time, log and storage.
+import { ageMs, type Clock, type Prng, type Timer } from '@streambus/base'
+import { AcknowledgeType } from '@streambus/protocol'
+import { isUnreadable } from '@streambus/storage-log'
+import type { ShareGroupSettings } from '../config/share-group.ts'
+import { DataAccessError } from '../data-access/access-error.ts'
+import type { SharePartitionId } from '../inter-broker/share-state.ts'
+import { randomUuid } from '../metadata/uuid.ts'
+import type { Leadership } from '../partition/leadership.ts'
+import { afterTurn } from '../scheduling/after-turn.ts'
+import { runSliced } from '../scheduling/time-slices.ts'
+import { type AcknowledgementBatch, acknowledge, type ShareError } from './acknowledge.ts'
+import type { DeadLetterSink } from './dead-letter.ts'
+import { DeadLetterRelay } from './dead-letter-relay.ts'
+import { type Demand, Dispatcher, type Grant } from './dispatcher.ts'
+import { JobLog, type WindowCache } from './job-log.ts'
+import { JobQueue } from './job-queue.ts'
+import type { QueueProbe, QueueStats, ShareProbe } from './share-probe.ts'
+import { resumeOffset } from './start-offset.ts'
+import type { StateStore } from './state-client.ts'
+import { StateWriter } from './state-writer.ts'
+
+/** The longest time between two looks at the wall clock and the settings. */
+const TICK_MS = 5_000
+/** While workers wait, a write this often shows whether the group's offsets were reset. */
+const CONFIRM_MS = 5_000
+/** An unused share partition is unloaded after this time. */
+const IDLE_MS_MAX = 120_000
+
+export interface SharePartitionOptions {
+  readonly id: SharePartitionId
+  readonly leadership: Leadership
+  readonly clock: Clock
+  readonly prng: Prng
+  readonly store: StateStore
+  readonly cache: WindowCache
+  readonly deadLetters: DeadLetterSink
+  readonly probe: ShareProbe
+  readonly settingsOf: (groupId: string) => ShareGroupSettings
+  readonly writeBytesMax: () => number
+  readonly onClosed: () => void
+}
+
+/** A parked ShareFetch request. */
+export interface JobWaiter {
+  /** The partition may have jobs, or has closed. */
+  wake(partition: SharePartition): void
+}
+
+/**
+ * Changes apply in memory at once, and responses wait for `commit`. Nothing is ever undone: if a write fails, the share
+ * partition closes, and the next request loads a new one.
+ */
+export class SharePartition {
+  /** Resolves when it is loaded or closed. */
+  readonly settled: Promise<void>
+  /** The sessions that fetch it, among which the jobs are shared. */
+  readonly workers = new Set<object>()
+  readonly #options: SharePartitionOptions
+  readonly #ownerId: string
+  readonly #probe: QueueProbe
+  readonly #queue: JobQueue
+  readonly #log: JobLog
+  readonly #dispatcher: Dispatcher
+  readonly #relay: DeadLetterRelay
+  /** The longest waiting first. */
+  readonly #waiters = new Set<JobWaiter>()
+  #settings: ShareGroupSettings
+  /** Null until it is loaded. */
+  #writer: StateWriter | null = null
+  #closedBy: ShareError | null = null
+  #timer: Timer | null = null
+  #timerMs = Number.POSITIVE_INFINITY
+  #isServeDue = false
+  /** An observer needs to know how many of the next records are delayed. */
+  #isSurveying = false
+  #committedMs = 0
+  #usedMs: number
+
+  constructor(options: SharePartitionOptions) {
+    const { id, leadership, clock, prng } = options
+    const { replica } = leadership
+    const name = { groupId: id.groupId, topic: replica.topic, partition: id.partition }
+    const probe = options.probe.opened(name)
+    const settings = (): ShareGroupSettings => this.#settings
+    const queue = new JobQueue({ settings, prng, probe })
+    const log = new JobLog(replica, options.cache)
+    this.#options = options
+    this.#ownerId = randomUuid(prng)
+    this.#probe = probe
+    this.#queue = queue
+    this.#log = log
+    this.#settings = options.settingsOf(id.groupId)
+    this.#usedMs = clock.monotonicMs()
+    this.#dispatcher = new Dispatcher({ queue, log, replica, settings, probe })
+    this.#relay = new DeadLetterRelay({
+      ...{ name, queue, log, clock, probe },
+      sink: options.deadLetters,
+      commit: async () => (await this.commit()) === null,
+      onRelayed: () => this.catchUp()
+    })
+    leadership.watch(this)
+    this.settled = this.#load()
+  }
+
+  get leadership(): Leadership {
+    return this.#options.leadership
+  }
+
+  get isLoading(): boolean {
+    return this.#writer === null && this.#closedBy === null
+  }
+
+  /** The error for the requests that still use it; null while it is open. */
+  get closedBy(): ShareError | null {
+    return this.#closedBy
+  }
+
+  /** A new member may follow an offset reset, which only a write reveals. */
+  addWorker(session: object): void {
+    this.workers.add(session)
+    if (this.#writer !== null) void this.commit()
+  }
+
+  /** The bytes that a fetch could get, roughly. Infinity: retried jobs are ready, or the log cannot tell. */
+  bytesAvailable(): number {
+    if (!this.#advance()) return 0
+    const { nextOffset, readyCount } = this.#queue
+    const { endOffset } = this.#dispatcher
+    const { log } = this.leadership.replica
+    if (readyCount > 0 || nextOffset < log.activeSegment.baseOffset) return Number.POSITIVE_INFINITY
+    const bytes = nextOffset < endOffset ? this.#reading(() => log.bytesBetween(nextOffset, endOffset)) : 0
+    return typeof bytes === 'number' ? bytes : Number.POSITIVE_INFINITY
+  }
+
+  /** The grant must not be sent before `commit` has succeeded. */
+  acquire(demand: Demand): Grant | ShareError | null {
+    if (!this.#advance()) return this.#closedBy
+    const dispatcher = this.#dispatcher
+    const workers = Math.max(1, this.workers.size)
+    const grant = dispatcher.mayGrant ? this.#reading(() => dispatcher.grant(demand, workers)) : null
+    if (grant !== null && 'count' in grant) {
+      this.#probe.delivered(grant.count)
+      this.leadership.replica.probe.consumed(grant.count, grant.records.length, -1)
+    } else if (this.#queue.now.monotonicMs - this.#committedMs >= CONFIRM_MS) void this.commit()
+    this.#changed()
+    return grant
+  }
+
+  /** It must not be loading. Success must not be reported before `commit` has succeeded. */
+  acknowledge(holder: number, batches: readonly AcknowledgementBatch[]): ShareError | null {
+    if (!this.#advance()) return this.#closedBy
+    const renews = batches.some(({ acknowledgeTypes }) => acknowledgeTypes.includes(AcknowledgeType.renew))
+    if (renews && !this.#settings.isRenewEnabled) {
+      return { errorName: 'INVALID_RECORD_STATE', message: 'share.renew.acknowledge.enable is false for this group' }
+    }
+    const error = acknowledge(this.#queue, holder, batches)
+    this.#changed()
+    return error
+  }
+
+  /** With key ordering a disconnect releases nothing, because the worker may still be running its jobs. */
+  releaseAll(holder: number, isDisconnect: boolean): void {
+    if (!this.#advance() || (isDisconnect && this.#settings.isKeyOrdered)) return
+    this.#queue.releaseAll(holder)
+    this.#changed()
+  }
+
+  /** Resolves with null when all changes so far are committed, and no other leader has loaded the state. */
+  async commit(): Promise<ShareError | null> {
+    if (this.#writer === null) return this.#closedBy
+    this.#committedMs = this.#queue.now.monotonicMs
+    const error = await this.#writer.commit()
+    return error === null ? null : shareErrorOf(error)
+  }
+
+  /** It must not be loading. Null: it has closed. `ownerId` is the owner that the coordinator has stored. */
+  async stats(ownerId: string | null): Promise<QueueStats | null> {
+    if (ownerId !== this.#ownerId) await this.commit()
+    if (!this.#advance()) return null
+    this.#usedMs = this.#queue.now.monotonicMs
+    this.#isSurveying = this.#settings.isDelayEnabled
+    this.#survey()
+    this.#changed()
+    return this.#queue.stats()
+  }
+
+  wait(waiter: JobWaiter): void {
+    this.#waiters.add(waiter)
+    this.#planServing()
+  }
+
+  stopWaiting(waiter: JobWaiter): void {
+    this.#waiters.delete(waiter)
+  }
+
+  /** FetchWatcher: the high watermark or the log start has moved, or the leadership has ended. */
+  wake(): void {
+    const { endedBy } = this.leadership
+    if (endedBy === null) this.#planServing()
+    else this.close({ errorName: endedBy, message: null })
+  }
+
+  /** Does what has become due. */
+  catchUp(): void {
+    if (this.#advance()) this.#changed()
+  }
+
+  close(error: ShareError): void {
+    if (this.#closedBy !== null) return
+    this.#closedBy = error
+    this.leadership.unwatch(this)
+    this.#timer?.cancel()
+    this.#relay.stop()
+    this.#log.clear()
+    this.#probe.closed()
+    this.#options.onClosed()
+    this.#planServing()
+  }
+
+  async #load(): Promise<void> {
+    const { id, leadership, store, clock, writeBytesMax } = this.#options
+    const owner = { ownerId: this.#ownerId, leaderEpoch: leadership.epoch }
+    const queue = this.#queue
+    try {
+      const { progress: stored, pages } = await store.load({ ...id, ...owner })
+      if (this.#closedBy !== null) return
+      this.#setTime()
+      await runSliced(clock, queue.restore(pages, resumeOffset(leadership.replica, stored, this.#settings)))
+      if (this.#closedBy !== null) return
+      const onWritten = (error: Error | null): void => (error === null ? this.#planServing() : this.#fail(error))
+      this.#writer = new StateWriter({ id, ...owner, queue, store, stored, writeBytesMax, onWritten })
+      this.#committedMs = clock.monotonicMs()
+      this.catchUp()
+    } catch (error) {
+      this.#fail(error as Error)
+    }
+  }
+
+  #fail(error: Error): void {
+    const isExpected = error instanceof DataAccessError && EXPECTED.has(error.errorName)
+    if (this.#closedBy === null && !isExpected) this.#probe.failed(error)
+    this.close(shareErrorOf(error))
+  }
+
+  #reading<T>(read: () => T): T | ShareError {
+    try {
+      return read()
+    } catch (error) {
+      if (!isUnreadable(error)) throw error
+      this.#probe.failed(error)
+      return shareErrorOf(error)
+    }
+  }
+
+  #setTime(): void {
+    const { clock } = this.#options
+    this.#queue.advance({ wallMs: Math.floor(ageMs(clock.skips, 0, clock.wallMs())), monotonicMs: clock.monotonicMs() })
+  }
+
+  /** Brings the queue up to date with the settings, the time and the log start. False: it is loading or closed. */
+  #advance(): boolean {
+    if (this.#writer === null || this.#closedBy !== null) return false
+    const settings = this.#options.settingsOf(this.#options.id.groupId)
+    if (settings.isKeyOrdered !== this.#settings.isKeyOrdered) {
+      this.close({ errorName: 'NOT_LEADER_OR_FOLLOWER', message: 'the queue is reloaded with new settings' })
+      return false
+    }
+    this.#settings = settings
+    this.#setTime()
+    this.#queue.deleteBelow(this.leadership.replica.sharedLogStart)
+    if (settings.deadLetterTopic === null) this.#queue.abandonDead()
+    return true
+  }
+
+  /** Starts the work that a change of the queue may have caused. */
+  #changed(): void {
+    if (this.#writer?.hasChanges === true) void this.commit()
+    this.#relay.start()
+    this.#planServing()
+    const { now, idleMs } = this.#queue
+    const delayMs = Math.max(0, Math.min(idleMs, TICK_MS))
+    if (now.monotonicMs + delayMs >= this.#timerMs) return
+    this.#timer?.cancel()
+    this.#timerMs = now.monotonicMs + delayMs
+    this.#timer = this.#options.clock.after(delayMs, () => this.#tick())
+  }
+
+  #tick(): void {
+    this.#timerMs = Number.POSITIVE_INFINITY
+    if (!this.#advance()) return
+    const { now, lockCount, dead } = this.#queue
+    if (this.workers.size + lockCount + dead.size > 0) this.#usedMs = now.monotonicMs
+    if (now.monotonicMs - this.#usedMs < IDLE_MS_MAX) this.#changed()
+    else this.close({ errorName: 'NOT_LEADER_OR_FOLLOWER', message: 'the queue was unloaded' })
+  }
+
+  /** Waiters run at the end of the turn, never inside a change of the queue or of the high watermark. */
+  #planServing(): void {
+    if (this.#isServeDue || (this.#waiters.size === 0 && !this.#isSurveying)) return
+    if (this.#closedBy === null && (this.#writer === null || !this.#dispatcher.mayGrant)) return
+    this.#isServeDue = true
+    afterTurn(this.#options.clock, () => this.#serve())
+  }
+
+  #serve(): void {
+    const { nextOffset, readyCount } = this.#queue
+    for (const waiter of Array.from(this.#waiters)) {
+      if (this.#closedBy !== null || this.#dispatcher.mayGrant) waiter.wake(this)
+    }
+    if (this.#isSurveying && this.#advance()) {
+      this.#survey()
+      this.#changed()
+    }
+    this.#isServeDue = false
+    // One round reads a bounded part of the log. Without progress, another one would only spin.
+    if (this.#queue.nextOffset !== nextOffset || this.#queue.readyCount !== readyCount) this.#planServing()
+  }
+
+  #survey(): void {
+    if (!this.#isSurveying) return
+    const queue = this.#queue
+    const error = this.#reading(() => this.#dispatcher.scan(1))
+    const isDone = queue.readyCount > 0 || queue.isFull || queue.nextOffset >= this.#dispatcher.endOffset
+    if (isDone || error !== undefined) this.#isSurveying = false
+  }
+}
+
+/** These follow an offset reset, a deletion, a failover or a shutdown. */
+const EXPECTED: ReadonlySet<string> = new Set([
+  'FENCED_STATE_EPOCH',
+  'FENCED_LEADER_EPOCH',
+  'GROUP_ID_NOT_FOUND',
+  'UNKNOWN_TOPIC_OR_PARTITION',
+  'BROKER_NOT_AVAILABLE'
+])
+
+/** Clients retry these errors; they know none for a coordinator's failure in a partition's response. */
+function shareErrorOf(error: Error): ShareError {
+  if (isUnreadable(error)) return { errorName: 'KAFKA_STORAGE_ERROR', message: 'the log cannot be read' }
+  return { errorName: 'NOT_LEADER_OR_FOLLOWER', message: `the state of the queue is unavailable: ${error.message}` }
+}

@@ -1,0 +1,76 @@
+// The share partitions that are loaded on this broker.
+import { DataAccessError } from '../data-access/access-error.ts'
+import { leaderError } from '../data-access/leader-checks.ts'
+import type { SharePartitionId } from '../inter-broker/share-state.ts'
+import type { NotLed } from '../partition/commit-queue.ts'
+import type { Leadership } from '../partition/leadership.ts'
+import type { PartitionSet } from '../partition/partition-set.ts'
+import { WindowCache } from './job-log.ts'
+import { SharePartition, type SharePartitionOptions } from './share-partition.ts'
+import type { QueueStats } from './share-probe.ts'
+
+export interface SharePartitionsOptions
+  extends Omit<SharePartitionOptions, 'id' | 'leadership' | 'cache' | 'onClosed'> {
+  readonly partitions: Pick<PartitionSet, 'leaderById'>
+}
+
+export class SharePartitions {
+  readonly settingsOf: SharePartitionOptions['settingsOf']
+  readonly #options: SharePartitionsOptions
+  readonly #cache = new WindowCache()
+  readonly #loaded = new Map<Leadership, Map<string, SharePartition>>()
+  #isClosed = false
+
+  constructor(options: SharePartitionsOptions) {
+    this.#options = options
+    this.settingsOf = options.settingsOf
+  }
+
+  /** Starts to load it if necessary. */
+  open(id: SharePartitionId): SharePartition | NotLed {
+    const { groupId, topicId, partition } = id
+    const leadership = this.#isClosed ? STOPPING.errorName : this.#options.partitions.leaderById(topicId, partition)
+    if (typeof leadership === 'string') return leadership
+    const groups = this.#loaded.get(leadership) ?? new Map<string, SharePartition>()
+    const present = groups.get(groupId)
+    if (present !== undefined) return present
+    const onClosed = (): void => {
+      groups.delete(groupId)
+      if (groups.size === 0) this.#loaded.delete(leadership)
+    }
+    const own = { id: { groupId, topicId, partition }, leadership, cache: this.#cache, onClosed }
+    const created = new SharePartition({ ...this.#options, ...own })
+    this.#loaded.set(leadership, groups.set(groupId, created))
+    return created
+  }
+
+  /** `ownerId` is the owner that the coordinator has stored. Rejects with DataAccessError. */
+  async stats(id: SharePartitionId, ownerId: string | null): Promise<QueueStats> {
+    // After an offset reset, the first attempt only finds that the loaded state is stale.
+    for (let attempt = 1; ; attempt++) {
+      const partition = this.open(id)
+      if (typeof partition === 'string') throw leaderError(partition)
+      await partition.settled
+      const stats = await partition.stats(ownerId)
+      if (stats !== null) return stats
+      const { errorName, message } = partition.closedBy ?? STOPPING
+      if (attempt === 2) throw new DataAccessError(errorName, message ?? 'the partition has another leader')
+    }
+  }
+
+  /** Called after a time skip. */
+  catchUp(): void {
+    for (const partition of this.#all()) partition.catchUp()
+  }
+
+  close(): void {
+    this.#isClosed = true
+    for (const partition of this.#all()) partition.close(STOPPING)
+  }
+
+  #all(): SharePartition[] {
+    return [...this.#loaded.values()].flatMap(groups => [...groups.values()])
+  }
+}
+
+const STOPPING = { errorName: 'NOT_LEADER_OR_FOLLOWER', message: 'the broker is stopping' } as const

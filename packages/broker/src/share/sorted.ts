@@ -1,0 +1,12 @@
+// Binary search.
+
+/** The first index below `length` for which `isReached` holds, or `length`. It must hold from some index on. */
+export function firstWhere(length: number, isReached: (index: number) => boolean): number {
+  let low = 0
+  for (let high = length; low < high; ) {
+    const middle = (low + high) >>> 1
+    if (isReached(middle)) high = middle
+    else low = middle + 1
+  }
+  return low
+}

@@ -1,0 +1,96 @@
+// Loads and writes the state of share partitions on their groups' coordinators, across a failover.
+import type { Clock } from '@streambus/base'
+import { type ErrorName, Errors } from '@streambus/protocol'
+import { DataAccessError, type Outcome } from '../data-access/access-error.ts'
+import { WRITE_TIMEOUT_MS } from '../data-access/cluster-access.ts'
+import type { Route, Router } from '../data-access/router.ts'
+import type { ShareLoad, ShareLoaded, SharePage, ShareWrite } from '../inter-broker/share-state.ts'
+import { afterTurn } from '../scheduling/after-turn.ts'
+
+/** Writes share the inter-broker connection with Raft. */
+const REQUEST_BYTES_MAX = 512 * 1024
+
+export interface StateStore {
+  /** All pages. Rejects with DataAccessError. */
+  load(request: Omit<ShareLoad, 'fromSlot'>): Promise<Omit<ShareLoaded, 'nextSlot'>>
+  /** Calls `take` at the end of this event loop turn, and resolves with null once that write is committed. */
+  write(take: () => ShareWrite): Promise<DataAccessError | null>
+}
+
+export interface StateClientOptions {
+  readonly clock: Clock
+  readonly router: Router
+  /** −1: the group's partition has no leader. */
+  readonly coordinatorOf: (groupId: string) => number
+  readonly load: (brokerId: number, request: ShareLoad) => Promise<ShareLoaded>
+  readonly write: (brokerId: number, writes: readonly ShareWrite[]) => Promise<readonly string[]>
+}
+
+interface Pending {
+  readonly write: ShareWrite
+  readonly resolve: (error: DataAccessError | null) => void
+}
+
+export class StateClient implements StateStore {
+  readonly #options: StateClientOptions
+  #waiting: (() => Pending)[] = []
+
+  constructor(options: StateClientOptions) {
+    this.#options = options
+  }
+
+  async load(request: Omit<ShareLoad, 'fromSlot'>): Promise<Omit<ShareLoaded, 'nextSlot'>> {
+    const { router, load } = this.#options
+    const pages: SharePage[] = []
+    for (let fromSlot = 0; ; ) {
+      const part = await router.one(this.#route(request.groupId), id => load(id, { ...request, fromSlot }))
+      pages.push(...part.pages)
+      if (part.nextSlot === null) return { progress: part.progress, pages }
+      fromSlot = part.nextSlot
+    }
+  }
+
+  write(take: () => ShareWrite): Promise<DataAccessError | null> {
+    if (this.#waiting.length === 0) afterTurn(this.#options.clock, () => this.#sendAll())
+    return new Promise(resolve => void this.#waiting.push(() => ({ write: take(), resolve })))
+  }
+
+  /** A request has the writes of one group, so that an unavailable coordinator delays no other group. */
+  #sendAll(): void {
+    const pending = this.#waiting.splice(0).map(take => take())
+    for (const [groupId, all] of Map.groupBy(pending, ({ write }) => write.groupId)) {
+      let part: Pending[] = []
+      let bytes = 0
+      for (const each of all) {
+        part.push(each)
+        for (const page of each.write.pages) bytes += page.bytes?.length ?? 0
+        if (bytes < REQUEST_BYTES_MAX && each !== all.at(-1)) continue
+        void this.#send(groupId, part)
+        part = []
+        bytes = 0
+      }
+    }
+  }
+
+  async #send(groupId: string, pending: readonly Pending[]): Promise<void> {
+    const { router, write } = this.#options
+    const outcomes = await router.each(
+      pending.map(each => each.write),
+      this.#route(groupId),
+      async (brokerId, writes) => ((await write(brokerId, writes)) as readonly ErrorName[]).map(errorOf)
+    )
+    for (const [at, { resolve }] of pending.entries()) resolve(outcomes[at] as DataAccessError | null)
+  }
+
+  #route(groupId: string): Route<unknown> {
+    const locate = (): Outcome<number> => {
+      const brokerId = this.#options.coordinatorOf(groupId)
+      return brokerId >= 0 ? brokerId : (errorOf('COORDINATOR_NOT_AVAILABLE') as DataAccessError)
+    }
+    return { locate, timeoutMs: WRITE_TIMEOUT_MS }
+  }
+}
+
+function errorOf(name: ErrorName): DataAccessError | null {
+  return name === 'NONE' ? null : new DataAccessError(name, Errors[name].message)
+}

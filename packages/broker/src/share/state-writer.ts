@@ -1,0 +1,79 @@
+// Writes the changes of one share partition to its coordinator, with one write in flight.
+import type { DataAccessError } from '../data-access/access-error.ts'
+import type { SharePartitionId, ShareProgress, ShareWrite } from '../inter-broker/share-state.ts'
+import type { JobQueue } from './job-queue.ts'
+import type { StateStore } from './state-client.ts'
+
+export interface StateWriterOptions {
+  readonly id: SharePartitionId
+  readonly ownerId: string
+  readonly leaderEpoch: number
+  readonly queue: JobQueue
+  readonly store: StateStore
+  readonly stored: ShareProgress
+  readonly writeBytesMax: () => number
+  /** Called after each write. An error is final: the queue in memory may be ahead of the stored one. */
+  readonly onWritten: (error: DataAccessError | null) => void
+}
+
+type Commit = PromiseWithResolvers<DataAccessError | null>
+
+export class StateWriter {
+  readonly #options: StateWriterOptions
+  #progress: ShareProgress
+  #sequence = 0
+  /** Shared by the changes that no write has taken yet. */
+  #next: Commit | null = null
+  #isWriting = false
+  #failure: DataAccessError | null = null
+
+  constructor(options: StateWriterOptions) {
+    this.#options = options
+    this.#progress = options.stored
+  }
+
+  get hasChanges(): boolean {
+    const { queue } = this.#options
+    return queue.table.changedPages > 0 || queue.nextOffset !== this.#progress.nextOffset
+  }
+
+  /**
+   * Resolves with null when all changes so far are committed. It writes even without changes, and so proves that no
+   * other leader had loaded the state at the time of the call.
+   */
+  commit(): Promise<DataAccessError | null> {
+    if (this.#failure !== null) return Promise.resolve(this.#failure)
+    const { promise } = (this.#next ??= Promise.withResolvers())
+    if (!this.#isWriting) void this.#run()
+    return promise
+  }
+
+  async #run(): Promise<void> {
+    const { store, onWritten } = this.#options
+    this.#isWriting = true
+    while (this.#next !== null && this.#failure === null) {
+      const taken: { commit: Commit | null } = { commit: null }
+      this.#failure = await store.write(() => {
+        const write = this.#take()
+        if (!this.hasChanges) [taken.commit, this.#next] = [this.#next, null]
+        return write
+      })
+      taken.commit?.resolve(this.#failure)
+      onWritten(this.#failure)
+    }
+    this.#next?.resolve(this.#failure)
+    this.#isWriting = false
+  }
+
+  /** `nextOffset` moves only with the last of the changed pages, so that no stored state omits a job below it. */
+  #take(): ShareWrite {
+    const { id, ownerId, leaderEpoch, queue, writeBytesMax } = this.#options
+    const { table } = queue
+    const pages = table.takeChanges(writeBytesMax(), Buffer.byteLength(id.groupId))
+    if (table.changedPages === 0) {
+      const { startOffset, nextOffset } = queue
+      this.#progress = { startOffset, nextOffset, unfinishedCount: table.size, leaderEpoch }
+    }
+    return { ...id, ownerId, sequence: ++this.#sequence, progress: this.#progress, pages }
+  }
+}

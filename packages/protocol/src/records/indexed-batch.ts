@@ -1,0 +1,62 @@
+// A batch whose records can be picked by position and sent as a smaller batch.
+import * as header from './batch-header.ts'
+import { recompressBatch } from './recompress-batch.ts'
+import { MalformedRecords, RecordCursor } from './record-cursor.ts'
+import { UNPACKED_BYTES_MAX } from './unpacked-limit.ts'
+
+export class IndexedBatch {
+  /** The offset of each record, ascending. Compaction leaves gaps. */
+  readonly offsets: number[] = []
+  readonly #original: Buffer
+  readonly #uncompressed: Buffer
+  /** Where each record starts, and where the last one ends. */
+  readonly #bounds = [header.RECORDS_START]
+
+  /** Checks the CRC, because `select` computes a new one. Throws MalformedRecords or BatchRefused. */
+  constructor(batch: Buffer) {
+    if (header.readCrc(batch, 0) !== header.computeCrc(batch, 0, batch.length)) {
+      throw new MalformedRecords('the batch fails its CRC check', -1)
+    }
+    const count = header.readRecordCount(batch, 0)
+    const baseOffset = header.readBaseOffset(batch, 0)
+    this.#original = batch
+    this.#uncompressed = count === 0 ? batch : recompressBatch(batch, 'none', UNPACKED_BYTES_MAX)
+    const cursor = new RecordCursor(this.#uncompressed, header.RECORDS_START, this.#uncompressed.length)
+    for (cursor.index = 0; cursor.index < count; cursor.index++) {
+      const length = cursor.varint()
+      const end = cursor.at + length
+      if (length < 0 || end > cursor.end) cursor.fail(`length ${length} is beyond the end of the batch`)
+      cursor.byte()
+      cursor.varlong()
+      this.offsets.push(baseOffset + cursor.varint())
+      this.#bounds.push(end)
+      cursor.at = end
+    }
+  }
+
+  /** The memory that it holds besides the original batch. */
+  get extraBytes(): number {
+    return (this.#uncompressed === this.#original ? 0 : this.#uncompressed.length) + 16 * this.offsets.length
+  }
+
+  /** The uncompressed size of one record. */
+  sizeOf(position: number): number {
+    return (this.#bounds[position + 1] as number) - (this.#bounds[position] as number)
+  }
+
+  /**
+   * The batch with only the records at these ascending positions, as compaction would leave it: offsets and timestamps
+   * do not change. Only a whole batch stays compressed.
+   */
+  select(positions: readonly number[]): Buffer {
+    if (positions.length === this.offsets.length) return this.#original
+    const source = this.#uncompressed
+    const batch = Buffer.allocUnsafe(positions.reduce((sum, at) => sum + this.sizeOf(at), header.HEADER_BYTES))
+    let length = source.copy(batch, 0, 0, header.HEADER_BYTES)
+    for (const at of positions) length += source.copy(batch, length, this.#bounds[at], this.#bounds[at + 1])
+    batch.writeInt32BE(length - header.PREFIX_BYTES, header.LENGTH_AT)
+    batch.writeInt32BE(positions.length, header.RECORD_COUNT_AT)
+    header.recomputeCrc(batch, 0, length)
+    return batch
+  }
+}
