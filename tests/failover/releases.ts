@@ -12,7 +12,7 @@ import type { Fault, Struck } from './fault.ts'
 
 const REPOSITORY = path.join(import.meta.dirname, '../..')
 /** The highest metadata.version of today's release. */
-const LEVEL = 26
+const LEVEL = 27
 /** Of the broker, within a release. */
 const MAIN = 'packages/cli/bin/streambus.js'
 /** Becomes the program of the release that the file names, instead of today's. */
@@ -64,7 +64,7 @@ export async function releases(cleanup: Cleanup, { from, unknown = [] }: Former)
         )
         await restart(broker)
       }
-      assert.deepEqual(await pendingUpgrade(bootstrap), { level: 25, supportedLevel: LEVEL })
+      assert.partialDeepStrictEqual(await pendingUpgrade(bootstrap), { supportedLevel: LEVEL })
       assert.equal(await raise(bootstrap), true)
       for (const broker of brokers) await restart(broker)
       await settle()

@@ -1,7 +1,7 @@
 // Handles ApiVersions v0–4: tells clients which APIs, versions and features this broker supports. A higher version is
 // answered by the pipeline in v0 (KIP-511). v3: client software name and version. Features: metadata.version is
-// the inter-broker protocol version; group.version 1 is the consumer protocol (KIP-848), transaction.version
-// 2 that of KIP-890.
+// the inter-broker protocol version; group.version 1 is the consumer protocol (KIP-848), share.version 1 share
+// groups (KIP-932), transaction.version 2 the protocol of KIP-890.
 import { type ApiVersionsRequest, type ApiVersionsResponse, apiVersionsApi, Errors } from '@streambus/protocol'
 import { FEATURES, levelOf, type Versions } from './features.ts'
 import type { Handler } from './handler.ts'

@@ -3,8 +3,9 @@
 import { Errors, type UpdateFeaturesRequest, type UpdateFeaturesResponse, updateFeaturesApi } from '@streambus/protocol'
 import type { ClusterCommands } from '../controller/cluster-commands.ts'
 import type { Commands, ConfigAlteration, Refusal } from '../controller/controller.ts'
+import { metadataLevelOf, SHARE_GROUP_VERSION } from '../inter-broker/table.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
-import { FEATURES, levelOf, METADATA, TRANSACTIONS, type Versions } from './features.ts'
+import { FEATURES, levelOf, METADATA, SHARE, TRANSACTIONS, type Versions } from './features.ts'
 import type { Handler } from './handler.ts'
 
 type Update = UpdateFeaturesRequest['featureUpdates'][number]
@@ -46,12 +47,16 @@ async function update(
   updates: readonly Update[],
   validateOnly: boolean
 ): Promise<Refusal> {
-  const level = updates.findLast(({ feature }) => feature === METADATA.name)?.maxVersionLevel
+  const level = requestedMetadataLevel(updates)
   if (level !== undefined && level !== levelOf(METADATA, versions())) {
     const raised = await cluster.raiseVersion({ version: level - METADATA.minVersion, validateOnly })
     if (raised.errorCode !== Errors.NONE.code) return { ...raised, errorCode: updateErrorOf(raised.errorCode) }
   }
   return updateTransactions(controller, updates, validateOnly)
+}
+
+function requestedMetadataLevel(updates: readonly Update[]): number | undefined {
+  return updates.findLast(({ feature }) => feature === METADATA.name)?.maxVersionLevel
 }
 
 /** Clients take UNSUPPORTED_VERSION to be about their own request. */
@@ -81,8 +86,11 @@ async function updateTransactions(
 }
 
 function refusalOf(updates: readonly Update[], versions: Versions): Refusal | null {
+  const raisedTo = (requestedMetadataLevel(updates) ?? 0) - METADATA.minVersion
+  // The other features are checked against the metadata.version that the request leaves.
+  const after = { ...versions, protocolVersion: Math.max(versions.protocolVersion, raisedTo) }
   for (const wanted of updates) {
-    const problem = problemOf(wanted, versions)
+    const problem = problemOf(wanted, wanted.feature === METADATA.name ? versions : after)
     if (problem === null) continue
     return { errorCode: Errors.INVALID_UPDATE_VERSION.code, errorMessage: `No feature was changed: ${problem}` }
   }
@@ -105,5 +113,9 @@ function problemOf(
   if (level > present && isDowngrade) return `${name} is ${present}: ${level} would not be a downgrade`
   if (level < present && !isDowngrade) return `${name} is ${present}: ${level} must be requested as a downgrade`
   if (feature === METADATA) return level > present ? null : `${name} cannot be lowered`
+  if (feature === SHARE && level > present) {
+    const needed = metadataLevelOf(SHARE_GROUP_VERSION)
+    return `${name} follows metadata.version: upgrade all brokers, then run \`streambus feature set metadata.version=${needed}\``
+  }
   return feature === TRANSACTIONS ? null : `${name} cannot be changed`
 }

@@ -1,5 +1,5 @@
 // The feature flags that clients and tools see, and the levels that this broker supports.
-import { LATEST_VERSION, metadataLevelOf } from '../inter-broker/table.ts'
+import { LATEST_VERSION, metadataLevelOf, SHARE_GROUP_VERSION } from '../inter-broker/table.ts'
 
 /** A part of the protocol that a cluster as a whole uses at one level, or not at all (KIP-584). */
 export interface Feature {
@@ -19,8 +19,10 @@ export const METADATA: Feature = {
 }
 const GROUPS: Feature = { name: 'group.version', minVersion: 0, maxVersion: 1 }
 export const TRANSACTIONS: Feature = { name: 'transaction.version', minVersion: 0, maxVersion: 2 }
+/** Share groups (KIP-932). The level follows metadata.version. */
+export const SHARE: Feature = { name: 'share.version', minVersion: 0, maxVersion: 1 }
 
-export const FEATURES: readonly Feature[] = [METADATA, GROUPS, TRANSACTIONS]
+export const FEATURES: readonly Feature[] = [METADATA, GROUPS, SHARE, TRANSACTIONS]
 
 /** The versions in force that can change. */
 export interface Versions {
@@ -31,5 +33,6 @@ export interface Versions {
 /** The level in force; 0: the feature is off. */
 export function levelOf(feature: Feature, { transactionVersion, protocolVersion }: Versions): number {
   if (feature === METADATA) return metadataLevelOf(protocolVersion)
+  if (feature === SHARE) return protocolVersion >= SHARE_GROUP_VERSION ? 1 : 0
   return feature === TRANSACTIONS ? transactionVersion : feature.maxVersion
 }

@@ -128,7 +128,7 @@ test.each([3, 4])(
     ])
     expect(answer.finalizedFeaturesEpoch).toBe(7)
     // Clients from before v4 fail on a feature that begins at 0.
-    expect(answer.supportedFeatures.map(({ minVersion }) => minVersion)).toEqual(version === 3 ? [25] : [25, 0, 0])
+    expect(answer.supportedFeatures.map(({ minVersion }) => minVersion)).toEqual(version === 3 ? [25] : [25, 0, 0, 0])
   }
 )
 

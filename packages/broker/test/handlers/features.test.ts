@@ -86,9 +86,10 @@ test.each<[Update, RegExp]>([
   [[NAME, 3, UP], /3 is outside 0…2/],
   [[NAME, -1, DOWN], /-1 is outside 0…2/],
   [[NAME, 1, 9], /upgrade type 9/],
-  [['metadata.version', 30, UP], /30 is outside 25…26/],
+  [['metadata.version', 30, UP], /30 is outside 25…27/],
   [['metadata.version', 26, UP], /broker 1 does not support metadata.version 26/],
   [['group.version', 0, DOWN], /cannot be changed/],
+  [['share.version', 1, UP], /run `streambus feature set metadata.version=27`/],
   [['no.such', 1, UP], /not a feature/]
 ])('%j is refused, with all that came with it', async (wrong, message) => {
   const answer = await update([[NAME, 0, DOWN], wrong])
@@ -105,6 +106,27 @@ test('metadata.version is raised once all brokers support it, and is never lower
   expect(await ended([['metadata.version', 26, UP]])).toBe(0)
   expect(admin.image.protocolVersion).toBe(1)
   expect((await update([['metadata.version', 25, DOWN]])).errorMessage).toMatch(/cannot be lowered/)
+})
+
+test('share.version follows metadata.version, and a request may name both', async () => {
+  const handler = apiVersionsHandler({ ranges: () => [], versions, featuresEpoch: () => 0 })
+  const shareLevel = async () => {
+    const { finalizedFeatures } = await call(handler, 4, { clientSoftwareName: 'test', clientSoftwareVersion: '1' })
+    return finalizedFeatures.find(({ name }) => name === 'share.version')?.maxVersionLevel
+  }
+  const broker = { nodeId: 1, host: 'h', port: 9092, rack: null, isClean: true, clusterId: 'cluster' }
+  const both: Update[] = [
+    ['share.version', 1, UP],
+    ['metadata.version', 27, UP]
+  ]
+  await admin.cluster.register({ ...broker, maxVersion: 1 })
+  expect(await ended([['metadata.version', 26, UP]])).toBe(0)
+  expect((await update(both)).errorMessage).toMatch(/broker 1 does not support metadata.version 27/)
+  expect(await shareLevel()).toBeUndefined()
+  await admin.cluster.register({ ...broker, maxVersion: 2 })
+  expect(await ended(both)).toBe(0)
+  expect(await shareLevel()).toBe(1)
+  expect((await update([['share.version', 0, DOWN]])).errorMessage).toMatch(/cannot be changed/)
 })
 
 test('an upgrade that calls itself a downgrade is refused', async () => {
