@@ -1,8 +1,10 @@
 // The table of all group settings, and the broker settings that provide their defaults and bounds.
-import { DELAY_HEADER, DELAY_MS_MAX } from '@streambus/protocol'
 import { offsetResetSetting } from './offset-reset.ts'
 import { type ConfigValues, SETTINGS, type SettingName } from './schema.ts'
 import { boolean, int, oneOf, type Setting, string, type ValueOf } from './setting.ts'
+
+/** Seven days. */
+const BACKOFF_MS_MAX = 604_800_000
 
 type NumberName = { [Name in SettingName]: ConfigValues[Name] extends number ? Name : never }[SettingName]
 
@@ -37,6 +39,7 @@ export const OWN_GROUP_SETTINGS = {
     setting: int({
       default: 1_000,
       min: 0,
+      max: 15_000,
       doc: 'No effect: every member of a share group gets all partitions of its topics in its first heartbeat.'
     })
   },
@@ -46,7 +49,7 @@ export const OWN_GROUP_SETTINGS = {
   'share.delay.enable': {
     setting: boolean({
       default: false,
-      doc: `Whether a record with the header ${DELAY_HEADER} is held back for that many milliseconds after its timestamp.`
+      doc: 'Whether a record with the header streambus.delay.ms is held back for that many milliseconds after its timestamp.'
     })
   },
   'share.delivery.count.limit': {
@@ -74,13 +77,13 @@ export const OWN_GROUP_SETTINGS = {
     setting: boolean({ default: true, doc: 'Whether a member may renew the lock on a record that it is processing.' })
   },
   'share.retry.backoff.max.ms': {
-    setting: int({ default: 300_000, min: 0, max: DELAY_MS_MAX, doc: 'Upper limit of the wait before a redelivery.' })
+    setting: int({ default: 300_000, min: 0, max: BACKOFF_MS_MAX, doc: 'Upper limit of the wait before a redelivery.' })
   },
   'share.retry.backoff.ms': {
     setting: int({
       default: 0,
       min: 0,
-      max: DELAY_MS_MAX,
+      max: BACKOFF_MS_MAX,
       doc: 'Wait before the first redelivery of a record. It doubles with each attempt, and jitter shortens it by up to half. 0: no wait.'
     })
   },

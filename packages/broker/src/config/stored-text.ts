@@ -1,4 +1,5 @@
 // Normalizes the value of a dynamic setting before it is stored.
+import { isOwnGroupSettingName, OWN_GROUP_SETTINGS } from './group-schema.ts'
 import { isSettingName, SETTINGS } from './schema.ts'
 import type { Setting } from './setting.ts'
 import { isTopicSettingName, TOPIC_SETTINGS } from './topic-schema.ts'
@@ -13,7 +14,6 @@ export function storedText(resource: 'topic' | 'broker' | 'group', name: string,
 
 function settingOf(resource: 'topic' | 'broker' | 'group', name: string): Setting<unknown> | null {
   if (resource === 'broker') return isSettingName(name) ? (SETTINGS[name] as Setting<unknown>) : null
-  // Groups have numbers only.
-  if (resource === 'group') return null
+  if (resource === 'group') return isOwnGroupSettingName(name) ? OWN_GROUP_SETTINGS[name].setting : null
   return isTopicSettingName(name) ? (TOPIC_SETTINGS[name].setting as Setting<unknown>) : null
 }

@@ -59,6 +59,11 @@ export function electionRule(
   }
 }
 
+/** Whether share groups may write their dead letters to a topic with these settings. */
+export function acceptsDeadLetters(configs: ReadonlyMap<string, string>): boolean {
+  return configs.get('errors.deadletterqueue.group.enable')?.trim().toLowerCase() === 'true'
+}
+
 /** What is wrong with a topic's own settings, taken together; empty when nothing is. */
 export function validateTopicConfigs(configs: ReadonlyMap<string, string>): readonly TopicConfigProblem[] {
   const problems: TopicConfigProblem[] = []

@@ -19,9 +19,14 @@ export interface ConfigCatalogue {
   describeGroup(own: ReadonlyMap<string, string>): readonly DescribedSetting[]
   /**
    * Why a topic, a broker or a group cannot have exactly these settings of its own; null when it can. Names key, value
-   * and what is allowed. Unknown keys and, for brokers, keys that are read only at start are problems.
+   * and what is allowed. Unknown keys and, for brokers, keys that are read only at start are problems. `changes`: the
+   * entries of `own` that are being set; default: all.
    */
-  problem(resource: ConfigResource, own: ReadonlyMap<string, string>): string | null
+  problem(
+    resource: ConfigResource,
+    own: ReadonlyMap<string, string>,
+    changes?: ReadonlyMap<string, string>
+  ): string | null
 }
 
 /** Every setting of a resource that has these of its own. */

@@ -60,7 +60,7 @@ function checked(
     if (value === null) result.delete(key)
     else result.set(key, value)
   }
-  const problem = configs.problem(resource, result)
+  const problem = configs.problem(resource, result, new Map([...result].filter(([key]) => changes.has(key))))
   if (problem !== null) return invalidConfig(problem)
   return new Map([...changes].map(([key, value]) => [key, value === null ? null : storedText(resource, key, value)]))
 }

@@ -13,6 +13,7 @@ import type { Config } from '../config/load.ts'
 import type { MetadataImage, TopicImage } from '../metadata/image.ts'
 import { defaultMinInSync, MIN_IN_SYNC, minInSyncOfTopic, replicationFactorOf } from '../metadata/min-in-sync.ts'
 import type { ConfigCatalogue } from './config-catalogue.ts'
+import { deadLetterSettingProblem } from './dead-letter-setting.ts'
 
 /** Describes and validates settings for the admin APIs: the static configuration, overridden by the image. */
 export function currentConfigs(options: { readonly config: Config; readonly image: MetadataImage }): ConfigCatalogue {
@@ -35,10 +36,11 @@ export function currentConfigs(options: { readonly config: Config; readonly imag
     describeTopic: (own, topic) => describeTopic(topic === undefined ? topicDefaults() : defaultsOf(topic), own),
     describeBroker: () => describeBroker(config, layers()),
     describeGroup: own => describeGroup(config, layers(), own),
-    problem: (resource, own) =>
-      resource === 'group'
-        ? groupConfigsProblem(own, effectiveValues(config, layers()))
-        : ownSettingsProblem(resource, own)
+    problem(resource, own, changes = own) {
+      if (resource !== 'group') return ownSettingsProblem(resource, own)
+      const broker = effectiveValues(config, layers())
+      return groupConfigsProblem(own, broker) ?? deadLetterSettingProblem(changes, broker, image)
+    }
   }
 }
 

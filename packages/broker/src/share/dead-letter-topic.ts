@@ -1,7 +1,7 @@
 // Finds or creates the dead-letter topic of a share group, and checks that the broker may write to it.
 import { Errors, errorByCode } from '@streambus/protocol'
 import type { ConfigValues } from '../config/schema.ts'
-import { topicSettings } from '../config/topic.ts'
+import { acceptsDeadLetters, topicSettings } from '../config/topic.ts'
 import type { Commands } from '../controller/controller.ts'
 import type { TopicImage } from '../metadata/image.ts'
 import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
@@ -39,7 +39,7 @@ export async function deadLetterTopic(
 }
 
 export function isDeadLetterTopic(topic: TopicImage | undefined): boolean {
-  return topic?.configs.get(OPT_IN)?.trim().toLowerCase() === 'true'
+  return topic !== undefined && acceptsDeadLetters(topic.configs)
 }
 
 async function create(

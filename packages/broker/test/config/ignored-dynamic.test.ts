@@ -16,7 +16,7 @@ test.each([
   ['broker', { 'num.io.threads': '16', 'listener.name.external.num.network.threads': '4' }],
   ['broker', { 'metric.reporters': 'a.B', 'cordoned.log.dirs': '', 'remote.log.storage.system.enable': 'false' }],
   ['topic', { 'message.format.version': '3.0-IV1', 'message.downconversion.enable': 'true' }],
-  ['topic', { 'remote.copy.lag.ms': '0', 'errors.deadletterqueue.group.enable': 'false' }],
+  ['topic', { 'remote.copy.lag.ms': '0', 'remote.copy.lag.bytes': '0' }],
   ['topic', { 'message.timestamp.difference.max.ms': '9223372036854775807' }],
   [
     'topic',

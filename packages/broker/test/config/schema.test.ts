@@ -122,11 +122,13 @@ test('defaults are those of Kafka', () => {
   expect(ours).toEqual(KAFKA_DEFAULTS)
 })
 
-test('the topic settings are those of Kafka, flush.policy, and those for schemas', () => {
+test('the topic settings are those of Kafka, flush.policy, and those for schemas and dead letters', () => {
   const schemas = ['confluent', 'streambus'].flatMap(owner =>
     ['key', 'value'].map(field => `${owner}.${field}.schema.validation`)
   )
-  expect(TOPIC_SETTING_NAMES).toEqual([...KAFKA_TOPIC_SETTINGS, 'flush.policy', ...schemas].sort())
+  expect(TOPIC_SETTING_NAMES).toEqual(
+    [...KAFKA_TOPIC_SETTINGS, 'flush.policy', 'errors.deadletterqueue.group.enable', ...schemas].sort()
+  )
 })
 
 test('what topics inherit can be changed while the broker runs, hours and minutes apart', () => {

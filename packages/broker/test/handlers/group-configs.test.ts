@@ -14,6 +14,7 @@ const SET = 0
 const DELETE = 1
 const SESSION = 'consumer.session.timeout.ms'
 const HEARTBEAT = 'consumer.heartbeat.interval.ms'
+const DEAD_LETTERS = 'errors.deadletterqueue.topic.name'
 
 let admin: Awaited<ReturnType<typeof openAdmin>>
 beforeEach(async () => {
@@ -42,7 +43,22 @@ test('a group without settings has those of the broker, whether it exists or not
   expect(await shown()).toEqual({
     'consumer.assignment.interval.ms': '0 5',
     [HEARTBEAT]: '5000 5',
-    [SESSION]: '45000 5'
+    [SESSION]: '45000 5',
+    'errors.deadletterqueue.copy.record.enable': 'false 5',
+    [DEAD_LETTERS]: ' 5',
+    'share.assignment.interval.ms': '1000 5',
+    'share.auto.offset.reset': 'latest 5',
+    'share.delay.enable': 'false 5',
+    'share.delivery.count.limit': '5 5',
+    'share.heartbeat.interval.ms': '5000 5',
+    'share.isolation.level': 'read_uncommitted 5',
+    'share.key.ordering.enable': 'false 5',
+    'share.partition.max.record.locks': '2000 5',
+    'share.record.lock.duration.ms': '30000 5',
+    'share.renew.acknowledge.enable': 'true 5',
+    'share.retry.backoff.max.ms': '300000 5',
+    'share.retry.backoff.ms': '0 5',
+    'share.session.timeout.ms': '45000 5'
   })
 })
 
@@ -68,6 +84,13 @@ test('the older request replaces all of them', async () => {
 test.each([
   [SESSION, '44999', 'at least 45000 (group.consumer.min.session.timeout.ms)'],
   [SESSION, '60001', 'at most 60000 (group.consumer.max.session.timeout.ms)'],
+  ['share.session.timeout.ms', '44999', 'at least 45000 (group.share.min.session.timeout.ms)'],
+  ['share.heartbeat.interval.ms', '15001', 'at most 15000 (group.share.max.heartbeat.interval.ms)'],
+  ['share.record.lock.duration.ms', '14999', 'at least 15000 (group.share.min.record.lock.duration.ms)'],
+  ['share.delivery.count.limit', '11', 'at most 10 (group.share.max.delivery.count.limit)'],
+  ['share.partition.max.record.locks', '4001', 'at most 4000 (group.share.max.partition.max.record.locks)'],
+  ['share.auto.offset.reset', 'none', 'latest, earliest, or by_duration:'],
+  ['share.isolation.level', 'serializable', 'one of read_uncommitted, read_committed'],
   [HEARTBEAT, 'soon', 'a whole number'],
   ['consumer.session.timeout', '50000', 'did you mean consumer.session.timeout.ms?']
 ])('%s=%s is refused as Kafka does, with what is allowed', async (name, value, message) => {
@@ -80,6 +103,44 @@ test('heartbeats must be shorter than the session', async () => {
   admin = await openAdmin({ 'group.consumer.min.session.timeout.ms': '1000' })
   expect((await alter(SESSION, '5000'))?.errorCode).toBe(40)
   expect((await alter(SESSION, '5001'))?.errorCode).toBe(0)
+})
+
+test('the backoff cannot exceed its maximum', async () => {
+  expect((await alter('share.retry.backoff.ms', '300001'))?.errorMessage).toMatch(/at most share.retry.backoff.max.ms/)
+  expect((await alter('share.retry.backoff.max.ms', '604800001'))?.errorCode).toBe(40)
+  expect((await alter('share.retry.backoff.max.ms', '604800000'))?.errorCode).toBe(0)
+  expect((await alter('share.retry.backoff.ms', '300001'))?.errorCode).toBe(0)
+})
+
+test.each([
+  ['orders', 'dlq.', 'must begin with "dlq." (errors.deadletterqueue.topic.name.prefix)'],
+  ['dlq.a b', 'dlq.', 'consists of letters'],
+  ['__consumer_offsets', '', 'reserved for internal topics']
+])('the dead-letter topic %j is rejected with the prefix %j', async (name, prefix, message) => {
+  admin = await openAdmin({ [`${DEAD_LETTERS}.prefix`]: prefix })
+  expect(await alter(DEAD_LETTERS, name)).toMatchObject({
+    errorCode: 40,
+    errorMessage: expect.stringContaining(message)
+  })
+})
+
+test('an existing dead-letter topic must have opted in, which is checked only when the name is set', async () => {
+  const topic = (name: string, configs: Record<string, string>) => {
+    return {
+      name,
+      partitionCount: 1,
+      replicationFactor: 1,
+      assignments: null,
+      configs: new Map(Object.entries(configs))
+    }
+  }
+  expect((await alter(DEAD_LETTERS, 'dlq.plain'))?.errorCode).toBe(0)
+  const topics = [topic('dlq.plain', {}), topic('dlq.enabled', { 'errors.deadletterqueue.group.enable': 'TRUE' })]
+  await admin.controller.createTopics(topics, { validateOnly: false })
+  expect((await alter('share.delay.enable', 'true'))?.errorCode).toBe(0)
+  expect((await alter(DEAD_LETTERS, 'dlq.plain'))?.errorMessage).toMatch(/set errors.deadletterqueue.group.enable=true/)
+  expect((await alter(DEAD_LETTERS, 'dlq.enabled'))?.errorCode).toBe(0)
+  expect((await alter(DEAD_LETTERS, ''))?.errorCode).toBe(0)
 })
 
 test('groups have no common default', async () => {
