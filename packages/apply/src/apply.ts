@@ -32,9 +32,10 @@ export async function planChanges(spec: Spec, target: Target, options: PlanOptio
       file
     )
   }
-  if (groups !== undefined) await planGroups(plan, groups, file)
   // After the topics, so that a lower default retention never applies to a topic that overrides it.
   plan.steps.push(...brokerSteps)
+  // After both, which set the bounds of group settings and enable dead-letter topics.
+  if (groups !== undefined) await planGroups(plan, groups, file)
   if (schemas !== undefined) await planSchemas(plan, schemas, target.registry)
   // Last, because these can throttle the caller or revoke its access.
   if (quotas !== undefined) await planQuotas(plan, quotas, file)

@@ -40,6 +40,7 @@ const VENDOR_PREFIXES = [
   'message.format.version',
   'message.downconversion.enable'
 ]
+const GROUP_LIMIT = /^(group|errors\.deadletterqueue)\./
 const RETENTION = /^(log\.)?retention\.(ms|bytes)$/
 
 /** Whether only another product or version has this topic setting. It is skipped, whereas a typo is an error. */
@@ -85,8 +86,12 @@ function canonical(value: string): string {
 
 /** The position of the setting that a broker's error message names, or else that of the resource. */
 export function positionOf({ at, config, defaults = new Map() }: Wanted, message: string): string {
-  const words = new Set(message.match(/[\w-]+(\.[\w-]+)*/g))
+  const words = wordsOf(message)
   return [...config, ...defaults].find(([name]) => words.has(name))?.[1].at ?? at
+}
+
+function wordsOf(message: string): ReadonlySet<string> {
+  return new Set(message.match(/[\w-]+(\.[\w-]+)*/g))
 }
 
 function dataLoss({ name, before, after }: Edit): string[] {
@@ -134,6 +139,9 @@ export async function planConfigs(plan: Plan, kind: ConfigKind, resources: reado
       ({ resourceName }) => resourceName
     )
   })
+  for (const { name: resource, edits } of kind === 'group' ? [] : items) {
+    for (const { name } of edits) if (GROUP_LIMIT.test(name)) plan.changingGroupLimits.push({ resource, name })
+  }
   return items.flatMap(({ edits }) => edits)
 }
 
@@ -142,7 +150,17 @@ export async function planGroups(plan: Plan, groups: readonly GroupSpec[], file:
   const others = plan.options.prune === true ? await configuredGroups(plan.target) : []
   if (others === null) plan.notes.add('group configs are not pruned: this cluster cannot list them')
   const unlisted = (others ?? []).filter(name => !listed.has(name))
+  const errorCount = plan.errors.length
   await planConfigs(plan, 'group', [...groups, ...unlisted.map(name => ({ name, at: file, config: new Map() }))])
+  // The broker has validated against limits that this plan replaces before it changes the groups.
+  for (const error of plan.errors.splice(errorCount)) {
+    const words = wordsOf(error.message)
+    const limit = plan.changingGroupLimits.find(
+      ({ resource, name }) => words.has(name) && (resource === '' || words.has(resource))
+    )
+    if (limit === undefined) plan.errors.push(error)
+    else plan.notes.add(`${error.at}: cannot be validated until ${limit.name} has been changed`)
+  }
 }
 
 export async function planBrokerConfig(plan: Plan, config: Settings, { file }: Spec): Promise<void> {

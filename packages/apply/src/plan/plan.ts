@@ -63,6 +63,8 @@ export class Plan {
   readonly notes = new Set<string>()
   /** Topic settings whose default this plan changes, so that a topic cannot rely on the current one. */
   readonly changingDefaults = new Set<string>()
+  /** Changed settings against which the broker validates group settings. The resource is '' for the brokers. */
+  readonly changingGroupLimits: { readonly resource: string; readonly name: string }[] = []
   /** The number of resources and overrides that only pruning would delete. */
   unlistedCount = 0
   /** Whether pruning has found anything to delete. */

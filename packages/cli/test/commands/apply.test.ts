@@ -285,3 +285,31 @@ test('brokers that all start with the file wait for each other', async () => {
   expect((await cli(['topic', 'describe', '_schemas', '--json'])).stdout).toMatch(/"replicas": ?\[(\s*\d,?){3}\s*\]/)
   await expect(SpawnedBroker.start({ environment })).rejects.toThrow(/topic a needs 3 brokers, but there will be 1/)
 }, 120_000)
+
+test('one file raises a bound, enables an existing dead-letter topic and configures a share group', async () => {
+  const { apply, exported } = await started()
+  expect((await apply('topics: { dlq.jobs: {}, dlq.other: {} }')).exitCode).toBe(0)
+  const file = (deadLetterTopic: string): string => `
+brokerConfig: { group.share.max.record.lock.duration.ms: 1h }
+topics:
+  dlq.jobs: { config: { errors.deadletterqueue.group.enable: true } }
+groups:
+  slow: { config: { share.record.lock.duration.ms: 10m, share.retry.backoff.ms: 5s } }
+  workers: { config: { errors.deadletterqueue.topic.name: ${deadLetterTopic} } }
+`
+  expect(await apply(file('dlq.other'))).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringMatching(/does not accept/)
+  })
+  expect(await exported()).not.toContain('share.')
+  expect(await apply(file('dlq.jobs'))).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringContaining(
+      'cannot be validated until group.share.max.record.lock.duration.ms has been changed'
+    )
+  })
+  expect(await apply(file('dlq.jobs'))).toMatchObject({ exitCode: 0, stdout: 'no changes\n' })
+  const copy = await started()
+  expect((await copy.apply(await exported())).exitCode).toBe(0)
+  expect(await copy.apply(file('dlq.jobs'))).toMatchObject({ exitCode: 0, stdout: 'no changes\n' })
+})
