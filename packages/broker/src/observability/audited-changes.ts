@@ -9,6 +9,8 @@ import {
   type AlterPartitionReassignmentsResponse,
   type AlterReplicaLogDirsRequest,
   type AlterReplicaLogDirsResponse,
+  type AlterShareGroupOffsetsRequest,
+  type AlterShareGroupOffsetsResponse,
   type AlterUserScramCredentialsRequest,
   type AlterUserScramCredentialsResponse,
   type CreateAclsRequest,
@@ -23,6 +25,8 @@ import {
   type DeleteGroupsResponse,
   type DeleteRecordsRequest,
   type DeleteRecordsResponse,
+  type DeleteShareGroupOffsetsRequest,
+  type DeleteShareGroupOffsetsResponse,
   type DeleteTopicsRequest,
   type DeleteTopicsResponse,
   type ElectLeadersRequest,
@@ -340,6 +344,24 @@ const deleteOffsets = words<OffsetDeleteRequest, OffsetDeleteResponse>(
   ({ topics }) => partitionVerdicts(topics)
 )
 
+const alterShareOffsets = words<AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse>(
+  function* ({ groupId, topics }) {
+    for (const { topicName, partitions } of topics) {
+      for (const { partitionIndex, startOffset } of partitions) {
+        const place = `${topicName}-${partitionIndex}`
+        yield [place, `share group ${groupId}: start offset of ${place} set to ${startOffset}`]
+      }
+    }
+  },
+  ({ responses }) => partitionVerdicts(responses.map(({ topicName, partitions }) => ({ name: topicName, partitions })))
+)
+
+const deleteShareOffsets = words<DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse>(
+  ({ groupId, topics }) =>
+    topics.map(({ topicName }) => [topicName, `share group ${groupId}: offsets of ${topicName} deleted`]),
+  ({ responses }) => responses.map(({ topicName, errorCode }) => [topicName, errorCode])
+)
+
 const deleteGroups = words<DeleteGroupsRequest, DeleteGroupsResponse>(
   ({ groupsNames }) => groupsNames.map(name => [name, `group ${name}: deleted`]),
   ({ results }) => results.map(({ groupId, errorCode }) => [groupId, errorCode])
@@ -366,6 +388,8 @@ export const CHANGES: ReadonlyMap<string, ChangeWords> = new Map([
   ['AlterUserScramCredentials', alterUsers],
   ['DeleteGroups', deleteGroups],
   ['OffsetDelete', deleteOffsets],
+  ['AlterShareGroupOffsets', alterShareOffsets],
+  ['DeleteShareGroupOffsets', deleteShareOffsets],
   ['UpdateFeatures', updateFeatures],
   ['WriteTxnMarkers', writeMarkers],
   ['ElectLeaders', electLeaders],

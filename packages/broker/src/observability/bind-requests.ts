@@ -41,6 +41,7 @@ export interface RequestBinding {
 const WAITS: Readonly<Record<string, WaitOperation>> = {
   Produce: 'produce',
   Fetch: 'fetch',
+  ShareFetch: 'share_fetch',
   JoinGroup: 'join',
   SyncGroup: 'sync'
 }
@@ -316,7 +317,7 @@ function reportWait(waits: WaitProbe, api: ApiCells, request: RequestTrack): voi
   if (api.waitsAs === null) return
   const { handledMs, parkedMs, readyMs, waitResult } = request
   const waitedMs = readyMs - handledMs
-  if (waitResult !== null) waits.waited(api.waitsAs, api.restPhase === 'local' ? parkedMs : waitedMs, waitResult)
+  if (waitResult !== null) waits.waited(api.waitsAs, api.waitsAs === 'produce' ? waitedMs : parkedMs, waitResult)
   else if (api.restPhase === 'remote' && waitedMs > 0) {
     waits.waited(api.waitsAs, waitedMs, api.firstError === 0 ? 'satisfied' : 'expired')
   }

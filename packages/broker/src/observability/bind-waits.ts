@@ -2,7 +2,7 @@
 import type { BrokerMetrics, Counter, Histogram } from '@streambus/metrics'
 
 /** What a request waits for on purpose or for want of something. */
-export type WaitOperation = 'produce' | 'fetch' | 'join' | 'sync'
+export type WaitOperation = 'produce' | 'fetch' | 'share_fetch' | 'join' | 'sync'
 
 /** Hears of waits. */
 export interface WaitProbe {
@@ -16,6 +16,7 @@ export const SILENT_WAIT_PROBE: WaitProbe = { waited() {} }
 const APIS: Record<WaitOperation, string> = {
   produce: 'Produce',
   fetch: 'FetchConsumer',
+  share_fetch: 'ShareFetch',
   join: 'JoinGroup',
   sync: 'SyncGroup'
 }

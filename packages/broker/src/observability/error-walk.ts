@@ -28,6 +28,7 @@ function compile(fields: readonly FieldSpec[], isNested: boolean): Step | null {
 
 function compileField({ name, type }: FieldSpec, isNested: boolean): Step | null {
   if (name === 'errorCode' && type.kind === 'int16') return (struct, visit) => visit(codeOf(struct), isNested)
+  if (name === 'acknowledgeErrorCode') return visitAcknowledgeError
   if (type.kind === 'struct') {
     const inner = compile(type.fields, true)
     return inner && ((struct, visit) => walkStruct(inner, struct[name], visit))
@@ -35,6 +36,11 @@ function compileField({ name, type }: FieldSpec, isNested: boolean): Step | null
   if (type.kind !== 'array' || type.element.kind !== 'struct') return null
   const inner = compile(type.element.fields, true)
   return inner && ((struct, visit) => walkArray(inner, struct[name], visit))
+}
+
+/** ShareFetch has a second code per partition, which is also 0 if nothing was acknowledged. */
+function visitAcknowledgeError({ acknowledgeErrorCode: code }: Struct, visit: ErrorVisitor): void {
+  if (typeof code === 'number' && code !== 0) visit(code, true)
 }
 
 function codeOf({ errorCode }: Struct): number {

@@ -33,7 +33,9 @@ export interface RequestSubject {
 const OPERATIONS: Readonly<Record<string, { readonly name: string; readonly type: string }>> = {
   Produce: { name: 'publish', type: 'send' },
   Fetch: { name: 'fetch', type: 'receive' },
-  OffsetCommit: { name: 'commit', type: 'settle' }
+  ShareFetch: { name: 'acquire', type: 'receive' },
+  OffsetCommit: { name: 'commit', type: 'settle' },
+  ShareAcknowledge: { name: 'acknowledge', type: 'settle' }
 }
 
 export interface RequestSpans {

@@ -29,6 +29,7 @@ interface PartitionShape {
 interface TopicShape {
   readonly topic?: string
   readonly name?: string | null
+  readonly topicName?: string
   readonly topicId?: string
   readonly partitionData?: readonly PartitionShape[]
   readonly partitions?: readonly (PartitionShape | number)[]
@@ -46,7 +47,7 @@ export function namesOf(request: object, topicNames: TopicNames): RequestSubject
   const { groupId = null, topicData, topics } = request as Shape
   const [first, second] = topicData ?? topics ?? []
   if (first === undefined) return groupId === null ? NOTHING : { ...NOTHING, groupId }
-  const name = first.topic || first.name || topicNames(first.topicId ?? '') || null
+  const name = first.topic || first.name || first.topicName || topicNames(first.topicId ?? '') || null
   const [part, other] = first.partitionData ?? first.partitions ?? []
   const isOnly = second === undefined && other === undefined && typeof part === 'object'
   const partition = isOnly ? (part.index ?? part.partition ?? part.partitionIndex ?? -1) : -1

@@ -1,5 +1,12 @@
 // Charges requests to their clients' quotas, and sets the throttle time in responses.
-import { type AnyApi, fetchApi, type MessagePart, produceApi, type VersionRange } from '@streambus/protocol'
+import {
+  type AnyApi,
+  fetchApi,
+  type MessagePart,
+  produceApi,
+  shareFetchApi,
+  type VersionRange
+} from '@streambus/protocol'
 import { type Answer, Encoded, Unanswered } from '../handlers/handler.ts'
 import type { Quotas } from '../security/quota/quotas.ts'
 import type { PipelineContext } from './context.ts'
@@ -11,7 +18,8 @@ export function throttleMsOf(quotas: Quotas, context: PipelineContext, nowMs: nu
   const percent = Math.max(0, handledMs - receivedMs) / 10
   let longestMs = Math.max(context.throttledMs, quotas.charge('request', context, percent, nowMs))
   if (apiKey === produceApi.key) longestMs = Math.max(longestMs, quotas.charge('produce', context, requestBytes, nowMs))
-  if (apiKey === fetchApi.key) longestMs = Math.max(longestMs, quotas.charge('fetch', context, responseBytes, nowMs))
+  const isFetch = apiKey === fetchApi.key || apiKey === shareFetchApi.key
+  if (isFetch) longestMs = Math.max(longestMs, quotas.charge('fetch', context, responseBytes, nowMs))
   return longestMs
 }
 

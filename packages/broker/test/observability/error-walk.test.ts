@@ -17,12 +17,13 @@ function valueOf(fields: readonly FieldSpec[]): fc.Arbitrary<Record<string, unkn
   return fc.record(model, { requiredKeys: [] })
 }
 
-/** The same without the table: whatever is called errorCode. */
+/** The same without the table: every errorCode, and every acknowledgeErrorCode but 0. */
 function searched(value: unknown, isNested: boolean, found: string[]): void {
   if (Array.isArray(value)) for (const element of value) searched(element, true, found)
   else if (value !== null && typeof value === 'object') {
     for (const [name, inner] of Object.entries(value)) {
       if (name === 'errorCode') found.push(`${String(inner)} ${isNested}`)
+      else if (name === 'acknowledgeErrorCode' && inner !== 0) found.push(`${String(inner)} true`)
       else searched(inner, true, found)
     }
   }

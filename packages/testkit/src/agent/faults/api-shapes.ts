@@ -22,12 +22,13 @@ function byTopic(request: string, response: string, partitions?: ApiShape['lists
 }
 
 const PARTITIONS = byTopic('topics', 'topics', { partitions: 'partitions' })
+const RESPONSES = byTopic('topics', 'responses', { partitions: 'partitions' })
 const PARTITION_INDEXES = byTopic('topics', 'topics', { partitions: 'partitionIndexes' })
 
 /** An API without an entry has one error code for the whole response. */
 const SHAPES: { readonly [Api in ApiName]?: ApiShape | ((version: number) => ApiShape) } = {
   Produce: byTopic('topicData', 'responses', { partitionResponses: 'partitionData' }),
-  Fetch: byTopic('topics', 'responses', { partitions: 'partitions' }),
+  Fetch: RESPONSES,
   ListOffsets: PARTITIONS,
   Metadata: byTopic('topics', 'topics'),
   OffsetCommit: PARTITIONS,
@@ -70,13 +71,19 @@ const SHAPES: { readonly [Api in ApiName]?: ApiShape | ((version: number) => Api
   CreatePartitions: byTopic('topics', 'results'),
   DeleteGroups: { lists: { results: 'groupsNames' } },
   ElectLeaders: byTopic('topicPartitions', 'replicaElectionResults', { partitionResult: 'partitions' }),
-  AlterPartitionReassignments: byTopic('topics', 'responses', { partitions: 'partitions' }),
+  AlterPartitionReassignments: RESPONSES,
   OffsetDelete: PARTITIONS,
   AlterClientQuotas: { lists: { entries: 'entries' } },
   DescribeProducers: PARTITION_INDEXES,
   DescribeTransactions: { lists: { transactionStates: 'transactionalIds' } },
   ConsumerGroupDescribe: { lists: { groups: 'groupIds' } },
-  DescribeTopicPartitions: byTopic('topics', 'topics')
+  DescribeTopicPartitions: byTopic('topics', 'topics'),
+  ShareGroupDescribe: { lists: { groups: 'groupIds' } },
+  ShareFetch: RESPONSES,
+  ShareAcknowledge: RESPONSES,
+  DescribeShareGroupOffsets: { lists: { groups: 'groups', ...PARTITIONS.lists }, topics: ['groups', 'topics'] },
+  AlterShareGroupOffsets: RESPONSES,
+  DeleteShareGroupOffsets: byTopic('topics', 'responses')
 }
 
 const PLAIN: ApiShape = {}
@@ -96,9 +103,11 @@ export type TopicNames = (topicId: string) => string | undefined
 /** The topic of an entry in a request's list of topics; undefined for an unknown id or another kind of resource. */
 export function topicOf(entry: unknown, names: TopicNames): string | undefined {
   if (typeof entry === 'string') return entry
-  const { name, topic, topicId, resourceType, resourceName } = entry as Readonly<Record<string, string | undefined>>
+  const { name, topic, topicName, topicId, resourceType, resourceName } = entry as Readonly<
+    Record<string, string | undefined>
+  >
   if (resourceType !== undefined) return Number(resourceType) === TOPIC_RESOURCE ? resourceName : undefined
-  return name || topic || (topicId === undefined ? undefined : names(topicId))
+  return name || topic || topicName || (topicId === undefined ? undefined : names(topicId))
 }
 
 /** The entries of the innermost list of `path`. */

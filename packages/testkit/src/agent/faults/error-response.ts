@@ -16,7 +16,7 @@ const ERROR_FIELDS: ReadonlySet<string> = new Set(['errorCode', 'partitionErrorC
 const KEYS: Readonly<Record<string, readonly string[]>> = {
   name: ['name'],
   topic: ['topic'],
-  topicName: ['name'],
+  topicName: ['name', 'topicName'],
   topicId: ['topicId'],
   index: ['index'],
   partition: ['partition'],
