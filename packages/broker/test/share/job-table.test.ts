@@ -1,0 +1,128 @@
+// The job table, its pages and the heap, against simple models.
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { decodePage, encodePage, fingerprint, PAGE_JOBS_MAX } from '../../src/share/job.ts'
+import { JobTable } from '../../src/share/job-table.ts'
+import { OffsetHeap } from '../../src/share/offset-heap.ts'
+import { range } from './queue-rig.ts'
+
+const orZero = arbitrary => fc.oneof(fc.constant(0), arbitrary)
+const upTo48Bits = fc.integer({ min: 1, max: 2 ** 48 - 1 })
+const job = fc.record({
+  offset: fc.maxSafeNat(),
+  key: orZero(upTo48Bits),
+  sinceMs: fc.oneof(fc.constant(5), upTo48Bits),
+  dueMs: fc.oneof(fc.constantFrom(0, 5), upTo48Bits),
+  deliveryCount: fc.nat(200),
+  holder: orZero(upTo48Bits),
+  death: fc.constantFrom(null, 'rejected', 'exhausted', 'invalid_delay')
+})
+
+const jobAt = offset => ({ offset, key: 0, sinceMs: 1, dueMs: 0, deliveryCount: 0, holder: 0, death: null })
+
+test('a page keeps every field', () => {
+  const page = fc.uniqueArray(job, { minLength: 1, maxLength: PAGE_JOBS_MAX, selector: ({ offset }) => offset })
+  fc.assert(
+    fc.property(page, jobs => {
+      jobs.sort((a, b) => a.offset - b.offset)
+      expect(decodePage(encodePage(jobs))).toEqual(jobs)
+    })
+  )
+})
+
+test('the stored format does not change', () => {
+  const [key, holder] = ['key', 'member'].map(text => fingerprint(Buffer.from(text)))
+  const jobs = [
+    { ...jobAt(300), key, holder, deliveryCount: 2, sinceMs: 1_700_000_000_000, dueMs: 1_700_000_009_000 },
+    { ...jobAt(302), sinceMs: 1_600_000_000_000, dueMs: 1_600_000_000_000, death: 'rejected' }
+  ]
+  expect(Buffer.from(encodePage(jobs)).toString('hex')).toBe(
+    '010fac0280a0abfef962ec90d7c0a68d06a89696ffbc3102c3c397d79297113002ff9fb787e905'
+  )
+})
+
+test('arbitrary bytes are a page or a RangeError', () => {
+  fc.assert(
+    fc.property(fc.uint8Array(), bytes => {
+      try {
+        expect(decodePage(Uint8Array.of(1, ...bytes)).length).toBeGreaterThan(0)
+      } catch (error) {
+        expect(error).toBeInstanceOf(RangeError)
+      }
+    })
+  )
+})
+
+function jobsOf(table) {
+  const jobs = []
+  for (let page = table.pageFrom(0); page.length > 0; page = table.pageFrom(page.at(-1).offset + 1)) jobs.push(...page)
+  return jobs
+}
+
+test('after any write, the stored pages list each job once, and after the last one exactly the table', () => {
+  const step = fc.oneof(
+    fc.record({ append: fc.integer({ min: 1, max: 200 }) }),
+    fc.record({ keepEvery: fc.integer({ min: 2, max: 80 }), from: fc.nat(600), count: fc.nat(300) }),
+    fc.record({ update: fc.nat() }),
+    fc.record({ writeBytes: fc.constantFrom(1, 300, 100_000) })
+  )
+  fc.assert(
+    fc.property(fc.array(step, { size: 'medium' }), steps => {
+      const table = new JobTable()
+      const model = new Map()
+      const stored = new Map()
+      let nextOffset = 0
+      let storedOffset = 0
+      const write = bytesMax => {
+        for (const { slot, bytes } of table.takeChanges(bytesMax, 0)) stored.set(slot, bytes)
+        if (table.changedPages === 0) storedOffset = nextOffset
+        const restored = new JobTable()
+        Array.from(restored.restore([...stored].sort(([a], [b]) => a - b).map(([slot, bytes]) => ({ slot, bytes }))))
+        const jobs = jobsOf(restored)
+        const offsets = new Set(jobs.map(({ offset }) => offset))
+        expect(offsets.size).toBe(restored.size)
+        expect([...model.keys()].filter(offset => offset < storedOffset && !offsets.has(offset))).toEqual([])
+        return jobs
+      }
+      for (const { append = 0, keepEvery, from, count, update, writeBytes } of steps) {
+        for (const offset of range(nextOffset, (nextOffset += append))) {
+          table.append(jobAt(offset))
+          model.set(offset, jobAt(offset))
+        }
+        const offsets = [...model.keys()]
+        for (const offset of keepEvery === undefined ? [] : offsets.slice(from, from + count)) {
+          if (offset % keepEvery !== 0 && model.delete(offset)) table.delete(jobAt(offset))
+        }
+        const updated = model.get(offsets[update % offsets.length])
+        if (updated !== undefined) table.update(Object.assign(table.get(updated.offset), { holder: ++updated.holder }))
+        if (writeBytes !== undefined) write(writeBytes)
+      }
+      expect(JSON.stringify(write(Number.POSITIVE_INFINITY))).toBe(JSON.stringify([...model.values()]))
+    }),
+    { numRuns: 60 }
+  )
+})
+
+test('a few waiting jobs among many finished ones take few pages and slots', () => {
+  const table = new JobTable()
+  const slots = new Set()
+  for (let from = 0; from < 64_000; from += 640) {
+    for (const offset of range(from, from + 640)) table.append(jobAt(offset))
+    for (const offset of range(from, from + 640)) if (offset % 100 !== 0) table.delete(jobAt(offset))
+    for (const { slot } of table.takeChanges(100_000, 0)) slots.add(slot)
+  }
+  expect(table.size).toBe(640)
+  expect(slots.size).toBeLessThan(40)
+})
+
+test('the heap returns offsets by priority', () => {
+  fc.assert(
+    fc.property(fc.uniqueArray(fc.nat(1000)), fc.nat(20), (priorities, below) => {
+      const heap = new OffsetHeap()
+      for (const [offset, priority] of priorities.entries()) heap.push(priority, offset)
+      heap.removeBelow(below)
+      const popped = range(0, heap.size).map(() => priorities[heap.pop()])
+      expect(popped).toEqual(priorities.slice(below).sort((a, b) => a - b))
+    })
+  )
+})
