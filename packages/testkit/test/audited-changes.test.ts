@@ -38,6 +38,8 @@ const TOLD = [
   'AlterPartitionReassignments: orders-0: reassigned to brokers 1: rejected, INVALID_REPLICA_ASSIGNMENT',
   'WriteTxnMarkers: none-0: transaction of producer 5 aborted: rejected, UNKNOWN_TOPIC_OR_PARTITION',
   'OffsetDelete: group g: offset of orders-0 deleted: rejected, NOT_COORDINATOR',
+  'AlterShareGroupOffsets: share group g: start offset of orders-0 set to 3: rejected, NOT_COORDINATOR',
+  'DeleteShareGroupOffsets: share group g: offsets of orders deleted: rejected, NOT_COORDINATOR',
   'DeleteGroups: group g: deleted: rejected, NOT_COORDINATOR',
   'UpdateFeatures: transaction.version=1',
   'UnregisterBroker: broker 7: unregistered: rejected, BROKER_ID_NOT_REGISTERED',
@@ -85,6 +87,12 @@ async function sendAll(connection: Connection): Promise<void> {
     markers: [{ ...marker, topics: [{ name: 'none', partitionIndexes: [0] }] }]
   })
   await connection.send(protocol.offsetDeleteApi, { groupId: 'g', topics: [{ name: 'orders', partitions }] })
+  const shared = {
+    groupId: 'g',
+    topics: [{ topicName: 'orders', partitions: [{ partitionIndex: 0, startOffset: 3 }] }]
+  }
+  await connection.send(protocol.alterShareGroupOffsetsApi, shared)
+  await connection.send(protocol.deleteShareGroupOffsetsApi, shared)
   await connection.send(protocol.deleteGroupsApi, { groupsNames: ['g'] })
   const featureUpdates = [{ feature: 'transaction.version', maxVersionLevel: 1, upgradeType: 2 }]
   await connection.send(protocol.updateFeaturesApi, { featureUpdates, validateOnly: false })

@@ -23,7 +23,7 @@ export interface TimeCommands {
   /** Whether every leader is among those that reported `ends`, and this broker's in-sync replicas have reached them. */
   checkReplicated(ends: EndOffsets): Promise<Pending>
   expireCoordinatorState(): Promise<Pending>
-  /** Retention, producer id expiry and compaction. */
+  /** Retention, producer id expiry, compaction, and the delays and backoff of share groups. */
   expireLogs(): Promise<void>
 }
 
@@ -101,7 +101,10 @@ export function timeCommands(context: AgentContext, time: SkippedTime): TimeComm
     },
     checkReplicated: async ends => checkReplicated(context, ends),
     expireCoordinatorState: () => expireCoordinatorState(context, time.clock),
-    expireLogs: () => parts().maintenance.catchUp()
+    async expireLogs() {
+      await parts().maintenance.catchUp()
+      parts().shares.catchUp()
+    }
   }
 }
 

@@ -13,7 +13,7 @@ const LEADER_FAULTS = ['throttle', 'moveLeader', 'crash'] as const
 const MEMBER_FAULTS = ['rebalance', 'moveCoordinator', 'crash'] as const
 const TRANSACTION_FAULTS = ['moveCoordinator', 'crash'] as const
 
-/** Admin APIs are absent, because tests use them to arrange and assert. A change here changes every seed's schedule. */
+/** Admin APIs are absent: tests use them to arrange and assert. Only an entry at the end keeps each seed's faults. */
 const TARGETS = {
   Produce: { isFrequent: true, errors: PRODUCE_ERRORS, faults: LEADER_FAULTS },
   Fetch: { isFrequent: true, errors: LEADER_ERRORS, faults: LEADER_FAULTS },
@@ -30,7 +30,10 @@ const TARGETS = {
   AddPartitionsToTxn: { isFrequent: true, errors: TRANSACTION_ERRORS, faults: TRANSACTION_FAULTS },
   AddOffsetsToTxn: { isFrequent: true, errors: TRANSACTION_ERRORS, faults: TRANSACTION_FAULTS },
   TxnOffsetCommit: { isFrequent: true, errors: LOADING_ERRORS, faults: MEMBER_FAULTS },
-  EndTxn: { isFrequent: true, errors: TRANSACTION_ERRORS, faults: TRANSACTION_FAULTS }
+  EndTxn: { isFrequent: true, errors: TRANSACTION_ERRORS, faults: TRANSACTION_FAULTS },
+  ShareGroupHeartbeat: { isFrequent: false, errors: LOADING_ERRORS, faults: ['moveCoordinator'] },
+  ShareFetch: { isFrequent: true, errors: ['SHARE_SESSION_NOT_FOUND'], faults: [...LEADER_FAULTS, 'moveCoordinator'] },
+  ShareAcknowledge: { isFrequent: true, errors: ['SHARE_SESSION_NOT_FOUND'], faults: LEADER_FAULTS }
 } as const
 
 type ChaosApi = keyof typeof TARGETS

@@ -35,10 +35,21 @@ const KEYS: Readonly<Record<string, readonly string[]>> = {
 /** Numbers for which 0 would be a valid value. Kafka sends −1 with an error. */
 const UNKNOWN_NUMBER = /(offset|watermark|epoch|generationId|nodeId|producerId|port|timestamp)$/i
 
-/** In Fetch and Metadata, all other errors belong to a topic or partition. */
+const SHARE_SESSION_ERRORS: readonly ErrorName[] = [
+  'SHARE_SESSION_NOT_FOUND',
+  'INVALID_SHARE_SESSION_EPOCH',
+  'SHARE_SESSION_LIMIT_REACHED',
+  'GROUP_AUTHORIZATION_FAILED',
+  'UNKNOWN_MEMBER_ID',
+  'UNSUPPORTED_VERSION'
+]
+
+/** In these APIs, all other errors belong to a topic or partition. */
 const TOP_LEVEL_ERRORS: Readonly<Record<string, readonly ErrorName[]>> = {
   Fetch: ['FETCH_SESSION_ID_NOT_FOUND', 'INVALID_FETCH_SESSION_EPOCH', 'FETCH_SESSION_TOPIC_ID_ERROR'],
-  Metadata: ['REBOOTSTRAP_REQUIRED']
+  Metadata: ['REBOOTSTRAP_REQUIRED'],
+  ShareFetch: SHARE_SESSION_ERRORS,
+  ShareAcknowledge: SHARE_SESSION_ERRORS
 }
 
 /** Whether the error belongs to single topics even if the fault names none. */

@@ -3,6 +3,7 @@ import { type Answer, Encoded, Unanswered } from '@streambus/broker'
 import { metadataApi } from '@streambus/protocol'
 import { concatAt, entriesAt, filterAt, type Struct, shapeOf, type TopicNames, topicOf } from './api-shapes.ts'
 import { errorResponse, type Failure, isTopicError } from './error-response.ts'
+import { hasShareSession, withAcknowledgeErrors, withoutEffect } from './share-session-errors.ts'
 
 export type Serve = (request: Struct) => Promise<Answer<object>>
 
@@ -12,9 +13,9 @@ export interface Injection extends Omit<Failure, 'isPerTopic'> {
   readonly names: TopicNames
 }
 
-/** A Metadata request for no topics, which only lists the brokers, has no place for a topic's error. */
+/** A request that names no topics has no place for a topic's error: Metadata for the brokers, or an idle ShareFetch. */
 export function canCarry(request: Struct, { api, version, error }: Omit<Failure, 'isPerTopic'>): boolean {
-  if (api !== metadataApi || !isTopicError(api.name, error)) return true
+  if (!(api === metadataApi || hasShareSession(api)) || !isTopicError(api.name, error)) return true
   return isForAllTopics(request, version) || entriesAt(request, ['topics']).length > 0
 }
 
@@ -35,6 +36,11 @@ async function responseOf(request: Struct, injection: Injection, serve: Serve): 
   if (!failure.isPerTopic) return errorResponse(request, failure)
   const isRejected = (entry: unknown): boolean => topic === undefined || topicOf(entry, names) === topic
   const rejected = errorResponse(filterAt(request, path, isRejected), failure)
+  if (hasShareSession(api)) {
+    const served = bodyOf(await serve(withoutEffect(request, isRejected)))
+    const others = filterAt(served, results, entry => !isRejected(entry))
+    return concatAt(others, withAcknowledgeErrors(rejected), results)
+  }
   const rest = filterAt(request, path, entry => !isRejected(entry))
   if (entriesAt(rest, path).length > 0) {
     // A Fetch response with an error does not wait for records.
