@@ -31,7 +31,13 @@ export function shareFetchHandler(
       const response = { ...codeOf(session), acquisitionLockTimeoutMs: 0, responses: [], nodeEndpoints: [] }
       if (session.errorName !== 'SHARE_SESSION_LIMIT_REACHED') return response
       const waitMs = Math.min(request.maxWaitMs, LIMIT_WAIT_MS_MAX)
-      return new Promise(resolve => void dependencies.clock.after(waitMs, () => resolve(response)))
+      return new Promise(resolve => {
+        dependencies.clock.after(waitMs, () => {
+          // A deliberate wait must not count as a slow request.
+          context.unpark()
+          resolve(response)
+        })
+      })
     }
   }
 }
