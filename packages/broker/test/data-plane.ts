@@ -54,9 +54,9 @@ export interface DataPlaneOptions {
   readonly clean?: boolean
   /** What partitions are opened by; the plane's own clock otherwise, which stands still, so all are at once. */
   readonly turns?: Clock
-  /** Of the broker, where they differ from the defaults. */
+  /** The broker's settings, where they differ from the defaults. */
   readonly brokerSettings?: Partial<ConfigValues>
-  /** Of all fetch sessions. */
+  /** The limit for all fetch sessions together. */
   readonly cachedPartitionsMax?: number
   readonly onDeletable?: (partition: Replica) => void
   /** What clients may do, by the rules in the metadata. Default: everything. */
@@ -246,7 +246,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     return reply
   }
 
-  /** Of a partition that is there. */
+  /** Throws unless this broker leads the partition. */
   function leader(topic: string, index = 0): Leadership {
     const found = partitions.leader(topic, index)
     if (typeof found === 'string') throw new Error(`${topic}-${index}: ${found}`)

@@ -197,6 +197,7 @@ export class Connection implements OutboxOwner {
     this.#socket.destroy()
     this.#reader.release()
     this.#outbox.close()
+    this.session.onEnded?.()
     this.#options.onClosed(this, { reason, detail: isOrderly(reason) ? detail : `${reason}: ${detail}`, request })
   }
 
@@ -319,6 +320,7 @@ export class Connection implements OutboxOwner {
 
   #onPeerEnd(): void {
     this.#hasPeerEnded = true
+    if (!this.#isReadStopped) this.session.onEnded?.()
     this.#endIfDone()
   }
 

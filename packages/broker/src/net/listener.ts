@@ -225,7 +225,7 @@ export class Listener {
       brokerId,
       authentication: null,
       software: null,
-      onClosed: null,
+      onEnded: null,
       advertised: this.#isReachedAddressTold ? reached(socket, this.#advertised) : this.#advertised
     }
     const { authenticate } = this.#options
@@ -262,7 +262,6 @@ export class Listener {
     const left = (this.#countByIp.get(host) ?? 1) - 1
     if (left === 0) this.#countByIp.delete(host)
     else this.#countByIp.set(host, left)
-    connection.session.onClosed?.()
     this.#options.probe.closed(end.reason)
     this.#options.log.closed(connection.session, end)
     if (this.#connections.size === 0) this.#onEmpty?.()

@@ -29,8 +29,8 @@ export interface Session {
   authentication?: Authentication | null
   /** Null until its client has said so. */
   software: ClientSoftware | null
-  /** Called when the connection has closed. */
-  onClosed?: (() => void) | null
+  /** Called, possibly twice, when no further request can come. Responses may still be pending. */
+  onEnded?: (() => void) | null
   /** The address under which clients of this session's listener reach the broker. */
   readonly advertised: { readonly host: string; readonly port: number }
 }

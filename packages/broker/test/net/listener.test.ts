@@ -94,6 +94,20 @@ test('a half-closed client still gets its answer, then the end', async () => {
   await once(socket, 'close')
 })
 
+test('a session learns that its client has gone while a request is parked', async () => {
+  const ended = Promise.withResolvers<void>()
+  const open: Exchange[] = []
+  const { port } = await listen((_frame, session, exchange) => {
+    session.onEnded = ended.resolve
+    open.push(exchange)
+  })
+  const { socket, received } = await connect(port)
+  socket.end(frame('parked'))
+  await ended.promise
+  open[0]?.respond([frame('answered')])
+  expect(String((await received(1))[0])).toBe('answered')
+})
+
 test('a peer that does not read its answers is not read from, and they count when it does', async () => {
   let executed = 0
   const answer = frame(Buffer.alloc(4_000_000))

@@ -160,7 +160,7 @@ export async function openQueueRig(own = {}, { partitionCount = 1, writeBytesMax
 
 export class Worker {
   epoch = 0
-  connection = { onClosed: null }
+  connection = { onEnded: null }
   access = OPEN_ACCESS
 
   constructor(rig, memberId, partitionCount) {
@@ -206,7 +206,7 @@ export class Worker {
   }
 
   disconnect() {
-    this.connection.onClosed?.()
+    this.connection.onEnded?.()
   }
 
   #request(indexes, acknowledgementBatches) {

@@ -39,9 +39,9 @@ export class FetchSession implements FetchScope, PartitionListener {
   readonly principal: string
   readonly usesTopicIds: boolean
   readonly createdMs: number
-  /** Of the next request. */
+  /** The epoch that the next request must have. */
   epoch = 0
-  /** Of the latest request. */
+  /** The connection of the latest request. */
   connectionId = -1
   partitionCount = 0
   readonly #clock: Clock

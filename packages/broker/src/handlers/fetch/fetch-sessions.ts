@@ -14,7 +14,7 @@ export const EVICTABLE_MS = 120_000
 /** An idle session is removed after this time even if the cache has room. */
 export const EXPIRY_MS = 600_000
 const SWEEP_MS = 60_000
-/** Of a cached topic name or rack id. No valid topic name is longer. */
+/** The longest topic name or rack id that is cached. No valid topic name is longer. */
 const NAME_LENGTH_MAX = 255
 const OPENING_EPOCH = 0
 const SESSIONLESS_EPOCH = -1

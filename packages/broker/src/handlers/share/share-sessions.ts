@@ -75,7 +75,7 @@ export class ShareSessions {
 
   #bind(session: ShareSession, connection: Session): void {
     session.connection = connection
-    connection.onClosed ??= () => {
+    connection.onEnded ??= () => {
       for (const [key, each] of this.#sessions) {
         if (each.connection !== connection) continue
         this.#remove(key)

@@ -20,7 +20,7 @@ export async function openWith(partitionCount: number, options: DataPlaneOptions
   return plane
 }
 
-/** Of topic `t`. */
+/** Consumes topic `t`. */
 export class SessionConsumer {
   sessionId = 0
   epoch = 0
