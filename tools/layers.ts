@@ -267,6 +267,7 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'data-access': ['inter-broker', 'metadata', 'partition', 'protocol', 'protocol/records', 'scheduling', 'storage-log'],
   view: [
     'cluster',
+    'config',
     'controller',
     'coordinator',
     'data-access',
@@ -276,6 +277,7 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'partition',
     'scheduling',
     'security',
+    'share',
     'storage-log'
   ],
   // Its records are in a partition.
@@ -322,6 +324,7 @@ const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'scheduling',
     'schemas',
     'security',
+    'share',
     'storage-log',
     'view'
   ]

@@ -144,6 +144,30 @@ tests:
         alertname: RebalanceStorm
         exp_alerts: []
       - eval_time: 2h
+        alertname: QueueJobsOld
+        exp_alerts: []
+      - eval_time: 2h
+        alertname: QueueWithoutWorkers
+        exp_alerts: []
+      - eval_time: 2h
+        alertname: QueueBacklogUnknown
+        exp_alerts: []
+      - eval_time: 2h
+        alertname: QueueDeadLettersRising
+        exp_alerts: []
+      - eval_time: 2h
+        alertname: QueueJobsDiscarded
+        exp_alerts: []
+      - eval_time: 2h
+        alertname: QueueDeadLetterWritesFailing
+        exp_alerts: []
+      - eval_time: 2h
+        alertname: QueueRetentionRisk
+        exp_alerts: []
+      - eval_time: 2h
+        alertname: QueueJobsDeleted
+        exp_alerts: []
+      - eval_time: 2h
         alertname: TransactionAbortRateHigh
         exp_alerts: []
       - eval_time: 2h

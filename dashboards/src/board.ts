@@ -7,6 +7,7 @@ export const BOARDS = {
   'streambus-overview': 'StreamBus Overview',
   'streambus-performance': 'StreamBus Performance',
   'streambus-consumers': 'StreamBus Consumers',
+  'streambus-queues': 'StreamBus Queues',
   'streambus-topics': 'StreamBus Topics',
   'streambus-storage': 'StreamBus Storage',
   'streambus-capacity': 'StreamBus Capacity Planning',

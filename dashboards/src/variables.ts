@@ -107,6 +107,13 @@ export const group = queryVariable({
   query: labelValues(m.consumerGroupInfo, 'group', CLUSTER)
 })
 
+export const shareGroup = queryVariable({
+  ...EVERYTHING,
+  name: 'group',
+  description: 'Share groups.',
+  query: labelValues(m.queueWorkers, 'group', CLUSTER)
+})
+
 /** The topics for which the selected groups have offsets. */
 export const groupTopic = queryVariable({
   ...EVERYTHING,

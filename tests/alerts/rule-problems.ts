@@ -66,7 +66,7 @@ function formProblems({ alert, group, expr, for: waits, labels, annotations }: A
 
 /** A consumer group moves with its coordinator, so a broker label would restart the alert at each failover. */
 function identityProblems({ expr }: AlertRule, known: SeriesTable): string[] {
-  if (!expr.includes('streambus_consumer_group_')) return []
+  if (!/streambus_(consumer_group|queue)_/.test(expr)) return []
   const labels = resultLabels(parsePromql(expr), known)
   return ['instance', 'pod'].filter(label => labels.has(label)).map(label => `${label} is part of its identity`)
 }

@@ -90,6 +90,7 @@ describe('on a running broker', () => {
       Array.from({ length: 1_300 }, (_, record) => `${record}\n`)
     )
     await streambus('streambus group reset-offsets billing --topic orders --to-earliest --execute')
+    await streambus('streambus queues reset-offsets mailers --topic orders --to-earliest --execute')
     await beginTransaction(broker.bootstrap, { transactionalId: 'billing-1', topic: 'orders', partitions: [0] })
   })
   afterAll(() => broker.stop())
@@ -97,7 +98,7 @@ describe('on a running broker', () => {
   test('every command of the runbooks does what it is for', async () => {
     const failed: string[] = []
     for (const line of commandsOf(runbooks)) {
-      const isAsking = /^streambus (group delete|txn abort)/.test(line)
+      const isAsking = /^streambus (group delete|queues delete|txn abort)/.test(line)
       const { exitCode, output } = await streambus(isAsking ? `${line} --yes` : line)
       if (exitCode !== 0) failed.push(`${line}: ${output}`)
     }
@@ -122,7 +123,7 @@ describe('on a running broker', () => {
 
   test('every setting is one', async () => {
     const known = new Set(FOREIGN_SETTINGS)
-    for (const resource of ['broker 0', 'topic orders']) {
+    for (const resource of ['broker 0', 'topic orders', 'group mailers']) {
       const { output } = await streambus(`streambus config describe ${resource} --all --json`)
       for (const { name } of JSON.parse(output) as { name: string }[]) known.add(name)
     }

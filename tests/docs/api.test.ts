@@ -57,6 +57,7 @@ describe('docs/API.md', () => {
     await streambus('topic create orders --config retention.ms=3600000')
     await streambus('produce orders', ['1\n', '2\n'])
     await streambus('group reset-offsets billing --topic orders --to-earliest --execute')
+    await streambus('queues reset-offsets mailers --topic orders --to-earliest --execute')
     await beginTransaction(broker.bootstrap, { transactionalId: 'billing-1', topic: 'orders', partitions: [0] })
     const kafka = new Kafka({ brokers: [broker.bootstrap], clientId: 'c', logLevel: logLevel.NOTHING })
     consumer = kafka.consumer({ groupId: 'billing' })
@@ -74,6 +75,7 @@ describe('docs/API.md', () => {
   const ask = (route: string): Promise<Response> => {
     const target = route
       .replace(':name', 'orders')
+      .replace('queues/:id', 'queues/mailers')
       .replace(':id', 'billing')
       .replace(/event-loop$/, '$&?seconds=1')
     return fetch(`${broker.adminUrl}${target}`, { headers: { Authorization: `Bearer ${TOKEN}` } })

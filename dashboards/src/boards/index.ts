@@ -7,6 +7,7 @@ import { logs } from './logs.ts'
 import { monitoring } from './monitoring.ts'
 import { overview } from './overview.ts'
 import { performance } from './performance.ts'
+import { queues } from './queues.ts'
 import { runtime } from './runtime.ts'
 import { security } from './security.ts'
 import { serviceLevels } from './service-levels.ts'
@@ -18,6 +19,7 @@ export const boards: readonly Board[] = [
   overview,
   performance,
   consumers,
+  queues,
   topics,
   storage,
   capacity,

@@ -30,7 +30,7 @@ const OF_ALL_JOBS = 'streambus-monitoring'
 /** Recorded over all brokers of a job. */
 const OF_A_JOB = /^job\w*:/
 /** Gauges that the group coordinator exports. */
-const PER_GROUP = /^streambus_consumer_group_(?!.*_(total|bucket|sum|count)$)/
+const PER_GROUP = /^streambus_(consumer_group|queue)_(?!.*_(total|bucket|sum|count)$)/
 const BROKER = 'instance=~$instance'
 /** As wide as the panel is, at least four scrapes; or the whole time that is shown, as one number. */
 const RATE_RANGES = ['[$__rate_interval]', '[$__range]']

@@ -596,6 +596,105 @@ spec:
             runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/RebalanceStorm"
             dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-consumers?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-group={{ $labels.group | urlquery }}"
 
+    - name: streambus-queues
+      interval: 30s
+      rules:
+        - alert: QueueJobsOld
+          expr: (max without (instance, pod) (streambus_queue_oldest_job_age_seconds) or max without (instance, pod) (last_over_time(streambus_queue_oldest_job_age_seconds[2m]))) > 900
+          for: 10m
+          labels:
+            severity: warning
+            component: queues
+          annotations:
+            summary: "The oldest job of a queue is more than 15 minutes old"
+            description: "The oldest due job of share group '{{ $labels.group }}' is {{ $value | humanizeDuration }} old. First step: run `streambus queues describe` for the group to see its workers and the states of its jobs."
+            runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/QueueJobsOld"
+            dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-queues?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-group={{ $labels.group | urlquery }}"
+
+        - alert: QueueWithoutWorkers
+          expr: (max without (instance, pod) (streambus_queue_runnable_jobs) or max without (instance, pod) (last_over_time(streambus_queue_runnable_jobs[2m]))) > 0 and (max without (instance, pod) (streambus_queue_workers) or max without (instance, pod) (last_over_time(streambus_queue_workers[2m]))) == 0
+          for: 10m
+          labels:
+            severity: warning
+            component: queues
+          annotations:
+            summary: "A queue has runnable jobs and no workers"
+            description: "Share group '{{ $labels.group }}' has {{ $value | humanize }} runnable jobs and no workers. First step: check that its workers are running and can connect."
+            runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/QueueWithoutWorkers"
+            dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-queues?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-group={{ $labels.group | urlquery }}"
+
+        - alert: QueueBacklogUnknown
+          expr: (max without (instance, pod) (streambus_queue_unknown_partitions) or max without (instance, pod) (last_over_time(streambus_queue_unknown_partitions[2m]))) > 0
+          for: 3m
+          labels:
+            severity: warning
+            component: queues
+          annotations:
+            summary: "The backlog of a queue is unknown"
+            description: "The backlog of share group '{{ $labels.group }}' is unknown on {{ $value }} partitions, so its age alert cannot fire and its autoscaler has no input. First step: run `streambus cluster status` to find offline partitions and unreachable brokers."
+            runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/QueueBacklogUnknown"
+            dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-queues?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-group={{ $labels.group | urlquery }}"
+
+        - alert: QueueDeadLettersRising
+          expr: sum without (instance, pod) (increase(streambus_queue_finished_jobs_total{outcome="dead_lettered"}[15m]) > 0 or (streambus_queue_finished_jobs_total{outcome="dead_lettered"} unless streambus_queue_finished_jobs_total{outcome="dead_lettered"} offset 15m)) > 0
+          for: 0m
+          labels:
+            severity: warning
+            component: queues
+          annotations:
+            summary: "Jobs are being dead-lettered"
+            description: "Share group '{{ $labels.group }}' has recently dead-lettered jobs of topic '{{ $labels.topic }}'. First step: read the newest records of its dead-letter topic."
+            runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/QueueDeadLettersRising"
+            dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-queues?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-group={{ $labels.group | urlquery }}"
+
+        - alert: QueueJobsDiscarded
+          expr: sum without (instance, pod) (increase(streambus_queue_finished_jobs_total{outcome="discarded"}[15m]) > 0 or (streambus_queue_finished_jobs_total{outcome="discarded"} unless streambus_queue_finished_jobs_total{outcome="discarded"} offset 15m)) > 0
+          for: 0m
+          labels:
+            severity: warning
+            component: queues
+          annotations:
+            summary: "Failed jobs are being discarded"
+            description: "Share group '{{ $labels.group }}' has recently discarded failed jobs of topic '{{ $labels.topic }}', because it has no dead-letter topic. First step: set errors.deadletterqueue.topic.name on the group."
+            runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/QueueJobsDiscarded"
+            dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-queues?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-group={{ $labels.group | urlquery }}"
+
+        - alert: QueueDeadLetterWritesFailing
+          expr: sum without (instance, pod) (rate(streambus_queue_dead_letter_failures_total[5m])) > 0
+          for: 10m
+          labels:
+            severity: warning
+            component: queues
+          annotations:
+            summary: "Writes to a dead-letter topic keep failing"
+            description: "Share group '{{ $labels.group }}' cannot write the dead letters of topic '{{ $labels.topic }}', so these jobs stay in the queue. First step: check that the dead-letter topic exists and has a leader."
+            runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/QueueDeadLetterWritesFailing"
+            dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-queues?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-group={{ $labels.group | urlquery }}"
+
+        - alert: QueueRetentionRisk
+          expr: (min without (instance, pod) (streambus_queue_retention_headroom_seconds) or min without (instance, pod) (last_over_time(streambus_queue_retention_headroom_seconds[2m]))) < 3600
+          for: 5m
+          labels:
+            severity: critical
+            component: queues
+          annotations:
+            summary: "Retention is about to delete unfinished jobs"
+            description: "In {{ $value | humanizeDuration }}, retention may delete jobs of topic '{{ $labels.topic }}' that share group '{{ $labels.group }}' has not finished. First step: raise retention.ms of the topic if the disk has space."
+            runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/QueueRetentionRisk"
+            dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-queues?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-group={{ $labels.group | urlquery }}"
+
+        - alert: QueueJobsDeleted
+          expr: sum without (instance, pod) (increase(streambus_queue_finished_jobs_total{outcome="deleted"}[15m]) > 0 or (streambus_queue_finished_jobs_total{outcome="deleted"} unless streambus_queue_finished_jobs_total{outcome="deleted"} offset 15m)) > 0
+          for: 0m
+          labels:
+            severity: critical
+            component: queues
+          annotations:
+            summary: "Unfinished jobs were deleted"
+            description: "Jobs of topic '{{ $labels.topic }}' were deleted before share group '{{ $labels.group }}' finished them. First step: raise retention.ms of the topic to protect the remaining jobs."
+            runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/QueueJobsDeleted"
+            dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-queues?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-group={{ $labels.group | urlquery }}"
+
     - name: streambus-transactions
       interval: 30s
       rules:

@@ -15,6 +15,13 @@ export { hasCommittedOffsets, listGroups } from './admin/list-groups.ts'
 export { EARLIEST, LATEST, LogOffsets, listOffsets, logOffsets, type Partitions } from './admin/list-offsets.ts'
 export { MissingBrokers } from './admin/missing-brokers.ts'
 export { SCRAM_MECHANISMS, scramUpsertion } from './admin/scram.ts'
+export {
+  alterShareOffsets,
+  describeShareGroups,
+  fetchShareOffsets,
+  type ShareGroupDescription,
+  type ShareOffset
+} from './admin/share-groups.ts'
 export { createTopic, createTopics, deleteTopic, type NewTopic } from './admin/topics.ts'
 export { durationOf, settingInBaseUnit, spelledDurationOf } from './admin/units.ts'
 export { check } from './check.ts'

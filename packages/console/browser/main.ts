@@ -10,6 +10,8 @@ import { ClusterPage } from './pages/cluster.ts'
 import { GroupPage } from './pages/group.ts'
 import { GroupsPage } from './pages/groups.ts'
 import { HomePage } from './pages/home.ts'
+import { QueuePage } from './pages/queue.ts'
+import { QueuesPage } from './pages/queues.ts'
 import { SchemaPage } from './pages/schema.ts'
 import { SchemasPage } from './pages/schemas.ts'
 import { TopicPage } from './pages/topic.ts'
@@ -24,6 +26,7 @@ const AREAS = [
   { name: 'Home', parts: [] },
   { name: 'Topics', parts: ['topics'] },
   { name: 'Groups', parts: ['groups'] },
+  { name: 'Queues', parts: ['queues'] },
   { name: 'Transactions', parts: ['transactions'] },
   { name: 'Schemas', parts: ['schemas'] },
   { name: 'Access', parts: ['access'] },
@@ -64,6 +67,8 @@ function pageOf({ parts: [area, name, tab = ''] }: Route): VNode {
   if (area === 'topics') return html`<${TopicPage} key=${name} name=${name} tab=${tab} />`
   if (area === 'groups' && name === undefined) return html`<${GroupsPage} />`
   if (area === 'groups') return html`<${GroupPage} key=${name} id=${name} />`
+  if (area === 'queues' && name === undefined) return html`<${QueuesPage} />`
+  if (area === 'queues') return html`<${QueuePage} key=${name} id=${name} />`
   if (area === 'transactions' && name === undefined) return html`<${TransactionsPage} />`
   if (area === 'transactions') return html`<${TransactionPage} key=${name} id=${name} />`
   if (area === 'schemas' && name === undefined) return html`<${SchemasPage} />`

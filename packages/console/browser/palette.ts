@@ -26,6 +26,7 @@ const PAGES: readonly Entry[] = [
   { kind: 'page', name: 'Topics', run: () => go('#/topics') },
   { kind: 'page', name: 'Topics by size', run: () => go('#/topics?sort=size') },
   { kind: 'page', name: 'Groups', run: () => go('#/groups') },
+  { kind: 'page', name: 'Queues', run: () => go('#/queues') },
   { kind: 'page', name: 'Transactions', run: () => go('#/transactions') },
   { kind: 'page', name: 'Schemas', run: () => go('#/schemas') },
   { kind: 'page', name: 'Cluster', run: () => go('#/cluster') },
@@ -123,7 +124,7 @@ interface Entries {
 function useEntries(text: string): Entries {
   const [found, setFound] = useState<{ readonly of: string | null; readonly names: Names }>({
     of: null,
-    names: { topics: [], groups: [], transactions: [], subjects: [], missingBrokers: [] }
+    names: { topics: [], groups: [], queues: [], transactions: [], subjects: [], missingBrokers: [] }
   })
   useEffect(() => {
     const stop = new AbortController()
@@ -139,11 +140,12 @@ function useEntries(text: string): Entries {
   const to = (kind: string, area: string, all: readonly string[]): Entry[] =>
     all.filter(isMatch).map(name => ({ kind, name, run: () => go(addressOf(area, name)) }))
   const pages = PAGES.filter(({ name }) => isMatch(name))
-  const { topics, groups, transactions, subjects, missingBrokers } = found.names
+  const { topics, groups, queues, transactions, subjects, missingBrokers } = found.names
   const entries = [
     ...pages,
     ...to('topic', 'topics', topics),
     ...to('group', 'groups', groups),
+    ...to('queue', 'queues', queues),
     ...to('transaction', 'transactions', transactions),
     ...to('schema', 'schemas', subjects)
   ]

@@ -6,9 +6,10 @@ import { type ChangeSources, changeHandlers } from './changes.ts'
 import { clusterOf } from './cluster.ts'
 import { type BrokerSources, BrokersMissing, type ClusterSource, clusterOfOne, existing } from './cluster-source.ts'
 import { clusterGraphs, lagGraphs, rangeOf } from './graphs.ts'
-import { groupList, groupPage } from './groups.ts'
+import { groupList, groupPage, ROWS_MAX } from './groups.ts'
 import { type HomeSources, homeOf } from './home.ts'
 import { namesOf } from './names.ts'
+import { NO_QUEUES, queueList, queuePage } from './queues.ts'
 import { RecordsApi, type RecordsSources } from './records/records-api.ts'
 import { RegistryUnreadable, type SchemaFacts, subjectList, subjectPage } from './schemas.ts'
 import { TOPIC_ORDERS, type TopicSources, Topics } from './topics.ts'
@@ -56,7 +57,7 @@ export class ConsoleApi {
   readonly #clusterRefusal: () => string | null
 
   constructor(given: ConsoleSources) {
-    const sources = { ...given, cluster: given.cluster ?? clusterOfOne(given) }
+    const sources = { ...given, cluster: given.cluster ?? clusterOfOne(given), queues: given.queues ?? NO_QUEUES }
     const { facts, cluster, history, wallMs } = sources
     this.#status = () => facts.status()
     this.#clusterRefusal = sources.clusterRefusal ?? (() => null)
@@ -72,6 +73,8 @@ export class ConsoleApi {
       }),
       shows('groups', query => groupList(sources, query.get('find') ?? '')),
       shows('group', query => groupPage(sources, query.get('id') ?? '')),
+      shows('queues', query => queueList(sources.queues, query.get('find') ?? '', ROWS_MAX)),
+      shows('queue', query => queuePage(sources.queues, query.get('id') ?? '')),
       shows('topics', query => {
         const order = TOPIC_ORDERS.find(each => each === query.get('sort')) ?? 'name'
         return topics.list({ find: query.get('find') ?? '', order })

@@ -33,12 +33,14 @@ export interface Situation extends Completeness {
   /** The ids of all groups whose lag is unknown. */
   readonly unknownGroups: readonly string[]
   readonly hanging: readonly HangingFacts[]
+  /** The problems of job queues. */
+  readonly ofQueues?: readonly Finding[]
 }
 
 /** A group that is merely slow becomes a finding at this lag. */
 const FAR_SECONDS = 60
 /** Below this headroom, retention is about to delete unread records. */
-const HEADROOM_SECONDS = 3600
+export const HEADROOM_SECONDS = 3600
 const FULL_WARNING_MS = 24 * 3_600_000
 const FULL_ERROR_MS = 4 * 3_600_000
 /** A shorter history of free space gives no forecast. */
@@ -74,7 +76,8 @@ export function findingsOf(situation: Situation): readonly Finding[] {
     ...ofDisk(free),
     ...ofHanging(hanging),
     ...ofUnknownLag(unknownGroups),
-    ...byNeed.flatMap(ofGroup)
+    ...byNeed.flatMap(ofGroup),
+    ...(situation.ofQueues ?? [])
   ]
   return found.toSorted((a, b) => Number(b.severity === 'error') - Number(a.severity === 'error'))
 }

@@ -4,6 +4,7 @@ import { type BrokerReportFacts, type ClusterSource, type Completeness, missingI
 import { type ExplainedGroup, type Finding, findingsOf, fullInMs } from './findings.ts'
 import { DAY_MS, type History } from './history.ts'
 import { AT_REST, BEHIND_SECONDS, type LagReason, reasonOf } from './lag-reason.ts'
+import { NO_QUEUES, type QueueSource, queueFindings } from './queues.ts'
 import { ofRestarts } from './restarts.ts'
 import type { Points } from './ring.ts'
 
@@ -15,6 +16,8 @@ const HOUR_MS = 3_600_000
 export interface HomeSources {
   readonly facts: BrokerFacts
   readonly cluster: ClusterSource
+  /** Default: there are no job queues. */
+  readonly queues?: QueueSource
   readonly history: History
   /** False: there are no numbers, by `metrics.enabled`. */
   readonly hasMetrics: () => boolean
@@ -65,18 +68,20 @@ export interface Home extends Completeness {
   readonly groups: readonly GroupLine[]
 }
 
-export async function homeOf({ facts, cluster, history, hasMetrics, wallMs }: HomeSources): Promise<Home> {
+export async function homeOf(sources: HomeSources): Promise<Home> {
+  const { facts, cluster, history, hasMetrics, wallMs } = sources
   const nowMs = wallMs()
-  const [groups, brokers, transactions] = await Promise.all([
+  const [groups, brokers, transactions, queues] = await Promise.all([
     cluster.groups(),
     cluster.brokers({ withChecks: true }),
-    cluster.transactions()
+    cluster.transactions(),
+    (sources.queues ?? NO_QUEUES).all()
   ])
   const [all, reports] = [groups.value, brokers.value]
   const explained = await Promise.all(furthest(all).map(group => explain(cluster, group, nowMs)))
   const free = history.points('diskFree', nowMs - HOUR_MS, nowMs, 60)
   const { topics, partitions } = facts.counts()
-  const missingBrokers = missingIn(groups, brokers, transactions)
+  const missingBrokers = missingIn(groups, brokers, transactions, queues)
   return {
     nowMs,
     missingBrokers,
@@ -105,7 +110,8 @@ export async function homeOf({ facts, cluster, history, hasMetrics, wallMs }: Ho
       free,
       groups: explained,
       unknownGroups: all.filter(({ lag }) => lag === null).map(({ group }) => group.groupId),
-      hanging: transactions.value.hanging
+      hanging: transactions.value.hanging,
+      ofQueues: queueFindings(queues.value)
     }),
     groups: explained.map(({ facts: group, reason }) => lineOf(group, reason, history, nowMs))
   }

@@ -1,6 +1,7 @@
 // Finds whatever has a page by a part of its name, for the palette.
 import type { BrokerFacts } from './broker-facts.ts'
 import { type ClusterSource, type Completeness, missingIn } from './cluster-source.ts'
+import type { QueueSource } from './queues.ts'
 import type { SchemaFacts } from './schemas.ts'
 
 const NAMES_MAX = 12
@@ -8,6 +9,7 @@ const NAMES_MAX = 12
 export interface Names extends Completeness {
   readonly topics: readonly string[]
   readonly groups: readonly string[]
+  readonly queues: readonly string[]
   readonly transactions: readonly string[]
   /** Of the schema registry. */
   readonly subjects: readonly string[]
@@ -15,18 +17,30 @@ export interface Names extends Completeness {
 
 /** Of each kind the best few: those that begin with `find`, then those that contain it. */
 export async function namesOf(
-  { facts, cluster }: { readonly facts: BrokerFacts; readonly cluster: ClusterSource },
+  {
+    facts,
+    cluster,
+    queues
+  }: { readonly facts: BrokerFacts; readonly cluster: ClusterSource; readonly queues: QueueSource },
   schemas: SchemaFacts | null,
   find: string
 ): Promise<Names> {
-  const [allGroups, allTransactions] = await Promise.all([cluster.groups(), cluster.transactions()])
+  const [allGroups, allQueues, allTransactions] = await Promise.all([
+    cluster.groups(),
+    queues.all(),
+    cluster.transactions()
+  ])
   const groups = allGroups.value.map(({ group }) => group.groupId).sort()
   const transactions = allTransactions.value.all.map(({ transactionalId }) => transactionalId).sort()
   const subjects = [...(schemas?.subjects ?? [])].filter(name => (schemas?.versions(name).length ?? 0) > 0).sort()
   return {
-    missingBrokers: missingIn(allGroups, allTransactions),
+    missingBrokers: missingIn(allGroups, allQueues, allTransactions),
     topics: best(facts.topicNames(), find),
     groups: best(groups, find),
+    queues: best(
+      allQueues.value.map(({ id }) => id),
+      find
+    ),
     transactions: best(transactions, find),
     subjects: best(subjects, find)
   }

@@ -10,6 +10,7 @@ import { hostMetrics } from './catalogue/host.ts'
 import { logDirectoryMetrics } from './catalogue/log-directories.ts'
 import { metadataMetrics } from './catalogue/metadata.ts'
 import { produceMetrics } from './catalogue/produce.ts'
+import { queueMetrics } from './catalogue/queues.ts'
 import { replicationMetrics } from './catalogue/replication.ts'
 import { requestMetrics } from './catalogue/requests.ts'
 import { runtimeMetrics } from './catalogue/runtime.ts'
@@ -38,6 +39,7 @@ export const catalogue = {
   ...replicationMetrics,
   ...metadataMetrics,
   ...groupMetrics,
+  ...queueMetrics,
   ...transactionMetrics,
   ...storageMetrics,
   ...logDirectoryMetrics,
@@ -64,6 +66,7 @@ export const sections: readonly { readonly title: string; readonly metrics: Read
   { title: 'Replication', metrics: replicationMetrics },
   { title: 'Controller and metadata quorum', metrics: metadataMetrics },
   { title: 'Consumer groups', metrics: groupMetrics },
+  { title: 'Job queues', metrics: queueMetrics },
   { title: 'Transactions', metrics: transactionMetrics },
   { title: 'Partition logs', metrics: storageMetrics },
   { title: 'Log directories', metrics: logDirectoryMetrics },

@@ -1,8 +1,8 @@
-// Divides the series allowed by `metrics.series.max` between groups and partitions.
+// Divides the series allowed by `metrics.series.max` between share groups, consumer groups and partitions.
 import type { BrokerMetrics } from './broker-metrics.ts'
 
 /** Who fills up a scrape with series of single groups, topics and partitions; the first has precedence. */
-const USERS = ['groups', 'partitions'] as const
+const USERS = ['queues', 'groups', 'partitions'] as const
 export type SeriesUser = (typeof USERS)[number]
 
 /**

@@ -10,6 +10,7 @@ const REASONS: Readonly<Record<string, string>> = {
   MetadataLagHigh: 'a single broker has applied its metadata in the same moment',
   PreferredLeaderImbalance: 'brokers lead again what they should as soon as they have caught up',
   ConsumerLagUnknown: NO_ACT,
+  QueueBacklogUnknown: NO_ACT,
   IsrFlapping: NO_ACT,
   UncleanLeaderElection: NO_ACT,
   ReplicaLagHigh: NO_ACT,

@@ -33,6 +33,12 @@ export const UNTALLIED: Readonly<Record<string, string>> = {
       'tls_reloads'
     ].map(name => [`streambus_${name}_total`, 'the load is that of an open broker; a test of its own moves each'])
   ),
+  ...Object.fromEntries(
+    ['deliveries', 'finished_jobs', 'retries', 'invalid_delays', 'dead_letter_failures', 'errors'].map(name => [
+      `streambus_queue_${name}_total`,
+      'the load has no share group; bind-queue-events.test.ts and cluster-queues.test.ts check these'
+    ])
+  ),
   streambus_raft_elections_total: 'passes on no wire, and is not told by the files',
   streambus_raft_snapshots_total: 'passes on no wire, and those that were replaced are gone'
 }

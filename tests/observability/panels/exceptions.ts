@@ -30,6 +30,8 @@ const MACHINE = 'depends on the limits of the machine'
 export const STANDS_STILL: Reasons = {
   'StreamBus Overview / Errors B': BUG,
   'StreamBus Consumers / Partitions with Unknown Lag A': 'no scene takes a consumed partition offline',
+  'StreamBus Queues / Partitions with Unknown Backlog A': 'no scene takes a partition of a queue offline',
+  'StreamBus Queues / Errors C': "no scene makes a queue's coordinator or log fail",
   'StreamBus Overview / Firing Alerts A': 'alerts wait longer than the scenes last',
   'StreamBus Performance / Handler Failures and Parse Errors A': BUG,
   'StreamBus Storage / Retention Clock Lag A': CLOCK,

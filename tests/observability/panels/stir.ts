@@ -4,6 +4,7 @@ import { adminScenes } from './scenes/admin.ts'
 import { clusterScenes, replacedLeaderScene } from './scenes/cluster.ts'
 import { groupScenes, longScenes } from './scenes/groups.ts'
 import { crowdScene, hostileScenes, neverReadScene, writeBehindScene } from './scenes/hostile.ts'
+import { queueScene } from './scenes/queues.ts'
 import { restartScenes } from './scenes/restarts.ts'
 import { schemaScenes } from './scenes/schemas.ts'
 import { securityScenes } from './scenes/security.ts'
@@ -13,6 +14,7 @@ import type { Stage } from './stage.ts'
 
 /** What plays at the same time, beside the long scenes. */
 const ACTS: readonly (readonly Scene[])[] = [
+  [queueScene],
   [...groupScenes, ...transactionScenes, ...hostileScenes],
   [crowdScene, ...adminScenes, ...schemaScenes],
   [...storageScenes, neverReadScene],

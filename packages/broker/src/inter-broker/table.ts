@@ -298,6 +298,9 @@ export const RPCS = {
   ),
   describeGroupMembers: rpc('describeGroupMembers', [string], view.found(struct(view.groupDetails)), OPTIONAL),
   listGroupEvents: rpc('listGroupEvents', [string], nullable(view.groupEvents), OPTIONAL),
+  measureQueues: rpc('measureQueues', [view.queueQueries], array(nullable(view.queueMeasure)), { since: 2 }),
+  listQueues: rpc('listQueues', [nullable(string)], view.coordinatorPage(struct(view.queue)), { since: 2 }),
+  describeQueue: rpc('describeQueue', [string], view.found(view.queueDetails), { since: 2 }),
   listTransactions: rpc('listTransactions', [nullable(string)], view.coordinatorPage(view.transaction), OPTIONAL),
   listHangingTransactions: rpc('listHangingTransactions', [], nullable(array(view.hangingTransaction)), OPTIONAL),
   describeLeaderLogs: rpc(

@@ -95,6 +95,44 @@ export const groupDetails = {
   events: groupEvents
 }
 
+export const queueQueries = array(struct({ ...partitionId, group: string, topicId: string, ownerId: nullable(string) }))
+
+export const queueMeasure = struct({
+  startOffset: number,
+  endOffset: number,
+  jobs: struct({
+    ready: number,
+    inFlight: number,
+    delayed: number,
+    backingOff: number,
+    blocked: number,
+    deadLettersPending: number
+  }),
+  totals: struct({
+    delivered: number,
+    completed: number,
+    retried: number,
+    deadLettered: number,
+    discarded: number,
+    deleted: number
+  }),
+  oldestAgeSeconds: maybeNumber,
+  headroomSeconds: maybeNumber
+})
+
+export const queue = {
+  groupId: string,
+  state: string,
+  workerCount: number,
+  partitions: array(struct({ ...partitionId, measure: nullable(queueMeasure) }))
+}
+
+export const queueDetails = struct({
+  ...queue,
+  workers: array(struct({ memberId: string, clientId: string, clientHost: string, topics: array(string) })),
+  settings: nullable(array(struct({ name: string, value: string, isOwn: boolean })))
+})
+
 const producer = { producerId: number, producerEpoch: number }
 
 export const transaction = struct({

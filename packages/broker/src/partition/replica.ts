@@ -19,6 +19,7 @@ import {
   type ReadResult,
   type RecordCount,
   RecordCounts,
+  type SearchedLog,
   type Unread
 } from '@streambus/storage-log'
 import type { TopicSettings } from '../config/topic.ts'
@@ -102,6 +103,7 @@ export class Replica {
   #sawTransactions = false
   /** Null until the first count. */
   #counts: RecordCounts | null = null
+  #countsWithAborted: RecordCounts | null = null
 
   constructor(options: ReplicaOptions) {
     this.topic = options.topic
@@ -135,6 +137,7 @@ export class Replica {
     this.directory = directory
     this.truncationCount++
     this.#counts = null
+    this.#countsWithAborted = null
     log.onDurable(() => this.onDurable?.())
     if (!this.isAlone) this.watchDamage()
     // Closing the old log has fsynced it.
@@ -385,11 +388,12 @@ export class Replica {
 
   /**
    * The first record in [fromOffset, high watermark) that a consumer would receive; `earlier` if that is still valid.
-   * Null if the records cannot be read now.
+   * Null if the records cannot be read now. `withAborted`: the consumer is read_uncommitted.
    */
-  findUnread(fromOffset: number, earlier: Unread | null): Unread | null {
+  findUnread(fromOffset: number, earlier: Unread | null, withAborted = false): Unread | null {
     const { highWatermark: untilOffset, lastStableOffset } = this
-    const found = whereReadable(() => findUnread(this.log, { fromOffset, untilOffset, lastStableOffset }, earlier))
+    const log = withAborted ? withoutAborts(this.log) : this.log
+    const found = whereReadable(() => findUnread(log, { fromOffset, untilOffset, lastStableOffset }, earlier))
     this.#sawTransactions ||= found?.sawTransactions === true
     return found
   }
@@ -404,11 +408,19 @@ export class Replica {
    * Takes one step of counting the records in [fromOffset, untilOffset) that a consumer would receive. `untilOffset` is
    * a current or earlier high watermark. Null if they cannot be read now.
    */
-  countRecords(fromOffset: number, untilOffset: number): RecordCount | null {
+  countRecords(fromOffset: number, untilOffset: number, withAborted = false): RecordCount | null {
     const lastStableOffset = Math.min(this.lastStableOffset, untilOffset)
-    const counts = (this.#counts ??= new RecordCounts())
-    return whereReadable(() => counts.count(this.log, { fromOffset, untilOffset, lastStableOffset }))
+    const counts = withAborted
+      ? (this.#countsWithAborted ??= new RecordCounts())
+      : (this.#counts ??= new RecordCounts())
+    const log = withAborted ? withoutAborts(this.log) : this.log
+    return whereReadable(() => counts.count(log, { fromOffset, untilOffset, lastStableOffset }))
   }
+}
+
+/** The log as a read_uncommitted consumer sees it: no transaction is aborted. */
+function withoutAborts(log: Log): SearchedLog {
+  return { logStartOffset: log.logStartOffset, lookUp: find => log.lookUp(find), abortedTransactions: () => [] }
 }
 
 /** Null: corruption or a disk error. */

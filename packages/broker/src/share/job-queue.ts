@@ -220,6 +220,7 @@ export class JobQueue {
       backingOff: this.#backingOff.size,
       blockedByKey: this.#blockedCount,
       deadLettersPending: this.#dead.size,
+      isFull: this.isFull,
       oldestAgeMs: Number.isFinite(sinceMs) ? Math.max(0, this.#now.wallMs - sinceMs) : null
     }
   }

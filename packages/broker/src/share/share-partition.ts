@@ -26,6 +26,8 @@ const TICK_MS = 5_000
 const CONFIRM_MS = 5_000
 /** An unused share partition is unloaded after this time. */
 const IDLE_MS_MAX = 120_000
+/** For an observer, the log is read ahead until this many jobs are ready. The unread records then count as ready. */
+const SURVEY_READY_MAX = 1_000
 
 export interface SharePartitionOptions {
   readonly id: SharePartitionId
@@ -72,7 +74,7 @@ export class SharePartition {
   #timer: Timer | null = null
   #timerMs = Number.POSITIVE_INFINITY
   #isServeDue = false
-  /** An observer needs to know how many of the next records are delayed. */
+  /** An observer needs to know how many of the next records are delayed or blocked. */
   #isSurveying = false
   #committedMs = 0
   #usedMs: number
@@ -179,7 +181,7 @@ export class SharePartition {
     if (ownerId !== this.#ownerId) await this.commit()
     if (!this.#advance()) return null
     this.#usedMs = this.#queue.now.monotonicMs
-    this.#isSurveying = this.#settings.isDelayEnabled
+    this.#isSurveying = this.#settings.isDelayEnabled || this.#settings.isKeyOrdered
     this.#survey()
     this.#changed()
     return this.#queue.stats()
@@ -320,8 +322,9 @@ export class SharePartition {
   #survey(): void {
     if (!this.#isSurveying) return
     const queue = this.#queue
-    const error = this.#reading(() => this.#dispatcher.scan(1))
-    const isDone = queue.readyCount > 0 || queue.isFull || queue.nextOffset >= this.#dispatcher.endOffset
+    const error = this.#reading(() => this.#dispatcher.scan(SURVEY_READY_MAX))
+    const isDone =
+      queue.readyCount >= SURVEY_READY_MAX || queue.isFull || queue.nextOffset >= this.#dispatcher.endOffset
     if (isDone || error !== undefined) this.#isSurveying = false
   }
 }

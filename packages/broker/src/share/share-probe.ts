@@ -46,6 +46,8 @@ export interface QueueStats {
   /** Waiting for an earlier job with the same key. */
   readonly blockedByKey: number
   readonly deadLettersPending: number
+  /** A limit is reached, so the records from `nextOffset` on wait until jobs have finished. */
+  readonly isFull: boolean
   /** The age of the oldest job, counted from the end of its delay. Null: there is none, or all are delayed. */
   readonly oldestAgeMs: number | null
 }

@@ -6,6 +6,7 @@ import type { HangingTransaction } from '../coordinator/transaction/hanging.ts'
 import type { Transaction } from '../coordinator/transaction/transaction.ts'
 import type { PartitionId } from '../data-access/backlog/backlog.ts'
 import type { GroupLagView } from './lag/lag-view.ts'
+import type { QueueDetails, QueueView } from './queues/queue-view.ts'
 
 export type BrokerStatus = 'stopped' | 'starting' | 'running' | 'stopping'
 
@@ -234,12 +235,15 @@ export interface BrokerView {
   loadedShards(): { readonly groups: readonly number[]; readonly transactions: readonly number[] }
   /** Whether the shard that the group belongs to is loaded here. The group need not exist. */
   coordinatesGroup(groupId: string): boolean
-  /** The groups that are coordinated here and loaded. */
+  /** The consumer groups that are coordinated here and loaded. */
   groups(): Promise<readonly GroupLagView[]>
   group(groupId: string): Promise<GroupView | null>
   groupDetails(groupId: string): Promise<GroupDetails | null>
   /** Also of a group that this broker no longer coordinates. */
   groupEvents(groupId: string): readonly TimelineEvent[]
+  /** The share groups that are coordinated here and loaded. */
+  queues(): Promise<readonly QueueView[]>
+  queue(groupId: string): Promise<QueueDetails | null>
   committedOffsets(): number
   coordinator(): CoordinatorView
   /** The transactional ids that are coordinated here and loaded. */

@@ -2,6 +2,7 @@
 import type { HangingTransaction } from '../coordinator/transaction/hanging.ts'
 import type { GroupDetails, GroupView, LogView, PartitionView, TopicView, TransactionView } from './broker-view.ts'
 import type { GroupLagView } from './lag/lag-view.ts'
+import type { QueueDetails, QueueView } from './queues/queue-view.ts'
 import type { BrokerReport } from './view-services.ts'
 
 /** A result is complete only if `missingBrokers` is empty. */
@@ -33,6 +34,10 @@ export interface ClusterView {
   group(groupId: string): Promise<Gathered<GroupView | null>>
   /** The same without the lag, which is the expensive part. */
   groupDetails(groupId: string): Promise<Gathered<GroupDetails | null>>
+  /** The share groups, which `groups` omits. Sorted by id. */
+  queues(): Promise<Gathered<readonly QueueView[]>>
+  /** Null as for `group`. */
+  queue(groupId: string): Promise<Gathered<QueueDetails | null>>
   /** Names of topics that do not exist are skipped. */
   topics(names: readonly string[]): Promise<Gathered<readonly ClusterTopic[]>>
   /** Sorted by transactional id. */

@@ -9,6 +9,7 @@ import type { BrokerView, GroupDetails, GroupView, TopicView } from './broker-vi
 import type { ClusterTopic, ClusterTransactions, ClusterView, Gathered } from './cluster-view.ts'
 import type { GroupLagView } from './lag/lag-view.ts'
 import { fromLeaders, ownersOf, type TopicLookup } from './leader-requests.ts'
+import type { QueueDetails, QueueView } from './queues/queue-view.ts'
 import type { BrokerReport, CoordinatorPage, ViewServices } from './view-services.ts'
 
 /** A coordinator may itself wait for a slow leader, and a health check for a slow disk. */
@@ -19,6 +20,8 @@ const SLICE_MS = 5
 
 export interface GatheringViewOptions extends Pick<BrokerCallsOptions<ViewServices>, 'clock' | 'local' | 'others'> {
   readonly view: Pick<BrokerView, 'brokerId' | 'cluster' | 'topic'>
+  /** False below the protocol version that has them: no broker has any, and some may lack the RPCs. */
+  readonly hasShareGroups: () => boolean
 }
 
 export class GatheringView implements ClusterView {
@@ -59,6 +62,22 @@ export class GatheringView implements ClusterView {
 
   groupDetails(groupId: string): Promise<Gathered<GroupDetails | null>> {
     return this.#fromCoordinator(groupId, id => this.#brokers.call(id, 'describeGroupMembers', groupId))
+  }
+
+  async queues(): Promise<Gathered<readonly QueueView[]>> {
+    if (!this.#options.hasShareGroups()) return { value: [], missingBrokers: [] }
+    const { value, missingBrokers } = await this.#fromCoordinators(
+      OFFSETS_TOPIC,
+      (id, after) => this.#brokers.call(id, 'listQueues', after),
+      ({ groupId }) => groupId
+    )
+    return { value, missingBrokers: union(missingBrokers, this.#unmeasuredLeaders(value)) }
+  }
+
+  async queue(groupId: string): Promise<Gathered<QueueDetails | null>> {
+    if (!this.#options.hasShareGroups()) return { value: null, missingBrokers: [] }
+    const result = await this.#fromCoordinator(groupId, id => this.#brokers.call(id, 'describeQueue', groupId))
+    return result.value === null ? result : { ...result, missingBrokers: this.#unmeasuredLeaders([result.value]) }
   }
 
   async topics(names: readonly string[]): Promise<Gathered<readonly ClusterTopic[]>> {
@@ -121,6 +140,11 @@ export class GatheringView implements ClusterView {
     const unknown = groups.flatMap(({ lag, partitions }) =>
       lag === null ? partitions.filter(each => each.lag === null) : []
     )
+    return ownersOf(this.#lookup(), unknown)
+  }
+
+  #unmeasuredLeaders(queues: readonly QueueView[]): number[] {
+    const unknown = queues.flatMap(({ partitions }) => partitions.filter(({ measure }) => measure === null))
     return ownersOf(this.#lookup(), unknown)
   }
 

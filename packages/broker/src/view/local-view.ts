@@ -40,6 +40,8 @@ import type {
 import { clientListeners } from './client-listeners.ts'
 import type { GroupLag } from './lag/group-lag.ts'
 import type { GroupLagView } from './lag/lag-view.ts'
+import type { GroupQueues } from './queues/group-queues.ts'
+import type { QueueDetails, QueueView } from './queues/queue-view.ts'
 import { countPartitions, countReplicas, type Observer } from './replica-counts.ts'
 
 /** What exists only once the start has come that far. */
@@ -57,6 +59,7 @@ export interface LocalParts {
   readonly diskWatch: DiskWatch
   readonly coordinators: Coordinators
   readonly lag: { readonly groups: GroupLag }
+  readonly queues: GroupQueues
   readonly timelines: GroupTimelines
 }
 
@@ -158,6 +161,14 @@ export class LocalView implements BrokerView {
 
   groupEvents(groupId: string): readonly TimelineEvent[] {
     return this.#parts?.timelines.eventsOf(groupId) ?? []
+  }
+
+  queues(): Promise<readonly QueueView[]> {
+    return this.#authoritative?.queues.all() ?? Promise.resolve([])
+  }
+
+  queue(groupId: string): Promise<QueueDetails | null> {
+    return this.#authoritative?.queues.one(groupId) ?? Promise.resolve(null)
   }
 
   coordinatesGroup(groupId: string): boolean {

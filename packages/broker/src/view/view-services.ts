@@ -6,6 +6,7 @@ import { PAGE_ROWS, rowsOf } from './broker-calls.ts'
 import type { BrokerView, GroupDetails, GroupView, LogView, TransactionView } from './broker-view.ts'
 import { clientListeners } from './client-listeners.ts'
 import type { GroupLagView } from './lag/lag-view.ts'
+import type { QueueDetails, QueueView } from './queues/queue-view.ts'
 
 /** Items of one coordinator in the order of their ids. */
 export interface CoordinatorPage<Item> {
@@ -68,6 +69,8 @@ export interface ViewServices {
   describeGroupMembers(groupId: string): Promise<Found<GroupDetails> | null>
   /** The events that this broker recorded while it coordinated the group. */
   listGroupEvents(groupId: string): Promise<readonly TimelineEvent[] | null>
+  listQueues(after: string | null): Promise<CoordinatorPage<QueueView> | null>
+  describeQueue(groupId: string): Promise<Found<QueueDetails> | null>
   listTransactions(after: string | null): Promise<CoordinatorPage<TransactionView> | null>
   listHangingTransactions(): Promise<readonly HangingTransaction[] | null>
   describeLeaderLogs(partitions: readonly PartitionId[]): Promise<readonly (LogView | null)[] | null>
@@ -100,6 +103,14 @@ export function viewServices(options: ViewServicesOptions): ViewServices {
     describeGroupLag: ofGroup(groupId => view.group(groupId)),
     describeGroupMembers: ofGroup(groupId => view.groupDetails(groupId)),
     listGroupEvents: whileRunning((groupId: string) => view.groupEvents(groupId)),
+    listQueues: whileRunning(async (after: string | null) => {
+      const page = pageOf(await view.queues(), after, ({ groupId: id, partitions }) => [
+        id,
+        rowsOf(id.length) + partitions.length
+      ])
+      return { ...page, shards: view.loadedShards().groups }
+    }),
+    describeQueue: ofGroup(groupId => view.queue(groupId)),
     listTransactions: whileRunning((after: string | null) => {
       const page = pageOf([...view.transactions()], after, ({ transactionalId: id, partitions }) => [
         id,

@@ -3,6 +3,7 @@ import type { HttpAccess } from '../security/acl/http-access.ts'
 import type { BrokerView, GroupDetails, GroupView, TopicView, TransactionView } from './broker-view.ts'
 import type { ClusterView, Gathered } from './cluster-view.ts'
 import type { GroupLagView } from './lag/lag-view.ts'
+import type { QueueDetails, QueueView } from './queues/queue-view.ts'
 
 /** As on the Kafka port, what the caller may not describe looks absent. Without `access` nothing is hidden. */
 export function visibleCluster(cluster: ClusterView, access: HttpAccess | undefined): ClusterView {
@@ -13,6 +14,8 @@ export function visibleCluster(cluster: ClusterView, access: HttpAccess | undefi
     groups: () => mapped(cluster.groups(), only.groups),
     group: async id => (only.seesGroup(id) ? mapped(cluster.group(id), only.group) : absent),
     groupDetails: async id => (only.seesGroup(id) ? mapped(cluster.groupDetails(id), only.details) : absent),
+    queues: () => mapped(cluster.queues(), only.queues),
+    queue: async id => (only.seesGroup(id) ? mapped(cluster.queue(id), only.queue) : absent),
     topics: names => mapped(cluster.topics(names.filter(only.seesTopic)), topics => topics.map(only.topic)),
     transactions: () =>
       mapped(cluster.transactions(), ({ all, hanging }) => ({
@@ -37,6 +40,8 @@ export function visibleTo<View extends Partial<BrokerView>>(view: View, access: 
     groups: async () => only.groups(await all.groups()),
     group: async id => (only.seesGroup(id) ? only.group(await all.group(id)) : null),
     groupDetails: async id => (only.seesGroup(id) ? only.details(await all.groupDetails(id)) : null),
+    queues: async () => only.queues(await all.queues()),
+    queue: async id => (only.seesGroup(id) ? only.queue(await all.queue(id)) : null),
     transactions: () => only.transactions([...all.transactions()]),
     hangingTransactions: () => only.inTopics(all.hangingTransactions())
   }
@@ -70,6 +75,15 @@ function filtersOf(access: HttpAccess) {
       access.wouldAllow('DESCRIBE_CONFIGS', 'TOPIC', topic.name) ? topic : { ...topic, configs: new Map() },
     groups: (all: readonly GroupLagView[]) => all.filter(({ group }) => seesGroup(group.groupId)).map(lag),
     group: (group: GroupView | null) => details(group && { ...group, lag: lag(group.lag) }),
+    queues: (all: readonly QueueView[]): QueueView[] =>
+      all.filter(({ groupId }) => seesGroup(groupId)).map(each => ({ ...each, partitions: inTopics(each.partitions) })),
+    queue: (queue: QueueDetails | null): QueueDetails | null =>
+      queue && {
+        ...queue,
+        partitions: inTopics(queue.partitions),
+        workers: queue.workers.map(each => ({ ...each, topics: each.topics.filter(seesTopic) })),
+        settings: access.wouldAllow('DESCRIBE_CONFIGS', 'GROUP', queue.groupId) ? queue.settings : null
+      },
     transactions: (all: readonly TransactionView[]): TransactionView[] =>
       all
         .filter(({ transactionalId }) => access.wouldAllow('DESCRIBE', 'TRANSACTIONAL_ID', transactionalId))

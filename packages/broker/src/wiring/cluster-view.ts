@@ -20,6 +20,7 @@ export interface ClusterViewOptions {
   readonly metrics: BrokerMetrics
   /** Undefined until the broker has opened its log directories. */
   readonly others: () => Pick<OtherBrokers, 'ask'> | undefined
+  readonly hasShareGroups: () => boolean
 }
 
 export interface ClusterViewParts {
@@ -27,11 +28,12 @@ export interface ClusterViewParts {
   readonly viewServices: RpcHandlers<keyof ViewServices>
 }
 
-export function createClusterView({ view, clock, health, metrics, others }: ClusterViewOptions): ClusterViewParts {
+export function createClusterView(options: ClusterViewOptions): ClusterViewParts {
+  const { view, clock, health, metrics, others } = options
   const checks = new SharedResult({ clock, youngMs: CHECKS_MS, compute: async () => (await health.run()).checks })
   const local = viewServices({ view, checks: () => checks.get(), traffic: () => trafficOf(metrics) })
   const ask: OtherBrokers['ask'] = (...call) => (others() ?? NO_OTHER_BROKERS).ask(...call)
-  return { cluster: new GatheringView({ view, clock, local, others: { ask } }), viewServices: local }
+  return { cluster: new GatheringView({ ...options, local, others: { ask } }), viewServices: local }
 }
 
 function trafficOf({ isEnabled, cells }: BrokerMetrics): Traffic | null {

@@ -9,6 +9,7 @@ import { lower } from '../security/acl/words.ts'
 import type { BrokerView } from '../view/broker-view.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
 import { visibleCluster, visibleTo } from '../view/visible-view.ts'
+import { consoleQueues } from './console-queues.ts'
 
 /** A sentence for the user, or null when the operation is allowed. */
 type Refusal = (operation: Operation, type: ResourceType, name: string) => string | null
@@ -51,6 +52,7 @@ export function restrictedSources(
     ...sources,
     facts: visibleTo(view, access),
     cluster: visibleCluster(cluster, access),
+    queues: consoleQueues(visibleCluster(cluster, access)),
     topicRefusal: (operation, topic) =>
       refusal(operation, 'TOPIC', topic) ?? contentsRefusal(options, access, operation, topic),
     schemas: () => restrictedDecoder(sources, access),

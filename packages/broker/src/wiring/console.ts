@@ -23,6 +23,7 @@ import { consoleAccess } from './console-access.ts'
 import { type AdminParts, type ConsoleAdminOptions, handleConsoleAdmin, isConsoleAdminPath } from './console-admin.ts'
 import { ConsoleLogs } from './console-logs.ts'
 import { commitOffsets, committedOffsets } from './console-offsets.ts'
+import { consoleQueues } from './console-queues.ts'
 import { restrictedSources } from './console-rights.ts'
 import { abortTransaction } from './console-transactions.ts'
 import type { DataAccess } from './data-access.ts'
@@ -111,6 +112,7 @@ export class WebConsole {
     return {
       facts: view,
       cluster: this.#options.cluster,
+      queues: consoleQueues(this.#options.cluster),
       history: this.#options.history,
       totals: () => this.#totals(),
       checks: () => this.#check(),

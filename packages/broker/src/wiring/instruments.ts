@@ -13,6 +13,7 @@ import { bindLimits } from '../observability/bind-limits.ts'
 import { bindLogState } from '../observability/bind-log-state.ts'
 import { bindMetadata } from '../observability/bind-metadata.ts'
 import { bindPartitions } from '../observability/bind-partitions.ts'
+import { bindQueues } from '../observability/bind-queues.ts'
 import { bindReplicas } from '../observability/bind-replicas.ts'
 import { bindSockets, type SocketSources } from '../observability/bind-sockets.ts'
 import { bindState } from '../observability/bind-state.ts'
@@ -79,7 +80,9 @@ export function connectInstruments(options: InstrumentOptions): Instruments {
     choice
   )
   bindState(metrics, view, clock)
-  bindLag(metrics, { view, clock, budget, groupsMax: () => settings()['metrics.groups.max'] })
+  const groupsMax = (): number => settings()['metrics.groups.max']
+  bindLag(metrics, { view, clock, budget, groupsMax })
+  bindQueues(metrics, { view, budget, groupsMax })
   bindTopics(metrics, { view, clock, budget, slots })
   bindReplicas(metrics, view)
   bindLogState(metrics, { logs: () => view.logs(), openFiles: () => openFiles.count }, clock)

@@ -18,6 +18,7 @@ export interface LagOptions extends LocalBacklogsOptions, Pick<ClusterBacklogsOp
 export interface Lag {
   readonly groups: GroupLag
   readonly backlogs: Pick<ClusterBacklogs, 'measure'>
+  readonly local: LocalBacklogs
   readonly services: RpcHandlers<keyof BacklogServices>
   start(): void
   /** Call before the logs are closed. */
@@ -47,5 +48,5 @@ export function createLag(options: LagOptions): Lag {
     groups.stop()
     local.stop()
   }
-  return { groups, backlogs, services: backlogs.services, start, stop }
+  return { groups, backlogs, local, services: backlogs.services, start, stop }
 }

@@ -3,6 +3,7 @@ import { nodeSystem } from '@streambus/base/node'
 import { observeHost, RuntimeMonitor } from '@streambus/metrics'
 import { DiskProbe } from '../admin/disk-probe.ts'
 import type { Health } from '../admin/health.ts'
+import { SHARE_GROUP_VERSION } from '../inter-broker/table.ts'
 import { countDescriptors } from '../net/descriptor-limit.ts'
 import { accessGaps } from '../startup/access-gaps.ts'
 import { LocalView } from '../view/local-view.ts'
@@ -48,7 +49,8 @@ export function createMonitoring(options: MonitoringOptions): Monitoring {
     }
   })
   const pools = { input: options.pool, output: options.fetchPool }
-  const clusterView = createClusterView({ view, clock, health, metrics, others: () => parts()?.peers })
+  const hasShareGroups = (): boolean => (parts()?.controller.image.protocolVersion ?? 0) >= SHARE_GROUP_VERSION
+  const clusterView = createClusterView({ view, clock, health, metrics, hasShareGroups, others: () => parts()?.peers })
   return {
     runtime,
     view,

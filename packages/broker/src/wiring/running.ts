@@ -15,6 +15,7 @@ import type { ReplicaMover } from '../partition/replica-mover.ts'
 import type { LocalConnector } from '../pipeline/local-connection.ts'
 import type { SharePartitions } from '../share/share-partitions.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
+import type { GroupQueues } from '../view/queues/group-queues.ts'
 import type { DataAccess } from './data-access.ts'
 import type { Lag } from './lag.ts'
 import type { LogMaintenance } from './log-maintenance.ts'
@@ -34,6 +35,7 @@ export interface Running extends MetadataParts {
   readonly connector: LocalConnector
   readonly coordinators: Coordinators
   readonly shares: SharePartitions
+  readonly queues: GroupQueues
   readonly lag: Lag
   readonly clusterView: ClusterView
   readonly timelines: GroupTimelines

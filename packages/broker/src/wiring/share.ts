@@ -5,7 +5,7 @@ import { cachedShareGroupSettings } from '../config/share-group.ts'
 import type { Coordinators } from '../coordinator/coordinators.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
 import { SharePartitions } from '../share/share-partitions.ts'
-import { SILENT_SHARE_PROBE } from '../share/share-probe.ts'
+import type { ShareProbe } from '../share/share-probe.ts'
 import { StateClient } from '../share/state-client.ts'
 import type { DataAccess } from './data-access.ts'
 import { createDeadLetterSink, type DeadLetterSinkOptions } from './dead-letters.ts'
@@ -19,6 +19,7 @@ export interface ShareOptions extends DeadLetterSinkOptions {
   readonly partitions: PartitionSet
   readonly coordinators: Coordinators
   readonly data: DataAccess
+  readonly probe: ShareProbe
   readonly settings: () => ConfigValues
 }
 
@@ -38,7 +39,7 @@ export function createShares(options: ShareOptions): SharePartitions {
     partitions,
     store,
     deadLetters: createDeadLetterSink(options),
-    probe: SILENT_SHARE_PROBE,
+    probe: options.probe,
     settingsOf: groupId => settingsOf(controller.image.configsOf('group', groupId), settings()),
     writeBytesMax: () => Math.min(WRITE_BYTES_MAX, settings()['message.max.bytes'] / 2)
   })

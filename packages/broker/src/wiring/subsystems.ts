@@ -27,10 +27,10 @@ import { createMetadata, type MetadataParts } from './metadata.ts'
 import type { Monitoring } from './monitoring.ts'
 import { createPartitions } from './partitions.ts'
 import { createPeers } from './peers.ts'
+import { createQueues } from './queues.ts'
 import { createReplicaMover } from './replica-mover.ts'
 import type { Running } from './running.ts'
 import type { SchemaService } from './schemas.ts'
-import { createShares } from './share.ts'
 
 export interface SubsystemOptions extends BrokerContext, Monitoring {
   readonly claimed: ClaimedDirectories
@@ -97,7 +97,7 @@ export async function createSubsystems(options: SubsystemOptions): Promise<Runni
     fetchSessions: createFetchSessions(options),
     connector: new LocalConnector(),
     coordinators,
-    shares: createShares({ ...options, ...local, clock: peers.clock, coordinators, data }),
+    ...createQueues({ ...options, ...local, clock: peers.clock, coordinators, data, configs, lag }),
     lag,
     timelines,
     peers,

@@ -65,7 +65,14 @@ export async function startServer(
     routes: [
       ...adminRoutes({
         view,
-        cluster: createClusterView({ view, clock, health, metrics, others: () => undefined }).cluster,
+        cluster: createClusterView({
+          view,
+          clock,
+          health,
+          metrics,
+          others: () => undefined,
+          hasShareGroups: () => true
+        }).cluster,
         health,
         metrics,
         clock,

@@ -38,6 +38,17 @@ const times = { timeoutMs: 60_000, startedMs: MS, updatedMs: MS }
 const transaction = { transactionalId: 'x', state: 'Ongoing', ...producer, partitions: new Map([['t', new Set([2])]]) }
 const log = { logStartOffset: 1, highWatermark: 9, lastStableOffset: 8, endOffset: 10 }
 
+const measure = {
+  startOffset: 2,
+  endOffset: 30,
+  jobs: { ready: 6, inFlight: 5, delayed: 4, backingOff: 3, blocked: 2, deadLettersPending: 1 },
+  totals: { delivered: 20, completed: 4, retried: 9, deadLettered: 2, discarded: 0, deleted: 1 },
+  oldestAgeSeconds: 2.5,
+  headroomSeconds: null
+}
+const queue = { groupId: 'g', state: 'Stable', workerCount: 1, partitions: [{ ...id, measure }] }
+const workers = [{ memberId: 'm', clientId: 'c', clientHost: '/10.0.0.1', topics: ['t'] }]
+
 export const VIEW_SAMPLES = {
   measureBacklogs: [
     [[{ ...id, group: 'g', committedOffset: 4 }], { withAges: true, budgetMs: 500 }],
@@ -51,6 +62,9 @@ export const VIEW_SAMPLES = {
   describeGroupLag: [['g'], { found: { ...details, lag } }],
   describeGroupMembers: [['g'], { found: details }],
   listGroupEvents: [['g'], details.events],
+  measureQueues: [[[{ ...id, group: 'g', topicId: 'id', ownerId: 'o' }]], [measure, null]],
+  listQueues: [[null], { shards: [0], items: [queue], nextAfter: 'g' }],
+  describeQueue: [['g'], { found: { ...queue, workers, settings: [{ name: 'n', value: 'v', isOwn: true }] } }],
   listTransactions: [['w'], { shards: [0], items: [{ ...transaction, ...times }], nextAfter: null }],
   listHangingTransactions: [[], [{ ...id, ...producer, coordinatorEpoch: 2, firstOffset: 8, lastTimestampMs: MS }]],
   describeLeaderLogs: [[[id]], [{ ...log, lastAppendMs: MS, sizeBytes: 700, segments: 1 }, null]],

@@ -104,6 +104,8 @@ export class FakeBrokerView implements BrokerView {
   }
   groupDetails = this.group
   groupEvents = () => []
+  queues = async () => []
+  queue = async () => null
   coordinatesGroup = (): boolean => true
   loadedShards = () => ({ groups: [0], transactions: [0] })
   leaderLog = (id: { topic: string; partition: number }) =>

@@ -20,7 +20,13 @@ test('a timeline includes the events of former coordinators in order, and does n
     return new Promise(() => {})
   }
   const local = viewServices({ view, checks: async () => [], traffic: () => null })
-  const result = new GatheringView({ view, clock, local, others: { ask: ask as never } }).group('g')
+  const result = new GatheringView({
+    view,
+    clock,
+    local,
+    others: { ask: ask as never },
+    hasShareGroups: () => true
+  }).group('g')
   await hanging.promise
   clock.advance(500)
   const { value } = await result

@@ -20,15 +20,25 @@ interface Refusal {
   readonly error: BrokerError
 }
 
+export function groupDelete(call: Call<GroupDeleteOptions>): Promise<number> {
+  return deleteConfirmed(call, 'all committed offsets', (cluster, groupIds) =>
+    deleteGroups(cluster, groupIds, 'streambus group describe --members')
+  )
+}
+
 /** Deletes the named groups, prints the results, then throws the first error. Prompts unless --yes is given. */
-export async function groupDelete(call: Call<GroupDeleteOptions>): Promise<number> {
+export async function deleteConfirmed(
+  call: Call<GroupDeleteOptions>,
+  contents: string,
+  remove: (cluster: ClusterClient, groupIds: readonly string[]) => Promise<readonly Refusal[]>
+): Promise<number> {
   const { io, args, options } = call
   const groupIds = [...new Set(args)]
-  if (!options.yes && !(await confirm(io, questionFor(groupIds)))) {
+  if (!options.yes && !(await confirm(io, questionFor(groupIds, contents)))) {
     io.stderr.line('nothing was deleted')
     return ExitCode.failure
   }
-  const refused = await withCluster(call, cluster => deleteGroups(cluster, groupIds))
+  const refused = await withCluster(call, cluster => remove(cluster, groupIds))
   const missing = refused.filter(({ error }) => error.code === Errors.GROUP_ID_NOT_FOUND.code)
   const tolerated = new Set(options.ifExists ? missing.map(({ groupId }) => groupId) : [])
   const failed = refused.filter(({ groupId }) => !tolerated.has(groupId))
@@ -45,13 +55,17 @@ export async function groupDelete(call: Call<GroupDeleteOptions>): Promise<numbe
   return ExitCode.ok
 }
 
-function questionFor(groupIds: readonly string[]): string {
+function questionFor(groupIds: readonly string[], contents: string): string {
   const what = groupIds.length === 1 ? 'group' : `${groupIds.length} groups`
-  return `delete ${what} ${printable(groupIds.join(', '))} with all committed offsets? This cannot be undone`
+  return `delete ${what} ${printable(groupIds.join(', '))} with ${contents}? This cannot be undone`
 }
 
-/** The groups that were not deleted, in the order of `groupIds`. */
-async function deleteGroups(cluster: ClusterClient, groupIds: readonly string[]): Promise<Refusal[]> {
+/** The groups that were not deleted, in the order of `groupIds`. `membersCommand` lists a group's members. */
+export async function deleteGroups(
+  cluster: ClusterClient,
+  groupIds: readonly string[],
+  membersCommand: string
+): Promise<Refusal[]> {
   // Shared across retries: a group deleted by the first attempt is unknown in the second.
   const deleted = new Set<string>()
   const refused = await fromCoordinators(cluster, groupIds, async (connection, coordinated) => {
@@ -59,7 +73,10 @@ async function deleteGroups(cluster: ClusterClient, groupIds: readonly string[])
     const { results } = await connection.send(deleteGroupsApi, { groupsNames: rest })
     for (const { groupId, errorCode } of results) if (errorCode === 0) deleted.add(groupId)
     const errors = results.filter(({ errorCode }) => errorCode !== 0)
-    const refusals = errors.map(({ groupId, errorCode }) => ({ groupId, error: errorOf(groupId, errorCode) }))
+    const refusals = errors.map(({ groupId, errorCode }) => ({
+      groupId,
+      error: errorOf(groupId, errorCode, membersCommand)
+    }))
     const passing = refusals.find(({ error }) => error.retriable)
     if (passing !== undefined) throw passing.error
     return refusals
@@ -67,11 +84,11 @@ async function deleteGroups(cluster: ClusterClient, groupIds: readonly string[])
   return refused.sort((a, b) => groupIds.indexOf(a.groupId) - groupIds.indexOf(b.groupId))
 }
 
-function errorOf(groupId: string, errorCode: number): BrokerError {
+function errorOf(groupId: string, errorCode: number, membersCommand: string): BrokerError {
   if (errorCode === Errors.GROUP_ID_NOT_FOUND.code) return unknownGroup(groupId)
   const isBusy = errorCode === Errors.NON_EMPTY_GROUP.code
   const detail = isBusy
-    ? 'still has members (see `streambus group describe --members`); stop them, wait until they have left, then retry'
+    ? `still has members (see \`${membersCommand}\`); stop them, wait until they have left, then retry`
     : null
   return new BrokerError(errorByCode(errorCode), `group ${groupId}`, detail)
 }

@@ -1,6 +1,12 @@
 // `streambus group describe`: prints the offsets, lag, members or state of consumer groups.
 
-import { describeGroups, type GroupDescription, type MemberDescription, MissingBrokers } from '@streambus/client'
+import {
+  describeGroups,
+  type GroupDescription,
+  isUnknownGroup,
+  type MemberDescription,
+  MissingBrokers
+} from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
@@ -9,6 +15,7 @@ import { type GroupLag, lagOfGroups, lagText } from '../group/partition-lag.ts'
 import type { Call } from '../io.ts'
 import { partialNotice, UNKNOWN } from '../output/partial.ts'
 import { bold, printFacts, printJson, printTable } from '../output/table.ts'
+import { rejectShareGroup } from '../queue/share-groups.ts'
 import type { Sink } from '../sink.ts'
 import { UsageError } from '../usage-error.ts'
 import { isWatching, printedLines, type WatchOptions, watchCluster } from '../watch-cluster.ts'
@@ -31,6 +38,7 @@ export async function groupDescribe(call: Call<GroupDescribeOptions>): Promise<n
     const groups: GroupDescription[] = []
     for (const groupId of wanted) {
       const each = described.get(groupId)
+      if (each !== undefined && isUnknownGroup(each)) await rejectShareGroup(cluster, groupId, 'describe')
       if (each?.error) throw each.error
       if (each?.group) groups.push(each.group)
     }

@@ -20,6 +20,7 @@ import type { Call } from '../io.ts'
 import { formatDuration } from '../output/format.ts'
 import { partialNotice, UNKNOWN } from '../output/partial.ts'
 import { bold, printJson, renderTable } from '../output/table.ts'
+import { rejectShareGroup, SHARE_GROUPS_HINT } from '../queue/share-groups.ts'
 import { isWatching, type WatchOptions, watchCluster } from '../watch-cluster.ts'
 
 /** Lag of groups in total and by partition, the largest first; once, or with --watch until interrupted. */
@@ -111,14 +112,18 @@ function measurer(call: Call<LagOptions>): (cluster: ClusterClient) => Promise<M
 }
 
 /** The named groups, which must exist, or all groups. */
-async function readLag({ io, args }: Call, cluster: ClusterClient, missing: MissingBrokers): Promise<GroupLag[]> {
+async function readLag(
+  { io, args, options }: Call<LagOptions>,
+  cluster: ClusterClient,
+  missing: MissingBrokers
+): Promise<GroupLag[]> {
   const named = [...new Set(args)]
-  const ids =
-    named.length > 0
-      ? named
-      : (await listGroups(cluster, missing)).filter(hasCommittedOffsets).map(each => each.groupId)
+  const listed = named.length > 0 ? [] : await listGroups(cluster, missing)
+  const ids = [...named, ...listed.filter(hasCommittedOffsets).map(each => each.groupId)]
+  if (ids.length < listed.length && !options.json && !options.watch) io.stderr.line(SHARE_GROUPS_HINT)
   const groups: GroupDescription[] = []
   for (const described of await describeGroups(cluster, ids)) {
+    if (named.length > 0 && isUnknownGroup(described)) await rejectShareGroup(cluster, described.groupId, 'describe')
     if (described.group !== null) groups.push(described.group)
     else if (named.length > 0) throw described.error
     // A group that was deleted since it was listed is not an error.

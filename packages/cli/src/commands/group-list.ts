@@ -1,12 +1,13 @@
 // `streambus group list`: lists consumer groups, optionally by state and type.
 
-import { describeGroups, listGroups, MissingBrokers } from '@streambus/client'
+import { describeGroups, describeShareGroups, hasCommittedOffsets, listGroups, MissingBrokers } from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { partialNotice } from '../output/partial.ts'
 import { type Column, printJson, printTable } from '../output/table.ts'
+import { SHARE_GROUPS_HINT } from '../queue/share-groups.ts'
 import { UsageError } from '../usage-error.ts'
 import { isWatching, printedLines, type WatchOptions, watchCluster } from '../watch-cluster.ts'
 
@@ -44,13 +45,23 @@ export async function groupList(call: Call<GroupListOptions>): Promise<number> {
   const look = async (cluster: ClusterClient): Promise<Row[]> => {
     missing = new MissingBrokers()
     const listed = (await listGroups(cluster, missing)).filter(({ type }) => isType(type))
-    const ids = listed.map(({ groupId }) => groupId)
+    const ids = listed.filter(hasCommittedOffsets).map(({ groupId }) => groupId)
+    const shareIds = listed.flatMap(({ groupId, type }) => (type === 'share' ? [groupId] : []))
+    // The ACLs may deny a description; the number of members is then unknown.
+    const shares = await describeShareGroups(cluster, shareIds).catch(() => [])
+    const workers = new Map(shares.map(({ groupId, members }) => [groupId, members.length]))
     const groups = new Map((await describeGroups(cluster, ids)).map(({ groupId, group }) => [groupId, group]))
     const rows = listed.map(({ groupId, state, type, protocolType }) => {
       const group = groups.get(groupId)
       // Brokers before Kafka 2.6 do not list states.
       const known = state || (group?.state ?? '')
-      return { group: groupId, state: known, type, protocolType, members: group?.members.length ?? null }
+      return {
+        group: groupId,
+        state: known,
+        type,
+        protocolType,
+        members: group?.members.length ?? workers.get(groupId) ?? null
+      }
     })
     return rows.filter(({ state }) => isState(state))
   }
@@ -68,6 +79,7 @@ export async function groupList(call: Call<GroupListOptions>): Promise<number> {
   if (options.json) printJson(io.stdout, rows)
   else if (rows.length === 0) io.stderr.line(noneText(options))
   else printTable(io.stdout, COLUMNS, rows)
+  if (!options.json && rows.some(({ type }) => type === 'share')) io.stderr.line(SHARE_GROUPS_HINT)
   return ExitCode.ok
 }
 

@@ -1,13 +1,6 @@
 // `streambus group reset-offsets`: shows new offsets for a group without members, and commits them with --execute.
 
-import {
-  commitOffsets,
-  describeGroups,
-  fetchCommitted,
-  type GroupDescription,
-  isUnknownGroup,
-  type PartitionOffset
-} from '@streambus/client'
+import { commitOffsets, describeGroups, fetchCommitted, isUnknownGroup, type PartitionOffset } from '@streambus/client'
 import { Errors } from '@streambus/protocol'
 import { BrokerError, type ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
@@ -19,6 +12,7 @@ import { parseTopics, resolveTopics, type TopicSelection } from '../group/topic-
 import type { Call } from '../io.ts'
 import { printable } from '../output/format.ts'
 import { printJson, printTable } from '../output/table.ts'
+import { rejectShareGroup } from '../queue/share-groups.ts'
 import { UsageError } from '../usage-error.ts'
 
 export interface GroupResetOptions extends TargetOptions {
@@ -37,23 +31,56 @@ interface Order {
   readonly file: OffsetsFile
 }
 
+interface Member {
+  readonly clientId: string
+  readonly host: string
+}
+
+/** Where a type of group keeps its offsets. */
+export interface OffsetStore {
+  /** Null: the group does not exist. */
+  find(
+    cluster: ClusterClient,
+    groupId: string
+  ): Promise<{ readonly state: string; readonly members: readonly Member[] } | null>
+  /** A null offset: the group has the partition, but no offset in it yet. */
+  fetch(cluster: ClusterClient, groupId: string): Promise<readonly (Place & { readonly offset: number | null })[]>
+  readonly commit: typeof commitOffsets
+}
+
+type Place = Pick<PartitionOffset, 'topic' | 'partition'>
 type ResetCall = Call<GroupResetOptions>
 
 const NO_FILE: OffsetsFile = { offsets: [], otherCount: 0 }
 const NAMES_MAX = 3
 
+const CONSUMER_OFFSETS: OffsetStore = {
+  async find(cluster, groupId) {
+    const [described] = await describeGroups(cluster, [groupId])
+    if (described?.error && !isUnknownGroup(described)) throw described.error
+    if (!described?.group) await rejectShareGroup(cluster, groupId, 'reset-offsets')
+    return described?.group ?? null
+  },
+  fetch: async (cluster, groupId) => (await fetchCommitted(cluster, [groupId])).flatMap(({ offsets }) => offsets),
+  commit: commitOffsets
+}
+
+export function groupResetOffsets(call: ResetCall): Promise<number> {
+  return resetOffsets(call, CONSUMER_OFFSETS)
+}
+
 /** Shows what would be committed for a group without members, and with --execute commits it. */
-export async function groupResetOffsets(call: ResetCall): Promise<number> {
+export async function resetOffsets(call: ResetCall, store: OffsetStore): Promise<number> {
   const { io, options } = call
   const order = await readOrder(call)
   const { groupId, target } = order
   const isDone = options.execute === true
   const { plan, failed } = await withCluster(call, async cluster => {
-    const isNew = target.kind !== 'current' && (await requireNoMembers(cluster, groupId))
-    const made = await makePlan(cluster, order)
+    const isNew = target.kind !== 'current' && (await requireNoMembers(cluster, store, groupId))
+    const made = await makePlan(cluster, store, order)
     if (isNew) made.warnings.push(`group ${groupId} does not exist yet; committing offsets creates it`)
     const commits = made.rows.map(({ topic, partition, new: offset }) => ({ topic, partition, offset }))
-    return { plan: made, failed: isDone ? await commitOffsets(cluster, groupId, commits) : [] }
+    return { plan: made, failed: isDone ? await store.commit(cluster, groupId, commits) : [] }
   })
   for (const warning of plan.warnings) io.stderr.line(`streambus: warning: ${printable(warning)}`)
   const rows = plan.rows.filter(
@@ -90,11 +117,10 @@ async function readOrder({ io, args, options }: ResetCall): Promise<Order> {
 }
 
 /** Throws NON_EMPTY_GROUP if the group has members. Returns true if the group does not exist yet. */
-async function requireNoMembers(cluster: ClusterClient, groupId: string): Promise<boolean> {
-  const [described] = await describeGroups(cluster, [groupId])
-  if (described === undefined || isUnknownGroup(described)) return true
-  if (described.error !== null) throw described.error
-  const { state, members } = described.group
+async function requireNoMembers(cluster: ClusterClient, store: OffsetStore, groupId: string): Promise<boolean> {
+  const group = await store.find(cluster, groupId)
+  if (group === null) return true
+  const { state, members } = group
   if (members.length === 0 && (state === 'Empty' || state === 'Dead')) return false
   throw new BrokerError(
     Errors.NON_EMPTY_GROUP,
@@ -103,17 +129,18 @@ async function requireNoMembers(cluster: ClusterClient, groupId: string): Promis
   )
 }
 
-function namesOf(members: GroupDescription['members']): string {
+function namesOf(members: readonly Member[]): string {
   if (members.length === 0) return 'its consumers'
   const names = members.slice(0, NAMES_MAX).map(({ clientId, host }) => `${clientId} on ${host}`)
   return members.length > NAMES_MAX ? `${names.join(', ')} and ${members.length - NAMES_MAX} more` : names.join(', ')
 }
 
-async function makePlan(cluster: ClusterClient, { groupId, target, topics, file }: Order) {
-  const committed = (await fetchCommitted(cluster, [groupId])).flatMap(({ offsets }) => offsets)
+async function makePlan(cluster: ClusterClient, store: OffsetStore, { groupId, target, topics, file }: Order) {
+  const stored = await store.fetch(cluster, groupId)
+  const committed = stored.flatMap(({ offset, ...place }) => (offset === null ? [] : [{ ...place, offset }]))
   const isFile = target.kind === 'file'
   const partitions =
-    topics === null ? partitionsOf(isFile ? file.offsets : committed) : await resolveTopics(cluster, topics)
+    topics === null ? partitionsOf(isFile ? file.offsets : stored) : await resolveTopics(cluster, topics)
   if (partitions.size === 0) throw nothingToDo(groupId, isFile, file)
   const skipsMissing = topics === null && !isFile
   const plan = await planReset(cluster, { target, partitions, committed, fromFile: file.offsets, skipsMissing })
@@ -130,7 +157,7 @@ function nothingToDo(groupId: string, isFile: boolean, { otherCount }: OffsetsFi
   return new UsageError(`--from-file contains no offsets for group ${groupId}${others}`)
 }
 
-function partitionsOf(offsets: readonly PartitionOffset[]): Map<string, number[]> {
+function partitionsOf(offsets: readonly Place[]): Map<string, number[]> {
   const topics = Map.groupBy(offsets, ({ topic }) => topic)
   return new Map([...topics].map(([topic, all]) => [topic, all.map(({ partition }) => partition)]))
 }

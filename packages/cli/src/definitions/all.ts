@@ -12,6 +12,7 @@ import { defineDumpLog } from './dump-log.ts'
 import { defineFeature } from './feature.ts'
 import { defineGroup } from './group.ts'
 import { defineProduce } from './produce.ts'
+import { defineQueues } from './queues.ts'
 import { defineQuorum } from './quorum.ts'
 import { defineQuota } from './quota.ts'
 import { defineSchema } from './schema.ts'
@@ -32,6 +33,7 @@ export function defineAll(definition: Definition): void {
     defineProduce,
     defineConsume,
     defineGroup,
+    defineQueues,
     defineTxn,
     defineConfig,
     defineSecure,

@@ -71,10 +71,9 @@ StreamBus, STATUS also shows whether a group has stopped or is catching up.`
     )
 }
 
-function defineReset(definition: Definition, group: Command): void {
-  group
-    .command('reset-offsets <group>')
-    .description('reset the committed offsets of an inactive group; a dry run unless --execute is given')
+/** The partitions and the target of an offset reset. */
+export function withResetOptions(command: Command): Command {
+  return command
     .option('-t, --topic <topic[:0,1,…]>', 'a topic, or some of its partitions (repeatable)', collect)
     .option('--all-topics', 'every partition for which the group has committed an offset')
     .option('--to-earliest', 'to the log start offset')
@@ -96,6 +95,13 @@ function defineReset(definition: Definition, group: Command): void {
     )
     .option('--dry-run', 'print the changes without committing them (the default)')
     .option('--execute', 'commit the new offsets')
+}
+
+function defineReset(definition: Definition, group: Command): void {
+  const command = group
+    .command('reset-offsets <group>')
+    .description('reset the committed offsets of an inactive group; a dry run unless --execute is given')
+  withResetOptions(command)
     .action(lazy(definition, async () => (await import('../commands/group-reset-offsets.ts')).groupResetOffsets))
     .addHelpText(
       'after',

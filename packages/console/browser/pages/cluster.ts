@@ -110,7 +110,7 @@ interface FactProps {
   readonly isBad?: boolean
 }
 
-function Fact({ name, value, isBad = false }: FactProps): VNode {
+export function Fact({ name, value, isBad = false }: FactProps): VNode {
   return html`<div><dt class="soft">${name}</dt><dd class=${isBad ? 'bad' : ''}>${value}</dd></div>`
 }
 

@@ -18,7 +18,7 @@ const EVENTS_SHOWN = 50
 
 export function GroupPage({ id }: { readonly id: string }): VNode {
   const { data, problem } = usePolled<Page>(`group?id=${encodeURIComponent(id)}`, LIVE_MS)
-  if (problem !== null) return html`<h1>${id}</h1><p>${problem.message} <a href="#/groups">All groups</a></p>`
+  if (problem !== null) return html`<${NoGroup} id=${id} message=${problem.message} />`
   if (data === null) return html`<h1>${id}</h1><p class="soft">Loading…</p>`
   return html`
     <p class="trail"><a href="#/groups">Groups</a></p>
@@ -38,6 +38,13 @@ export function GroupPage({ id }: { readonly id: string }): VNode {
     <h2>Timeline</h2>
     <${Timeline} events=${data.events} />
   `
+}
+
+/** A share group has the same namespace, but a page of its own. */
+function NoGroup({ id, message }: { readonly id: string; readonly message: string }): VNode {
+  const isQueue = usePolled<unknown>(`queue?id=${encodeURIComponent(id)}`, LIVE_MS).data !== null
+  if (!isQueue) return html`<h1>${id}</h1><p>${message} <a href="#/groups">All groups</a></p>`
+  return html`<h1>${id}</h1><p>This is a share group. <a href=${addressOf('queues', id)}>Show its queue</a></p>`
 }
 
 function Summary({ group }: { readonly group: Page }): VNode {

@@ -26,6 +26,7 @@ export function GroupsPage(): VNode {
             <${GroupTable} groups=${data.groups} total=${data.total} isPartial=${data.missingBrokers.length > 0} />
             <${Shown} shown=${data.groups.length} found=${data.found} total=${data.total} />`
     }
+    <p class="soft">Share groups are listed under <a href="#/queues">Queues</a>.</p>
   `
 }
 

@@ -10,6 +10,23 @@ const BY_TEST: Readonly<Record<string, readonly MetricKey[]>> = {
     'fetchSessionEvictions',
     'fetchSessionRejections'
   ],
+  'broker/test/observability/bind-queues.test.ts': [
+    'queueWorkers',
+    'queueBacklog',
+    'queueRunnable',
+    'queueJobs',
+    'queueOldestAge',
+    'queueRetentionHeadroom',
+    'queueUnknownPartitions'
+  ],
+  'broker/test/observability/bind-queue-events.test.ts': [
+    'queueDeliveries',
+    'queueFinishedJobs',
+    'queueRetries',
+    'queueInvalidDelays',
+    'queueDeadLetterFailures',
+    'queueErrors'
+  ],
   'cli/test/cluster-lag.test.ts': ['consumerGroupLagUnknownPartitions'],
   'testkit/test/schemas/validation.test.ts': ['schemaIdFailures'],
   'broker/test/observability/bind-state.test.ts': [

@@ -8,6 +8,7 @@ import { groupActs } from './groups.ts'
 import { machineActs } from './machine.ts'
 import { monitoringActs } from './monitoring.ts'
 import { processActs } from './process.ts'
+import { queueActs } from './queues.ts'
 import { securityActs } from './security.ts'
 import { transactionActs } from './transactions.ts'
 
@@ -16,6 +17,7 @@ export const acts: readonly Act[] = [
   ...budgetActs,
   ...clusterActs,
   ...groupActs,
+  ...queueActs,
   ...transactionActs,
   ...diskActs,
   ...machineActs,

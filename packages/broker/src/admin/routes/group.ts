@@ -3,8 +3,11 @@ import type { MemberDescription } from '../../coordinator/group/describe.ts'
 import type { TimelineEvent } from '../../coordinator/group/timeline.ts'
 import type { ClusterView } from '../../view/cluster-view.ts'
 import type { PartitionLagView } from '../../view/lag/lag-view.ts'
-import { failure, json, type Route } from '../route.ts'
+import { type AdminResponse, failure, json, type Route } from '../route.ts'
 import { summariseGroup } from './groups.ts'
+
+const UNKNOWN_GROUP =
+  'no consumer group has this id; GET /api/v1/groups lists them, and /api/v1/queues the share groups'
 
 export function groupRoute({ cluster }: { readonly cluster: ClusterView }): Route {
   return {
@@ -17,12 +20,8 @@ export function groupRoute({ cluster }: { readonly cluster: ClusterView }): Rout
       if (after < 0)
         return failure(400, 'invalid_after', `after must be the id of an event, a whole number; got '${afterText}'`)
       const { value: found, missingBrokers } = await cluster.group(params.get('id') ?? '')
-      if (found === null && missingBrokers.length > 0) {
-        const message = `the group's coordinator is unavailable: no response from broker ${missingBrokers.join(', ')}`
-        const response = failure(503, 'coordinator_unavailable', message, { missing_brokers: missingBrokers })
-        return { ...response, headers: { 'Retry-After': '1' } }
-      }
-      if (found === null) return failure(404, 'unknown_group', 'no group has this id; GET /api/v1/groups lists them')
+      if (found === null && missingBrokers.length > 0) return coordinatorUnavailable(missingBrokers)
+      if (found === null) return failure(404, 'unknown_group', UNKNOWN_GROUP)
       const { lag, description, events } = found
       return json(200, {
         ...summariseGroup(lag),
@@ -35,6 +34,12 @@ export function groupRoute({ cluster }: { readonly cluster: ClusterView }): Rout
       })
     }
   }
+}
+
+export function coordinatorUnavailable(missingBrokers: readonly number[]): AdminResponse {
+  const message = `the group's coordinator is unavailable: no response from broker ${missingBrokers.join(', ')}`
+  const response = failure(503, 'coordinator_unavailable', message, { missing_brokers: missingBrokers })
+  return { ...response, headers: { 'Retry-After': '1' } }
 }
 
 function describeMember({ memberId, instanceId, clientId, clientHost, assignment, owned }: MemberDescription): object {

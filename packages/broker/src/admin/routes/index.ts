@@ -19,6 +19,7 @@ import { metricsRoute } from './metrics.ts'
 import { metricsDetailedRoute } from './metrics-detailed.ts'
 import { monitoringHealthRoute } from './monitoring-health.ts'
 import { monitoringMetricsRoute } from './monitoring-metrics.ts'
+import { queueRoute, queuesRoute } from './queues.ts'
 import { readyRoute, recoveryOf } from './ready.ts'
 import { runbookRoutes } from './runbooks.ts'
 import { topicRoute } from './topic.ts'
@@ -54,7 +55,7 @@ export function adminRoutes(options: AdminRoutesOptions): readonly Route[] {
     monitoringHealthRoute(health),
     monitoringMetricsRoute(metrics, view),
     clusterRoute(view, cluster, options.ports),
-    ...[topicsRoute, topicRoute, groupsRoute, groupRoute, transactionsRoute].map(create =>
+    ...[topicsRoute, topicRoute, groupsRoute, groupRoute, queuesRoute, queueRoute, transactionsRoute].map(create =>
       onceStarted(view, {
         ...create(options),
         handle(request) {

@@ -14,7 +14,7 @@ export const METRICS_SETTINGS = {
     default: 500,
     min: 0,
     dynamic: 'cluster',
-    doc: 'Maximum number of consumer groups with their own series in /metrics; those with the highest lag are chosen. The rest are aggregated as __other__.'
+    doc: 'Maximum number of consumer groups with their own series in /metrics; those with the highest lag are chosen. The same number applies separately to share groups. The rest are aggregated as __other__.'
   }),
   'metrics.topics.max': int({
     default: 500,

@@ -8,6 +8,8 @@ export interface BacklogQuery extends PartitionId {
   /** The leader caches the oldest unread record for each group. */
   readonly group: string
   readonly committedOffset: number
+  /** Aborted records count too, as they do for a read_uncommitted share group. Not sent to other brokers. */
+  readonly withAborted?: boolean
 }
 
 export interface MeasureOptions {

@@ -85,6 +85,17 @@ export class LocalBacklogs {
     }
   }
 
+  /** Time until retention may delete the record at `offset`. Infinity: never. Null: unknown. */
+  headroomSeconds(id: PartitionId, offset: number): number | null {
+    const replica = this.#led(id)
+    return replica && this.#headroom(replica, offset, this.#historyOf(replica).ends)
+  }
+
+  /** Null for a partition that this broker does not lead. */
+  lastStableOffset(id: PartitionId): number | null {
+    return this.#led(id)?.lastStableOffset ?? null
+  }
+
   /** Call every few seconds. Followers are sampled too, so that a new leader knows its partition's growth rate. */
   sample(): void {
     if (this.#isSampling) return
@@ -128,16 +139,16 @@ export class LocalBacklogs {
 
   /** Each step reads the log at most once. */
   *#measureOne(replica: Replica, query: BacklogQuery, withAges: boolean, budget: Budget): Generator<void, Backlog> {
-    const { group, committedOffset } = query
+    const { group, committedOffset, withAborted = false } = query
     const range = rangeOf(replica)
     const { logStartOffset, endOffset } = range
     const offsets = lagOf({ committedOffset, logStartOffset, endOffset })?.records ?? 0
     const nowMs = this.#options.clock.wallMs()
     const { ends, starts } = this.#historyOf(replica)
-    const search = { group, partition: replica, committedOffset, nowMs, times: ends }
+    const search = { group, partition: replica, committedOffset, withAborted, nowMs, times: ends }
     const lagSeconds = offsets === 0 ? 0 : withAges ? yield* this.#ageSeconds(search, budget) : null
     const next = offsets === 0 ? 'nothing' : withAges ? this.#whatFollows(search, range) : 'records'
-    const records = next === 'nothing' ? 0 : yield* this.#countRecords(replica, range, offsets, budget)
+    const records = next === 'nothing' ? 0 : yield* this.#countRecords(search, range, offsets, budget)
     const unreadOffset = lagSeconds === 0 ? null : Math.max(committedOffset, range.logStartOffset)
     return {
       logStartOffset,
@@ -167,13 +178,14 @@ export class LocalBacklogs {
   }
 
   /** Subtracts the markers, aborted records and compaction gaps found so far from the last `offsets` offsets. */
-  *#countRecords(replica: Replica, range: Range, offsets: number, budget: Budget): Generator<void, number> {
+  *#countRecords(search: Search, range: Range, offsets: number, budget: Budget): Generator<void, number> {
+    const { partition: replica, withAborted } = search
     if (!replica.hasTransactions && !replica.settings.isCompacted) return offsets
     const { clock } = this.#options
     let records = offsets
     for (let leftMs = Math.min(COUNT_MS, budget.leftMs); leftMs > 0; ) {
       const startedMs = clock.monotonicMs()
-      const count = replica.countRecords(range.endOffset - offsets, range.endOffset)
+      const count = replica.countRecords(range.endOffset - offsets, range.endOffset, withAborted)
       const tookMs = clock.monotonicMs() - startedMs
       budget.leftMs -= tookMs
       leftMs -= tookMs

@@ -18,7 +18,7 @@ export interface ReadPartition<Found extends FoundUnread = FoundUnread> {
    * The first record in [fromOffset, high watermark) that a consumer can be handed. `earlier` itself when that still
    * holds; null when the records cannot be read now.
    */
-  findUnread(fromOffset: number, earlier: Found | null): Found | null
+  findUnread(fromOffset: number, earlier: Found | null, withAborted?: boolean): Found | null
 }
 
 /** When a record was appended, as far as the broker knows without believing its timestamp. */
@@ -33,6 +33,7 @@ export interface UnreadQuestion<Found extends FoundUnread = FoundUnread> {
   readonly group: string
   readonly partition: ReadPartition<Found>
   readonly committedOffset: number
+  readonly withAborted?: boolean
   readonly nowMs: number
   readonly times: AppendTimes
 }
@@ -79,7 +80,7 @@ export class UnreadAges<Found extends FoundUnread = FoundUnread> {
     const { group, partition, committedOffset, nowMs } = question
     if (committedOffset >= partition.highWatermark) return 0
     const entry = this.#groups.get(group)?.get(partition) ?? null
-    const unread = partition.findUnread(committedOffset, entry?.unread ?? null)
+    const unread = partition.findUnread(committedOffset, entry?.unread ?? null, question.withAborted)
     if (unread === null) return null
     const current = entry !== null && entry.unread === unread ? entry : this.#newEntry(question, unread, entry)
     current.round = this.#round

@@ -1,0 +1,29 @@
+// Gives the console the cluster's job queues, summed over their partitions.
+import type { ConsoleSources } from '@streambus/console'
+import type { ClusterView } from '../view/cluster-view.ts'
+import { type QueueDetails, type QueueView, queueSum } from '../view/queues/queue-view.ts'
+
+export function consoleQueues(cluster: ClusterView): NonNullable<ConsoleSources['queues']> {
+  return {
+    async all() {
+      const { value, missingBrokers } = await cluster.queues()
+      return { value: value.map(summary), missingBrokers }
+    },
+    async one(id) {
+      const { value, missingBrokers } = await cluster.queue(id)
+      return { value: value && details(value), missingBrokers }
+    }
+  }
+}
+
+function summary({ groupId: id, workerCount, partitions }: QueueView) {
+  return { id, workerCount, topics: [...new Set(partitions.map(({ topic }) => topic))], ...queueSum(partitions) }
+}
+
+function details(queue: QueueDetails) {
+  const partitions = queue.partitions.map(each => {
+    const { topic, partition, measure } = each
+    return { topic, partition, startOffset: measure?.startOffset ?? null, ...queueSum([each]) }
+  })
+  return { ...summary(queue), workers: queue.workers, settings: queue.settings, partitions }
+}

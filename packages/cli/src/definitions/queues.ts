@@ -1,0 +1,67 @@
+// Arguments and help of the `streambus queues` commands.
+import type { Command } from 'commander'
+import { type Definition, examples, lazy, withWatch } from './define.ts'
+import { withResetOptions } from './group.ts'
+
+const LEGEND = `BACKLOG is all unfinished jobs. OLDEST is the age of the oldest one, counted from the end of
+its delay. RETRIES and DEAD (dead letters) count from when the partition's leader loaded the queue. '?' means unknown,
+for example because a partition is offline; in JSON it is null. Without an admin port, as with Apache Kafka, only the
+workers, start offsets and backlog are known.`
+
+/** `queues list|describe|reset-offsets|delete` */
+export function defineQueues(definition: Definition): void {
+  const queues = definition.program.command('queues').description('job queues (share groups): backlog and workers')
+  queues.addHelpText(
+    'after',
+    examples([
+      ['streambus queues', 'the backlog of every queue'],
+      ['streambus config set group mailers share.retry.backoff.ms=1s', 'changes a setting of a queue']
+    ])
+  )
+  defineList(definition, queues)
+  defineDescribe(definition, queues)
+  defineReset(definition, queues)
+  queues
+    .command('delete <group...>')
+    .description('delete share groups without workers, and their state; the records stay in their topics')
+    .option('-y, --yes', 'skip the confirmation prompt')
+    .option('--if-exists', 'do not fail if a share group does not exist')
+    .action(lazy(definition, async () => (await import('../commands/queues-delete.ts')).queuesDelete))
+    .addHelpText('after', examples([['streambus queues delete mailers', 'prompts first; cannot be undone']]))
+}
+
+function defineList(definition: Definition, queues: Command): void {
+  withWatch(queues.command('list', { isDefault: true }).description('list all queues with their backlog (the default)'))
+    .action(lazy(definition, async () => (await import('../commands/queues-show.ts')).queuesList))
+    .addHelpText(
+      'after',
+      `${examples([
+        ['streambus queues list --watch', ''],
+        ["streambus queues list --json | jq '.[] | {group, backlog}'", '']
+      ])}\n\n${LEGEND}`
+    )
+}
+
+function defineDescribe(definition: Definition, queues: Command): void {
+  withWatch(queues.command('describe <group...>').description('show jobs by state, partitions, workers and settings'))
+    .action(lazy(definition, async () => (await import('../commands/queues-show.ts')).queuesDescribe))
+    .addHelpText('after', `${examples([['streambus queues describe mailers', '']])}\n\n${LEGEND}`)
+}
+
+function defineReset(definition: Definition, queues: Command): void {
+  const command = queues
+    .command('reset-offsets <group>')
+    .description('restart a queue without workers at other offsets; a dry run unless --execute is given')
+  withResetOptions(command)
+    .action(lazy(definition, async () => (await import('../commands/queues-reset-offsets.ts')).queuesResetOffsets))
+    .addHelpText(
+      'after',
+      `${examples([
+        ['streambus queues reset-offsets mailers --all-topics --to-latest --execute', 'drops all jobs'],
+        ['streambus queues reset-offsets mailers --topic emails --by-duration 2h', 'would repeat two hours of jobs']
+      ])}
+
+Every record from the new offset on becomes a new job, even if it was completed. Unfinished jobs below it are dropped
+without a dead letter. Stop the group's workers first.`
+    )
+}

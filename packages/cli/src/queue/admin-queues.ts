@@ -1,0 +1,70 @@
+// Reads the cluster's job queues from the admin API of any broker.
+import { Errors } from '@streambus/protocol'
+import { BrokerError } from '@streambus/wire-client'
+import { getJson } from '../admin-http.ts'
+import type { AdminRequest } from '../group/admin-groups.ts'
+import type { Queue, QueueDetails, QueueReader } from './queue.ts'
+import { unknownQueue } from './share-groups.ts'
+
+interface Response {
+  readonly missingBrokers: readonly number[]
+  readonly error?: string
+  readonly message?: string
+}
+
+interface Page extends Response {
+  readonly queues: readonly Queue[]
+  readonly nextAfter: string | null
+}
+
+/** Throws UnreachableError, or Error if the admin port belongs to another cluster or has no queue routes. */
+export async function adminQueues(request: AdminRequest, clusterId: string | null): Promise<QueueReader> {
+  const [root, cluster] = await Promise.all([
+    get<{ readonly endpoints?: readonly { readonly path: string }[] }>(request, '/'),
+    get<{ readonly clusterId?: string }>(request, '/api/v1/cluster')
+  ])
+  // The ACLs may hide the cluster id.
+  if ((cluster.clusterId ?? clusterId) !== clusterId) throw new Error('the admin port belongs to another cluster')
+  if (!root.endpoints?.some(({ path }) => path === '/api/v1/queues')) throw new Error('the admin port has no queue API')
+  return {
+    async list() {
+      const pages: Page[] = []
+      for (let after: string | null = ''; after !== null; after = pages.at(-1)?.nextAfter ?? null) {
+        pages.push(checked(await get<Page>(request, `/api/v1/queues?after=${encodeURIComponent(after)}`)))
+      }
+      return { queues: pages.flatMap(({ queues }) => queues), missingBrokers: missingIn(pages) }
+    },
+    async describe(groupIds) {
+      const responses = await Promise.all(groupIds.map(id => describe(request, id)))
+      return { queues: responses.map(({ missingBrokers: _, ...queue }) => queue), missingBrokers: missingIn(responses) }
+    }
+  }
+}
+
+async function describe(request: AdminRequest, groupId: string): Promise<QueueDetails & Response> {
+  const response = await get<QueueDetails & Response>(request, `/api/v1/queues/${encodeURIComponent(groupId)}`)
+  if (response.error === 'unknown_queue') throw unknownQueue(groupId)
+  if (response.error !== 'coordinator_unavailable') return checked(response)
+  throw new BrokerError(Errors.COORDINATOR_NOT_AVAILABLE, `share group ${groupId}`, response.message ?? null)
+}
+
+function checked<Body extends Response>(response: Body): Body {
+  if (response.error === undefined) return response
+  throw new Error(`the admin port responded: ${response.message ?? response.error}`)
+}
+
+function missingIn(responses: readonly Response[]): number[] {
+  return [...new Set(responses.flatMap(({ missingBrokers }) => missingBrokers))].sort((a, b) => a - b)
+}
+
+async function get<Body>({ address, timeoutMs }: AdminRequest, path: string): Promise<Body> {
+  return inCamelCase(await getJson(address, path, timeoutMs)) as Body
+}
+
+/** The CLI's JSON has the fields of the admin API, in the CLI's spelling. */
+function inCamelCase(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(inCamelCase)
+  if (typeof value !== 'object' || value === null) return value
+  const camel = (key: string): string => key.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase())
+  return Object.fromEntries(Object.entries(value).map(([key, field]) => [camel(key), inCamelCase(field)]))
+}

@@ -1,0 +1,92 @@
+// All job queues (share groups), sorted by backlog.
+
+import type { VNode } from 'preact'
+import type { JobFacts, QueueList, QueueStatus } from '../../src/queues.ts'
+import { usePolled } from '../broker.ts'
+import { orUnknown, whole } from '../format.ts'
+import { html } from '../html.ts'
+import { addressOf, route } from '../route.ts'
+import { MissingBrokers, Pending } from '../status.ts'
+import { behindText } from './group-table.ts'
+import { Filter, Shown } from './groups.ts'
+
+const LIVE_MS = 3_000
+
+export function QueuesPage(): VNode {
+  const find = route.value.query.get('find') ?? ''
+  const { data, problem } = usePolled<QueueList>(`queues?find=${encodeURIComponent(find)}`, LIVE_MS)
+  return html`
+    <div class="head">
+      <h1>Queues</h1>
+      <${Filter} label="Find a queue" find=${find} />
+    </div>
+    ${
+      data === null
+        ? html`<${Pending} problem=${problem} />`
+        : html`<${MissingBrokers} ids=${data.missingBrokers} />
+            <${QueueTable} ...${data} />
+            <${Shown} shown=${data.queues.length} found=${data.found} total=${data.total} />`
+    }
+  `
+}
+
+function QueueTable({ queues, total, missingBrokers }: QueueList): VNode {
+  if (queues.length === 0 && missingBrokers.length > 0)
+    return html`<p class="empty">No queues found on the brokers that responded.</p>`
+  if (queues.length === 0 && total > 0) return html`<p class="empty">No queues match.</p>`
+  if (queues.length === 0)
+    return html`<p class="empty">There are no queues yet. A queue is a share group, and appears when its first worker joins.</p>`
+  return html`<table>
+    <thead>
+      <tr>
+        <th scope="col">Queue</th>
+        <${JobHeadings} />
+        <th scope="col" class="number wide">Workers</th>
+        <th scope="col">Status</th>
+      </tr>
+    </thead>
+    <tbody>
+      ${queues.map(
+        queue => html`<tr key=${queue.id}>
+          <th scope="row"><a href=${addressOf('queues', queue.id)}>${queue.id}</a></th>
+          <${JobCells} ...${queue} />
+          <td class="number wide">${whole(queue.workerCount)}</td>
+          <td><${Status} ...${queue.status} /></td>
+        </tr>`
+      )}
+    </tbody>
+  </table>`
+}
+
+export function JobHeadings(): VNode {
+  return html`
+    <th scope="col" class="number">Backlog</th>
+    <th scope="col" class="number">Oldest job</th>
+    <th scope="col" class="number wide">Ready</th>
+    <th scope="col" class="number wide">In flight</th>
+    <th scope="col" class="number wide">Delayed</th>
+    <th scope="col" class="number wide">Backing off</th>
+  `
+}
+
+export function JobCells(facts: JobFacts): VNode {
+  const { jobs } = facts
+  const counts = [jobs?.ready, jobs?.inFlight, jobs?.delayed, jobs?.backingOff]
+  return html`
+    <td class="number strong">${backlogText(facts)}</td>
+    <td class="number">${ageText(facts)}</td>
+    ${counts.map(count => html`<td class="number wide">${orUnknown(count ?? null)}</td>`)}
+  `
+}
+
+export function Status({ tone, label, problem }: QueueStatus): VNode {
+  return html`<span class=${`tag ${tone}`} title=${problem?.text}>${label}</span>`
+}
+
+export function backlogText({ backlog, knownBacklog }: JobFacts): string {
+  return backlog === null && knownBacklog > 0 ? `≥ ${whole(knownBacklog)}` : orUnknown(backlog)
+}
+
+export function ageText({ backlog, oldestAgeSeconds }: JobFacts): string {
+  return oldestAgeSeconds === 0 ? '–' : behindText({ lag: backlog, lagSeconds: oldestAgeSeconds })
+}

@@ -1,0 +1,145 @@
+// The list of job queues (share groups), one queue's page, and the queues' problems for the home page.
+import { type Completeness, existing, type Gathered } from './cluster-source.ts'
+import { type Finding, HEADROOM_SECONDS } from './findings.ts'
+import { agoText } from './lag-reason.ts'
+
+/** The threshold of the alert QueueJobsOld. */
+const OLD_SECONDS = 900
+const FINDINGS_MAX = 10
+
+type JobState = 'ready' | 'inFlight' | 'delayed' | 'backingOff' | 'blocked' | 'deadLettersPending'
+type JobEvent = 'delivered' | 'completed' | 'retried' | 'deadLettered' | 'discarded' | 'deleted'
+
+/** The jobs of a queue or of one partition. Null means unknown. */
+export interface JobFacts {
+  readonly jobs: Readonly<Record<JobState, number>> | null
+  readonly backlog: number | null
+  readonly knownBacklog: number
+  /** Since the partitions' leaders loaded the queue. */
+  readonly totals: Readonly<Record<JobEvent, number>> | null
+  readonly oldestAgeSeconds: number | null
+  /** Infinity, which JSON turns into null: retention deletes no unfinished job. */
+  readonly headroomSeconds: number | null
+}
+
+export interface QueueFacts extends JobFacts {
+  readonly id: string
+  readonly topics: readonly string[]
+  readonly workerCount: number
+}
+
+export interface QueueDetailFacts extends QueueFacts {
+  readonly workers: readonly {
+    readonly memberId: string
+    readonly clientId: string
+    readonly clientHost: string
+    readonly topics: readonly string[]
+  }[]
+  readonly partitions: readonly (JobFacts & {
+    readonly topic: string
+    readonly partition: number
+    /** The offset of the first unfinished job. */
+    readonly startOffset: number | null
+  })[]
+  /** Null: the ACLs hide them. */
+  readonly settings: readonly { readonly name: string; readonly value: string; readonly isOwn: boolean }[] | null
+}
+
+export interface QueueSource {
+  all(): Promise<Gathered<readonly QueueFacts[]>>
+  /** Null with missing brokers: the coordinator is unavailable. */
+  one(id: string): Promise<Gathered<QueueDetailFacts | null>>
+}
+
+export const NO_QUEUES: QueueSource = {
+  all: async () => ({ value: [], missingBrokers: [] }),
+  one: async () => ({ value: null, missingBrokers: [] })
+}
+
+export interface QueueStatus {
+  readonly tone: 'good' | 'calm' | 'warn' | 'bad'
+  readonly label: string
+  /** What is wrong and what to do about it; null: nothing is. */
+  readonly problem: { readonly text: string; readonly next: string } | null
+}
+
+export interface QueueLine extends QueueFacts {
+  readonly status: QueueStatus
+}
+
+export interface QueueList extends Completeness {
+  readonly queues: readonly QueueLine[]
+  /** With and without the search. */
+  readonly found: number
+  readonly total: number
+}
+
+export interface QueuePage extends QueueDetailFacts, QueueLine, Completeness {
+  /** Null: the group has none, or its settings are hidden. */
+  readonly deadLetterTopic: string | null
+}
+
+/** Those whose id contains `find`, the largest backlog first. */
+export async function queueList(source: QueueSource, find: string, rowsMax: number): Promise<QueueList> {
+  const { value: all, missingBrokers } = await source.all()
+  const found = all.filter(({ id }) => id.toLowerCase().includes(find.toLowerCase()))
+  const shown = found.toSorted((a, b) => rank(b) - rank(a)).slice(0, rowsMax)
+  const queues = shown.map(queue => ({ ...queue, status: statusOf(queue) }))
+  return { queues, found: found.length, total: all.length, missingBrokers }
+}
+
+export async function queuePage(source: QueueSource, id: string): Promise<QueuePage | null> {
+  const result = await source.one(id)
+  const queue = existing(result)
+  if (queue === null) return null
+  const deadLetterTopic = queue.settings?.find(({ name }) => name === 'errors.deadletterqueue.topic.name')?.value
+  return {
+    ...queue,
+    status: statusOf(queue),
+    deadLetterTopic: deadLetterTopic || null,
+    missingBrokers: result.missingBrokers
+  }
+}
+
+/** A queue without workers is a finding only once its jobs are old, because workers may be scaled to zero. */
+export function queueFindings(queues: readonly QueueFacts[]): Finding[] {
+  const findings = queues.flatMap((queue): Finding[] => {
+    const { tone, label, problem } = statusOf(queue)
+    if (problem === null || tone === 'calm') return []
+    const page = `#/queues/${encodeURIComponent(queue.id)}`
+    const severity = tone === 'bad' ? 'error' : 'warning'
+    return [{ severity, title: `Queue ${queue.id}: ${label}`, ...problem, page, record: null }]
+  })
+  return findings.toSorted((a, b) => a.severity.localeCompare(b.severity)).slice(0, FINDINGS_MAX)
+}
+
+function rank({ backlog }: JobFacts): number {
+  return backlog ?? Number.MAX_SAFE_INTEGER
+}
+
+function statusOf({ jobs, backlog, workerCount, oldestAgeSeconds, headroomSeconds }: QueueFacts): QueueStatus {
+  if (headroomSeconds !== null && headroomSeconds < HEADROOM_SECONDS) {
+    const when = headroomSeconds < 1 ? 'at any moment' : `in ${agoText(headroomSeconds * 1000)}`
+    const text = `Retention may delete unfinished jobs ${when}.`
+    return { tone: 'bad', label: 'retention at risk', problem: { text, next: 'Raise the retention of the topic.' } }
+  }
+  if (jobs === null) {
+    const text = 'A partition is offline, or its leader did not respond.'
+    return { tone: 'warn', label: 'backlog unknown', problem: { text, next: 'Check the Cluster page.' } }
+  }
+  const isOld = (oldestAgeSeconds ?? 0) > OLD_SECONDS
+  if (workerCount === 0 && jobs.ready > 0) {
+    const problem = { text: 'Jobs are ready, but the group has no workers.', next: 'Start a worker.' }
+    return { tone: isOld ? 'warn' : 'calm', label: 'no workers', problem }
+  }
+  if (isOld) {
+    const text = `The oldest job has been due for ${agoText((oldestAgeSeconds ?? 0) * 1000)}.`
+    const next =
+      jobs.deadLettersPending > 0
+        ? 'Check that the dead-letter topic exists and is writable.'
+        : 'Add workers, or look for a job that keeps failing.'
+    return { tone: 'warn', label: 'old jobs', problem: { text, next } }
+  }
+  if (backlog === 0) return { tone: 'good', label: 'empty', problem: null }
+  return { tone: 'good', label: jobs.ready + jobs.inFlight > 0 ? 'working' : 'waiting', problem: null }
+}

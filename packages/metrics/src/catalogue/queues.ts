@@ -1,0 +1,67 @@
+// Defines the metrics of job queues (share groups): backlog, age, retries and dead letters.
+import { counter, gauge, ownedBy } from '../definition.ts'
+
+/** metrics.groups.max limits the series where they are created. */
+const limited = { scope: 'owner', cardinality: 'G', childrenMax: Number.POSITIVE_INFINITY } as const
+const group = { ...limited, labels: ['group'] } as const
+const topic = { ...limited, labels: ['group', 'topic'] } as const
+
+export const queueMetrics = {
+  ...ownedBy('queues', {
+    queueWorkers: gauge('streambus_queue_workers', 'Members of each share group that this broker coordinates.', group),
+    queueBacklog: gauge('streambus_queue_backlog_jobs', 'Unfinished jobs in any state, delayed ones included.', group),
+    queueRunnable: gauge(
+      'streambus_queue_runnable_jobs',
+      'Jobs that are ready or in flight. Scale workers on this gauge.',
+      group
+    ),
+    queueJobs: gauge(
+      'streambus_queue_jobs',
+      'Unfinished jobs by state: ready, in_flight, delayed, backing_off, blocked or dead_letter_pending.',
+      { ...limited, labels: ['group', 'state'] }
+    ),
+    queueOldestAge: gauge(
+      'streambus_queue_oldest_job_age_seconds',
+      'Age of the oldest unfinished job, counted from the end of its delay; 0 if no job is due.',
+      { ...group, unit: 'seconds' }
+    ),
+    queueRetentionHeadroom: gauge(
+      'streambus_queue_retention_headroom_seconds',
+      'Time until retention may delete an unfinished job, delayed ones included; +Inf if it will not.',
+      { ...topic, unit: 'seconds' }
+    ),
+    queueUnknownPartitions: gauge(
+      'streambus_queue_unknown_partitions',
+      "Partitions of a share group that could not be measured. Above 0, the group's job and age series are absent.",
+      group
+    )
+  }),
+  ...ownedBy('queueEvents', {
+    queueDeliveries: counter(
+      'streambus_queue_deliveries_total',
+      'Jobs delivered to workers by this broker, redeliveries included.',
+      topic
+    ),
+    queueFinishedJobs: counter(
+      'streambus_queue_finished_jobs_total',
+      'Jobs that left the queue, by outcome: completed, dead_lettered, discarded (failed without a dead-letter topic) or deleted (by retention, DeleteRecords or compaction).',
+      { ...limited, labels: ['group', 'topic', 'outcome'] }
+    ),
+    queueRetries: counter(
+      'streambus_queue_retries_total',
+      'Attempts that ended without a result, by cause: released, lock_expired or session_closed.',
+      { ...limited, labels: ['group', 'topic', 'cause'] }
+    ),
+    queueInvalidDelays: counter('streambus_queue_invalid_delays_total', 'Jobs with an invalid delay header.', topic),
+    queueDeadLetterFailures: counter(
+      'streambus_queue_dead_letter_failures_total',
+      'Failed writes to a dead-letter topic. The jobs stay in the queue, and the write is retried.',
+      topic
+    ),
+    queueErrors: counter(
+      'streambus_queue_errors_total',
+      "Failures to load or write a share partition's state, or to read its log.",
+      topic
+    )
+  })
+}
