@@ -5,6 +5,7 @@ import { startBroker, tempDir } from '@streambus/testkit'
 import { type Address, Connection, parseBootstrap } from '@streambus/wire-client'
 import { expect, test } from 'vitest'
 import { printedJson } from '../printed.ts'
+import { expectJobs } from '../share-jobs.ts'
 import { look, type Seen } from './look.ts'
 
 const GOLDEN = path.join(import.meta.dirname, 'golden')
@@ -19,6 +20,8 @@ const SETTINGS = {
 
 /** Alone in the last segment of orders-0. */
 const LAST_BATCH = 57
+
+const FIRST_WITH_SHARE_GROUPS = 6
 
 const written = fs
   .readdirSync(GOLDEN)
@@ -39,6 +42,7 @@ test.each(written)('what format %s has stored opens whole, and writing goes on',
       'more\n'
     )
     expect(sent).toMatchObject({ partitions: [{ firstOffset: LAST_BATCH + 3 }] })
+    if (Number(path.dirname(place)) >= FIRST_WITH_SHARE_GROUPS) await expectJobs(broker, { isRecent: false })
   } finally {
     await broker.stop()
     directory.remove()

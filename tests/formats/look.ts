@@ -1,5 +1,6 @@
 // Reads everything that clients see of a broker's data, to compare it between releases.
 import { printedJson } from '../printed.ts'
+import { SHARE_GROUPS } from '../share-jobs.ts'
 
 interface Topic {
   readonly name: string
@@ -43,6 +44,8 @@ export async function look(bootstrap: string): Promise<Seen> {
   settings['broker'] = await settingsOf('broker 0')
   const groups = (await ask<{ group: string; partitions: object[] }[][]>('group lag'))
     .flat()
+    // Their backlog depends on the time; the test consumes their jobs instead.
+    .filter(({ group }) => !SHARE_GROUPS.includes(group))
     .map(({ group, partitions }) => {
       return { group, partitions }
     })

@@ -8,6 +8,7 @@ import { type CodecName, RecordBatchBuilder } from '@streambus/protocol/records'
 import { SpawnedBroker } from '@streambus/testkit'
 import { Connection, parseBootstrap } from '@streambus/wire-client'
 import { printed } from '../printed.ts'
+import { leaveJobs } from '../share-jobs.ts'
 import { look } from './look.ts'
 
 const CODECS: readonly CodecName[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
@@ -22,10 +23,12 @@ for (const end of ['stopped', 'killed', 'power-cut'] as const) {
   fs.mkdirSync(dataDir, { recursive: true })
   const broker = await SpawnedBroker.start({ dataDir, config: SETTINGS })
   await fill(broker)
+  const worker = await leaveJobs(broker.bootstrap)
   const seen = await look(broker.bootstrap)
   fs.writeFileSync(path.join(target, end, 'seen.json'), `${JSON.stringify(seen)}\n`)
   if (end === 'stopped') await broker.stop()
   else await broker.kill()
+  await worker.destroy()
   if (end === 'power-cut') loseTails(dataDir)
   // Locks mean nothing here, and a ballast is a megabyte of nothing that each start makes anew.
   for (const name of fs.readdirSync(dataDir)) if (/lock|ballast/.test(name)) fs.rmSync(path.join(dataDir, name))
