@@ -97,7 +97,7 @@ const CONFIGS = [
   read('configs SERVER --topic rf1 --describe --all', {
     ignore: /^ *(confluent|streambus|flush\.policy).*| synonyms=.*/gm
   }),
-  read('configs SERVER --group live --describe --all', differs('no settings of share and streams groups')),
+  read('configs SERVER --group live --describe --all', differs('more share group settings, none of streams groups')),
   read('configs SERVER --entity-type topics --describe', differs('internal topics have other overrides')),
   read('configs SERVER --entity-type brokers --describe', BROKER_DEFAULTS),
   read('configs SERVER --entity-type users --describe'),
