@@ -84,6 +84,10 @@ export class ClusterClock implements Clock {
     return this.#options.clock.after(delayMs, run)
   }
 
+  nextTurn(run: () => void): void {
+    afterTurn(this.#options.clock, run)
+  }
+
   /** Two brokers that disagree have no majority, so each uses its own clock. */
   wallMs(): number {
     return this.#agreedMs(this.#options.clock.wallMs())

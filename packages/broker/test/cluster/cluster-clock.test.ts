@@ -98,3 +98,11 @@ test('a start does not wait for a broker that hangs', async () => {
   await started
   clock.stop()
 })
+
+test("it defers work to the turn of the broker's clock, which a simulation controls", () => {
+  const turns: (() => void)[] = []
+  const clock = Object.assign(new ManualClock(), { nextTurn: (run: () => void) => void turns.push(run) })
+  const run = (): void => {}
+  new ClusterClock({ clock, others: () => [], ask: async () => null, onClockSkew() {} }).nextTurn(run)
+  expect(turns).toEqual([run])
+})
