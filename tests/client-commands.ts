@@ -10,6 +10,7 @@ export type ClientCommand = () => Promise<readonly string[] | string>
 /** Logs go nowhere. */
 export const SLF4J = 'org.slf4j:slf4j-nop:1.7.36'
 export const KAFKA = 'org.apache.kafka'
+export const FRANZ_GO = 'github.com/twmb/franz-go@v1.22.4'
 
 /** Their jars, with all that they need, from Maven Central. */
 export async function jars(packages: readonly string[]): Promise<string | null> {
@@ -40,4 +41,17 @@ export async function javaCommand(file: string, packages: readonly string[]): Pr
 export async function pythonCommand(file: string): Promise<readonly string[] | string> {
   const python = await pythonWithClients()
   return python === null ? NO_PYTHON_CLIENTS : [python, file]
+}
+
+/** Compiles a program of one file. */
+export async function goCommand(file: string, packages: readonly string[]): Promise<readonly string[] | string> {
+  if (!(await isOnPath('go'))) return 'go is not on the PATH'
+  const name = path.basename(file, '.go')
+  const home = await installed(`streambus-go-${name}`, packages, async directory => {
+    fs.writeFileSync(path.join(directory, 'go.mod'), `module streambus.test/${name}\n\ngo 1.26\n`)
+    await step('go', '-C', directory, 'get', ...packages)
+  })
+  fs.copyFileSync(file, path.join(home, 'main.go'))
+  await step('go', '-C', home, 'build', '-mod=mod', '-o', name, '.')
+  return [path.join(home, name)]
 }

@@ -5,9 +5,10 @@ import { defineConfig } from 'vitest/config'
 export default defineConfig({
   test: {
     root: import.meta.dirname,
-    include: ['*.test.ts', 'groups/*.test.ts'],
+    include: ['*.test.ts', 'groups/*.test.ts', 'share/*.test.ts'],
     globalSetup: ['./global-setup.ts'],
     fileParallelism: false,
+    maxConcurrency: 8,
     pool: 'threads',
     reporters: ['verbose'],
     testTimeout: 120_000,

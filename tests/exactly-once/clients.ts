@@ -1,8 +1,14 @@
 // The clients that have a job to do exactly once: how each is had, and how it is started.
-import fs from 'node:fs'
 import path from 'node:path'
-import { type ClientCommand, javaCommand, KAFKA, pythonCommand, SLF4J } from '../client-commands.ts'
-import { installed, isOnPath, step } from '../installed.ts'
+import {
+  type ClientCommand,
+  FRANZ_GO,
+  goCommand,
+  javaCommand,
+  KAFKA,
+  pythonCommand,
+  SLF4J
+} from '../client-commands.ts'
 import { copyJob } from './copy-job.ts'
 import { fileJob } from './file-job.ts'
 import type { Job, Place } from './job.ts'
@@ -19,23 +25,11 @@ export interface Client {
   readonly command: ClientCommand
 }
 
-/** A program of one file. */
-async function goCommand(file: string, packages: readonly string[]): Promise<readonly string[] | string> {
-  if (!(await isOnPath('go'))) return 'go is not on the PATH'
-  const home = await installed('streambus-go-copier', packages, async directory => {
-    fs.writeFileSync(path.join(directory, 'go.mod'), 'module streambus.test/copier\n\ngo 1.26\n')
-    await step('go', '-C', directory, 'get', ...packages)
-  })
-  fs.copyFileSync(path.join(SOURCES, file), path.join(home, 'main.go'))
-  await step('go', '-C', home, 'build', '-mod=mod', '-o', 'copier', '.')
-  return [path.join(home, 'copier')]
-}
-
 const copiers: Readonly<Record<string, ClientCommand>> = {
   'java-3.9': () => javaCommand(source('Copier.java'), [`${KAFKA}:kafka-clients:3.9.1`, SLF4J]),
   'java-4.3': () => javaCommand(source('Copier.java'), [`${KAFKA}:kafka-clients:4.3.1`, SLF4J]),
   librdkafka: () => pythonCommand(source('confluent.py')),
-  'franz-go': () => goCommand('copier.go', ['github.com/twmb/franz-go@v1.22.4']),
+  'franz-go': () => goCommand(source('copier.go'), [FRANZ_GO]),
   kafkajs: async () => [process.execPath, path.join(SOURCES, 'kafkajs-main.ts')],
   platformatic: async () => [process.execPath, path.join(SOURCES, 'platformatic-main.ts')],
   'kafka-python': () => pythonCommand(source('kafka_python.py'))

@@ -7,7 +7,11 @@ const GROUP_CONFIG: Readonly<Record<string, string>> = {
   'group.consumer.min.session.timeout.ms': '6000',
   'group.consumer.session.timeout.ms': '6000',
   'group.consumer.min.heartbeat.interval.ms': '500',
-  'group.consumer.heartbeat.interval.ms': '500'
+  'group.consumer.heartbeat.interval.ms': '500',
+  'group.share.min.heartbeat.interval.ms': '500',
+  'group.share.heartbeat.interval.ms': '500',
+  'group.share.min.record.lock.duration.ms': '1000',
+  'log.cleaner.backoff.ms': '500'
 }
 
 /** Ours with GROUP_CONFIG, as far as it has these settings. */

@@ -2,13 +2,13 @@
 import { cpSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { type TempDir, tempDir } from '@streambus/testkit'
+import { FRANZ_GO } from '../../client-commands.ts'
 import { run, runOk } from '../run.ts'
 import { hasJava, kafkaClasspath, NO_KAFKA } from '../runtimes.ts'
 import type { EnterWith, Entrance } from './entrance.ts'
 
 const CLIENTS = path.join(import.meta.dirname, '../clients')
 const PYTHONS = ['python3', '/usr/bin/python3']
-const FRANZ_GO = 'github.com/twmb/franz-go@v1.22.4'
 /** Go compiles its packages first. */
 const PATIENCE_MS = 600_000
 
