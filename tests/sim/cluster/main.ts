@@ -1,6 +1,7 @@
 // Simulates a cluster of whole brokers with many seeds, or replays one (`npm run test:long cluster-sim` and others).
 
 import { exitWithUsage, parseOptions } from '../../../tools/script-options.ts'
+import { simulateQueues } from './queues/simulate-queues.ts'
 import { simulateRegistry } from './registry/simulate-registry.ts'
 import { FEATURES, type Feature } from './safety/plan.ts'
 import { simulateSafety } from './safety/simulate-safety.ts'
@@ -9,13 +10,14 @@ import { type ClusterOutcome, simulateCluster } from './simulate-cluster.ts'
 const SCENARIOS = {
   failover: { script: 'test:long cluster-sim', seeds: 10_000, simulate: simulateCluster },
   safety: { script: 'test:long safety-sim', seeds: 3_000, simulate: simulateSafety },
-  registry: { script: 'test:long registry-sim', seeds: 100, simulate: simulateRegistry }
+  registry: { script: 'test:long registry-sim', seeds: 100, simulate: simulateRegistry },
+  queues: { script: 'test:long queues-sim', seeds: 2_000, simulate: simulateQueues }
 }
 
-const USAGE = `usage: npm run test:long cluster-sim|safety-sim|registry-sim -- [options]
+const USAGE = `usage: npm run test:long cluster-sim|safety-sim|registry-sim|queues-sim -- [options]
 
   --seed S         the first seed (default 1); S,S,… runs only those
-  --seeds N        the number of seeds (default 10000, for safety-sim 3000, for registry-sim 100; 1 with --seed)
+  --seeds N        the number of seeds (default 10000; safety-sim 3000, registry-sim 100, queues-sim 2000; 1 with --seed)
   --trace          prints every event; without it, only the last events of each failing seed
   --quiet          prints one line per failing seed
   --without A,B    for safety-sim, disables: ${FEATURES.join(', ')}

@@ -27,6 +27,15 @@ const POLL_MS = 25
 export type StopKind = 'graceful' | 'kill' | 'power'
 export type ScriptRecord = string | { readonly key: string; readonly value: string | null }
 
+/** A client in a process of its own, which a script can pause or end. */
+export interface ClientProcess extends Session {
+  /** Its machine on the network. */
+  readonly name: string
+  readonly clock: ProcessClock
+  readonly dial: ReturnType<typeof dialerOf>
+  readonly end: (how: 'kill' | 'power') => void
+}
+
 export interface SimClusterOptions {
   /** They have the ids 1 to `brokers`. */
   readonly brokers: number
@@ -78,6 +87,10 @@ export class SimCluster {
 
   get nowMs(): number {
     return this.#timeline.nowMs
+  }
+
+  get network(): SimNetwork {
+    return this.#tcp.network
   }
 
   get ids(): number[] {
@@ -211,15 +224,21 @@ export class SimCluster {
   }
 
   /** A client with connections of its own. */
-  session(): Session {
+  session(): ClientProcess {
     const id = this.#clientCount++
     const clock = this.newProcess()
-    const sockets = this.#tcp.socketsOf(`client ${id}`, clock)
+    const name = `client ${id}`
+    const sockets = this.#tcp.socketsOf(name, clock)
     const { ids } = this
     // The next brokers to join come last: the present ones may all leave.
     const future = [1, 2, 3].map(count => this.#lastId + count)
     const brokers = [...ids.map((_, i) => ids[(i + id) % ids.length] as number), ...future]
-    return { client: openClient({ id, clock, sockets, brokers }), clock, random: this.random.fork(`client ${id}`) }
+    const end: ClientProcess['end'] = how => {
+      clock.isOver = true
+      this.#tcp.ended(name, clock, how)
+    }
+    const client = openClient({ id, clock, sockets, brokers })
+    return { name, client, clock, random: this.random.fork(name), dial: dialerOf(id, sockets), end }
   }
 
   /** Writes one idempotent batch with acks=all, retrying until it is acknowledged. Resolves with its base offset. */

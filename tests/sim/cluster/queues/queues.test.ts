@@ -1,0 +1,9 @@
+import { expect, test } from 'vitest'
+import { simulated } from '../simulated.ts'
+
+// `planted.test.ts` checks some seeds for violations, `npm run test:long queues-sim` thousands.
+test('a seed is the same run, whatever went before', () => {
+  const alone = simulated('--scenario', 'queues', '--seed', '2', '--trace')
+  const second = simulated('--scenario', 'queues', '--seed', '1,2', '--trace')
+  expect(second).toContain(alone.slice(0, alone.lastIndexOf('\n1 seeds')))
+})

@@ -1,0 +1,144 @@
+// Runs one seed of the queue scenario: share groups work through faults, drain, and are checked by the queue oracle.
+import { findCoordinator } from '@streambus/client'
+import { type QueueEvent, recordShareRequests } from '../../../queues/events.ts'
+import { BROKER_SETTINGS, createGroup, type Group } from '../../../queues/groups.ts'
+import { JobSource } from '../../../queues/jobs.ts'
+import { drain, verify } from '../../../queues/verify.ts'
+import { initProducerId } from '../../../safety/producers.ts'
+import { retrying, type Session } from '../../../safety/session.ts'
+import { Random } from '../../kit/random.ts'
+import { Violation } from '../../kit/violation.ts'
+import { shuffled } from '../safety/context.ts'
+import { Tasks } from '../safety/tasks.ts'
+import { SimCluster } from '../sim-cluster.ts'
+import type { ClusterOutcome } from '../simulate-cluster.ts'
+import { Faults } from './faults.ts'
+import { type BrokerFault, drawPlan, type Plan, type WorkerFault } from './plan.ts'
+import { Worker } from './workers.ts'
+
+const FAULTS_MS = 12_000
+
+export async function simulateQueues(options: {
+  readonly seed: number
+  readonly linesMax?: number
+}): Promise<ClusterOutcome> {
+  const { seed, linesMax = 0 } = options
+  const random = new Random(seed)
+  const plan = drawPlan(random.fork('plan'))
+  const cluster = new SimCluster({ ...plan, seed, linesMax, settings: BROKER_SETTINGS })
+  const { trace, loop } = cluster
+  const run = new QueueRun(cluster, plan, random.fork('run'))
+  const clock = cluster.newProcess()
+  const recording = recordShareRequests(() => clock.wallMs(), run.record)
+  trace.add(JSON.stringify(plan))
+  let violation: Violation | null = null
+  try {
+    await cluster.run(() => run.play())
+  } catch (error) {
+    violation = error instanceof Violation ? error : new Violation('CRASH', String((error as Error).stack))
+    trace.add(`VIOLATION ${violation.message}`)
+  }
+  recording[Symbol.dispose]()
+  return { seed, hash: trace.digest(), events: loop.eventCount, violation, lines: trace.lines(), counts: run.counts }
+}
+
+class QueueRun {
+  readonly counts = new Map<string, number>()
+  readonly #cluster: SimCluster
+  readonly #plan: Plan
+  readonly #random: Random
+  readonly #session: Session
+  readonly #events: QueueEvent[] = []
+  readonly #sources: JobSource[] = []
+  readonly #groups: Group[] = []
+  readonly #workers = new Map<Worker, Group>()
+  readonly #producers = new Tasks()
+
+  constructor(cluster: SimCluster, plan: Plan, random: Random) {
+    this.#cluster = cluster
+    this.#plan = plan
+    this.#random = random
+    this.#session = cluster.session()
+  }
+
+  readonly record = (event: QueueEvent): void => {
+    this.#events.push(event)
+    if (event.kind !== 'handled') this.#cluster.trace.add(JSON.stringify(event))
+  }
+
+  async play(): Promise<void> {
+    const cluster = this.#cluster
+    await this.#create()
+    this.#startClients()
+    await this.#injectFaults()
+    cluster.trace.add('HEALING')
+    for (const source of this.#sources) source.isStopped = true
+    await cluster.until(() => cluster.healthProblem({ isBusy: true }) ?? this.#producers.problem())
+    await drain(this.#session, this.#groups)
+    const counts = await verify(this.#session, this.#groups, this.#sources, this.#events)
+    for (const [name, count] of counts) this.counts.set(name, count)
+  }
+
+  async #create(): Promise<void> {
+    const [cluster, session] = [this.#cluster, this.#session]
+    const replicas = (count: number): number[] => shuffled(this.#random, cluster.ids).slice(0, count)
+    // Internal topics are created now, so that they have all their replicas.
+    await retrying(session, () => findCoordinator(session.client, 'setup'))
+    if (this.#plan.topics.some(({ hasTransactions }) => hasTransactions)) await initProducerId(session, 'setup')
+    for (const [index, { partitions, replicationFactor, keys }] of this.#plan.topics.entries()) {
+      const assignment = Array.from({ length: partitions }, () => replicas(replicationFactor))
+      const topic = await cluster.admin.createTopic({ name: `jobs-${index}`, assignment })
+      this.#sources.push(new JobSource({ ...topic, partitionCount: partitions }, keys))
+    }
+    for (const [index, settings] of this.#plan.groups.entries()) {
+      const group = {
+        ...settings,
+        id: `group-${index}`,
+        topic: (this.#sources[settings.topicIndex] as JobSource).topic
+      }
+      await createGroup(session, group, replicas(this.#random.pick([1, 3, 3])))
+      this.#groups.push(group)
+    }
+    await cluster.healed()
+  }
+
+  #startClients(): void {
+    const { topics, groups, pauseMsMax } = this.#plan
+    for (const [index, source] of this.#sources.entries()) {
+      const session = this.#cluster.session()
+      for (let partition = 0; partition < source.topic.partitionCount; partition++) {
+        this.#producers.start('a producer', () => source.produce(session, partition, pauseMsMax))
+      }
+      if (topics[index]?.hasTransactions)
+        this.#producers.start('a transaction', () => source.transact(session, pauseMsMax))
+    }
+    for (const [index, group] of this.#groups.entries()) {
+      for (let count = 0; count < (groups[index]?.workers ?? 0); count++) this.#startWorker(group)
+    }
+  }
+
+  #startWorker(group: Group): void {
+    this.#workers.set(new Worker(this.#cluster, group, this.record), group)
+  }
+
+  /** Resolves when all have been repaired. */
+  async #injectFaults(): Promise<void> {
+    const [cluster, random] = [this.#cluster, this.#random]
+    const faults = new Faults(cluster, random)
+    const tasks = new Tasks()
+    for (const endMs = cluster.nowMs + FAULTS_MS; cluster.nowMs < endMs; ) {
+      await cluster.sleep(random.between(1, 2 * this.#plan.calmMs))
+      if (this.#plan.faults.length === 0) continue
+      const fault = random.pick(this.#plan.faults)
+      this.counts.set(fault, (this.counts.get(fault) ?? 0) + 1)
+      tasks.start(fault, async () => {
+        if (!fault.startsWith('worker')) return faults.ofBroker(fault as BrokerFault)
+        const [worker, group] = random.pick([...this.#workers])
+        if (!(await faults.ofWorker(fault as WorkerFault, worker))) return
+        this.#workers.delete(worker)
+        this.#startWorker(group)
+      })
+    }
+    await cluster.until(() => tasks.problem())
+  }
+}
