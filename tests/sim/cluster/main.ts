@@ -17,7 +17,7 @@ const SCENARIOS = {
 const USAGE = `usage: npm run test:long cluster-sim|safety-sim|registry-sim|queues-sim -- [options]
 
   --seed S         the first seed (default 1); S,S,… runs only those
-  --seeds N        the number of seeds (default 10000; safety-sim 3000, registry-sim 100, queues-sim 2000; 1 with --seed)
+  --seeds N        the number of seeds (default 10000; safety 3000, registry 100, queues 2000; 1 with --seed)
   --trace          prints every event; without it, only the last events of each failing seed
   --quiet          prints one line per failing seed
   --without A,B    for safety-sim, disables: ${FEATURES.join(', ')}
