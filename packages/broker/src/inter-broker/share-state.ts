@@ -18,7 +18,7 @@ export interface ShareProgress {
   readonly leaderEpoch: number
 }
 
-/** Unfinished jobs, in a format that only the leader reads. The leader reuses slots, which bounds the number of keys. */
+/** Unfinished jobs, in a format that only the leader reads. Slots are reused, which bounds the number of keys. */
 export interface SharePage {
   readonly slot: number
   /** Null deletes the page. */

@@ -96,7 +96,11 @@ export class SharePartition {
     this.#usedMs = clock.monotonicMs()
     this.#dispatcher = new Dispatcher({ queue, log, replica, settings, probe })
     this.#relay = new DeadLetterRelay({
-      ...{ name, queue, log, clock, probe },
+      name,
+      queue,
+      log,
+      clock,
+      probe,
       sink: options.deadLetters,
       commit: async () => (await this.commit()) === null,
       onRelayed: () => this.catchUp()

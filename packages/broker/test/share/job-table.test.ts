@@ -1,12 +1,12 @@
 // The job table, its pages and the heap, against simple models.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { decodePage, encodePage, fingerprint, PAGE_JOBS_MAX } from '../../src/share/job.ts'
+import { decodePage, encodePage, fingerprint, type Job, PAGE_JOBS_MAX } from '../../src/share/job.ts'
 import { JobTable } from '../../src/share/job-table.ts'
 import { OffsetHeap } from '../../src/share/offset-heap.ts'
 import { range } from './queue-rig.ts'
 
-const orZero = arbitrary => fc.oneof(fc.constant(0), arbitrary)
+const orZero = (arbitrary: fc.Arbitrary<number>) => fc.oneof(fc.constant(0), arbitrary)
 const upTo48Bits = fc.integer({ min: 1, max: 2 ** 48 - 1 })
 const job = fc.record({
   offset: fc.maxSafeNat(),
@@ -18,7 +18,15 @@ const job = fc.record({
   death: fc.constantFrom(null, 'rejected', 'exhausted', 'invalid_delay')
 })
 
-const jobAt = offset => ({ offset, key: 0, sinceMs: 1, dueMs: 0, deliveryCount: 0, holder: 0, death: null })
+const jobAt = (offset: number): Job => ({
+  offset,
+  key: 0,
+  sinceMs: 1,
+  dueMs: 0,
+  deliveryCount: 0,
+  holder: 0,
+  death: null
+})
 
 test('a page keeps every field', () => {
   const page = fc.uniqueArray(job, { minLength: 1, maxLength: PAGE_JOBS_MAX, selector: ({ offset }) => offset })
@@ -31,8 +39,8 @@ test('a page keeps every field', () => {
 })
 
 test('the stored format does not change', () => {
-  const [key, holder] = ['key', 'member'].map(text => fingerprint(Buffer.from(text)))
-  const jobs = [
+  const [key, holder] = [fingerprint(Buffer.from('key')), fingerprint(Buffer.from('member'))]
+  const jobs: Job[] = [
     { ...jobAt(300), key, holder, deliveryCount: 2, sinceMs: 1_700_000_000_000, dueMs: 1_700_000_009_000 },
     { ...jobAt(302), sinceMs: 1_600_000_000_000, dueMs: 1_600_000_000_000, death: 'rejected' }
   ]
@@ -53,14 +61,17 @@ test('arbitrary bytes are a page or a RangeError', () => {
   )
 })
 
-function jobsOf(table) {
-  const jobs = []
-  for (let page = table.pageFrom(0); page.length > 0; page = table.pageFrom(page.at(-1).offset + 1)) jobs.push(...page)
+function jobsOf(table: JobTable): Job[] {
+  const jobs: Job[] = []
+  for (let page = table.pageFrom(0); page.length > 0; page = table.pageFrom((page.at(-1) as Job).offset + 1))
+    jobs.push(...page)
   return jobs
 }
 
+type StepField = 'append' | 'keepEvery' | 'from' | 'count' | 'update' | 'writeBytes'
+
 test('after any write, the stored pages list each job once, and after the last one exactly the table', () => {
-  const step = fc.oneof(
+  const step: fc.Arbitrary<Partial<Record<StepField, number>>> = fc.oneof(
     fc.record({ append: fc.integer({ min: 1, max: 200 }) }),
     fc.record({ keepEvery: fc.integer({ min: 2, max: 80 }), from: fc.nat(600), count: fc.nat(300) }),
     fc.record({ update: fc.nat() }),
@@ -69,11 +80,11 @@ test('after any write, the stored pages list each job once, and after the last o
   fc.assert(
     fc.property(fc.array(step, { size: 'medium' }), steps => {
       const table = new JobTable()
-      const model = new Map()
-      const stored = new Map()
+      const model = new Map<number, Job>()
+      const stored = new Map<number, Uint8Array | null>()
       let nextOffset = 0
       let storedOffset = 0
-      const write = bytesMax => {
+      const write = (bytesMax: number) => {
         for (const { slot, bytes } of table.takeChanges(bytesMax, 0)) stored.set(slot, bytes)
         if (table.changedPages === 0) storedOffset = nextOffset
         const restored = new JobTable()
@@ -84,17 +95,18 @@ test('after any write, the stored pages list each job once, and after the last o
         expect([...model.keys()].filter(offset => offset < storedOffset && !offsets.has(offset))).toEqual([])
         return jobs
       }
-      for (const { append = 0, keepEvery, from, count, update, writeBytes } of steps) {
+      for (const { append = 0, keepEvery = 1, from = 0, count = 0, update = -1, writeBytes } of steps) {
         for (const offset of range(nextOffset, (nextOffset += append))) {
           table.append(jobAt(offset))
           model.set(offset, jobAt(offset))
         }
         const offsets = [...model.keys()]
-        for (const offset of keepEvery === undefined ? [] : offsets.slice(from, from + count)) {
+        for (const offset of offsets.slice(from, from + count)) {
           if (offset % keepEvery !== 0 && model.delete(offset)) table.delete(jobAt(offset))
         }
-        const updated = model.get(offsets[update % offsets.length])
-        if (updated !== undefined) table.update(Object.assign(table.get(updated.offset), { holder: ++updated.holder }))
+        const updated = update < 0 ? undefined : model.get(offsets[update % offsets.length] ?? -1)
+        if (updated !== undefined)
+          table.update(Object.assign(table.get(updated.offset) as Job, { holder: ++updated.holder }))
         if (writeBytes !== undefined) write(writeBytes)
       }
       expect(JSON.stringify(write(Number.POSITIVE_INFINITY))).toBe(JSON.stringify([...model.values()]))

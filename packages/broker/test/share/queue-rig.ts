@@ -1,48 +1,76 @@
 // The share handlers on a real log of topic `t`, with a state store and a dead-letter sink that tests control.
-import { AcknowledgeType, DELAY_HEADER, errorByCode } from '@streambus/protocol'
-import { RecordBatchBuilder, readRecords, walkBatches } from '@streambus/protocol/records'
+import {
+  AcknowledgeType,
+  DELAY_HEADER,
+  errorByCode,
+  type ShareAcknowledgeRequest,
+  type ShareAcknowledgeResponse,
+  type ShareFetchRequest,
+  type ShareFetchResponse
+} from '@streambus/protocol'
+import {
+  type BatchOptions,
+  type BatchRecord,
+  RecordBatchBuilder,
+  readRecords,
+  walkBatches
+} from '@streambus/protocol/records'
 import { SeededPrng } from '@streambus/testkit'
-import { shareGroupSettings } from '../../src/config/share-group.ts'
+import { type ShareGroupSettings, shareGroupSettings } from '../../src/config/share-group.ts'
 import { DataAccessError } from '../../src/data-access/access-error.ts'
 import { Router } from '../../src/data-access/router.ts'
 import { shareFetchHandler } from '../../src/handlers/78-share-fetch.ts'
 import { shareAcknowledgeHandler } from '../../src/handlers/79-share-acknowledge.ts'
+import type { RequestContext } from '../../src/handlers/handler.ts'
 import { ShareSessions } from '../../src/handlers/share/share-sessions.ts'
+import type { ShareLoad, ShareLoaded, ShareProgress, ShareWrite } from '../../src/inter-broker/share-state.ts'
 import { OPEN_ACCESS } from '../../src/security/access.ts'
+import type { Session } from '../../src/security/session.ts'
+import type { AcknowledgementBatch } from '../../src/share/acknowledge.ts'
+import type { DeadLetter } from '../../src/share/dead-letter.ts'
 import { SharePartitions } from '../../src/share/share-partitions.ts'
+import type { QueueProbe } from '../../src/share/share-probe.ts'
 import { StateClient } from '../../src/share/state-client.ts'
 import { BROKER_DEFAULTS } from '../bare-broker.ts'
-import { openDataPlane } from '../data-plane.ts'
+import { type DataPlane, openDataPlane } from '../data-plane.ts'
 
-export const UNSET = { startOffset: -1, nextOffset: -1, unfinishedCount: 0, leaderEpoch: -1 }
+const UNSET = { startOffset: -1, nextOffset: -1, unfinishedCount: 0, leaderEpoch: -1 }
+
+interface StoredState {
+  progress: ShareProgress
+  readonly pages: Map<number, Uint8Array>
+  ownerId: string | null
+}
 
 /** A coordinator in memory. */
-export class Coordinator {
-  /** By partition. */
-  states = new Map()
+class Coordinator {
+  hasGroup = true
   /** Writes wait for this before they take effect. */
-  gate = null
+  gate: Promise<unknown> | null = null
   /** The number of writes that still take effect; the next one is fenced. */
   writesLeft = Number.POSITIVE_INFINITY
+  readonly #states = new Map<number, StoredState>()
 
-  stateOf(partition) {
-    if (!this.states.has(partition)) this.reset(partition, UNSET)
-    return this.states.get(partition)
+  stateOf(partition: number): StoredState {
+    if (!this.#states.has(partition)) this.reset(partition, -1)
+    return this.#states.get(partition) as StoredState
   }
 
-  reset(partition, progress) {
-    this.states.set(partition, { progress, pages: new Map(), ownerId: null })
+  reset(partition: number, offset: number): void {
+    const progress = { ...UNSET, startOffset: offset, nextOffset: offset }
+    this.#states.set(partition, { progress, pages: new Map(), ownerId: null })
   }
 
   /** Returns two pages at a time. */
-  async load({ partition, ownerId, fromSlot }) {
+  async load({ partition, ownerId, fromSlot }: ShareLoad): Promise<ShareLoaded> {
+    if (!this.hasGroup) throw new DataAccessError('GROUP_ID_NOT_FOUND', 'no such group')
     const state = Object.assign(this.stateOf(partition), { ownerId })
-    const slots = [...state.pages.keys()].filter(slot => slot >= fromSlot).sort((a, b) => a - b)
-    const pages = slots.slice(0, 2).map(slot => ({ slot, bytes: state.pages.get(slot) }))
-    return { progress: state.progress, pages, nextSlot: slots[2] ?? null }
+    const left = [...state.pages].filter(([slot]) => slot >= fromSlot).sort(([a], [b]) => a - b)
+    const pages = left.slice(0, 2).map(([slot, bytes]) => ({ slot, bytes }))
+    return { progress: state.progress, pages, nextSlot: left[2]?.[0] ?? null }
   }
 
-  async write({ partition, ownerId, progress, pages }) {
+  async write({ partition, ownerId, progress, pages }: ShareWrite): Promise<string> {
     await this.gate
     const state = this.stateOf(partition)
     if (state.ownerId !== ownerId || this.writesLeft-- <= 0) return 'FENCED_STATE_EPOCH'
@@ -55,192 +83,228 @@ export class Coordinator {
   }
 }
 
-export async function openQueueRig(own = {}, { partitionCount = 1, writeBytesMax = 100_000, sessionsMax = 100 } = {}) {
+export type Settings = Partial<ShareGroupSettings>
+/** A string is the value. */
+export type NewJob = string | { readonly key?: string | null; readonly delay?: number | string }
+
+const DEFAULTS = { partitionCount: 1, writeBytesMax: 100_000, sessionsMax: 100 }
+
+export async function openQueueRig(settings: Settings = {}, options: Partial<typeof DEFAULTS> = {}): Promise<QueueRig> {
   const plane = await openDataPlane()
-  await plane.createTopic('t', partitionCount)
-  const { clock, partitions, parked } = plane
-  const topicId = plane.controller.image.topicByName('t').id
-  const coordinator = new Coordinator()
-  const rig = {
-    plane,
-    clock,
-    topicId,
-    coordinator,
-    settings: { ...shareGroupSettings(new Map(), BROKER_DEFAULTS), offsetReset: 'earliest', ...own },
-    /** Counts by name. */
-    events: {},
-    letters: [],
-    /** Returns the error for a dead letter, or null. */
-    letterError: _letter => null,
-    broker: null,
-    settle: plane.settle,
-
-    /** Starts over with the stored state, as a new leader does. The old broker keeps running. */
-    failOver() {
-      rig.broker = openBroker()
-    },
-
-    /** Appends one batch. A job is its value, or `{ value, key, delay }`. */
-    async add(jobs, { partition = 0, ...options } = {}) {
-      const builder = new RecordBatchBuilder()
-      for (const job of jobs) {
-        const { value = 'v', key = null, delay } = typeof job === 'string' ? { value: job } : job
-        const headers = delay === undefined ? [] : [{ key: DELAY_HEADER, value: Buffer.from(String(delay)) }]
-        builder.append({ key: key && Buffer.from(key), value: Buffer.from(value), headers, timestamp: clock.wallMs() })
-      }
-      const leader = plane.leader('t', partition)
-      leader.commitLater(leader.appendOwn(builder.build(options)))
-      await plane.settle()
-    },
-
-    async advance(byMs) {
-      clock.advance(byMs)
-      await plane.settle()
-    },
-
-    /** Opens a session without acquiring anything, and waits until its partitions are loaded. */
-    async worker(memberId) {
-      const worker = new Worker(rig, memberId, partitionCount)
-      await worker.send({ maxRecords: 0 })
-      await Promise.all(worker.indexes.map(partition => rig.stats(partition)))
-      return worker
-    },
-
-    stats(partition = 0) {
-      return rig.broker.shares.stats({ groupId: 'g', topicId, partition }, coordinator.stateOf(partition).ownerId)
-    }
-  }
-
-  function openBroker() {
-    const count = (name, by = 1) => {
-      rig.events[name] = (rig.events[name] ?? 0) + by
-    }
-    const probe = {
-      delivered: by => count('delivered', by),
-      finished: count,
-      retried: cause => count(cause),
-      invalidDelay: () => count('invalidDelay'),
-      deadLetterFailed: () => count('deadLetterFailed'),
-      failed: () => count('failed'),
-      closed: () => count('closed')
-    }
-    const write = async (_queue, letters) =>
-      letters.map(letter => {
-        const error = rig.letterError(letter)
-        if (error === null) rig.letters.push(`${letter.record.offset} ${letter.cause} ${letter.deliveryCount}`)
-        return error
-      })
-    const store = new StateClient({
-      clock,
-      router: new Router(clock, () => false),
-      coordinatorOf: () => 1,
-      load: async (_brokerId, request) => {
-        if (coordinator.states === null) throw new DataAccessError('GROUP_ID_NOT_FOUND', 'no such group')
-        return coordinator.load(request)
-      },
-      write: (_brokerId, writes) => Promise.all(writes.map(each => coordinator.write(each)))
-    })
-    const shares = new SharePartitions({
-      ...{ clock, partitions, store },
-      prng,
-      deadLetters: { write },
-      probe: { opened: () => probe },
-      settingsOf: () => rig.settings,
-      writeBytesMax: () => writeBytesMax
-    })
-    const shareSessions = new ShareSessions(shares, () => sessionsMax)
-    const dependencies = { shares, shareSessions, partitions, clock, parked, bytesMax: () => 1 << 26 }
-    return { shares, fetch: shareFetchHandler(dependencies), acknowledge: shareAcknowledgeHandler(dependencies) }
-  }
-
-  const prng = new SeededPrng(3)
-  rig.failOver()
-  return rig
+  await plane.createTopic('t', options.partitionCount)
+  return new QueueRig(plane, settings, { ...DEFAULTS, ...options })
 }
 
-export class Worker {
-  epoch = 0
-  connection = { onEnded: null }
-  access = OPEN_ACCESS
+export class QueueRig {
+  readonly plane: DataPlane
+  readonly clock: DataPlane['clock']
+  readonly options: typeof DEFAULTS
+  readonly topicId: string
+  readonly coordinator = new Coordinator()
+  /** Counts by name. */
+  readonly events: Record<string, number> = {}
+  readonly letters: string[] = []
+  letterError: (letter: DeadLetter) => Error | null = () => null
+  settings: ShareGroupSettings
+  broker: ReturnType<typeof openBroker>
+  readonly #prng = new SeededPrng(3)
 
-  constructor(rig, memberId, partitionCount) {
-    this.rig = rig
-    this.broker = rig.broker
-    this.memberId = memberId
-    this.indexes = Array.from({ length: partitionCount }, (_, index) => index)
+  constructor(plane: DataPlane, settings: Settings, options: typeof DEFAULTS) {
+    this.plane = plane
+    this.clock = plane.clock
+    this.options = options
+    this.topicId = plane.controller.image.topicByName('t')?.id ?? ''
+    this.settings = { ...shareGroupSettings(new Map(), BROKER_DEFAULTS), offsetReset: 'earliest', ...settings }
+    this.broker = openBroker(this, this.#prng)
+  }
+
+  /** Starts over with the stored state, as a new leader does. The old broker keeps running. */
+  failOver(): void {
+    this.broker = openBroker(this, this.#prng)
+  }
+
+  settle(): Promise<void> {
+    return this.plane.settle()
+  }
+
+  /** Appends one batch. */
+  add(
+    jobs: readonly NewJob[],
+    { partition = 0, ...options }: BatchOptions & { partition?: number } = {}
+  ): Promise<void> {
+    const builder = new RecordBatchBuilder()
+    for (const job of jobs) {
+      const { value, key, delay } = typeof job === 'string' ? { value: job } : { value: 'v', ...job }
+      const headers = delay === undefined ? [] : [{ key: DELAY_HEADER, value: Buffer.from(String(delay)) }]
+      const timestamp = this.clock.wallMs()
+      builder.append({ key: key ? Buffer.from(key) : null, value: Buffer.from(value), headers, timestamp })
+    }
+    const leader = this.plane.leader('t', partition)
+    leader.commitLater(leader.appendOwn(builder.build(options)))
+    return this.settle()
+  }
+
+  advance(byMs: number): Promise<void> {
+    this.clock.advance(byMs)
+    return this.settle()
+  }
+
+  /** Opens a session without acquiring anything, and waits until its partitions are loaded. */
+  async worker(memberId: string): Promise<Worker> {
+    const worker = new Worker(this, memberId)
+    await worker.send({ maxRecords: 0 })
+    await Promise.all(range(0, this.options.partitionCount).map(partition => this.stats(partition)))
+    return worker
+  }
+
+  stats(partition = 0) {
+    const { ownerId } = this.coordinator.stateOf(partition)
+    return this.broker.shares.stats({ groupId: 'g', topicId: this.topicId, partition }, ownerId)
+  }
+}
+
+function probeOf({ events }: QueueRig): QueueProbe {
+  const count = (name: string, by = 1): void => {
+    events[name] = (events[name] ?? 0) + by
+  }
+  return {
+    delivered: by => count('delivered', by),
+    finished: count,
+    retried: cause => count(cause),
+    invalidDelay: () => count('invalidDelay'),
+    deadLetterFailed: () => count('deadLetterFailed'),
+    failed: () => count('failed'),
+    closed: () => count('closed')
+  }
+}
+
+function openBroker(rig: QueueRig, prng: SeededPrng) {
+  const { clock, partitions, parked } = rig.plane
+  const bury = (letter: DeadLetter): Error | null => {
+    const error = rig.letterError(letter)
+    if (error === null) rig.letters.push(`${letter.record.offset} ${letter.cause} ${letter.deliveryCount}`)
+    return error
+  }
+  const store = new StateClient({
+    clock,
+    router: new Router(clock, () => false),
+    coordinatorOf: () => 1,
+    load: (_brokerId, request) => rig.coordinator.load(request),
+    write: (_brokerId, writes) => Promise.all(writes.map(each => rig.coordinator.write(each)))
+  })
+  const shares = new SharePartitions({
+    clock,
+    partitions,
+    store,
+    prng,
+    deadLetters: { write: async (_queue, letters) => letters.map(bury) },
+    probe: { opened: () => probeOf(rig) },
+    settingsOf: () => rig.settings,
+    writeBytesMax: () => rig.options.writeBytesMax
+  })
+  const shareSessions = new ShareSessions(shares, () => rig.options.sessionsMax)
+  const dependencies = { shares, shareSessions, partitions, clock, parked, bytesMax: () => 1 << 26 }
+  return { shares, fetch: shareFetchHandler(dependencies), acknowledge: shareAcknowledgeHandler(dependencies) }
+}
+
+type Acks = readonly AcknowledgementBatch[]
+export type FetchOverrides = Partial<ShareFetchRequest> & { readonly acks?: Acks }
+
+export class Worker {
+  access = OPEN_ACCESS
+  readonly #rig: QueueRig
+  readonly #broker: QueueRig['broker']
+  readonly #memberId: string
+  readonly #connection = {} as Session
+  #epoch = 0
+
+  constructor(rig: QueueRig, memberId: string) {
+    this.#rig = rig
+    this.#broker = rig.broker
+    this.#memberId = memberId
   }
 
   /** Sends a ShareFetch request. */
-  async send({ acks = [], ...overrides } = {}) {
-    const named = this.epoch === 0 ? this.indexes : acks.length > 0 ? [0] : []
-    const limits = { maxWaitMs: 0, minBytes: 1, maxBytes: 1 << 20, maxRecords: 500, forgottenTopicsData: [] }
-    return this.broker.fetch.handle({ ...this.#request(named, acks), ...limits, ...overrides }, this.#context())
+  async send({ acks = [], ...overrides }: FetchOverrides = {}): Promise<ShareFetchResponse> {
+    const named = range(0, this.#epoch === 0 ? this.#rig.options.partitionCount : Math.min(acks.length, 1))
+    const limits = { maxWaitMs: 0, minBytes: 1, maxBytes: 1 << 20, maxRecords: 500, batchSize: 500 }
+    const request = { ...this.#request(named, acks), ...limits, shareAcquireMode: 0, forgottenTopicsData: [] }
+    return (await this.#broker.fetch.handle({ ...request, ...overrides }, this.#context())) as ShareFetchResponse
   }
 
   /** The offsets that it acquires. */
-  async fetch(overrides = {}) {
+  async fetch(overrides: FetchOverrides = {}): Promise<number[]> {
     return jobsIn(await this.send(overrides)).map(({ offset }) => offset)
   }
 
   /** Resolves with the error name for partition 0, or for the request. */
-  async acknowledge(acks, overrides = {}) {
+  async acknowledge(acks: Acks, overrides: Partial<ShareAcknowledgeRequest> = {}): Promise<string> {
     const request = { ...this.#request([0], acks), ...overrides }
-    const response = await this.broker.acknowledge.handle(request, this.#context())
-    return errorByCode(response.errorCode || (response.responses[0]?.partitions[0].errorCode ?? 0)).name
+    const response = (await this.#broker.acknowledge.handle(request, this.#context())) as ShareAcknowledgeResponse
+    return errorByCode(response.errorCode || (response.responses[0]?.partitions[0]?.errorCode ?? 0)).name
   }
 
-  accept(...offsets) {
+  accept(...offsets: number[]): Promise<string> {
     return this.acknowledge(acksOf('accept', offsets))
   }
 
-  release(...offsets) {
+  release(...offsets: number[]): Promise<string> {
     return this.acknowledge(acksOf('release', offsets))
   }
 
-  reject(...offsets) {
+  reject(...offsets: number[]): Promise<string> {
     return this.acknowledge(acksOf('reject', offsets))
   }
 
-  renew(...offsets) {
+  renew(...offsets: number[]): Promise<string> {
     return this.acknowledge(acksOf('renew', offsets), { isRenewAck: true })
   }
 
-  disconnect() {
-    this.connection.onEnded?.()
+  disconnect(): void {
+    this.#connection.onEnded?.()
   }
 
-  #request(indexes, acknowledgementBatches) {
+  #request(indexes: readonly number[], acknowledgementBatches: Acks) {
     const partitions = indexes.map(partitionIndex => ({ partitionIndex, acknowledgementBatches }))
-    const topics = [{ topicId: this.rig.topicId, partitions }]
-    return { groupId: 'g', memberId: this.memberId, shareSessionEpoch: this.epoch++, isRenewAck: false, topics }
+    const topics = [{ topicId: this.#rig.topicId, partitions }]
+    return { groupId: 'g', memberId: this.#memberId, shareSessionEpoch: this.#epoch++, isRenewAck: false, topics }
   }
 
-  #context() {
-    return { session: this.connection, access: this.access, fetchBytesMax: Number.POSITIVE_INFINITY, unpark() {} }
+  #context(): RequestContext {
+    const fetchBytesMax = Number.POSITIVE_INFINITY
+    return { session: this.#connection, access: this.access, fetchBytesMax, unpark() {} } as RequestContext
   }
 }
 
-export function acksOf(type, offsets) {
+export function acksOf(type: keyof typeof AcknowledgeType, offsets: readonly number[]): AcknowledgementBatch[] {
   return offsets.map(offset => ({ firstOffset: offset, lastOffset: offset, acknowledgeTypes: [AcknowledgeType[type]] }))
 }
 
+export function firstOf({ responses }: ShareFetchResponse): ShareFetchResponse['responses'][0]['partitions'][0] {
+  const first = responses[0]?.partitions[0]
+  if (first === undefined) throw new Error('the response has no partition')
+  return first
+}
+
 /** Throws unless the response has exactly the records that it lists as acquired. */
-export function jobsIn(response) {
+export function jobsIn(response: ShareFetchResponse) {
   const partitions = response.responses.flatMap(topic => topic.partitions)
   return partitions.flatMap(({ partitionIndex: partition, records: bytes, acquiredRecords }) => {
-    const records = []
+    const records: BatchRecord[] = []
     walkBatches(bytes, (at, size) => void records.push(...readRecords(bytes.subarray(at, at + size))))
     const acquired = acquiredRecords.flatMap(({ firstOffset, lastOffset, deliveryCount }) =>
       range(firstOffset, lastOffset + 1).map(offset => ({ partition, offset, deliveryCount }))
     )
     const [sent, listed] = [records, acquired].map(each => each.map(({ offset }) => offset).join())
     if (sent !== listed) throw new Error(`the response has the records ${sent}, but lists ${listed}`)
-    return acquired.map((job, at) => ({ ...job, value: records[at].value.toString() }))
+    return acquired.map((job, at) => ({ ...job, value: records[at]?.value?.toString() }))
   })
 }
 
-export function range(from, until) {
+export function range(from: number, until: number): number[] {
   return Array.from({ length: until - from }, (_, at) => from + at)
 }
 
-export const plain = count => range(0, count).map(String)
+export function plain(count: number): string[] {
+  return range(0, count).map(String)
+}

@@ -1,20 +1,20 @@
 // The semantics of a job queue, through the share handlers.
-import { DELAY_MS_MAX, errorByCode } from '@streambus/protocol'
+import { DELAY_MS_MAX, errorByCode, type ShareFetchResponse } from '@streambus/protocol'
 import { readCodec } from '@streambus/protocol/records'
 import { describe, expect, test } from 'vitest'
-import { acksOf, jobsIn, openQueueRig, plain, range } from './queue-rig.ts'
+import { acksOf, firstOf, jobsIn, type NewJob, openQueueRig, plain, range, type Settings } from './queue-rig.ts'
 
-async function openWith(jobs, settings = {}, options = {}) {
-  const rig = await openQueueRig(settings, options)
+async function openWith(jobs: readonly NewJob[], settings: Settings = {}) {
+  const rig = await openQueueRig(settings)
   await rig.add(jobs)
   return { rig, a: await rig.worker('a') }
 }
 
-const countsOf = response => jobsIn(response).map(({ offset, deliveryCount }) => `${offset}#${deliveryCount}`)
-const firstOf = response => response.responses[0].partitions[0]
+const countsOf = (response: ShareFetchResponse) =>
+  jobsIn(response).map(({ offset, deliveryCount }) => `${offset}#${deliveryCount}`)
 
 describe('grants', () => {
-  test.each(['none', 'gzip', 'lz4'])('a worker gets only the records that it acquired (%s)', async codec => {
+  test.each(['none', 'gzip', 'lz4'] as const)('a worker gets only the records that it acquired (%s)', async codec => {
     const rig = await openQueueRig()
     await rig.add(plain(10), { codec })
     await rig.add(plain(3), { codec })
@@ -46,7 +46,7 @@ describe('grants', () => {
     await rig.add(plain(8))
     expect((await Promise.all(parked)).map(({ length }) => length)).toEqual([2, 2, 1, 1])
     await rig.add(plain(1000))
-    expect(await workers[0].fetch()).toHaveLength(25)
+    expect(await workers[0]?.fetch()).toHaveLength(25)
   })
 
   test('partitions take turns', async () => {
@@ -54,7 +54,7 @@ describe('grants', () => {
     for (const partition of [0, 1, 2]) await rig.add(plain(10), { partition })
     const a = await rig.worker('a')
     const served = []
-    for (const _ of range(0, 4)) served.push(jobsIn(await a.send({ maxRecords: 1 }))[0].partition)
+    for (const _ of range(0, 4)) served.push(jobsIn(await a.send({ maxRecords: 1 }))[0]?.partition)
     expect(served).toEqual([0, 1, 2, 0])
   })
 
@@ -96,7 +96,7 @@ describe('grants', () => {
     ['latest', []],
     ['earliest', [0, 1]],
     [{ durationMs: 5000 }, [1]]
-  ])('a new group starts at %o', async (offsetReset, expected) => {
+  ] as const)('a new group starts at %o', async (offsetReset, expected) => {
     const rig = await openQueueRig({ offsetReset })
     await rig.add(['old'])
     await rig.advance(10_000)
@@ -189,7 +189,7 @@ describe('delays', () => {
     await rig.add(INVALID.slice(0, 1))
     expect(await a.fetch()).toEqual([])
     await expect.poll(() => rig.letters).toEqual(['6 invalid_delay 0'])
-    expect(rig.events.invalidDelay).toBe(7)
+    expect(rig.events).toMatchObject({ invalidDelay: 7 })
   })
 
   test('a parked fetch reads past any number of delayed jobs, up to the limit', async () => {
@@ -204,7 +204,7 @@ describe('delays', () => {
 })
 
 describe('key ordering', () => {
-  const keyed = keys => [...keys].map(key => ({ key: key === '-' ? null : key }))
+  const keyed = (keys: string) => Array.from(keys, key => ({ key: key === '-' ? null : key }))
 
   test('one job of a key is in flight, and a retry keeps its place', async () => {
     const { a } = await openWith(keyed('aab--a'), { isKeyOrdered: true })
@@ -288,9 +288,9 @@ describe('state', () => {
   test('responses wait for the commit', async () => {
     const { rig, a } = await openWith(plain(2))
     await a.fetch({ maxRecords: 1 })
-    const gate = Promise.withResolvers()
+    const gate = Promise.withResolvers<void>()
     rig.coordinator.gate = gate.promise
-    const responses = []
+    const responses: unknown[] = []
     const pending = [a.accept(0), a.fetch()].map(each => each.then(result => responses.push(result)))
     await rig.settle()
     expect(responses).toEqual([])
@@ -315,14 +315,14 @@ describe('state', () => {
   test('an idle leader notices that the offsets were reset', async () => {
     const { rig, a } = await openWith(plain(2))
     await a.accept(...(await a.fetch()))
-    rig.coordinator.reset(0, { startOffset: 1, nextOffset: 1, unfinishedCount: 0, leaderEpoch: -1 })
+    rig.coordinator.reset(0, 1)
     await rig.advance(5000)
     expect(await a.fetch({ maxWaitMs: 1000 })).toEqual([1])
   })
 
   test('a position beyond the log end moves back to it', async () => {
     const rig = await openQueueRig()
-    rig.coordinator.reset(0, { startOffset: 99, nextOffset: 99, unfinishedCount: 0, leaderEpoch: -1 })
+    rig.coordinator.reset(0, 99)
     const a = await rig.worker('a')
     await rig.add(['v'])
     expect(await a.fetch()).toEqual([0])
@@ -341,10 +341,11 @@ describe('state', () => {
   test('an unused queue is unloaded, and leaves no timer', async () => {
     const rig = await openQueueRig()
     const { timerCount } = rig.clock
-    ;(await rig.worker('a')).disconnect()
+    const a = await rig.worker('a')
+    a.disconnect()
     await rig.settle()
     await rig.advance(130_000)
-    expect(rig.events.closed).toBe(1)
+    expect(rig.events).toMatchObject({ closed: 1 })
     expect(rig.clock.timerCount).toBeLessThanOrEqual(timerCount)
   })
 })

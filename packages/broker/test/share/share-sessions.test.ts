@@ -1,11 +1,11 @@
 // Share sessions: epochs, limits, ACLs, and what ends them.
-import { errorByCode } from '@streambus/protocol'
+import { errorByCode, type ShareFetchResponse } from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import { OPEN_ACCESS } from '../../src/security/access.ts'
-import { acksOf, jobsIn, openQueueRig, plain, Worker } from './queue-rig.ts'
+import { acksOf, firstOf, jobsIn, openQueueRig, plain, Worker } from './queue-rig.ts'
 
-const errorOf = async response => errorByCode((await response).errorCode).name
-const partitionErrorOf = async response => errorOf((await response).responses[0].partitions[0])
+const errorOf = async (response: Promise<{ errorCode: number }>) => errorByCode((await response).errorCode).name
+const partitionErrorOf = (response: Promise<ShareFetchResponse>) => errorOf(response.then(firstOf))
 
 test.each([
   [{ shareSessionEpoch: 1 }, 'SHARE_SESSION_NOT_FOUND'],
@@ -16,7 +16,7 @@ test.each([
   [{ acks: acksOf('accept', [0]) }, 'INVALID_REQUEST'],
   [{ isRenewAck: true }, 'INVALID_REQUEST']
 ])('a first request with %o gets %s', async (overrides, error) => {
-  expect(await errorOf(new Worker(await openQueueRig(), 'a', 1).send(overrides))).toBe(error)
+  expect(await errorOf(new Worker(await openQueueRig(), 'a').send(overrides))).toBe(error)
 })
 
 test('a wrong epoch leaves the session as it is', async () => {
@@ -54,7 +54,7 @@ test('the next request, a disconnect and a shutdown each end a parked fetch', as
   for (const end of [() => a.acknowledge([]), () => rig.plane.parked.releaseAll(), () => a.disconnect()]) {
     const parked = a.fetch({ maxWaitMs: 60_000 })
     expect(rig.plane.parked.count).toBe(1)
-    await end()
+    await Promise.resolve(end())
     expect(await parked).toEqual([])
   }
   await rig.add(['v'])
@@ -70,8 +70,8 @@ test('a parked fetch learns at once that the leadership has ended', async () => 
 
 test('a group without state gets its error only when the wait ends', async () => {
   const rig = await openQueueRig()
-  rig.coordinator.states = null
-  const parked = new Worker(rig, 'a', 1).send({ maxWaitMs: 500 })
+  rig.coordinator.hasGroup = false
+  const parked = new Worker(rig, 'a').send({ maxWaitMs: 500 })
   await rig.settle()
   expect(rig.plane.parked.count).toBe(1)
   await rig.advance(500)
@@ -89,11 +89,11 @@ test('a forgotten partition is not fetched', async () => {
 test('the number of sessions is limited', async () => {
   const rig = await openQueueRig({}, { sessionsMax: 1 })
   const a = await rig.worker('a')
-  const refused = errorOf(new Worker(rig, 'b', 1).send({ maxWaitMs: 100 }))
+  const refused = errorOf(new Worker(rig, 'b').send({ maxWaitMs: 100 }))
   await rig.advance(100)
   expect(await refused).toBe('SHARE_SESSION_LIMIT_REACHED')
   a.disconnect()
-  expect(await errorOf(new Worker(rig, 'b', 1).send())).toBe('NONE')
+  expect(await errorOf(new Worker(rig, 'b').send())).toBe('NONE')
 })
 
 test('every request of a session is authorized', async () => {

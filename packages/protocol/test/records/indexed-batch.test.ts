@@ -3,10 +3,12 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   CODEC_NAMES,
+  type CodecName,
   computeCrc,
   IndexedBatch,
   MalformedRecords,
   RecordBatchBuilder,
+  type RecordInput,
   readCrc,
   readRecords
 } from '../../src/records/index.ts'
@@ -20,7 +22,7 @@ const record = fc.record({
   isPicked: fc.boolean()
 })
 
-function batchOf(records, codec) {
+function batchOf(records: readonly RecordInput[], codec: CodecName) {
   const builder = new RecordBatchBuilder()
   for (const each of records) builder.append(each)
   return builder.build({ codec, baseOffset: 1000 })
@@ -31,7 +33,7 @@ test('the picked records are unchanged, in a batch with a valid CRC', () => {
     fc.property(fc.array(record, { minLength: 1 }), fc.constantFrom(...CODEC_NAMES), (records, codec) => {
       const batch = batchOf(records, codec)
       const picked = new IndexedBatch(batch).select(records.flatMap(({ isPicked }, at) => (isPicked ? [at] : [])))
-      const expected = readRecords(batch).filter((_, at) => records[at].isPicked)
+      const expected = readRecords(batch).filter((_, at) => records[at]?.isPicked)
       expect(readRecords(picked)).toEqual(expected)
       expect(readCrc(picked, 0)).toBe(computeCrc(picked, 0, picked.length))
       expect(new IndexedBatch(picked).offsets).toEqual(expected.map(({ offset }) => offset))
@@ -41,6 +43,6 @@ test('the picked records are unchanged, in a batch with a valid CRC', () => {
 
 test('a corrupt batch does not get a new CRC', () => {
   const batch = batchOf([{ key: null, value: Buffer.from('value'), timestamp: 1, headers: [] }], 'none')
-  batch[batch.length - 2] ^= 1
+  batch.write('E', batch.length - 2)
   expect(() => new IndexedBatch(batch)).toThrow(MalformedRecords)
 })

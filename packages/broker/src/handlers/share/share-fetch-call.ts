@@ -30,7 +30,7 @@ export class ShareFetchCall implements JobWaiter {
   /** The partitions that may still contribute records. */
   readonly #open = new Map<SharePartition, SessionPartition>()
   readonly #reloaded = new Set<SessionPartition>()
-  readonly #fetched: (Fetched | Promise<Fetched>)[] = []
+  readonly #fetched: Promise<Fetched>[] = []
   #recordsLeft: number
   #bytesLeft: number
   #hasRecords = false
@@ -88,17 +88,14 @@ export class ShareFetchCall implements JobWaiter {
       return queue
     }
     this.#isUrgent = true
-    this.#fetched.push({ id: partition.id, result: { errorName: queue, message: null } })
+    this.#fail(partition, { errorName: queue, message: null })
     return null
   }
 
   /** A second failure is reported only when the wait ends, so that the client does not retry in a tight loop. */
   #reload(queue: SharePartition, partition: SessionPartition, error: ShareError): void {
     this.#drop(queue)
-    if (this.#reloaded.has(partition) && queue.leadership.endedBy === null) {
-      this.#fetched.push({ id: partition.id, result: error })
-      return
-    }
+    if (this.#reloaded.has(partition) && queue.leadership.endedBy === null) return this.#fail(partition, error)
     this.#reloaded.add(partition)
     this.#add(partition)?.wait(this)
   }
@@ -122,12 +119,16 @@ export class ShareFetchCall implements JobWaiter {
     const result = queue.acquire({ holder: session.holder, ...limits })
     if (result === null) return
     this.#drop(queue)
-    if ('errorName' in result) return void this.#fetched.push({ id, result })
+    if ('errorName' in result) return this.#fail(partition, result)
     this.#hasRecords = true
     this.#recordsLeft = result.isAlone ? 0 : this.#recordsLeft - result.count
     this.#bytesLeft -= result.records.length
     session.moveToEnd(partition)
     this.#fetched.push(queue.commit().then(error => ({ id, result: error ?? result })))
+  }
+
+  #fail({ id }: SessionPartition, error: ShareError): void {
+    this.#fetched.push(Promise.resolve({ id, result: error }))
   }
 
   #drop(queue: SharePartition): void {
