@@ -249,6 +249,7 @@ describe.skipIf(chromium === null)('pages (needs Chromium: install it, or set ST
       '#/topics/orders',
       '#/groups',
       group,
+      '#/queues',
       '#/transactions',
       '#/access',
       '#/cluster'

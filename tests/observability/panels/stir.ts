@@ -14,12 +14,12 @@ import type { Stage } from './stage.ts'
 
 /** What plays at the same time, beside the long scenes. */
 const ACTS: readonly (readonly Scene[])[] = [
-  [queueScene],
   [...groupScenes, ...transactionScenes, ...hostileScenes],
   [crowdScene, ...adminScenes, ...schemaScenes],
   [...storageScenes, neverReadScene],
   [slowDiskScene, writeBehindScene],
-  securityScenes
+  securityScenes,
+  [queueScene]
 ]
 
 export interface Stirred {

@@ -6,7 +6,7 @@ import { withResetOptions } from './group.ts'
 const LEGEND = `BACKLOG is all unfinished jobs. OLDEST is the age of the oldest one, counted from the end of
 its delay. RETRIES and DEAD (dead letters) count from when the partition's leader loaded the queue. '?' means unknown,
 for example because a partition is offline; in JSON it is null. Without an admin port, as with Apache Kafka, only the
-workers, start offsets and backlog are known.`
+workers, start offsets and backlog are known, and the backlog may include transaction markers.`
 
 /** `queues list|describe|reset-offsets|delete` */
 export function defineQueues(definition: Definition): void {

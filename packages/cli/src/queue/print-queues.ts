@@ -74,7 +74,7 @@ function facts(queue: QueueDetails): (readonly [string, string | number])[] {
     ['dead letters', totals && `${totals.deadLettered} written, ${jobs?.deadLetterPending ?? UNKNOWN} pending`],
     ['lost', totals && `${totals.discarded} discarded, ${totals.deleted} deleted unfinished`],
     ['dead-letter topic', deadLetterTopic === '' ? 'none: failed jobs are discarded' : (deadLetterTopic ?? null)],
-    ...own.map(({ name, value }, at) => [at === 0 ? 'settings' : '', `${name}=${value}`] as const)
+    ...own.map(({ name, value }) => ['setting', `${name}=${value}`] as const)
   ]
   return all.flatMap(([name, value]) => (value === null ? [] : [[name, value] as const]))
 }

@@ -53,7 +53,7 @@ function Jobs(queue: Page): VNode {
     <${Count} name="In flight" count=${jobs?.inFlight} />
     <${Count} name="Delayed" count=${jobs?.delayed} />
     <${Count} name="Backing off" count=${jobs?.backingOff} />
-    <${Count} name="Blocked by key or transaction" count=${jobs?.blocked} />
+    <${Count} name="Blocked" count=${jobs?.blocked} />
     <${Count} name="Dead letter pending" count=${jobs?.deadLettersPending} />
   </dl>`
 }
