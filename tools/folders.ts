@@ -104,6 +104,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'packages/client/src/admin': 'Admin requests: topics, offsets and groups',
   'packages/client/src/consumer': 'Consumers, with or without a group',
   'packages/client/src/producer': 'Idempotent and transactional producers',
+  'packages/client/src/queue': '`streambus/queue`: job queues and workers on share groups',
   'packages/client/src/share': 'The share consumer: membership, sessions, locks and acknowledgements',
   'packages/console/browser': 'Browser code shared by the pages',
   'packages/console/browser/admin': 'The dialogs of administrative changes',

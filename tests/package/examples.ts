@@ -1,12 +1,13 @@
-// The examples of docs/TESTING.md as files: each begins with a comment that is its name.
+// The examples of docs/TESTING.md and docs/QUEUES.md as files: each begins with a comment that is its name.
 import fs from 'node:fs'
 import path from 'node:path'
 
-const PAGE = path.join(import.meta.dirname, '../../docs/TESTING.md')
+const PAGES = ['TESTING.md', 'QUEUES.md'].map(name => path.join(import.meta.dirname, '../../docs', name))
 
 /** By name. Examples without one are parts of something. */
 export function examples(): ReadonlyMap<string, string> {
-  const blocks = fs.readFileSync(PAGE, 'utf8').matchAll(/^```[jt]s\n\/\/ ([\w.]+)\n(.*?)^```$/gms)
+  const text = PAGES.map(page => fs.readFileSync(page, 'utf8')).join('\n')
+  const blocks = text.matchAll(/^```[jt]s\n\/\/ ([\w.]+)\n(.*?)^```$/gms)
   return new Map(Array.from(blocks, ([, name = '', code = '']) => [name, code]))
 }
 

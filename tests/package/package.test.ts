@@ -96,6 +96,45 @@ test('the fault examples of docs/TESTING.md run with @platformatic/kafka', () =>
   run(project, [project.node, ...faultExamplesWith(project.folder, 'platformatic')])
 })
 
+/** Runs an example against a new broker until it has printed a line, and then sends it SIGTERM. */
+const WITH_BROKER = `
+  const { startBroker } = await import('streambus/testkit')
+  const { spawn } = await import('node:child_process')
+  const { once } = await import('node:events')
+  const broker = await startBroker({ memory: true })
+  const env = { ...process.env, BOOTSTRAP: broker.bootstrap }
+  const child = spawn(process.execPath, [process.argv[1]], { env, stdio: ['ignore', 'pipe', 'inherit'] })
+  const exited = once(child, 'exit')
+  const [line] = await Promise.race([once(child.stdout, 'data'), exited])
+  child.kill('SIGTERM')
+  console.log(String(line).trim(), '| exit code', String((await exited)[0]))
+  await broker.stop()`
+
+test.skipIf(process.platform === 'win32').each([
+  ['emails.mjs', 'sending to ada@example.com'],
+  ['invoices.mts', 'invoice 17 is done']
+])('an example of docs/QUEUES.md runs, and shuts down gracefully: %s', (file, line) => {
+  expect(run(project, [project.node, '--input-type=module', '-e', WITH_BROKER, file])).toBe(`${line} | exit code 0\n`)
+})
+
+test('the testing example of docs/QUEUES.md passes', () => {
+  run(project, [project.node, '--test', 'reminders.node.mjs'])
+})
+
+const LOADED_BY_QUEUE = `
+  const loaded = []
+  require('node:module').registerHooks({ load: (url, context, next) => (loaded.push(url), next(url, context)) })
+  import('streambus/queue').then(queue => console.log(JSON.stringify({ loaded, names: Object.keys(queue) })))`
+
+test('importing streambus/queue loads no broker code', () => {
+  const { loaded, names } = JSON.parse(run(project, [project.node, '-e', LOADED_BY_QUEUE])) as Record<string, string[]>
+  expect(names).toEqual(['LockLostError', 'Queue', 'QueueError', 'RejectError'])
+  const files = loaded?.filter(url => !/^node:|crc-?32/.test(url)) ?? []
+  expect(files).toEqual([expect.stringMatching(/\/streambus\/dist\/client\/src\/queue\/index\.js$/)])
+  // A setting and a file extension that only the broker and its storage know.
+  expect(/log\.dirs|\.txnindex/.exec(fs.readFileSync(new URL(files[0] ?? ''), 'utf8'))?.[0]).toBeUndefined()
+})
+
 const HISTORY = `
   const { startBroker } = await import('streambus/testkit')
   const broker = await startBroker({ dataDir: 'history-data' })

@@ -21,6 +21,9 @@ export const STARTS = [
   'broker/src/schemas/worker-main.ts'
 ]
 
+/** `streambus/queue` is bundled by itself, so that it shares no chunk with the broker. */
+const QUEUE = 'client/src/queue/index'
+
 /** '@streambus/base/node' → 'base/src/node/index': each entry point of our packages, as a path below dist. */
 function entryPoints() {
   const entries = globSync('packages/*/package.json', { cwd: ROOT }).flatMap(manifest => {
@@ -114,8 +117,9 @@ async function build() {
     const place = path.join(DIST, file)
     writeFileSync(place, relativeImports(readFileSync(place, 'utf8'), file, entries))
   }
-  const reached = reachedFrom(['testkit/src/index.d.ts', 'testkit/src/vitest.d.ts'])
+  const reached = reachedFrom(['testkit/src/index.d.ts', 'testkit/src/vitest.d.ts', `${QUEUE}.d.ts`])
   for (const file of files) if (!reached.has(file)) rmSync(path.join(DIST, file))
+  await bundle([`${QUEUE}.ts`], DIST)
   writeLicences([...(await bundle(STARTS, DIST)), ...(await bundleConsole())])
   return 0
 }

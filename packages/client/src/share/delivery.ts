@@ -1,5 +1,6 @@
 // What a share consumer hands to its caller, and what becomes of an acknowledgement.
 import type { BatchRecord } from '@streambus/protocol/records'
+import type { LockLostError } from './lock-lost-error.ts'
 
 /** A record that this member has acquired. */
 export interface Delivery extends BatchRecord {
@@ -17,8 +18,3 @@ export type Outcome = 'accept' | 'release' | 'reject'
  * otherwise the record is delivered again.
  */
 export type AckResult = { readonly isConfirmed: true } | { readonly isConfirmed: false; readonly error: LockLostError }
-
-/** The member no longer holds a record's lock, so another member may receive the record. */
-export class LockLostError extends Error {
-  override readonly name = 'LockLostError'
-}

@@ -1,7 +1,8 @@
 // The locks that a member holds in one partition, and their unsent acknowledgements. They outlive a share session.
 import { AcknowledgeType, Errors } from '@streambus/protocol'
 import type { BrokerError } from '@streambus/wire-client'
-import { type AckResult, type Delivery, LockLostError, type Outcome } from './delivery.ts'
+import type { AckResult, Delivery, Outcome } from './delivery.ts'
+import { LockLostError } from './lock-lost-error.ts'
 
 export interface Lock {
   readonly delivery: Delivery

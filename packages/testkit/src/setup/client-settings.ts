@@ -16,6 +16,8 @@ export interface Credentials {
 type Sasl<Mechanism> = Mechanism extends string ? { mechanism: Mechanism; username: string; password: string } : never
 
 export interface ClientSettings {
+  /** For `new Queue(name, …)` of `streambus/queue`. */
+  readonly queue: { bootstrap: string; tls?: { ca: string }; sasl?: Sasl<Credentials['mechanism']> }
   /** For `new Kafka(…)` of KafkaJS. */
   readonly kafkajs: { brokers: string[]; ssl?: { ca: string }; sasl?: Sasl<Lowercase<Credentials['mechanism']>> }
   /** For the clients of `@platformatic/kafka`, which also need a `clientId`. */
@@ -33,13 +35,15 @@ export interface ClientSettings {
 
 /** @internal */
 export function clientSettings(addresses: readonly string[], credentials: Credentials | null): ClientSettings {
+  const queue = { bootstrap: addresses.join(',') }
   const kafkajs = { brokers: [...addresses] }
   const platformatic = { bootstrapBrokers: [...addresses] }
   const librdkafka = { 'bootstrap.servers': addresses.join(',') }
-  if (credentials === null) return { kafkajs, platformatic, librdkafka }
+  if (credentials === null) return { queue, kafkajs, platformatic, librdkafka }
   const { username, password, mechanism, ca, caFile } = credentials
   const lowerCase = mechanism.toLowerCase() as Lowercase<typeof mechanism>
   return {
+    queue: { ...queue, tls: { ca }, sasl: { mechanism, username, password } },
     kafkajs: { ...kafkajs, ssl: { ca }, sasl: { mechanism: lowerCase, username, password } },
     platformatic: { ...platformatic, tls: { ca }, sasl: { mechanism, username, password } },
     librdkafka: {

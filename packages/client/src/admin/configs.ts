@@ -1,0 +1,47 @@
+// Reads and sets the configuration of one topic or group.
+import { describeConfigsApi, incrementalAlterConfigsApi } from '@streambus/protocol'
+import type { Connection } from '@streambus/wire-client'
+import { check } from '../check.ts'
+
+export interface ConfigResource {
+  readonly type: 'topic' | 'group'
+  readonly name: string
+}
+
+export interface ConfigEntry {
+  readonly value: string | null
+  /** Whether the resource has this value of its own, rather than a default. */
+  readonly isOwn: boolean
+}
+
+export type Configs = ReadonlyMap<string, ConfigEntry>
+
+const RESOURCE_TYPES = { topic: 2, group: 32 } as const
+/** DYNAMIC_TOPIC_CONFIG and DYNAMIC_GROUP_CONFIG. */
+const OWN_SOURCES = { topic: 1, group: 8 } as const
+const SET = 0
+
+/** All settings as this broker knows them. Throws BrokerError. */
+export async function describeConfigs(connection: Connection, { type, name }: ConfigResource): Promise<Configs> {
+  const resources = [{ resourceType: RESOURCE_TYPES[type], resourceName: name, configurationKeys: null }]
+  const [result] = (await connection.send(describeConfigsApi, { resources })).results
+  check(`${type} ${name}`, result)
+  return new Map(
+    result.configs.map(entry => [entry.name, { value: entry.value, isOwn: entry.configSource === OWN_SOURCES[type] }])
+  )
+}
+
+/** Leaves the other settings as they are. Throws BrokerError. */
+export async function setConfigs(
+  connection: Connection,
+  { type, name }: ConfigResource,
+  values: ReadonlyMap<string, string>,
+  { validateOnly = false } = {}
+): Promise<void> {
+  const configs = [...values].map(([setting, value]) => ({ name: setting, configOperation: SET, value }))
+  const resources = [{ resourceType: RESOURCE_TYPES[type], resourceName: name, configs }]
+  check(
+    `${type} ${name}`,
+    (await connection.send(incrementalAlterConfigsApi, { resources, validateOnly })).responses[0]
+  )
+}

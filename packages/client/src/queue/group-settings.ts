@@ -1,0 +1,48 @@
+// Translates a queue's options into the settings of its share group.
+import { DELAY_MS_MAX } from '@streambus/protocol'
+import { booleanOf, integerOf, millisecondsOf, textOf } from './options.ts'
+import type { QueueOptions } from './types.ts'
+
+export const RESET_SETTING = 'share.auto.offset.reset'
+export const DELAY_SETTING = 'share.delay.enable'
+export const DEAD_LETTER_SETTING = 'errors.deadletterqueue.topic.name'
+/** The broker's default for share.retry.backoff.max.ms. */
+const BACKOFF_MAX_MS = 300_000
+
+export interface WantedSetting {
+  readonly name: string
+  readonly value: string
+  /** The option that asks for it. Null for the queue's own preference, which never replaces a group's value. */
+  readonly option: string | null
+}
+
+/** Throws TypeError and RangeError. */
+export function groupSettings(queue: string, options: Omit<QueueOptions, 'codec'>): WantedSetting[] {
+  const settings: WantedSetting[] = []
+  const want = (option: string | null, name: string, value: string | number | boolean): void =>
+    void settings.push({ option, name, value: String(value) })
+  const { attempts, backoff, backoffMax, ordered, delays, deadLetter, lockDuration } = options
+  want(null, RESET_SETTING, 'earliest')
+  if (attempts !== undefined) want('attempts', 'share.delivery.count.limit', integerOf('attempts', attempts, 2))
+  if (lockDuration !== undefined) {
+    want('lockDuration', 'share.record.lock.duration.ms', millisecondsOf('lockDuration', lockDuration, DELAY_MS_MAX))
+  }
+  const backoffMs = backoff === undefined ? null : millisecondsOf('backoff', backoff, DELAY_MS_MAX)
+  if (backoffMs !== null) want('backoff', 'share.retry.backoff.ms', backoffMs)
+  if (backoffMax !== undefined) {
+    want('backoffMax', 'share.retry.backoff.max.ms', millisecondsOf('backoffMax', backoffMax, DELAY_MS_MAX))
+  } else if (backoffMs !== null && backoffMs > BACKOFF_MAX_MS) want(null, 'share.retry.backoff.max.ms', backoffMs)
+  if (ordered !== undefined) want('ordered', 'share.key.ordering.enable', booleanOf('ordered', ordered))
+  if (delays !== undefined) want('delays', DELAY_SETTING, booleanOf('delays', delays))
+  if (deadLetter === false) want('deadLetter', DEAD_LETTER_SETTING, '')
+  else if (deadLetter !== undefined) {
+    want('deadLetter', DEAD_LETTER_SETTING, deadLetter === true ? `dlq.${queue}` : textOf('deadLetter', deadLetter))
+    want(null, 'errors.deadletterqueue.copy.record.enable', true)
+  }
+  return settings
+}
+
+/** Whether the value turns a feature off, which is also how a broker without the feature behaves. */
+export function isOff({ value }: WantedSetting): boolean {
+  return ['', '0', 'false'].includes(value)
+}

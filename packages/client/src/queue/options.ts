@@ -1,0 +1,38 @@
+// Validates the options of `streambus/queue`, which often come from plain JavaScript or environment variables.
+import { inspect } from 'node:util'
+import { spelledDurationOf } from '../admin/units.ts'
+import type { Duration } from './types.ts'
+
+/** An unknown option throws, because a misspelled or BullMQ-only option would otherwise have no effect. */
+export function checkNames(what: string, options: unknown, known: readonly string[]): void {
+  if (typeof options !== 'object' || options === null) throw invalid(`the options of ${what}`, options, 'an object')
+  for (const name in options) {
+    if (!known.includes(name)) throw new TypeError(`${what} has no option ${name}; it has ${known.join(', ')}`)
+  }
+}
+
+export function invalid(name: string, value: unknown, expected: string): TypeError {
+  return new TypeError(`${name} is ${inspect(value)}; expected ${expected}`)
+}
+
+export function millisecondsOf(name: string, duration: Duration, maxMs: number): number {
+  const ms = typeof duration === 'string' ? spelledDurationOf(duration) : duration
+  if (typeof ms !== 'number' || !(ms >= 0)) throw invalid(name, duration, "milliseconds, or a duration such as '30s'")
+  if (ms > maxMs) throw new RangeError(`${name} is ${inspect(duration)}; the maximum is ${maxMs} ms`)
+  return Math.ceil(ms)
+}
+
+export function integerOf(name: string, value: number, min: number): number {
+  if (!Number.isInteger(value) || value < min || value >= 2 ** 31) throw invalid(name, value, `an integer ≥ ${min}`)
+  return value
+}
+
+export function booleanOf(name: string, value: boolean): boolean {
+  if (typeof value !== 'boolean') throw invalid(name, value, 'true or false')
+  return value
+}
+
+export function textOf(name: string, value: string): string {
+  if (typeof value !== 'string') throw invalid(name, value, 'a string')
+  return value
+}

@@ -1,0 +1,114 @@
+// Writes jobs to one partition, idempotently and in order. Jobs that arrive during a request share the next batch.
+import { Errors, produceApi } from '@streambus/protocol'
+import { BrokerError } from '@streambus/wire-client'
+import { check } from '../check.ts'
+import { BatchWriter, type RecordExtras } from '../producer/batch-writer.ts'
+import { initProducerId } from '../producer/producer-id.ts'
+import { QueueError } from './errors.ts'
+import { explain } from './explain.ts'
+import { CLOCK, isTransient, type QueueClient, REQUEST_TIMEOUT_MS } from './queue-client.ts'
+import type { AddedJob } from './types.ts'
+
+export interface PendingJob extends RecordExtras {
+  readonly key: Buffer | null
+  readonly value: Buffer
+  readonly delayMs: number
+  readonly resolve: (added: AddedJob) => void
+  readonly reject: (error: Error) => void
+}
+
+const BATCH_BYTES = 256 * 1024
+/** The broker has forgotten an idle producer. It wrote nothing, so a new producer id may send the batch again. */
+const EXPIRED_PRODUCER: ReadonlySet<number> = new Set([
+  Errors.UNKNOWN_PRODUCER_ID.code,
+  Errors.OUT_OF_ORDER_SEQUENCE_NUMBER.code
+])
+
+/** One batch is in flight at a time, so a rejected batch never fails the jobs behind it. */
+export class PartitionWriter {
+  readonly #client: QueueClient
+  readonly #topic: string
+  readonly #partition: number
+  #pending: PendingJob[] = []
+  /** Null until it has a producer id. A failed batch leaves a sequence gap, so the next one needs a new id. */
+  #writer: BatchWriter | null = null
+  #batchBytes = BATCH_BYTES
+  #isRunning = false
+
+  constructor(client: QueueClient, topic: string, partition: number) {
+    this.#client = client
+    this.#topic = topic
+    this.#partition = partition
+  }
+
+  push(job: PendingJob): void {
+    this.#pending.push(job)
+    if (!this.#isRunning) void this.#run()
+  }
+
+  async #run(): Promise<void> {
+    this.#isRunning = true
+    while (this.#pending.length > 0) {
+      const isNew = this.#writer === null
+      let jobs: PendingJob[] = []
+      try {
+        // The await also lets the caller push its other jobs.
+        const writer = await (this.#writer ?? this.#newWriter())
+        this.#writer = writer
+        jobs = this.#fill(writer)
+        const baseOffset = await this.#send(writer.seal().bytes)
+        for (const [index, job] of jobs.entries()) job.resolve(addedJob(this.#partition, baseOffset + index))
+      } catch (error) {
+        this.#writer = null
+        this.#recover(jobs, error, isNew)
+      }
+    }
+    this.#isRunning = false
+  }
+
+  async #newWriter(): Promise<BatchWriter> {
+    const identity = await this.#client.retry(() => initProducerId(this.#client.cluster))
+    return new BatchWriter({ codec: 'none', identity, headers: [], clock: CLOCK })
+  }
+
+  #fill(writer: BatchWriter): PendingJob[] {
+    for (const job of this.#pending) {
+      if (writer.recordCount > 0 && writer.sizeWith(job.key, job.value, job) > this.#batchBytes) break
+      writer.append(job.key, job.value, job)
+    }
+    return this.#pending.splice(0, writer.recordCount)
+  }
+
+  #send(records: Buffer): Promise<number> {
+    const topicData = [{ name: this.#topic, partitionData: [{ index: this.#partition, records }] }]
+    return this.#client.retry(async () => {
+      const { connection } = await this.#client.cluster.leader(this.#topic, this.#partition)
+      const request = { acks: -1, timeoutMs: REQUEST_TIMEOUT_MS - 1000, topicData }
+      const result = (await connection.send(produceApi, request)).responses[0]?.partitionResponses[0]
+      check(`partition ${this.#partition} of ${this.#topic}`, result)
+      return result.baseOffset
+    })
+  }
+
+  #recover(jobs: PendingJob[], error: unknown, isNewProducer: boolean): void {
+    const code = error instanceof BrokerError ? error.code : 0
+    const isSplittable = code === Errors.MESSAGE_TOO_LARGE.code && jobs.length > 1
+    if (isSplittable) this.#batchBytes /= 2
+    if (isSplittable || (EXPIRED_PRODUCER.has(code) && !isNewProducer)) {
+      this.#pending = [...jobs, ...this.#pending]
+      return
+    }
+    const failure = explain(error)
+    const isOutage = isTransient(error)
+    for (const job of jobs) job.reject(isOutage ? uncertain(failure) : failure)
+    if (isOutage || jobs.length === 0) for (const job of this.#pending.splice(0)) job.reject(failure)
+  }
+}
+
+function addedJob(partition: number, offset: number): AddedJob {
+  return { id: `${partition}:${offset}`, partition, offset }
+}
+
+function uncertain(cause: Error): QueueError {
+  return new QueueError('ADD_UNCONFIRMED', `the job may or may not have been added: ${cause.message}`, { cause })
+}

@@ -1,0 +1,106 @@
+// A queue's connections to the cluster, with the real clock, and its retry policy.
+import type { Clock } from '@streambus/base'
+import { inNextTurn, nodeClock } from '@streambus/base/node'
+import {
+  type Address,
+  type ClientLogin,
+  type ClientTls,
+  ClusterClient,
+  Connection,
+  DEFAULT_RETRY,
+  isRetriable,
+  parseBootstrap,
+  retry,
+  WireError
+} from '@streambus/wire-client'
+import { isFatal } from '../share/fatal-errors.ts'
+import { QueueError } from './errors.ts'
+import { messageOf } from './explain.ts'
+import { checkNames, invalid, textOf } from './options.ts'
+import type { ConnectionOptions, SaslOptions } from './types.ts'
+
+export const CLOCK: Required<Omit<Clock, 'skips'>> = { ...nodeClock, nextTurn: inNextTurn }
+/** Half of the retry time, so that a request to a hung broker is repeated on another. */
+export const REQUEST_TIMEOUT_MS = DEFAULT_RETRY.totalMs / 2 - 1000
+const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER']
+
+export class QueueClient {
+  readonly cluster: ClusterClient
+  readonly #clientId: string
+  readonly #tls: ClientTls | null
+  readonly #sasl: SaslOptions | null
+  #isClosed = false
+
+  /** Connects on first use. Throws TypeError. */
+  constructor({ bootstrap = '127.0.0.1:9092', clientId = 'streambus-queue', tls, sasl }: ConnectionOptions) {
+    this.#clientId = textOf('clientId', clientId)
+    this.#tls = tlsOf(tls)
+    this.#sasl = sasl === undefined ? null : checkedSasl(sasl)
+    const addresses = parseBootstrap(String(bootstrap))
+    this.cluster = new ClusterClient({ bootstrap: addresses, clock: CLOCK, open: address => this.#open(address) })
+  }
+
+  /** Retries for 30 seconds, through failovers and broker restarts. */
+  retry<T>(run: () => Promise<T>): Promise<T> {
+    return retry(run, {
+      clock: CLOCK,
+      policy: DEFAULT_RETRY,
+      isWorthRetrying: isTransient,
+      onRetry: error => {
+        if (error instanceof WireError) this.cluster.avoid(error.address)
+        this.cluster.forget()
+      }
+    })
+  }
+
+  close(): Promise<void> {
+    this.#isClosed = true
+    return this.cluster.destroy()
+  }
+
+  /** A retry that outlives `close` must not open a connection, which would keep the process alive. */
+  async #open(address: Address): Promise<Connection> {
+    const security = { tls: this.#tls, login: this.#isClosed ? null : await this.#login(address) }
+    if (this.#isClosed) throw new QueueError('CLOSED', 'the queue is closed')
+    const clientId = this.#clientId
+    return Connection.open({ address, clientId, security, clock: CLOCK, requestTimeoutMs: REQUEST_TIMEOUT_MS })
+  }
+
+  async #login(address: Address): Promise<ClientLogin | null> {
+    if (this.#sasl?.mechanism !== 'OAUTHBEARER') return this.#sasl
+    const { mechanism, token } = this.#sasl
+    try {
+      return { mechanism, token: typeof token === 'string' ? token : await token() }
+    } catch (error) {
+      // Retriable, because the identity provider may be down for a moment.
+      throw new WireError('closed', address, `sasl.token failed: ${messageOf(error)}`, error)
+    }
+  }
+}
+
+export function isTransient(error: unknown): boolean {
+  return error instanceof WireError ? !isFatal(error) : isRetriable(error)
+}
+
+function tlsOf(tls: ConnectionOptions['tls']): ClientTls | null {
+  if (tls === undefined || tls === false) return null
+  const given = tls === true ? {} : tls
+  checkNames('tls', given, ['ca', 'cert', 'key', 'passphrase', 'rejectUnauthorized'])
+  const { rejectUnauthorized, ...material } = given
+  const texts = Object.entries(material).flatMap(([name, value]) =>
+    value === undefined ? [] : [[name, value instanceof Uint8Array ? Buffer.from(value).toString() : value] as const]
+  )
+  return { ...Object.fromEntries(texts), checksHostName: true, checksCertificate: rejectUnauthorized !== false }
+}
+
+function checkedSasl(sasl: SaslOptions): SaslOptions {
+  checkNames('sasl', sasl, ['mechanism', 'username', 'password', 'token'])
+  if (!MECHANISMS.includes(sasl.mechanism)) throw invalid('sasl.mechanism', sasl.mechanism, MECHANISMS.join(', '))
+  // These messages leave out the values, which are secrets.
+  if (sasl.mechanism === 'OAUTHBEARER') {
+    if (!['string', 'function'].includes(typeof sasl.token)) throw new TypeError('OAUTHBEARER requires sasl.token')
+  } else if (typeof sasl.username !== 'string' || typeof sasl.password !== 'string') {
+    throw new TypeError(`${sasl.mechanism} requires sasl.username and sasl.password, as strings`)
+  }
+  return sasl
+}

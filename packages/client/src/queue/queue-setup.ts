@@ -1,0 +1,239 @@
+// Creates a queue's topics and configures its group, or checks what an administrator has set up.
+import { DELAY_MS_MAX, Errors, shareFetchApi } from '@streambus/protocol'
+import { BrokerError, DEFAULT_RETRY, formatAddress } from '@streambus/wire-client'
+import { type ConfigResource, type Configs, describeConfigs, setConfigs } from '../admin/configs.ts'
+import { createTopics, type NewTopic } from '../admin/topics.ts'
+import { check } from '../check.ts'
+import { findCoordinator } from '../coordinators.ts'
+import { QueueError } from './errors.ts'
+import { isDenied } from './explain.ts'
+import { DEAD_LETTER_SETTING, DELAY_SETTING, isOff, RESET_SETTING, type WantedSetting } from './group-settings.ts'
+import { CLOCK, type QueueClient } from './queue-client.ts'
+
+export interface QueueSetupOptions {
+  readonly client: QueueClient
+  readonly topic: Omit<NewTopic, 'configs'>
+  readonly groupId: string
+  readonly settings: readonly WantedSetting[]
+  readonly onWarning: (error: Error) => void
+}
+
+/** A job with the longest delay then has another week to run. */
+const RETENTION_MS = 2 * DELAY_MS_MAX
+const TOPIC_CONFIGS = [
+  { name: 'retention.ms', value: String(RETENTION_MS) },
+  // The broker's default may be compaction, which would delete all but the last job of each key.
+  { name: 'cleanup.policy', value: 'delete' }
+]
+const DEAD_LETTER_OPT_IN = 'errors.deadletterqueue.group.enable'
+/** A dead letter has more headers than its job. */
+const DEAD_LETTER_HEADROOM_BYTES = 64 * 1024
+/** A wrong address or wrong security settings should fail soon. */
+const FIRST_CONTACT = { ...DEFAULT_RETRY, totalMs: 3000 }
+/** How long a successful check of the delay settings is trusted. */
+const DELAY_CHECK_MS = 10_000
+
+export class QueueSetup {
+  readonly #options: QueueSetupOptions
+  readonly #group: ConfigResource
+  #done: Promise<void> | null = null
+  /** The share.auto.offset.reset that this queue has stored, which a lagging broker may not show yet. */
+  #resetValue: string | null = null
+  #delayCheck: { readonly atMs: number; readonly retentionMs: number } | null = null
+
+  constructor(options: QueueSetupOptions) {
+    this.#options = options
+    this.#group = { type: 'group', name: options.groupId }
+  }
+
+  /** Runs once, or again after a failure. */
+  run(): Promise<void> {
+    this.#done ??= this.#setUp().catch(error => {
+      this.#done = null
+      throw error
+    })
+    return this.#done
+  }
+
+  /** The coordinator decides where a new group starts, so it must know the settings before a worker joins. */
+  async runForWorker(): Promise<void> {
+    const { client, groupId } = this.#options
+    await this.run()
+    const entry = (await this.#describe(this.#group))?.get(RESET_SETTING)
+    const value = entry?.isOwn ? entry.value : this.#resetValue
+    if (value === null) return
+    const coordinator = async (): Promise<number[]> => [await findCoordinator(client.cluster, groupId)]
+    await this.#awaitSettings([{ name: RESET_SETTING, value }], coordinator)
+  }
+
+  /** Rejects unless the group honors delays. Resolves to the topic's retention, which is infinite if unknown. */
+  async checkDelays(): Promise<number> {
+    const atMs = CLOCK.monotonicMs()
+    if (this.#delayCheck !== null && atMs - this.#delayCheck.atMs < DELAY_CHECK_MS) return this.#delayCheck.retentionMs
+    const { groupId, topic } = this.#options
+    const current = await this.#describe(this.#group)
+    if (current === null) {
+      const reason = `cannot check that group ${groupId} has ${DELAY_SETTING}=true, so the job might run early`
+      throw new QueueError(
+        'GROUP_AUTHORIZATION_FAILED',
+        `${reason}; delays require the DescribeConfigs ACL on the group`
+      )
+    }
+    const entry = current.get(DELAY_SETTING)
+    const isDeclined = this.#options.settings.some(({ name, value }) => name === DELAY_SETTING && value === 'false')
+    if (isDeclined || (entry?.isOwn && !isSame(entry.value, 'true'))) {
+      const reason = `group ${groupId} has ${DELAY_SETTING}=false, so the job would run early`
+      throw new QueueError('DELAYS_DISABLED', `${reason}; create the queue with delays: true`)
+    }
+    await this.#configure([{ option: 'delay', name: DELAY_SETTING, value: 'true' }], current)
+    const retentionMs = Number((await this.#describe({ type: 'topic', name: topic.name }))?.get('retention.ms')?.value)
+    this.#delayCheck = { atMs, retentionMs: retentionMs >= 0 ? retentionMs : Number.POSITIVE_INFINITY }
+    return this.#delayCheck.retentionMs
+  }
+
+  async #setUp(): Promise<void> {
+    const { topic, settings } = this.#options
+    await this.#checkBroker()
+    const current = await this.#describe(this.#group)
+    if (current !== null) this.#checkSupport(settings, current)
+    await this.#ensureTopic({ ...topic, configs: TOPIC_CONFIGS })
+    if (current === null) return this.#warnUnchecked()
+    const applied = await this.#configure(settings, current)
+    this.#resetValue = applied.find(({ name }) => name === RESET_SETTING)?.value ?? null
+  }
+
+  async #checkBroker(): Promise<void> {
+    const { cluster } = this.#options.client
+    await cluster.retry(() => cluster.metadata([]), FIRST_CONTACT)
+    const connection = await this.#options.client.retry(() => cluster.any())
+    if (connection.versionOf(shareFetchApi) !== null) return
+    const reason = `the broker at ${formatAddress(connection.address)} does not support share groups`
+    throw new QueueError('UNSUPPORTED', `${reason}; upgrade it (Apache Kafka: to 4.2 or newer)`)
+  }
+
+  #checkSupport(settings: readonly WantedSetting[], current: Configs): void {
+    const missing = settings.find(setting => setting.option !== null && !current.has(setting.name) && !isOff(setting))
+    if (missing === undefined) return
+    const reason = `the ${missing.option} option needs the group setting ${missing.name}, which this broker does not have`
+    throw new QueueError('UNSUPPORTED', `${reason}; remove the option, or use a StreamBus broker`)
+  }
+
+  #warnUnchecked(): void {
+    const { settings, groupId, onWarning } = this.#options
+    const names = settings.flatMap(({ option }) => option ?? []).join(', ')
+    if (names === '') return
+    const reason = `the options ${names} are neither applied nor checked, and the settings of group ${groupId} apply`
+    onWarning(new QueueError('GROUP_AUTHORIZATION_FAILED', `${reason}; grant DescribeConfigs on it, or remove them`))
+  }
+
+  /** Resolves to the settings that now apply as wanted, once the topic's leaders know them. */
+  async #configure(settings: readonly WantedSetting[], current: Configs): Promise<WantedSetting[]> {
+    const { groupId, onWarning } = this.#options
+    this.#checkSupport(settings, current)
+    const wanted = settings.filter(
+      ({ name, option }) => current.has(name) && (option !== null || !current.get(name)?.isOwn)
+    )
+    // An explicit option is stored even if it equals the default, unless the principal may not store it.
+    const changes = wanted.filter(({ name, value }) => !current.get(name)?.isOwn || !hasValue(current, name, value))
+    const deadLetterTopic = wanted.find(({ name }) => name === DEAD_LETTER_SETTING)?.value ?? ''
+    const isAllowed = await this.#set(changes, true)
+    const unmet = isAllowed ? [] : changes.filter(({ name, value }) => !hasValue(current, name, value))
+    if (unmet.length > 0) {
+      const list = unmet.map(({ name, value }) => `${name}=${value}`).join(', ')
+      const remedy = 'an administrator must set that, or grant AlterConfigs on the group'
+      const error = new QueueError('GROUP_AUTHORIZATION_FAILED', `group ${groupId} needs ${list}; ${remedy}`)
+      if (unmet.some(({ option }) => option !== null)) throw error
+      onWarning(error)
+    }
+    if (deadLetterTopic !== '') await this.#ensureDeadLetterTopic(deadLetterTopic)
+    if (isAllowed) await this.#set(changes, false)
+    const applied = wanted.filter(setting => !unmet.includes(setting))
+    await this.#awaitSettings(applied, () => this.#leaders())
+    return applied
+  }
+
+  /** False if the principal lacks AlterConfigs. */
+  async #set(changes: readonly WantedSetting[], validateOnly: boolean): Promise<boolean> {
+    if (changes.length === 0) return true
+    const { client } = this.#options
+    const values = new Map(changes.map(({ name, value }) => [name, value]))
+    try {
+      await client.retry(async () => setConfigs(await client.cluster.any(), this.#group, values, { validateOnly }))
+      return true
+    } catch (error) {
+      if (validateOnly && isDenied(error)) return false
+      throw error
+    }
+  }
+
+  /** Null if the principal lacks DescribeConfigs. */
+  async #describe(resource: ConfigResource): Promise<Configs | null> {
+    const { client } = this.#options
+    try {
+      return await client.retry(async () => describeConfigs(await client.cluster.any(), resource))
+    } catch (error) {
+      if (isDenied(error)) return null
+      throw error
+    }
+  }
+
+  /** Waits until these brokers know the settings. A later leader or coordinator has them from the metadata log. */
+  async #awaitSettings(
+    expected: readonly Omit<WantedSetting, 'option'>[],
+    brokers: () => Promise<readonly number[]>
+  ): Promise<void> {
+    const { client, groupId } = this.#options
+    if (expected.length === 0) return
+    const checkOn = async (nodeId: number): Promise<void> => {
+      const configs = await describeConfigs(await client.cluster.node(nodeId), this.#group)
+      const { name, value } = expected.find(each => !hasValue(configs, each.name, each.value)) ?? {}
+      if (name === undefined) return
+      const detail = `broker ${nodeId} does not have ${name}=${value}; another client may have changed it`
+      throw new BrokerError(Errors.REQUEST_TIMED_OUT, `group ${groupId}`, detail)
+    }
+    await client.retry(async () => Promise.all((await brokers()).map(checkOn)))
+  }
+
+  async #leaders(): Promise<number[]> {
+    const { partitions } = await this.#options.client.cluster.topic(this.#options.topic.name)
+    return [...new Set(partitions.map(({ leaderId }) => leaderId))].filter(leaderId => leaderId >= 0)
+  }
+
+  async #ensureTopic(topic: NewTopic): Promise<void> {
+    const { client } = this.#options
+    const subject = `topic ${topic.name}`
+    await client.retry(async () => {
+      const [found] = (await client.cluster.metadata([topic.name])).topics
+      if (found?.errorCode !== Errors.UNKNOWN_TOPIC_OR_PARTITION.code) return check(subject, found)
+      const [created] = await createTopics(client.cluster, [topic])
+      if (created?.errorCode === Errors.TOPIC_AUTHORIZATION_FAILED.code) {
+        const remedy = 'an administrator must create it, or grant Create on it'
+        throw new QueueError('TOPIC_AUTHORIZATION_FAILED', `${subject} does not exist; ${remedy}`)
+      }
+      if (created?.errorCode !== Errors.TOPIC_ALREADY_EXISTS.code) check(subject, created)
+    })
+  }
+
+  async #ensureDeadLetterTopic(name: string): Promise<void> {
+    const { topic } = this.#options
+    const source = await this.#describe({ type: 'topic', name: topic.name })
+    const bytesMax = Number(source?.get('max.message.bytes')?.value) + DEAD_LETTER_HEADROOM_BYTES
+    const size = bytesMax < 2 ** 31 ? [{ name: 'max.message.bytes', value: String(bytesMax) }] : []
+    const configs = [...TOPIC_CONFIGS, ...size, { name: DEAD_LETTER_OPT_IN, value: 'true' }]
+    try {
+      await this.#ensureTopic({ name, replicationFactor: topic.replicationFactor, configs })
+    } catch (error) {
+      // The broker writes the dead letters, so the principal needs no ACL on their topic.
+      if (!isDenied(error)) throw error
+    }
+  }
+}
+
+function hasValue(configs: Configs, name: string, value: string): boolean {
+  return isSame(configs.get(name)?.value ?? '', value)
+}
+
+/** Brokers accept booleans in any case. */
+function isSame(actual: string | null, wanted: string): boolean {
+  return actual === wanted || (/^(true|false)$/.test(wanted) && actual?.trim().toLowerCase() === wanted)
+}

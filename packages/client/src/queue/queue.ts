@@ -1,0 +1,108 @@
+// A job queue: a topic, and the share group whose workers run its jobs.
+import { codecOf } from './codecs.ts'
+import { QueueError } from './errors.ts'
+import { explain } from './explain.ts'
+import { groupSettings } from './group-settings.ts'
+import { JobWriter } from './job-writer.ts'
+import { checkNames, integerOf, invalid } from './options.ts'
+import { QueueClient } from './queue-client.ts'
+import { QueueSetup } from './queue-setup.ts'
+import { closeTimeoutOf, guarded, QueueWorker, type WorkerContext } from './queue-worker.ts'
+import type { AddedJob, AddOptions, CloseOptions, Handler, QueueOptions, Worker, WorkerOptions } from './types.ts'
+
+const OPTIONS: readonly (keyof QueueOptions)[] = [
+  'bootstrap',
+  'tls',
+  'sasl',
+  'clientId',
+  'group',
+  'codec',
+  'attempts',
+  'backoff',
+  'backoffMax',
+  'ordered',
+  'delays',
+  'deadLetter',
+  'lockDuration',
+  'partitions',
+  'replicationFactor',
+  'onError'
+]
+const TOPIC_NAME = /^[\w.-]{1,249}$/
+
+/** Connects on first use, and then creates its topic and applies its options to the group. */
+export class Queue<Data = unknown> {
+  readonly name: string
+  readonly #context: WorkerContext<Data>
+  readonly #writer: JobWriter
+  readonly #workers = new Set<Worker>()
+  #closing: Promise<void> | null = null
+  #acceptsJobs = true
+
+  /** `name` is the topic. Throws TypeError or RangeError for an invalid option. */
+  constructor(name: string, options: QueueOptions<Data> = {}) {
+    if (typeof name !== 'string' || !TOPIC_NAME.test(name)) {
+      throw invalid("the queue's name", name, 'up to 249 letters, digits, ".", "_" and "-"')
+    }
+    checkNames('Queue', options, OPTIONS)
+    const { group: groupId = name, partitions, replicationFactor } = options
+    if (typeof groupId !== 'string' || groupId === '') throw invalid('group', groupId, 'a group id')
+    if (partitions !== undefined) integerOf('partitions', partitions, 1)
+    if (replicationFactor !== undefined) integerOf('replicationFactor', replicationFactor, 1)
+    const onError = guarded(options.onError ?? printError, printError)
+    const client = new QueueClient(options)
+    const topic = { name, partitions, replicationFactor }
+    const setup = new QueueSetup({ client, topic, groupId, settings: groupSettings(name, options), onWarning: onError })
+    const onClosed = (worker: Worker): void => void this.#workers.delete(worker)
+    this.name = name
+    this.#context = { client, setup, topic: name, groupId, codec: codecOf(options.codec), onError, onClosed }
+    this.#writer = new JobWriter(client, setup, name)
+  }
+
+  /** Connects and sets the queue up now, instead of on first use. */
+  async ready(): Promise<void> {
+    if (this.#closing !== null) throw this.#closedError()
+    await this.#context.setup.run().catch(error => Promise.reject(explain(error)))
+  }
+
+  /** Resolves once the job is durable. Concurrent calls share batches, and keep their order per key. */
+  async add(data: Data, options: AddOptions = {}): Promise<AddedJob> {
+    if (!this.#acceptsJobs) throw this.#closedError()
+    return this.#writer.add(Buffer.from(this.#context.codec.encode(data)), options)
+  }
+
+  /** Starts a worker, which runs until it or the queue is closed. */
+  work(handler: Handler<Data>, options: WorkerOptions<Data> = {}): Worker {
+    if (this.#closing !== null) throw this.#closedError()
+    const worker = new QueueWorker(this.#context, handler, options)
+    this.#workers.add(worker)
+    return worker
+  }
+
+  /** Closes the workers gracefully, waits for pending `add` calls and disconnects. Never rejects. */
+  close(options: CloseOptions = {}): Promise<void> {
+    const timeout = closeTimeoutOf(options)
+    this.#closing ??= this.#shutDown(timeout)
+    return this.#closing
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  async #shutDown(timeout: number): Promise<void> {
+    // Running handlers may still add follow-up jobs.
+    if (this.#workers.size > 0) await Promise.all([...this.#workers].map(worker => worker.close({ timeout })))
+    this.#acceptsJobs = false
+    await this.#writer.flush()
+    await this.#context.client.close()
+  }
+
+  #closedError(): QueueError {
+    return new QueueError('CLOSED', `queue ${this.name} is closed`)
+  }
+}
+
+function printError(error: Error): void {
+  console.error(error)
+}

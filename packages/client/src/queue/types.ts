@@ -1,0 +1,120 @@
+// The public types of `streambus/queue`.
+
+/** Milliseconds, or text such as `'30s'`, `'1h 30m'` or `'7 days'`. */
+export type Duration = number | string
+
+export interface TlsOptions {
+  /** Trusted CAs as PEM. Default: Node's bundled CAs. */
+  readonly ca?: string | Uint8Array | undefined
+  /** The client certificate and its key as PEM, for mTLS. */
+  readonly cert?: string | Uint8Array | undefined
+  readonly key?: string | Uint8Array | undefined
+  readonly passphrase?: string | undefined
+  /** False disables the verification of the broker's certificate. */
+  readonly rejectUnauthorized?: boolean | undefined
+}
+
+export type SaslOptions =
+  | {
+      readonly mechanism: 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512'
+      readonly username: string
+      readonly password: string
+    }
+  /** A function is called for each new connection. */
+  | { readonly mechanism: 'OAUTHBEARER'; readonly token: string | (() => string | Promise<string>) }
+
+export interface ConnectionOptions {
+  /** `host:port`, or several of them. Default: `127.0.0.1:9092`. */
+  readonly bootstrap?: string | readonly string[] | undefined
+  readonly tls?: boolean | TlsOptions | undefined
+  readonly sasl?: SaslOptions | undefined
+  /** Default: `streambus-queue`. */
+  readonly clientId?: string | undefined
+}
+
+/** Converts a job's data to and from the record's value. If `decode` throws, the job is rejected. */
+export interface Codec<Data> {
+  encode(data: Data): Uint8Array | string
+  decode(bytes: Uint8Array): Data
+}
+
+/** An omitted option leaves the group's setting as it is. */
+export interface QueueOptions<Data = unknown> extends ConnectionOptions {
+  /** The share group. Default: the queue's name. */
+  readonly group?: string | undefined
+  /** Default: `'json'`. With `'bytes'`, the data is a `Uint8Array`. */
+  readonly codec?: 'json' | 'bytes' | Codec<Data> | undefined
+  /** How often a job is delivered at most. */
+  readonly attempts?: number | undefined
+  /** The wait before the second attempt. It doubles with each further one, and has jitter. */
+  readonly backoff?: Duration | undefined
+  readonly backoffMax?: Duration | undefined
+  /** Whether jobs with the same key run one at a time, in the order in which they were added. */
+  readonly ordered?: boolean | undefined
+  /** Whether the group honors delays. The first delayed job enables them, unless they are explicitly disabled. */
+  readonly delays?: boolean | undefined
+  /** The topic for jobs that are rejected or have no attempts left. `true` means `dlq.` and the queue's name. */
+  readonly deadLetter?: boolean | string | undefined
+  /** How long the job of an unresponsive worker stays locked. A running job's lock is renewed. */
+  readonly lockDuration?: Duration | undefined
+  /** These two apply only when the queue creates its topic. Default: the broker's. */
+  readonly partitions?: number | undefined
+  readonly replicationFactor?: number | undefined
+  /** Receives the errors that no promise reports, such as a lost lock or an outage. Default: `console.error`. */
+  readonly onError?: ((error: Error) => void) | undefined
+}
+
+export interface AddOptions {
+  /** Selects the partition, and the order in an `ordered` queue. It does not deduplicate. */
+  readonly key?: string | undefined
+  readonly headers?: Readonly<Record<string, string>> | undefined
+  /** At most seven days. */
+  readonly delay?: Duration | undefined
+}
+
+export interface AddedJob {
+  /** `partition:offset`, which is unique within the queue. */
+  readonly id: string
+  readonly partition: number
+  readonly offset: number
+}
+
+export interface Job<Data = unknown> extends AddedJob {
+  readonly data: Data
+  readonly key: string | null
+  readonly headers: Readonly<Record<string, string>>
+  /** 1 on the first delivery. */
+  readonly attempt: number
+  /** When the job was added, in milliseconds since the Unix epoch. */
+  readonly timestamp: number
+  /** Aborted when the job's lock is lost, or at the deadline of `close`. */
+  readonly signal: AbortSignal
+}
+
+/** Returning completes the job, throwing retries it, and throwing a `RejectError` fails it for good. */
+export type Handler<Data = unknown> = (job: Job<Data>) => unknown
+
+export interface WorkerOptions<Data = unknown> {
+  /** How many handlers run at once. Default 1. */
+  readonly concurrency?: number | undefined
+  /** The most jobs that a worker acquires ahead of a free slot, which it does only for short jobs. Default 256. */
+  readonly prefetch?: number | undefined
+  /** Called once the broker has confirmed the completion. */
+  readonly onCompleted?: ((job: Job<Data>) => void) | undefined
+  /** Called when the handler throws. Default: the queue's `onError`. */
+  readonly onFailed?: ((job: Job<Data>, error: unknown) => void) | undefined
+}
+
+export interface CloseOptions {
+  /** How long running jobs may take to finish before their signals are aborted. Default 30 s. */
+  readonly timeout?: Duration | undefined
+}
+
+export interface Worker {
+  /** Resolves after `close`. Rejects with a fatal error, which is an unhandled rejection if nothing awaits it. */
+  readonly closed: Promise<void>
+  /** Resolves once the worker has joined its group. Rejects with a fatal error, which then counts as handled. */
+  ready(): Promise<void>
+  /** Takes no more jobs, waits for the running ones and leaves the group. Never rejects. */
+  close(options?: CloseOptions): Promise<void>
+}

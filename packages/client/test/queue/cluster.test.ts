@@ -1,0 +1,76 @@
+import { createPartitionsApi } from '@streambus/protocol'
+import { startCluster, type TestCluster } from '@streambus/testkit'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { withClient } from '../../src/index.ts'
+import type { Job } from '../../src/queue/index.ts'
+import { openQueue, range } from './fixtures.ts'
+
+let cluster: TestCluster
+beforeAll(async () => {
+  const heartbeats = { 'group.share.min.heartbeat.interval.ms': 200, 'group.share.heartbeat.interval.ms': 200 }
+  cluster = await startCluster(3, { memory: true, config: heartbeats })
+})
+afterAll(() => cluster.stop())
+
+test('a worker with one slot serves three leaders in turn, and holds one job at a time', async () => {
+  const { queue, name } = openQueue<number>({ ...cluster.clients.queue, partitions: 3 })
+  await Promise.all(range(90).map(n => queue.add(n, { key: `key ${n}` })))
+  const leaders = await Promise.all(range(3).map(partition => cluster.leaderOf(name, partition)))
+  expect(new Set(leaders).size).toBe(3)
+  const partitions = new Set<number>()
+  const blocked = Promise.withResolvers<void>()
+  let count = 0
+  const handler = (job: Job<number>): unknown => {
+    count++
+    return partitions.add(job.partition).size === 3 && blocked.promise
+  }
+  queue.work(handler, { prefetch: 0 })
+  await expect.poll(() => partitions.size).toBe(3)
+  // Another worker gets all other jobs in their first attempt, so the blocked one has acquired none of them.
+  const attempts: number[] = []
+  queue.work(job => attempts.push(job.attempt), { prefetch: 0, concurrency: 10 })
+  await expect.poll(() => attempts).toEqual(range(90 - count).map(() => 1))
+  blocked.resolve()
+})
+
+test('a worker follows added partitions and a new coordinator', async () => {
+  const { queue, name } = openQueue({ ...cluster.clients.queue, partitions: 1 })
+  const ran: number[] = []
+  await queue.work(job => ran.push(job.partition)).ready()
+  await cluster.faults.moveCoordinator({ group: name })
+  await withClient({ bootstrap: cluster.bootstrap, clientId: 'test' }, client =>
+    client.sendToAny(createPartitionsApi, {
+      topics: [{ name, count: 2, assignments: null }],
+      timeoutMs: 30_000,
+      validateOnly: false
+    })
+  )
+  await expect.poll(() => cluster.produce(name, { value: {}, partition: 1 }).catch(() => null)).not.toBeNull()
+  await expect.poll(() => ran).toContain(1)
+})
+
+test('an ordered job survives the crash of its leader, which is also the only bootstrap broker', async () => {
+  const setUp = openQueue({ ...cluster.clients.queue, ordered: true, lockDuration: '60s' })
+  await setUp.queue.ready()
+  const leader = await cluster.leaderOf(setUp.name)
+  const { queue } = openQueue<number>({ bootstrap: leader.bootstrap }, setUp.name)
+  await Promise.all(range(2).map(n => queue.add(n, { key: 'same' })))
+  const finish = Promise.withResolvers<void>()
+  const events: string[] = []
+  const handler = async ({ data, attempt, signal }: Job<number>): Promise<void> => {
+    events.push(`start ${data} in attempt ${attempt}`)
+    await finish.promise
+    signal.throwIfAborted()
+  }
+  const completed: number[] = []
+  queue.work(handler, { concurrency: 3, onCompleted: job => completed.push(job.data) })
+  await expect.poll(() => events).toHaveLength(1)
+  await leader.kill()
+  await queue.add(2, { key: 'same' })
+  // The renewal in the new session.
+  await expect.poll(() => cluster.requests({ api: 'ShareAcknowledge', topic: setUp.name })).not.toHaveLength(0)
+  expect(events).toHaveLength(1)
+  finish.resolve()
+  await expect.poll(() => completed).toEqual([0, 1, 2])
+  expect(events).toEqual(range(3).map(n => `start ${n} in attempt 1`))
+})

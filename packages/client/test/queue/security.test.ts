@@ -1,0 +1,82 @@
+import fs from 'node:fs'
+import path from 'node:path'
+import { startBroker, type TestBroker, tempDir } from '@streambus/testkit'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import type { QueueOptions } from '../../src/queue/index.ts'
+import { openQueue } from './fixtures.ts'
+
+const PASSWORD = 'a password for tests'
+const RESOURCES = `
+users:
+  minimal: { password: { file: password } }
+  checker: { password: { file: password } }
+  writer: { password: { file: password } }
+acls:
+  - { principal: minimal, topic: jobs-, prefix: true, allow: [read, write] }
+  - { principal: minimal, group: jobs-, prefix: true, allow: read }
+  - { principal: checker, topic: jobs-, prefix: true, allow: [read, write] }
+  - { principal: checker, group: jobs-, prefix: true, allow: [read, describe-configs] }
+  - { principal: writer, topic: jobs-, prefix: true, allow: write }
+`
+const directory = tempDir('queue-security')
+let broker: TestBroker
+beforeAll(async () => {
+  const apply = path.join(directory.path, 'resources.yaml')
+  fs.writeFileSync(apply, RESOURCES)
+  fs.writeFileSync(path.join(directory.path, 'password'), PASSWORD)
+  const config = { 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' }
+  broker = await startBroker({ memory: true, secure: true, apply, config })
+})
+afterAll(() => broker.stop().finally(() => directory.remove()))
+
+function as(username: string, password = PASSWORD): QueueOptions {
+  return { ...broker.clients.queue, sasl: { mechanism: 'SCRAM-SHA-512', username, password } }
+}
+
+async function setUpByAdmin(options: QueueOptions = {}): Promise<string> {
+  const { queue, name } = openQueue({ ...broker.clients.queue, ...options })
+  await queue.ready()
+  return name
+}
+
+test('Read and Write suffice for a queue that an administrator has set up', async () => {
+  const { queue, errors } = openQueue(as('minimal'), await setUpByAdmin())
+  await queue.add('first')
+  expect(await new Promise(resolve => queue.work(resolve))).toMatchObject({ data: 'first' })
+  expect(errors).toEqual([])
+})
+
+test('without DescribeConfigs, options cause a warning and delays an error', async () => {
+  const { queue, errors } = openQueue({ ...as('minimal'), ordered: true }, await setUpByAdmin({ delays: true }))
+  await expect(queue.add(1, { delay: '1h' })).rejects.toThrow('delays require the DescribeConfigs ACL')
+  expect(errors).toMatchObject([{ message: expect.stringContaining('ordered are neither applied nor checked') }])
+})
+
+test('with DescribeConfigs, options must match what the administrator has set', async () => {
+  const options = { attempts: 3, deadLetter: true, delays: true }
+  const name = await setUpByAdmin(options)
+  const { queue, errors } = openQueue({ ...as('checker'), ...options, lockDuration: '30s' }, name)
+  await queue.add('later', { delay: '1h' })
+  await broker.advanceTime('1h')
+  expect(await new Promise(resolve => queue.work(resolve))).toMatchObject({ data: 'later' })
+  expect(errors).toEqual([])
+  const differing = openQueue({ ...as('checker'), attempts: 4 }, name).queue
+  await expect(differing.add(1)).rejects.toThrow('needs share.delivery.count.limit=4; an administrator must set that')
+})
+
+test('a missing ACL is fatal, and is named', async () => {
+  await expect(openQueue(as('minimal')).queue.add(1)).rejects.toThrow('does not exist; an administrator must create it')
+  const { queue } = openQueue(as('writer'), await setUpByAdmin())
+  await queue.add(1)
+  await expect(queue.work(() => {}).closed).rejects.toMatchObject({
+    code: 'GROUP_AUTHORIZATION_FAILED',
+    message: expect.stringContaining('requires the Read ACL on the group')
+  })
+})
+
+test('a wrong password and an untrusted CA are fatal', async () => {
+  const worker = openQueue(as('minimal', 'wrong')).queue.work(() => {})
+  await expect(worker.ready()).rejects.toMatchObject({ code: 'SASL_AUTHENTICATION_FAILED' })
+  await expect(openQueue({ ...as('minimal'), tls: true }).queue.add(1)).rejects.toThrow('untrusted CA: set tls.ca')
+  await expect(openQueue({ ...as('minimal'), tls: false }).queue.add(1)).rejects.toThrow('the tls option')
+})

@@ -1,0 +1,79 @@
+import { AcknowledgeType, Errors } from '@streambus/protocol'
+import { BrokerError } from '@streambus/wire-client'
+import { expect, test } from 'vitest'
+import type { Delivery } from '../../src/index.ts'
+import { acknowledgementBatches, type Lock, PartitionLocks } from '../../src/share/partition-locks.ts'
+
+const invalid = (detail: string | null = null): BrokerError => new BrokerError(Errors.INVALID_RECORD_STATE, 'p', detail)
+
+function setUp() {
+  const lost: string[] = []
+  const locks = new PartitionLocks({ topic: 'jobs', partition: 0, onLockLost: (_, error) => lost.push(error.message) })
+  const acquire = (offset: number): Lock => {
+    const state = { isRenewing: false, settle: null, isSettling: false, lost: null }
+    const lock = { delivery: { offset } as Delivery, sinceMs: 0, durationMs: 30_000, canRenew: true, ...state }
+    locks.add(lock)
+    return lock
+  }
+  return { locks, lost, acquire }
+}
+
+test('one invalid offset does not cost the other acknowledgements of its request', async () => {
+  const { locks, acquire } = setUp()
+  const results = [1, 0].map(offset => locks.acknowledge(acquire(offset), 'accept'))
+  const both = locks.take('outcomes')
+  expect(acknowledgementBatches(both)).toEqual([
+    { firstOffset: 0, lastOffset: 1, acknowledgeTypes: [AcknowledgeType.accept] }
+  ])
+  locks.fail(both, invalid())
+  locks.fail(locks.take('outcomes'), invalid())
+  locks.confirm(locks.take('outcomes'), 0, 0)
+  expect(await Promise.all(results)).toMatchObject([{ isConfirmed: true }, { isConfirmed: false }])
+  expect(locks.isEmpty).toBe(true)
+})
+
+test('a renewed lock outlasts its duration, and one that cannot be renewed is given up in time', () => {
+  const { locks, lost, acquire } = setUp()
+  acquire(0)
+  locks.tick(9999)
+  expect(locks.hasRenewals).toBe(false)
+  locks.tick(10_000)
+  locks.confirm(locks.take('renewals'), 10_000, 30_000)
+  locks.tick(39_999)
+  expect(lost).toEqual([])
+  locks.tick(40_000)
+  expect(lost).toEqual([expect.stringContaining('could not be renewed in time')])
+})
+
+test.each(['share.renew.acknowledge.enable is false', 'Renewing acquisition locks is not enabled for the group.'])(
+  'a lock lasts until it expires if the broker responds "%s"',
+  detail => {
+    const { locks, lost, acquire } = setUp()
+    acquire(0)
+    locks.tick(10_000)
+    locks.fail(locks.take('renewals'), invalid(detail))
+    locks.tick(29_999)
+    expect([lost, locks.hasRenewals]).toEqual([[], false])
+    locks.tick(30_000)
+    expect(lost).toEqual([expect.stringContaining('does not allow renewal')])
+  }
+)
+
+test("an old delivery's acknowledgement is never sent for a new delivery", async () => {
+  const { locks, acquire } = setUp()
+  const result = locks.acknowledge(acquire(0), 'release')
+  const inFlight = locks.take('outcomes')
+  acquire(0)
+  locks.retry(inFlight)
+  expect(locks.take('outcomes')).toEqual([])
+  expect(await result).toMatchObject({ isConfirmed: false })
+})
+
+test('locks of an earlier session block fetching until a renewal has verified them', () => {
+  const { locks, acquire } = setUp()
+  acquire(0)
+  locks.verifyAll()
+  expect(locks.hasUnverified).toBe(true)
+  locks.confirm(locks.take('renewals'), 0, 0)
+  expect(locks.hasUnverified).toBe(false)
+})
