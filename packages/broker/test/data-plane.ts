@@ -6,13 +6,16 @@ import { RecordBatchBuilder, readRecords, walkBatches } from '@streambus/protoco
 import { ManualClock, MemoryDisk, type MemoryDiskOptions, SeededPrng } from '@streambus/testkit'
 import { loadConfig } from '../src/config/load.ts'
 import type { ConfigValues } from '../src/config/schema.ts'
+import { shareGroupSettings } from '../src/config/share-group.ts'
 import type { TopicSettings } from '../src/config/topic.ts'
 import { QuorumAdmin } from '../src/controller/quorum-admin.ts'
 import { openCoordinators } from '../src/coordinator/coordinators.ts'
 import { LazyPatterns } from '../src/coordinator/group/consumer/lazy-patterns.ts'
 import { SILENT_GROUP_PROBE } from '../src/coordinator/group/group-probe.ts'
+import { shareStateHandlers } from '../src/coordinator/group/share/share-state-rpcs.ts'
 import { SILENT_TRANSACTION_PROBE } from '../src/coordinator/transaction/transaction-probe.ts'
 import { LocalReader } from '../src/data-access/local-reader.ts'
+import { Router } from '../src/data-access/router.ts'
 import { currentConfigs } from '../src/handlers/current-configs.ts'
 import { CACHED_PARTITIONS_MAX, FetchSessions } from '../src/handlers/fetch/fetch-sessions.ts'
 import { createRegistry } from '../src/handlers/index.ts'
@@ -34,6 +37,9 @@ import { RequestClock } from '../src/pipeline/request-clock.ts'
 import type { Access } from '../src/security/access.ts'
 import { Quotas } from '../src/security/quota/quotas.ts'
 import { ANONYMOUS, type Session } from '../src/security/session.ts'
+import { SharePartitions } from '../src/share/share-partitions.ts'
+import { SILENT_SHARE_PROBE } from '../src/share/share-probe.ts'
+import { StateClient } from '../src/share/state-client.ts'
 import { createLag } from '../src/wiring/lag.ts'
 import { BROKER_DEFAULTS, openBareBroker, TOPIC_DEFAULTS } from './bare-broker.ts'
 import { completed } from './completed.ts'
@@ -155,7 +161,27 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     slots: settings()['max.incremental.fetch.session.cache.slots'],
     partitionsMax: options.cachedPartitionsMax ?? CACHED_PARTITIONS_MAX
   })
+  const stateRpcs = shareStateHandlers(groups, controller.image)
+  const shares = new SharePartitions({
+    clock,
+    prng: new SeededPrng(3),
+    partitions,
+    store: new StateClient({
+      clock,
+      router: new Router(clock, () => false),
+      coordinatorOf: () => 1,
+      load: (_brokerId, request) => stateRpcs.loadShareState(request),
+      write: (_brokerId, writes) => stateRpcs.writeShareStates(writes)
+    }),
+    deadLetters: {
+      write: async (_queue, letters) => letters.map(() => new Error('the data plane has no dead letters'))
+    },
+    probe: SILENT_SHARE_PROBE,
+    settingsOf: groupId => shareGroupSettings(controller.image.configsOf('group', groupId), settings()),
+    writeBytesMax: () => 128 * 1024
+  })
   const registry = createRegistry({
+    shares,
     fetchSessions,
     nodeId: 1,
     controller,

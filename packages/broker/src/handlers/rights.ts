@@ -65,6 +65,8 @@ export const RIGHTS = {
   DescribeTopicPartitions: ['DESCRIBE TOPIC'],
   ShareGroupHeartbeat: ['READ GROUP', 'DESCRIBE TOPIC'],
   ShareGroupDescribe: ['DESCRIBE GROUP'],
+  ShareFetch: ['READ GROUP', 'READ TOPIC'],
+  ShareAcknowledge: ['READ GROUP', 'READ TOPIC'],
   AddRaftVoter: ['ALTER CLUSTER'],
   RemoveRaftVoter: ['ALTER CLUSTER'],
   DescribeShareGroupOffsets: ['DESCRIBE GROUP', 'DESCRIBE TOPIC'],

@@ -45,7 +45,7 @@ export interface ShareLoaded {
 /** Applied atomically. */
 export interface ShareWrite extends SharePartitionId {
   readonly ownerId: string
-  /** Counts the owner's writes from 1. A write at or below the stored sequence succeeds without effect. */
+  /** Counts the owner's writes from 1. A repeated write has no effect; a write after a gap is fenced. */
   readonly sequence: number
   readonly progress: ShareProgress
   readonly pages: readonly SharePage[]

@@ -30,6 +30,8 @@ const WANTED = process.env['STREAMBUS_ACL_APIS']?.split(',')
 
 const QUESTIONS = (Object.keys(RIGHTS) as ServedApi[])
   .filter(api => api !== 'ExportMetadata' && api !== 'HoldCommits')
+  // These need g to be a share group, and in Kafka it is a classic group throughout.
+  .filter(api => !api.includes('Share'))
   .filter(api => rightsFor(api).length > 0 && (WANTED?.includes(api) ?? true))
   .sort((a, b) => Number(a === LAST) - Number(b === LAST))
   .flatMap(api => questionsOf(api).map(question => ({ api, ...question })))

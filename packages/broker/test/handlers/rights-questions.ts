@@ -29,6 +29,17 @@ const NAMES: Readonly<Record<ResourceType, string>> = {
 const producer = { producerId: 0, producerEpoch: 0 }
 const member = { groupId: 'g', memberId: 'm', groupInstanceId: null, generationId: 1 }
 const part = [{ partitionIndex: 0, committedOffset: 1, committedLeaderEpoch: -1, committedMetadata: '' }]
+const shareFetch = {
+  groupId: 'g',
+  memberId: 'm',
+  shareSessionEpoch: 0,
+  maxWaitMs: 0,
+  minBytes: 0,
+  maxRecords: 1,
+  batchSize: 1,
+  topics: [],
+  forgottenTopicsData: []
+}
 const anyRule = { resourceTypeFilter: 1, resourceNameFilter: null, patternTypeFilter: 1, principalFilter: null }
 const voter = { clusterId: null, voterId: 9, voterDirectoryId: 'AAAAAAAAAAAAAAAAAAAAAQ' }
 const filter = { ...anyRule, hostFilter: null, operation: 1, permissionType: 1 }
@@ -171,6 +182,8 @@ export const REQUESTS: Readonly<Record<ServedApi, { readonly version: number; re
     body: { groupId: 'g', memberId: 'm', memberEpoch: 0, subscribedTopicNames: ['t'] }
   },
   ShareGroupDescribe: { version: 1, body: { groupIds: ['g'], includeAuthorizedOperations: false } },
+  ShareFetch: { version: 1, body: shareFetch },
+  ShareAcknowledge: { version: 1, body: { groupId: 'g', memberId: 'm', shareSessionEpoch: 1 } },
   DescribeShareGroupOffsets: {
     version: 1,
     body: { groups: [{ groupId: 'g', topics: [{ topicName: 't', partitions: [0] }] }] }
@@ -223,13 +236,25 @@ export async function codesFor(api: ServedApi, rules: readonly AclRule[]): Promi
     plane.inject(protocol.alterShareGroupOffsetsApi, 0, REQUESTS.AlterShareGroupOffsets.body as never)
   } else plane.inject(protocol.offsetCommitApi, 8, REQUESTS.OffsetCommit.body as never)
   await plane.settle()
+  if (api === 'ShareAcknowledge') plane.inject(protocol.shareFetchApi, 1, shareFetch)
   plane.who.principal = 'User:ann'
-  const { version, body } = REQUESTS[api]
+  const { version, body } = requestFor(api, plane.controller.image.topicByName('t')?.id ?? '')
   const reply = plane.inject(APIS.get(api) as never, version, body as never)
   for (let turn = 0; turn < 20 && reply.outcome === 'pending'; turn++) await plane.settle()
   expect(plane.bugs).toEqual([])
   expect(reply).toMatchObject({ outcome: 'answered' })
   return codesIn(reply.body)
+}
+
+/** Share sessions name a topic by its id, which differs between brokers. */
+function requestFor(api: ServedApi, topicId: string): (typeof REQUESTS)[ServedApi] {
+  const { version, body } = REQUESTS[api]
+  if (api !== 'ShareFetch' && api !== 'ShareAcknowledge') return { version, body }
+  const acknowledgementBatches = api === 'ShareFetch' ? [] : [{ firstOffset: 0, lastOffset: 0, acknowledgeTypes: [1] }]
+  return {
+    version,
+    body: { ...body, topics: [{ topicId, partitions: [{ partitionIndex: 0, acknowledgementBatches }] }] }
+  }
 }
 
 /** Every error code of an answer, wherever it stands. */

@@ -66,3 +66,41 @@ test('a kind that is not known is left alone; what is not as its key says is ref
   expect(() => decodeGroupRecord(Buffer.from('000200', 'hex'), null)).toThrow(/GroupKey/)
   expect(() => decodeGroupRecord(Buffer.from('0002000167', 'hex'), Buffer.from('0009', 'hex'))).toThrow(RangeError)
 })
+
+test("Kafka's records of a share group's member decode, and encode to the same bytes", () => {
+  const member = '00046c697665001641414141414141414141414141414141414141414151'
+  const records = [
+    [`000a${member}`, '0000000670726f62650b2f3132372e302e302e3102027400'],
+    [`000e${member}`, '00000000000300000002000284e2b390975946f9850306824be6255b0300000000000000010000']
+  ].map(([key = '', value = '']) => {
+    const bytes = { key: Buffer.from(key, 'hex'), value: Buffer.from(value, 'hex') }
+    const record = decodeGroupRecord(bytes.key, bytes.value) as GroupRecord
+    expect(encodeGroupRecord(record)).toEqual(bytes)
+    return record
+  })
+  expect(records).toMatchObject([
+    { kind: 'share-member', groupId: 'live', value: { clientId: 'probe', subscribedTopicNames: ['t'] } },
+    { kind: 'share-assignment', value: { memberEpoch: 3, assignedPartitions: [{ partitions: [0, 1] }] } }
+  ])
+  const group = decodeGroupRecord(
+    Buffer.from('000b00046c697665', 'hex'),
+    Buffer.from('000000000003de0811c2b2c0c4ea00', 'hex')
+  )
+  expect(group).toMatchObject({ kind: 'share-group', value: { epoch: 3 } })
+})
+
+test('the stored form of share state never changes', () => {
+  const id = { groupId: 'g', topicId: 'AAAAAAAAAAAAAAAAAAAAAQ', partition: 2 }
+  const idHex = `000167${'00'.repeat(15)}0100000002`
+  const progress = { ownerId: 'o', sequence: 1, startOffset: 2, nextOffset: 3, unfinishedCount: 4, leaderEpoch: 5 }
+  const int64s = [1, 2, 3, 4].map(number => String(number).padStart(16, '0')).join('')
+  const cases: [GroupRecord, string, string][] = [
+    [{ kind: 'share-progress', ...id, value: progress }, `7530${idHex}`, `0000026f${int64s}0000000500`],
+    [{ kind: 'share-page', ...id, slot: 7, value: { bytes: Buffer.of(9) } }, `7531${idHex}00000007`, '0000020900']
+  ]
+  for (const [record, keyHex, valueHex] of cases) {
+    const { key, value } = encodeGroupRecord(record)
+    expect([key.toString('hex'), value?.toString('hex')]).toEqual([keyHex, valueHex])
+    expect(decodeGroupRecord(key, value)).toEqual(record)
+  }
+})

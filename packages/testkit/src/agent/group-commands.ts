@@ -18,7 +18,17 @@ export interface PartitionLag {
   readonly hasOpenTransaction: boolean
 }
 
+/** The unfinished jobs of a share group in one partition. */
+export interface QueueBacklog {
+  readonly topic: string
+  readonly partition: number
+  /** Null: the leader is unavailable. */
+  readonly jobs: number | null
+}
+
 export interface GroupCommands {
+  /** Null: there is no such share group. Rejects while the coordinator is unavailable. */
+  queueBacklogs(group: string): Promise<QueueBacklog[] | null>
   /** Null: there is no such group. Rejects while the coordinator is unavailable. */
   groupState(group: string): Promise<GroupState | null>
   /** The lag of every partition of `topics`. Rejects if a topic does not exist. */
@@ -31,10 +41,15 @@ const COUNT_ONLY = { withAges: false, budgetMs: 1_000 }
 export function groupCommands(context: AgentContext): GroupCommands {
   const { parts } = context
   return {
+    async queueBacklogs(group) {
+      const queue = found(group, await parts().clusterView.queue(group))
+      if (queue === null) return null
+      return queue.partitions.map(({ topic, partition, measure }) => {
+        return { topic, partition, jobs: measure && Object.values(measure.jobs).reduce((sum, count) => sum + count, 0) }
+      })
+    },
     async groupState(group) {
-      const { value, missingBrokers } = await parts().clusterView.group(group)
-      if (value === null && missingBrokers.length > 0)
-        throw new Error(`the coordinator of group ${group} is unavailable (broker ${missingBrokers.join(', ')})`)
+      const value = found(group, await parts().clusterView.group(group))
       if (value === null) return null
       const { state, members } = value.description
       return {
@@ -55,6 +70,14 @@ export function groupCommands(context: AgentContext): GroupCommands {
       return (await Promise.all(lags)).flat()
     }
   }
+}
+
+function found<T>(
+  group: string,
+  { value, missingBrokers }: { value: T | null; missingBrokers: readonly number[] }
+): T | null {
+  if (value !== null || missingBrokers.length === 0) return value
+  throw new Error(`the coordinator of group ${group} is unavailable (broker ${missingBrokers.join(', ')})`)
 }
 
 async function topicLags(

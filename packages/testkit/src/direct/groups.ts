@@ -1,5 +1,5 @@
-// `committedOffsets()` and `waitForLag()`: the progress of a consumer group.
-import type { GroupState, PartitionLag } from '../agent/group-commands.ts'
+// `committedOffsets()` and `waitForLag()`: the progress of a consumer group or a share group.
+import type { GroupState, PartitionLag, QueueBacklog } from '../agent/group-commands.ts'
 import type { Rig } from '../rig/rig.ts'
 import { COUNT, checkArgument, checkFields, NAME, type Rule } from './arguments.ts'
 import { asSeen, currentAgent, FAILOVER_MS, type Observation, poll, WAIT_TIMEOUT_MS } from './poll.ts'
@@ -42,7 +42,7 @@ async function observeLag(
 ): Promise<Observation<null>> {
   const agent = await currentAgent(rig)
   const state = await agent.groupState(group)
-  if (state === null) return { seen: 'the group does not exist' }
+  if (state === null) return observeQueue(await agent.queueBacklogs(group), max, given)
   const assigned = state.members.flatMap(member => [...member.assigned.keys()])
   const topics = [...new Set(given ?? [...assigned, ...state.offsets.map(({ topic }) => topic)])].sort()
   if (topics.length === 0) return { seen: `it has no assignment and no committed offset\n${describeMembers(state)}` }
@@ -56,6 +56,24 @@ async function observeLag(
   const lines = behind.slice(0, PARTITIONS_SHOWN).map(describePartition)
   if (behind.length > lines.length) lines.push(`  and ${behind.length - lines.length} more partitions`)
   return { seen: [`its lag is ${summary}`, ...lines, describeMembers(state)].join('\n') }
+}
+
+function observeQueue(
+  all: readonly QueueBacklog[] | null,
+  max: number,
+  given: readonly string[] | undefined
+): Observation<null> {
+  if (all === null) return { seen: 'the group does not exist' }
+  const missing = given?.find(name => !all.some(({ topic }) => topic === name))
+  if (missing !== undefined || all.length === 0)
+    return { seen: `the share group does not consume ${missing ?? 'any topic'} yet` }
+  const behind = all.filter(({ topic, jobs }) => jobs !== 0 && given?.includes(topic) !== false)
+  const total = behind.reduce((sum, { jobs }) => sum + (jobs ?? Number.NaN), 0)
+  if (total <= max) return { value: null }
+  const lines = behind
+    .slice(0, PARTITIONS_SHOWN)
+    .map(({ topic, partition, jobs }) => `  ${topic}-${partition}: ${jobs ?? 'an unknown number of'} unfinished jobs`)
+  return { seen: [`its lag is ${Number.isNaN(total) ? 'unknown' : total}`, ...lines].join('\n') }
 }
 
 /** NaN: unknown. An offset beyond the log end is out of range, and says nothing about what was consumed. */

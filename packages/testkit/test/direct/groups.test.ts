@@ -1,4 +1,5 @@
-import { commitOffsets, withClient } from '@streambus/client'
+import { commitOffsets, coordinatorOf, withClient } from '@streambus/client'
+import { alterShareGroupOffsetsApi } from '@streambus/protocol'
 import { Kafka, logLevel } from 'kafkajs'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { startBroker, startCluster } from '../../src/index.ts'
@@ -11,6 +12,26 @@ function kafkaOf({ bootstrap }: { readonly bootstrap: string }): Kafka {
 }
 
 describe('waitForLag and committedOffsets', () => {
+  it('count the unfinished jobs of a share group', async () => {
+    const broker = await startBroker({ memory: true, config, topics: ['jobs'] })
+    onTestFinished(() => broker.stop())
+    await broker.produce('jobs', ['a', 'b', 'c'])
+    const startAt = (startOffset: number): Promise<void> =>
+      withClient({ bootstrap: broker.bootstrap, clientId: 'test' }, async client => {
+        const coordinator = await coordinatorOf(client, 'workers')
+        const topics = [{ topicName: 'jobs', partitions: [{ partitionIndex: 0, startOffset }] }]
+        const alter = () => coordinator.send(alterShareGroupOffsetsApi, { groupId: 'workers', topics })
+        await expect.poll(alter).toMatchObject({ errorCode: 0 })
+      })
+    await startAt(1)
+    await broker.waitForLag('workers', 2)
+    const now = { timeoutMs: 0 }
+    await expect(broker.waitForLag('workers', now)).rejects.toThrow('its lag is 2\n  jobs-0: 2 unfinished jobs')
+    await expect(broker.waitForLag('workers', { ...now, topics: ['other'] })).rejects.toThrow('does not consume other')
+    await startAt(3)
+    await broker.waitForLag('workers')
+  })
+
   it('count partitions without a commit, and ignore transaction markers', async () => {
     const broker = await startBroker({ memory: true, config, topics: { orders: { partitions: 2 } } })
     onTestFinished(() => broker.stop())

@@ -1,7 +1,13 @@
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { commitOffsets, withClient } from '@streambus/client'
-import { consumerGroupHeartbeatApi, Errors, listTransactionsApi } from '@streambus/protocol'
+import { commitOffsets, coordinatorOf, withClient } from '@streambus/client'
+import {
+  consumerGroupHeartbeatApi,
+  Errors,
+  incrementalAlterConfigsApi,
+  listTransactionsApi,
+  shareGroupHeartbeatApi
+} from '@streambus/protocol'
 import kafkajs, { Kafka, logLevel, Partitioners } from 'kafkajs'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { SpawnedBroker, startBroker, startCluster, type TestBroker, tempDir } from '../../src/index.ts'
@@ -113,6 +119,27 @@ describe('reset', () => {
     await (await begin()).commit()
     await expect.poll(() => [...new Set(consumed)]).toEqual(['a', 'b', 'c', 'tx'])
     expect(await broker.committedOffsets('pending')).toEqual({ orders: { 0: 1 } })
+  })
+
+  it('deletes share groups with their members, state and settings', async () => {
+    const broker = await started({ topics: ['jobs'] })
+    const { controller, coordinators } = broker.broker.parts ?? expect.unreachable()
+    await withClient({ bootstrap: broker.bootstrap, clientId: 'test' }, async client => {
+      const configs = [{ name: 'share.auto.offset.reset', configOperation: 0, value: 'earliest' }]
+      const resources = [{ resourceType: 32, resourceName: 'workers', configs }]
+      await client.sendToAny(incrementalAlterConfigsApi, { resources, validateOnly: false })
+      const coordinator = await coordinatorOf(client, 'workers')
+      const join = { groupId: 'workers', memberId: 'm', memberEpoch: 0, subscribedTopicNames: ['jobs'] }
+      await expect.poll(async () => (await coordinator.send(shareGroupHeartbeatApi, join)).errorCode).toBe(0)
+    })
+    const counts = (): unknown[] => [
+      [...coordinators.groups.shareGroups()].length,
+      coordinators.groups.runtime.shardOf('workers')?.share.store.topicsOf('workers').size,
+      controller.image.configsOf('group', 'workers').size
+    ]
+    expect(counts()).toEqual([1, 1, 1])
+    await broker.reset()
+    expect(counts()).toEqual([0, 0, 0])
   })
 
   it('restores schemas with their ids, and never reuses a later id', async () => {

@@ -1,5 +1,6 @@
 // Opens, continues and closes the share sessions of this broker.
 import type { ShareFetchRequest } from '@streambus/protocol'
+import { MEMBER_ID_LENGTH_MAX } from '../../coordinator/group/share/membership.ts'
 import type { Session } from '../../security/session.ts'
 import { invalidRequest, type ShareError } from '../../share/acknowledge.ts'
 import type { SharePartitions } from '../../share/share-partitions.ts'
@@ -9,7 +10,6 @@ import { ShareSession } from './share-session.ts'
 export const OPEN_EPOCH = 0
 export const CLOSE_EPOCH = -1
 const EPOCH_MAX = 2 ** 31 - 1
-const MEMBER_ID_LENGTH_MAX = 36
 /** In all sessions together. */
 const PARTITIONS_MAX = 500_000
 

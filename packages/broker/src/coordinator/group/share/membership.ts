@@ -12,7 +12,8 @@ import { memberTombstones, nextEpochRecord, type ShareGroup, type ShareMember } 
 import { missingStarts } from './state-records.ts'
 import type { ShareStateStore } from './state-store.ts'
 
-export const LEAVE_EPOCH = -1
+export const MEMBER_ID_LENGTH_MAX = 36
+const LEAVE_EPOCH = -1
 /** While a subscribed topic is missing, the heartbeat interval grows from the first to the second value. */
 const MISSING_TOPIC_INTERVAL_MS = { min: 50, max: 1_000 }
 /** Kafka's member state: a share member has nothing to revoke or to wait for. */
@@ -121,7 +122,9 @@ export class Membership {
 /** Throws CoordinatorError for a heartbeat that is invalid in any group. */
 export function checkShareHeartbeat({ memberId, memberEpoch, rackId, subscribedTopics }: ShareHeartbeat): void {
   const invalid = (message: string) => new CoordinatorError('INVALID_REQUEST', message)
-  if (memberId.trim() === '') throw invalid("MemberId can't be empty.")
+  if (memberId.trim() === '' || memberId.length > MEMBER_ID_LENGTH_MAX) {
+    throw invalid(`MemberId must have 1 to ${MEMBER_ID_LENGTH_MAX} characters.`)
+  }
   if (rackId?.trim() === '') throw invalid("RackId can't be empty.")
   if (memberEpoch < LEAVE_EPOCH) throw invalid('MemberEpoch is invalid.')
   if (memberEpoch !== JOIN_EPOCH || (subscribedTopics?.length ?? 0) > 0) return

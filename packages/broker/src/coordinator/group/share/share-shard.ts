@@ -2,7 +2,7 @@
 import type { GroupRecord, ShareRecord } from '@streambus/protocol/group-records'
 import { CoordinatorError } from '../../../inter-broker/coordinator-error.ts'
 import type { TopicImage } from '../../../metadata/image.ts'
-import type { Decision } from '../../runtime/shard.ts'
+import { type Decision, nothing } from '../../runtime/shard.ts'
 import { type HeartbeatAnswer, JOIN_EPOCH } from '../consumer/heartbeat.ts'
 import type { Group } from '../group.ts'
 import { checkShareHeartbeat, Membership, type MembershipOptions, type ShareHeartbeat } from './membership.ts'
@@ -101,6 +101,7 @@ export class ShareShard {
   alterOffsets(groupId: string, starts: readonly StartOffsets[]): Decision<GroupRecord, void> {
     const group = this.#existingOrNew(groupId)
     group.checkDeletion()
+    if (starts.length === 0) return nothing()
     const records = starts.flatMap(({ topic, offsets }) => [
       // Left without state, the topic's other partitions would later count as added, and start at 0.
       ...missingStarts(this.store, group, topic).filter(({ partition }) => !offsets.has(partition)),

@@ -51,7 +51,8 @@ export class StateVerbs {
 
   write(write: ShareWrite): Decision<GroupRecord, void> {
     const state = this.#options.store.get(write)
-    if (state?.ownerId !== write.ownerId) throw fenced()
+    // An owner has one write in flight, so after a gap its state differs from the stored one.
+    if (state?.ownerId !== write.ownerId || write.sequence > state.sequence + 1) throw fenced()
     // A repeated write also appends, because the commit proves to the leader that it is not fenced.
     if (write.sequence <= state.sequence) return { records: [progressRecord(state)], answer: undefined }
     return { records: [...write.pages.map(page => pageRecord(write, page)), progressRecord(write)], answer: undefined }
