@@ -82,6 +82,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'broker/restored-metadata',
     'broker/secure',
     'client',
+    'console/dead-letters',
     'protocol',
     'protocol/consumer-protocol',
     'protocol/records',

@@ -5,6 +5,7 @@ import { Assets } from './assets.ts'
 import { type ChangeSources, changeHandlers } from './changes.ts'
 import { clusterOf } from './cluster.ts'
 import { type BrokerSources, BrokersMissing, type ClusterSource, clusterOfOne, existing } from './cluster-source.ts'
+import { DeadLettersApi } from './dead-letters/dead-letters-api.ts'
 import { clusterGraphs, lagGraphs, rangeOf } from './graphs.ts'
 import { groupList, groupPage, ROWS_MAX } from './groups.ts'
 import { type HomeSources, homeOf } from './home.ts'
@@ -63,6 +64,7 @@ export class ConsoleApi {
     this.#clusterRefusal = sources.clusterRefusal ?? (() => null)
     const topics = new Topics(sources)
     const records = new RecordsApi(sources)
+    const deadLetters = new DeadLettersApi(sources)
     this.#handlers = new Map([
       shows('home', () => homeOf(sources)),
       shows('graphs', query => clusterGraphs(history, rangeOf(query, wallMs()))),
@@ -100,6 +102,7 @@ export class ConsoleApi {
       ['POST search', forTrusted(request => records.search(request))],
       ['POST records', forTrusted(request => records.produce(request))],
       ['POST redrive', forTrusted(request => records.redrive(request))],
+      ['POST dead-letters', forTrusted(request => deadLetters.redrive(request))],
       ...changeHandlers(sources)
     ])
   }

@@ -1,6 +1,6 @@
 // The console in a real browser, as a person uses it. Skipped where no Chromium is installed.
 import { alterClientQuotasApi, alterUserScramCredentialsApi, createAclsApi } from '@streambus/protocol'
-import { beginTransaction, startBroker, type TestBroker, tempDir } from '@streambus/testkit'
+import { beginTransaction, createTopics, startBroker, type TestBroker, tempDir } from '@streambus/testkit'
 import { Connection, parseBootstrap } from '@streambus/wire-client'
 import { Kafka, logLevel } from 'kafkajs'
 import type { Browser, Page } from 'playwright-core'
@@ -44,6 +44,29 @@ describe.skipIf(chromium === null)('pages (needs Chromium: install it, or set ST
   test('home says that all is well, and the policy blocks nothing of ours', async () => {
     await open()
     await page.getByRole('heading', { name: 'All is well' }).waitFor()
+    expect(complaints).toEqual([])
+  })
+
+  test('a dead letter shows its origin, and its job is redriven once', async () => {
+    await createTopics(broker.bootstrap, { jobs: {}, 'dlq.jobs': {} })
+    const origin = { topic: 'jobs', partition: '0', offset: '0', group: MARKUP, 'delivery.count': '5' }
+    const headers = Object.fromEntries(Object.entries(origin).map(([name, value]) => [`__dlq.errors.${name}`, value]))
+    const producer = new Kafka({ brokers: [broker.bootstrap], logLevel: logLevel.NOTHING }).producer()
+    await producer.connect()
+    await producer.send({ topic: 'jobs', messages: [{ value: 'the job' }] })
+    await producer.send({ topic: 'dlq.jobs', messages: [{ value: null, headers }, { value: 'stray' }] })
+    await producer.disconnect()
+    const click = (name: string): Promise<void> => page.getByRole('button', { name, exact: true }).click()
+    await open('#/topics/dlq.jobs?open=0@0')
+    await sees(`From group ${MARKUP} after 5 attempts.`)
+    await page.getByRole('link', { name: 'Redrive this job' }).click()
+    await click('Preview')
+    await click('Send 1 job')
+    await sees('1 job sent.')
+    await page.getByLabel('Before offset').fill('')
+    await page.getByLabel('Before offset').press('Enter')
+    await sees('already redriven')
+    await sees('not a dead letter')
     expect(complaints).toEqual([])
   })
 

@@ -2,8 +2,7 @@
 import { Errors, errorByCode } from '@streambus/protocol'
 import type { ConfigValues } from '../config/schema.ts'
 import { acceptsDeadLetters, topicSettings } from '../config/topic.ts'
-import type { Commands } from '../controller/controller.ts'
-import type { TopicImage } from '../metadata/image.ts'
+import type { MetadataImage, TopicImage } from '../metadata/image.ts'
 import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
 
 const OPT_IN = 'errors.deadletterqueue.group.enable'
@@ -14,8 +13,23 @@ const AUTO_CREATE = 'errors.deadletterqueue.auto.create.topics.enable'
 const HEADROOM_BYTES = 64 * 1024
 const INT32_MAX = 2 ** 31 - 1
 
+/** −1 is the broker's default. */
+interface NewTopic {
+  readonly name: string
+  readonly partitionCount: number
+  readonly replicationFactor: number
+  readonly assignments: null
+  readonly configs: ReadonlyMap<string, string>
+}
+
 export interface DeadLetterTopicOptions {
-  readonly controller: Pick<Commands, 'image' | 'createTopics'>
+  readonly controller: {
+    readonly image: MetadataImage
+    createTopics(
+      topics: readonly NewTopic[],
+      options: { readonly validateOnly: false }
+    ): Promise<readonly { readonly errorCode: number; readonly errorMessage?: string }[]>
+  }
   readonly settings: () => ConfigValues
 }
 
@@ -63,6 +77,6 @@ async function create(
   const errorCode = result?.errorCode ?? Errors.UNKNOWN_SERVER_ERROR.code
   if (errorCode === Errors.NONE.code || errorCode === Errors.TOPIC_ALREADY_EXISTS.code)
     throw new Error('this broker has not received its metadata yet: no action is needed')
-  const reason = result !== undefined && 'errorMessage' in result ? result.errorMessage : errorByCode(errorCode).message
+  const reason = result?.errorMessage ?? errorByCode(errorCode).message
   throw new Error(`it cannot be auto-created (${reason}): ${remedy}`)
 }

@@ -13,6 +13,7 @@ import { topicSettings } from '../config/topic.ts'
 import { asOutcome, DataAccessError } from '../data-access/access-error.ts'
 import type { PartitionName } from '../data-access/partition-reader.ts'
 import type { PartitionWriter } from '../data-access/partition-writer.ts'
+import { PEER_BATCH_BYTES_MAX } from '../data-access/peer-access.ts'
 import type { DeadLetter, DeadLetterSink, DeathCause } from './dead-letter.ts'
 import { type DeadLetterTopicOptions, deadLetterTopic, isDeadLetterTopic } from './dead-letter-topic.ts'
 import type { QueueName } from './share-probe.ts'
@@ -30,7 +31,7 @@ const MESSAGES: Readonly<Record<DeathCause, string>> = {
 
 /** The errors that a single letter can cause, with their remedies. */
 const LETTER_ERRORS: Partial<Record<ErrorName, string>> = {
-  MESSAGE_TOO_LARGE: 'raise its max.message.bytes',
+  MESSAGE_TOO_LARGE: "raise its max.message.bytes, or turn off the group's errors.deadletterqueue.copy.record.enable",
   RECORD_LIST_TOO_LARGE: 'raise its segment.bytes',
   INVALID_RECORD: 'use a dead-letter topic without compaction and schema validation'
 }
@@ -112,7 +113,7 @@ export class DeadLetterWriter implements DeadLetterSink {
     const { topic, partition, maxMessageBytes } = target
     const builder = new RecordBatchBuilder()
     for (const { record } of entries) builder.append(record)
-    const batch = builder.buildWithin(maxMessageBytes)
+    const batch = builder.buildWithin(Math.min(maxMessageBytes, PEER_BATCH_BYTES_MAX))
     const result =
       batch.length > maxMessageBytes
         ? new DataAccessError('MESSAGE_TOO_LARGE', `it needs ${batch.length} bytes, the limit is ${maxMessageBytes}`)

@@ -78,9 +78,11 @@ export class ConsoleLogs implements RecordStore {
     }
   }
 
-  readonly append: Method<'append'> = async ({ topic, partition, records, producer }) => {
+  readonly append: Method<'append'> = async ({ topic, partition, records, producer, isCompressed = false }) => {
     const { writer } = this.#authorized('WRITE', topic).data
-    const batch = this.#build(records).build(producer === null ? {} : { ...producer, producerEpoch: 0 })
+    const builder = this.#build(records)
+    const options = producer === null ? {} : { ...producer, producerEpoch: 0 }
+    const batch = isCompressed ? builder.buildWithin(builder.sizeInBytes - 1, options) : builder.build(options)
     const outcome = await writer.append({ topic, partition, batch }).catch(asOutcome)
     if (!(outcome instanceof DataAccessError)) return { kind: 'written', baseOffset: outcome }
     const { errorName, isUncertain } = outcome

@@ -15,6 +15,7 @@ import { defineProduce } from './produce.ts'
 import { defineQueues } from './queues.ts'
 import { defineQuorum } from './quorum.ts'
 import { defineQuota } from './quota.ts'
+import { defineRedrive } from './redrive.ts'
 import { defineSchema } from './schema.ts'
 import { defineSecure } from './secure.ts'
 import { defineStart } from './start.ts'
@@ -34,6 +35,7 @@ export function defineAll(definition: Definition): void {
     defineConsume,
     defineGroup,
     defineQueues,
+    defineRedrive,
     defineTxn,
     defineConfig,
     defineSecure,

@@ -10,18 +10,18 @@ export const EARLIEST = -2
 
 /**
  * The offset of the first record at or after `timestampMs` (or EARLIEST, LATEST), by partition; −1 when there is no
- * such record. One request per leader. Throws BrokerError.
+ * such record. With `isCommitted`, LATEST is the last stable offset. One request per leader. Throws BrokerError.
  */
 export async function listOffsets(
   cluster: ClusterClient,
   topic: string,
-  options: { readonly partitions: readonly number[]; readonly timestampMs: number }
+  options: { readonly partitions: readonly number[]; readonly timestampMs: number; readonly isCommitted?: boolean }
 ): Promise<Map<number, number>> {
   return cluster.retry(async () => {
     const byLeader = await groupByLeader(cluster, topic, options.partitions)
     const offsets = new Map<number, number>()
     for (const [nodeId, partitions] of byLeader) {
-      const responses = await send(cluster, nodeId, new Map([[topic, partitions]]), options.timestampMs)
+      const responses = await send(cluster, nodeId, new Map([[topic, partitions]]), options)
       for (const { partition, errorCode, offset } of responses) {
         if (errorCode !== 0) throw partitionError(topic, partition, errorCode)
         offsets.set(partition, offset)
@@ -96,7 +96,7 @@ export function logOffsets(
     for (const [leaderId, led] of Map.groupBy(partitions, each => each.leaderId)) {
       const byTopic = [...Map.groupBy(led, each => each.topic)]
       const indexes = new Map(byTopic.map(([topic, own]) => [topic, own.map(each => each.partitionIndex)]))
-      const list = (): Promise<readonly Result[]> => send(cluster, leaderId, indexes, timestampMs)
+      const list = (): Promise<readonly Result[]> => send(cluster, leaderId, indexes, { timestampMs })
       if (leaderId < 0)
         missing?.add(led.flatMap(each => (each.offlineReplicas.length > 0 ? each.offlineReplicas : each.replicaNodes)))
       const results = leaderId < 0 ? null : await (missing?.request(leaderId, list) ?? list())
@@ -123,11 +123,12 @@ async function send(
   cluster: ClusterClient,
   nodeId: number,
   wanted: Partitions,
-  timestamp: number
+  { timestampMs: timestamp, isCommitted = false }: { readonly timestampMs: number; readonly isCommitted?: boolean }
 ): Promise<readonly Result[]> {
   const connection = await cluster.node(nodeId)
   const { topics } = await connection.send(listOffsetsApi, {
     replicaId: -1,
+    isolationLevel: isCommitted ? 1 : 0,
     topics: [...wanted].map(([name, indexes]) => ({
       name,
       partitions: indexes.map(partitionIndex => ({ partitionIndex, timestamp }))

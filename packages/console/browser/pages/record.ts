@@ -3,7 +3,7 @@ import type { VNode } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import type { Field, Line, ShownRecord } from '../../src/records/shown.ts'
 import { Refused, refusedBy, request } from '../broker.ts'
-import { bytes, instant } from '../format.ts'
+import { bytes, counted, instant } from '../format.ts'
 import { html } from '../html.ts'
 import { linesOf } from '../record-stream.ts'
 import { addressOf, recordAddress } from '../route.ts'
@@ -34,6 +34,9 @@ export function RecordDetails({ topic, record: listed }: RecordProps): VNode {
   const { partition, offset, timeMs, key, value, headers } = record
   const query = new URLSearchParams({ partition: `${partition}`, offset: `${offset}` })
   const edit = `${addressOf('topics', topic, 'write')}?${query}`
+  const isFolded = ({ name }: { readonly name: string }): boolean =>
+    record.deadLetter !== undefined && name.startsWith('__dlq.errors.')
+  const folded = headers.filter(isFolded)
   return html`
     <p class="soft">
       Partition ${partition}, offset ${offset}${timeMs < 0 ? '' : `, ${instant(timeMs)}`}.${' '}
@@ -41,10 +44,29 @@ export function RecordDetails({ topic, record: listed }: RecordProps): VNode {
       ${isText(record) ? html` · <a href=${edit}>Edit and send</a>` : null}
     </p>
     ${problem === null ? null : html`<p role="alert">The full record cannot be loaded. ${problem}</p>`}
+    <${DeadLetter} topic=${topic} record=${record} />
     <${Part} name="Value" field=${value} />
     <${Part} name="Key" field=${key} />
-    ${headers.map(header => html`<${Part} name=${`Header ${header.name}`} field=${header.value} />`)}
+    ${headers.filter(header => !isFolded(header)).map(headerPart)}
+    ${folded.length === 0 ? null : html`<details><summary>Dead-letter headers</summary>${folded.map(headerPart)}</details>`}
   `
+}
+
+function headerPart({ name, value }: ShownRecord['headers'][number]): VNode {
+  return html`<${Part} name=${`Header ${name}`} field=${value} />`
+}
+
+function DeadLetter({ topic, record: { partition, offset, deadLetter: job } }: RecordProps): VNode | null {
+  if (job === undefined) return null
+  const selection = { mode: 'jobs', partition: `${partition}`, from: `offset:${offset}`, until: `offset:${offset + 1}` }
+  const deliveries = job.deliveryCount === null ? '' : ` after ${counted(job.deliveryCount, 'attempt')}`
+  return html`<p>
+    <span class="tag warn">dead letter</span> From group <code>${job.group}</code>${deliveries}. ${job.message}${' '}
+    <a href=${recordAddress(job.topic, job.partition, job.offset)}>
+      Original: ${job.topic}, partition ${job.partition}, offset ${job.offset}
+    </a>${' · '}
+    <a href=${`${addressOf('topics', topic, 'redrive')}?${new URLSearchParams(selection)}`}>Redrive this job</a>
+  </p>`
 }
 
 function Part({ name, field }: { readonly name: string; readonly field: Field | null }): VNode {

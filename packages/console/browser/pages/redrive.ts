@@ -11,7 +11,7 @@ import { recordAddress, route } from '../route.ts'
 import { homeTopicOf } from '../topic-names.ts'
 import { Choice, queryOf } from './choice.ts'
 
-const STARTS = [
+export const STARTS = [
   ['', 'All records'],
   ['time', 'From a time'],
   ['offset', 'From an offset']

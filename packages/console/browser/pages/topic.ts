@@ -8,8 +8,9 @@ import { addPartitions, deleteTopic, editOverrides, editSetting } from '../admin
 import { usePolled } from '../broker.ts'
 import { bytes, counted, meaningOf, moment, orUnknown, partialSum } from '../format.ts'
 import { html } from '../html.ts'
-import { addressOf } from '../route.ts'
+import { addressOf, route } from '../route.ts'
 import { MissingBrokers } from '../status.ts'
+import { DeadLetters } from './dead-letters.ts'
 import { Records } from './records.ts'
 import { Redrive } from './redrive.ts'
 import { TopicSchemas } from './schemas.ts'
@@ -65,8 +66,20 @@ function Content({ topic, tab }: { readonly topic: Page; readonly tab: string })
   if (tab === 'partitions') return html`<${Reassignments} topic=${name} /><${Logs} logs=${logs} />`
   if (tab === 'settings') return html`<${Settings} name=${name} settings=${settings} />`
   if (tab === 'write') return html`<${WriteRecord} topic=${name} bootstrap=${bootstrap} />`
-  if (tab === 'redrive') return html`<${Redrive} topic=${name} partitions=${partitions} />`
+  if (tab === 'redrive') return html`<${RedriveTab} topic=${topic} />`
   return html`<${Records} topic=${name} partitions=${partitions} bootstrap=${bootstrap} />`
+}
+
+/** A dead-letter topic of share groups opens with the redrive of jobs. */
+function RedriveTab({ topic: { name, partitions, settings } }: { readonly topic: Page }): VNode {
+  const optIn = settings.find(setting => setting.name === 'errors.deadletterqueue.group.enable')
+  const mode = route.value.query.get('mode') ?? (optIn?.value?.toLowerCase() === 'true' ? 'jobs' : 'copy')
+  const other = `${addressOf('topics', name, 'redrive')}?mode=${mode === 'jobs' ? 'copy' : 'jobs'}`
+  const label = mode === 'jobs' ? 'Copy records to a topic instead' : 'Redrive the dead letters of share groups instead'
+  return html`
+    <p class="soft"><a href=${other}>${label}</a></p>
+    <${mode === 'jobs' ? DeadLetters : Redrive} topic=${name} partitions=${partitions} />
+  `
 }
 
 function Logs({ logs }: Pick<Page, 'logs'>): VNode {

@@ -50,7 +50,10 @@ export function readQuery(parameters: URLSearchParams): RecordQuery | string {
 }
 
 /** The partitions that a query selects. Throws an error for the user. */
-export function partitionsOf({ topic, partition }: RecordQuery, count: number | null): number[] {
+export function partitionsOf(
+  { topic, partition }: Pick<RecordQuery, 'topic' | 'partition'>,
+  count: number | null
+): number[] {
   if (count === null) throw new Error(`The topic ${topic} does not exist.`)
   if (partition !== null && partition >= count) throw new Error(`${topic} has the partitions 0 to ${count - 1}.`)
   return partition === null ? Array.from({ length: count }, (_, index) => index) : [partition]
@@ -73,7 +76,7 @@ function startOf(text: string): Start | string {
 }
 
 /** 'oldest', 'end', 'offset:12', 'time:1700000000000'. */
-function positionOf(text: string): Position | string {
+export function positionOf(text: string): Position | string {
   const [kind = '', value = ''] = text.split(':')
   if (kind === 'oldest' || kind === 'end') return { kind }
   const number = wholeOf(value)

@@ -47,6 +47,8 @@ export interface AppendRequest {
   readonly records: readonly NewRecord[]
   /** Null: the write is not idempotent, so it is not retried once it may have arrived. */
   readonly producer: { readonly producerId: number; readonly baseSequence: number } | null
+  /** Default: false. */
+  readonly isCompressed?: boolean
 }
 
 export type AppendResult =

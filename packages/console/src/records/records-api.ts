@@ -1,5 +1,5 @@
 // The record routes: browse, search and live tail as a stream, produce, and redrive.
-import { partitionForKey, type RecordView } from '@streambus/protocol/records'
+import { partitionForKey, type RecordView, readDeadLetterOrigin } from '@streambus/protocol/records'
 import { Unpackr } from 'msgpackr/unpack'
 import { type Caller, type ConsoleAnswer, type ConsoleRequest, json, refused } from '../answer.ts'
 import type { BrokerFacts } from '../broker-facts.ts'
@@ -119,25 +119,31 @@ export class RecordsApi {
     return reason === null ? null : refused(ROUTE, 403, reason)
   }
 
-  /** Newline-delimited JSON; an error is the last line. */
   #stream(begin: () => AsyncIterable<Found<ShownRecord> | Redriven>, signal: AbortSignal): ConsoleAnswer {
-    const host = this.#host
-    const untilMs = host.monotonicMs() + RESPONSE_MS_MAX
-    async function* lines(): AsyncGenerator<string, void> {
-      try {
-        for await (const part of begin()) {
-          yield `${JSON.stringify(part)}\n`
-          if (signal.aborted || host.monotonicMs() > untilMs) return
-        }
-      } catch (error) {
-        // After a shutdown the page continues with its last cursor.
-        if (host.facts.status() !== 'running') return
-        yield `${JSON.stringify({ problem: (error as Error).message })}\n`
-      }
-    }
-    const contentType = 'application/x-ndjson'
-    return { status: 200, contentType, text: '', stream: lines(), headers: STREAM_HEADERS, route: ROUTE }
+    return streamLines(begin, { host: this.#host, signal, route: ROUTE })
   }
+}
+
+/** Newline-delimited JSON; an error is the last line. */
+export function streamLines(
+  begin: () => AsyncIterable<object>,
+  { host, signal, route }: { readonly host: RecordsSources; readonly signal: AbortSignal; readonly route: string }
+): ConsoleAnswer {
+  const untilMs = host.monotonicMs() + RESPONSE_MS_MAX
+  async function* lines(): AsyncGenerator<string, void> {
+    try {
+      for await (const part of begin()) {
+        yield `${JSON.stringify(part)}\n`
+        if (signal.aborted || host.monotonicMs() > untilMs) return
+      }
+    } catch (error) {
+      // After a shutdown the page continues with its last cursor.
+      if (host.facts.status() !== 'running') return
+      yield `${JSON.stringify({ problem: (error as Error).message })}\n`
+    }
+  }
+  const contentType = 'application/x-ndjson'
+  return { status: 200, contentType, text: '', stream: lines(), headers: STREAM_HEADERS, route }
 }
 
 /** The cursor is in the body or in `from`. A string is an error message. */
@@ -162,7 +168,7 @@ function withFrom(parameters: URLSearchParams, from: string): URLSearchParams {
   return copy
 }
 
-function objectOf<T>(text: string): Partial<T> {
+export function objectOf<T>(text: string): Partial<T> {
   try {
     return (JSON.parse(text) as Partial<T> | null) ?? {}
   } catch {
@@ -175,13 +181,17 @@ function shown(
   partition: number,
   field: (bytes: Buffer | null) => Field | null
 ): Omit<ShownRecord, 'fate'> {
+  const { headers } = record
+  const isShort = headers.every(({ key, value }) => !key.startsWith('__dlq.') || (value?.length ?? 0) <= LISTED_BYTES)
+  const deadLetter = isShort ? readDeadLetterOrigin(headers) : null
   return {
+    ...(deadLetter !== null && { deadLetter }),
     partition,
     offset: record.offset,
     timeMs: record.timestamp,
     key: field(record.key),
     value: field(record.value),
-    headers: record.headers.map(({ key, value }) => ({ name: key, value: field(value) }))
+    headers: headers.map(({ key, value }) => ({ name: key, value: field(value) }))
   }
 }
 

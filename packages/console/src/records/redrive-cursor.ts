@@ -63,6 +63,6 @@ export function isWhole(value: unknown): value is number {
   return Number.isSafeInteger(value) && Number(value) >= 0
 }
 
-function isTable(value: unknown, columns: number): value is readonly (readonly number[])[] {
+export function isTable(value: unknown, columns: number): value is readonly (readonly number[])[] {
   return Array.isArray(value) && value.every(row => Array.isArray(row) && row.length === columns && row.every(isWhole))
 }

@@ -2,20 +2,14 @@
 import { partitionForKey, type RecordView } from '@streambus/protocol/records'
 import { turnsOf } from '../turns.ts'
 import { visitBatches } from './batches.ts'
+import { bytesOf, type Copy, detached, ORIGIN_HEADER, type WriteFailure } from './copy-writer.ts'
 import { matcher } from './match.ts'
-import { type Position, partitionsOf, type RecordQuery } from './query.ts'
-import type { PartitionOffsets, RecordStore } from './record-store.ts'
+import { partitionsOf, type RecordQuery } from './query.ts'
+import type { RecordStore } from './record-store.ts'
 import { type Checkpoint, cursorText, type Range } from './redrive-cursor.ts'
-import {
-  type Copy,
-  ORIGIN_HEADER,
-  RedriveTarget,
-  throwIfUnavailable,
-  unavailableText,
-  type WriteFailure
-} from './redrive-target.ts'
+import { rangesOf, sizeOf } from './redrive-ranges.ts'
+import { RedriveTarget, unavailableText } from './redrive-target.ts'
 import type { ScanSources } from './scan.ts'
-import { offsetAt, timeOf } from './scanner.ts'
 import type { RecordPlace, Redriven } from './shown.ts'
 
 /** One step writes the records of this much time. */
@@ -235,25 +229,12 @@ class RedriveRun {
   }
 }
 
-/** Fixes the source ranges. All selected partitions must be available: a redrive has no partial result. */
 async function plan(request: RedriveRequest, store: RecordStore, host: ScanSources): Promise<Checkpoint> {
   const { query, to } = request
-  const { topic, start } = query
+  const { topic } = query
   const targetCount = targetCountOf(to, store)
   const topicIds = [topic, to].map(name => store.topicId?.(name) ?? null)
-  const partitions = partitionsOf(query, store.partitionCount(topic))
-  const named = start.kind === 'cursor' ? start.others : start
-  const isFromOldest = named.kind === 'newest' || (named.kind === 'end' && start.kind !== 'cursor')
-  const position: Position = isFromOldest ? { kind: 'oldest' } : (named as Position)
-  const found = await store.offsets(topic, partitions, { timeMs: timeOf(position) })
-  throwIfUnavailable(topic, partitions, found)
-  const ranges = partitions.flatMap((partition, at): Range[] => {
-    const offsets = found[at] as PartitionOffsets
-    const wanted = (start.kind === 'cursor' ? start.at.get(partition) : undefined) ?? offsetAt(position, offsets)
-    const next = Math.max(offsets.logStartOffset, wanted)
-    const end = Math.min(offsets.highWatermark, offsets.lastStableOffset)
-    return next < end ? [[partition, next, end]] : []
-  })
+  const ranges = await rangesOf(query, partitionsOf(query, store.partitionCount(topic)), store)
   const producerId = await store.newProducerId()
   if (producerId === null) throw new Error('A redrive needs a producer id, and the metadata quorum is unavailable.')
   const empty = { sequences: [], sent: 0, expired: 0, skipped: [] }
@@ -293,10 +274,6 @@ function selectionOf({ query: { topic, place, find }, to }: RedriveRequest): str
   return JSON.stringify([topic, to, place, find])
 }
 
-function sizeOf(ranges: readonly Range[]): number {
-  return ranges.reduce((sum, [, next, end]) => sum + end - next, 0)
-}
-
 function isSkipped({ skipped }: Checkpoint, place: RecordPlace): boolean {
   return skipped.some(([partition, offset]) => partition === place.partition && offset === place.offset)
 }
@@ -305,12 +282,9 @@ function isSkipped({ skipped }: Checkpoint, place: RecordPlace): boolean {
 function copyOf(record: RecordView, source: { topic: string; partition: number }, targetCount: number): Copy {
   const { topic, partition } = source
   const { offset } = record
-  const own = (bytes: Buffer | null): Buffer | null => bytes && Buffer.from(bytes)
-  const [key, value] = [own(record.key), own(record.value)]
+  const { key, value, headers } = detached(record)
   const origin = { key: ORIGIN_HEADER, value: Buffer.from(`${topic}-${partition}@${offset}`) }
-  const headers = [...record.headers.map(header => ({ key: header.key, value: own(header.value) })), origin]
-  const headerBytes = headers.reduce((sum, header) => sum + header.key.length + (header.value?.length ?? 0), 0)
-  const bytes = (key?.length ?? 0) + (value?.length ?? 0) + headerBytes
+  const copy = { key, value, headers: [...headers, origin] }
   const target = key === null ? partition % targetCount : partitionForKey(key, targetCount)
-  return { partition, offset, target, record: { key, value, headers }, bytes }
+  return { partition, offset, target, record: copy, bytes: bytesOf(copy) }
 }

@@ -1,4 +1,6 @@
 // The JSON that the record routes exchange with the pages.
+import type { DeadLetterOrigin } from '@streambus/protocol/records'
+
 export type FieldKind = 'text' | 'json' | 'number' | 'msgpack' | 'binary'
 
 export interface Field {
@@ -48,6 +50,8 @@ export interface ShownRecord {
   readonly key: Field | null
   readonly value: Field | null
   readonly headers: readonly { readonly name: string; readonly value: Field | null }[]
+  /** What the headers of a dead letter state. */
+  readonly deadLetter?: DeadLetterOrigin
 }
 
 /** A line of the response; the last one may be an error. */

@@ -2,11 +2,11 @@
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { ORIGIN_HEADER } from '../../src/records/copy-writer.ts'
 import { type RecordQuery, readQuery } from '../../src/records/query.ts'
 import type { NewRecord, RecordStore } from '../../src/records/record-store.ts'
 import { type RedriveRequest, redrive } from '../../src/records/redrive.ts'
 import { readCursor } from '../../src/records/redrive-cursor.ts'
-import { ORIGIN_HEADER } from '../../src/records/redrive-target.ts'
 import type { Redriven } from '../../src/records/shown.ts'
 import { memoryLogs, type TestRecord, withOutages } from './memory-logs.ts'
 

@@ -1,0 +1,153 @@
+// `streambus redrive`: previews the selected dead letters, and sends their jobs back after confirmation.
+import {
+  countOf,
+  type DeadLetterRedrive,
+  type DeadLetterReport,
+  type LetterCount,
+  redriveDeadLetters
+} from '@streambus/console/dead-letters'
+import type { ClusterClient } from '@streambus/wire-client'
+import { withCluster } from '../cluster.ts'
+import { confirm } from '../confirm.ts'
+import { ExitCode } from '../exit-codes.ts'
+import type { Call } from '../io.ts'
+import { formatCount } from '../output/format.ts'
+import { Progress } from '../output/progress.ts'
+import { type Column, printJson, printTable } from '../output/table.ts'
+import { KafkaStore } from '../redrive/kafka-store.ts'
+import type { Sink } from '../sink.ts'
+import { parseTime } from '../time-text.ts'
+import { UsageError } from '../usage-error.ts'
+
+export interface RedriveOptions {
+  readonly group?: string
+  readonly topic?: string
+  readonly partition?: number
+  readonly offset?: string
+  readonly since?: string
+  readonly until?: string
+  readonly includeUnverified?: boolean
+  readonly dryRun?: boolean
+  readonly yes?: boolean
+}
+
+const OUTCOMES: Readonly<Record<LetterCount['outcome'], string>> = {
+  sent: 'sent',
+  redriven: 'already redriven',
+  unverified: 'unverified',
+  gone: 'job deleted',
+  failed: 'failed',
+  invalid: 'not a dead letter'
+}
+
+export async function redrive(call: Call<RedriveOptions>): Promise<number> {
+  const { io, options } = call
+  const request = requestOf(call)
+  return withCluster(call, async cluster => {
+    if (options.dryRun || options.yes) return run(call, cluster, request)
+    const preview = await lastReport(call, cluster, { ...request, isDryRun: true })
+    if (!preview.isAll || countOf(preview, 'sent') === 0) return printResult(call, preview, true)
+    printLetters(io.stderr, preview, true)
+    if (await confirm(io, `send ${jobsText(preview)}? Every group of a source topic receives them`))
+      return run(call, cluster, { ...request, ends: preview.ends })
+    io.stderr.line('nothing was sent')
+    return ExitCode.failure
+  })
+}
+
+function requestOf({ io, args: [topic = ''], options }: Call<RedriveOptions>): DeadLetterRedrive {
+  const at = (text: string | undefined, option: string): DeadLetterRedrive['until'] =>
+    text === undefined ? null : { kind: 'time', timeMs: Math.floor(parseTime(text, option, io.clock.wallMs())) }
+  const { start, until } = offsetRange(options) ?? {
+    start: at(options.since, '--since'),
+    until: at(options.until, '--until')
+  }
+  return {
+    query: {
+      topic,
+      partition: options.partition ?? null,
+      start: start ?? { kind: 'oldest' },
+      find: '',
+      place: 'anywhere'
+    },
+    until,
+    ends: null,
+    group: options.group ?? null,
+    sourceTopic: options.topic ?? null,
+    includesUnverified: options.includeUnverified === true,
+    isDryRun: options.dryRun === true
+  }
+}
+
+function offsetRange(options: RedriveOptions): Record<'start' | 'until', DeadLetterRedrive['until']> | null {
+  const { offset, partition, since, until } = options
+  if (offset === undefined) return null
+  if (partition === undefined) throw new UsageError('--offset requires --partition')
+  if (since !== undefined || until !== undefined) throw new UsageError('--offset excludes --since and --until')
+  const [, first, last = first] = /^(\d{1,15})(?:-(\d{1,15}))?$/.exec(offset) ?? []
+  if (!(Number(first) <= Number(last)))
+    throw new UsageError(`--offset is '${offset}'; expected an offset or a range, such as 12 or 12-40`)
+  return { start: { kind: 'offset', offset: Number(first) }, until: { kind: 'offset', offset: Number(last) + 1 } }
+}
+
+async function run(call: Call<RedriveOptions>, cluster: ClusterClient, request: DeadLetterRedrive): Promise<number> {
+  return printResult(call, await lastReport(call, cluster, request), request.isDryRun)
+}
+
+/** The report is incomplete after Ctrl-C. An error is thrown after the counts so far have been printed. */
+async function lastReport(call: Call, cluster: ClusterClient, request: DeadLetterRedrive): Promise<DeadLetterReport> {
+  const { clock, stderr: sink } = call.io
+  const store = new KafkaStore(cluster)
+  const progress = new Progress({ clock, sink, isShown: sink.canRedraw, amount: () => ({ bytes: store.bytesRead }) })
+  const host = { monotonicMs: () => clock.monotonicMs(), pause: () => Promise.resolve() }
+  let report: DeadLetterReport = { letters: [], done: 0, total: 0, ends: [], isAll: false }
+  let isInterrupted = false
+  const release = call.io.onInterrupt(() => {
+    isInterrupted = true
+  })
+  try {
+    for await (report of redriveDeadLetters(request, store, host)) if (isInterrupted) break
+    return report
+  } catch (error) {
+    progress.stop()
+    printLetters(sink, report, request.isDryRun)
+    throw error
+  } finally {
+    progress.stop()
+    release()
+  }
+}
+
+function printResult({ io, options }: Call, report: DeadLetterReport, isDryRun: boolean): number {
+  const { letters, isAll } = report
+  if (options.json) printJson(io.stdout, { dryRun: isDryRun, complete: isAll, letters })
+  else {
+    printLetters(io.stdout, report, isDryRun)
+    io.stdout.line(`${jobsText(report)} ${isDryRun ? 'would be sent' : 'sent'}`)
+  }
+  if (countOf(report, 'unverified') > 0) io.stderr.line('add --include-unverified to send the unverified jobs')
+  if (isAll) return letters.some(({ reason }) => reason !== null) ? ExitCode.failure : ExitCode.ok
+  io.stderr.line('interrupted; repeat the command to continue')
+  return ExitCode.interrupted
+}
+
+function printLetters(sink: Sink, { letters }: DeadLetterReport, isDryRun: boolean): void {
+  const columns: Column<LetterCount>[] = [
+    { title: 'SOURCE TOPIC', value: ({ topic }) => topic ?? '-' },
+    { title: 'LETTERS', value: ({ count }) => formatCount(count), align: 'right' },
+    { title: 'RESULT', value: ({ outcome }) => (outcome === 'sent' && isDryRun ? 'to be sent' : OUTCOMES[outcome]) },
+    {
+      title: 'EXAMPLE',
+      value: ({ example }) => `partition ${example.partition}, offset ${example.offset}`,
+      drops: true
+    }
+  ]
+  if (letters.some(({ reason }) => reason !== null))
+    columns.push({ title: 'REASON', value: ({ reason }) => reason ?? '', wraps: true })
+  if (letters.length > 0) printTable(sink, columns, letters)
+}
+
+function jobsText(report: DeadLetterReport): string {
+  const count = countOf(report, 'sent')
+  return `${formatCount(count)} ${count === 1 ? 'job' : 'jobs'}`
+}

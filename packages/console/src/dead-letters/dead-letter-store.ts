@@ -1,0 +1,30 @@
+// What a dead-letter redrive needs of a cluster. The console and the CLI each implement it with their caller's ACLs.
+import { type Visit, visitBatches } from '../records/batches.ts'
+import type { RecordStore } from '../records/record-store.ts'
+import { unavailableText } from '../records/redrive-target.ts'
+
+export interface TopicIdentity {
+  /** Null: topics have no ids. */
+  readonly id: string | null
+  readonly partitionCount: number
+}
+
+export interface DeadLetterStore extends Pick<RecordStore, 'offsets' | 'read' | 'newProducerId' | 'append'> {
+  /** Rejects with an error for the user if the topic does not exist, or the ACLs deny one of the operations. */
+  describe(topic: string, operations: readonly ('READ' | 'WRITE')[]): Promise<TopicIdentity>
+}
+
+/** Visits the records of one read, and returns the offset of the next one. Throws an error for the user. */
+export async function visitNext(
+  store: DeadLetterStore,
+  { topic, partition }: { readonly topic: string; readonly partition: number },
+  visit: Omit<Visit, 'onUndecodable'>
+): Promise<number> {
+  const unreadable = (reason: string): never => {
+    throw new Error(unavailableText(topic, [{ partition, reason }]))
+  }
+  const { fromOffset, kind } = visit
+  const read = await store.read({ topic, partition, fromOffset, isReadCommitted: kind === 'committed' })
+  const next = typeof read === 'string' ? read : visitBatches(read, { ...visit, onUndecodable: unreadable })
+  return typeof next === 'string' ? unreadable(next) : next
+}

@@ -1,0 +1,71 @@
+// The route that previews and runs a redrive of dead letters.
+import { type ConsoleAnswer, type ConsoleRequest, refused } from '../answer.ts'
+import { recordStoreOf } from '../records/log-source.ts'
+import { positionOf, readQuery } from '../records/query.ts'
+import type { RecordStore } from '../records/record-store.ts'
+import { objectOf, type RecordsSources, streamLines } from '../records/records-api.ts'
+import { isTable } from '../records/redrive-cursor.ts'
+import type { DeadLetterStore } from './dead-letter-store.ts'
+import { type DeadLetterRedrive, redriveDeadLetters } from './redrive-dead-letters.ts'
+import type { DeadLetterReport } from './report.ts'
+
+const ROUTE = '/console/api/dead-letters'
+
+export class DeadLettersApi {
+  readonly #host: RecordsSources
+  readonly #logs: RecordStore
+
+  constructor(sources: RecordsSources) {
+    this.#host = sources
+    this.#logs = recordStoreOf(sources.logs)
+  }
+
+  redrive({ query, body, signal, caller }: ConsoleRequest): ConsoleAnswer {
+    const host = this.#host
+    const request = readRequest(query, objectOf<DeadLetterReport>(body).ends ?? null)
+    if (typeof request === 'string') return refused(ROUTE, 400, request)
+    const from = request.query.topic
+    const denial = host.topicRefusal?.('READ', from) ?? null
+    if (denial !== null) return refused(ROUTE, 403, denial)
+    const audit = ({ letters }: DeadLetterReport): void => {
+      for (const { topic: to, outcome, count: records } of request.isDryRun ? [] : letters)
+        if (outcome === 'sent' && to !== null) host.changed('records sent again', caller, { from, to, records })
+    }
+    const store = this.#store(topic => host.recordsRead?.(caller, topic))
+    return streamLines(() => redriveDeadLetters(request, store, host, audit), { host, signal, route: ROUTE })
+  }
+
+  #store(onRead: (topic: string) => void): DeadLetterStore {
+    const logs = this.#logs
+    return {
+      offsets: (...args) => logs.offsets(...args),
+      read: request => logs.read(request),
+      newProducerId: () => logs.newProducerId(),
+      append: request => logs.append(request),
+      describe: async (topic, operations) => {
+        // First, so that a denied caller does not learn whether the topic exists.
+        for (const operation of operations) {
+          const denial = this.#host.topicRefusal?.(operation, topic) ?? null
+          if (denial !== null) throw new Error(denial)
+        }
+        const partitionCount = logs.partitionCount(topic)
+        if (partitionCount === null) throw new Error(`The topic ${topic} does not exist.`)
+        onRead(topic)
+        return { id: logs.topicId?.(topic) ?? null, partitionCount }
+      }
+    }
+  }
+}
+
+/** A string is an error message. */
+function readRequest(parameters: URLSearchParams, ends: DeadLetterReport['ends'] | null): DeadLetterRedrive | string {
+  const query = readQuery(parameters)
+  if (typeof query === 'string') return query
+  const text = (name: string): string | null => parameters.get(name) || null
+  const untilText = text('until')
+  const until = untilText === null ? null : positionOf(untilText)
+  if (typeof until === 'string') return until
+  if (ends !== null && !isTable(ends, 2)) return 'The ends must be pairs of a partition and an offset.'
+  const flags = { includesUnverified: text('unverified') === '1', isDryRun: text('dry') !== '0' }
+  return { query, until, ends, group: text('group'), sourceTopic: text('source'), ...flags }
+}

@@ -1,0 +1,190 @@
+// Sends the jobs of a dead-letter topic (KIP-1191) back to the partitions that they came from.
+import type { RecordView } from '@streambus/protocol/records'
+import { bytesOf } from '../records/copy-writer.ts'
+import { matcher } from '../records/match.ts'
+import { type Position, partitionsOf, type RecordQuery } from '../records/query.ts'
+import type { Range } from '../records/redrive-cursor.ts'
+import { rangesOf, sizeOf } from '../records/redrive-ranges.ts'
+import type { RecordPlace } from '../records/shown.ts'
+import { type ScanHost, turnsOf } from '../turns.ts'
+import { type DeadLetterStore, type TopicIdentity, visitNext } from './dead-letter-store.ts'
+import { type Letter, readLetter } from './letter.ts'
+import type { DeadLetterReport, LetterCount, LetterOutcome } from './report.ts'
+import { SourcePartition } from './source-partition.ts'
+
+const REPORT_MS = 250
+/** Letters in memory. Each step first reads what is new in its source partitions. */
+const STEP_LETTERS_MAX = 2_000
+const STEP_BYTES_MAX = 4 * 1024 * 1024
+/** The ids of redriven jobs in memory. */
+const JOBS_MAX = 500_000
+const SOURCE_TOPICS_MAX = 100
+/** Beyond this many rows, a report counts further reasons together. */
+const ROWS_MAX = 100
+
+const NOT_A_LETTER = 'The record has no __dlq.errors.* headers that name a job in another topic.'
+const OTHER_REASONS = 'There are further reasons. Select fewer letters to see them.'
+
+export interface DeadLetterRedrive {
+  readonly query: Pick<RecordQuery, 'topic' | 'partition' | 'start' | 'find' | 'place'>
+  /** The first letter that is not selected. Null: the selection ends with the topic. */
+  readonly until: Position | null
+  /** From the report of a dry run. Null: no limit. */
+  readonly ends: DeadLetterReport['ends'] | null
+  /** Null: letters of any group. */
+  readonly group: string | null
+  /** Null: letters of any source topic. */
+  readonly sourceTopic: string | null
+  readonly includesUnverified: boolean
+  readonly isDryRun: boolean
+}
+
+/**
+ * Yields the progress, and at last the result. A problem with a source topic is part of the result, because any
+ * producer of the dead-letter topic can name one. Other errors are thrown, after a report with the exact counts.
+ * `onEnd` gets those counts however the run ends.
+ */
+export async function* redriveDeadLetters(
+  request: DeadLetterRedrive,
+  store: DeadLetterStore,
+  host: ScanHost,
+  onEnd: (report: DeadLetterReport) => void = () => {}
+): AsyncGenerator<DeadLetterReport, void> {
+  const ranges = await selectedRanges(request, store)
+  const producerId = request.isDryRun ? null : await store.newProducerId()
+  if (producerId === null && !request.isDryRun)
+    throw new Error('A redrive needs a producer id, and the metadata quorum is unavailable.')
+  const run = new Run(request, store, { ranges, producerId })
+  const rest = turnsOf(host)
+  let reportedMs = host.monotonicMs()
+  try {
+    yield run.report(false)
+    for await (const _ of run.steps()) {
+      await rest()
+      if (host.monotonicMs() - reportedMs < REPORT_MS) continue
+      yield run.report(false)
+      reportedMs = host.monotonicMs()
+    }
+    yield run.report(true)
+  } catch (error) {
+    yield run.report(false)
+    throw error
+  } finally {
+    onEnd(run.report(false))
+  }
+}
+
+async function selectedRanges({ query, until, ends }: DeadLetterRedrive, store: DeadLetterStore): Promise<Range[]> {
+  const { topic } = query
+  const partitions = partitionsOf(query, (await store.describe(topic, ['READ'])).partitionCount)
+  const ranges = await rangesOf(query, partitions, store)
+  const later = until === null ? [] : await rangesOf({ topic, start: until }, partitions, store)
+  const firstExcluded = new Map(later.map(([partition, next]) => [partition, next]))
+  const previewed = ends === null ? null : new Map(ends)
+  return ranges.flatMap(([partition, next, stable]): Range[] => {
+    const previewEnd = previewed === null ? stable : (previewed.get(partition) ?? 0)
+    const end = Math.min(stable, previewEnd, firstExcluded.get(partition) ?? stable)
+    return next < end ? [[partition, next, end]] : []
+  })
+}
+
+interface Plan {
+  readonly ranges: readonly Range[]
+  readonly producerId: number | null
+}
+
+class Run {
+  readonly #request: DeadLetterRedrive
+  readonly #store: DeadLetterStore
+  readonly #plan: Plan
+  /** A string says why the topic cannot be used. */
+  readonly #topics = new Map<string, TopicIdentity | string>()
+  readonly #sources = new Map<string, SourcePartition>()
+  readonly #counts = new Map<string, LetterCount>()
+  #done = 0
+
+  constructor(request: DeadLetterRedrive, store: DeadLetterStore, plan: Plan) {
+    this.#request = request
+    this.#store = store
+    this.#plan = plan
+  }
+
+  report(isAll: boolean): DeadLetterReport {
+    const { ranges } = this.#plan
+    const ends = ranges.map(([partition, , end]) => [partition, end] as const)
+    return { letters: [...this.#counts.values()], done: this.#done, total: sizeOf(ranges), ends, isAll }
+  }
+
+  /** Yields between reads. */
+  async *steps(): AsyncGenerator<void, void> {
+    for (const [partition, first, end] of this.#plan.ranges) {
+      for (let offset = first; offset < end; ) {
+        const { letters, nextOffset } = await this.#read([partition, offset, end])
+        for (const [key, own] of Map.groupBy(letters, ({ origin }) => `${origin.topic}-${origin.partition}`)) {
+          const source = this.#sources.get(key) ?? (await this.#open(key, own[0] as Letter))
+          if (typeof source !== 'string') yield* source.redrive(own)
+          else for (const letter of own) this.#count(letter.origin.topic, letter, 'failed', source)
+        }
+        this.#done += nextOffset - offset
+        offset = nextOffset
+        if (offset < end && [...this.#sources.values()].reduce((sum, { size }) => sum + size, 0) > JOBS_MAX)
+          throw new Error(`A redrive tracks at most ${JOBS_MAX} jobs. Select a shorter range of letters.`)
+        yield
+      }
+    }
+  }
+
+  async #read([partition, fromOffset, untilOffset]: Range): Promise<{ letters: Letter[]; nextOffset: number }> {
+    const { query, group, sourceTopic } = this.#request
+    const { topic, find, place } = query
+    const matches = matcher(find, place)
+    const letters: Letter[] = []
+    let bytes = 0
+    const onRecord = (record: RecordView): boolean => {
+      if (!matches(record)) return true
+      const letter = readLetter(record, topic, partition)
+      if (group !== null && letter?.origin.group !== group) return true
+      if (sourceTopic !== null && letter?.origin.topic !== sourceTopic) return true
+      if (letter === null) this.#count(null, { partition, offset: record.offset }, 'invalid', NOT_A_LETTER)
+      else letters.push(letter)
+      bytes += letter?.job ? bytesOf(letter.job) : 0
+      return letters.length < STEP_LETTERS_MAX && bytes < STEP_BYTES_MAX
+    }
+    const visit = { fromOffset, untilOffset, find, kind: 'committed', onRecord } as const
+    return { letters, nextOffset: await visitNext(this.#store, { topic, partition }, visit) }
+  }
+
+  /** A string says why the partition cannot be used. */
+  async #open(key: string, { origin: { topic, partition } }: Letter): Promise<SourcePartition | string> {
+    const found = this.#topics.get(topic) ?? (await this.#describe(topic))
+    if (typeof found === 'string') return found
+    if (partition >= found.partitionCount) return `${topic} has only the partitions 0 to ${found.partitionCount - 1}.`
+    const options = {
+      store: this.#store,
+      producerId: this.#plan.producerId,
+      includesUnverified: this.#request.includesUnverified,
+      settle: this.#count.bind(this, topic)
+    }
+    const source = new SourcePartition(options, { topic, topicId: found.id, partition })
+    this.#sources.set(key, source)
+    return source
+  }
+
+  /** Reading is needed to find the jobs that were redriven before. */
+  async #describe(topic: string): Promise<TopicIdentity | string> {
+    if (this.#topics.size === SOURCE_TOPICS_MAX)
+      throw new Error(
+        `The letters name more than ${SOURCE_TOPICS_MAX} source topics. Select a group or a source topic.`
+      )
+    const found = await this.#store.describe(topic, ['READ', 'WRITE']).catch((error: Error) => error.message)
+    this.#topics.set(topic, found)
+    return found
+  }
+
+  #count(topic: string | null, { partition, offset }: RecordPlace, outcome: LetterOutcome, why: string | null): void {
+    const keyOf = (reason: string | null): string => `${topic} ${outcome} ${reason}`
+    const reason = why === null || this.#counts.size < ROWS_MAX || this.#counts.has(keyOf(why)) ? why : OTHER_REASONS
+    const { count = 0, example = { partition, offset } } = this.#counts.get(keyOf(reason)) ?? {}
+    this.#counts.set(keyOf(reason), { topic, outcome, reason, count: count + 1, example })
+  }
+}

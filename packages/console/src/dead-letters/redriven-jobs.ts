@@ -1,0 +1,95 @@
+// Finds out which jobs of a source partition have been redriven. The partition itself is the record of that: a
+// redriven job follows its original, and names it in a header. So a redrive keeps no state, and any run sees the writes
+// of every other, even of one that crashed.
+import { type DeadLetterOrigin, type RecordView, readDeadLetterOrigin } from '@streambus/protocol/records'
+import { ORIGIN_HEADER } from '../records/copy-writer.ts'
+import { type DeadLetterStore, visitNext } from './dead-letter-store.ts'
+
+export interface SourceName {
+  readonly topic: string
+  readonly topicId: string | null
+  readonly partition: number
+}
+
+/** Identifies a job within its source partition: its offset, followed by the topic id if the topic was recreated. */
+export type JobId = string
+
+export class RedrivenJobs {
+  readonly #store: DeadLetterStore
+  readonly #source: SourceName
+  readonly #found = new Set<JobId>()
+  /** The jobs of this run that the scan has not reached yet. */
+  readonly #unseen = new Set<JobId>()
+  /** The jobs of this run that it has. */
+  readonly #seen = new Set<JobId>()
+  #scanned: { from: number; until: number } | null = null
+
+  constructor(store: DeadLetterStore, source: SourceName) {
+    this.#store = store
+    this.#source = source
+  }
+
+  get size(): number {
+    return this.#found.size + this.#unseen.size + this.#seen.size
+  }
+
+  isRecreated({ topicId }: DeadLetterOrigin): boolean {
+    return topicId !== null && this.#source.topicId !== null && topicId !== this.#source.topicId
+  }
+
+  idOf(origin: DeadLetterOrigin): JobId {
+    return this.isRecreated(origin) ? `${origin.offset}/${origin.topicId}` : `${origin.offset}`
+  }
+
+  /** The value of the origin header. */
+  originOf(id: JobId): string {
+    return `${this.#source.topic}-${this.#source.partition}@${id}`
+  }
+
+  has(id: JobId): boolean {
+    return this.#found.has(id) || this.#unseen.has(id) || this.#seen.has(id)
+  }
+
+  /** Records a job that this run has sent. */
+  add(id: JobId): void {
+    this.#unseen.add(id)
+  }
+
+  /** Reads the parts of [from, until) that earlier calls have not, and yields after each read. */
+  async *scan(from: number, until: number): AsyncGenerator<void, void> {
+    const scanned = this.#scanned ?? { from, until: from }
+    yield* this.#read(from, scanned.from)
+    yield* this.#read(scanned.until, until)
+    this.#scanned = { from: Math.min(from, scanned.from), until: Math.max(until, scanned.until) }
+  }
+
+  async *#read(fromOffset: number, untilOffset: number): AsyncGenerator<void, void> {
+    // Not read_committed: an open transaction would hide the jobs that follow it.
+    const visit = { untilOffset, find: ORIGIN_HEADER, kind: 'all', onRecord: this.#note.bind(this) } as const
+    for (let next = fromOffset; next < untilOffset; ) {
+      next = await visitNext(this.#store, this.#source, { ...visit, fromOffset: next })
+      yield
+    }
+  }
+
+  #note(record: RecordView): boolean {
+    const id = this.#originalOf(record)
+    if (id === null) return true
+    if (this.#seen.has(id))
+      throw new Error('Another redrive is sending the same jobs, and some were sent twice. Let it finish, then retry.')
+    const jobs = this.#unseen.delete(id) ? this.#seen : this.#found
+    jobs.add(id)
+    return true
+  }
+
+  /** The console's redrive of plain records names the letter instead, but keeps its headers. */
+  #originalOf({ headers }: RecordView): JobId | null {
+    const text = headers.findLast(({ key }) => key === ORIGIN_HEADER)?.value?.toString()
+    if (text === undefined) return null
+    const prefix = this.originOf('')
+    if (text.startsWith(prefix)) return text.slice(prefix.length)
+    const origin = readDeadLetterOrigin(headers)
+    const isHere = origin?.topic === this.#source.topic && origin.partition === this.#source.partition
+    return isHere ? this.idOf(origin) : null
+  }
+}

@@ -1,0 +1,164 @@
+// Sends the jobs of dead letters back to one source partition, unless it has them again already.
+import { bytesOf, type Copy, CopyWriter, detached } from '../records/copy-writer.ts'
+import type { NewRecord, PartitionOffsets } from '../records/record-store.ts'
+import { throwIfUnavailable } from '../records/redrive-target.ts'
+import { type DeadLetterStore, visitNext } from './dead-letter-store.ts'
+import { type Letter, redrivenJob } from './letter.ts'
+import { RedrivenJobs, type SourceName } from './redriven-jobs.ts'
+import type { LetterOutcome } from './report.ts'
+
+const NO_COPY = 'Set errors.deadletterqueue.copy.record.enable on the group to keep future jobs.'
+const DELETED = `The letter has no copy of its job, and the source topic has no committed record there. ${NO_COPY}`
+const RECREATED = `The letter has no copy of its job, and the source topic has been recreated. ${NO_COPY}`
+const UNVERIFIED = 'The source topic has deleted the records that would show whether the job was redriven before.'
+
+export interface SourceOptions {
+  readonly store: DeadLetterStore
+  /** Null in a dry run. */
+  readonly producerId: number | null
+  readonly includesUnverified: boolean
+  readonly settle: (letter: Letter, outcome: LetterOutcome, reason: string | null) => void
+}
+
+type Job = Copy & { readonly letter: Letter }
+
+export class SourcePartition {
+  readonly #options: SourceOptions
+  readonly #name: SourceName
+  readonly #redriven: RedrivenJobs
+  readonly #writer: CopyWriter | null
+  readonly #unsettled = new Set<Letter>()
+  /** After a failure no later job is sent, so that the next run keeps the order. */
+  #failure: string | null = null
+
+  constructor(options: SourceOptions, name: SourceName) {
+    const { store, producerId } = options
+    this.#options = options
+    this.#name = name
+    this.#redriven = new RedrivenJobs(store, name)
+    this.#writer = producerId === null ? null : new CopyWriter(store, name.topic, { producerId, sequences: [] })
+  }
+
+  /** The job ids in memory. */
+  get size(): number {
+    return this.#redriven.size
+  }
+
+  /** Settles every letter. Yields between reads. */
+  async *redrive(letters: readonly Letter[]): AsyncGenerator<void, void> {
+    for (const letter of letters) this.#unsettled.add(letter)
+    try {
+      if (this.#failure === null) yield* this.#redrive(letters.toSorted((a, b) => a.origin.offset - b.origin.offset))
+    } catch (error) {
+      this.#failure = (error as Error).message
+    }
+    for (const letter of this.#unsettled) this.#settle(letter, 'failed', this.#failure)
+  }
+
+  async *#redrive(letters: readonly Letter[]): AsyncGenerator<void, void> {
+    const { store } = this.#options
+    const { topic, partition } = this.#name
+    const found = await store.offsets(topic, [partition])
+    throwIfUnavailable(topic, [partition], found)
+    const log = found[0] as PartitionOffsets
+    const starts = letters.map(letter =>
+      this.#isRetained(letter, log) ? letter.origin.offset + 1 : log.logStartOffset
+    )
+    yield* this.#redriven.scan(Math.min(...starts), log.highWatermark)
+    const wanted = letters.filter(letter => this.#isWanted(letter, log))
+    const offsets = new Set(wanted.flatMap(({ job, origin }) => (job === null ? [origin.offset] : [])))
+    let originals = { records: new Map<number, NewRecord>(), until: 0 }
+    let jobs: Job[] = []
+    for (const letter of wanted) {
+      const { offset } = letter.origin
+      if (letter.job === null && offset >= originals.until) {
+        // Sending first keeps only one read in memory.
+        await this.#send(jobs)
+        jobs = []
+        originals = await this.#readOriginals(offset, offsets, log)
+        yield
+      }
+      const record = letter.job ?? originals.records.get(offset)
+      if (record === undefined) this.#settle(letter, 'gone', DELETED)
+      else jobs.push(this.#jobOf(letter, record))
+    }
+    await this.#send(jobs)
+  }
+
+  /** Whether the log has everything from the job's offset on. */
+  #isRetained({ origin }: Letter, log: PartitionOffsets): boolean {
+    const isInLog = origin.offset >= log.logStartOffset && origin.offset < log.highWatermark
+    return isInLog && !this.#redriven.isRecreated(origin)
+  }
+
+  /** Settles a letter whose job is not to be sent. */
+  #isWanted(letter: Letter, log: PartitionOffsets): boolean {
+    const { origin, job } = letter
+    if (this.#redriven.has(this.#redriven.idOf(origin))) this.#settle(letter, 'redriven', null)
+    else if (this.#isRetained(letter, log)) return true
+    else if (job === null) this.#settle(letter, 'gone', this.#redriven.isRecreated(origin) ? RECREATED : DELETED)
+    else if (this.#options.includesUnverified) return true
+    else this.#settle(letter, 'unverified', UNVERIFIED)
+    return false
+  }
+
+  /** Reads committed records only: a redrive must not turn an aborted record into a job for read_committed groups. */
+  async #readOriginals(
+    fromOffset: number,
+    offsets: ReadonlySet<number>,
+    { lastStableOffset: untilOffset }: PartitionOffsets
+  ): Promise<{ readonly records: Map<number, NewRecord>; readonly until: number }> {
+    const records = new Map<number, NewRecord>()
+    if (fromOffset >= untilOffset) return { records, until: Number.POSITIVE_INFINITY }
+    const until = await visitNext(this.#options.store, this.#name, {
+      fromOffset,
+      untilOffset,
+      find: '',
+      kind: 'committed',
+      onRecord(record) {
+        if (offsets.has(record.offset)) records.set(record.offset, detached(record))
+        return true
+      }
+    })
+    return { records, until }
+  }
+
+  #jobOf(letter: Letter, original: NewRecord): Job {
+    const record = redrivenJob(original, this.#redriven.originOf(this.#redriven.idOf(letter.origin)))
+    const { partition, offset } = letter
+    return { letter, partition, offset, target: this.#name.partition, record, bytes: bytesOf(record) }
+  }
+
+  /** A job has several letters if its write was repeated, or if several groups gave up on it. It is sent once. */
+  async #send(jobs: readonly Job[]): Promise<void> {
+    const idOf = ({ letter }: Job): string => this.#redriven.idOf(letter.origin)
+    const byId = Map.groupBy(jobs, idOf)
+    const settle = (job: Job, outcome: LetterOutcome, reason: string | null): void => {
+      for (const [at, { letter }] of (byId.get(idOf(job)) ?? []).entries())
+        this.#settle(letter, at > 0 && outcome === 'sent' ? 'redriven' : outcome, reason)
+    }
+    let pending = [...byId.values()].map(([first]) => first as Job)
+    for (const job of pending.filter(each => this.#redriven.has(idOf(each)))) settle(job, 'redriven', null)
+    pending = pending.filter(each => !this.#redriven.has(idOf(each)))
+    while (pending.length > 0) {
+      const [failure] = (await this.#writer?.write(pending)) ?? []
+      const sentCount = failure === undefined ? pending.length : pending.indexOf(failure.copies[0] as Job)
+      for (const job of pending.slice(0, sentCount)) {
+        this.#redriven.add(idOf(job))
+        settle(job, 'sent', null)
+      }
+      if (failure === undefined) return
+      const { topic, partition } = this.#name
+      const result = failure.kind === 'unconfirmed' ? 'is not confirmed' : 'failed'
+      const problem = `The write to partition ${partition} of ${topic} ${result}: ${failure.reason}.`
+      if (failure.kind !== 'invalid') throw new Error(`${problem} Repeat the redrive once the partition is available.`)
+      settle(pending[sentCount] as Job, 'failed', `${problem} Change the topic's settings to accept the job.`)
+      pending = pending.slice(sentCount + 1)
+    }
+  }
+
+  #settle(letter: Letter, outcome: LetterOutcome, reason: string | null): void {
+    this.#unsettled.delete(letter)
+    this.#options.settle(letter, outcome, reason)
+  }
+}

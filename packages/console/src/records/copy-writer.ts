@@ -1,0 +1,109 @@
+// Writes copies of records to a topic as one idempotent producer, in order within each partition.
+import type { AppendRequest, AppendResult, NewRecord, RecordStore } from './record-store.ts'
+import type { Checkpoint } from './redrive-cursor.ts'
+import type { RecordPlace } from './shown.ts'
+
+/** The header with the source of a copy, as `topic-partition@offset`. The last one is the latest. */
+export const ORIGIN_HEADER = 'streambus.redriven.from'
+
+/** A batch ends once it has this size. */
+const BATCH_BYTES = 128 * 1024
+
+export interface Copy extends RecordPlace {
+  readonly target: number
+  readonly record: NewRecord
+  readonly bytes: number
+}
+
+export interface WriteFailure {
+  readonly kind: 'invalid' | 'failed' | 'unconfirmed' | 'out-of-sequence'
+  readonly reason: string
+  /** The batch that failed; one record if it is `invalid`. */
+  readonly copies: readonly [Copy, ...Copy[]]
+}
+
+export class CopyWriter {
+  readonly #store: Pick<RecordStore, 'append'>
+  readonly #topic: string
+  readonly #producerId: number
+  /** The next sequence by partition, which is also the number of records written there. */
+  protected readonly sequences: Map<number, number>
+  /** Records that this instance has written. */
+  written = 0
+
+  constructor(
+    store: Pick<RecordStore, 'append'>,
+    topic: string,
+    { producerId, sequences }: Pick<Checkpoint, 'producerId' | 'sequences'>
+  ) {
+    this.#store = store
+    this.#topic = topic
+    this.#producerId = producerId
+    this.sequences = new Map(sequences)
+  }
+
+  /** Writes the partitions concurrently, and each one in order up to its first failure. */
+  async write(copies: readonly Copy[]): Promise<WriteFailure[]> {
+    const groups = [...Map.groupBy(copies, copy => copy.target).values()]
+    // Settled, because the count must include every write before an error is reported.
+    const results = await Promise.allSettled(groups.map(group => this.#writeBatches(batchesOf(group))))
+    return results.flatMap(result => {
+      if (result.status === 'rejected') throw result.reason
+      return result.value ?? []
+    })
+  }
+
+  async #writeBatches(batches: readonly WriteFailure['copies'][]): Promise<WriteFailure | null> {
+    for (const copies of batches) {
+      const partition = copies[0].target
+      const baseSequence = this.sequences.get(partition) ?? 0
+      const records = copies.map(({ record }) => record)
+      const producer = { producerId: this.#producerId, baseSequence }
+      const result = await this.#append({ topic: this.#topic, partition, records, producer })
+      if (result.kind === 'written') {
+        this.sequences.set(partition, baseSequence + copies.length)
+        this.written += copies.length
+        continue
+      }
+      if (result.kind !== 'invalid' || copies.length === 1) return { ...result, copies }
+      // Single records fit a small max.message.bytes, and identify an invalid record.
+      const failure = await this.#writeBatches(copies.map(copy => [copy]))
+      if (failure !== null) return failure
+    }
+    return null
+  }
+
+  /** A record may have fit its own topic only because its producer compressed it. */
+  async #append(request: AppendRequest): Promise<AppendResult> {
+    const result = await this.#store.append(request)
+    const isTooLarge = result.kind === 'invalid' && result.reason.includes('MESSAGE_TOO_LARGE')
+    return isTooLarge && request.records.length === 1 ? this.#store.append({ ...request, isCompressed: true }) : result
+  }
+}
+
+/** The size of a record's key, value and headers. */
+export function bytesOf({ key, value, headers }: NewRecord): number {
+  const headerBytes = headers.reduce((sum, header) => sum + header.key.length + (header.value?.length ?? 0), 0)
+  return (key?.length ?? 0) + (value?.length ?? 0) + headerBytes
+}
+
+/** Copies the bytes of a record, which are otherwise views into its batch. */
+export function detached({ key, value, headers }: NewRecord): NewRecord {
+  const own = (bytes: Buffer | null): Buffer | null => bytes && Buffer.from(bytes)
+  return { key: own(key), value: own(value), headers: headers.map(each => ({ key: each.key, value: own(each.value) })) }
+}
+
+function batchesOf(copies: readonly Copy[]): WriteFailure['copies'][] {
+  const batches: [Copy, ...Copy[]][] = []
+  let bytes = 0
+  for (const copy of copies) {
+    const last = batches.at(-1)
+    if (last !== undefined && bytes < BATCH_BYTES) last.push(copy)
+    else {
+      batches.push([copy])
+      bytes = 0
+    }
+    bytes += copy.bytes
+  }
+  return batches
+}
