@@ -10,4 +10,5 @@ export { commitOffsets, committedOffsets } from '../../../packages/broker/src/wi
 export { abortTransaction } from '../../../packages/broker/src/wiring/console-transactions.ts'
 export type { Running } from '../../../packages/broker/src/wiring/running.ts'
 export { clusterLeave } from '../../../packages/cli/src/commands/cluster-leave.ts'
+export { KafkaStore } from '../../../packages/cli/src/redrive/kafka-store.ts'
 export { Sink } from '../../../packages/cli/src/sink.ts'

@@ -2,7 +2,7 @@
 import type { Clock, Timer } from '@streambus/base'
 import { type BatchRecord, readRecords } from '@streambus/protocol/records'
 import { isUnreadable } from '@streambus/storage-log'
-import type { DeadLetter, DeadLetterSink, DeathCause } from './dead-letter.ts'
+import { type DeadLetter, type DeadLetterSink, DeadLetterTopicError, type DeathCause } from './dead-letter.ts'
 import type { Job } from './job.ts'
 import type { JobLog } from './job-log.ts'
 import type { JobQueue } from './job-queue.ts'
@@ -56,6 +56,7 @@ export class DeadLetterRelay {
     const errors = letters.length === 0 ? [] : await sink.write(name, letters)
     if (this.#state !== 'busy') return
     for (const [at, { record }] of letters.entries()) {
+      if (errors[at] instanceof DeadLetterTopicError) continue
       if (errors[at] !== null) queue.postponeDead(record.offset)
       else if (queue.dead.has(record.offset)) queue.finish(queue.table.get(record.offset) as Job, 'dead_lettered')
     }

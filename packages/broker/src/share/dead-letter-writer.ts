@@ -14,7 +14,7 @@ import { asOutcome, DataAccessError } from '../data-access/access-error.ts'
 import type { PartitionName } from '../data-access/partition-reader.ts'
 import type { PartitionWriter } from '../data-access/partition-writer.ts'
 import { PEER_BATCH_BYTES_MAX } from '../data-access/peer-access.ts'
-import type { DeadLetter, DeadLetterSink, DeathCause } from './dead-letter.ts'
+import { type DeadLetter, type DeadLetterSink, DeadLetterTopicError, type DeathCause } from './dead-letter.ts'
 import { type DeadLetterTopicOptions, deadLetterTopic, isDeadLetterTopic } from './dead-letter-topic.ts'
 import type { QueueName } from './share-probe.ts'
 
@@ -69,7 +69,7 @@ export class DeadLetterWriter implements DeadLetterSink {
     // These records are in the dead-letter topic already. A copy would be delivered to the group again, endlessly.
     if (name === queue.topic) return letters.map(() => null)
     const outcomes: Outcomes = new Map()
-    const failure = (problem: string): Error => new Error(`dead-letter topic ${name} cannot be written: ${problem}`)
+    const message = (problem: string): string => `dead-letter topic ${name} cannot be written: ${problem}`
     let remaining: Error | null = null
     try {
       const target = await this.#targetOf(name, queue)
@@ -78,12 +78,12 @@ export class DeadLetterWriter implements DeadLetterSink {
       const writable = entries.filter(({ letter }) => !outcomes.has(letter))
       for (const batch of batchesOf(writable, target)) await this.#append(target, batch, outcomes)
     } catch (error) {
-      remaining = failure((error as Error).message)
+      remaining = new DeadLetterTopicError(message((error as Error).message))
     }
     return letters.map(letter => {
       const outcome = outcomes.get(letter)
       if (outcome === undefined) return remaining
-      return outcome === null ? null : failure(outcome)
+      return outcome === null ? null : new Error(message(outcome))
     })
   }
 

@@ -10,6 +10,9 @@ export interface DeadLetter {
   readonly cause: DeathCause
 }
 
+/** The dead-letter topic accepts no letter now. The letters keep their order, unlike one that fails by itself. */
+export class DeadLetterTopicError extends Error {}
+
 export interface DeadLetterSink {
   /**
    * Writes to the group's dead-letter topic. Resolves with one result for each letter, in order: null once it is

@@ -55,7 +55,7 @@ export class Worker {
 }
 
 /** A client with the default timeouts, whose connections fail with WireError as real ones do. */
-function clientOf({ name, clock, dial }: ClientProcess, ids: readonly number[]): ClusterClient {
+export function clientOf({ name, clock, dial }: ClientProcess, ids: readonly number[]): ClusterClient {
   return createClient({
     bootstrap: ids.map(addressOf).join(),
     clientId: name,
