@@ -3,11 +3,17 @@
 import { type Input, type ShareFetchRequest, type ShareFetchResponse, shareFetchApi } from '@streambus/protocol'
 import type { SharePartitionId } from '../inter-broker/share-state.ts'
 import { invalidRequest, type ShareError } from '../share/acknowledge.ts'
-import { whenHeard } from './current-leaders.ts'
 import type { Handler } from './handler.ts'
 import { ShareFetchCall, type ShareFetchDependencies } from './share/share-fetch-call.ts'
-import { acknowledgeAll, byTopic, codeOf, NO_LEADER, type ShareRequest } from './share/share-request.ts'
-import { keyOf, ShareSession } from './share/share-session.ts'
+import {
+  acknowledgeAll,
+  codeOf,
+  errorResponse,
+  NO_LEADER,
+  type ShareRequest,
+  shareResponse
+} from './share/share-request.ts'
+import { partitionKey, ShareSession } from './share/share-session.ts'
 import { OPEN_EPOCH } from './share/share-sessions.ts'
 
 /** The longest that a response waits to keep a client without a session from retrying in a tight loop. */
@@ -28,7 +34,7 @@ export function shareFetchHandler(
     handle(request, context) {
       const session = renewalProblem(request) ?? dependencies.shareSessions.forFetch(request, context)
       if (session instanceof ShareSession) return respond(dependencies, { request, context, session })
-      const response = { ...codeOf(session), acquisitionLockTimeoutMs: 0, responses: [], nodeEndpoints: [] }
+      const response = errorResponse(session)
       if (session.errorName !== 'SHARE_SESSION_LIMIT_REACHED') return response
       const waitMs = Math.min(request.maxWaitMs, LIMIT_WAIT_MS_MAX)
       return new Promise(resolve => {
@@ -42,23 +48,18 @@ export function shareFetchHandler(
   }
 }
 
-function renewalProblem({
-  isRenewAck,
-  maxWaitMs,
-  minBytes,
-  maxBytes,
-  maxRecords
-}: ShareFetchRequest): ShareError | null {
+function renewalProblem(request: ShareFetchRequest): ShareError | null {
+  const { isRenewAck, maxWaitMs, minBytes, maxBytes, maxRecords } = request
   if (!isRenewAck || [maxWaitMs, minBytes, maxBytes, maxRecords].every(limit => limit === 0)) return null
   return invalidRequest('with IsRenewAck, MaxWaitMs, MinBytes, MaxBytes and MaxRecords must be 0')
 }
 
 async function respond(dependencies: ShareFetchDependencies, call: ShareRequest<ShareFetchRequest>): Promise<Response> {
-  const { request, context, session } = call
+  const { request, session } = call
   const partitions = new Map<string, readonly [string, Draft]>()
   const responseOf = (id: SharePartitionId): Draft => {
-    const entry = partitions.get(keyOf(id)) ?? [id.topicId, emptyResponse(id.partition)]
-    partitions.set(keyOf(id), entry)
+    const entry = partitions.get(partitionKey(id)) ?? [id.topicId, emptyResponse(id.partition)]
+    partitions.set(partitionKey(id), entry)
     return entry[1]
   }
   if (request.shareSessionEpoch === OPEN_EPOCH) for (const { id } of session.partitions()) responseOf(id)
@@ -76,9 +77,7 @@ async function respond(dependencies: ShareFetchDependencies, call: ShareRequest<
     const fields = 'errorName' in result ? codeOf(result) : { records: result.records, acquiredRecords: result.ranges }
     Object.assign(responseOf(id), fields)
   }
-  const acquisitionLockTimeoutMs = dependencies.shares.settingsOf(session.groupId).lockDurationMs
-  const topics = byTopic(dependencies, partitions.values(), context)
-  return whenHeard({ ...codeOf(null), acquisitionLockTimeoutMs, ...topics }, dependencies.clock)
+  return shareResponse(dependencies, call, partitions.values())
 }
 
 function emptyResponse(partitionIndex: number): Draft {

@@ -12,13 +12,13 @@ import type { JobQueue } from './job-queue.ts'
 import { type AcquiredRecords, PickedRecords } from './picked-records.ts'
 import type { QueueProbe } from './share-probe.ts'
 
-/** The work of one scan, in bytes of records. A batch or record costs at least STEP_BYTES. */
-const SCAN_BYTES_MAX = 2 * 1024 * 1024
+/** The work of one scan or grant, in bytes read. In a scan, each batch and record also costs STEP_BYTES. */
+const WORK_BYTES_MAX = 4 * 1024 * 1024
 const STEP_BYTES = 256
 /** Where few records are ready jobs, a scan continues in steps of at least this many. */
 const SCAN_RECORDS_MIN = 64
-/** A scan waits for the state to be written beyond this number of changed pages. */
-const CHANGED_PAGES_MAX = 512
+/** A scan pauses at about one write's worth of changed pages, or commits would wait for its end. */
+const CHANGED_PAGES_MAX = 128
 
 /** The jobs without a record that one grant removes. */
 const DROPS_MAX = 1_000
@@ -90,14 +90,16 @@ export class Dispatcher {
   /** Reads on until `readyCount` jobs are ready, or a limit is reached. */
   scan(readyCount: number): void {
     const { queue, log, settings } = this.#options
-    for (let bytes = 0; bytes < SCAN_BYTES_MAX && queue.readyCount < readyCount && this.canScan; bytes += STEP_BYTES) {
+    let bytesLimit = log.bytesRead + WORK_BYTES_MAX
+    while (log.bytesRead < bytesLimit && queue.readyCount < readyCount && this.canScan) {
+      bytesLimit -= STEP_BYTES
       const { first, nextOffset } = log.from(queue.nextOffset, settings().isReadCommitted)
       if (first === null) queue.nextOffset = Math.min(nextOffset, this.endOffset)
-      else bytes += this.#addJobs(first, Math.max(readyCount - queue.readyCount, SCAN_RECORDS_MIN))
+      else bytesLimit -= STEP_BYTES * this.#addJobs(first, Math.max(readyCount - queue.readyCount, SCAN_RECORDS_MIN))
     }
   }
 
-  /** Returns the work done. */
+  /** Returns the number of records that it has looked at. */
   #addJobs({ batch, position }: RecordPlace, countMax: number): number {
     const { queue } = this.#options
     const count = Math.min(countMax, batch.offsets.length - position)
@@ -106,7 +108,7 @@ export class Dispatcher {
       queue.add(this.#jobOf(record))
       return !queue.isFull
     })
-    return Math.max(records.length, count * STEP_BYTES)
+    return count
   }
 
   #jobOf(record: RecordView): Job {
@@ -133,7 +135,8 @@ export class Dispatcher {
   }
 
   #lock({ holder, bytesMax, isFirst }: Demand, share: number): Grant | null {
-    const { queue, settings } = this.#options
+    const { queue, log, settings } = this.#options
+    const bytesLimit = log.bytesRead + WORK_BYTES_MAX
     const { deliveryCountLimit } = settings()
     const available = Math.min(share, queue.readyCount)
     const picked = new PickedRecords()
@@ -142,7 +145,7 @@ export class Dispatcher {
     for (let job = queue.peek(), drops = 0; job !== undefined && drops < DROPS_MAX; job = queue.peek()) {
       const isLastAttempt = job.deliveryCount > 0 && job.deliveryCount + 1 >= deliveryCountLimit
       const allowed = Math.min(countMax, isLastAttempt ? 1 : groupSizeFor(job, available, deliveryCountLimit))
-      if (picked.count >= allowed || (isLastAttempt && !isFirst)) break
+      if (picked.count >= allowed || (isLastAttempt && !isFirst) || log.bytesRead >= bytesLimit) break
       const place = this.#find(job, picked)
       if (place === 'later') break
       if (place === null) {

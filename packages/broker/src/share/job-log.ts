@@ -1,11 +1,13 @@
 // Reads the records of a share partition from the leader's log, through a cache that all share partitions use.
 import {
   BatchRefused,
+  computeCrc,
   IndexedBatch,
   isControl,
   isTransactional,
   MalformedRecords,
   readBaseOffset,
+  readCrc,
   readLastOffset,
   readProducerId,
   walkBatches
@@ -13,45 +15,10 @@ import {
 import { LogCorrupt } from '@streambus/storage-log'
 import type { Replica } from '../partition/replica.ts'
 import { firstWhere } from './sorted.ts'
+import type { Window, WindowCache } from './window-cache.ts'
 
 const READ_BYTES = 64 * 1024
-const CACHE_BYTES_MAX = 16 * 1024 * 1024
 const WINDOWS_PER_LOG_MAX = 16
-
-/** The batches of one read. */
-interface Window {
-  readonly fromOffset: number
-  readonly nextOffset: number
-  readonly batches: readonly Buffer[]
-  readonly indexed: Map<Buffer, IndexedBatch>
-  /** The windows of its log. */
-  readonly siblings: Set<Window>
-  bytes: number
-}
-
-/** Workers take a batch in many small parts, and each part would otherwise read and decompress all of it. */
-export class WindowCache {
-  readonly #windows = new Set<Window>()
-  #bytes = 0
-
-  /** Adds or enlarges a window, and evicts the oldest others. */
-  charge(window: Window, bytes: number): void {
-    this.#windows.add(window)
-    window.siblings.add(window)
-    window.bytes += bytes
-    this.#bytes += bytes
-    for (const oldest of this.#windows) {
-      if (this.#bytes <= CACHE_BYTES_MAX) return
-      if (oldest !== window) this.evict(oldest)
-    }
-  }
-
-  evict(window: Window): void {
-    this.#windows.delete(window)
-    window.siblings.delete(window)
-    this.#bytes -= window.bytes
-  }
-}
 
 /** A record's place in its batch. */
 export interface RecordPlace {
@@ -69,6 +36,8 @@ export interface Stretch {
 
 /** Methods throw what `isUnreadable` recognizes. */
 export class JobLog {
+  /** The bytes that it has read and decompressed, by which callers limit their work. */
+  bytesRead = 0
   readonly #replica: Replica
   readonly #cache: WindowCache
   readonly #windows = new Set<Window>()
@@ -88,14 +57,14 @@ export class JobLog {
 
   /** `offset` must be in the log. Markers are not jobs. */
   from(offset: number, skipsAborted: boolean): Stretch {
-    const window = this.#windowAt(offset)
+    const window = this.#windowAt(offset, skipsAborted)
     const { batches } = window
     const bytes = batches[firstWhere(batches.length, at => readLastOffset(batches[at] as Buffer, 0) >= offset)]
     if (bytes === undefined) return { first: null, nextOffset: window.nextOffset }
     // The batch behind a compaction gap may not be committed yet.
     if (readBaseOffset(bytes, 0) > offset) return { first: null, nextOffset: readBaseOffset(bytes, 0) }
     const nextOffset = readLastOffset(bytes, 0) + 1
-    if (isControl(bytes, 0) || (skipsAborted && this.#isAborted(bytes, offset))) return { first: null, nextOffset }
+    if (isControl(bytes, 0) || (skipsAborted && isAborted(bytes, window))) return { first: null, nextOffset }
     const batch = window.indexed.get(bytes) ?? this.#index(bytes, window)
     const { offsets } = batch
     const position = firstWhere(offsets.length, at => (offsets[at] as number) >= offset)
@@ -107,16 +76,9 @@ export class JobLog {
     this.#latest = null
   }
 
-  #isAborted(batch: Buffer, offset: number): boolean {
-    if (!isTransactional(batch, 0)) return false
-    const producerId = readProducerId(batch, 0)
-    return this.#replica.log
-      .abortedTransactions(offset, offset + 1)
-      .some(each => each.producerId === producerId && each.firstOffset <= offset && offset <= each.lastOffset)
-  }
-
-  #windowAt(offset: number): Window {
-    const has = (window: Window): boolean => window.fromOffset <= offset && offset < window.nextOffset
+  #windowAt(offset: number, mustBeDecided: boolean): Window {
+    const has = ({ fromOffset, nextOffset, decidedOffset }: Window): boolean =>
+      fromOffset <= offset && offset < nextOffset && (!mustBeDecided || offset < decidedOffset)
     const latest = this.#latest
     if (latest !== null && has(latest) && this.#windows.has(latest)) return latest
     this.#latest = [...this.#windows].find(has) ?? this.#read(offset)
@@ -125,18 +87,46 @@ export class JobLog {
 
   /** Reads up to the log end: a new leader's high watermark can be below jobs that its predecessor has listed. */
   #read(fromOffset: number): Window {
-    const untilOffset = this.#replica.log.logEndOffset
-    const read = this.#replica.read({ fromOffset, untilOffset, bytesMax: READ_BYTES, minOneBatch: true })
-    const { nextOffset } = read
+    const replica = this.#replica
+    const { log, lastStableOffset: decidedOffset } = replica
+    const read = replica.read({ fromOffset, untilOffset: log.logEndOffset, bytesMax: READ_BYTES, minOneBatch: true })
     const buffer = Buffer.from(read.buffer ?? [])
     read.release()
-    const batches: Buffer[] = []
-    walkBatches(buffer, (at, sizeBytes) => void batches.push(buffer.subarray(at, at + sizeBytes)))
+    this.bytesRead += buffer.length
+    const batches = this.#trustedBatches(buffer)
+    const last = batches.at(-1)
+    const nextOffset = last === undefined ? read.nextOffset : readLastOffset(last, 0) + 1
+    const hasTransactions = batches.some(batch => isTransactional(batch, 0))
+    const aborted = hasTransactions ? log.abortedTransactions(fromOffset, nextOffset) : []
     const [oldest] = this.#windows
     if (oldest !== undefined && this.#windows.size >= WINDOWS_PER_LOG_MAX) this.#cache.evict(oldest)
-    const window = { fromOffset, nextOffset, batches, indexed: new Map(), siblings: this.#windows, bytes: 0 }
+    const cached = { indexed: new Map(), siblings: this.#windows, bytes: 0 }
+    const window = { fromOffset, nextOffset, batches, decidedOffset, aborted, ...cached }
     this.#cache.charge(window, buffer.length)
     return window
+  }
+
+  /**
+   * The batches before the first corrupt one, because a wrong flag or offset would skip jobs for good. The CRC does not
+   * cover a batch's base offset, so that must fit the next batch and the log end.
+   */
+  #trustedBatches(buffer: Buffer): Buffer[] {
+    const batches: Buffer[] = []
+    walkBatches(buffer, (at, sizeBytes) => void batches.push(buffer.subarray(at, at + sizeBytes)))
+    const { logEndOffset } = this.#replica.log
+    for (const [at, batch] of batches.entries()) {
+      const next = batches[at + 1]
+      const limit = next === undefined ? logEndOffset : Math.min(logEndOffset, readBaseOffset(next, 0))
+      const endOffset = readLastOffset(batch, 0) + 1
+      const isIntact = readCrc(batch, 0) === computeCrc(batch, 0, batch.length)
+      if (isIntact && endOffset <= limit) continue
+      if (at > 0) return batches.slice(0, at)
+      throw this.#corrupt(isIntact ? 'its offsets overlap the next batch' : 'CRC mismatch', Math.min(endOffset, limit))
+    }
+    // The next read checks a last batch that follows a gap.
+    const [previous, last] = batches.slice(-2)
+    const followsGap = last !== undefined && readBaseOffset(last, 0) > readLastOffset(previous as Buffer, 0) + 1
+    return followsGap ? batches.slice(0, -1) : batches
   }
 
   #index(bytes: Buffer, window: Window): IndexedBatch {
@@ -144,24 +134,31 @@ export class JobLog {
       const batch = new IndexedBatch(bytes)
       window.indexed.set(bytes, batch)
       this.#cache.charge(window, batch.extraBytes)
+      this.bytesRead += batch.extraBytes
       return batch
     } catch (error) {
       if (!(error instanceof MalformedRecords || error instanceof BatchRefused)) throw error
       this.#cache.evict(window)
-      throw this.#corrupt(error, readLastOffset(bytes, 0) + 1)
+      throw this.#corrupt(error.message, readLastOffset(bytes, 0) + 1)
     }
   }
 
-  #corrupt({ message }: Error, endOffset: number): LogCorrupt {
+  #corrupt(problem: string, endOffset: number): LogCorrupt {
     const replica = this.#replica
     const error = new LogCorrupt({
       path: replica.log.directory,
       position: 0,
-      reason: `the batch that ends before offset ${endOffset} is invalid: ${message}`,
+      reason: `the batch that ends before offset ${endOffset} is invalid: ${problem}`,
       quarantined: null,
       way: `Unless another replica has it, accept the loss by deleting the records before offset ${endOffset}`
     })
     if (!replica.isAlone) replica.damaged(error, replica.log.logEndOffset)
     return error
   }
+}
+
+function isAborted(batch: Buffer, { aborted }: Window): boolean {
+  if (!isTransactional(batch, 0)) return false
+  const [producerId, offset] = [readProducerId(batch, 0), readLastOffset(batch, 0)]
+  return aborted.some(each => each.producerId === producerId && each.firstOffset <= offset && offset <= each.lastOffset)
 }

@@ -8,8 +8,8 @@ import { JobTable } from './job-table.ts'
 import { OffsetHeap } from './offset-heap.ts'
 import type { JobOutcome, QueueProbe, QueueStats, RetryCause } from './share-probe.ts'
 
-/** Bounds the time of one `advance`. */
-const WOKEN_MAX = 10_000
+/** The jobs that one `advance` wakes, or one `deleteBelow` removes. */
+const STEP_JOBS_MAX = 10_000
 
 export interface QueueTime {
   /** For delays and backoff: the wall time, with a test's time skips. */
@@ -45,6 +45,8 @@ export class JobQueue {
   #blockedCount = 0
   /** No lock expires earlier. */
   #expiryMs = Number.POSITIVE_INFINITY
+  /** `deleteBelow` has more to do. */
+  #isDeleting = false
   #now: QueueTime = { wallMs: 0, monotonicMs: 0 }
 
   constructor(options: JobQueueOptions) {
@@ -80,6 +82,7 @@ export class JobQueue {
 
   /** The time until `advance` has something to do. */
   get idleMs(): number {
+    if (this.#isDeleting) return 0
     const dueMs = Math.min(this.#delayed.firstPriority, this.#backingOff.firstPriority)
     return Math.min(dueMs - this.#now.wallMs, this.#expiryMs - this.#now.monotonicMs)
   }
@@ -104,7 +107,8 @@ export class JobQueue {
     this.#now = now
     if (this.#expiryMs <= now.monotonicMs) this.#expireLocks()
     for (const heap of [this.#backingOff, this.#delayed]) {
-      for (let woken = 0; woken < WOKEN_MAX && heap.firstPriority <= now.wallMs; woken++) this.#makeReady(heap.pop())
+      for (let woken = 0; woken < STEP_JOBS_MAX && heap.firstPriority <= now.wallMs; woken++)
+        this.#makeReady(heap.pop())
     }
   }
 
@@ -192,19 +196,23 @@ export class JobQueue {
     }
   }
 
-  /** Removes the jobs below the log start, except locked ones, which their workers can still complete. */
-  deleteBelow(offset: number): void {
+  /** Takes a step in removing the jobs below the log start. Locked ones stay: their workers can complete them. */
+  deleteBelow(logStartOffset: number): void {
     const { table } = this
-    if (this.startOffset >= offset) return
+    this.#isDeleting = false
+    if (this.startOffset >= logStartOffset) return
     const { size } = table
-    for (let jobs = table.pageFrom(0); (jobs[0]?.offset ?? offset) < offset; ) {
-      for (const job of jobs) if (job.offset < offset && job.holder === 0) this.finish(job, 'deleted')
-      jobs = table.pageFrom((jobs.at(-1) as Job).offset + 1)
+    let offset = 0
+    while (offset < logStartOffset && !this.#isDeleting) {
+      const jobs = table.pageFrom(offset).filter(job => job.offset < logStartOffset)
+      for (const job of jobs) if (job.holder === 0) this.finish(job, 'deleted')
+      offset = (jobs.at(-1)?.offset ?? logStartOffset - 1) + 1
+      this.#isDeleting = size - table.size >= STEP_JOBS_MAX
     }
     if (table.size < size) for (const heap of [this.#ready, this.#delayed, this.#backingOff]) heap.removeBelow(offset)
-    if (this.nextOffset >= offset) return
-    this.#options.probe.finished('deleted', offset - this.nextOffset)
-    this.nextOffset = offset
+    if (this.nextOffset >= logStartOffset) return
+    this.#options.probe.finished('deleted', logStartOffset - this.nextOffset)
+    this.nextOffset = logStartOffset
   }
 
   stats(): QueueStats {
@@ -227,6 +235,9 @@ export class JobQueue {
 
   /** With key ordering the lock outlives the leader, because its worker may still be running. */
   #restoreJob(job: Job): void {
+    const latestMs = this.#now.wallMs + this.#options.settings().backoffMaxMs
+    // The clock may have been ahead when the job was released.
+    if (job.deliveryCount > 0 && job.dueMs > latestMs) this.table.update(Object.assign(job, { dueMs: latestMs }))
     const isFirstOfKey = this.#claimKey(job)
     if (job.holder !== 0) {
       if (isFirstOfKey && this.#options.settings().isKeyOrdered) return this.renew(job)

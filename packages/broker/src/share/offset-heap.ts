@@ -1,8 +1,8 @@
 // A min-heap of offsets by priority, in two arrays of numbers, because an object per entry would triple its memory.
 
 export class OffsetHeap {
-  #priorities: number[] = []
-  #offsets: number[] = []
+  readonly #priorities: number[] = []
+  readonly #offsets: number[] = []
 
   get size(): number {
     return this.#offsets.length
@@ -19,12 +19,7 @@ export class OffsetHeap {
   }
 
   push(priority: number, offset: number): void {
-    let at = this.size
-    for (let parent = (at - 1) >> 1; at > 0 && this.#priorityAt(parent) > priority; parent = (at - 1) >> 1) {
-      at = this.#move(parent, at)
-    }
-    this.#priorities[at] = priority
-    this.#offsets[at] = offset
+    this.#insert(this.size, priority, offset)
   }
 
   /** It must not be empty. */
@@ -45,11 +40,24 @@ export class OffsetHeap {
     return first
   }
 
+  /** Rebuilds the heap in place: it never grows into the entries that are still to be read. */
   removeBelow(offset: number): void {
-    const [priorities, offsets] = [this.#priorities, this.#offsets]
-    this.#priorities = []
-    this.#offsets = []
-    for (const [at, each] of offsets.entries()) if (each >= offset) this.push(priorities[at] as number, each)
+    let size = 0
+    for (let at = 0; at < this.size; at++) {
+      const each = this.#offsets[at] as number
+      if (each >= offset) this.#insert(size++, this.#priorityAt(at), each)
+    }
+    this.#priorities.length = size
+    this.#offsets.length = size
+  }
+
+  #insert(end: number, priority: number, offset: number): void {
+    let at = end
+    for (let parent = (at - 1) >> 1; at > 0 && this.#priorityAt(parent) > priority; parent = (at - 1) >> 1) {
+      at = this.#move(parent, at)
+    }
+    this.#priorities[at] = priority
+    this.#offsets[at] = offset
   }
 
   #priorityAt(at: number): number {

@@ -13,17 +13,20 @@ import { type AcknowledgementBatch, acknowledge, type ShareError } from './ackno
 import type { DeadLetterSink } from './dead-letter.ts'
 import { DeadLetterRelay } from './dead-letter-relay.ts'
 import { type Demand, Dispatcher, type Grant } from './dispatcher.ts'
-import { JobLog, type WindowCache } from './job-log.ts'
-import { JobQueue } from './job-queue.ts'
+import { JobLog } from './job-log.ts'
+import { JobQueue, type QueueTime } from './job-queue.ts'
 import type { QueueProbe, QueueStats, ShareProbe } from './share-probe.ts'
 import { resumeOffset } from './start-offset.ts'
 import type { StateStore } from './state-client.ts'
 import { StateWriter } from './state-writer.ts'
+import type { WindowCache } from './window-cache.ts'
 
 /** The longest time between two looks at the wall clock and the settings. */
 const TICK_MS = 5_000
 /** While workers wait, a write this often shows whether the group's offsets were reset. */
 const CONFIRM_MS = 5_000
+/** A larger step back of the wall clock reloads the queue, which shortens backoffs that would now be too long. */
+const CLOCK_STEP_MS_MAX = 60_000
 /** An unused share partition is unloaded after this time. */
 const IDLE_MS_MAX = 120_000
 /** For an observer, the log is read ahead until this many jobs are ready. The unread records then count as ready. */
@@ -231,7 +234,7 @@ export class SharePartition {
     try {
       const { progress: stored, pages } = await store.load({ ...id, ...owner })
       if (this.#closedBy !== null) return
-      this.#setTime()
+      queue.advance(this.#now())
       await runSliced(clock, queue.restore(pages, resumeOffset(leadership.replica, stored, this.#settings)))
       if (this.#closedBy !== null) return
       const onWritten = (error: Error | null): void => (error === null ? this.#planServing() : this.#fail(error))
@@ -259,21 +262,25 @@ export class SharePartition {
     }
   }
 
-  #setTime(): void {
+  #now(): QueueTime {
     const { clock } = this.#options
-    this.#queue.advance({ wallMs: Math.floor(ageMs(clock.skips, 0, clock.wallMs())), monotonicMs: clock.monotonicMs() })
+    return { wallMs: Math.floor(ageMs(clock.skips, 0, clock.wallMs())), monotonicMs: clock.monotonicMs() }
   }
 
   /** Brings the queue up to date with the settings, the time and the log start. False: it is loading or closed. */
   #advance(): boolean {
     if (this.#writer === null || this.#closedBy !== null) return false
     const settings = this.#options.settingsOf(this.#options.id.groupId)
-    if (settings.isKeyOrdered !== this.#settings.isKeyOrdered) {
-      this.close({ errorName: 'NOT_LEADER_OR_FOLLOWER', message: 'the queue is reloaded with new settings' })
+    const now = this.#now()
+    if (
+      settings.isKeyOrdered !== this.#settings.isKeyOrdered ||
+      now.wallMs < this.#queue.now.wallMs - CLOCK_STEP_MS_MAX
+    ) {
+      this.close(UNLOADED)
       return false
     }
     this.#settings = settings
-    this.#setTime()
+    this.#queue.advance(now)
     this.#queue.deleteBelow(this.leadership.replica.sharedLogStart)
     if (settings.deadLetterTopic === null) this.#queue.abandonDead()
     return true
@@ -298,7 +305,7 @@ export class SharePartition {
     const { now, lockCount, dead } = this.#queue
     if (this.workers.size + lockCount + dead.size > 0) this.#usedMs = now.monotonicMs
     if (now.monotonicMs - this.#usedMs < IDLE_MS_MAX) this.#changed()
-    else this.close({ errorName: 'NOT_LEADER_OR_FOLLOWER', message: 'the queue was unloaded' })
+    else this.close(UNLOADED)
   }
 
   /** Waiters run at the end of the turn, never inside a change of the queue or of the high watermark. */
@@ -332,6 +339,8 @@ export class SharePartition {
     if (isDone || error !== undefined) this.#isSurveying = false
   }
 }
+
+const UNLOADED: ShareError = { errorName: 'NOT_LEADER_OR_FOLLOWER', message: 'the queue must be loaded again' }
 
 /** These follow an offset reset, a deletion, a failover or a shutdown. */
 const EXPECTED: ReadonlySet<string> = new Set([

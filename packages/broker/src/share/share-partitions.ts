@@ -5,9 +5,9 @@ import type { SharePartitionId } from '../inter-broker/share-state.ts'
 import type { NotLed } from '../partition/commit-queue.ts'
 import type { Leadership } from '../partition/leadership.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
-import { WindowCache } from './job-log.ts'
 import { SharePartition, type SharePartitionOptions } from './share-partition.ts'
 import type { QueueStats } from './share-probe.ts'
+import { WindowCache } from './window-cache.ts'
 
 export interface SharePartitionsOptions
   extends Omit<SharePartitionOptions, 'id' | 'leadership' | 'cache' | 'onClosed'> {

@@ -41,6 +41,9 @@ export function createShares(options: ShareOptions): SharePartitions {
     deadLetters: createDeadLetterSink(options),
     probe: options.probe,
     settingsOf: groupId => settingsOf(controller.image.configsOf('group', groupId), settings()),
-    writeBytesMax: () => Math.min(WRITE_BYTES_MAX, settings()['message.max.bytes'] / 2)
+    writeBytesMax() {
+      const own = controller.image.configsOf('topic', coordinators.groups.topic.name).get('max.message.bytes')
+      return Math.min(WRITE_BYTES_MAX, Number(own ?? settings()['message.max.bytes']) / 2)
+    }
   })
 }

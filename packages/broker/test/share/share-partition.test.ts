@@ -160,6 +160,28 @@ describe('locks', () => {
 })
 
 describe('delays', () => {
+  test('a clock that was ahead does not strand a retry', async () => {
+    const { rig, a } = await openWith(['v'], { backoffMs: 1000, backoffMaxMs: 5000 })
+    await a.fetch()
+    rig.clock.jumpWall(1e10)
+    await a.release(0)
+    rig.clock.jumpWall(-1e10)
+    expect(await rig.stats()).toMatchObject({ backingOff: 1 })
+    await rig.advance(5000)
+    expect(await a.fetch()).toEqual([0])
+  })
+
+  test('many deleted jobs are removed in steps', async () => {
+    const { rig, a } = await openWith([...range(0, 15_000).map(() => ({ delay: 9000 })), 'last'], {
+      isDelayEnabled: true
+    })
+    await a.fetch({ maxWaitMs: 1000 })
+    rig.plane.leader('t').deleteRecordsBefore(15_000)
+    expect((await rig.stats()).delayed).toBeGreaterThan(0)
+    await rig.advance(0)
+    expect(rig.events).toMatchObject({ deleted: 15_000 })
+  })
+
   test('a delayed job waits, also across a failover, and holds up no other', async () => {
     const jobs = [{ delay: DELAY_MS_MAX }, { delay: ' 1000.5 ' }, { delay: 0 }, {}]
     const { rig, a } = await openWith(jobs, { isDelayEnabled: true })

@@ -1,7 +1,7 @@
 // A batch whose records can be picked by position and sent as a smaller batch.
 import * as header from './batch-header.ts'
 import { recompressBatch } from './recompress-batch.ts'
-import { MalformedRecords, RecordCursor } from './record-cursor.ts'
+import { RecordCursor } from './record-cursor.ts'
 import { UNPACKED_BYTES_MAX } from './unpacked-limit.ts'
 
 export class IndexedBatch {
@@ -12,11 +12,8 @@ export class IndexedBatch {
   /** Where each record starts, and where the last one ends. */
   readonly #bounds = [header.RECORDS_START]
 
-  /** Checks the CRC, because `select` computes a new one. Throws MalformedRecords or BatchRefused. */
+  /** The caller must have checked the CRC, because `select` computes a new one. Throws MalformedRecords or BatchRefused. */
   constructor(batch: Buffer) {
-    if (header.readCrc(batch, 0) !== header.computeCrc(batch, 0, batch.length)) {
-      throw new MalformedRecords('the batch fails its CRC check', -1)
-    }
     const count = header.readRecordCount(batch, 0)
     const baseOffset = header.readBaseOffset(batch, 0)
     this.#original = batch

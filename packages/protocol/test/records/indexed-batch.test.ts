@@ -6,7 +6,6 @@ import {
   type CodecName,
   computeCrc,
   IndexedBatch,
-  MalformedRecords,
   RecordBatchBuilder,
   type RecordInput,
   readCrc,
@@ -39,10 +38,4 @@ test('the picked records are unchanged, in a batch with a valid CRC', () => {
       expect(new IndexedBatch(picked).offsets).toEqual(expected.map(({ offset }) => offset))
     })
   )
-})
-
-test('a corrupt batch does not get a new CRC', () => {
-  const batch = batchOf([{ key: null, value: Buffer.from('value'), timestamp: 1, headers: [] }], 'none')
-  batch.write('E', batch.length - 2)
-  expect(() => new IndexedBatch(batch)).toThrow(MalformedRecords)
 })

@@ -5,7 +5,7 @@ import type { SharePartitionId } from '../../inter-broker/share-state.ts'
 import type { PartitionSet } from '../../partition/partition-set.ts'
 import { type AcknowledgementBatch, malformed, type ShareError } from '../../share/acknowledge.ts'
 import type { SharePartitions } from '../../share/share-partitions.ts'
-import { isMoved, type LeaderName, type NodeEndpoint, type TellLeaders } from '../current-leaders.ts'
+import { isMoved, type LeaderName, type NodeEndpoint, type TellLeaders, whenHeard } from '../current-leaders.ts'
 import type { RequestContext } from '../handler.ts'
 import type { ShareSession } from './share-session.ts'
 import { CLOSE_EPOCH, type ShareSessions } from './share-sessions.ts'
@@ -84,18 +84,30 @@ export function codeOf(error: ShareError | null): { errorCode: number; errorMess
   return { errorCode: Errors[error?.errorName ?? 'NONE'].code, errorMessage: error?.message ?? null }
 }
 
-export interface PartitionResponse {
+interface PartitionResponse {
   readonly partitionIndex: number
   readonly errorCode: number
   currentLeader: LeaderName
 }
 
+interface ShareResponse<Partition> {
+  readonly errorCode: number
+  readonly errorMessage: string | null
+  readonly acquisitionLockTimeoutMs: number
+  readonly responses: readonly { readonly topicId: string; readonly partitions: readonly Partition[] }[]
+  readonly nodeEndpoints: readonly NodeEndpoint[]
+}
+
+export function errorResponse(error: ShareError): ShareResponse<never> {
+  return { ...codeOf(error), acquisitionLockTimeoutMs: 0, responses: [], nodeEndpoints: [] }
+}
+
 /** Groups the partitions' responses by topic, and names the new leaders of those that have moved. */
-export function byTopic<Response extends PartitionResponse>(
-  { tellLeaders }: ShareDependencies,
-  partitions: Iterable<readonly [topicId: string, Response]>,
-  context: RequestContext
-): { responses: { topicId: string; partitions: Response[] }[]; nodeEndpoints: NodeEndpoint[] } {
+export function shareResponse<Partition extends PartitionResponse>(
+  { tellLeaders, shares, clock }: ShareDependencies,
+  { context, session }: ShareRequest<unknown>,
+  partitions: Iterable<readonly [topicId: string, Partition]>
+): ShareResponse<Partition> | Promise<ShareResponse<Partition>> {
   const responses = Array.from(
     Map.groupBy(partitions, ([topicId]) => topicId),
     ([topicId, entries]) => ({ topicId, partitions: entries.map(([, response]) => response) })
@@ -111,5 +123,7 @@ export function byTopic<Response extends PartitionResponse>(
       }
     }))
   }))
-  return { responses, nodeEndpoints: tellLeaders?.(moved, context.session) ?? [] }
+  const nodeEndpoints = tellLeaders?.(moved, context.session) ?? []
+  const acquisitionLockTimeoutMs = shares.settingsOf(session.groupId).lockDurationMs
+  return whenHeard({ ...codeOf(null), acquisitionLockTimeoutMs, responses, nodeEndpoints }, clock)
 }

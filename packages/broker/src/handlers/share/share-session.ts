@@ -48,12 +48,12 @@ export class ShareSession {
     for (const { topicId, partitions } of topics) {
       for (const { partitionIndex: partition } of partitions) {
         const id = { groupId: this.groupId, topicId, partition }
-        if (!this.#partitions.has(keyOf(id))) this.#partitions.set(keyOf(id), { id, queue: null })
+        if (!this.#partitions.has(partitionKey(id))) this.#partitions.set(partitionKey(id), { id, queue: null })
       }
     }
     for (const { topicId, partitions } of forgottenTopicsData) {
       for (const partition of partitions) {
-        const key = keyOf({ topicId, partition })
+        const key = partitionKey({ topicId, partition })
         this.#partitions.get(key)?.queue?.workers.delete(this)
         this.#partitions.delete(key)
       }
@@ -69,7 +69,7 @@ export class ShareSession {
   }
 
   moveToEnd(partition: SessionPartition): void {
-    const key = keyOf(partition.id)
+    const key = partitionKey(partition.id)
     if (this.#partitions.delete(key)) this.#partitions.set(key, partition)
   }
 
@@ -85,6 +85,6 @@ export class ShareSession {
   }
 }
 
-export function keyOf({ topicId, partition }: Omit<SharePartitionId, 'groupId'>): string {
+export function partitionKey({ topicId, partition }: Omit<SharePartitionId, 'groupId'>): string {
   return `${topicId}-${partition}`
 }

@@ -35,7 +35,7 @@ export class ShareSessions {
     session.update(request)
     this.#partitionCount += session.size - size
     if (topics.length === 0 || this.#partitionCount <= PARTITIONS_MAX) return session
-    this.#remove(keyOf(request))
+    this.#remove(memberKey(request))
     return limitReached(`the share sessions of this broker have more than ${PARTITIONS_MAX} partitions`)
   }
 
@@ -45,9 +45,9 @@ export class ShareSessions {
     const refusal = refusalOf(request, context)
     if (refusal !== null) return refusal
     if (epoch === OPEN_EPOCH) return wrongEpoch('only a ShareFetch request opens a share session')
-    const session = this.#sessions.get(keyOf(request))
+    const session = this.#sessions.get(memberKey(request))
     if (session === undefined) return { errorName: 'SHARE_SESSION_NOT_FOUND', message: 'open a new one with epoch 0' }
-    if (epoch === CLOSE_EPOCH) this.#remove(keyOf(request))
+    if (epoch === CLOSE_EPOCH) this.#remove(memberKey(request))
     else if (epoch !== session.epoch) return wrongEpoch(`the epoch is ${epoch}, but must be ${session.epoch}`)
     session.epoch = epoch === EPOCH_MAX ? 1 : epoch + 1
     session.interrupt?.()
@@ -62,13 +62,13 @@ export class ShareSessions {
     if (request.topics.some(({ partitions }) => partitions.some(each => each.acknowledgementBatches.length > 0))) {
       return invalidRequest('the request that opens a share session cannot acknowledge records')
     }
-    this.#remove(keyOf(request))
+    this.#remove(memberKey(request))
     if (this.#sessions.size >= this.#sessionsMax()) {
       return limitReached(`this broker has ${this.#sessions.size} share sessions (group.share.max.share.sessions)`)
     }
     const member = { groupId: request.groupId as string, memberId: request.memberId as string }
     const session = new ShareSession(this.#shares, member, context.session)
-    this.#sessions.set(keyOf(request), session)
+    this.#sessions.set(memberKey(request), session)
     this.#bind(session, context.session)
     return session
   }
@@ -93,7 +93,7 @@ export class ShareSessions {
   }
 }
 
-function keyOf({ groupId, memberId }: SessionRequest): string {
+function memberKey({ groupId, memberId }: SessionRequest): string {
   return `${memberId?.length} ${memberId}${groupId}`
 }
 

@@ -1,0 +1,44 @@
+// The recently read batches of all share partitions, within one memory limit.
+import type { IndexedBatch } from '@streambus/protocol/records'
+import type { Log } from '@streambus/storage-log'
+
+const CACHE_BYTES_MAX = 16 * 1024 * 1024
+
+/** The batches of one read. */
+export interface Window {
+  readonly fromOffset: number
+  readonly nextOffset: number
+  readonly batches: readonly Buffer[]
+  /** The last stable offset at the time of the read. */
+  readonly decidedOffset: number
+  /** As of the read, because compaction later removes both a transaction's batches and its index entry. */
+  readonly aborted: ReturnType<Log['abortedTransactions']>
+  readonly indexed: Map<Buffer, IndexedBatch>
+  /** The windows of its log. */
+  readonly siblings: Set<Window>
+  bytes: number
+}
+
+/** Workers take a batch in many small parts, and each part would otherwise read and decompress all of it. */
+export class WindowCache {
+  readonly #windows = new Set<Window>()
+  #bytes = 0
+
+  /** Adds or enlarges a window, and evicts the oldest others. */
+  charge(window: Window, bytes: number): void {
+    this.#windows.add(window)
+    window.siblings.add(window)
+    window.bytes += bytes
+    this.#bytes += bytes
+    for (const oldest of this.#windows) {
+      if (this.#bytes <= CACHE_BYTES_MAX) return
+      if (oldest !== window) this.evict(oldest)
+    }
+  }
+
+  evict(window: Window): void {
+    this.#windows.delete(window)
+    window.siblings.delete(window)
+    this.#bytes -= window.bytes
+  }
+}

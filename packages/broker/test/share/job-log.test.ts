@@ -1,0 +1,68 @@
+// What a queue makes of corrupt, aborted and scattered batches.
+import { errorByCode } from '@streambus/protocol'
+import { ATTRIBUTES_AT, CONTROL_BIT, RECORDS_START, readBaseOffset, walkBatches } from '@streambus/protocol/records'
+import { expect, test, vi } from 'vitest'
+import { firstOf, openQueueRig, plain, range } from './queue-rig.ts'
+
+test.each([
+  ['the control flag', ATTRIBUTES_AT + 1, CONTROL_BIT],
+  ['the lowest bit of the base offset', 7, 1],
+  ['a higher bit of the base offset', 6, 1],
+  ['a record', RECORDS_START + 6, 1]
+])('a flipped bit in %s stops the queue, and skips no job', async (_name, position, bit) => {
+  const rig = await openQueueRig()
+  for (const _ of range(0, 3)) await rig.add(plain(10))
+  const { log } = rig.plane.leader('t').replica
+  const read = log.read.bind(log)
+  const spy = vi.spyOn(log, 'read').mockImplementation(options => {
+    const result = read(options)
+    const buffer = result.buffer as Buffer
+    walkBatches(buffer, at => {
+      if (readBaseOffset(buffer, at) === 10) buffer.writeUInt8(buffer.readUInt8(at + position) ^ bit, at + position)
+    })
+    return result
+  })
+  const a = await rig.worker('a')
+  expect(await a.fetch()).toEqual(range(0, 10))
+  expect(errorByCode(firstOf(await a.send()).errorCode).name).toBe('KAFKA_STORAGE_ERROR')
+  spy.mockRestore()
+  expect(await a.fetch()).toEqual(range(10, 30))
+})
+
+async function openWithOpenTransaction() {
+  const rig = await openQueueRig({ isReadCommitted: true })
+  const leader = rig.plane.leader('t')
+  const producer = { producerId: 7, producerEpoch: 0 }
+  await rig.add(plain(64))
+  await rig.add(['aborted'], { ...producer, baseSequence: 0, isTransactional: true })
+  await rig.add(['after'])
+  const abort = (): Promise<void> => {
+    leader.commitLater(leader.appendMarker({ ...producer, isCommit: false, coordinatorEpoch: 0, timestamp: 1 }))
+    return rig.settle()
+  }
+  return { rig, abort, a: await rig.worker('a'), log: leader.replica.log }
+}
+
+test('read_committed skips a cached batch whose transaction was aborted later', async () => {
+  const { abort, a } = await openWithOpenTransaction()
+  expect(await a.fetch()).toEqual(range(0, 64))
+  await abort()
+  expect(await a.fetch()).toEqual([65])
+})
+
+test('read_committed skips a cached batch whose transaction compaction has forgotten', async () => {
+  const { abort, a, log } = await openWithOpenTransaction()
+  await abort()
+  expect(await a.fetch({ maxRecords: 64 })).toEqual(range(0, 64))
+  vi.spyOn(log, 'abortedTransactions').mockReturnValue([])
+  expect(await a.fetch()).toEqual([65])
+})
+
+test('one grant decompresses a bounded number of batches', async () => {
+  const rig = await openQueueRig({ isDelayEnabled: true })
+  for (const _ of range(0, 24)) await rig.add([{ delay: 1000 }, 'x'.repeat(1_000_000)], { codec: 'lz4' })
+  const a = await rig.worker('a')
+  for (let count = 0; count < 24; ) count += (await a.fetch({ maxWaitMs: 100 })).length
+  await rig.advance(1000)
+  expect((await a.fetch()).length).toSatisfy(count => count > 0 && count < 24)
+})
