@@ -7,6 +7,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'bench/kafka': 'Comparison with Apache Kafka',
   'bench/lag': 'The freshness and cost of cluster-wide lag',
   'bench/overhead': 'The CPU cost of metrics',
+  'bench/queues': 'Job queues, compared with Apache Kafka and BullMQ',
   'bench/schemas': 'The schema registry with many subjects',
   'bench/scrape': 'The cost of scraping many series',
   'bench/services': 'The service workload: small keyed records on three brokers',

@@ -118,6 +118,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'base/certificates',
     'base/node',
     'client',
+    'client/queue',
     'protocol',
     'protocol/consumer-protocol',
     'protocol/records',

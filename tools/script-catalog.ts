@@ -67,6 +67,7 @@ const BENCHMARKS: readonly Script[] = [
   script('kafka', 'bench/kafka/main.ts', 'throughput and latency, against a running Apache Kafka'),
   script('services', 'bench/services/main.ts', 'small keyed records on three brokers, against Kafka and bare Node'),
   script('groups', 'bench/groups/main.ts', 'consumer group joins, rebalances, heartbeats and commits'),
+  script('queues', 'bench/queues/main.ts', 'job queues, against Apache Kafka and BullMQ'),
   script('transactions', 'bench/transactions/main.ts', 'many transactional ids and open transactions'),
   script('storage', 'bench/storage/main.ts', 'the storage engine, against plain file operations'),
   script('overhead', 'bench/overhead/main.ts', 'the CPU cost of metrics'),

@@ -62,8 +62,12 @@ export class QueueClient {
   async #open(address: Address): Promise<Connection> {
     const security = { tls: this.#tls, login: this.#isClosed ? null : await this.#login(address) }
     if (this.#isClosed) throw new QueueError('CLOSED', 'the queue is closed')
-    const clientId = this.#clientId
-    return Connection.open({ address, clientId, security, clock: CLOCK, requestTimeoutMs: REQUEST_TIMEOUT_MS })
+    const options = { address, clientId: this.#clientId, security, clock: CLOCK, requestTimeoutMs: REQUEST_TIMEOUT_MS }
+    return Connection.open(options).catch(error => {
+      // Otherwise every request to any broker would first wait for this one's connect timeout.
+      this.cluster.avoid(address)
+      throw error
+    })
   }
 
   async #login(address: Address): Promise<ClientLogin | null> {

@@ -1,0 +1,44 @@
+// What the queue benchmarks of all systems share: the job, how a backlog is added, and how its rate is measured.
+
+/** About 100 bytes of JSON. */
+export const JOB = { to: 'ada@example.com', template: 'welcome', text: 'x'.repeat(48) }
+/** Jobs that are added together. */
+const CHUNK = 1000
+
+export interface NoOpLoad {
+  readonly concurrency: number
+  /** The backlog before the worker starts. */
+  readonly jobs: number
+  /** The measurement ends after this time, or earlier with the backlog. */
+  readonly durationMs: number
+}
+
+export async function addAll(jobs: number, add: (count: number) => Promise<unknown>): Promise<void> {
+  for (let added = 0; added < jobs; added += CHUNK) await add(Math.min(CHUNK, jobs - added))
+}
+
+/** Measures completions per second, from the start of the first job. */
+export class RateMeter {
+  readonly #load: NoOpLoad
+  readonly #result = Promise.withResolvers<number>()
+  #startMs: number | null = null
+  #count = 0
+
+  constructor(load: NoOpLoad) {
+    this.#load = load
+  }
+
+  get rate(): Promise<number> {
+    return this.#result.promise
+  }
+
+  started(): void {
+    this.#startMs ??= performance.now()
+  }
+
+  completed(): void {
+    const elapsedMs = performance.now() - (this.#startMs ?? Number.NaN)
+    const isOver = ++this.#count >= this.#load.jobs || elapsedMs >= this.#load.durationMs
+    if (isOver) this.#result.resolve((this.#count * 1000) / elapsedMs)
+  }
+}
