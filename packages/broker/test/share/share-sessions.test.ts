@@ -2,7 +2,7 @@
 import { errorByCode, type ShareFetchResponse } from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import { OPEN_ACCESS } from '../../src/security/access.ts'
-import { acksOf, firstOf, jobsIn, openQueueRig, plain, Worker } from './queue-rig.ts'
+import { acksOf, firstOf, jobsIn, openQueueRig, plain, range, Worker } from './queue-rig.ts'
 
 const errorOf = async (response: Promise<{ errorCode: number }>) => errorByCode((await response).errorCode).name
 const partitionErrorOf = (response: Promise<ShareFetchResponse>) => errorOf(response.then(firstOf))
@@ -94,6 +94,17 @@ test('the number of sessions is limited', async () => {
   expect(await refused).toBe('SHARE_SESSION_LIMIT_REACHED')
   a.disconnect()
   expect(await errorOf(new Worker(rig, 'b').send())).toBe('NONE')
+})
+
+test('the partitions of a request and of a session are limited', async () => {
+  const rig = await openQueueRig()
+  const a = await rig.worker('a')
+  const naming = (count: number, shareSessionEpoch: number) => {
+    const partitions = range(1, 1 + count).map(partitionIndex => ({ partitionIndex, acknowledgementBatches: [] }))
+    return errorOf(a.send({ topics: [{ topicId: rig.topicId, partitions }], shareSessionEpoch }))
+  }
+  expect(await naming(10_001, 1)).toBe('INVALID_REQUEST')
+  expect(await naming(10_000, 1)).toBe('SHARE_SESSION_LIMIT_REACHED')
 })
 
 test('every request of a session is authorized', async () => {

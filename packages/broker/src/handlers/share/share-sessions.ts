@@ -10,10 +10,12 @@ import { ShareSession } from './share-session.ts'
 export const OPEN_EPOCH = 0
 export const CLOSE_EPOCH = -1
 const EPOCH_MAX = 2 ** 31 - 1
+/** In one session or request, because each request visits all of them in one turn of the event loop. */
+const SESSION_PARTITIONS_MAX = 10_000
 /** In all sessions together. */
 const PARTITIONS_MAX = 500_000
 
-type SessionRequest = Pick<ShareFetchRequest, 'groupId' | 'memberId' | 'shareSessionEpoch'>
+type SessionRequest = Pick<ShareFetchRequest, 'groupId' | 'memberId' | 'shareSessionEpoch' | 'topics'>
 
 export class ShareSessions {
   readonly #shares: SharePartitions
@@ -28,15 +30,17 @@ export class ShareSessions {
 
   /** Opens or continues the session, and updates its partitions. */
   forFetch(request: ShareFetchRequest, context: RequestContext): ShareSession | ShareError {
-    const { shareSessionEpoch, topics } = request
+    const { shareSessionEpoch } = request
     const session = shareSessionEpoch === OPEN_EPOCH ? this.#open(request, context) : this.next(request, context)
     if (!(session instanceof ShareSession) || session.isClosed) return session
     const { size } = session
     session.update(request)
     this.#partitionCount += session.size - size
-    if (topics.length === 0 || this.#partitionCount <= PARTITIONS_MAX) return session
+    if (session.size <= SESSION_PARTITIONS_MAX && this.#partitionCount <= PARTITIONS_MAX) return session
     this.#remove(memberKey(request))
-    return limitReached(`the share sessions of this broker have more than ${PARTITIONS_MAX} partitions`)
+    return limitReached(
+      `a share session may have ${SESSION_PARTITIONS_MAX} partitions, and all together ${PARTITIONS_MAX}`
+    )
   }
 
   /** Continues the session, or with CLOSE_EPOCH closes it. The caller then releases its locks. */
@@ -97,9 +101,12 @@ function memberKey({ groupId, memberId }: SessionRequest): string {
   return `${memberId?.length} ${memberId}${groupId}`
 }
 
-function refusalOf({ groupId, memberId }: SessionRequest, { access }: RequestContext): ShareError | null {
+function refusalOf({ groupId, memberId, topics }: SessionRequest, { access }: RequestContext): ShareError | null {
   if (groupId === null || groupId === '') return invalidRequest('the group id is missing')
   if (!access.isAllowed('READ', 'GROUP', groupId)) return { errorName: 'GROUP_AUTHORIZATION_FAILED', message: null }
+  if (topics.reduce((sum, { partitions }) => sum + Math.max(1, partitions.length), 0) > SESSION_PARTITIONS_MAX) {
+    return invalidRequest(`a request may name at most ${SESSION_PARTITIONS_MAX} partitions`)
+  }
   if (memberId !== null && memberId !== '' && memberId.length <= MEMBER_ID_LENGTH_MAX) return null
   return invalidRequest(`the member id must have 1 to ${MEMBER_ID_LENGTH_MAX} characters`)
 }
