@@ -45,7 +45,7 @@ async function setUp(cluster: SimCluster) {
   const { replicas } = cluster.image.topicByName('__consumer_offsets')!.partitions[0]!
   const leaderId = cluster.ids.find(id => !replicas.includes(id))!
   const topic = await cluster.admin.createTopic({ name: 'jobs', assignment: [[leaderId]] })
-  await cluster.produce({ topic, index: 0 }, [...'0123456789'])
+  await cluster.produce({ topic, index: 0 }, '0123456789'.split(''))
   await client.startAtZero(topic)
   const owner = { groupId, topicId: topic.id, partition: 0, ownerId: 'first' }
   const load = { ...owner, leaderEpoch: cluster.partition({ topic, index: 0 })!.leaderEpoch, fromSlot: 0 }
@@ -78,7 +78,7 @@ test('a new coordinator has the members, the owner and the pages, and expires th
     const call = rpcs(cluster, leaderId, coordinatorId(cluster))
     expect(await call('writeShareStates', [[{ ...write, pages: [{ slot: 3, bytes: null }] }]])).toEqual(['NONE'])
     const { pages } = await call('loadShareState', [{ ...load, ownerId: 'second' }])
-    expect(pages.map(({ slot, bytes }) => `${slot} ${Buffer.from(bytes!)}`)).toEqual(['3 jobs'])
+    expect(pages.map(({ slot, bytes }) => `${slot} ${Buffer.from(bytes!).toString()}`)).toEqual(['3 jobs'])
     expect(await call('writeShareStates', [[{ ...write, sequence: 2 }]])).toEqual(['FENCED_STATE_EPOCH'])
 
     await cluster.stop('kill', leaderId)

@@ -269,7 +269,7 @@ describe('group types', () => {
 
 describe('state', () => {
   test('the lag counts unfinished and undelivered jobs', async () => {
-    const topicData = [{ name: 't', partitionData: [{ index: 0, records: batchOf([...'0123456789']) }] }]
+    const topicData = [{ name: 't', partitionData: [{ index: 0, records: batchOf('0123456789'.split('')) }] }]
     await send(protocol.produceApi, 9, { transactionalId: null, acks: -1, timeoutMs: 1_000, topicData })
     await groupWithState()
     expect(await offsets()).toEqual(['t-0 1 7', 't-1 -1 -1'])
