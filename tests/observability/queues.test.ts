@@ -30,6 +30,8 @@ test('the admin API and the console hide other queues, other topics and settings
   await expect.poll(() => json('/api/v1/queues')).toMatchObject({ total: 1, queues: [{ group: 'mine', ...visible }] })
   expect(await json('/console/api/queues')).toMatchObject({ total: 1, queues: [{ id: 'mine', ...visible }] })
   expect((await json('/console/api/names')).queues).toEqual(['mine'])
+  const detailed = await (await get('/metrics/detailed?family=streambus_queue_backlog_jobs')).text()
+  expect(detailed.match(/^streambus.*/gm)).toEqual(['streambus_queue_backlog_jobs{group="mine"} 2'])
   for (const path of ['/api/v1/queues/', '/console/api/queue?id=']) {
     expect(await json(`${path}mine`)).toMatchObject({ ...visible, partitions: [{ topic: 'open' }], settings: null })
     expect((await get(`${path}theirs`)).status).toBe(404)

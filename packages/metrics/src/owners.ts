@@ -44,7 +44,7 @@ export const owners = {
   groups: source('broker/src/observability/bind-groups.ts', 'when a group changes or commits'),
   lag: source('broker/src/observability/lag-series.ts', 'at a scrape, time-sliced'),
   lagState: source('broker/src/observability/bind-lag.ts', 'at a scrape'),
-  queues: source('broker/src/observability/bind-queues.ts', 'at a scrape'),
+  queues: source('broker/src/observability/queue-gauges.ts', 'at a scrape'),
   queueEvents: source('broker/src/observability/bind-queue-events.ts', 'when a job is delivered or acknowledged'),
   log: source('broker/src/observability/bind-log.ts', 'on log I/O'),
   logState: source('broker/src/observability/bind-log-state.ts', 'at a scrape'),

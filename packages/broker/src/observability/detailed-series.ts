@@ -4,16 +4,19 @@ import { catalogue, Listing, type MetricKey } from '@streambus/metrics'
 import { runSliced } from '../scheduling/time-slices.ts'
 import type { BrokerView, TopicView } from '../view/broker-view.ts'
 import type { GroupLagView } from '../view/lag/lag-view.ts'
+import type { QueueView } from '../view/queues/queue-view.ts'
 import { GROUP_GAUGES, GROUP_PARTITION_GAUGES, GROUP_TOPIC_GAUGES, type LagGauge, topicLagsOf } from './lag-gauges.ts'
 import { PARTITION_GAUGES, sumsOf, TOPIC_GAUGES } from './partition-gauges.ts'
+import { figuresOf, QUEUE_GAUGES, QUEUE_TOPIC_GAUGES, queueTopicsOf } from './queue-gauges.ts'
 
 const SLICE_MS = 5
 
 const BY_TOPIC = [...TOPIC_GAUGES, ...PARTITION_GAUGES].map(({ key }) => key)
 const BY_GROUP = [...GROUP_GAUGES, ...GROUP_TOPIC_GAUGES, ...GROUP_PARTITION_GAUGES].map(({ key }) => key)
+const BY_QUEUE = [...QUEUE_GAUGES, ...QUEUE_TOPIC_GAUGES].map(({ key }) => key)
 
 /** What is computed when it is asked for, and so is known of every topic, partition and group. */
-export const DETAILED_FAMILIES: readonly MetricKey[] = [...BY_TOPIC, ...BY_GROUP]
+export const DETAILED_FAMILIES: readonly MetricKey[] = [...BY_TOPIC, ...BY_GROUP, ...BY_QUEUE]
 
 export interface DetailedQuery {
   /** Of DETAILED_FAMILIES. */
@@ -24,7 +27,7 @@ export interface DetailedQuery {
 }
 
 export interface DetailedOptions {
-  readonly view: Pick<BrokerView, 'brokerId' | 'topicNames' | 'topic' | 'groups'>
+  readonly view: Pick<BrokerView, 'brokerId' | 'topicNames' | 'topic' | 'groups' | 'queues'>
   readonly clock: Clock
   readonly seriesMax: number
 }
@@ -37,6 +40,7 @@ export async function detailedSeries(
   const series = new DetailedSeries(query, seriesMax)
   const groups = series.needsGroups ? await view.groups() : []
   await runSliced(clock, series.list(view, groups), SLICE_MS)
+  if (series.needsQueues) await runSliced(clock, series.listQueues(await view.queues()), SLICE_MS)
   return series.isTooMany ? null : series.listings
 }
 
@@ -69,6 +73,20 @@ class DetailedSeries {
   /** Whether groups have to be asked how far they are: that takes a while. */
   get needsGroups(): boolean {
     return this.#asksFor(BY_GROUP)
+  }
+
+  get needsQueues(): boolean {
+    return this.#asksFor(BY_QUEUE)
+  }
+
+  *listQueues(queues: readonly QueueView[]): Generator<void> {
+    const { isGroupWanted, isTopicWanted } = this.#query
+    for (const queue of queues.filter(({ groupId }) => isGroupWanted(groupId))) {
+      this.#addAll(QUEUE_GAUGES, figuresOf(queue))
+      for (const each of queueTopicsOf(queue)) if (isTopicWanted(each.topic)) this.#addAll(QUEUE_TOPIC_GAUGES, each)
+      if (this.isTooMany) return
+      yield
+    }
   }
 
   *#listTopics(view: Parameters<DetailedSeries['list']>[0]): Generator<void> {

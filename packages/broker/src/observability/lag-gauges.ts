@@ -75,6 +75,6 @@ export function topicLagsOf({ group, partitions }: GroupLagView): readonly Group
   return [...byTopic].map(([topic, all]) => ({ group: group.groupId, topic, ...sumOf(all) }))
 }
 
-function ifKnown(labels: readonly string[], value: number | null): readonly Sample[] {
+export function ifKnown(labels: readonly string[], value: number | null): readonly Sample[] {
   return value === null ? [] : [[labels, value]]
 }

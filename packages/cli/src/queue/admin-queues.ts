@@ -36,7 +36,7 @@ export async function adminQueues(request: AdminRequest, clusterId: string | nul
     },
     async describe(groupIds) {
       const responses = await Promise.all(groupIds.map(id => describe(request, id)))
-      return { queues: responses.map(({ missingBrokers: _, ...queue }) => queue), missingBrokers: missingIn(responses) }
+      return { queues: responses, missingBrokers: missingIn(responses) }
     }
   }
 }

@@ -17,7 +17,7 @@ const LINES_PER_TURN = 1_000
 const RETRY_AFTER = { 'Retry-After': '1' }
 
 export interface DetailedSources {
-  readonly view: Pick<BrokerView, 'brokerId' | 'topicNames' | 'topic' | 'groups'>
+  readonly view: Pick<BrokerView, 'brokerId' | 'topicNames' | 'topic' | 'groups' | 'queues'>
   readonly clock: Clock
   /** metrics.enabled */
   readonly isEnabled: boolean
