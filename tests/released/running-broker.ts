@@ -5,6 +5,7 @@ import { printedJson } from '../printed.ts'
 
 const TOPIC = 'a-topic'
 const GROUP = 'a-group'
+const QUEUE = 'a-queue'
 const TOKEN = 'a-token-of-this-test'
 
 /** Commands that print JSON; `ADMIN` and `DATA` stand for where the broker is and its data. */
@@ -19,6 +20,9 @@ const COMMANDS: readonly string[] = [
   'group list',
   `group describe ${GROUP}`,
   'group lag',
+  `queues reset-offsets ${QUEUE} --topic ${TOPIC} --to-earliest --execute`,
+  `queues describe ${QUEUE} --admin ADMIN`,
+  'queues list --admin ADMIN',
   `config describe topic ${TOPIC} --all`,
   'config describe broker 0 --all',
   `config set topic ${TOPIC} retention.ms=1000000`,
@@ -47,7 +51,7 @@ export async function runningLines(): Promise<string[]> {
   const runJson = async (command: string, input = ''): Promise<void> => {
     const args = command.replace('ADMIN', new URL(broker.adminUrl).host).replace('DATA', directory.path)
     const values = await printedJson([...args.split(' '), '--bootstrap', broker.bootstrap], input)
-    const [, name = ''] = /^((?:(?:topic|group|config|cluster) )?\S+)/.exec(command) ?? []
+    const [, name = ''] = /^((?:(?:topic|group|queues|config|cluster) )?\S+)/.exec(command) ?? []
     lines.push(...values.flatMap(value => fieldLines(`json streambus ${name}`, value)))
     const [, kind] = /^config describe (\w+)/.exec(command) ?? []
     if (kind !== undefined) lines.push(...settingNames(values).map(setting => `setting ${kind} ${setting}`))
@@ -92,7 +96,10 @@ async function routeLines({ adminUrl }: TestBroker): Promise<string[]> {
   for (const { method, path, access } of endpoints) {
     lines.push(`route ${method} ${path} ${access}`)
     if (method !== 'GET' || WITHOUT_FIELDS.test(path)) continue
-    const url = path.replace('groups/:id', `groups/${GROUP}`).replace('topics/:name', `topics/${TOPIC}`)
+    const url = path
+      .replace('groups/:id', `groups/${GROUP}`)
+      .replace('queues/:id', `queues/${QUEUE}`)
+      .replace('topics/:name', `topics/${TOPIC}`)
     const answer = await fetch(`${adminUrl}${url}`, { headers: { authorization: `Bearer ${TOKEN}` } })
     if (!answer.ok) throw new Error(`${method} ${url}: ${answer.status} ${await answer.text()}`)
     lines.push(...fieldLines(`json ${method} ${path}`, await answer.json()))
