@@ -60,7 +60,7 @@ export function firstJobMs(address: Address): Promise<number> {
     const startMs = performance.now()
     const client = newQueue(address, queue.name)
     try {
-      await new Promise((resolve, reject) => client.work(resolve).closed.catch(reject))
+      await new Promise((resolve, reject) => void client.work(resolve).closed.catch(reject))
       return performance.now() - startMs
     } finally {
       await client.close()

@@ -104,5 +104,6 @@ export class Queue<Data = unknown> {
 }
 
 function printError(error: Error): void {
+  // oxlint-disable-next-line no-console -- an application without onError must still see its errors
   console.error(error)
 }

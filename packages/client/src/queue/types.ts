@@ -100,9 +100,9 @@ export interface WorkerOptions<Data = unknown> {
   /** The most jobs that a worker acquires ahead of a free slot, which it does only for short jobs. Default 256. */
   readonly prefetch?: number | undefined
   /** Called once the broker has confirmed the completion. */
-  readonly onCompleted?: ((job: Job<Data>) => void) | undefined
+  readonly onCompleted?: ((job: Job<Data>) => unknown) | undefined
   /** Called when the handler throws. Default: the queue's `onError`. */
-  readonly onFailed?: ((job: Job<Data>, error: unknown) => void) | undefined
+  readonly onFailed?: ((job: Job<Data>, error: unknown) => unknown) | undefined
 }
 
 export interface CloseOptions {

@@ -21,13 +21,25 @@ test('behind a long job, prefetching stops and only first attempts are released'
   const outcomes: string[] = []
   const ignore = (): void => {}
   const runner = new JobRunner<number>({
-    ...{ clock, queue: 'jobs', codec: codecOf('json'), concurrency: 1, prefetch: 5 },
-    ...{ onCompleted: ignore, onFailed: ignore, onError: ignore },
+    clock,
+    queue: 'jobs',
+    codec: codecOf('json'),
+    concurrency: 1,
+    prefetch: 5,
+    onCompleted: ignore,
+    onFailed: ignore,
+    onError: ignore,
     handler: ({ offset }) => offset === 10 && new Promise(ignore)
   })
   const push = (offset: number, deliveryCount = 1): void =>
     runner.push({
-      ...{ partition: 0, offset, deliveryCount, timestamp: 0, key: null, value: Buffer.from('0'), headers: [] },
+      partition: 0,
+      offset,
+      deliveryCount,
+      timestamp: 0,
+      key: null,
+      value: Buffer.from('0'),
+      headers: [],
       acknowledge: async outcome => {
         outcomes.push(`${outcome} ${offset}`)
         return { isConfirmed: true }
