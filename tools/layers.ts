@@ -45,8 +45,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'schema-registry',
     'schema-registry/log',
     'storage-log',
-    // In a thread of its own.
-    'storage-log/compaction',
+    'storage-log/compaction', // In a thread of its own.
     // Followers fetch as clients do.
     'wire-client'
   ],
