@@ -3,7 +3,7 @@ import { type Definition, examples, lazy, SETTINGS_HELP } from './define.ts'
 
 const NOUNS =
   `KIND is 'topic', 'group' or 'broker'. NAME is a topic, a consumer group or a broker id; 'broker default'
-` + 'means all brokers. Group settings apply to members that use the consumer protocol (KIP-848).'
+` + 'means all brokers. Group settings apply to share groups and to the consumer protocol (KIP-848).'
 
 /** `config describe|set|delete` */
 export function defineConfig(definition: Definition): void {
