@@ -14,7 +14,7 @@ export interface TransactionOptions {
 export interface BegunTransaction {
   readonly producerId: number
   readonly producerEpoch: number
-  /** One more record in each partition. Resolves when they are written. */
+  /** One more record in each partition. Resolves when they are written; rejects after `end`. */
   write(): Promise<void>
   /** Commits or aborts the transaction. */
   end(isCommit: boolean): Promise<void>
@@ -33,10 +33,11 @@ export async function beginTransaction(bootstrap: string, options: TransactionOp
     }
   }
   const producer = await step(TransactionalProducer.open(cluster, transactionalId, timeoutMs))
-  const write = async (): Promise<void> => {
+  const writeAll = async (method: 'send' | 'produce'): Promise<void> => {
     const record = { key: null, value: Buffer.from('open'), headers: [], timestamp: nodeClock.wallMs() }
-    for (const partition of partitions) await step(producer.send(topic, partition, [record]))
+    for (const partition of partitions) await step(producer[method](topic, partition, [record]))
   }
-  await write()
+  await writeAll('send')
+  const write = (): Promise<void> => writeAll('produce')
   return { ...producer.id, write, end: isCommit => step(isCommit ? producer.commit() : producer.abort()) }
 }

@@ -51,6 +51,12 @@ export class TransactionalProducer {
     const key = `${topic}-${partition}`
     if (!this.#added.has(key)) await this.#addPartition(topic, partition)
     this.#added.add(key)
+    await this.produce(topic, partition, records)
+  }
+
+  /** Like `send`, but never adds the partition, so the broker rejects it outside of a transaction. */
+  async produce(topic: string, partition: number, records: readonly RecordInput[]): Promise<void> {
+    const key = `${topic}-${partition}`
     const baseSequence = this.#sequences.get(key) ?? 0
     const builder = new RecordBatchBuilder()
     for (const record of records) builder.append(record)
