@@ -1,7 +1,10 @@
 // Constants that share consumers and the broker agree on: acknowledge types and the delay header.
 
-/** The values of `acknowledgeTypes` in ShareFetch and ShareAcknowledge. `gap` marks an offset without a record. */
-export const AcknowledgeType = { gap: 0, accept: 1, release: 2, reject: 3, renew: 4 } as const
+/**
+ * The values of `acknowledgeTypes` in ShareFetch and ShareAcknowledge. `gap` marks an offset without a record.
+ * `unstarted` is StreamBus's own: a release that counts no attempt and causes no backoff.
+ */
+export const AcknowledgeType = { gap: 0, accept: 1, release: 2, reject: 3, renew: 4, unstarted: 100 } as const
 export type AcknowledgeType = (typeof AcknowledgeType)[keyof typeof AcknowledgeType]
 
 /**

@@ -3,6 +3,8 @@ import { AcknowledgeType, type ErrorName } from '@streambus/protocol'
 import type { Job } from './job.ts'
 import type { JobQueue } from './job-queue.ts'
 
+const TYPES: ReadonlySet<number> = new Set(Object.values(AcknowledgeType))
+
 export interface AcknowledgementBatch {
   readonly firstOffset: number
   readonly lastOffset: number
@@ -30,7 +32,7 @@ export function malformed(batches: readonly AcknowledgementBatch[], mayRenew: bo
     if (types.length !== 1 && types.length !== lastOffset - firstOffset + 1) {
       return invalidRequest(`${range} have ${types.length} acknowledge types: send one for all, or one for each`)
     }
-    const unknown = types.find(type => type < AcknowledgeType.gap || type > AcknowledgeType.renew)
+    const unknown = types.find(type => !TYPES.has(type))
     if (unknown !== undefined) return invalidRequest(`${range} have the unknown acknowledge type ${unknown}`)
     if (!mayRenew && types.includes(AcknowledgeType.renew)) {
       return invalidRequest(`${range} are renewed in a request without IsRenewAck`)
@@ -67,6 +69,7 @@ export function acknowledge(
     if (type === AcknowledgeType.accept) queue.finish(job, 'completed')
     else if (type === AcknowledgeType.release) queue.release(job, 'released')
     else if (type === AcknowledgeType.reject) queue.kill(job, 'rejected')
+    else if (type === AcknowledgeType.unstarted) queue.undoDelivery(job)
     else queue.renew(job)
   }
   return null

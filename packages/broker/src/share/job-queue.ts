@@ -11,6 +11,9 @@ import type { JobOutcome, QueueProbe, QueueStats, RetryCause } from './share-pro
 /** The jobs that one `advance` wakes, or one `deleteBelow` removes. */
 const STEP_JOBS_MAX = 10_000
 
+/** Delays make jobs ready out of order, so the oldest is searched among this many. */
+const AGE_SAMPLE_MAX = 2_000
+
 export interface QueueTime {
   /** For delays and backoff: the wall time, with a test's time skips. */
   readonly wallMs: number
@@ -164,6 +167,12 @@ export class JobQueue {
     this.#options.probe.retried(cause)
   }
 
+  /** The worker has not started this locked job. */
+  undoDelivery(job: Job): void {
+    job.deliveryCount--
+    this.#unlock(job)
+  }
+
   releaseAll(holder: number): void {
     for (const offset of this.#locks.keys()) {
       const job = this.#jobAt(offset)
@@ -217,7 +226,7 @@ export class JobQueue {
 
   stats(): QueueStats {
     const [firstDead = -1] = this.#dead
-    const oldest = [this.#ready.firstPriority, this.#backingOff.lowestOffset, firstDead, ...this.#locks.keys()]
+    const oldest = [...this.#ready.top(AGE_SAMPLE_MAX), this.#backingOff.lowestOffset, firstDead, ...this.#locks.keys()]
     const sinceMs = Math.min(...oldest.map(offset => this.table.get(offset)?.sinceMs ?? Number.POSITIVE_INFINITY))
     return {
       startOffset: this.startOffset,

@@ -138,6 +138,12 @@ describe('locks', () => {
     expect(await rig.stats()).toMatchObject({ startOffset: 0, inFlight: 4 })
   })
 
+  test('a job that is given back unstarted loses no attempt and does not back off', async () => {
+    const { a } = await openWith(['v'], { backoffMs: 1000, deliveryCountLimit: 1 })
+    await a.fetch()
+    expect(countsOf(await a.send({ acks: acksOf('unstarted', [0]) }))).toEqual(['0#1'])
+  })
+
   test('renewals can be disabled', async () => {
     const { a } = await openWith(['v'], { isRenewEnabled: false })
     await a.fetch()
@@ -195,6 +201,12 @@ describe('delays', () => {
     expect(await parked).toEqual([1])
     rig.clock.jumpWall(DELAY_MS_MAX)
     expect(await rig.stats()).toMatchObject({ delayed: 0, ready: 1, oldestAgeMs: DELAY_MS_MAX })
+  })
+
+  test('the oldest job is the one that has been due longest', async () => {
+    const { rig } = await openWith([{ delay: 7000 }, {}], { isDelayEnabled: true })
+    await rig.advance(7001)
+    expect(await rig.stats()).toMatchObject({ ready: 2, oldestAgeMs: 7001 })
   })
 
   test('the header means nothing to a group without the setting', async () => {
