@@ -31,6 +31,11 @@ export function outcomeOf({ kind }: JobData, hasDeadLetters: boolean, random: Ra
   return kind === 'poison' || (kind === 'flaky' && random.chance(hasDeadLetters ? 0.5 : 0.3)) ? 'release' : 'accept'
 }
 
+/** A slow job sometimes takes longer than its lock. */
+export function durationMsOf({ kind }: JobData, lockMs: number, random: Random): number {
+  return random.between(0, kind === 'slow' ? 1.3 * lockMs : 20)
+}
+
 export class JobSource {
   readonly topic: JobTopic
   readonly added = new Map<string, AddedJob>()

@@ -30,6 +30,8 @@ export interface Observations {
 /** Throws the first Violation. Returns counts that show what the run has exercised. */
 export function checkGroup({ group, added, log, letters, events }: Observations): Record<string, number> {
   const committed = new Set(log.flatMap(({ value, isAborted }) => (isAborted ? [] : [value])))
+  const isUnique = new Set(log.map(({ value }) => value)).size === log.length
+  holds(isUnique, 'DUPLICATE', () => `the log of ${group.topic.name} has a job twice`)
   for (const [value, { isAcknowledged }] of added) {
     holds(!isAcknowledged || committed.has(value), 'LOST', () => `the log of ${group.topic.name} lacks ${value}`)
   }

@@ -1,4 +1,4 @@
-// Three broker processes that are stopped and started together, and their health as clients see it.
+// A cluster of broker processes, by default three, and its health as clients see it.
 import path from 'node:path'
 import { describeQuorumApi, metadataApi } from '@streambus/protocol'
 import { freePort, SpawnedBroker } from '@streambus/testkit'
@@ -24,13 +24,17 @@ export class RealCluster {
   }
 
   /** Every broker names all in `cluster.join`, so that any of them can rejoin with an empty disk. */
-  static async start(directory: string, onOutput: (id: number, text: string) => void): Promise<RealCluster> {
-    const listeners = await Promise.all(IDS.map(async () => `127.0.0.1:${await freePort()}`))
+  static async start(
+    directory: string,
+    onOutput: (id: number, text: string) => void,
+    { ids, settings }: { readonly ids: readonly number[]; readonly settings: object } = { ids: IDS, settings: SETTINGS }
+  ): Promise<RealCluster> {
+    const listeners = await Promise.all(ids.map(async () => `127.0.0.1:${await freePort()}`))
     const started = await Promise.allSettled(
-      IDS.map((id, i) => {
+      ids.map((id, i) => {
         const own = { 'node.id': id, 'cluster.listener': listeners[i] ?? '', 'cluster.join': listeners.join() }
         const dataDir = path.join(directory, String(id))
-        return SpawnedBroker.start({ dataDir, config: { ...SETTINGS, ...own }, onOutput: text => onOutput(id, text) })
+        return SpawnedBroker.start({ dataDir, config: { ...settings, ...own }, onOutput: text => onOutput(id, text) })
       })
     )
     const cluster = new RealCluster(started.flatMap(each => (each.status === 'fulfilled' ? [each.value] : [])))
@@ -44,8 +48,12 @@ export class RealCluster {
     return this.#brokers.map(({ bootstrap }) => bootstrap).join()
   }
 
+  broker(id: number): SpawnedBroker {
+    return this.#brokers[id - 1] as SpawnedBroker
+  }
+
   dataDirOf(id: number): string {
-    return this.#brokers[id - 1]?.dataDir ?? ''
+    return this.broker(id).dataDir
   }
 
   /** Throws Violation if a broker has exited by itself. */
@@ -71,14 +79,14 @@ function asExit(error: Error): never {
   throw new Violation('EXIT', error.message.split(';', 1)[0] ?? '')
 }
 
-/** Null if every broker reports all brokers live, all ISRs full and three voters that have caught up. */
-export async function healthProblem(client: ClusterClient): Promise<string | null> {
+/** Null if every broker reports all brokers live, all ISRs full and all voters caught up. */
+export async function healthProblem(client: ClusterClient, ids: readonly number[] = IDS): Promise<string | null> {
   const metadataTopic = [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }]
   try {
-    for (const id of IDS) {
+    for (const id of ids) {
       const connection = await client.node(id)
       const { brokers, topics } = await connection.send(metadataApi, { topics: null, allowAutoTopicCreation: false })
-      if (brokers.length < IDS.length) return `broker ${id} knows ${brokers.length} live brokers`
+      if (brokers.length < ids.length) return `broker ${id} knows ${brokers.length} live brokers`
       for (const { name, partitions } of topics) {
         const behind = partitions.find(each => each.leaderId < 0 || each.isrNodes.length < each.replicaNodes.length)
         if (behind !== undefined) return `${name}-${behind.partitionIndex} has the ISR [${behind.isrNodes.join()}]`
@@ -86,7 +94,7 @@ export async function healthProblem(client: ClusterClient): Promise<string | nul
       const quorum = await connection.send(describeQuorumApi, { topics: metadataTopic })
       const { currentVoters = [], observers = [], highWatermark = 0 } = quorum.topics[0]?.partitions[0] ?? {}
       const current = currentVoters.filter(({ logEndOffset }) => logEndOffset >= highWatermark)
-      if (current.length !== IDS.length || observers.length > 0) return `${current.length} voters have caught up`
+      if (current.length !== ids.length || observers.length > 0) return `${current.length} voters have caught up`
     }
     return null
   } catch (error) {

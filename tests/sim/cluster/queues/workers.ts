@@ -3,7 +3,7 @@ import { createClient, ShareConsumer } from '@streambus/client'
 import { type ClusterClient, sleep, WireError } from '@streambus/wire-client'
 import type { Position, QueueEvent } from '../../../queues/events.ts'
 import type { Group } from '../../../queues/groups.ts'
-import { type JobData, outcomeOf } from '../../../queues/jobs.ts'
+import { durationMsOf, type JobData, outcomeOf } from '../../../queues/jobs.ts'
 import { Violation } from '../../kit/violation.ts'
 import { addressOf } from '../machine.ts'
 import type { ClientProcess, SimCluster } from '../sim-cluster.ts'
@@ -42,12 +42,11 @@ export class Worker {
     this.process.end('kill')
   }
 
-  /** A slow job sometimes takes longer than its lock. */
   async #handle({ partition, offset }: Position, value: string): Promise<ReturnType<typeof outcomeOf>> {
     const { clock, random } = this.process
     const { id: groupId, lockMs, hasDeadLetters } = this.#group
     const data = JSON.parse(value) as JobData
-    await sleep(clock, random.between(0, data.kind === 'slow' ? 1.3 * lockMs : 20))
+    await sleep(clock, durationMsOf(data, lockMs, random))
     const outcome = outcomeOf(data, hasDeadLetters, random)
     if (outcome === 'accept') this.#record({ kind: 'handled', groupId, partition, offset, atMs: clock.wallMs() })
     return outcome
