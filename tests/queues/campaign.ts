@@ -25,6 +25,7 @@ const HEAL_MS_MAX = 120_000
 
 const PLAIN: GroupSettings = {
   lockMs: LOCK_MS,
+  jobMsMax: 20,
   isKeyOrdered: false,
   isDelayEnabled: false,
   isReadCommitted: false,

@@ -17,12 +17,18 @@ export const BROKER_SETTINGS = {
   'transaction.state.log.num.partitions': '1'
 }
 
+export const DEAD_LETTER_OPT_IN = 'errors.deadletterqueue.group.enable'
+/** For topics of jobs and dead letters, whatever the broker's default is. */
+export const BATCH_LIMIT = { 'max.message.bytes': '1000000' }
+
 export interface JobTopic extends TopicRef {
   readonly partitionCount: number
 }
 
 export interface GroupSettings {
   readonly lockMs: number
+  /** How long its workers take for an ordinary job at most. */
+  readonly jobMsMax: number
   readonly isKeyOrdered: boolean
   readonly isDelayEnabled: boolean
   readonly isReadCommitted: boolean
@@ -68,7 +74,7 @@ export async function createGroup(
   replicas: readonly number[]
 ): Promise<TopicRef | null> {
   const name = deadLetterTopicOf(group)
-  const topicConfigs = { 'errors.deadletterqueue.group.enable': 'true', 'message.timestamp.type': 'LogAppendTime' }
+  const topicConfigs = { ...BATCH_LIMIT, [DEAD_LETTER_OPT_IN]: 'true', 'message.timestamp.type': 'LogAppendTime' }
   const newTopic = { name, assignment: [replicas], configs: topicConfigs }
   const topic = group.hasDeadLetters ? await new Admin(session).createTopic(newTopic) : null
   const settings = {

@@ -7,7 +7,7 @@ import { initProducerId, produce } from '../safety/producers.ts'
 import { retrying, type Session } from '../safety/session.ts'
 import type { Random } from '../sim/kit/random.ts'
 import { holds } from '../sim/kit/violation.ts'
-import type { JobTopic } from './groups.ts'
+import type { GroupSettings, JobTopic } from './groups.ts'
 import type { AddedJob } from './oracle.ts'
 
 const DELAY_MS_MAX = 4_000
@@ -32,8 +32,8 @@ export function outcomeOf({ kind }: JobData, hasDeadLetters: boolean, random: Ra
 }
 
 /** A slow job sometimes takes longer than its lock. */
-export function durationMsOf({ kind }: JobData, lockMs: number, random: Random): number {
-  return random.between(0, kind === 'slow' ? 1.3 * lockMs : 20)
+export function durationMsOf({ kind }: JobData, { lockMs, jobMsMax }: GroupSettings, random: Random): number {
+  return random.between(0, kind === 'slow' ? 1.3 * lockMs : jobMsMax)
 }
 
 export class JobSource {

@@ -1,4 +1,4 @@
-// A worker process of the queue campaign. Arguments: bootstrap, the file for its events, a seed, and the groups as JSON.
+// A worker process of the queue campaign. Arguments: bootstrap, the file for its events, a seed, the groups as JSON.
 import fs from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Job, Queue, RejectError } from '@streambus/client/queue'
@@ -17,7 +17,7 @@ function record(event: QueueEvent): void {
 }
 
 async function handle(group: Group, { data, partition, offset, signal }: Job<JobData>): Promise<void> {
-  await sleep(durationMsOf(data, group.lockMs, random), null, { signal })
+  await sleep(durationMsOf(data, group, random), null, { signal })
   const outcome = outcomeOf(data, group.hasDeadLetters, random)
   if (outcome === 'reject') throw new RejectError('the job is invalid')
   if (outcome === 'release') throw new Error('the attempt has failed')

@@ -194,7 +194,7 @@ const LOGS: readonly Scenario[] = [
     topicConfigs: { 'cleanup.policy': 'compact', 'segment.ms': '100', 'min.cleanable.dirty.ratio': '0.001' },
     async run({ stage, join }) {
       for (const keys of ['axbxy', 'xy', 'cyx', 'd', 'e']) {
-        await stage.produce([...keys].map(key => job(key, { key: Buffer.from(key) })))
+        await stage.produce(keys.split('').map(key => job(key, { key: Buffer.from(key) })))
         await sleep(200)
       }
       const read = { topic: stage.name, partition: 0, offset: 0, isCommitted: false }

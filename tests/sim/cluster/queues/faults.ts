@@ -1,4 +1,5 @@
 // Injects one fault of a broker or a worker, and repairs it after a while.
+import { DEAD_LETTER_OPT_IN } from '../../../queues/groups.ts'
 import type { TopicRef } from '../../../safety/session.ts'
 import type { Random } from '../../kit/random.ts'
 import { nameOf } from '../machine.ts'
@@ -27,9 +28,14 @@ export class Faults {
   async ofBroker(fault: BrokerFault): Promise<void> {
     const cluster = this.#cluster
     if (fault === 'reassign') return this.#reassign()
+    if (fault === 'dead-letter outage') return this.#rejectDeadLetters()
     const healthy = cluster.ids.filter(id => !this.#affected.has(id))
     if (healthy.length === 0) return
-    const ids = fault === 'blackout' ? healthy : [this.#random.pick(healthy)]
+    const jobTopics = [...cluster.image.topics()].filter(({ name }) => name.startsWith('jobs'))
+    const leaders = jobTopics.flatMap(({ partitions }) => partitions.map(({ leader }) => leader))
+    // The leaders of job partitions are hit more often than other brokers.
+    const candidates = [...healthy, ...leaders, ...leaders].filter(id => healthy.includes(id))
+    const ids = fault === 'blackout' ? healthy : [this.#random.pick(candidates)]
     for (const id of ids) this.#affected.add(id)
     await Promise.all(ids.map(id => this.#disturb(fault, id)))
     for (const id of ids) this.#affected.delete(id)
@@ -52,9 +58,14 @@ export class Faults {
     return clock.isOver
   }
 
-  async #disturb(fault: Exclude<BrokerFault, 'reassign'>, id: number): Promise<void> {
+  async #disturb(fault: Exclude<BrokerFault, 'reassign' | 'dead-letter outage'>, id: number): Promise<void> {
     const cluster = this.#cluster
     if (fault === 'isolate' || fault === 'cut') return this.#cut(nameOf(id), fault === 'cut' ? 0.6 : 1)
+    if (fault === 'cut from controller') {
+      // The broker loses its partitions without knowing it, and may still reach the coordinator.
+      const controller = cluster.machine(id).running?.quorum.status.leader?.nodeId ?? id
+      return this.#cut(nameOf(id), 1, [controller])
+    }
     if (fault === 'slow disk') {
       cluster.trace.add('disks are slow')
       cluster.diskMsMax = SLOW_DISK_MS
@@ -68,9 +79,9 @@ export class Faults {
     cluster.start(id)
   }
 
-  /** Cuts each direction between `machine` and a broker with the given probability. */
-  async #cut(machine: string, probability: number): Promise<void> {
-    const { ids, trace, network } = this.#cluster
+  /** Cuts each direction between `machine` and one of the brokers with the given probability. */
+  async #cut(machine: string, probability: number, ids = this.#cluster.ids): Promise<void> {
+    const { trace, network } = this.#cluster
     const others = ids.map(nameOf).filter(other => other !== machine)
     const all = others.flatMap(other => [`${machine}>${other}`, `${other}>${machine}`])
     const cuts = all.filter(() => this.#random.chance(probability))
@@ -91,6 +102,28 @@ export class Faults {
     trace.add(`${name}-${index} is reassigned to ${target.join()}`)
     await admin.reassign({ topic, index }, target)
     await admin.elect({ topic, index })
+  }
+
+  async #rejectDeadLetters(): Promise<void> {
+    const { image, admin, trace } = this.#cluster
+    const topics = [...image.topics()].filter(({ name }) => name.startsWith('dlq.'))
+    if (topics.length === 0) return
+    const topic = this.#random.pick(topics)
+    trace.add(`${topic.name} rejects dead letters`)
+    await admin.setConfig(topic, DEAD_LETTER_OPT_IN, 'false')
+    await this.#wait()
+    await admin.setConfig(topic, DEAD_LETTER_OPT_IN, 'true')
+    void this.#keepOptedIn(topic)
+  }
+
+  /** An attempt to opt out that has timed out can still arrive, at any later time. */
+  async #keepOptedIn(topic: TopicRef): Promise<void> {
+    const cluster = this.#cluster
+    for (;;) {
+      await cluster.sleep(FAULT_MS_MAX)
+      const isOptedIn = cluster.image.configsOf('topic', topic.name).get(DEAD_LETTER_OPT_IN) === 'true'
+      if (!isOptedIn) await cluster.admin.setConfig(topic, DEAD_LETTER_OPT_IN, 'true')
+    }
   }
 
   #wait(): Promise<void> {

@@ -1,5 +1,6 @@
 // A worker that tests the broker's checks. It never renews, acknowledges after its locks have expired, repeats
-// acknowledgements in new sessions, and stays with a broker until that returns an error.
+// acknowledgements in new sessions, loses connections while it works, and stays with a broker until that returns an
+// error.
 import { coordinatorOf } from '@streambus/client'
 import { AcknowledgeType, shareAcknowledgeApi, shareFetchApi, shareGroupHeartbeatApi } from '@streambus/protocol'
 import type { Connection } from '@streambus/wire-client'
@@ -75,6 +76,7 @@ export class NaiveWorker {
       if (response.errorCode !== 0 || partition?.errorCode) throw new Error('the session has failed')
       if (epoch > 0) pending.batches = []
       const jobs = partition === undefined ? [] : acquiredIn(partition)
+      if (jobs.length > 0 && random.chance(0.05)) connection.destroy()
       const outcomes = await Promise.all(jobs.map(this.#handle))
       for (const [index, { offset }] of jobs.entries()) {
         const acknowledgeTypes = [AcknowledgeType[outcomes[index] ?? 'release']]

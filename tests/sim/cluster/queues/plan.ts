@@ -1,5 +1,5 @@
 // Draws the cluster, the topics, the share groups and the kinds of faults of a seed.
-import type { GroupSettings } from '../../../queues/groups.ts'
+import { BROKER_SETTINGS, type GroupSettings } from '../../../queues/groups.ts'
 import type { Random } from '../../kit/random.ts'
 
 export const BROKER_FAULTS = [
@@ -10,8 +10,10 @@ export const BROKER_FAULTS = [
   'pause',
   'isolate',
   'cut',
+  'cut from controller',
   'slow disk',
-  'reassign'
+  'reassign',
+  'dead-letter outage'
 ] as const
 export const WORKER_FAULTS = ['worker kill', 'worker power', 'worker stall', 'worker cut', 'worker restart'] as const
 export type BrokerFault = (typeof BROKER_FAULTS)[number]
@@ -37,6 +39,10 @@ export interface Plan {
   readonly pauseMsMax: number
   /** Between two faults, on average. */
   readonly calmMs: number
+  /** Limits that the backlog reaches, and state writes that hold only a few pages. */
+  readonly hasTightLimits: boolean
+  /** The log cleaner compacts the groups' state every second. */
+  readonly compactsState: boolean
   readonly faults: readonly (BrokerFault | WorkerFault)[]
   readonly topics: readonly TopicPlan[]
   readonly groups: readonly GroupPlan[]
@@ -53,7 +59,8 @@ export function drawPlan(random: Random): Plan {
   const groups = Array.from({ length: random.between(topics.length, 3) }, (_, index) => ({
     topicIndex: index % topics.length,
     workers: random.between(2, 3),
-    lockMs: random.pick([1_000, 2_000, 6_000]),
+    lockMs: random.pick([1_000, 2_000, 6_000, 6_000]),
+    jobMsMax: random.pick([20, 20, 300]),
     isKeyOrdered: random.chance(0.6),
     isDelayEnabled: random.chance(0.5),
     isReadCommitted: random.chance(0.6),
@@ -66,8 +73,22 @@ export function drawPlan(random: Random): Plan {
     diskMsMax: random.pick([1, 5, 30]),
     pauseMsMax: random.pick([300, 1_000]),
     calmMs: random.pick([400, 1_000, 2_500]),
+    hasTightLimits: random.chance(0.3),
+    compactsState: random.chance(0.4),
     faults: [...BROKER_FAULTS, ...WORKER_FAULTS].filter(() => random.chance(0.6)),
     topics,
     groups
+  }
+}
+
+export function settingsOf({ hasTightLimits, compactsState }: Plan): Record<string, string> {
+  return {
+    ...BROKER_SETTINGS,
+    ...(hasTightLimits && {
+      'group.share.partition.max.waiting.records': '150',
+      'group.share.partition.max.blocked.records': '100',
+      'message.max.bytes': '2048'
+    }),
+    ...(compactsState && { 'log.cleaner.backoff.ms': '300', 'log.cleaner.io.buffer.size': '4096' })
   }
 }

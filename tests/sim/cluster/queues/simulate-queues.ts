@@ -1,19 +1,19 @@
 // Runs one seed of the queue scenario: share groups work through faults, drain, and are checked by the queue oracle.
 import { findCoordinator } from '@streambus/client'
 import { type QueueEvent, recordShareRequests } from '../../../queues/events.ts'
-import { BROKER_SETTINGS, createGroup, type Group } from '../../../queues/groups.ts'
+import { BATCH_LIMIT, createGroup, type Group } from '../../../queues/groups.ts'
 import { JobSource } from '../../../queues/jobs.ts'
 import { drain, verify } from '../../../queues/verify.ts'
 import { initProducerId } from '../../../safety/producers.ts'
 import { retrying, type Session } from '../../../safety/session.ts'
 import { Random } from '../../kit/random.ts'
-import { Violation } from '../../kit/violation.ts'
+import { holds, Violation } from '../../kit/violation.ts'
 import { shuffled } from '../safety/context.ts'
 import { Tasks } from '../safety/tasks.ts'
 import { SimCluster } from '../sim-cluster.ts'
 import type { ClusterOutcome } from '../simulate-cluster.ts'
 import { Faults } from './faults.ts'
-import { type BrokerFault, drawPlan, type Plan, type WorkerFault } from './plan.ts'
+import { type BrokerFault, drawPlan, type Plan, settingsOf, type WorkerFault } from './plan.ts'
 import { Worker } from './workers.ts'
 
 const FAULTS_MS = 12_000
@@ -25,7 +25,7 @@ export async function simulateQueues(options: {
   const { seed, linesMax = 0 } = options
   const random = new Random(seed)
   const plan = drawPlan(random.fork('plan'))
-  const cluster = new SimCluster({ ...plan, seed, linesMax, settings: BROKER_SETTINGS })
+  const cluster = new SimCluster({ ...plan, seed, linesMax, settings: settingsOf(plan) })
   const { trace, loop } = cluster
   const run = new QueueRun(cluster, plan, random.fork('run'))
   const clock = cluster.newProcess()
@@ -84,10 +84,15 @@ class QueueRun {
     const replicas = (count: number): number[] => shuffled(this.#random, cluster.ids).slice(0, count)
     // Internal topics are created now, so that they have all their replicas.
     await retrying(session, () => findCoordinator(session.client, 'setup'))
+    if (this.#plan.compactsState) {
+      const state = { name: '__consumer_offsets', id: '' }
+      const error = await cluster.admin.replaceConfigs(state, { 'cleanup.policy': 'compact', 'segment.ms': '1000' })
+      holds(error === 'NONE', 'REJECTED', () => `the settings of ${state.name} are rejected with ${error}`)
+    }
     if (this.#plan.topics.some(({ hasTransactions }) => hasTransactions)) await initProducerId(session, 'setup')
     for (const [index, { partitions, replicationFactor, keys }] of this.#plan.topics.entries()) {
       const assignment = Array.from({ length: partitions }, () => replicas(replicationFactor))
-      const topic = await cluster.admin.createTopic({ name: `jobs-${index}`, assignment })
+      const topic = await cluster.admin.createTopic({ name: `jobs-${index}`, assignment, configs: BATCH_LIMIT })
       this.#sources.push(new JobSource({ ...topic, partitionCount: partitions }, keys))
     }
     for (const [index, settings] of this.#plan.groups.entries()) {

@@ -44,9 +44,9 @@ export class Worker {
 
   async #handle({ partition, offset }: Position, value: string): Promise<ReturnType<typeof outcomeOf>> {
     const { clock, random } = this.process
-    const { id: groupId, lockMs, hasDeadLetters } = this.#group
+    const { id: groupId, hasDeadLetters } = this.#group
     const data = JSON.parse(value) as JobData
-    await sleep(clock, durationMsOf(data, lockMs, random))
+    await sleep(clock, durationMsOf(data, this.#group, random))
     const outcome = outcomeOf(data, hasDeadLetters, random)
     if (outcome === 'accept') this.#record({ kind: 'handled', groupId, partition, offset, atMs: clock.wallMs() })
     return outcome

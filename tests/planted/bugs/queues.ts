@@ -1,0 +1,44 @@
+// Planted bugs in share groups, each of which the queue simulation must detect.
+import type { Bug } from '../bug.ts'
+
+function bug(id: string, name: string, file: string, edit: Bug['edits'][number]): Bug {
+  return {
+    id,
+    name,
+    file: `packages/broker/src/${file}`,
+    edits: [edit],
+    test: 'tests/sim/cluster/queues/planted.test.ts'
+  }
+}
+
+export const QUEUE_BUGS: readonly Bug[] = [
+  bug('q1', 'an acknowledgement is confirmed before the state is committed', 'handlers/share/share-request.ts', [
+    'queue.acknowledge(session.holder, batches) ?? queue.commit()',
+    'queue.acknowledge(session.holder, batches)'
+  ]),
+  bug('q2', 'jobs are delivered before their locks are committed', 'handlers/share/share-fetch-call.ts', [
+    'queue.commit().then(error => ({ id, result: error ?? result }))',
+    'Promise.resolve({ id, result })'
+  ]),
+  bug('q3', 'the coordinator accepts writes from a replaced owner', 'coordinator/group/share/state-verbs.ts', [
+    'state?.ownerId !== write.ownerId || write.sequence > state.sequence + 1',
+    'state === undefined'
+  ]),
+  bug('q4', 'a job is finished before its dead letter is durable', 'share/dead-letter-relay.ts', [
+    'await sink.write(name, letters)',
+    '(void sink.write(name, letters), letters.map(() => null))'
+  ]),
+  bug('q5', 'a failover releases the locks of a key-ordered group', 'share/job-queue.ts', [
+    'if (isFirstOfKey && this.#options.settings().isKeyOrdered) return this.renew(job)',
+    ''
+  ]),
+  bug('q6', 'a disconnect releases the locks of a key-ordered group', 'share/share-partition.ts', [
+    ' || (isDisconnect && this.#settings.isKeyOrdered)',
+    ''
+  ]),
+  bug('q7', 'a failover ends the delay of a job', 'share/job.ts', ['flags & IS_DELAYED ? sinceMs : 0', '0']),
+  bug('q8', 'a read_committed group gets aborted jobs', 'share/dispatcher.ts', [
+    'log.from(queue.nextOffset, settings().isReadCommitted)',
+    'log.from(queue.nextOffset, false)'
+  ])
+]

@@ -1,0 +1,29 @@
+import { expect, test } from 'vitest'
+import { simulated } from '../simulated.ts'
+
+// Each bug violates an invariant in one of these seeds, which run once for all tests. If a change to the broker's
+// timing lets a bug survive, plant it and find another seed with `npm run test:long queues-sim`.
+const SEEDS = [1, 4, 6, 10, 21, 30]
+let output: string | undefined
+
+function simulate(): string {
+  try {
+    return simulated('--scenario', 'queues', '--seed', SEEDS.join())
+  } catch (error) {
+    return (error as Error).message
+  }
+}
+
+function hasNoViolation(): void {
+  output ??= simulate()
+  expect(output).toContain(' 0 with a violation')
+}
+
+test('planted: an acknowledgement is confirmed before the state is committed', hasNoViolation)
+test('planted: jobs are delivered before their locks are committed', hasNoViolation)
+test('planted: the coordinator accepts writes from a replaced owner', hasNoViolation)
+test('planted: a job is finished before its dead letter is durable', hasNoViolation)
+test('planted: a failover releases the locks of a key-ordered group', hasNoViolation)
+test('planted: a disconnect releases the locks of a key-ordered group', hasNoViolation)
+test('planted: a failover ends the delay of a job', hasNoViolation)
+test('planted: a read_committed group gets aborted jobs', hasNoViolation)
