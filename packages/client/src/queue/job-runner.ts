@@ -13,17 +13,19 @@ export interface JobRunnerOptions<Data> {
   readonly codec: Codec<Data>
   readonly handler: Handler<Data>
   readonly concurrency: number
-  readonly prefetch: number
+  /** Null is the default, which depends on the broker. */
+  readonly prefetch: number | null
   /** The callbacks must not throw. */
   readonly onCompleted: (job: Job<Data>) => void
   readonly onFailed: (job: Job<Data>, error: unknown) => void
   readonly onError: (error: Error) => void
 }
 
-/** Prefetching stops when no slot has become free for this long. It is also the interval of that check. */
+const PREFETCH = 256
+/** Prefetched jobs are given back once one has waited this long. It is also the interval of that check. */
 const STALL_MS = 1000
-/** A prefetched job that has not started after this time is released to other workers. */
-const WAIT_MS_MAX = 5000
+/** Redeliveries come in runs, and prefetching them would only give them back. */
+const REDELIVERY_PAUSE_MS = 1000
 /** A slot yields to the event loop this often, so that synchronous handlers do not hold up renewals. */
 const SLICE_MS = 10
 const NO_BYTES = Buffer.alloc(0)
@@ -37,31 +39,42 @@ export class JobRunner<Data> {
   /** Running jobs whose lost lock has been reported. */
   readonly #lost = new WeakSet<Delivery>()
   #slots = 0
-  #startedMs = 0
+  #mayPrefetch = false
+  #pausedUntilMs = Number.NEGATIVE_INFINITY
   #timer: Timer
-  #isAborted = false
+  #state: 'running' | 'draining' | 'aborted' = 'running'
   #onIdle: (() => void)[] = []
 
   constructor(options: JobRunnerOptions<Data>) {
     this.#options = options
-    this.#prefetch = new Prefetch(options.concurrency, options.prefetch)
+    this.#prefetch = new Prefetch(options.concurrency, options.prefetch ?? PREFETCH)
     this.#timer = options.clock.after(STALL_MS, () => this.#checkStall())
   }
 
   /** How many deliveries the worker may hold. */
   get capacity(): number {
-    return this.#options.concurrency + this.#prefetch.count
+    const { clock, concurrency } = this.#options
+    const isPrefetching = this.#mayPrefetch && clock.monotonicMs() >= this.#pausedUntilMs
+    return concurrency + (isPrefetching ? this.#prefetch.count : 0)
   }
 
   push(delivery: Delivery): void {
-    if (this.#isAborted) return void delivery.acknowledge('release')
-    this.#waiting.set(delivery, this.#options.clock.monotonicMs())
-    if (this.#slots < this.#options.concurrency) void this.#runSlot()
+    const { clock, concurrency, prefetch } = this.#options
+    const nowMs = clock.monotonicMs()
+    const isRedelivery = delivery.deliveryCount > 1
+    const hasSlot = this.#slots < concurrency
+    this.#mayPrefetch = delivery.canGiveBack || prefetch !== null
+    if (isRedelivery) this.#pausedUntilMs = nowMs + REDELIVERY_PAUSE_MS
+    // A crash costs each waiting job an attempt, so only a first attempt may wait.
+    const isUnwanted = this.#state === 'draining' || (isRedelivery && !hasSlot)
+    if (this.#state === 'aborted' || (isUnwanted && delivery.canGiveBack)) return this.#giveBack(delivery)
+    this.#waiting.set(delivery, nowMs)
+    if (hasSlot) void this.#runSlot()
   }
 
   lose(delivery: Delivery, error: Error): void {
     // A job that has not started is simply delivered again.
-    if (this.#waiting.delete(delivery)) return void delivery.acknowledge('release')
+    if (this.#waiting.has(delivery)) return this.#giveBack(delivery)
     const job = this.#running.get(delivery)
     if (job === undefined) return
     this.#lost.add(delivery)
@@ -74,12 +87,17 @@ export class JobRunner<Data> {
     if (this.#slots > 0) await new Promise<void>(resolve => this.#onIdle.push(resolve))
   }
 
+  /** From now on, starts only the jobs that cannot be given back without using an attempt. */
+  drain(): void {
+    if (this.#state === 'running') this.#state = 'draining'
+    this.#giveBackWaiting()
+  }
+
   /** Aborts the running jobs' signals and starts no more jobs. */
   abort(reason: Error): void {
-    this.#isAborted = true
+    this.#state = 'aborted'
     this.#timer.cancel()
-    for (const delivery of this.#waiting.keys()) void delivery.acknowledge('release')
-    this.#waiting.clear()
+    for (const delivery of this.#waiting.keys()) this.#giveBack(delivery)
     for (const job of this.#running.values()) RunningJob.abort(job, reason)
   }
 
@@ -91,7 +109,6 @@ export class JobRunner<Data> {
     for (const delivery of this.#waiting.keys()) {
       this.#waiting.delete(delivery)
       const startedMs = clock.monotonicMs()
-      this.#startedMs = startedMs
       await this.#run(delivery)
       const nowMs = clock.monotonicMs()
       this.#prefetch.record(nowMs - startedMs)
@@ -138,17 +155,20 @@ export class JobRunner<Data> {
   }
 
   #checkStall(): void {
-    const { clock, concurrency } = this.#options
-    const nowMs = clock.monotonicMs()
+    const { clock } = this.#options
     this.#timer = clock.after(STALL_MS, () => this.#checkStall())
-    if (this.#slots === concurrency && nowMs - this.#startedMs >= STALL_MS) this.#prefetch.reset()
-    for (const [delivery, sinceMs] of this.#waiting) {
-      if (nowMs - sinceMs < WAIT_MS_MAX) break
-      // A release uses up an attempt, and only the first one is certain not to be the last.
-      if (delivery.deliveryCount > 1) continue
-      this.#waiting.delete(delivery)
-      this.#prefetch.reset()
-      void delivery.acknowledge('release')
-    }
+    const [oldestMs] = this.#waiting.values()
+    if (oldestMs === undefined || clock.monotonicMs() - oldestMs < STALL_MS) return
+    this.#prefetch.reset()
+    this.#giveBackWaiting()
+  }
+
+  #giveBackWaiting(): void {
+    for (const delivery of this.#waiting.keys()) if (delivery.canGiveBack) this.#giveBack(delivery)
+  }
+
+  #giveBack(delivery: Delivery): void {
+    this.#waiting.delete(delivery)
+    void delivery.acknowledge('unstarted')
   }
 }

@@ -2,6 +2,7 @@
 import { nodePrng } from '@streambus/base/node'
 import { DELAY_HEADER, DELAY_MS_MAX } from '@streambus/protocol'
 import { partitionForKey } from '@streambus/protocol/records'
+import type { PartitionMetadata } from '@streambus/wire-client'
 import { QueueError } from './errors.ts'
 import { explain } from './explain.ts'
 import { checkNames, millisecondsOf, textOf } from './options.ts'
@@ -22,7 +23,10 @@ export class JobWriter {
   readonly #topic: string
   readonly #partitions = new Map<number, PartitionWriter>()
   #intake: PendingJob[] = []
+  /** The jobs that wait for the setup or for metadata. */
+  #routing: PendingJob[] = []
   #isRouting = false
+  #isAborted = false
   #turn = nodePrng.u32()
   #metadataMs = CLOCK.monotonicMs()
   #unsettled = 0
@@ -62,6 +66,13 @@ export class JobWriter {
     })
   }
 
+  /** Fails all jobs that have no result yet, and sends no more. */
+  abort(reason: Error): void {
+    this.#isAborted = true
+    for (const job of [...this.#routing, ...this.#intake.splice(0)]) job.reject(reason)
+    for (const writer of this.#partitions.values()) writer.abort(reason)
+  }
+
   readonly #settle = (): void => {
     if (--this.#unsettled === 0) this.#onSettled?.()
   }
@@ -70,13 +81,15 @@ export class JobWriter {
     while (this.#intake.length > 0) {
       const jobs = this.#intake
       this.#intake = []
+      this.#routing = jobs
       try {
         await this.#setup.run()
-        this.#route(await this.#withValidDelays(jobs), await this.#partitionCount())
+        this.#route(await this.#withValidDelays(jobs), await this.#metadata())
       } catch (error) {
         const failure = explain(error)
         for (const job of jobs) job.reject(failure)
       }
+      this.#routing = []
     }
     this.#isRouting = false
   }
@@ -96,22 +109,31 @@ export class JobWriter {
     })
   }
 
-  async #partitionCount(): Promise<number> {
+  async #metadata(): Promise<readonly PartitionMetadata[]> {
     const { cluster } = this.#client
     if (CLOCK.monotonicMs() - this.#metadataMs > METADATA_AGE_MS) {
       this.#metadataMs = CLOCK.monotonicMs()
       cluster.forget()
     }
-    return (await this.#client.retry(() => cluster.topic(this.#topic))).partitions.length
+    return (await this.#client.retry(() => cluster.topic(this.#topic))).partitions
   }
 
-  #route(jobs: readonly PendingJob[], partitionCount: number): void {
+  #route(jobs: readonly PendingJob[], partitions: readonly PartitionMetadata[]): void {
+    if (this.#isAborted) return
+    const online = partitions.filter(({ leaderId }) => leaderId >= 0)
+    const choices = online.length > 0 ? online : partitions
     for (const [index, job] of jobs.entries()) {
       if (index % RUN_LENGTH === 0) this.#turn++
-      const partition = job.key === null ? this.#turn % partitionCount : partitionForKey(job.key, partitionCount)
-      const writer = this.#partitions.get(partition) ?? new PartitionWriter(this.#client, this.#topic, partition)
-      this.#partitions.set(partition, writer)
-      writer.push(job)
+      const { partitionIndex } = choices[this.#turn % choices.length] as PartitionMetadata
+      this.#writerOf(job.key === null ? partitionIndex : partitionForKey(job.key, partitions.length)).push(job)
     }
+  }
+
+  #writerOf(partition: number): PartitionWriter {
+    const writer =
+      this.#partitions.get(partition) ??
+      new PartitionWriter(this.#client, this.#topic, partition, (jobs, partitions) => this.#route(jobs, partitions))
+    this.#partitions.set(partition, writer)
+    return writer
   }
 }

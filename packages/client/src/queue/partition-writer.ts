@@ -1,6 +1,6 @@
 // Writes jobs to one partition, idempotently and in order. Jobs that arrive during a request share the next batch.
 import { Errors, produceApi } from '@streambus/protocol'
-import { BrokerError } from '@streambus/wire-client'
+import { BrokerError, type Connection, type PartitionMetadata } from '@streambus/wire-client'
 import { check } from '../check.ts'
 import { BatchWriter, type RecordExtras } from '../producer/batch-writer.ts'
 import { initProducerId } from '../producer/producer-id.ts'
@@ -17,6 +17,9 @@ export interface PendingJob extends RecordExtras {
   readonly reject: (error: Error) => void
 }
 
+/** Takes over unsent jobs without a key, because their partition is offline and another is not. */
+type Reroute = (jobs: readonly PendingJob[], partitions: readonly PartitionMetadata[]) => void
+
 const BATCH_BYTES = 256 * 1024
 /** The broker has forgotten an idle producer. It wrote nothing, so a new producer id may send the batch again. */
 const EXPIRED_PRODUCER: ReadonlySet<number> = new Set([
@@ -29,16 +32,20 @@ export class PartitionWriter {
   readonly #client: QueueClient
   readonly #topic: string
   readonly #partition: number
+  readonly #reroute: Reroute
   #pending: PendingJob[] = []
+  /** The batch in flight, which the broker may have written. */
+  #sent: PendingJob[] = []
   /** Null until it has a producer id. A failed batch leaves a sequence gap, so the next one needs a new id. */
   #writer: BatchWriter | null = null
   #batchBytes = BATCH_BYTES
   #isRunning = false
 
-  constructor(client: QueueClient, topic: string, partition: number) {
+  constructor(client: QueueClient, topic: string, partition: number, reroute: Reroute) {
     this.#client = client
     this.#topic = topic
     this.#partition = partition
+    this.#reroute = reroute
   }
 
   push(job: PendingJob): void {
@@ -46,24 +53,45 @@ export class PartitionWriter {
     if (!this.#isRunning) void this.#run()
   }
 
+  abort(reason: Error): void {
+    for (const job of this.#sent.splice(0)) job.reject(uncertain(reason))
+    for (const job of this.#pending.splice(0)) job.reject(reason)
+  }
+
   async #run(): Promise<void> {
     this.#isRunning = true
     while (this.#pending.length > 0) {
       const isNew = this.#writer === null
-      let jobs: PendingJob[] = []
       try {
         // The await also lets the caller push its other jobs.
         const writer = await (this.#writer ?? this.#newWriter())
         this.#writer = writer
-        jobs = this.#fill(writer)
-        const baseOffset = await this.#send(writer.seal().bytes)
-        for (const [index, job] of jobs.entries()) job.resolve(addedJob(this.#partition, baseOffset + index))
+        // Jobs stay pending until there is a leader, so that they can be rerouted, or fail as certainly not added.
+        const connection = await this.#client.retry(async () => (this.#pending.length === 0 ? null : this.#leader()))
+        if (connection === null || this.#pending.length === 0) continue
+        this.#sent = this.#fill(writer)
+        const baseOffset = await this.#send(writer.seal().bytes, connection)
+        for (const [index, job] of this.#sent.splice(0).entries()) {
+          job.resolve(addedJob(this.#partition, baseOffset + index))
+        }
       } catch (error) {
         this.#writer = null
-        this.#recover(jobs, error, isNew)
+        this.#recover(this.#sent.splice(0), error, isNew)
       }
     }
     this.#isRunning = false
+  }
+
+  async #leader(): Promise<Connection> {
+    const { cluster } = this.#client
+    const { partitions } = await cluster.topic(this.#topic)
+    const online = partitions.filter(({ leaderId }) => leaderId >= 0)
+    if (online.length > 0 && online.every(({ partitionIndex }) => partitionIndex !== this.#partition)) {
+      const keyless = this.#pending.filter(({ key }) => key === null)
+      this.#pending = this.#pending.filter(({ key }) => key !== null)
+      this.#reroute(keyless, partitions)
+    }
+    return (await cluster.leader(this.#topic, this.#partition)).connection
   }
 
   async #newWriter(): Promise<BatchWriter> {
@@ -79,10 +107,11 @@ export class PartitionWriter {
     return this.#pending.splice(0, writer.recordCount)
   }
 
-  #send(records: Buffer): Promise<number> {
+  #send(records: Buffer, first: Connection): Promise<number> {
     const topicData = [{ name: this.#topic, partitionData: [{ index: this.#partition, records }] }]
+    let attempts = 0
     return this.#client.retry(async () => {
-      const { connection } = await this.#client.cluster.leader(this.#topic, this.#partition)
+      const connection = attempts++ === 0 ? first : await this.#leader()
       const request = { acks: -1, timeoutMs: REQUEST_TIMEOUT_MS - 1000, topicData }
       const result = (await connection.send(produceApi, request)).responses[0]?.partitionResponses[0]
       check(`partition ${this.#partition} of ${this.#topic}`, result)

@@ -27,7 +27,7 @@ export class Prefetch {
     this.#meanMs += (durationMs - this.#meanMs) * Math.max(WEIGHT, 1 / this.#finished)
   }
 
-  /** Called when long jobs occupy all slots, which the mean would show only once they finish. */
+  /** Called when prefetched jobs wait behind long ones, which the mean would show only once those finish. */
   reset(): void {
     this.#finished = 0
     this.#meanMs = 0

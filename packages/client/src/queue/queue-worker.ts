@@ -1,6 +1,8 @@
 // A worker's life cycle: the queue's setup, its share consumer, fatal errors and graceful shutdown.
 import { nodePrng } from '@streambus/base/node'
 import { ShareConsumer } from '../share/share-consumer.ts'
+import { CLOSE_MARGIN_MS, CloseDeadline } from './close-deadline.ts'
+import { earlyJobReporter } from './early-job-reporter.ts'
 import { QueueError } from './errors.ts'
 import { explain, messageOf } from './explain.ts'
 import { JobRunner } from './job-runner.ts'
@@ -22,12 +24,10 @@ export interface WorkerContext<Data> {
 }
 
 const OPTIONS: readonly (keyof WorkerOptions)[] = ['concurrency', 'prefetch', 'onCompleted', 'onFailed']
-const PREFETCH = 256
 const CLOSE_TIMEOUT_MS = 30_000
-const TIMER_MS_MAX = 2 ** 31 - 1
 /** How long an aborted handler has to return before its job is released anyway. */
 const ABORT_GRACE_MS = 1000
-/** How long `close` waits for the broker to confirm the last acknowledgements. */
+/** How long `close` waits for the broker to confirm the last acknowledgements, if its deadline allows. */
 const CONFIRM_TIMEOUT_MS = 10_000
 
 export class QueueWorker<Data> implements Worker {
@@ -36,6 +36,7 @@ export class QueueWorker<Data> implements Worker {
   readonly #runner: JobRunner<Data>
   readonly #joined = Promise.withResolvers<void>()
   readonly #ended = Promise.withResolvers<void>()
+  readonly #deadline = new CloseDeadline(CLOCK)
   #consumer: ShareConsumer | null = null
   #closing: Promise<void> | null = null
 
@@ -48,7 +49,7 @@ export class QueueWorker<Data> implements Worker {
       const message = `job ${job.id} of queue ${topic} failed in attempt ${job.attempt}: ${messageOf(cause)}`
       onError(new QueueError('JOB_FAILED', message, { cause }))
     }
-    const { concurrency = 1, prefetch = PREFETCH, onCompleted, onFailed = reportFailure } = options
+    const { concurrency = 1, prefetch, onCompleted, onFailed = reportFailure } = options
     this.#context = context
     this.closed = this.#ended.promise
     this.#joined.promise.catch(() => {})
@@ -58,7 +59,7 @@ export class QueueWorker<Data> implements Worker {
       codec,
       handler,
       concurrency: integerOf('concurrency', concurrency, 1),
-      prefetch: integerOf('prefetch', prefetch, 0),
+      prefetch: prefetch === undefined ? null : integerOf('prefetch', prefetch, 0),
       onCompleted: onCompleted === undefined ? () => {} : guarded(onCompleted, onError),
       onFailed: guarded(onFailed, onError),
       onError
@@ -76,8 +77,8 @@ export class QueueWorker<Data> implements Worker {
   }
 
   close(options: CloseOptions = {}): Promise<void> {
-    const timeoutMs = closeTimeoutOf(options)
-    this.#closing ??= this.#shutDown(timeoutMs)
+    this.#deadline.limit(closeTimeoutOf(options))
+    this.#closing ??= this.#shutDown()
     return this.#closing
   }
 
@@ -85,13 +86,17 @@ export class QueueWorker<Data> implements Worker {
     const { client, setup, topic, groupId, onError } = this.#context
     await setup.runForWorker()
     if (this.#closing !== null) return
+    const reportIfEarly = earlyJobReporter(client, groupId, onError)
     this.#consumer = new ShareConsumer({
       cluster: client.cluster,
       prng: nodePrng,
       groupId,
       topic,
       capacity: () => this.#runner.capacity,
-      onDelivery: delivery => this.#runner.push(delivery),
+      onDelivery: delivery => {
+        reportIfEarly(delivery)
+        this.#runner.push(delivery)
+      },
       onLockLost: (delivery, error) => this.#runner.lose(delivery, error),
       onAssignment: () => this.#joined.resolve(),
       onRetry: outageReporter(CLOCK, onError),
@@ -110,12 +115,14 @@ export class QueueWorker<Data> implements Worker {
     this.#context.onClosed(this)
   }
 
-  async #shutDown(timeoutMs: number): Promise<void> {
+  async #shutDown(): Promise<void> {
     const drained = Promise.resolve(this.#consumer?.stopFetching()).then(() => this.#runner.idle())
-    await within(timeoutMs, drained)
-    this.#runner.abort(new QueueError('CLOSED', `the worker is closing, and has waited ${timeoutMs} ms for the job`))
-    await within(ABORT_GRACE_MS, this.#runner.idle())
-    await this.#consumer?.close(CONFIRM_TIMEOUT_MS)
+    this.#runner.drain()
+    await this.#deadline.wait(drained, 0)
+    this.#runner.abort(new QueueError('CLOSED', 'the worker is closing, and its timeout has passed'))
+    await this.#deadline.wait(this.#runner.idle(), ABORT_GRACE_MS)
+    await this.#deadline.wait(this.#consumer?.close(CONFIRM_TIMEOUT_MS), CLOSE_MARGIN_MS)
+    this.#consumer?.destroy()
     this.#joined.reject(new QueueError('CLOSED', 'the worker was closed before it joined its group'))
     this.#ended.resolve()
     this.#context.onClosed(this)
@@ -124,16 +131,7 @@ export class QueueWorker<Data> implements Worker {
 
 export function closeTimeoutOf(options: CloseOptions): number {
   checkNames('close', options, ['timeout'])
-  const timeoutMs = millisecondsOf('timeout', options.timeout ?? CLOSE_TIMEOUT_MS, Number.POSITIVE_INFINITY)
-  return Math.min(timeoutMs, TIMER_MS_MAX)
-}
-
-/** Resolves when the work is done or the time is up. */
-async function within(timeoutMs: number, work: Promise<void>): Promise<void> {
-  const late = Promise.withResolvers<void>()
-  const timer = CLOCK.after(timeoutMs, late.resolve)
-  await Promise.race([work, late.promise])
-  timer.cancel()
+  return millisecondsOf('timeout', options.timeout ?? CLOSE_TIMEOUT_MS, Number.POSITIVE_INFINITY)
 }
 
 /** Reports what a callback throws or rejects with, so that it cannot stop the worker. */

@@ -1,11 +1,12 @@
 // A job queue: a topic, and the share group whose workers run its jobs.
+import { CLOSE_MARGIN_MS, CloseDeadline } from './close-deadline.ts'
 import { codecOf } from './codecs.ts'
 import { QueueError } from './errors.ts'
 import { explain } from './explain.ts'
 import { groupSettings } from './group-settings.ts'
 import { JobWriter } from './job-writer.ts'
 import { checkNames, integerOf, invalid } from './options.ts'
-import { QueueClient } from './queue-client.ts'
+import { CLOCK, QueueClient } from './queue-client.ts'
 import { QueueSetup } from './queue-setup.ts'
 import { closeTimeoutOf, guarded, QueueWorker, type WorkerContext } from './queue-worker.ts'
 import type { AddedJob, AddOptions, CloseOptions, Handler, QueueOptions, Worker, WorkerOptions } from './types.ts'
@@ -36,6 +37,7 @@ export class Queue<Data = unknown> {
   readonly #context: WorkerContext<Data>
   readonly #writer: JobWriter
   readonly #workers = new Set<Worker>()
+  readonly #deadline = new CloseDeadline(CLOCK)
   #closing: Promise<void> | null = null
   #acceptsJobs = true
 
@@ -81,8 +83,9 @@ export class Queue<Data = unknown> {
 
   /** Closes the workers gracefully, waits for pending `add` calls and disconnects. Never rejects. */
   close(options: CloseOptions = {}): Promise<void> {
-    const timeout = closeTimeoutOf(options)
-    this.#closing ??= this.#shutDown(timeout)
+    this.#deadline.limit(closeTimeoutOf(options))
+    const workers = [...this.#workers].map(worker => worker.close(options))
+    this.#closing ??= this.#shutDown(workers)
     return this.#closing
   }
 
@@ -90,12 +93,13 @@ export class Queue<Data = unknown> {
     return this.close()
   }
 
-  async #shutDown(timeout: number): Promise<void> {
+  async #shutDown(workers: readonly Promise<void>[]): Promise<void> {
     // Running handlers may still add follow-up jobs.
-    if (this.#workers.size > 0) await Promise.all([...this.#workers].map(worker => worker.close({ timeout })))
+    if (workers.length > 0) await Promise.all(workers)
     this.#acceptsJobs = false
-    await this.#writer.flush()
-    await this.#context.client.close()
+    await this.#deadline.wait(this.#writer.flush(), CLOSE_MARGIN_MS)
+    this.#writer.abort(new QueueError('CLOSED', `queue ${this.name} was closed, and its timeout has passed`))
+    await this.#deadline.wait(this.#context.client.close(), CLOSE_MARGIN_MS)
   }
 
   #closedError(): QueueError {

@@ -11,6 +11,7 @@ export class RunningJob<Data> implements Job<Data> {
   readonly headers: Readonly<Record<string, string>>
   readonly attempt: number
   readonly timestamp: number
+  declare readonly signal: AbortSignal
   /** Created on demand, because an AbortSignal costs more than a short job. */
   #controller: AbortController | null = null
 
@@ -23,11 +24,16 @@ export class RunningJob<Data> implements Job<Data> {
     this.headers = Object.fromEntries(headers.map(header => [header.key, header.value?.toString() ?? '']))
     this.attempt = deliveryCount
     this.timestamp = timestamp
+    Object.defineProperty(this, 'signal', RunningJob.#SIGNAL)
   }
 
-  get signal(): AbortSignal {
-    this.#controller ??= new AbortController()
-    return this.#controller.signal
+  /** An own property, so that `{ ...job }` copies it. */
+  static readonly #SIGNAL: PropertyDescriptor = {
+    enumerable: true,
+    get(this: RunningJob<unknown>): AbortSignal {
+      this.#controller ??= new AbortController()
+      return this.#controller.signal
+    }
   }
 
   /** Static, so that handlers do not see it. */

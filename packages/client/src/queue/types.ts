@@ -97,7 +97,10 @@ export type Handler<Data = unknown> = (job: Job<Data>) => unknown
 export interface WorkerOptions<Data = unknown> {
   /** How many handlers run at once. Default 1. */
   readonly concurrency?: number | undefined
-  /** The most jobs that a worker acquires ahead of a free slot, which it does only for short jobs. Default 256. */
+  /**
+   * The most jobs that a worker acquires ahead of a free slot, which it does only for short jobs. Default: 256 on
+   * StreamBus, and 0 on other brokers.
+   */
   readonly prefetch?: number | undefined
   /** Called once the broker has confirmed the completion. */
   readonly onCompleted?: ((job: Job<Data>) => unknown) | undefined
@@ -106,7 +109,7 @@ export interface WorkerOptions<Data = unknown> {
 }
 
 export interface CloseOptions {
-  /** How long running jobs may take to finish before their signals are aborted. Default 30 s. */
+  /** How long running jobs may take before their signals are aborted. `close` ends within 3 s more. Default 30 s. */
   readonly timeout?: Duration | undefined
 }
 

@@ -38,7 +38,10 @@ export interface PartitionLocksOptions {
 const CONFIRMED: AckResult = { isConfirmed: true }
 /** A lock is renewed after this share of its duration, which leaves time for a failover. */
 const RENEWAL_SHARE = 1 / 3
-/** Brokers report share.renew.acknowledge.enable=false with the same error code as a lost lock. */
+/**
+ * Brokers report share.renew.acknowledge.enable=false with the same error code as a lost lock, and a worker may lack
+ * the ACL to read that setting. An unknown message counts as a lost lock, which is the safe mistake.
+ */
 const RENEWAL_DISABLED = /not enabled|disabled|share\.renew/i
 
 export class PartitionLocks {
@@ -85,7 +88,8 @@ export class PartitionLocks {
 
   acknowledge(lock: Lock, outcome: Outcome): Promise<AckResult> {
     if (lock.lost !== null) return Promise.resolve({ isConfirmed: false, error: lock.lost })
-    this.#outcomes.push(ackOf(lock, AcknowledgeType[outcome]))
+    const isSupported = outcome !== 'unstarted' || lock.delivery.canGiveBack
+    this.#outcomes.push(ackOf(lock, AcknowledgeType[isSupported ? outcome : 'release']))
     return new Promise(resolve => {
       lock.settle = resolve
     })

@@ -1,8 +1,15 @@
 // A share consumer of one topic (KIP-932). It keeps a session with each leader, and renews the locks that it holds.
 import { assert, microtask, type Prng, type Timer } from '@streambus/base'
-import { AcknowledgeType } from '@streambus/protocol'
+import { AcknowledgeType, Errors } from '@streambus/protocol'
 import type { BatchRecord } from '@streambus/protocol/records'
-import { type ClusterClient, DEFAULT_RETRY, pauseMs, type TopicMetadata, WireError } from '@streambus/wire-client'
+import {
+  BrokerError,
+  type ClusterClient,
+  DEFAULT_RETRY,
+  pauseMs,
+  type TopicMetadata,
+  WireError
+} from '@streambus/wire-client'
 import { walkAcquired } from './acquired-records.ts'
 import type { Delivery } from './delivery.ts'
 import { isFatal } from './fatal-errors.ts'
@@ -193,7 +200,7 @@ export class ShareConsumer {
       const leaderId = leaders.get(partition) ?? -1
       for (const [nodeId, session] of this.#sessions) if (nodeId !== leaderId) session.detach(locks)
       if (isNeeded && leaderId >= 0) this.#sessionOf(leaderId).partitions.set(partition, locks)
-      else if (isNeeded) this.#refreshAfter(TICK_MS)
+      else if (isNeeded) this.#awaitLeader(partition)
     }
     for (const [nodeId, session] of this.#sessions) {
       if (session.partitions.size > 0) continue
@@ -203,6 +210,13 @@ export class ShareConsumer {
     // The coordinator and the metadata disagree while a topic is created again.
     if (this.#assignment.size > 0 && !this.#assignment.has(topicId)) this.#refreshAfter(DEFAULT_RETRY.pauseMsMax)
     this.#dispatch()
+  }
+
+  #awaitLeader(partition: number): void {
+    const { topic, onRetry } = this.#options
+    const detail = 'it has no leader, so its records wait until a broker with an in-sync replica is back'
+    onRetry?.(new BrokerError(Errors.LEADER_NOT_AVAILABLE, `partition ${partition} of ${topic}`, detail))
+    this.#refreshAfter(TICK_MS)
   }
 
   #changeTopic(topicId: string): void {
@@ -278,8 +292,9 @@ export class ShareConsumer {
       this.#dispatchSoon()
       return locks.acknowledge(lock, outcome)
     }
-    const delivery = { partition: locks.partition, offset, timestamp, key, value, headers, deliveryCount, acknowledge }
-    const { sinceMs, durationMs, canRenew } = terms
+    const { sinceMs, durationMs, canRenew, canGiveBack } = terms
+    const { partition } = locks
+    const delivery = { partition, offset, timestamp, key, value, headers, deliveryCount, canGiveBack, acknowledge }
     const lock: Lock = {
       delivery,
       sinceMs,

@@ -2,6 +2,7 @@
 import {
   Errors,
   errorByCode,
+  exportMetadataApi,
   type ShareFetchRequest,
   type ShareFetchResponse,
   shareAcknowledgeApi,
@@ -19,6 +20,7 @@ export interface LockTerms {
   readonly sinceMs: number
   readonly durationMs: number
   readonly canRenew: boolean
+  readonly canGiveBack: boolean
 }
 
 export interface ShareSessionOptions {
@@ -256,12 +258,15 @@ export class ShareSession implements Source {
     // Acknowledgements come first, because the response may deliver a record again that the request released.
     this.#complete(request, results, durationMs)
     const canRenew = (this.#connection?.versionOf(shareAcknowledgeApi) ?? 0) >= RENEW_VERSION
+    // Only StreamBus advertises ExportMetadata.
+    const canGiveBack = (this.#connection?.versionOf(exportMetadataApi) ?? null) !== null
+    const terms = { sinceMs: request.sentMs, durationMs, canRenew, canGiveBack }
     let count = 0
     for (const acquired of partitions) {
       // The partition may have left the session while the request was in flight.
       const locks = this.#options.locksOf(acquired.partitionIndex)
       if (acquired.errorCode !== 0) this.#failPartition(locks, this.#errorOf(locks, acquired))
-      else count += this.#options.onAcquired(locks, acquired, { sinceMs: request.sentMs, durationMs, canRenew })
+      else count += this.#options.onAcquired(locks, acquired, terms)
     }
     this.isBusy = count > 0
     this.#options.onProgress(grant.maxWaitMs > 0 && count >= grant.maxRecords)

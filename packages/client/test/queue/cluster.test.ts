@@ -1,6 +1,7 @@
 import { createPartitionsApi } from '@streambus/protocol'
+import { partitionForKey } from '@streambus/protocol/records'
 import { startCluster, type TestCluster } from '@streambus/testkit'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { withClient } from '../../src/index.ts'
 import type { Job } from '../../src/queue/index.ts'
 import { openQueue, range } from './fixtures.ts'
@@ -66,6 +67,7 @@ test('an ordered job survives the crash of its leader, which is also the only bo
   queue.work(handler, { concurrency: 3, onCompleted: job => completed.push(job.data) })
   await expect.poll(() => events).toHaveLength(1)
   await leader.kill()
+  onTestFinished(() => leader.start())
   await queue.add(2, { key: 'same' })
   // The renewal in the new session.
   await expect.poll(() => cluster.requests({ api: 'ShareAcknowledge', topic: setUp.name })).not.toHaveLength(0)
@@ -73,4 +75,23 @@ test('an ordered job survives the crash of its leader, which is also the only bo
   finish.resolve()
   await expect.poll(() => completed).toEqual([0, 1, 2])
   expect(events).toEqual(range(3).map(n => `start ${n} in attempt 1`))
+})
+
+test('jobs without a key avoid an offline partition, which a worker reports', async () => {
+  const { queue, errors, name } = openQueue<number>({ ...cluster.clients.queue, partitions: 3, replicationFactor: 1 })
+  await queue.work(() => {}).ready()
+  await queue.add(0)
+  await (await cluster.leaderOf(name, 1)).stop()
+  const partitions = new Set<number>()
+  for (const n of range(6)) partitions.add((await queue.add(n)).partition)
+  expect(partitions).toEqual(new Set([0, 2]))
+  const key = range(20)
+    .map(String)
+    .find(text => partitionForKey(Buffer.from(text), 3) === 1)
+  const keyed = queue.add(7, { key }).catch(error => error)
+  const offline = { code: 'LEADER_NOT_AVAILABLE', message: expect.stringContaining(`partition 1 of ${name}`) }
+  await expect.poll(() => errors).toContainEqual(expect.objectContaining(offline))
+  await queue.close({ timeout: 0 })
+  // It was never sent, so it is not ADD_UNCONFIRMED.
+  expect(['CLOSED', 'LEADER_NOT_AVAILABLE']).toContain((await keyed).code)
 })

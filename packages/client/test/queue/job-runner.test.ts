@@ -16,7 +16,8 @@ test.each([
   expect(prefetch.count).toBe(expected)
 })
 
-test('behind a long job, prefetching stops and only first attempts are released', async () => {
+/** A runner with one slot, which has finished ten short jobs and is now busy with a long one. */
+async function busyRunner(canGiveBack: boolean, prefetch: number | null = null) {
   const clock = new ManualClock()
   const outcomes: string[] = []
   const ignore = (): void => {}
@@ -25,7 +26,7 @@ test('behind a long job, prefetching stops and only first attempts are released'
     queue: 'jobs',
     codec: codecOf('json'),
     concurrency: 1,
-    prefetch: 5,
+    prefetch,
     onCompleted: ignore,
     onFailed: ignore,
     onError: ignore,
@@ -36,6 +37,7 @@ test('behind a long job, prefetching stops and only first attempts are released'
       partition: 0,
       offset,
       deliveryCount,
+      canGiveBack,
       timestamp: 0,
       key: null,
       value: Buffer.from('0'),
@@ -45,12 +47,36 @@ test('behind a long job, prefetching stops and only first attempts are released'
         return { isConfirmed: true }
       }
     })
-  for (const offset of range(12)) push(offset)
-  push(12, 2)
+  for (const offset of range(11)) push(offset)
   await expect.poll(() => outcomes).toHaveLength(10)
+  outcomes.length = 0
+  return { clock, runner, push, outcomes }
+}
+
+test('behind a long job, prefetching stops and the waiting jobs are given back', async () => {
+  const { clock, runner, push, outcomes } = await busyRunner(true)
+  push(11)
+  clock.advance(999)
+  expect([runner.capacity, outcomes]).toEqual([11, []])
+  clock.advance(1)
+  expect([runner.capacity, outcomes]).toEqual([1, ['unstarted 11']])
+})
+
+test('a redelivered job never waits for a slot, and pauses prefetching', async () => {
+  const { clock, runner, push, outcomes } = await busyRunner(true)
+  push(11, 2)
+  expect([runner.capacity, outcomes]).toEqual([1, ['unstarted 11']])
+  clock.advance(1000)
+  expect(runner.capacity).toBe(11)
+})
+
+test('if giving back uses an attempt, prefetching is opt-in and prefetched jobs stay', async () => {
+  expect((await busyRunner(false)).runner.capacity).toBe(1)
+  const { clock, runner, push, outcomes } = await busyRunner(false, 5)
   expect(runner.capacity).toBe(6)
-  clock.advance(4000)
-  expect([runner.capacity, outcomes.length]).toEqual([1, 10])
-  clock.advance(3000)
-  expect(outcomes.slice(10)).toEqual(['release 11'])
+  push(11)
+  push(12, 2)
+  clock.advance(60_000)
+  runner.drain()
+  expect([runner.capacity, outcomes]).toEqual([1, []])
 })

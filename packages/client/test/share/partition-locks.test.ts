@@ -77,3 +77,9 @@ test('locks of an earlier session block fetching until a renewal has verified th
   locks.confirm(locks.take('renewals'), 0, 0)
   expect(locks.hasUnverified).toBe(false)
 })
+
+test('an unstarted record is released if the broker cannot take it back', () => {
+  const { locks, acquire } = setUp()
+  void locks.acknowledge(acquire(0), 'unstarted')
+  expect(locks.take('outcomes')).toMatchObject([{ type: AcknowledgeType.release }])
+})
