@@ -14,3 +14,6 @@ export type AcknowledgeType = (typeof AcknowledgeType)[keyof typeof AcknowledgeT
 export const DELAY_HEADER = 'streambus.delay.ms'
 /** Seven days. */
 export const DELAY_MS_MAX = 604_800_000
+
+/** The header with the source of a redriven copy, as `topic-partition@offset`. The last one is the latest. */
+export const ORIGIN_HEADER = 'streambus.redriven.from'

@@ -1,18 +1,21 @@
 // Translates a queue's options into the settings of its share group.
 import { DELAY_MS_MAX } from '@streambus/protocol'
+import type { Configs } from '../admin/configs.ts'
 import { booleanOf, integerOf, millisecondsOf, textOf } from './options.ts'
 import type { QueueOptions } from './types.ts'
 
 export const RESET_SETTING = 'share.auto.offset.reset'
 export const DELAY_SETTING = 'share.delay.enable'
 export const DEAD_LETTER_SETTING = 'errors.deadletterqueue.topic.name'
+const BACKOFF_SETTING = 'share.retry.backoff.ms'
+const BACKOFF_MAX_SETTING = 'share.retry.backoff.max.ms'
 /** The broker's default for share.retry.backoff.max.ms. */
 const BACKOFF_MAX_MS = 300_000
 
 export interface WantedSetting {
   readonly name: string
   readonly value: string
-  /** The option that asks for it. Null for the queue's own preference, which never replaces a group's value. */
+  /** The option that asks for it. Null for the queue's own preference, which yields to a group's own value. */
   readonly option: string | null
 }
 
@@ -28,10 +31,10 @@ export function groupSettings(queue: string, options: Omit<QueueOptions, 'codec'
     want('lockDuration', 'share.record.lock.duration.ms', millisecondsOf('lockDuration', lockDuration, DELAY_MS_MAX))
   }
   const backoffMs = backoff === undefined ? null : millisecondsOf('backoff', backoff, DELAY_MS_MAX)
-  if (backoffMs !== null) want('backoff', 'share.retry.backoff.ms', backoffMs)
+  if (backoffMs !== null) want('backoff', BACKOFF_SETTING, backoffMs)
   if (backoffMax !== undefined) {
-    want('backoffMax', 'share.retry.backoff.max.ms', millisecondsOf('backoffMax', backoffMax, DELAY_MS_MAX))
-  } else if (backoffMs !== null && backoffMs > BACKOFF_MAX_MS) want(null, 'share.retry.backoff.max.ms', backoffMs)
+    want('backoffMax', BACKOFF_MAX_SETTING, millisecondsOf('backoffMax', backoffMax, DELAY_MS_MAX))
+  } else if (backoffMs !== null && backoffMs > BACKOFF_MAX_MS) want(null, BACKOFF_MAX_SETTING, backoffMs)
   if (ordered !== undefined) want('ordered', 'share.key.ordering.enable', booleanOf('ordered', ordered))
   if (delays !== undefined) want('delays', DELAY_SETTING, booleanOf('delays', delays))
   if (deadLetter === false) want('deadLetter', DEAD_LETTER_SETTING, '')
@@ -40,6 +43,16 @@ export function groupSettings(queue: string, options: Omit<QueueOptions, 'codec'
     want(null, 'errors.deadletterqueue.copy.record.enable', true)
   }
   return settings
+}
+
+/** Whether the broker has the setting, and the queue may replace its current value. */
+export function isWanted({ name, option }: WantedSetting, current: Configs): boolean {
+  const entry = current.get(name)
+  if (entry === undefined) return false
+  if (option !== null || !entry.isOwn) return true
+  // A queue stores a long backoff as the maximum too, so such a maximum follows the backoff.
+  const isLong = name === BACKOFF_MAX_SETTING && Number(entry.value) > BACKOFF_MAX_MS
+  return isLong && entry.value === current.get(BACKOFF_SETTING)?.value
 }
 
 /** Whether the value turns a feature off, which is also how a broker without the feature behaves. */

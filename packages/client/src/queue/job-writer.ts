@@ -5,7 +5,7 @@ import { partitionForKey } from '@streambus/protocol/records'
 import type { PartitionMetadata } from '@streambus/wire-client'
 import { QueueError } from './errors.ts'
 import { explain } from './explain.ts'
-import { checkNames, millisecondsOf, textOf } from './options.ts'
+import { checkNames, headersOf, millisecondsOf, textOf } from './options.ts'
 import { PartitionWriter, type PendingJob } from './partition-writer.ts'
 import { CLOCK, type QueueClient } from './queue-client.ts'
 import type { QueueSetup } from './queue-setup.ts'
@@ -41,12 +41,9 @@ export class JobWriter {
   /** Takes ownership of `value`. Throws TypeError and RangeError for invalid options. */
   add(value: Buffer, options: AddOptions): Promise<AddedJob> {
     checkNames('add', options, OPTIONS)
-    const key = options.key === undefined ? null : Buffer.from(textOf('key', options.key))
+    const key = options.key === undefined || options.key === null ? null : Buffer.from(textOf('key', options.key))
     const delayMs = options.delay === undefined ? 0 : millisecondsOf('delay', options.delay, DELAY_MS_MAX)
-    // A handler may pass on its job's headers, which must not delay the new job.
-    const headers = Object.entries(options.headers ?? {})
-      .filter(([name]) => name !== DELAY_HEADER)
-      .map(([name, text]) => ({ key: name, value: Buffer.from(textOf(`header ${name}`, text)) }))
+    const headers = headersOf(options.headers)
     if (delayMs > 0) headers.push({ key: DELAY_HEADER, value: Buffer.from(String(delayMs)) })
     const { promise, resolve, reject } = Promise.withResolvers<AddedJob>()
     this.#intake.push({ key, value, headers, delayMs, timestamp: CLOCK.wallMs(), partition: null, resolve, reject })

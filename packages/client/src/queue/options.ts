@@ -1,7 +1,8 @@
 // Validates the options of `streambus/queue`, which often come from plain JavaScript or environment variables.
-import { inspect } from 'node:util'
+import { inspect, types } from 'node:util'
+import { DELAY_HEADER, ORIGIN_HEADER } from '@streambus/protocol/records'
 import { spelledDurationOf } from '../admin/units.ts'
-import type { Duration } from './types.ts'
+import type { AddOptions, Duration } from './types.ts'
 
 /** An unknown option throws, because a misspelled or BullMQ-only option would otherwise have no effect. */
 export function checkNames(what: string, options: unknown, known: readonly string[]): void {
@@ -35,4 +36,17 @@ export function booleanOf(name: string, value: boolean): boolean {
 export function textOf(name: string, value: string): string {
   if (typeof value !== 'string') throw invalid(name, value, 'a string')
   return value
+}
+
+/** A handler may pass on its job's headers, which must neither delay the new job nor mark it as redriven. */
+export function headersOf(headers: AddOptions['headers']): { key: string; value: Buffer }[] {
+  if (headers === undefined || headers === null) return []
+  const isMap = types.isMap(headers)
+  if (!isMap && Object.prototype.toString.call(headers) !== '[object Object]') {
+    throw invalid('headers', headers, 'an object or a Map')
+  }
+  const entries: [string, string][] = isMap ? [...(headers as ReadonlyMap<string, string>)] : Object.entries(headers)
+  return entries
+    .filter(([name]) => name !== DELAY_HEADER && name !== ORIGIN_HEADER)
+    .map(([name, text]) => ({ key: textOf('a header name', name), value: Buffer.from(textOf(`header ${name}`, text)) }))
 }

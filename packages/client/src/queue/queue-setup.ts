@@ -7,7 +7,15 @@ import { check } from '../check.ts'
 import { findCoordinator } from '../coordinators.ts'
 import { QueueError } from './errors.ts'
 import { isDenied } from './explain.ts'
-import { DEAD_LETTER_SETTING, DELAY_SETTING, isOff, RESET_SETTING, type WantedSetting } from './group-settings.ts'
+import {
+  DEAD_LETTER_SETTING,
+  DELAY_SETTING,
+  isOff,
+  isWanted,
+  RESET_SETTING,
+  type WantedSetting
+} from './group-settings.ts'
+import { initializeGroup } from './group-start.ts'
 import { CLOCK, type QueueClient } from './queue-client.ts'
 
 export interface QueueSetupOptions {
@@ -39,6 +47,7 @@ export class QueueSetup {
   #done: Promise<void> | null = null
   /** The share.auto.offset.reset that this queue has stored, which a lagging broker may not show yet. */
   #resetValue: string | null = null
+  #hasWarnedOfSkips = false
   #delayCheck: { readonly atMs: number; readonly retentionMs: number } | null = null
 
   constructor(options: QueueSetupOptions) {
@@ -57,10 +66,15 @@ export class QueueSetup {
 
   /** The coordinator decides where a new group starts, so it must know the settings before a worker joins. */
   async runForWorker(): Promise<void> {
-    const { client, groupId } = this.#options
+    const { client, groupId, settings } = this.#options
     await this.run()
-    const entry = (await this.#describe(this.#group))?.get(RESET_SETTING)
-    const value = entry?.isOwn ? entry.value : this.#resetValue
+    const current = await this.#describe(this.#group)
+    // A producer enables delays only in its own group.
+    if (current !== null && !settings.some(({ name }) => name === DELAY_SETTING)) {
+      await this.#configure([{ option: null, name: DELAY_SETTING, value: 'true' }], current)
+    }
+    await this.#initializeGroup(current)
+    const value = this.#resetPolicy(current)
     if (value === null) return
     const coordinator = async (): Promise<number[]> => [await findCoordinator(client.cluster, groupId)]
     await this.#awaitSettings([{ name: RESET_SETTING, value }], coordinator)
@@ -92,14 +106,35 @@ export class QueueSetup {
   }
 
   async #setUp(): Promise<void> {
-    const { topic, settings } = this.#options
+    const { topic, groupId, settings } = this.#options
     await this.#checkBroker()
     const current = await this.#describe(this.#group)
     if (current !== null) this.#checkSupport(settings, current)
-    await this.#ensureTopic({ ...topic, configs: TOPIC_CONFIGS })
-    if (current === null) return this.#warnUnchecked()
-    const applied = await this.#configure(settings, current)
+    const isNew = await this.#ensureTopic({ ...topic, configs: TOPIC_CONFIGS })
+    if (current === null) this.#warnUnchecked()
+    const applied = current === null ? [] : await this.#configure(settings, current)
     this.#resetValue = applied.find(({ name }) => name === RESET_SETTING)?.value ?? null
+    // A plain producer on an existing topic must not create a group that no worker may ever join.
+    const hasGroupOptions = groupId !== topic.name || settings.some(({ option }) => option !== null)
+    if (isNew || hasGroupOptions) await this.#initializeGroup(current)
+  }
+
+  /** The group's own share.auto.offset.reset. Null if it has none, or if the principal may not read it. */
+  #resetPolicy(current: Configs | null): string | null {
+    const entry = current?.get(RESET_SETTING)
+    return entry?.isOwn ? entry.value : this.#resetValue
+  }
+
+  /** Gives the group a backlog, and so metrics, that includes the jobs which precede its first worker. */
+  async #initializeGroup(current: Configs | null): Promise<void> {
+    const { client, groupId, topic, onWarning } = this.#options
+    const policy = this.#resetPolicy(current)
+    const isApacheKafka = current?.has(DELAY_SETTING) === false
+    if (policy !== null && (isApacheKafka || policy.trim().toLowerCase() !== 'earliest')) return
+    if ((await initializeGroup(client, groupId, topic.name)) || policy !== null || this.#hasWarnedOfSkips) return
+    this.#hasWarnedOfSkips = true
+    const reason = `group ${groupId} has members on other topics, so earlier jobs in ${topic.name} may be skipped`
+    onWarning(new QueueError('NON_EMPTY_GROUP', `${reason}; an administrator must set ${RESET_SETTING}=earliest`))
   }
 
   async #checkBroker(): Promise<void> {
@@ -130,9 +165,7 @@ export class QueueSetup {
   async #configure(settings: readonly WantedSetting[], current: Configs): Promise<WantedSetting[]> {
     const { groupId, onWarning } = this.#options
     this.#checkSupport(settings, current)
-    const wanted = settings.filter(
-      ({ name, option }) => current.has(name) && (option !== null || !current.get(name)?.isOwn)
-    )
+    const wanted = settings.filter(setting => isWanted(setting, current))
     // An explicit option is stored even if it equals the default, unless the principal may not store it.
     const changes = wanted.filter(({ name, value }) => !current.get(name)?.isOwn || !hasValue(current, name, value))
     const deadLetterTopic = wanted.find(({ name }) => name === DEAD_LETTER_SETTING)?.value ?? ''
@@ -143,9 +176,10 @@ export class QueueSetup {
       const remedy = 'an administrator must set that, or grant AlterConfigs on the group'
       const error = new QueueError('GROUP_AUTHORIZATION_FAILED', `group ${groupId} needs ${list}; ${remedy}`)
       if (unmet.some(({ option }) => option !== null)) throw error
-      onWarning(error)
+      // Initializing the group replaces the reset policy.
+      if (unmet.some(({ name }) => name !== RESET_SETTING)) onWarning(error)
     }
-    if (deadLetterTopic !== '') await this.#ensureDeadLetterTopic(deadLetterTopic)
+    if (deadLetterTopic !== '') await this.#ensureDeadLetterTopic(deadLetterTopic, current)
     if (isAllowed) await this.#set(changes, false)
     const applied = wanted.filter(setting => !unmet.includes(setting))
     await this.#awaitSettings(applied, () => this.#leaders())
@@ -199,12 +233,15 @@ export class QueueSetup {
     return [...new Set(partitions.map(({ leaderId }) => leaderId))].filter(leaderId => leaderId >= 0)
   }
 
-  async #ensureTopic(topic: NewTopic): Promise<void> {
+  /** Resolves to whether the topic was missing. */
+  async #ensureTopic(topic: NewTopic): Promise<boolean> {
     const { client } = this.#options
     const subject = `topic ${topic.name}`
+    let wasMissing = false
     await client.retry(async () => {
       const [found] = (await client.cluster.metadata([topic.name])).topics
       if (found?.errorCode !== Errors.UNKNOWN_TOPIC_OR_PARTITION.code) return check(subject, found)
+      wasMissing = true
       const [created] = await createTopics(client.cluster, [topic])
       if (created?.errorCode === Errors.TOPIC_AUTHORIZATION_FAILED.code) {
         const remedy = 'an administrator must create it, or grant Create on it'
@@ -212,10 +249,11 @@ export class QueueSetup {
       }
       if (created?.errorCode !== Errors.TOPIC_ALREADY_EXISTS.code) check(subject, created)
     })
+    return wasMissing
   }
 
-  async #ensureDeadLetterTopic(name: string): Promise<void> {
-    const { topic } = this.#options
+  async #ensureDeadLetterTopic(name: string, current: Configs): Promise<void> {
+    const { topic, onWarning } = this.#options
     const source = await this.#describe({ type: 'topic', name: topic.name })
     const bytesMax = Number(source?.get('max.message.bytes')?.value) + DEAD_LETTER_HEADROOM_BYTES
     const size = bytesMax < 2 ** 31 ? [{ name: 'max.message.bytes', value: String(bytesMax) }] : []
@@ -223,8 +261,12 @@ export class QueueSetup {
     try {
       await this.#ensureTopic({ name, replicationFactor: topic.replicationFactor, configs })
     } catch (error) {
-      // The broker writes the dead letters, so the principal needs no ACL on their topic.
       if (!isDenied(error)) throw error
+      const reason = `cannot check that the dead-letter topic ${name} exists, and without it dead jobs stay in the backlog`
+      const failure = new QueueError('TOPIC_AUTHORIZATION_FAILED', `${reason}; grant Describe on it`)
+      // The broker writes the dead letters, so a group that is already configured may work without that ACL.
+      if (!hasValue(current, DEAD_LETTER_SETTING, name)) throw failure
+      onWarning(failure)
     }
   }
 }

@@ -51,7 +51,7 @@ export interface QueueOptions<Data = unknown> extends ConnectionOptions {
   readonly backoffMax?: Duration | undefined
   /** Whether jobs with the same key run one at a time, in the order in which they were added. */
   readonly ordered?: boolean | undefined
-  /** Whether the group honors delays. The first delayed job enables them, unless they are explicitly disabled. */
+  /** Whether the group honors delays. A worker or the first delayed job enables them, unless disabled. */
   readonly delays?: boolean | undefined
   /** The topic for jobs that are rejected or have no attempts left. `true` means `dlq.` and the queue's name. */
   readonly deadLetter?: boolean | string | undefined
@@ -66,8 +66,9 @@ export interface QueueOptions<Data = unknown> extends ConnectionOptions {
 
 export interface AddOptions {
   /** Selects the partition, and the order in an `ordered` queue. It does not deduplicate. */
-  readonly key?: string | undefined
-  readonly headers?: Readonly<Record<string, string>> | undefined
+  readonly key?: string | null | undefined
+  /** `streambus.delay.ms` and `streambus.redriven.from` are dropped, so that a job's headers can be passed on. */
+  readonly headers?: Readonly<Record<string, string>> | ReadonlyMap<string, string> | undefined
   /** At most seven days. */
   readonly delay?: Duration | undefined
 }

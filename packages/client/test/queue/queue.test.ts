@@ -243,10 +243,10 @@ describe('a worker', () => {
 
   test('stops with a fatal error if its group is a consumer group', async () => {
     const { queue, name } = open()
-    await queue.ready()
-    await withClient({ bootstrap: broker.bootstrap, clientId: 'test' }, cluster =>
-      commitOffsets(cluster, name, [{ topic: name, partition: 0, offset: 0 }])
-    )
+    await withClient({ bootstrap: broker.bootstrap, clientId: 'test' }, async cluster => {
+      await createTopic(cluster, { name })
+      await commitOffsets(cluster, name, [{ topic: name, partition: 0, offset: 0 }])
+    })
     await expect(queue.work(() => {}).ready()).rejects.toThrow('use another group id')
   })
 })

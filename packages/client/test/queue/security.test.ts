@@ -3,7 +3,7 @@ import path from 'node:path'
 import { startBroker, type TestBroker, tempDir } from '@streambus/testkit'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { QueueOptions } from '../../src/queue/index.ts'
-import { openQueue } from './fixtures.ts'
+import { openQueue, uniqueName } from './fixtures.ts'
 
 const PASSWORD = 'a password for tests'
 const RESOURCES = `
@@ -16,6 +16,8 @@ acls:
   - { principal: minimal, group: jobs-, prefix: true, allow: read }
   - { principal: checker, topic: jobs-, prefix: true, allow: [read, write] }
   - { principal: checker, group: jobs-, prefix: true, allow: [read, describe-configs] }
+  - { principal: checker, topic: dlq.jobs-, prefix: true, allow: describe }
+  - { principal: checker, group: jobs-own, allow: alter-configs }
   - { principal: writer, topic: jobs-, prefix: true, allow: write }
 `
 const directory = tempDir('queue-security')
@@ -44,6 +46,37 @@ test('Read and Write suffice for a queue that an administrator has set up', asyn
   await queue.add('first')
   expect(await new Promise(resolve => queue.work(resolve))).toMatchObject({ data: 'first' })
   expect(errors).toEqual([])
+})
+
+test('with only Read and Write, concurrent workers of a new group run the jobs that precede them', async () => {
+  const name = await setUpByAdmin()
+  await openQueue(as('writer'), name).queue.add('before')
+  const options = { ...as('minimal'), group: uniqueName() }
+  const opened = [openQueue(options, name), openQueue(options, name), openQueue(options, name)]
+  const ran: unknown[] = []
+  await Promise.all(opened.map(({ queue }) => queue.work(job => ran.push(job.data)).ready()))
+  await expect.poll(() => ran).toEqual(['before'])
+  expect(opened.flatMap(({ errors }) => errors)).toEqual([])
+})
+
+test('a worker warns if it cannot initialize a group that has members on another topic', async () => {
+  const options = { ...as('minimal'), group: uniqueName() }
+  await openQueue(options, await setUpByAdmin())
+    .queue.work(() => {})
+    .ready()
+  const { queue, errors } = openQueue(options, await setUpByAdmin())
+  await queue.work(() => {}).ready()
+  expect(errors).toMatchObject([{ code: 'NON_EMPTY_GROUP', message: expect.stringContaining('may be skipped') }])
+})
+
+test('a dead-letter topic that the principal cannot describe is an error, or a warning if already set', async () => {
+  const options = { group: 'jobs-own', deadLetter: 'dlq.hidden' }
+  const failure = { code: 'TOPIC_AUTHORIZATION_FAILED', message: expect.stringContaining('topic dlq.hidden') }
+  const { queue, errors } = openQueue({ ...as('checker'), ...options }, await setUpByAdmin())
+  await expect(queue.ready()).rejects.toMatchObject(failure)
+  await setUpByAdmin(options)
+  await queue.ready()
+  expect(errors).toMatchObject([failure])
 })
 
 test('without DescribeConfigs, options cause a warning and delays an error', async () => {

@@ -2,11 +2,12 @@
 import {
   DELAY_HEADER,
   type DeadLetterOrigin,
+  ORIGIN_HEADER,
   type RecordView,
   readDeadLetterOrigin,
   withoutDeadLetterHeaders
 } from '@streambus/protocol/records'
-import { detached, ORIGIN_HEADER } from '../records/copy-writer.ts'
+import { detached } from '../records/copy-writer.ts'
 import type { NewRecord } from '../records/record-store.ts'
 import type { RecordPlace } from '../records/shown.ts'
 

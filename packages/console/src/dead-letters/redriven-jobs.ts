@@ -1,8 +1,12 @@
 // Finds out which jobs of a source partition have been redriven. The partition itself is the record of that: a
 // redriven job follows its original, and names it in a header. So a redrive keeps no state, and any run sees the writes
 // of every other, even of one that crashed.
-import { type DeadLetterOrigin, type RecordView, readDeadLetterOrigin } from '@streambus/protocol/records'
-import { ORIGIN_HEADER } from '../records/copy-writer.ts'
+import {
+  type DeadLetterOrigin,
+  ORIGIN_HEADER,
+  type RecordView,
+  readDeadLetterOrigin
+} from '@streambus/protocol/records'
 import { type DeadLetterStore, visitNext } from './dead-letter-store.ts'
 
 export interface SourceName {

@@ -3,9 +3,6 @@ import type { AppendRequest, AppendResult, NewRecord, RecordStore } from './reco
 import type { Checkpoint } from './redrive-cursor.ts'
 import type { RecordPlace } from './shown.ts'
 
-/** The header with the source of a copy, as `topic-partition@offset`. The last one is the latest. */
-export const ORIGIN_HEADER = 'streambus.redriven.from'
-
 /** A batch ends once it has this size. */
 const BATCH_BYTES = 128 * 1024
 

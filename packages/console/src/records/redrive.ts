@@ -1,8 +1,8 @@
 // Copies the selected records of one topic to another, unchanged, at a limited rate, and exactly once.
-import { partitionForKey, type RecordView } from '@streambus/protocol/records'
+import { ORIGIN_HEADER, partitionForKey, type RecordView } from '@streambus/protocol/records'
 import { turnsOf } from '../turns.ts'
 import { visitBatches } from './batches.ts'
-import { bytesOf, type Copy, detached, ORIGIN_HEADER, type WriteFailure } from './copy-writer.ts'
+import { bytesOf, type Copy, detached, type WriteFailure } from './copy-writer.ts'
 import { matcher } from './match.ts'
 import { partitionsOf, type RecordQuery } from './query.ts'
 import type { RecordStore } from './record-store.ts'

@@ -1,8 +1,7 @@
 // A redrive copies each record once and reports exactly that, whatever fails and from whichever cursor it resumes.
-import { RecordBatchBuilder } from '@streambus/protocol/records'
+import { ORIGIN_HEADER, RecordBatchBuilder } from '@streambus/protocol/records'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { ORIGIN_HEADER } from '../../src/records/copy-writer.ts'
 import { type RecordQuery, readQuery } from '../../src/records/query.ts'
 import type { NewRecord, RecordStore } from '../../src/records/record-store.ts'
 import { type RedriveRequest, redrive } from '../../src/records/redrive.ts'

@@ -1,7 +1,7 @@
 export { compress, decompress } from '../compression/codec.ts'
 export { CODEC_NAMES, type CodecName, codecId, codecName } from '../compression/codec-name.ts'
 export { CorruptCompressedData, DecompressedTooLarge } from '../compression/compression-error.ts'
-export { DELAY_HEADER } from '../share.ts'
+export { DELAY_HEADER, ORIGIN_HEADER } from '../share.ts'
 export {
   type BatchOptions,
   buildEndMarker,

@@ -1,0 +1,85 @@
+// What a queue's setup does to its group, and which job options `add` accepts.
+import { startBroker, type TestBroker } from '@streambus/testkit'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { alterShareOffsets, createTopic, fetchShareOffsets, withClient } from '../../src/index.ts'
+import type { AddOptions, Job, QueueOptions } from '../../src/queue/index.ts'
+import { configure, openQueue, ownConfigs, uniqueName } from './fixtures.ts'
+
+let broker: TestBroker
+beforeAll(async () => {
+  broker = await startBroker({ memory: true })
+})
+afterAll(() => broker.stop())
+
+const open = (options: QueueOptions = {}, name?: string) => openQueue({ ...broker.clients.queue, ...options }, name)
+const connection = () => ({ bootstrap: broker.bootstrap, clientId: 'test' })
+const offsetsOf = (group: string) => withClient(connection(), cluster => fetchShareOffsets(cluster, [group]))
+const settingsOf = (name: string) => ownConfigs(broker.bootstrap, { type: 'group', name })
+
+async function existingTopic(): Promise<string> {
+  const name = uniqueName()
+  await withClient(connection(), cluster => createTopic(cluster, { name }))
+  await broker.produce(name, '"old"')
+  return name
+}
+
+test('a queue that creates its topic has a backlog before its first worker', async () => {
+  const { queue, name } = open()
+  await queue.add(1)
+  expect(await offsetsOf(name)).toMatchObject([{ startOffset: 0, lag: 1 }])
+})
+
+test('a producer on an existing topic creates the group only if it has group options', async () => {
+  const name = await existingTopic()
+  await open({}, name).queue.add(1)
+  expect(await offsetsOf(name)).toEqual([])
+  await open({ attempts: 3 }, name).queue.ready()
+  await open({ group: `${name}-other` }, name).queue.ready()
+  for (const group of [name, `${name}-other`]) expect(await offsetsOf(group)).toMatchObject([{ lag: 2 }])
+})
+
+test("setup keeps the group's progress and its own reset policy", async () => {
+  const [started, latest] = [await existingTopic(), await existingTopic()]
+  await withClient(connection(), cluster =>
+    alterShareOffsets(cluster, started, [{ topic: started, partition: 0, offset: 1 }])
+  )
+  await configure(broker.bootstrap, { type: 'group', name: latest }, { 'share.auto.offset.reset': 'latest' })
+  for (const name of [started, latest]) await open({ attempts: 3 }, name).queue.ready()
+  expect(await offsetsOf(started)).toMatchObject([{ startOffset: 1 }])
+  expect(await offsetsOf(latest)).toEqual([])
+})
+
+test("a worker enables delays in its group, unless the options or the group's settings disable them", async () => {
+  const { queue: producer, name } = open()
+  await producer.add('late', { delay: '1h' })
+  await producer.add('now')
+  const { queue } = open({ group: `${name}-senders` }, name)
+  expect(await new Promise(resolve => queue.work(resolve))).toMatchObject({ data: 'now' })
+  const [byOption, bySetting] = [open({ delays: false }), open()]
+  await configure(broker.bootstrap, { type: 'group', name: bySetting.name }, { 'share.delay.enable': 'false' })
+  for (const each of [byOption, bySetting]) {
+    await each.queue.work(() => {}).ready()
+    expect(await settingsOf(each.name)).toMatchObject({ 'share.delay.enable': 'false' })
+  }
+})
+
+test('backoff raises the maximum that it has stored, but not an explicit one', async () => {
+  const { queue, name } = open({ backoff: '10m' })
+  await queue.ready()
+  await open({ backoff: '6h' }, name).queue.ready()
+  expect(await settingsOf(name)).toMatchObject({ 'share.retry.backoff.max.ms': '21600000' })
+  await open({ backoffMax: '7h' }, name).queue.ready()
+  await expect(open({ backoff: '8h' }, name).queue.ready()).rejects.toThrow('share.retry.backoff.max.ms')
+})
+
+test('add accepts a null key and a Map of headers, and drops the reserved headers', async () => {
+  const { queue } = open()
+  const headers = { trace: 'abc', 'streambus.delay.ms': '60000', 'streambus.redriven.from': 'jobs-0@1' }
+  await queue.add(1, { key: null, headers: new Map(Object.entries(headers)) })
+  const job = await new Promise<Job>(resolve => queue.work(resolve))
+  expect([job.key, job.headers]).toEqual([null, { trace: 'abc' }])
+})
+
+test.for(['ab', ['a'], new Set(['a']), new Map([[1, 'a']]), 7])('add rejects the headers %o', async headers => {
+  await expect(open().queue.add(1, { headers } as unknown as AddOptions)).rejects.toThrow(TypeError)
+})
