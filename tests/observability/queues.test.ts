@@ -26,16 +26,21 @@ test('the admin API and the console hide other queues, other topics and settings
     fetch(adminUrl + path, { headers: { authorization: `Basic ${btoa('ann:secret of ann')}` } })
   const json = async (path: string) => JSON.parse(await (await get(path)).text())
 
-  const visible = { topics: ['open'], backlog: 2 }
+  const visible = { topics: ['open'], backlog: null, jobs: null }
   await expect.poll(() => json('/api/v1/queues')).toMatchObject({ total: 1, queues: [{ group: 'mine', ...visible }] })
   expect(await json('/console/api/queues')).toMatchObject({ total: 1, queues: [{ id: 'mine', ...visible }] })
+  expect(await json('/api/v1/queues/mine')).toMatchObject({ known_backlog: 2, unknown_partitions: 1 })
+  expect((await json('/console/api/queue?id=mine')).status).toMatchObject({ tone: 'calm', label: 'backlog hidden' })
   expect((await json('/console/api/names')).queues).toEqual(['mine'])
   const detailed = await (await get('/metrics/detailed?family=streambus_queue_backlog_jobs')).text()
-  expect(detailed.match(/^streambus.*/gm)).toEqual(['streambus_queue_backlog_jobs{group="mine"} 2'])
+  expect(detailed.match(/^streambus.*/gm)).toBeNull()
   for (const path of ['/api/v1/queues/', '/console/api/queue?id=']) {
     expect(await json(`${path}mine`)).toMatchObject({ ...visible, partitions: [{ topic: 'open' }], settings: null })
     expect((await get(`${path}theirs`)).status).toBe(404)
   }
+  await allow('describe', '--topic', 'secret')
+  const complete = await (await get('/metrics/detailed?family=streambus_queue_backlog_jobs')).text()
+  expect(complete.match(/^streambus.*/gm)).toEqual(['streambus_queue_backlog_jobs{group="mine"} 42'])
   await allow('describe-configs', '--group', 'mine')
   const setting = { name: 'share.delay.enable', value: 'true', is_default: false }
   expect((await json('/api/v1/queues/mine')).settings).toContainEqual(setting)

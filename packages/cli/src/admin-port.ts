@@ -2,7 +2,7 @@
 import { lookup } from 'node:dns/promises'
 import { networkInterfaces } from 'node:os'
 import type { Clock } from '@streambus/base'
-import { describeConfigsApi, metadataApi } from '@streambus/protocol'
+import { describeConfigsApi, Errors, metadataApi } from '@streambus/protocol'
 import { type Address, Connection } from '@streambus/wire-client'
 import { ADMIN_PORT, type AdminAddress, adminAddress } from './admin-address.ts'
 import { bootstrapAddresses } from './cluster.ts'
@@ -31,6 +31,7 @@ const CLIENT_ID = 'streambus-cli'
 /** Timeout for reading the broker's `admin.listener`. */
 const LIMIT_MS = 5_000
 const SETTING = 'admin.listener'
+const DENIED = Symbol('denied')
 
 /** Throws UsageError for an address that cannot be read. */
 export async function findAdminPort(question: AdminQuestion): Promise<AdminPort> {
@@ -79,19 +80,23 @@ function missing(why: string): AdminPort {
   return { address: null, missing: why, isOnPurpose: false }
 }
 
-/** The connected broker's `admin.listener`; null if it has no such setting. */
-async function listenerOf(connection: Connection): Promise<string | null> {
+/** The connected broker's `admin.listener`; null if it has no such setting, DENIED if the ACLs hide it. */
+async function listenerOf(connection: Connection): Promise<string | typeof DENIED | null> {
   const { brokers } = await connection.send(metadataApi, { topics: [], allowAutoTopicCreation: false })
   // A broker returns only its own settings, and the connected broker's id is unknown, so request all ids.
   const resources = brokers.map(({ nodeId }) => {
     return { resourceType: ResourceType.broker, resourceName: String(nodeId), configurationKeys: [SETTING] }
   })
   const { results } = await connection.send(describeConfigsApi, { resources })
+  if (results.some(({ errorCode }) => errorCode === Errors.CLUSTER_AUTHORIZATION_FAILED.code)) return DENIED
   return results.flatMap(({ configs }) => configs).find(({ name }) => name === SETTING)?.value ?? null
 }
 
 /** Combines the configured port with the host that reached the broker, because its bind address may not be routable. */
-async function reachedBy(reached: Address, listener: string | null): Promise<AdminPort> {
+async function reachedBy(reached: Address, listener: string | typeof DENIED | null): Promise<AdminPort> {
+  if (listener === DENIED) {
+    return missing(`is unknown without --admin: reading ${SETTING} requires the DescribeConfigs ACL on the cluster`)
+  }
   if (listener === null) return missing('is unknown: the broker reports none (Apache Kafka has no admin port)')
   if (listener === '' || listener === 'none') return missing(`is disabled (${SETTING}=none)`)
   const [, protocol = '', host = '', port = ''] = /^(https?:\/\/)?\[?(.*?)\]?:(\d+)\/?$/i.exec(listener) ?? []

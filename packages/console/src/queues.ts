@@ -26,6 +26,8 @@ export interface QueueFacts extends JobFacts {
   readonly id: string
   readonly topics: readonly string[]
   readonly workerCount: number
+  /** The number of partitions whose topics the ACLs hide. */
+  readonly hiddenPartitions?: number
 }
 
 export interface QueueDetailFacts extends QueueFacts {
@@ -117,11 +119,16 @@ function rank({ backlog }: JobFacts): number {
   return backlog ?? Number.MAX_SAFE_INTEGER
 }
 
-function statusOf({ jobs, backlog, workerCount, oldestAgeSeconds, headroomSeconds }: QueueFacts): QueueStatus {
+function statusOf(queue: QueueFacts): QueueStatus {
+  const { jobs, backlog, workerCount, oldestAgeSeconds, headroomSeconds, hiddenPartitions = 0 } = queue
   if (headroomSeconds !== null && headroomSeconds < HEADROOM_SECONDS) {
     const when = headroomSeconds < 1 ? 'at any moment' : `in ${agoText(headroomSeconds * 1000)}`
     const text = `Retention may delete unfinished jobs ${when}.`
     return { tone: 'bad', label: 'retention at risk', problem: { text, next: 'Raise the retention of the topic.' } }
+  }
+  if (hiddenPartitions > 0) {
+    const text = 'The ACLs do not allow you to describe a topic of this queue.'
+    return { tone: 'calm', label: 'backlog hidden', problem: { text, next: 'Ask for the Describe ACL on it.' } }
   }
   if (jobs === null) {
     const text = 'A partition is offline, or its leader did not respond.'

@@ -37,7 +37,7 @@ export const QUEUE_TOPIC_GAUGES: readonly LagGauge<QueueTopic>[] = [
 ]
 
 export function figuresOf(queue: Omit<QueueView, 'state'>): QueueFigures {
-  return { ...queue, ...queueSum(queue.partitions) }
+  return { ...queue, ...queueSum(queue.partitions, queue.hiddenPartitions) }
 }
 
 export function queueTopicsOf({ groupId, partitions: all }: Omit<QueueView, 'state'>): QueueTopic[] {

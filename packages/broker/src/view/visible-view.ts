@@ -66,6 +66,10 @@ function filtersOf(access: HttpAccess) {
     const members = group?.description.members.map(each => ({ ...each, owned: each.owned && byTopic(each.owned) }))
     return group && { ...group, description: { ...group.description, members } }
   }
+  const jobs = <Queue extends QueueView>(queue: Queue): Queue => {
+    const partitions = inTopics(queue.partitions)
+    return { ...queue, partitions, hiddenPartitions: queue.partitions.length - partitions.length }
+  }
   return {
     seesTopic,
     seesGroup,
@@ -75,12 +79,10 @@ function filtersOf(access: HttpAccess) {
       access.wouldAllow('DESCRIBE_CONFIGS', 'TOPIC', topic.name) ? topic : { ...topic, configs: new Map() },
     groups: (all: readonly GroupLagView[]) => all.filter(({ group }) => seesGroup(group.groupId)).map(lag),
     group: (group: GroupView | null) => details(group && { ...group, lag: lag(group.lag) }),
-    queues: (all: readonly QueueView[]): QueueView[] =>
-      all.filter(({ groupId }) => seesGroup(groupId)).map(each => ({ ...each, partitions: inTopics(each.partitions) })),
+    queues: (all: readonly QueueView[]): QueueView[] => all.filter(({ groupId }) => seesGroup(groupId)).map(jobs),
     queue: (queue: QueueDetails | null): QueueDetails | null =>
       queue && {
-        ...queue,
-        partitions: inTopics(queue.partitions),
+        ...jobs(queue),
         workers: queue.workers.map(each => ({ ...each, topics: each.topics.filter(seesTopic) })),
         settings: access.wouldAllow('DESCRIBE_CONFIGS', 'GROUP', queue.groupId) ? queue.settings : null
       },

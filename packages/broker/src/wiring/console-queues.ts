@@ -16,8 +16,9 @@ export function consoleQueues(cluster: ClusterView): NonNullable<ConsoleSources[
   }
 }
 
-function summary({ groupId: id, workerCount, partitions }: QueueView) {
-  return { id, workerCount, topics: [...new Set(partitions.map(({ topic }) => topic))], ...queueSum(partitions) }
+function summary({ groupId: id, workerCount, partitions, hiddenPartitions = 0 }: QueueView) {
+  const topics = [...new Set(partitions.map(({ topic }) => topic))]
+  return { id, workerCount, topics, hiddenPartitions, ...queueSum(partitions, hiddenPartitions) }
 }
 
 function details(queue: QueueDetails) {

@@ -17,7 +17,7 @@ type QueuesCall = Call<WatchOptions & AdminOption>
 
 /** Above the time for which a broker waits for the others. */
 const ADMIN_MS = 10_000
-const NO_QUEUES = 'no queues; a queue is a share group, which is created when its first worker joins'
+const NO_QUEUES = 'no queues; a queue is a share group, which is created by its setup or its first worker'
 
 interface Source {
   readonly reader: QueueReader

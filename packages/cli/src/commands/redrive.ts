@@ -11,7 +11,7 @@ import { withCluster } from '../cluster.ts'
 import { confirm } from '../confirm.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { formatCount } from '../output/format.ts'
+import { formatCount, printable } from '../output/format.ts'
 import { Progress } from '../output/progress.ts'
 import { type Column, printJson, printTable } from '../output/table.ts'
 import { KafkaStore } from '../redrive/kafka-store.ts'
@@ -118,12 +118,15 @@ async function lastReport(call: Call, cluster: ClusterClient, request: DeadLette
   }
 }
 
-function printResult({ io, options }: Call, report: DeadLetterReport, isDryRun: boolean): number {
+function printResult({ io, args, options }: Call, report: DeadLetterReport, isDryRun: boolean): number {
   const { letters, isAll } = report
   if (options.json) printJson(io.stdout, { dryRun: isDryRun, complete: isAll, letters })
   else {
     printLetters(io.stdout, report, isDryRun)
     io.stdout.line(`${jobsText(report)} ${isDryRun ? 'would be sent' : 'sent'}`)
+  }
+  if (isAll && letters.length === 0) {
+    io.stderr.line(`no dead letter in ${printable(args[0] ?? '')} matches; run with only --dry-run to count them all`)
   }
   if (countOf(report, 'unverified') > 0) io.stderr.line('add --include-unverified to send the unverified jobs')
   if (isAll) return letters.some(({ reason }) => reason !== null) ? ExitCode.failure : ExitCode.ok

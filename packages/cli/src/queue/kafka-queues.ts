@@ -51,7 +51,8 @@ function summary({ groupId, groupState, members, offsets }: Group): Queue {
     state: groupState,
     topics: [...new Set(offsets.map(({ topic }) => topic))],
     workers: members.length,
-    backlog: unknownPartitions === 0 ? knownBacklog : null,
+    // The response omits the topics that the principal may not describe, so no offsets does not mean no jobs.
+    backlog: unknownPartitions === 0 && offsets.length > 0 ? knownBacklog : null,
     ...UNKNOWN,
     knownBacklog,
     unknownPartitions

@@ -236,3 +236,15 @@ test('a redrive sends no letter that its preview has not seen', async () => {
   await produce(dlq, 0, [letter(1)])
   expect(summary((await lastLine('dry=0', { ends })).letters)).toEqual(['1 sent'])
 })
+
+test('redrive says when no dead letter matches', async () => {
+  await produce(dlq, 0, [letter(0, job('a'))])
+  for (const filter of [
+    ['--partition', '0', '--offset', '999'],
+    ['--group', 'typo']
+  ]) {
+    const { stderr } = await cli('redrive', dlq, ...filter, '--yes')
+    expect(stderr).toContain(`no dead letter in ${dlq} matches`)
+  }
+  expect((await cli('redrive', dlq, '--dry-run')).stderr).not.toContain('no dead letter')
+})

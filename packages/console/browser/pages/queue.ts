@@ -77,8 +77,10 @@ function DeadLetters({ deadLetterTopic: topic, settings }: Page): VNode | null {
   return html`<p>Inspect and redrive dead letters in topic <a href=${addressOf('topics', topic)}>${topic}</a>.</p>`
 }
 
-function Partitions({ partitions }: Page): VNode {
-  if (partitions.length === 0) return html`<p class="empty">The queue has no partitions yet.</p>`
+function Partitions({ partitions, hiddenPartitions = 0 }: Page): VNode {
+  if (partitions.length === 0) {
+    return html`<p class="empty">${hiddenPartitions > 0 ? 'The ACLs hide the partitions.' : 'The queue has no partitions yet.'}</p>`
+  }
   return html`<table>
     <thead>
       <tr>

@@ -35,7 +35,7 @@ function QueueTable({ queues, total, missingBrokers }: QueueList): VNode {
     return html`<p class="empty">No queues found on the brokers that responded.</p>`
   if (queues.length === 0 && total > 0) return html`<p class="empty">No queues match.</p>`
   if (queues.length === 0)
-    return html`<p class="empty">There are no queues yet. A queue is a share group, and appears when its first worker joins.</p>`
+    return html`<p class="empty">There are no queues yet. A queue is a share group, and appears when it is set up or its first worker joins.</p>`
   return html`<table>
     <thead>
       <tr>

@@ -42,14 +42,14 @@ export function queueRoute({ cluster }: { readonly cluster: ClusterView }): Rout
   }
 }
 
-function summarize({ groupId, state, workerCount, partitions }: QueueView): object {
-  const { knownBacklog, unknownPartitions } = queueSum(partitions)
+function summarize({ groupId, state, workerCount, partitions, hiddenPartitions }: QueueView): object {
+  const { knownBacklog, unknownPartitions } = queueSum(partitions, hiddenPartitions)
   return {
     group: groupId,
     state,
     topics: [...new Set(partitions.map(({ topic }) => topic))],
     workers: workerCount,
-    ...figures(partitions),
+    ...figures(partitions, hiddenPartitions),
     known_backlog: knownBacklog,
     unknown_partitions: unknownPartitions
   }
@@ -71,8 +71,8 @@ function details({ workers, partitions, settings }: QueueDetails): object {
   }
 }
 
-function figures(partitions: readonly QueuePartitionView[]): object {
-  const { backlog, runnable, jobs, totals, oldestAgeSeconds, headroomSeconds } = queueSum(partitions)
+function figures(partitions: readonly QueuePartitionView[], hiddenPartitions = 0): object {
+  const { backlog, runnable, jobs, totals, oldestAgeSeconds, headroomSeconds } = queueSum(partitions, hiddenPartitions)
   return {
     backlog,
     runnable,

@@ -49,6 +49,8 @@ export interface QueueView {
   readonly workerCount: number
   /** Sorted by topic and partition. */
   readonly partitions: readonly QueuePartitionView[]
+  /** The number of further partitions, whose topics the caller may not describe. They count as unknown. */
+  readonly hiddenPartitions?: number
 }
 
 export interface QueueWorker {
@@ -97,9 +99,10 @@ export const NO_TOTALS: JobTotals = {
   deleted: 0
 }
 
-export function queueSum(partitions: readonly QueuePartitionView[]): QueueSum {
+export function queueSum(partitions: readonly QueuePartitionView[], hiddenPartitions = 0): QueueSum {
   const measures = partitions.flatMap(({ measure }) => measure ?? [])
-  const isKnown = measures.length === partitions.length
+  const unknownPartitions = partitions.length - measures.length + hiddenPartitions
+  const isKnown = unknownPartitions === 0
   const jobs = measures.reduce((sum, each) => added(sum, each.jobs), NO_JOBS)
   const knownBacklog = Object.values(jobs).reduce((sum, count) => sum + count, 0)
   const ageSeconds = measures.reduce((most, each) => Math.max(most, each.oldestAgeSeconds ?? 0), 0)
@@ -114,7 +117,7 @@ export function queueSum(partitions: readonly QueuePartitionView[]): QueueSum {
     totals: isKnown ? measures.reduce((sum, each) => added(sum, each.totals), NO_TOTALS) : null,
     oldestAgeSeconds: allHave('oldestAgeSeconds') ? ageSeconds : null,
     headroomSeconds: allHave('headroomSeconds') || headroomSeconds < never ? headroomSeconds : null,
-    unknownPartitions: partitions.length - measures.length
+    unknownPartitions
   }
 }
 
