@@ -35,7 +35,7 @@ export function shareFetchHandler(
       const session = renewalProblem(request) ?? dependencies.shareSessions.forFetch(request, context)
       if (session instanceof ShareSession) return respond(dependencies, { request, context, session })
       const response = errorResponse(session)
-      if (session.errorName !== 'SHARE_SESSION_LIMIT_REACHED') return response
+      if (session.errorName !== 'SHARE_SESSION_LIMIT_REACHED' || request.maxWaitMs <= 0) return response
       const waitMs = Math.min(request.maxWaitMs, LIMIT_WAIT_MS_MAX)
       return new Promise(resolve => {
         dependencies.clock.after(waitMs, () => {

@@ -32,7 +32,7 @@ export function defineQueues(definition: Definition): void {
 
 function defineList(definition: Definition, queues: Command): void {
   withWatch(queues.command('list', { isDefault: true }).description('list all queues with their backlog (the default)'))
-    .action(lazy(definition, async () => (await import('../commands/queues-show.ts')).queuesList))
+    .action(lazy(definition, async () => (await import('../commands/queues-list.ts')).queuesList))
     .addHelpText(
       'after',
       `${examples([
@@ -44,7 +44,7 @@ function defineList(definition: Definition, queues: Command): void {
 
 function defineDescribe(definition: Definition, queues: Command): void {
   withWatch(queues.command('describe <group...>').description('show jobs by state, partitions, workers and settings'))
-    .action(lazy(definition, async () => (await import('../commands/queues-show.ts')).queuesDescribe))
+    .action(lazy(definition, async () => (await import('../commands/queues-describe.ts')).queuesDescribe))
     .addHelpText('after', `${examples([['streambus queues describe mailers', '']])}\n\n${LEGEND}`)
 }
 

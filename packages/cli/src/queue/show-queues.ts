@@ -1,4 +1,4 @@
-// `streambus queues list` and `queues describe`: print job queues, once or with --watch until interrupted.
+// Reads and prints job queues, once or with --watch until interrupted.
 import type { ClusterClient } from '@streambus/wire-client'
 import { type AdminOption, findAdminPort } from '../admin-port.ts'
 import { withCluster } from '../cluster.ts'
@@ -6,14 +6,13 @@ import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { partialNotice } from '../output/partial.ts'
 import { printJson } from '../output/table.ts'
-import { adminQueues } from '../queue/admin-queues.ts'
-import { kafkaQueues } from '../queue/kafka-queues.ts'
-import { printQueue, printQueues } from '../queue/print-queues.ts'
-import type { Queue, QueueReader, Queues } from '../queue/queue.ts'
 import type { Sink } from '../sink.ts'
 import { isWatching, printedLines, type WatchOptions, watchCluster } from '../watch-cluster.ts'
+import { adminQueues } from './admin-queues.ts'
+import { kafkaQueues } from './kafka-queues.ts'
+import type { Queue, QueueReader, Queues } from './queue.ts'
 
-type QueuesCall = Call<WatchOptions & AdminOption>
+export type QueuesCall = Call<WatchOptions & AdminOption>
 
 /** Above the time for which a broker waits for the others. */
 const ADMIN_MS = 10_000
@@ -24,24 +23,7 @@ interface Source {
   readonly notices: readonly string[]
 }
 
-export function queuesList(call: QueuesCall): Promise<number> {
-  return show(call, reader => reader.list(), printQueues)
-}
-
-export function queuesDescribe(call: QueuesCall): Promise<number> {
-  return show(
-    call,
-    reader => reader.describe([...new Set(call.args)]),
-    (sink, queues) => {
-      for (const [at, queue] of queues.entries()) {
-        if (at > 0) sink.line('')
-        printQueue(sink, queue)
-      }
-    }
-  )
-}
-
-async function show<Each extends Queue>(
+export async function showQueues<Each extends Queue>(
   call: QueuesCall,
   read: (reader: QueueReader) => Promise<Queues<Each>>,
   print: (sink: Sink, queues: readonly Each[]) => void
