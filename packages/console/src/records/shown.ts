@@ -1,6 +1,4 @@
 // The JSON that the record routes exchange with the pages.
-import type { DeadLetterOrigin } from '@streambus/protocol/records'
-
 export type FieldKind = 'text' | 'json' | 'number' | 'msgpack' | 'binary'
 
 export interface Field {
@@ -51,7 +49,14 @@ export interface ShownRecord {
   readonly value: Field | null
   readonly headers: readonly { readonly name: string; readonly value: Field | null }[]
   /** What the headers of a dead letter state. */
-  readonly deadLetter?: DeadLetterOrigin
+  readonly deadLetter?: {
+    readonly topic: string
+    readonly partition: number
+    readonly offset: number
+    readonly group: string
+    readonly deliveryCount: number | null
+    readonly message: string | null
+  }
 }
 
 /** A line of the response; the last one may be an error. */
