@@ -13,8 +13,8 @@ function bug(id: string, name: string, file: string, edit: Bug['edits'][number])
 
 export const QUEUE_BUGS: readonly Bug[] = [
   bug('q1', 'an acknowledgement is confirmed before the state is committed', 'handlers/share/share-request.ts', [
-    'queue.acknowledge(session.holder, batches) ?? queue.commit()',
-    'queue.acknowledge(session.holder, batches)'
+    '(await queue.commit()) ?? rejection',
+    'rejection'
   ]),
   bug('q2', 'jobs are delivered before their locks are committed', 'handlers/share/share-fetch-call.ts', [
     'queue.commit().then(error => ({ id, result: error ?? result }))',

@@ -1,8 +1,14 @@
 // The members and the state of a share group survive the failover of its coordinator on five brokers.
 import { coordinatorOf } from '@streambus/client'
-import { alterShareGroupOffsetsApi, describeShareGroupOffsetsApi, shareGroupHeartbeatApi } from '@streambus/protocol'
+import {
+  alterShareGroupOffsetsApi,
+  describeShareGroupOffsetsApi,
+  shareAcknowledgeApi,
+  shareFetchApi,
+  shareGroupHeartbeatApi
+} from '@streambus/protocol'
 import { expect, test } from 'vitest'
-import { finalError, retrying, type TopicRef } from '../../safety/session.ts'
+import { errorName, finalError, retrying, type TopicRef } from '../../safety/session.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
 
@@ -94,4 +100,25 @@ test('an isolated coordinator confirms neither a new write nor a repeated one', 
       const [error] = await rpcs(cluster, id, id)('writeShareStates', [[{ ...write, sequence }]])
       expect(['NOT_COORDINATOR', 'COORDINATOR_NOT_AVAILABLE']).toContain(error)
     }
+  }))
+
+test('a replaced owner does not reject an acknowledgement on the evidence of its stale state', () =>
+  withSimCluster(FIVE, async cluster => {
+    const { client, leaderId, load } = await setUp(cluster)
+    await client.startAtZero({ name: 'jobs', id: load.topicId })
+    const connection = await cluster.session().client.node(leaderId)
+    const requestOf = (shareSessionEpoch: number, offsets: readonly number[]) => {
+      const acknowledgementBatches = offsets.map(at => ({ firstOffset: at, lastOffset: at, acknowledgeTypes: [1] }))
+      const topics = [{ topicId: load.topicId, partitions: [{ partitionIndex: 0, acknowledgementBatches }] }]
+      return { groupId, memberId: 'worker', shareSessionEpoch, topics }
+    }
+    const errorOf = async (epoch: number) =>
+      errorName(
+        (await connection.send(shareAcknowledgeApi, requestOf(epoch, [50]))).responses[0]?.partitions[0]?.errorCode
+      )
+    const limits = { maxWaitMs: 500, minBytes: 1, maxRecords: 1, batchSize: 1, forgottenTopicsData: [] }
+    await connection.send(shareFetchApi, { ...requestOf(0, []), ...limits })
+    expect(await errorOf(1)).toBe('INVALID_REQUEST')
+    await rpcs(cluster, leaderId, coordinatorId(cluster))('loadShareState', [{ ...load, ownerId: 'successor' }])
+    expect(await errorOf(2)).toBe('NOT_LEADER_OR_FOLLOWER')
   }))

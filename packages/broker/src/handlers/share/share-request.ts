@@ -77,7 +77,9 @@ async function acknowledgePartition(
   const queue = dependencies.shares.open(id)
   if (typeof queue === 'string') return { errorName: queue, message: null }
   if (queue.isLoading) await queue.settled
-  return queue.acknowledge(session.holder, batches) ?? queue.commit()
+  const rejection = queue.acknowledge(session.holder, batches)
+  // A rejection also waits for the commit, because a replaced leader knows nothing of its successor's locks.
+  return queue.closedBy ?? (await queue.commit()) ?? rejection
 }
 
 export function codeOf(error: ShareError | null): { errorCode: number; errorMessage: string | null } {
