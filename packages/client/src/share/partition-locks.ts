@@ -43,6 +43,8 @@ const RENEWAL_SHARE = 1 / 3
  * the ACL to read that setting. An unknown message counts as a lost lock, which is the safe mistake.
  */
 const RENEWAL_DISABLED = /not enabled|disabled|share\.renew/i
+/** INVALID_REQUEST: the offset is beyond those acquired, as after an offset reset or an unclean election. */
+const NOT_LOCKED: ReadonlySet<number> = new Set([Errors.INVALID_RECORD_STATE.code, Errors.INVALID_REQUEST.code])
 
 export class PartitionLocks {
   readonly partition: number
@@ -173,7 +175,7 @@ export class PartitionLocks {
 
   /** Handles a partition's acknowledgement error. Returns false if the error is not about the locks. */
   fail(acks: readonly Ack[], error: BrokerError): boolean {
-    if (error.code !== Errors.INVALID_RECORD_STATE.code) {
+    if (!NOT_LOCKED.has(error.code)) {
       this.retry(acks)
       return false
     }

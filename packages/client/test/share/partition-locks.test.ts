@@ -32,6 +32,13 @@ test('one invalid offset does not cost the other acknowledgements of its request
   expect(locks.isEmpty).toBe(true)
 })
 
+test('an offset that the broker has not acquired, as after an offset reset, is a lost lock and not fatal', async () => {
+  const { locks, acquire } = setUp()
+  const result = locks.acknowledge(acquire(7), 'accept')
+  expect(locks.fail(locks.take('outcomes'), new BrokerError(Errors.INVALID_REQUEST, 'p'))).toBe(true)
+  expect(await result).toMatchObject({ isConfirmed: false })
+})
+
 test('a renewed lock outlasts its duration, and one that cannot be renewed is given up in time', () => {
   const { locks, lost, acquire } = setUp()
   acquire(0)
