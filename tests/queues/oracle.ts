@@ -6,7 +6,7 @@ import type { QueueEvent } from './events.ts'
 import { BACKOFF_MS_MAX, type DeadLetter, deliveryLimitOf, type Group, type LoggedJob } from './groups.ts'
 import { type Acknowledgement, describeJob, type GroupHistory, historyOf, type JobHistory } from './history.ts'
 
-const { accept, release, reject, renew } = AcknowledgeType
+const { accept, release, reject, renew, unstarted } = AcknowledgeType
 
 /** What a producer knows about a job. */
 export interface AddedJob {
@@ -63,6 +63,8 @@ export function checkGroup({ group, added, log, letters, events }: Observations)
     'aborted jobs skipped': history.jobs.length - visible.length,
     'dead-lettered jobs': visible.filter(job => job.letters.length > 0).length,
     redeliveries: visible.reduce((sum, { deliveries }) => sum + Math.max(0, deliveries.length - 1), 0),
+    'jobs given back': acknowledgements.filter(({ type, result }) => type === unstarted && result === 'confirmed')
+      .length,
     renewals: acknowledgements.filter(({ type, result }) => type === renew && result === 'confirmed').length,
     'acknowledgements that failed': acknowledgements.filter(({ result }) => result === 'failed').length,
     'acknowledgements in doubt': acknowledgements.filter(({ result }) => result === 'unknown').length
@@ -101,7 +103,7 @@ class JobRules {
     for (const acknowledgement of acknowledgements) {
       const { type, result, sentMs, receivedMs } = acknowledgement
       this.#holds(type !== accept || handledMs <= sentMs, 'NOT_HANDLED', 'was accepted before a handler had succeeded')
-      if (result !== 'confirmed' || type === renew) continue
+      if (result !== 'confirmed' || type === renew || type === unstarted) continue
       const later = deliveries.filter(delivery => delivery.sentMs > receivedMs)
       if (type === release) {
         const dueMs = sentMs + this.#shortestBackoffMs(acknowledgement)

@@ -30,7 +30,10 @@ export class Worker {
           groupId: group.id,
           topic: group.topic.name,
           capacity: () => capacity,
-          onDelivery: job => void this.#handle(job, String(job.value)).then(outcome => job.acknowledge(outcome)),
+          onDelivery: job => {
+            if (job.canGiveBack && random.chance(0.05)) void job.acknowledge('unstarted')
+            else void this.#handle(job, String(job.value)).then(outcome => job.acknowledge(outcome))
+          },
           onFatal: error => cluster.loop.fail(new Violation('WORKER_EXIT', String((error as Error).stack)))
         })
     const kind = isNaive ? 'a naive worker' : `a worker with capacity ${capacity}`
