@@ -18,10 +18,10 @@ describe.skipIf(!hasPromtool)('promtool (skipped without it)', () => {
     expect(status).toBe(0)
   })
 
-  test('test rules', { timeout: SLOW_MS }, () => {
-    const { output, status } = run('promtool', ['test', 'rules', ...unitTestFiles(root)])
+  test.each(unitTestFiles(root))('test rules: %s', { timeout: SLOW_MS }, file => {
+    const { output, status } = run('promtool', ['test', 'rules', file])
     expect(output).not.toContain('FAILED')
-    expect(output.match(/SUCCESS/g)).toHaveLength(unitTestFiles(root).length)
+    expect(output).toContain('SUCCESS')
     expect(status).toBe(0)
   })
 
