@@ -172,7 +172,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   partition: ['config', 'inter-broker', 'log-dirs', 'metadata', 'protocol/records', 'scheduling', 'storage-log'],
   // It serves and fetches by Kafka's own Fetch.
   replication: ['inter-broker', 'partition', 'protocol', 'scheduling', 'storage-log'],
-  // Access rules are metadata.
+  // ACLs are metadata.
   controller: ['metadata', 'inter-broker', 'protocol', 'protocol/records', 'raft/embedded', 'security', 'storage-log'],
   'inter-broker': ['protocol'],
   security: ['base/certificates', 'base/keystore', 'protocol'],
