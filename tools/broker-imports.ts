@@ -25,6 +25,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'pipeline',
     'protocol/records',
     'raft/network',
+    'remote',
     'replication',
     'scheduling',
     'schema-registry/log',
@@ -33,6 +34,8 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'share',
     'startup',
     'storage-log',
+    'tiered-storage',
+    'tiered-storage/open',
     'view'
   ],
   // The console's changes become Kafka requests; the previews read the metadata.
@@ -138,6 +141,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'log-dirs': ['config', 'metadata', 'scheduling', 'storage-log', 'storage-log/compaction'],
   metadata: ['inter-broker', 'protocol', 'security'],
   scheduling: [],
+  remote: ['controller', 'metadata', 'tiered-storage'],
   'data-access': ['inter-broker', 'metadata', 'partition', 'protocol', 'protocol/records', 'scheduling', 'storage-log'],
   view: [
     'cluster',
@@ -194,6 +198,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'pipeline',
     'protocol',
     'protocol/records',
+    'remote',
     'replication',
     'scheduling',
     'schemas',

@@ -60,6 +60,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'packages/broker/src/data-access': 'PartitionReader and PartitionWriter: any partition, from any broker',
   'packages/broker/src/data-access/backlog':
     'What follows a committed offset: records, their age, and the retention headroom',
+  'packages/broker/src/remote': 'Tiered storage: uploads of segments, and reads from the object store',
   'packages/broker/src/share': 'Share partitions: the job queues of the partitions that this broker leads',
   'packages/broker/src/view': 'Read-only views of this broker and of the whole cluster',
   'packages/broker/src/view/lag': 'Consumer lag, its trend and its status',
@@ -160,6 +161,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'packages/testkit/src/faults': 'The faults that a test arms, and the request log',
   'packages/testkit/src/chaos': 'Runs a test under seeded faults, and shrinks a failing schedule',
   'packages/testkit/src/rig': 'The link from the test process to the agents of its brokers',
+  'packages/tiered-storage/src': 'Object stores, and the formats of remote segments and backups',
   'packages/testkit/src/setup': 'What startBroker, SpawnedBroker and startCluster share: options, settings and brokers',
   'packages/testkit/src/sim-disk': 'A simulated disk with power loss',
   'packages/wire-client/src': 'Connections, TLS and SASL; no producer or consumer',

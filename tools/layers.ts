@@ -15,6 +15,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   protocol: ['base'],
   metrics: ['base'],
   'storage-log': ['base', 'protocol/records'],
+  'tiered-storage': [],
   'wire-client': ['base', 'base/node', 'protocol'],
   client: ['base', 'base/node', 'protocol', 'protocol/consumer-protocol', 'protocol/records', 'wire-client'],
   raft: ['base', 'base/node', 'base/timers', 'protocol/records', 'storage-log'],
@@ -47,6 +48,9 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'schema-registry/log',
     'storage-log',
     'storage-log/compaction', // In a thread of its own.
+    // Loaded if `remote.storage.url` is set.
+    'tiered-storage',
+    'tiered-storage/open',
     // Followers fetch as clients do.
     'wire-client'
   ],

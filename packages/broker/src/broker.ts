@@ -138,6 +138,7 @@ export class Broker {
     this.#running?.shares.close()
     this.#running?.coordinators.close('NOT_COORDINATOR')
     this.#running?.lag.stop()
+    this.#running?.remote?.stop()
     await Promise.all(stopping)
     // The failure is thrown last, so that the caller can start another broker on the same directories and ports.
     const failure = await this.#stopStorage(isClean).catch((error: unknown) => error ?? null)
@@ -187,6 +188,7 @@ export class Broker {
     view.attach({ ...running, ...claimed })
     diskWatch.start()
     await running.startMetadata(() => throwIfAborted(cancelled))
+    await running.remote?.check()
     const directoryIds = [...claimed.directoryIds.values(), ...claimed.formerIds]
     await cluster.register({
       ...registrationOf(config, peers.address),
@@ -209,6 +211,7 @@ export class Broker {
     diskWatch.reserveBallast()
     maintenance.start()
     running.mover.start()
+    running.remote?.start()
     return running
   }
 

@@ -4,6 +4,7 @@ import { inlineRunner } from '@streambus/broker/inline-compaction'
 import { TimedDisk } from '../kit/disk.ts'
 import { ProcessClock } from '../kit/process-clock.ts'
 import type { Random } from '../kit/random.ts'
+import type { SimStore } from '../kit/sim-store.ts'
 import type { SimTcp } from '../kit/tcp.ts'
 import type { Timeline } from '../kit/timeline.ts'
 import type { Trace } from '../trace.ts'
@@ -29,6 +30,7 @@ export interface MachineOptions {
   readonly trace: Trace
   readonly random: Random
   readonly tcp: SimTcp
+  readonly store: SimStore
   readonly diskMsMax: () => number
   /** `cluster.join` of the next start. */
   readonly seeds: () => readonly number[]
@@ -108,6 +110,7 @@ export class Machine {
         logControl: LOG_CONTROL,
         version: '0.0.0-sim',
         compaction: inlineRunner(this.#disk, life),
+        openStore: async (url, options) => this.#options.store.open(url, options, life),
         onFatal: error => onAlarm(`${name} ended by itself: ${error.message}`),
         onLeft: () => {
           if (!this.isLeaving) onAlarm(`${name} left the cluster unasked`)

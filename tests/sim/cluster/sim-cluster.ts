@@ -11,6 +11,7 @@ import { EventLoop } from '../kit/event-loop.ts'
 import { SimNetwork, uniformLatency } from '../kit/network.ts'
 import { ProcessClock } from '../kit/process-clock.ts'
 import { Random } from '../kit/random.ts'
+import { SimStore } from '../kit/sim-store.ts'
 import { SimTcp } from '../kit/tcp.ts'
 import { Timeline } from '../kit/timeline.ts'
 import { holds, Violation } from '../kit/violation.ts'
@@ -55,6 +56,8 @@ export class SimCluster {
   readonly random: Random
   readonly loop: EventLoop
   readonly admin: Admin
+  /** What `remote.storage.url` names. */
+  readonly store: SimStore
   /** The members of the cluster, running or not, by id. */
   readonly machines = new Map<number, Machine>()
   /** Upper bound of an fsync from now on. */
@@ -78,6 +81,7 @@ export class SimCluster {
     this.#tcp = new SimTcp(
       new SimNetwork({ timeline, random: this.random.fork('network'), faults: uniformLatency(delayMsMax) })
     )
+    this.store = new SimStore(new ProcessClock(timeline))
     this.loop = new EventLoop(timeline)
     this.loop.afterEach(() => this.#afterEvent())
     for (let count = 0; count < options.brokers; count++) this.addMachine()
@@ -136,6 +140,7 @@ export class SimCluster {
       trace: this.trace,
       random: this.random.fork(`machine ${id}`),
       tcp: this.#tcp,
+      store: this.store,
       platform: this.#options.platform,
       diskMsMax: () => this.diskMsMax,
       seeds: () => (this.machines.size === 1 ? [] : this.ids),

@@ -4,6 +4,7 @@ import { letRun } from '../broker-parts.ts'
 import { SimNetwork, uniformLatency } from '../kit/network.ts'
 import { ProcessClock } from '../kit/process-clock.ts'
 import { Random } from '../kit/random.ts'
+import { SimStore } from '../kit/sim-store.ts'
 import { SimTcp } from '../kit/tcp.ts'
 import { Timeline } from '../kit/timeline.ts'
 import { holds, Violation } from '../kit/violation.ts'
@@ -81,6 +82,7 @@ class Run {
     this.#tcp = new SimTcp(
       new SimNetwork({ timeline, random: random.fork('network'), faults: uniformLatency(delayMsMax) })
     )
+    const store = new SimStore(new ProcessClock(timeline))
     this.#machines = IDS.map(
       id =>
         new Machine({
@@ -89,6 +91,7 @@ class Run {
           trace: this.trace,
           random: random.fork(`machine ${id}`),
           tcp: this.#tcp,
+          store,
           diskMsMax: () => this.#diskMsMax,
           seeds: () => IDS,
           onAlarm: what => this.#fail(new Violation('ALARM', what))

@@ -6,6 +6,7 @@ import { DISK_SETTINGS } from './settings/disk.ts'
 import { GROUP_SETTINGS } from './settings/groups.ts'
 import { LOG_SETTINGS } from './settings/log.ts'
 import { METRICS_SETTINGS } from './settings/metrics.ts'
+import { REMOTE_SETTINGS } from './settings/remote.ts'
 import { ENTRY_SETTINGS, SASL_SETTINGS, TLS_SETTINGS } from './settings/security.ts'
 import { SERVER_SETTINGS } from './settings/server.ts'
 import { SHARE_GROUP_SETTINGS } from './settings/share-groups.ts'
@@ -21,6 +22,7 @@ export const SETTINGS = {
   ...ENTRY_SETTINGS,
   ...LOG_SETTINGS,
   ...DISK_SETTINGS,
+  ...REMOTE_SETTINGS,
   ...GROUP_SETTINGS,
   ...SHARE_GROUP_SETTINGS,
   ...TRANSACTION_SETTINGS,

@@ -18,6 +18,8 @@ export type ControllerEvent =
   | 'alter_quotas'
   | 'raise_version'
   | 'recover_leaders'
+  | 'change_remote_logs'
+  | 'change_remote_store'
 
 /** `unclean`: the new leader may lack records. The last three types transfer leadership from a live leader. */
 export type ElectionType = 'clean' | 'unclean' | 'preferred' | 'controlled_shutdown' | 'full_disk'

@@ -28,8 +28,10 @@ export const LOG_COMPARISON_VERSION = 1
 export const SUBJECT_ACL_VERSION = 1
 /** Version 2: share groups, whose records in `__consumer_offsets` an older broker cannot load. */
 export const SHARE_GROUP_VERSION = 2
+/** Version 3: remote segments, the object store's id, and the RPCs of the continuous backup. */
+export const REMOTE_STORAGE_VERSION = 3
 /** The highest version that this release supports. Version 0 is what releases without a version send. */
-export const LATEST_VERSION = 2
+export const LATEST_VERSION = 3
 
 /** Kafka clients and tools see the cluster's version as the level of the feature `metadata.version`. */
 export function metadataLevelOf(version: number): number {
@@ -76,6 +78,27 @@ const acl = {
 }
 const credential = struct({ salt: string, storedKey: string, serverKey: string, iterations: number })
 const quotaEntity = struct({ user: optional(nullable(string)), clientId: optional(nullable(string)) })
+const remoteSegment = struct({
+  baseOffset: number,
+  endOffset: number,
+  sequence: number,
+  nonce: number,
+  sizeBytes: number,
+  indexBytes: number,
+  maxTimestampMs: number,
+  lastEpoch: number,
+  origin: optional(string)
+})
+const remoteLog = struct({
+  topicId: string,
+  index: number,
+  startOffset: number,
+  endOffset: number,
+  sequence: number,
+  leaderEpoch: number,
+  added: array(remoteSegment),
+  copiedOffset: optional(number)
+})
 
 /** Metadata records by wire name. The controller writes one only when the cluster's version has reached `since`. */
 export const RECORDS = {
@@ -101,7 +124,9 @@ export const RECORDS = {
   'acl-removed': { since: 0, shape: struct(acl) },
   'scram-user': { since: 0, shape: struct({ user: string, mechanism: string, credential: nullable(credential) }) },
   quota: { since: 0, shape: struct({ entity: quotaEntity, key: string, limit: nullable(number) }) },
-  'producer-ids': { since: 0, shape: struct({ next: number }) }
+  'producer-ids': { since: 0, shape: struct({ next: number }) },
+  'remote-store': { since: 3, shape: struct({ storeId: string, lastCutMs: optional(number) }) },
+  'remote-log': { since: 3, shape: remoteLog }
 } as const
 
 const typed = struct({ type: string })

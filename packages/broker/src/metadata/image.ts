@@ -5,6 +5,7 @@ import { QuotaTable } from '../security/quota/quota-table.ts'
 import { ScramTable } from '../security/sasl/scram-table.ts'
 import { DeletedTopics } from './deleted-topics.ts'
 import type { ConfigResource, MetadataRecord, PartitionImage } from './records.ts'
+import { RemoteTable } from './remote-table.ts'
 import { collisionKey } from './topic-names.ts'
 
 export type { PartitionImage }
@@ -69,6 +70,7 @@ export interface MetadataImage {
   readonly acls: RuleSet
   readonly scramUsers: ScramTable
   readonly quotas: QuotaTable
+  readonly remote: RemoteTable
   topicByName(name: string): TopicImage | undefined
   topicById(id: string): TopicImage | undefined
   /** True only with evidence: false for an id that is unknown, or was deleted too long ago. */
@@ -107,6 +109,7 @@ export class MetadataState implements MetadataImage {
   readonly acls = new RuleSet()
   readonly scramUsers = new ScramTable()
   readonly quotas = new QuotaTable()
+  readonly remote = new RemoteTable()
   readonly #byName = new Map<string, TopicImage>()
   readonly #nameById = new Map<string, string>()
   readonly #deleted = new DeletedTopics()
@@ -208,6 +211,7 @@ export class MetadataState implements MetadataImage {
       for (const [key, limit] of values) records.push({ type: 'quota', entity, key, limit })
     }
     if (this.nextProducerId > 0) records.push({ type: 'producer-ids', next: this.nextProducerId })
+    for (const record of this.remote.records()) records.push(record)
     return records
   }
 
@@ -229,7 +233,7 @@ export class MetadataState implements MetadataImage {
       this.#brokerConfigs,
       this.#groupConfigs
     ]
-    for (const table of [this.brokers, this.acls, this.scramUsers, this.quotas, ...tables]) table.clear()
+    for (const table of [this.brokers, this.acls, this.scramUsers, this.quotas, this.remote, ...tables]) table.clear()
     for (const name of this.applyAll(records)) names.add(name)
     return names
   }
@@ -279,6 +283,13 @@ export class MetadataState implements MetadataImage {
         assert(record.next > this.nextProducerId, 'producer ids only rise')
         this.nextProducerId = record.next
         return null
+      case 'remote-store': {
+        const { type: _, ...store } = record
+        this.remote.store = store
+        return null
+      }
+      case 'remote-log':
+        return this.#setRemoteLog(record)
       default:
         return unreachable(record)
     }
@@ -356,6 +367,14 @@ export class MetadataState implements MetadataImage {
     return topic.name
   }
 
+  #setRemoteLog(record: Extract<MetadataRecord, { type: 'remote-log' }>): string {
+    const topic = this.topicById(record.topicId)
+    assert(topic !== undefined, 'a remote log belongs to a topic')
+    this.remote.apply(record)
+    // Listeners detect a change by the identity of the topic's image.
+    return this.#draft(topic).name
+  }
+
   #removeTopic(topicId: string): string {
     const topic = this.topicById(topicId)
     assert(topic !== undefined, 'only a topic that exists is removed')
@@ -364,6 +383,7 @@ export class MetadataState implements MetadataImage {
     this.#drafts.delete(topic.name)
     this.#nameById.delete(topicId)
     this.#deleted.add(topicId)
+    this.remote.removeTopic(topicId)
     this.#nameByKey.delete(collisionKey(topic.name))
     this.topicsVersion++
     return topic.name

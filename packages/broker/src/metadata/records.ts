@@ -14,6 +14,7 @@ import {
 import type { AclRule } from '../security/acl/rule.ts'
 import type { QuotaEntity, QuotaKey } from '../security/quota/quota-table.ts'
 import type { ScramCredential, ScramMechanism } from '../security/sasl/scram-credential.ts'
+import type { RemoteLogRecord, RemoteStoreRecord } from './remote-table.ts'
 
 export interface PartitionImage {
   readonly index: number
@@ -100,6 +101,8 @@ export type MetadataRecord =
   | { readonly type: 'quota'; readonly entity: QuotaEntity; readonly key: QuotaKey; readonly limit: number | null }
   /** Producer ids below `next` are allocated. */
   | { readonly type: 'producer-ids'; readonly next: number }
+  | RemoteStoreRecord
+  | RemoteLogRecord
 
 export type ConfigResource = 'topic' | 'broker' | 'group'
 

@@ -28,7 +28,9 @@ const EVENTS: readonly ControllerEvent[] = [
   'alter_scram_users',
   'alter_quotas',
   'raise_version',
-  'recover_leaders'
+  'recover_leaders',
+  'change_remote_logs',
+  'change_remote_store'
 ]
 
 /** Connects the controller to the metrics, and shows before each scrape how far the metadata has come. */

@@ -3,6 +3,7 @@ import { BufferPool, type Clock, type Disk, type DiskError, type Prng } from '@s
 import { type BrokerMetrics, createBrokerMetrics } from '@streambus/metrics'
 import type { Sockets } from '@streambus/raft/network'
 import { OpenFiles } from '@streambus/storage-log'
+import type { OpenStore } from '@streambus/tiered-storage'
 import type { Config } from '../config/load.ts'
 import type { ConfigValues } from '../config/schema.ts'
 import type { HistoryBackend } from '../history/database.ts'
@@ -49,6 +50,8 @@ export interface BrokerOptions {
   readonly sockets?: Sockets
   /** Stores the console history. Null: it stays in memory. Default: LevelDB on the real disk, null on any other. */
   readonly historyBackend?: HistoryBackend | null
+  /** Opens `remote.storage.url`. Default: S3 or the file system. */
+  readonly openStore?: OpenStore
   /** The testkit's fault injection. A production broker has none. */
   readonly testHooks?: TestHooks
 }

@@ -45,6 +45,7 @@ export interface MetadataOptions
 export interface MetadataParts extends RoutedCommands {
   readonly quorum: MetadataQuorum
   readonly metadata: MetadataStore
+  readonly isActiveController: () => boolean
   /** The settings that this broker applies to a topic's partitions. */
   readonly settingsOf: (topic: TopicImage) => TopicSettings
   /** The image is empty until this resolves. See Peers.start. */
@@ -112,6 +113,7 @@ export function createMetadata(options: MetadataOptions): MetadataParts {
     ...peers.connect({ quorum, queue, store: metadata, controller, cluster, rules }),
     quorum,
     metadata,
+    isActiveController: () => queue.isActive,
     settingsOf,
     startMetadata: checkCancelled => peers.start(() => quorum.start({ follower: metadata, decider }), checkCancelled)
   }

@@ -20,6 +20,7 @@ import type { DataAccess } from './data-access.ts'
 import type { Lag } from './lag.ts'
 import type { LogMaintenance } from './log-maintenance.ts'
 import type { MetadataParts } from './metadata.ts'
+import type { RemoteStorage } from './remote.ts'
 
 export interface Running extends MetadataParts {
   readonly directories: readonly LogDirectory[]
@@ -42,4 +43,6 @@ export interface Running extends MetadataParts {
   readonly replicaSizes: ReplicaSizeReader
   readonly peers: Peers
   readonly data: DataAccess
+  /** Null without `remote.storage.url`. */
+  readonly remote: RemoteStorage | null
 }

@@ -43,6 +43,7 @@ export async function createSubsystems(options: SubsystemOptions): Promise<Runni
   const { config, disk, log, metrics, instruments, claimed, directories } = options
   const logProbe = createLogProbe(options)
   const peers = await createPeers({ ...options, ...claimed })
+  const remoteCode = config.values['remote.storage.url'] === '' ? null : await import('./remote.ts')
   const metadata: MetadataParts = createMetadata({
     ...options,
     ...claimed,
@@ -71,6 +72,7 @@ export async function createSubsystems(options: SubsystemOptions): Promise<Runni
     settingsOf,
     onDeletable: replica => maintenance.housekeeping.retainSoon(replica)
   })
+  const remote = remoteCode && new remoteCode.RemoteStorage({ ...options, ...claimed, ...metadata, peers, partitions })
   const maintenance: LogMaintenance = createLogMaintenance({ ...options, partitions, diskWatch, peers })
   const local = { nodeId: config.values['node.id'], image: controller.image, controller, partitions, peers }
   const lag: Lag = createLag({
@@ -87,7 +89,7 @@ export async function createSubsystems(options: SubsystemOptions): Promise<Runni
   const replicaSizes = new ReplicaSizeReader(local)
   peers.serve(replicaSizes.services())
   const data = createDataAccess({ ...options, controller, partitions, coordinators, peers })
-  const storage = { replicaSizes, data, directories, logChecks, partitions, diskWatch, maintenance }
+  const storage = { replicaSizes, data, directories, logChecks, partitions, diskWatch, maintenance, remote }
   return {
     ...metadata,
     ...storage,

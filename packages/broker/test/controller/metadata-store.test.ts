@@ -39,7 +39,30 @@ const SAMPLES: Record<Exclude<MetadataRecord['type'], 'topic-removed' | 'acl-rem
     credential: { salt: 'cw==', storedKey: 'aw==', serverKey: 'aw==', iterations: 4096 }
   },
   quota: { type: 'quota', entity: { user: 'a' }, key: 'producer_byte_rate', limit: 5 },
-  'producer-ids': { type: 'producer-ids', next: 7 }
+  'producer-ids': { type: 'producer-ids', next: 7 },
+  'remote-store': { type: 'remote-store', storeId: 'S', lastCutMs: 2 ** 41 },
+  'remote-log': {
+    type: 'remote-log',
+    topicId: 'ID',
+    index: 0,
+    startOffset: 6,
+    endOffset: 9,
+    sequence: 2,
+    leaderEpoch: 3,
+    added: [
+      {
+        baseOffset: 5,
+        endOffset: 9,
+        sequence: 1,
+        nonce: 7,
+        sizeBytes: 80,
+        indexBytes: 60,
+        maxTimestampMs: 2 ** 41,
+        lastEpoch: 2,
+        origin: 's3://b/p'
+      }
+    ]
+  }
 }
 
 function storeOf(records: readonly MetadataRecord[]): MetadataStore {

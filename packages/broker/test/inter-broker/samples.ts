@@ -55,7 +55,31 @@ export const RECORD_SAMPLES: { [Type in MetadataRecord['type']]: MetadataRecord 
   'acl-removed': { type: 'acl-removed', rule },
   'scram-user': { type: 'scram-user', user: 'u', mechanism: 'SCRAM-SHA-256', credential },
   quota: { type: 'quota', entity: { user: 'u', clientId: null }, key: 'producer_byte_rate', limit: 0.5 },
-  'producer-ids': { type: 'producer-ids', next: 2 ** 40 }
+  'producer-ids': { type: 'producer-ids', next: 2 ** 40 },
+  'remote-store': { type: 'remote-store', storeId: 'S', lastCutMs: 2 ** 41 },
+  'remote-log': {
+    type: 'remote-log',
+    topicId: 'ID',
+    index: 0,
+    startOffset: 6,
+    endOffset: 9,
+    sequence: 2,
+    leaderEpoch: 3,
+    added: [
+      {
+        baseOffset: 5,
+        endOffset: 9,
+        sequence: 1,
+        nonce: 7,
+        sizeBytes: 80,
+        indexBytes: 60,
+        maxTimestampMs: 2 ** 41,
+        lastEpoch: 2,
+        origin: 's3://b/p'
+      }
+    ],
+    copiedOffset: 5
+  }
 }
 
 export const RPC_SAMPLES: { [Name in RpcName]: [request: RpcRequest<Name>, response: RpcResponse<Name>] } = {

@@ -1,0 +1,127 @@
+// The commands that change the remote logs and claim the object store. They alone decide which objects are valid.
+import type { ErrorName } from '@streambus/protocol'
+import type { MetadataImage } from '../metadata/image.ts'
+import type { RemoteBounds, RemoteLog, RemoteLogRecord, RemoteSegment } from '../metadata/remote-table.ts'
+import type { Refusal } from './command-queue.ts'
+import type { Commands } from './controller.ts'
+
+type Controller = Pick<Commands, 'image' | 'execute'>
+
+export type RemoteChange = { readonly topicId: string; readonly index: number; readonly leaderEpoch: number } & (
+  | /** The segment is in the store `storeId`. Its `sequence` is the remote log's, or 0 if there is none. */
+  { readonly kind: 'append'; readonly storeId: string; readonly segment: RemoteSegment }
+  /** Deletes the records below `offset`, which may lie beyond the end. */
+  | { readonly kind: 'trim'; readonly offset: number }
+  /** Drops the records from `offset` on, and confirms that this leader's log continues the others. */
+  | { readonly kind: 'truncate'; readonly offset: number }
+  /** All segments that begin below `offset` are in the store `storeId`. */
+  | { readonly kind: 'copied'; readonly storeId: string; readonly offset: number }
+)
+
+/**
+ * Commits the changes of partition leaders, at most one per partition. Returns an error name for each; INVALID_REQUEST
+ * means that it no longer fits the remote log. After a Refusal the changes may or may not have been committed.
+ */
+export function changeRemoteLogs(
+  controller: Controller,
+  changes: readonly RemoteChange[]
+): Promise<readonly ErrorName[] | Refusal> {
+  const decide = () => {
+    const records = new Map<string, RemoteLogRecord>()
+    const results = changes.map((change): ErrorName => {
+      const key = `${change.topicId}/${change.index}`
+      const record = records.has(key) ? 'INVALID_REQUEST' : recordOf(controller.image, change)
+      if (typeof record === 'string') return record
+      records.set(key, record)
+      return 'NONE'
+    })
+    return { records: [...records.values()], respond: () => results }
+  }
+  return controller.execute<readonly ErrorName[] | Refusal>('change_remote_logs', decide, refusal => refusal)
+}
+
+/** An unclean election may have diverged from the segments, until a leader truncates them. */
+export function mayHaveDiverged(log: RemoteLog, uncleanEpoch = -1): boolean {
+  return log.segments.length > 0 && uncleanEpoch > log.leaderEpoch
+}
+
+/** Whether any segment's object is in the cluster's own store. */
+export function hasOwnSegments(image: MetadataImage): boolean {
+  for (const { log } of image.remote.all()) if (log.segments.some(({ origin }) => origin === undefined)) return true
+  return false
+}
+
+/** Replaces the store `previousId`, unless it has segments. The image shows the outcome. */
+export function claimStore(
+  controller: Controller,
+  storeId: string,
+  previousId: string | null
+): Promise<Refusal | null> {
+  const { image } = controller
+  const decide = () => {
+    const isFree = (image.remote.store?.storeId ?? null) === previousId && !hasOwnSegments(image)
+    return { records: isFree ? [{ type: 'remote-store', storeId } as const] : [], respond: () => null }
+  }
+  return controller.execute<Refusal | null>('change_remote_store', decide, refusal => refusal)
+}
+
+/** Tells all brokers that the store `storeId` has a complete cut of this time. */
+export function recordCut(controller: Controller, storeId: string, lastCutMs: number): Promise<Refusal | null> {
+  const decide = () => {
+    const isCurrent = controller.image.remote.store?.storeId === storeId
+    return { records: isCurrent ? [{ type: 'remote-store', storeId, lastCutMs } as const] : [], respond: () => null }
+  }
+  return controller.execute<Refusal | null>('change_remote_store', decide, refusal => refusal)
+}
+
+function recordOf(image: MetadataImage, change: RemoteChange): RemoteLogRecord | ErrorName {
+  const { topicId, index, leaderEpoch } = change
+  const partition = image.topicById(topicId)?.partitions[index]
+  if (partition === undefined) return 'UNKNOWN_TOPIC_ID'
+  if (partition.leaderEpoch !== leaderEpoch) return 'FENCED_LEADER_EPOCH'
+  if ('storeId' in change && change.storeId !== image.remote.store?.storeId) return 'INVALID_REQUEST'
+  const log = image.remote.logOf(topicId, index) ?? NEVER_TIERED
+  if (change.kind === 'append' && mayHaveDiverged(log, partition.uncleanEpoch)) return 'INVALID_REQUEST'
+  const changed = changedBy(log, change)
+  if (changed === null) return 'INVALID_REQUEST'
+  const { segments: _, sizeBytes: __, ...bounds } = log
+  return { type: 'remote-log', topicId, index, ...bounds, added: [], ...changed }
+}
+
+const NEVER_TIERED: RemoteLog = {
+  startOffset: 0,
+  endOffset: 0,
+  sequence: 0,
+  leaderEpoch: 0,
+  segments: [],
+  sizeBytes: 0
+}
+
+type Changed = Partial<RemoteBounds & Pick<RemoteLogRecord, 'added' | 'copiedOffset'>>
+
+function changedBy(log: RemoteLog, change: RemoteChange): Changed | null {
+  const { leaderEpoch } = change
+  const sequence = log.sequence + 1
+  switch (change.kind) {
+    case 'append': {
+      const { segment } = change
+      const { baseOffset, endOffset } = segment
+      // A first segment may begin below the start, with the batch that the start lies in.
+      const isFirst = log.segments.length === 0
+      const fits = isFirst ? endOffset > log.endOffset : baseOffset === log.endOffset
+      if (!fits || segment.sequence !== log.sequence || endOffset <= baseOffset) return null
+      const startOffset = isFirst ? Math.max(baseOffset, log.startOffset) : log.startOffset
+      return { startOffset, endOffset, sequence, leaderEpoch, added: [segment] }
+    }
+    case 'trim': {
+      const startOffset = Math.max(change.offset, log.startOffset)
+      return startOffset > log.endOffset ? { startOffset, endOffset: startOffset, sequence } : { startOffset }
+    }
+    case 'truncate': {
+      const endOffset = Math.min(change.offset, log.endOffset)
+      return { startOffset: Math.min(log.startOffset, endOffset), endOffset, sequence, leaderEpoch }
+    }
+    case 'copied':
+      return { copiedOffset: change.offset }
+  }
+}

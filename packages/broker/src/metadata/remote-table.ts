@@ -1,0 +1,141 @@
+// The part of the metadata that describes the object store: its id, the last backup, and each partition's segments.
+
+/** A range of a partition's batches, as one object. */
+export interface RemoteSegment {
+  readonly baseOffset: number
+  /** Exclusive. After an unclean election the object may hold further batches, which are not part of the log. */
+  readonly endOffset: number
+  /** With `baseOffset` and `nonce`, gives the object's key. */
+  readonly sequence: number
+  readonly nonce: number
+  /** The size of the batches, which the index follows. */
+  readonly sizeBytes: number
+  readonly indexBytes: number
+  /** If no record has a timestamp, the time of the last append. */
+  readonly maxTimestampMs: number
+  readonly lastEpoch: number
+  /** The URL of the prefix that holds the object, until a restored cluster has copied it to its own. */
+  readonly origin?: string
+}
+
+export interface RemoteBounds {
+  /** The first offset that clients may read. It can lie inside the first segment. */
+  readonly startOffset: number
+  /** Equals `startOffset` if there are no segments. */
+  readonly endOffset: number
+  /** Increases whenever `endOffset` changes, which invalidates every upload that began earlier. */
+  readonly sequence: number
+  /** The leader epoch that last appended or truncated. A later unclean election may have diverged from the segments. */
+  readonly leaderEpoch: number
+}
+
+/** Immutable. The segments are ascending and contiguous. */
+export interface RemoteLog extends RemoteBounds {
+  readonly segments: readonly RemoteSegment[]
+  readonly sizeBytes: number
+}
+
+/** Sets a remote log's bounds, drops the segments outside them, and appends `added`. */
+export interface RemoteLogRecord extends RemoteBounds {
+  readonly type: 'remote-log'
+  readonly topicId: string
+  readonly index: number
+  readonly added: readonly RemoteSegment[]
+  /** The segments that begin below this offset no longer have an `origin`. */
+  readonly copiedOffset?: number
+}
+
+export interface RemoteStoreRecord {
+  readonly type: 'remote-store'
+  /** Random, and also in the store's owner file. Each broker compares the two before it uses its store. */
+  readonly storeId: string
+  /** The time of the latest complete cut in this store. */
+  readonly lastCutMs?: number
+}
+
+/** Keeps a snapshot's records small. */
+const SEGMENTS_PER_RECORD = 200
+const NO_LOGS: ReadonlyMap<number, RemoteLog> = new Map()
+
+export class RemoteTable {
+  /** Null: no store was ever claimed. */
+  store: Omit<RemoteStoreRecord, 'type'> | null = null
+  readonly #logs = new Map<string, Map<number, RemoteLog>>()
+
+  /** Undefined: the partition was never tiered. */
+  logOf(topicId: string, index: number): RemoteLog | undefined {
+    return this.#logs.get(topicId)?.get(index)
+  }
+
+  /** By partition index. */
+  logsOf(topicId: string): ReadonlyMap<number, RemoteLog> {
+    return this.#logs.get(topicId) ?? NO_LOGS
+  }
+
+  *all(): Generator<{ readonly topicId: string; readonly index: number; readonly log: RemoteLog }> {
+    for (const [topicId, logs] of this.#logs) for (const [index, log] of logs) yield { topicId, index, log }
+  }
+
+  apply(record: RemoteLogRecord): void {
+    const { topicId, index, startOffset, endOffset, sequence, leaderEpoch } = record
+    const logs = this.#logs.get(topicId) ?? new Map<number, RemoteLog>()
+    const segments = keptSegments(logs.get(index)?.segments ?? [], record).concat(record.added)
+    let sizeBytes = 0
+    for (const segment of segments) sizeBytes += segment.sizeBytes
+    this.#logs.set(topicId, logs.set(index, { startOffset, endOffset, sequence, leaderEpoch, segments, sizeBytes }))
+  }
+
+  removeTopic(topicId: string): void {
+    this.#logs.delete(topicId)
+  }
+
+  clear(): void {
+    this.store = null
+    this.#logs.clear()
+  }
+
+  *records(): Generator<RemoteLogRecord | RemoteStoreRecord> {
+    if (this.store !== null) yield { type: 'remote-store', ...this.store }
+    for (const { topicId, index, log } of this.all()) {
+      const { segments, sizeBytes: _, ...bounds } = log
+      for (let at = 0; at === 0 || at < segments.length; at += SEGMENTS_PER_RECORD) {
+        const added = segments.slice(at, at + SEGMENTS_PER_RECORD)
+        yield {
+          type: 'remote-log',
+          topicId,
+          index,
+          ...bounds,
+          endOffset: added.at(-1)?.endOffset ?? log.endOffset,
+          added
+        }
+      }
+    }
+  }
+}
+
+/** The index of the segment that holds `offset`, or of the first one after it; the count if there is none. */
+export function segmentIndexAt(segments: readonly RemoteSegment[], offset: number): number {
+  let low = 0
+  let high = segments.length
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if ((segments[middle] as RemoteSegment).endOffset <= offset) low = middle + 1
+    else high = middle
+  }
+  return low
+}
+
+function keptSegments(segments: readonly RemoteSegment[], record: RemoteLogRecord): RemoteSegment[] {
+  const { startOffset, added, copiedOffset = 0 } = record
+  const untilOffset = added[0]?.baseOffset ?? record.endOffset
+  if (untilOffset <= startOffset) return []
+  const kept = segments.slice(segmentIndexAt(segments, startOffset), segmentIndexAt(segments, untilOffset - 1) + 1)
+  const last = kept.at(-1)
+  if (last !== undefined && last.endOffset > untilOffset) kept[kept.length - 1] = { ...last, endOffset: untilOffset }
+  for (const [at, segment] of kept.entries()) {
+    if (segment.baseOffset >= copiedOffset) break
+    const { origin, ...copied } = segment
+    if (origin !== undefined) kept[at] = copied
+  }
+  return kept
+}

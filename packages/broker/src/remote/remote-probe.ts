@@ -1,0 +1,26 @@
+// The interface through which tiered storage and the continuous backup report their work.
+import type { StoreError, StoreRequest } from '@streambus/tiered-storage'
+
+export interface ProbedPartition {
+  readonly topic: string
+  readonly index: number
+}
+
+export interface RemoteProbe {
+  requested(request: StoreRequest): void
+  /** The broker has checked that it can reach the cluster's store. Null: it can. */
+  storeChecked(problem: StoreError | null): void
+  /** A segment is uploaded and committed. */
+  uploaded(partition: ProbedPartition, bytes: number): void
+  uploadFailed(partition: ProbedPartition, error: Error): void
+  /** A read needed a chunk of a remote segment. */
+  cacheRead(isHit: boolean): void
+  /** A download failed. A `corrupt` or `not-found` error means that the object is damaged. */
+  downloadFailed(partition: ProbedPartition, key: string, error: StoreError): void
+  /** A cut is complete and restorable. `bytes`: what the leaders uploaded for it. */
+  cutTaken(durationMs: number, bytes: number): void
+  cutFailed(error: Error): void
+  /** Objects that nothing needs any more were deleted. */
+  collected(count: number, bytes: number): void
+  collectFailed(error: Error): void
+}

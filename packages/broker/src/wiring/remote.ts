@@ -1,0 +1,74 @@
+// Creates tiered storage and the continuous backup. Loaded only if `remote.storage.url` is set.
+import type { Clock, Prng } from '@streambus/base'
+import type { OpenStore } from '@streambus/tiered-storage'
+import { openStore } from '@streambus/tiered-storage/open'
+import type { Peers } from '../cluster/peers.ts'
+import type { Config } from '../config/load.ts'
+import type { ConfigValues } from '../config/schema.ts'
+import { bindRemote } from '../observability/bind-remote.ts'
+import type { Log } from '../observability/log.ts'
+import type { PartitionSet } from '../partition/partition-set.ts'
+import type { RemoteProbe } from '../remote/remote-probe.ts'
+import { ForeignStore, Stores } from '../remote/stores.ts'
+import { Sleeper } from '../scheduling/sleep.ts'
+import type { MetadataParts } from './metadata.ts'
+
+/** A store that takes longer to respond does not delay the startup. */
+const STARTUP_CHECK_MS = 2_000
+const CHECK_INTERVAL_MS = 5_000
+
+export interface RemoteOptions extends MetadataParts {
+  readonly config: Config
+  readonly settings: () => ConfigValues
+  readonly clock: Clock
+  readonly prng: Prng
+  readonly log: Log
+  readonly openStore?: OpenStore
+  readonly clusterId: string
+  readonly peers: Peers
+  readonly partitions: PartitionSet
+}
+
+export class RemoteStorage {
+  readonly stores: Stores
+  readonly #probe: RemoteProbe
+  readonly #sleeper: Sleeper
+
+  constructor(options: RemoteOptions) {
+    const { config, clock, openStore: open = openStore } = options
+    this.#probe = bindRemote(options)
+    this.#sleeper = new Sleeper(clock)
+    this.stores = new Stores({
+      ...options,
+      url: config.values['remote.storage.url'],
+      openStore: url => open(url, { onRequest: request => this.#probe.requested(request) }),
+      onChecked: problem => this.#probe.storeChecked(problem)
+    })
+  }
+
+  /** Called before the broker registers. Rejects if the prefix is another cluster's; other problems may pass. */
+  async check(): Promise<void> {
+    const checked = this.stores.own().catch((error: unknown) => {
+      if (error instanceof ForeignStore) throw error
+    })
+    await Promise.race([checked, this.#sleeper.sleep(STARTUP_CHECK_MS)])
+  }
+
+  /** Called when the partitions are open. */
+  start(): void {
+    void this.#watchStore()
+  }
+
+  stop(): void {
+    this.#sleeper.stop()
+    this.stores.close()
+  }
+
+  /** Keeps the store's reported state current on a broker that has nothing to upload. */
+  async #watchStore(): Promise<void> {
+    while (!this.#sleeper.isStopped) {
+      await this.stores.own().catch(() => {})
+      await this.#sleeper.sleep(CHECK_INTERVAL_MS)
+    }
+  }
+}

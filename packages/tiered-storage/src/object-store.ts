@@ -1,0 +1,59 @@
+// The interface of an object store, and its errors.
+
+export interface StoredObject {
+  /** Relative to the store's prefix. */
+  readonly key: string
+  readonly sizeBytes: number
+}
+
+export interface ByteRange {
+  readonly start: number
+  readonly length: number
+}
+
+/** The objects below one prefix. Every method retries a few times and has a deadline; then it rejects with StoreError. */
+export interface ObjectStore {
+  /** Contains no secrets. */
+  readonly url: string
+  /** Stores the concatenated parts. Resolves when the store has verified them and they are durable. */
+  put(key: string, parts: readonly Uint8Array[], options?: { readonly ifAbsent?: boolean }): Promise<void>
+  /** With a range, resolves with exactly that many bytes; a shorter object is `corrupt`. */
+  get(key: string, range?: ByteRange): Promise<Buffer>
+  /** Ascending by key. `prefix` is empty or ends with a slash. */
+  list(prefix: string): AsyncIterable<StoredObject>
+  /** A missing key is not an error. */
+  delete(keys: readonly string[]): Promise<void>
+  /** Rejects the requests in flight and all later ones. */
+  close(): void
+}
+
+export type StoreErrorKind = 'not-found' | 'exists' | 'denied' | 'misconfigured' | 'unavailable' | 'corrupt'
+
+/** After `unavailable`, a write may or may not have taken effect. */
+export class StoreError extends Error {
+  override readonly name = 'StoreError'
+  readonly kind: StoreErrorKind
+
+  constructor(kind: StoreErrorKind, message: string, options?: ErrorOptions) {
+    super(message, options)
+    this.kind = kind
+  }
+}
+
+export type StoreOperation = 'put' | 'get' | 'list' | 'delete'
+
+/** One attempt, as the provider bills it. */
+export interface StoreRequest {
+  readonly operation: StoreOperation
+  readonly outcome: 'ok' | 'throttled' | StoreErrorKind
+  /** The payload that was sent or received. */
+  readonly bytes: number
+  readonly durationMs: number
+}
+
+export interface StoreOptions {
+  readonly onRequest?: (request: StoreRequest) => void
+}
+
+/** Sends no request. Rejects with a `misconfigured` StoreError if the URL is malformed. */
+export type OpenStore = (url: string, options?: StoreOptions) => Promise<ObjectStore>

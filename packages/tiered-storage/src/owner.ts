@@ -1,0 +1,40 @@
+// The file that says which cluster a prefix belongs to.
+import { OWNER_KEY } from './keys.ts'
+import { type ObjectStore, StoreError } from './object-store.ts'
+
+export interface Owner {
+  readonly clusterId: string
+  /** Random, because two clusters can be configured with the same id. */
+  readonly storeId: string
+}
+
+/** Null: no cluster has claimed the prefix. Rejects with StoreError. */
+export async function readOwner(store: ObjectStore): Promise<Owner | null> {
+  try {
+    return parseOwner(store, await store.get(OWNER_KEY))
+  } catch (error) {
+    if (error instanceof StoreError && error.kind === 'not-found') return null
+    throw error
+  }
+}
+
+/** Resolves with the owner that the store has afterwards: another cluster may have been first. */
+export async function writeOwner(store: ObjectStore, owner: Owner): Promise<Owner> {
+  try {
+    await store.put(OWNER_KEY, [Buffer.from(`${JSON.stringify(owner)}\n`)], { ifAbsent: true })
+  } catch (error) {
+    if (!(error instanceof StoreError) || error.kind !== 'exists') throw error
+  }
+  // Some stores ignore the condition, and after a lost response the existing file may be ours.
+  return parseOwner(store, await store.get(OWNER_KEY))
+}
+
+function parseOwner(store: ObjectStore, bytes: Buffer): Owner {
+  try {
+    const { clusterId, storeId } = JSON.parse(bytes.toString()) as Record<string, unknown>
+    if (typeof clusterId === 'string' && typeof storeId === 'string') return { clusterId, storeId }
+  } catch {
+    // Reported below.
+  }
+  throw new StoreError('corrupt', `${OWNER_KEY} in ${store.url} is corrupt, or was not written by StreamBus`)
+}
