@@ -15,7 +15,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   protocol: ['base'],
   metrics: ['base'],
   'storage-log': ['base', 'protocol/records'],
-  'tiered-storage': [],
+  'tiered-storage': ['base', 'protocol/records'],
   'wire-client': ['base', 'base/node', 'protocol'],
   client: ['base', 'base/node', 'protocol', 'protocol/consumer-protocol', 'protocol/records', 'wire-client'],
   raft: ['base', 'base/node', 'base/timers', 'protocol/records', 'storage-log'],

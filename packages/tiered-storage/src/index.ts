@@ -1,3 +1,11 @@
 export * from './keys.ts'
 export * from './object-store.ts'
 export * from './owner.ts'
+export {
+  type AbortedRange,
+  checkChunk,
+  parseSegmentIndex,
+  type SegmentChunk,
+  type SegmentIndex
+} from './segment-index.ts'
+export { abortedBatches, SegmentObjectBuilder, type SegmentSummary, verifySegmentObject } from './segment-object.ts'

@@ -1,0 +1,155 @@
+// The index at the end of a segment object, and its encoding.
+//
+// Version 1: the topic id (16 bytes), then big-endian doubles, then a CRC-32C of all of that. The doubles are the
+// version, the partition index, the base offset and the three row counts, followed by the rows of chunks, epochs and
+// aborted transactions, with the fields in the order of the lists below.
+import { crc32c } from '@streambus/base'
+import type { PartitionId } from './keys.ts'
+import { StoreError } from './object-store.ts'
+
+/** Whole batches. Readers download, check and cache chunks. */
+export interface SegmentChunk {
+  /** The previous chunk's `endOffset`, or the segment's base offset. */
+  readonly baseOffset: number
+  readonly endOffset: number
+  readonly position: number
+  readonly sizeBytes: number
+  /** CRC-32C. Unlike those of the batches, it also covers their offsets and leader epochs. */
+  readonly crc: number
+  /** −1: none. */
+  readonly maxTimestampMs: number
+  /** The base timestamp of the first batch. */
+  readonly firstTimestampMs: number
+  /** Without transaction markers. */
+  readonly records: number
+  /** The part of `records` that belongs to aborted transactions. */
+  readonly abortedRecords: number
+}
+
+export interface EpochStart {
+  readonly epoch: number
+  /** The end of the preceding batch, so a gap belongs to the epoch after it. */
+  readonly startOffset: number
+}
+
+export interface AbortedRange {
+  readonly producerId: number
+  readonly firstOffset: number
+  /** The offset of the abort marker, which may be in a later segment. */
+  readonly lastOffset: number
+}
+
+export interface SegmentIndex {
+  readonly chunks: readonly SegmentChunk[]
+  readonly epochs: readonly EpochStart[]
+  /** All that overlap the segment. */
+  readonly aborted: readonly AbortedRange[]
+}
+
+/** What the metadata says about a segment object. */
+export interface SegmentExtent {
+  readonly baseOffset: number
+  /** The object may go on beyond it. */
+  readonly endOffset: number
+  /** The size of the batches, which is also the position of the index. */
+  readonly sizeBytes: number
+  readonly indexBytes: number
+}
+
+const VERSION = 1
+const ID_BYTES = 16
+const CRC_BYTES = 4
+const NUMBER_BYTES = 8
+const HEADER = ['version', 'index', 'baseOffset', 'chunks', 'epochs', 'aborted'] as const
+const CHUNK = [
+  'baseOffset',
+  'endOffset',
+  'position',
+  'sizeBytes',
+  'crc',
+  'maxTimestampMs',
+  'firstTimestampMs',
+  'records',
+  'abortedRecords'
+] as const
+const EPOCH = ['epoch', 'startOffset'] as const
+const ABORTED = ['producerId', 'firstOffset', 'lastOffset'] as const
+
+export function encodeSegmentIndex(partition: PartitionId, baseOffset: number, index: SegmentIndex): Buffer {
+  const { chunks, epochs, aborted } = index
+  const counts = { chunks: chunks.length, epochs: epochs.length, aborted: aborted.length }
+  const bytes = Buffer.alloc(sizeOf(counts))
+  idOf(partition).copy(bytes)
+  let at = ID_BYTES
+  const write = <Field extends string>(fields: readonly Field[], rows: readonly Record<Field, number>[]): void => {
+    for (const row of rows) for (const field of fields) at = bytes.writeDoubleBE(row[field], at)
+  }
+  write(HEADER, [{ version: VERSION, index: partition.index, baseOffset, ...counts }])
+  write(CHUNK, chunks)
+  write(EPOCH, epochs)
+  write(ABORTED, aborted)
+  bytes.writeUInt32BE(crc32c(bytes.subarray(0, at)), at)
+  return bytes
+}
+
+/** Throws a `corrupt` StoreError, also for the intact index of another segment. */
+export function parseSegmentIndex(bytes: Buffer, partition: PartitionId, segment: SegmentExtent): SegmentIndex {
+  const corrupt = (problem: string): StoreError => corruptSegment(segment, `its index ${problem}`)
+  const crcAt = bytes.length - CRC_BYTES
+  if (bytes.length < sizeOf({ chunks: 0, epochs: 0, aborted: 0 })) throw corrupt('is truncated')
+  if (bytes.readUInt32BE(crcAt) !== crc32c(bytes.subarray(0, crcAt))) throw corrupt('has a CRC mismatch')
+  let at = ID_BYTES
+  const readRow = <Field extends string>(fields: readonly Field[]): Record<Field, number> => {
+    const row = {} as Record<Field, number>
+    for (const field of fields) {
+      row[field] = bytes.readDoubleBE(at)
+      if (!Number.isInteger(row[field])) throw corrupt(`has an invalid ${field}`)
+      at += NUMBER_BYTES
+    }
+    return row
+  }
+  const header = readRow(HEADER)
+  if (header.version !== VERSION) throw corrupt(`has version ${header.version}, which needs a newer release`)
+  const isOwn = idOf(partition).equals(bytes.subarray(0, ID_BYTES)) && header.index === partition.index
+  if (!isOwn || header.baseOffset !== segment.baseOffset) throw corrupt('belongs to another segment')
+  const isSized = header.chunks > 0 && header.epochs > 0 && header.aborted >= 0 && sizeOf(header) === bytes.length
+  if (!isSized) throw corrupt('has wrong row counts')
+  const chunks = Array.from({ length: header.chunks }, () => readRow(CHUNK))
+  if (!covers(chunks, segment)) throw corrupt('does not match the offsets and size in the metadata')
+  return {
+    chunks,
+    epochs: Array.from({ length: header.epochs }, () => readRow(EPOCH)),
+    aborted: Array.from({ length: header.aborted }, () => readRow(ABORTED))
+  }
+}
+
+/** Throws a `corrupt` StoreError unless `bytes` are the chunk's. */
+export function checkChunk(bytes: Uint8Array, chunk: SegmentChunk, segment: SegmentExtent): void {
+  if (bytes.length === chunk.sizeBytes && crc32c(bytes) === chunk.crc) return
+  throw corruptSegment(segment, `CRC mismatch in offsets ${chunk.baseOffset} to ${chunk.endOffset - 1}`)
+}
+
+export function corruptSegment({ baseOffset }: SegmentExtent, problem: string): StoreError {
+  return new StoreError('corrupt', `the remote segment at offset ${baseOffset} is corrupt: ${problem}`)
+}
+
+function covers(chunks: readonly SegmentChunk[], segment: SegmentExtent): boolean {
+  let offset = segment.baseOffset
+  let position = 0
+  for (const chunk of chunks) {
+    const isNext = chunk.baseOffset === offset && chunk.position === position
+    if (!isNext || chunk.endOffset <= offset || chunk.sizeBytes <= 0) return false
+    offset = chunk.endOffset
+    position += chunk.sizeBytes
+  }
+  return position === segment.sizeBytes && offset >= segment.endOffset
+}
+
+function sizeOf({ chunks, epochs, aborted }: Record<keyof SegmentIndex, number>): number {
+  const numbers = HEADER.length + chunks * CHUNK.length + epochs * EPOCH.length + aborted * ABORTED.length
+  return ID_BYTES + numbers * NUMBER_BYTES + CRC_BYTES
+}
+
+function idOf({ topicId }: PartitionId): Buffer {
+  return Buffer.alloc(ID_BYTES, Buffer.from(topicId, 'base64url'))
+}
