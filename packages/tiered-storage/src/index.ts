@@ -1,3 +1,4 @@
+export * from './cut-format.ts'
 export * from './keys.ts'
 export * from './object-store.ts'
 export * from './owner.ts'

@@ -1,0 +1,226 @@
+// The objects of the continuous backup: a cut, which describes the cluster at one moment, and the packs of its batches.
+//
+// A cut is `MAGIC`, a 16-bit version, frames, and a CRC-32 of all that. A frame is a 32-bit length and deflated
+// MessagePack: first the head, then pieces of the metadata, then the partitions of all topics in order.
+// A pack is record batches and nothing else; only extents say what they are.
+import { crc32, deflateRawSync, inflateRawSync } from 'node:zlib'
+import { Packr } from 'msgpackr'
+import { CUTS_PREFIX, PACKS_PREFIX } from './keys.ts'
+import { type ObjectStore, StoreError } from './object-store.ts'
+
+/** Whole batches of one partition, in a pack. At most 64 MiB, unless it is a single batch. */
+export interface Extent {
+  readonly key: string
+  readonly position: number
+  readonly length: number
+  readonly baseOffset: number
+  /** Exclusive. */
+  readonly endOffset: number
+  /** CRC-32. */
+  readonly crc: number
+}
+
+export interface CutPartition {
+  /** The start of the local log to restore. Records below it are deleted, or in remote segments. */
+  readonly startOffset: number
+  readonly endOffset: number
+  readonly leaderEpoch: number
+  /**
+   * Ascending, without overlap, and with only compaction gaps between them. The first may begin below `startOffset`,
+   * and the last ends at `endOffset`. Empty if the two offsets are equal.
+   */
+  readonly extents: readonly Extent[]
+}
+
+export interface CutTopic {
+  readonly name: string
+  readonly topicId: string
+  readonly segmentBytes: number
+  readonly partitions: readonly CutPartition[]
+}
+
+/** Needs no other cut. */
+export interface Cut {
+  readonly clusterId: string
+  readonly storeId: string
+  /** Wall time: everything that was acknowledged before is in the cut. */
+  readonly atMs: number
+  readonly brokerIds: readonly number[]
+  /** The metadata records, as ExportMetadata returns them. They include the remote logs. */
+  readonly metadata: Uint8Array
+  /** Every topic but `__transaction_state`. */
+  readonly topics: readonly CutTopic[]
+}
+
+/** What a cut's key consists of. Cuts are ordered by `sequence`, then by `term`. */
+export interface CutName {
+  readonly sequence: number
+  /** The Raft term of the controller that took the cut. */
+  readonly term: number
+  readonly atMs: number
+}
+
+export interface ListedCut extends CutName {
+  readonly key: string
+}
+
+interface Head extends Omit<Cut, 'metadata' | 'topics'> {
+  readonly metadataBytes: number
+  readonly topics: readonly (Omit<CutTopic, 'partitions'> & { readonly partitionCount: number })[]
+}
+
+type ExtentRow = [key: string, position: number, length: number, baseOffset: number, endOffset: number, crc: number]
+type PartitionRow = [startOffset: number, endOffset: number, leaderEpoch: number, extents: ExtentRow[]]
+
+const MAGIC = 0x53_42_43_54
+const VERSION = 1
+const HEADER_BYTES = 6
+const CRC_BYTES = 4
+/** A frame takes about a millisecond to encode. */
+const METADATA_BYTES_PER_FRAME = 64 * 1024
+const PARTITIONS_PER_FRAME = 100
+const CUT_KEY = /^cuts\/(\d{12})-(\d{10})-(\d+)$/
+const PACK_KEY = /^packs\/\d{12}-\d+-[0-9a-f]{16}$/
+const packr = new Packr({ useRecords: false })
+
+export function cutKey({ sequence, term, atMs }: CutName): string {
+  return `${CUTS_PREFIX}${digits(sequence, 12)}-${digits(term, 10)}-${Math.floor(atMs)}`
+}
+
+/** `nonce`: 16 random hex digits. The sequence and term are those of the cut that the pack was uploaded for. */
+export function packKey({ sequence, term }: Omit<CutName, 'atMs'>, nonce: string): string {
+  return `${PACKS_PREFIX}${digits(sequence, 12)}-${term}-${nonce}`
+}
+
+export function isPackKey(key: string): boolean {
+  return PACK_KEY.test(key)
+}
+
+/** Oldest first, whatever the clocks said. Rejects with StoreError. */
+export async function listCuts(store: ObjectStore): Promise<ListedCut[]> {
+  const cuts: ListedCut[] = []
+  for await (const { key } of store.list(CUTS_PREFIX)) {
+    const match = CUT_KEY.exec(key)
+    if (match !== null) cuts.push({ key, sequence: Number(match[1]), term: Number(match[2]), atMs: Number(match[3]) })
+  }
+  return cuts
+}
+
+/** Rejects with StoreError. */
+export async function readExtent(store: ObjectStore, { key, position, length, crc }: Extent): Promise<Buffer> {
+  const bytes = await store.get(key, { start: position, length })
+  if (crc32(bytes) === crc) return bytes
+  throw new StoreError('corrupt', `${key} in ${store.url} has a checksum mismatch in ${length} bytes at ${position}`)
+}
+
+export function encodeCut(cut: Cut): Uint8Array[] {
+  return finish(encodeCutInSteps(cut))
+}
+
+/** Throws a `corrupt` StoreError. */
+export function decodeCut(bytes: Uint8Array): Cut {
+  return finish(decodeCutInSteps(bytes))
+}
+
+/** Yields after each frame. */
+export function* encodeCutInSteps(cut: Cut): Generator<void, Uint8Array[]> {
+  const header = Buffer.alloc(HEADER_BYTES)
+  header.writeUInt32BE(MAGIC)
+  header.writeUInt16BE(VERSION, 4)
+  const parts = [header]
+  let crc = crc32(header)
+  for (const value of valuesOf(cut)) {
+    const body = deflateRawSync(packr.pack(value), { level: 1 })
+    const frame = Buffer.concat([uint32(body.length), body])
+    crc = crc32(frame, crc)
+    parts.push(frame)
+    yield
+  }
+  return [...parts, uint32(crc)]
+}
+
+/** Yields after each frame. Throws a `corrupt` StoreError. */
+export function* decodeCutInSteps(bytes: Uint8Array): Generator<void, Cut> {
+  const next = frameReader(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length))
+  const { metadataBytes, topics: heads, ...head } = next() as Head
+  const metadata = Buffer.alloc(metadataBytes)
+  for (let at = 0; at < metadataBytes; yield) at += (next() as Buffer).copy(metadata, at)
+  const keys = new Map<string, string>()
+  const topics: CutTopic[] = []
+  let rows: PartitionRow[] = []
+  for (const { partitionCount, ...topic } of heads) {
+    const partitions: CutPartition[] = []
+    while (partitions.length < partitionCount) {
+      if (rows.length === 0) {
+        yield
+        rows = next() as PartitionRow[]
+      }
+      for (const row of rows.splice(0, partitionCount - partitions.length)) partitions.push(partitionOf(row, keys))
+    }
+    topics.push({ ...topic, partitions })
+  }
+  return { ...head, metadata, topics }
+}
+
+function* valuesOf({ clusterId, storeId, atMs, brokerIds, metadata, topics }: Cut): Generator {
+  const heads = topics.map(({ name, topicId, segmentBytes, partitions }) => {
+    return { name, topicId, segmentBytes, partitionCount: partitions.length }
+  })
+  yield { clusterId, storeId, atMs, brokerIds, metadataBytes: metadata.length, topics: heads } satisfies Head
+  for (let at = 0; at < metadata.length; at += METADATA_BYTES_PER_FRAME)
+    yield Buffer.from(metadata.subarray(at, at + METADATA_BYTES_PER_FRAME))
+  const partitions = topics.flatMap(topic => topic.partitions)
+  for (let at = 0; at < partitions.length; at += PARTITIONS_PER_FRAME)
+    yield partitions.slice(at, at + PARTITIONS_PER_FRAME).map(rowOf)
+}
+
+function rowOf({ startOffset, endOffset, leaderEpoch, extents }: CutPartition): PartitionRow {
+  const rows = extents.map((e): ExtentRow => [e.key, e.position, e.length, e.baseOffset, e.endOffset, e.crc])
+  return [startOffset, endOffset, leaderEpoch, rows]
+}
+
+/** `keys` lets the extents of one pack share a string. */
+function partitionOf([startOffset, end, leaderEpoch, rows]: PartitionRow, keys: Map<string, string>): CutPartition {
+  const extents = rows.map(([key, position, length, baseOffset, endOffset, crc]): Extent => {
+    if (!keys.has(key)) keys.set(key, key)
+    return { key: keys.get(key) as string, position, length, baseOffset, endOffset, crc }
+  })
+  return { startOffset, endOffset: end, leaderEpoch, extents }
+}
+
+function frameReader(bytes: Buffer): () => unknown {
+  const end = bytes.length - CRC_BYTES
+  if (end < HEADER_BYTES || bytes.readUInt32BE(0) !== MAGIC) throw new StoreError('corrupt', 'the object is not a cut')
+  if (crc32(bytes.subarray(0, end)) !== bytes.readUInt32BE(end))
+    throw new StoreError('corrupt', 'the cut has a checksum mismatch')
+  const version = bytes.readUInt16BE(4)
+  if (version !== VERSION)
+    throw new StoreError('corrupt', `the cut has format version ${version}: use a newer release of StreamBus`)
+  let at = HEADER_BYTES
+  return () => {
+    try {
+      const start = at + 4
+      at = start + bytes.readUInt32BE(at)
+      return packr.unpack(inflateRawSync(bytes.subarray(start, at)))
+    } catch (cause) {
+      throw new StoreError('corrupt', 'the cut has a malformed frame', { cause })
+    }
+  }
+}
+
+function finish<T>(steps: Generator<void, T>): T {
+  for (;;) {
+    const step = steps.next()
+    if (step.done === true) return step.value
+  }
+}
+
+function uint32(value: number): Buffer {
+  const bytes = Buffer.alloc(4)
+  bytes.writeUInt32BE(value)
+  return bytes
+}
+
+function digits(value: number, count: number): string {
+  return String(value).padStart(count, '0')
+}
