@@ -161,6 +161,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'packages/testkit/src/faults': 'The faults that a test arms, and the request log',
   'packages/testkit/src/chaos': 'Runs a test under seeded faults, and shrinks a failing schedule',
   'packages/testkit/src/rig': 'The link from the test process to the agents of its brokers',
+  'packages/tiered-storage/src/stores': 'The file store and the S3 client',
   'packages/tiered-storage/src': 'Object stores, and the formats of remote segments and backups',
   'packages/testkit/src/setup': 'What startBroker, SpawnedBroker and startCluster share: options, settings and brokers',
   'packages/testkit/src/sim-disk': 'A simulated disk with power loss',

@@ -15,7 +15,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   protocol: ['base'],
   metrics: ['base'],
   'storage-log': ['base', 'protocol/records'],
-  'tiered-storage': ['base', 'protocol/records'],
+  'tiered-storage': ['base', 'base/node', 'protocol/records'],
   'wire-client': ['base', 'base/node', 'protocol'],
   client: ['base', 'base/node', 'protocol', 'protocol/consumer-protocol', 'protocol/records', 'wire-client'],
   raft: ['base', 'base/node', 'base/timers', 'protocol/records', 'storage-log'],
@@ -185,6 +185,7 @@ const WORLD_ALLOWED = [
   'packages/raft/src/transport/sockets.ts',
   'packages/raft/src/start.ts',
   'packages/wire-client/src/connection.ts',
+  'packages/tiered-storage/src/stores/',
   // Files for browsers, and what runs in them.
   'packages/console/src/assets.ts',
   'packages/console/browser/',

@@ -19,6 +19,8 @@ export const LIBRARIES: Readonly<Record<string, readonly string[]>> = {
     'packages/raft/src/transport/',
     'packages/console/src/records/'
   ],
+  aws4: ['packages/tiered-storage/src/stores/', 'tests/remote/'],
+  '@aws-sdk/credential-provider-node': ['packages/tiered-storage/src/stores/'],
   'node-forge': ['packages/base/src/node/keystore/', 'tests/security/'],
   level: ['packages/broker/src/history/level-backend.ts'],
   jose: ['packages/broker/', 'tests/compat/'],

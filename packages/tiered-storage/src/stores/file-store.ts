@@ -1,0 +1,253 @@
+// An object store in a directory, usually on a shared file system.
+import { randomUUID } from 'node:crypto'
+import fs from 'node:fs/promises'
+import path from 'node:path'
+import {
+  type ByteRange,
+  type ObjectStore,
+  type StoredObject,
+  StoreError,
+  type StoreOperation
+} from '../object-store.ts'
+import { type Attempt, checkKey, type RequestOptions, Requests } from './requests.ts'
+import type { FileLocation } from './store-url.ts'
+import { withPoolThread } from './thread-limit.ts'
+
+const DEADLINE_MS = 60_000
+/** Names that begin with a dot are not keys, so `list` hides this directory. */
+const TEMPORARY = '.tmp'
+/** A temporary file of this age was left by a crash. The margin covers the clock skew of a file server. */
+const LEFT_OVER_MS = 6 * 3_600_000
+/** How many files one request examines or deletes before others get their turn. */
+const PAGE = 200
+/** Backups contain password hashes, so other users get no access. */
+const FILE_MODE = 0o660
+const DIRECTORY_MODE = 0o770
+
+export class FileStore implements ObjectStore {
+  readonly url: string
+  readonly #root: string
+  readonly #clock: RequestOptions['clock']
+  readonly #requests: Requests
+  #nextCleanMs = Number.NEGATIVE_INFINITY
+
+  constructor({ url, directory }: FileLocation, options: RequestOptions) {
+    this.url = url
+    this.#root = directory
+    this.#clock = options.clock
+    this.#requests = new Requests(url, options)
+  }
+
+  put(key: string, parts: readonly Uint8Array[], options?: { readonly ifAbsent?: boolean }): Promise<void> {
+    return this.#run('put', key, async attempt => {
+      const file = this.#pathOf(key)
+      const temporary = path.join(await this.#prepareTemporaryDirectory(), randomUUID())
+      try {
+        attempt.bytes = await writeDurably(temporary, parts)
+        attempt.signal.throwIfAborted()
+        if (!(await publish(temporary, file, options?.ifAbsent === true)))
+          throw new StoreError('exists', `${key} already exists in ${this.url}`)
+      } finally {
+        await fs.unlink(temporary).catch(() => {})
+      }
+      // Another writer may have created a directory on the way and not fsynced it yet.
+      await fsyncParents(file, this.#root)
+    })
+  }
+
+  get(key: string, range?: ByteRange): Promise<Buffer> {
+    return this.#run('get', key, async attempt => {
+      const handle = await fs.open(this.#pathOf(key)).catch(ignoring('ENOENT'))
+      if (handle === undefined) throw new StoreError('not-found', `${key} does not exist in ${this.url}`)
+      try {
+        const { start, length } = range ?? { start: 0, length: (await handle.stat()).size }
+        const bytes = Buffer.allocUnsafeSlow(length)
+        while (attempt.bytes < length) {
+          const { bytesRead } = await handle.read(bytes, attempt.bytes, length - attempt.bytes, start + attempt.bytes)
+          if (bytesRead === 0) throw new StoreError('corrupt', `${key} in ${this.url} is truncated`)
+          attempt.bytes += bytesRead
+        }
+        return bytes
+      } finally {
+        await handle.close()
+      }
+    })
+  }
+
+  async *list(prefix: string): AsyncIterable<StoredObject> {
+    const entries = await this.#run('list', prefix, () => {
+      const directory = prefix === '' ? this.#root : this.#pathOf(prefix.slice(0, -1))
+      return fs.readdir(directory, { withFileTypes: true }).catch(ignoring('ENOENT'))
+    })
+    const keys = (entries ?? [])
+      .filter(({ name }) => !/^\.|[\\:\p{Cc}]/u.test(name))
+      .map(entry => `${prefix}${entry.name}${entry.isDirectory() ? '/' : ''}`)
+      .sort()
+    let page: string[] = []
+    for (const key of keys) {
+      const isDirectory = key.endsWith('/')
+      if (!isDirectory && page.push(key) < PAGE) continue
+      yield* await this.#measure(prefix, page)
+      page = []
+      if (isDirectory) yield* this.list(key)
+    }
+    yield* await this.#measure(prefix, page)
+  }
+
+  async delete(keys: readonly string[]): Promise<void> {
+    for (let at = 0; at < keys.length; at += PAGE) {
+      await this.#run('delete', keys[at] ?? '', async ({ signal }) => {
+        const files = keys.slice(at, at + PAGE).map(key => this.#pathOf(key))
+        for (const file of files) {
+          signal.throwIfAborted()
+          await fs.unlink(file).catch(ignoring('ENOENT'))
+        }
+        // A deleted cut must not return after a power loss, because its objects are deleted next.
+        for (const directory of new Set(files.map(file => path.dirname(file))))
+          await fsyncDirectory(await this.#removeEmpty(directory)).catch(ignoring('ENOENT'))
+      })
+    }
+  }
+
+  close(): void {
+    this.#requests.close()
+  }
+
+  #pathOf(key: string): string {
+    return path.join(this.#root, checkKey(key))
+  }
+
+  #run<T>(operation: StoreOperation, key: string, work: (attempt: Attempt) => Promise<T>): Promise<T> {
+    const what = `cannot ${operation} ${key === '' ? 'the objects' : key} in ${this.url}`
+    const hung = `${what}: no response within ${DEADLINE_MS / 1000} s. Check the mount and its server`
+    return this.#requests.run(operation, attempt => {
+      attempt.expireIn(DEADLINE_MS, () => new StoreError('unavailable', hung))
+      return withPoolThread(attempt.signal, () => work(attempt)).catch((error: unknown) => {
+        throw explain(what, error)
+      })
+    })
+  }
+
+  async #measure(prefix: string, keys: readonly string[]): Promise<StoredObject[]> {
+    if (keys.length === 0) return []
+    return this.#run('list', prefix, async () => {
+      const objects: StoredObject[] = []
+      for (const key of keys) {
+        const stats = await fs.stat(this.#pathOf(key)).catch(ignoring('ENOENT'))
+        if (stats?.isFile()) objects.push({ key, sizeBytes: stats.size })
+      }
+      return objects
+    })
+  }
+
+  /** Returns the deepest directory that remains. */
+  async #removeEmpty(directory: string): Promise<string> {
+    if (directory === this.#root) return directory
+    try {
+      await fs.rmdir(directory).catch(ignoring('ENOENT'))
+    } catch {
+      return directory
+    }
+    return this.#removeEmpty(path.dirname(directory))
+  }
+
+  async #prepareTemporaryDirectory(): Promise<string> {
+    const directory = path.join(this.#root, TEMPORARY)
+    const created = await fs.mkdir(directory, { recursive: true, mode: DIRECTORY_MODE })
+    if (created !== undefined) await fsyncParents(directory, path.dirname(created))
+    if (this.#clock.monotonicMs() < this.#nextCleanMs) return directory
+    this.#nextCleanMs = this.#clock.monotonicMs() + LEFT_OVER_MS
+    for (const name of await fs.readdir(directory)) {
+      const file = path.join(directory, name)
+      const stats = await fs.stat(file).catch(ignoring('ENOENT'))
+      if (stats !== undefined && this.#clock.wallMs() - stats.mtimeMs > LEFT_OVER_MS)
+        await fs.unlink(file).catch(() => {})
+    }
+    return directory
+  }
+}
+
+/** Returns the size. */
+async function writeDurably(file: string, parts: readonly Uint8Array[]): Promise<number> {
+  const size = parts.reduce((sum, part) => sum + part.length, 0)
+  const handle = await fs.open(file, 'wx', FILE_MODE)
+  try {
+    const written = size === 0 ? 0 : (await handle.writev(parts as Uint8Array[])).bytesWritten
+    // A short write hides its cause, such as a full disk, until the next one.
+    if (written < size) await handle.writeFile(Buffer.concat(parts).subarray(written))
+    await handle.sync()
+    return size
+  } finally {
+    await handle.close()
+  }
+}
+
+/** False: `ifAbsent` is set and the file exists. */
+async function publish(temporary: string, file: string, ifAbsent: boolean): Promise<boolean> {
+  for (let retries = 5; ; retries--) {
+    try {
+      await fs.mkdir(path.dirname(file), { recursive: true, mode: DIRECTORY_MODE })
+      if (ifAbsent) return await linkIfAbsent(temporary, file)
+      await fs.rename(temporary, file)
+      return true
+    } catch (error) {
+      // A concurrent delete removes the directory while it is empty.
+      if (codeOf(error) !== 'ENOENT' || retries === 0) throw error
+    }
+  }
+}
+
+async function linkIfAbsent(temporary: string, file: string): Promise<boolean> {
+  try {
+    await fs.link(temporary, file)
+    return true
+  } catch (error) {
+    if (codeOf(error) === 'EEXIST') return false
+    if (!['EPERM', 'ENOTSUP', 'ENOSYS', 'EISDIR'].includes(codeOf(error))) throw error
+  }
+  // The file system has no hard links (exFAT, some SMB and FUSE mounts), so the condition cannot be atomic.
+  if ((await fs.stat(file).catch(ignoring('ENOENT'))) !== undefined) return false
+  await fs.rename(temporary, file)
+  return true
+}
+
+/** From the file's directory up to `top`. */
+async function fsyncParents(file: string, top: string): Promise<void> {
+  const directory = path.dirname(file)
+  await fsyncDirectory(directory)
+  if (directory.length > top.length) await fsyncParents(directory, top)
+}
+
+async function fsyncDirectory(directory: string): Promise<void> {
+  if (process.platform === 'win32') return
+  const handle = await fs.open(directory)
+  try {
+    // Some network file systems commit directory changes at once, and reject the call.
+    await handle.sync().catch(ignoring('EINVAL', 'ENOTSUP'))
+  } finally {
+    await handle.close()
+  }
+}
+
+function explain(what: string, cause: unknown): StoreError {
+  if (cause instanceof StoreError) return cause
+  const code = codeOf(cause)
+  const error = (kind: StoreError['kind'], text: string) => new StoreError(kind, `${what}: ${text}`, { cause })
+  if (code === 'EACCES' || code === 'EPERM')
+    return error('denied', `permission denied (${code}). Give this user read and write access to the directory`)
+  if (code === 'EROFS') return error('denied', 'the file system is read-only. Mount it with write access')
+  if (code === 'ENOSPC' || code === 'EDQUOT') return error('unavailable', `no space is left (${code}). Add space`)
+  if (code === 'ENOTDIR' || code === 'EEXIST')
+    return error('misconfigured', 'a part of the path is not a directory. Correct the URL')
+  return error('unavailable', `${(cause as Error).message}. Check the mount and its server`)
+}
+
+function codeOf(error: unknown): string {
+  return (error as NodeJS.ErrnoException).code ?? ''
+}
+
+function ignoring(...codes: string[]): (error: unknown) => undefined {
+  return error => {
+    if (!codes.includes(codeOf(error))) throw error
+  }
+}

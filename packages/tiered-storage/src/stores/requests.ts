@@ -1,0 +1,120 @@
+// Runs a store's requests with deadlines and bounded retries, reports each attempt, and aborts them on close.
+import type { Clock } from '@streambus/base'
+import { StoreError, type StoreOperation, type StoreOptions } from '../object-store.ts'
+
+/** The longest wait before each retry. A random part of it is skipped, so that brokers do not retry together. */
+const BACKOFF_MS = [100, 400, 1_600]
+
+export interface RequestOptions extends StoreOptions {
+  readonly clock: Pick<Clock, 'after' | 'monotonicMs' | 'wallMs'>
+}
+
+/** A failure after which the request is sent again. */
+export class TransientError extends StoreError {
+  readonly isThrottled: boolean
+
+  constructor(message: string, isThrottled = false) {
+    super('unavailable', message)
+    this.isThrottled = isThrottled
+  }
+}
+
+export interface Attempt {
+  /** 0 for the first. */
+  readonly index: number
+  /** Aborted when the attempt has been given up. */
+  readonly signal: AbortSignal
+  /** The payload, for the report. */
+  bytes: number
+  /** Replaces the deadline: the attempt fails with `error()` in `ms`. */
+  expireIn(ms: number, error: () => StoreError): void
+}
+
+export class Requests {
+  readonly #url: string
+  readonly #options: RequestOptions
+  readonly #running = new Set<(error: StoreError) => void>()
+  #isClosed = false
+
+  constructor(url: string, options: RequestOptions) {
+    this.#url = url
+    this.#options = options
+  }
+
+  /** `send` must set a deadline before it waits for anything. */
+  async run<T>(operation: StoreOperation, send: (attempt: Attempt) => Promise<T>): Promise<T> {
+    for (let index = 0; ; index++) {
+      try {
+        return await this.#report(operation, index, send)
+      } catch (error) {
+        const backoffMs = BACKOFF_MS[index]
+        if (!(error instanceof TransientError) || backoffMs === undefined) throw error
+        await this.#sleep(backoffMs * (1 - Math.random() / 2))
+      }
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true
+    for (const fail of this.#running) fail(this.#closedError())
+  }
+
+  async #report<T>(operation: StoreOperation, index: number, send: (attempt: Attempt) => Promise<T>): Promise<T> {
+    const { clock, onRequest } = this.#options
+    const startMs = clock.monotonicMs()
+    const controller = new AbortController()
+    let timer: ReturnType<Clock['after']> | undefined
+    let isOver = false
+    try {
+      const { value, bytes } = await this.#untilClosed(async fail => {
+        const expireIn: Attempt['expireIn'] = (ms, error) => {
+          timer?.cancel()
+          if (!isOver) timer = clock.after(ms, () => fail(error()))
+        }
+        const attempt = { index, signal: controller.signal, bytes: 0, expireIn }
+        return { value: await send(attempt), bytes: attempt.bytes }
+      })
+      onRequest?.({ operation, outcome: 'ok', bytes, durationMs: clock.monotonicMs() - startMs })
+      return value
+    } catch (cause) {
+      const error = cause instanceof StoreError ? cause : this.#unexpected(cause)
+      controller.abort(error)
+      const outcome = error instanceof TransientError && error.isThrottled ? 'throttled' : error.kind
+      if (!this.#isClosed) onRequest?.({ operation, outcome, bytes: 0, durationMs: clock.monotonicMs() - startMs })
+      throw error
+    } finally {
+      isOver = true
+      timer?.cancel()
+    }
+  }
+
+  async #sleep(ms: number): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>()
+    const timer = this.#options.clock.after(ms, resolve)
+    await this.#untilClosed(() => promise).finally(() => timer.cancel())
+  }
+
+  #untilClosed<T>(work: (fail: (error: StoreError) => void) => Promise<T>): Promise<T> {
+    if (this.#isClosed) return Promise.reject(this.#closedError())
+    const { promise, resolve, reject } = Promise.withResolvers<T>()
+    this.#running.add(reject)
+    work(reject).then(resolve, reject)
+    return promise.finally(() => this.#running.delete(reject))
+  }
+
+  #closedError(): StoreError {
+    return new StoreError('unavailable', `${this.#url} is closed`)
+  }
+
+  #unexpected(cause: unknown): StoreError {
+    return new StoreError('unavailable', `${this.#url}: ${cause instanceof Error ? cause.message : 'failed'}`, {
+      cause
+    })
+  }
+}
+
+/** Keys are also read from stored objects, so one must never lead out of the prefix. */
+export function checkKey(key: string): string {
+  if (key.split('/').every(name => /^[^.\\:\p{Cc}][^\\:\p{Cc}]*$/u.test(name))) return key
+  throw new StoreError('corrupt', `${JSON.stringify(key)} is not a valid key`)
+}
