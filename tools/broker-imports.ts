@@ -141,7 +141,17 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'log-dirs': ['config', 'metadata', 'scheduling', 'storage-log', 'storage-log/compaction'],
   metadata: ['inter-broker', 'protocol', 'security'],
   scheduling: [],
-  remote: ['controller', 'metadata', 'tiered-storage'],
+  remote: [
+    'config',
+    'controller',
+    'metadata',
+    'partition',
+    'protocol',
+    'protocol/records',
+    'scheduling',
+    'storage-log',
+    'tiered-storage'
+  ],
   'data-access': ['inter-broker', 'metadata', 'partition', 'protocol', 'protocol/records', 'scheduling', 'storage-log'],
   view: [
     'cluster',

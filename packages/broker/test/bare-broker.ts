@@ -30,6 +30,8 @@ export const TOPIC_DEFAULTS: TopicSettings = {
   messageTimestampAfterMaxMs: 3_600_000,
   minInsyncReplicas: 1,
   retentionDeletes: true,
+  tiering: null,
+  deletesRemote: false,
   schemaRules: null
 }
 

@@ -75,7 +75,14 @@ export type { LostRange } from './lost-ranges.ts'
 export type { ProducerEntry } from './producer/producer-state.ts'
 export { bytesToRecover } from './recovery/bytes-to-recover.ts'
 export { findLastBatch, type LastBatch } from './recovery/find-last-batch.ts'
-export { type KeepSettings, keptAtMost, type RetainedSegment, segmentLimits } from './retention.ts'
+export {
+  type KeepSettings,
+  keptAtMost,
+  type RetainedSegment,
+  type RetentionLimits,
+  segmentLimits,
+  shorterLimit
+} from './retention.ts'
 export { OpenFiles } from './segment/open-files.ts'
 export type { IndexFiles } from './segment/segment-list.ts'
 export { readTopicId, topicIdFile, writeTopicId } from './topic-id.ts'

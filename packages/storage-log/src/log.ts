@@ -20,7 +20,7 @@ import type { LostRange } from './lost-ranges.ts'
 import type { ProducerEntry } from './producer/producer-state.ts'
 import type { DamageListener } from './read-check.ts'
 import { recoverLog } from './recovery/recovery.ts'
-import { countExpired } from './retention.ts'
+import { countExpired, type RetentionLimits } from './retention.ts'
 import { OpenFiles } from './segment/open-files.ts'
 import { emptyRead } from './segment/read.ts'
 import type { Segment } from './segment/segment.ts'
@@ -415,12 +415,18 @@ export class Log {
    * Deletes the oldest segment if retention no longer wants it; false: it does. Nothing at or above the high watermark
    * or the durable end goes. The active segment ends for it when all its records are due.
    */
-  retainStep(nowMs: number, highWatermark = Number.POSITIVE_INFINITY): boolean {
+  retainStep(nowMs: number, highWatermark = Number.POSITIVE_INFINITY, limits: RetentionLimits = this.config): boolean {
     if (!this.#tail.isOpen) return false
-    if (!this.#layout.isFirstDeleted && !this.#moveStartToWanted(nowMs, highWatermark)) return false
+    if (!this.#layout.isFirstDeleted && !this.#moveStartToWanted(nowMs, highWatermark, limits)) return false
     const bytes = this.#tail.withRoom(() => this.#layout.deleteFirst())
     this.#probe.segmentsDeleted(1, bytes)
     return true
+  }
+
+  /** Rolls the active segment if all of it exceeds `limits`. For a tiered log, which uploads only closed segments. */
+  rollIfExpired(nowMs: number, highWatermark: number, limits: RetentionLimits): void {
+    if (!this.#tail.isOpen || this.#countExpired([this.activeSegment], nowMs, highWatermark, limits) === 0) return
+    this.#tail.withRoom(() => this.#tail.roll(nowMs))
   }
 
   /** What a compaction round would touch and whether it is due. Throws LogCorrupt, DiskError. */
@@ -503,24 +509,22 @@ export class Log {
   }
 
   /** To the first segment that retention wants; false when that is the oldest. */
-  #moveStartToWanted(nowMs: number, highWatermark: number): boolean {
+  #moveStartToWanted(nowMs: number, highWatermark: number, limits: RetentionLimits): boolean {
     const { all: segments } = this.#layout.segments
-    const { logStartOffset, config, durableEndOffset } = this
-    const deletableEndOffset = Math.min(highWatermark, durableEndOffset)
-    const count = countExpired({
-      segments,
-      config,
-      logStartOffset,
-      deletableEndOffset,
-      nowMs,
-      skips: this.#clock.skips
-    })
+    const { logStartOffset } = this
+    const count = this.#countExpired(segments, nowMs, highWatermark, limits)
     if (count === 0) return false
     // Ended ones go first: they leave the room that a new segment takes.
     if (segments.length === 1) this.#tail.withRoom(() => this.#tail.roll(nowMs))
     const wanted = segments[Math.min(count, segments.length - 1)] as Segment
     if (wanted.baseOffset > logStartOffset) this.#tail.withRoom(() => this.#layout.moveLogStart(wanted.baseOffset))
     return true
+  }
+
+  #countExpired(segments: readonly Segment[], nowMs: number, highWatermark: number, config: RetentionLimits): number {
+    const { logStartOffset, durableEndOffset } = this
+    const deletableEndOffset = Math.min(highWatermark, durableEndOffset)
+    return countExpired({ segments, config, logStartOffset, deletableEndOffset, nowMs, skips: this.#clock.skips })
   }
 
   #truncated(): void {

@@ -13,6 +13,13 @@ const DELETED_BYTES_MIN = 1024 * 1024
 /** How old a segment is may have to be read from the disk: not of thousands in one go. */
 const EXPIRED_MAX = 100
 
+export type RetentionLimits = Pick<LogConfig, 'retentionBytes' | 'retentionMs'>
+
+/** The shorter of two retention limits. A negative one does not apply; −1: neither does. */
+export function shorterLimit(a: number, b: number): number {
+  return a >= 0 && b >= 0 ? Math.min(a, b) : Math.max(a, b, -1)
+}
+
 /** What decides how long a topic keeps its records: its settings in force, inherited ones included. */
 export interface KeepSettings {
   /** Whether `cleanup.policy` has `delete`. */
@@ -21,6 +28,8 @@ export interface KeepSettings {
   readonly retentionMs: number
   /** −1: no limit. */
   readonly retentionBytes: number
+  /** The local retention of a tiered topic, which then decides when segments roll. */
+  readonly local?: RetentionLimits
   readonly segmentMs: number
   readonly segmentBytes: number
   readonly maxMessageBytes: number
@@ -34,7 +43,9 @@ export interface KeepSettings {
  * unless the topic sets `segment.ms` or `segment.bytes` itself.
  */
 export function segmentLimits(settings: KeepSettings): { readonly segmentMs: number; readonly segmentBytes: number } {
-  const { deletes, retentionMs, retentionBytes, segmentMs, segmentBytes, maxMessageBytes } = settings
+  const { local, segmentMs, segmentBytes, maxMessageBytes } = settings
+  const { retentionMs, retentionBytes } = local ?? settings
+  const deletes = settings.deletes || local !== undefined
   const shareMs = Math.max(SEGMENT_MS_MIN, Math.floor(retentionMs * SEGMENT_SHARE))
   const shareBytes = Math.max(SEGMENT_BYTES_MIN, maxMessageBytes, Math.floor(retentionBytes * SEGMENT_SHARE))
   const isMsFixed = !deletes || retentionMs < 0 || settings.hasOwnSegmentMs === true
@@ -73,7 +84,7 @@ export interface RetainedSegment extends AppendTimes {
 export interface RetentionInput {
   /** Ascending, with the active one at the end. */
   readonly segments: readonly RetainedSegment[]
-  readonly config: Pick<LogConfig, 'retentionBytes' | 'retentionMs'>
+  readonly config: RetentionLimits
   readonly logStartOffset: number
   /** Records at or above it are not deleted: the smaller of the durable end and the high watermark. */
   readonly deletableEndOffset: number

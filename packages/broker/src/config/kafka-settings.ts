@@ -7,7 +7,7 @@ const NAMES = {
   boolean: `
     auto.include.jmx.reporter broker.id.generation.enable controlled.shutdown.enable
     controller.quorum.auto.join.enable eligible.leader.replicas.enable follower.fetch.last.tiered.offset.enable
-    group.coordinator.new.enable group.share.enable log.message.downconversion.enable remote.log.storage.system.enable
+    group.coordinator.new.enable group.share.enable log.message.downconversion.enable
     transaction.partition.verification.enable transaction.two.phase.commit.enable unstable.api.versions.enable
     unstable.feature.versions.enable ssl.allow.dn.changes ssl.allow.san.changes`,
   string: `
@@ -70,12 +70,12 @@ const NAMES = {
     controlled.shutdown.retry.backoff.ms controller.performance.always.log.threshold.ms
     controller.performance.sample.period.ms internal.metadata.delete.delay.millis
     log.dir.failure.timeout.ms log.flush.scheduler.interval.ms
-    log.initial.task.delay.ms log.local.retention.bytes log.local.retention.ms log.message.timestamp.difference.max.ms
+    log.initial.task.delay.ms log.message.timestamp.difference.max.ms
     metadata.log.max.record.bytes.between.snapshots metadata.log.max.snapshot.interval.ms metadata.log.segment.ms
     metadata.max.retention.bytes metadata.max.retention.ms metrics.sample.window.ms
     remote.list.offsets.request.timeout.ms remote.log.index.file.cache.total.size.bytes
-    remote.log.index.file.cache.ttl.ms remote.log.manager.copy.max.bytes.per.second
-    remote.log.manager.fetch.max.bytes.per.second remote.log.manager.task.interval.ms
+    remote.log.index.file.cache.ttl.ms
+    remote.log.manager.fetch.max.bytes.per.second
     remote.log.manager.task.retry.backoff.max.ms remote.log.manager.task.retry.backoff.ms
     replica.high.watermark.checkpoint.interval.ms server.max.startup.time.ms
     socket.connection.setup.timeout.max.ms socket.connection.setup.timeout.ms unclean.leader.election.interval.ms`,
@@ -154,7 +154,6 @@ const PROMISES: readonly Asked[] = [
   { names: /^client\.quota\.callback\.class$/, what: 'quotas' },
   { names: /^(create\.topic|alter\.config)\.policy\.class\.name$/, what: 'a custom policy class' },
   { names: /^config\.providers($|\.)/, what: 'configuration providers' },
-  { names: /^remote\.log\.storage\.system\.enable$/, what: 'remote storage' },
   { names: /^transaction\.two\.phase\.commit\.enable$/, what: 'two-phase commit' }
 ]
 /** Kafka's defaults of these settings, which ask for nothing. */

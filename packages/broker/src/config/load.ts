@@ -180,6 +180,9 @@ function assemble(
   )
   checkDirectories(values['log.dirs'], problems)
   checkTracing(values, problems)
+  if (values['remote.log.storage.system.enable'] && values['remote.storage.url'] === '') {
+    problems.push('remote.log.storage.system.enable is true, but there is no object store: set remote.storage.url')
+  }
   for (const name of ['offsets.topic.replication.factor', 'transaction.state.log.replication.factor'] as const) {
     if (values[name] === 0) problems.push(`${name} is 0: must be 1 or more, or -1 for the default`)
   }

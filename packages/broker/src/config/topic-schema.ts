@@ -22,8 +22,6 @@ const THROTTLED = {
   item: /^(\*|\d+:\d+)$/,
   allowed: '* or a comma-separated list of partition:broker'
 } as const
-const LOCAL = { default: -2, min: -2 } as const
-const NO_REMOTE = 'No effect: remote storage is not supported.'
 const ONE_FORMAT = 'No effect: records are always stored and served in format v2.'
 
 const SCHEMAS = {
@@ -32,8 +30,8 @@ const SCHEMAS = {
 } as const
 
 /**
- * Every topic setting of Kafka 4.3, flush.policy, and those for schemas and dead letters. Those without an effect are
- * stored and described too.
+ * Every topic setting of Kafka 4.3, remote.copy.lag.* of 4.4, flush.policy, and those for schemas and dead letters.
+ * Those without an effect are stored and described too.
  */
 export const TOPIC_SETTINGS = {
   'cleanup.policy': from('log.cleanup.policy'),
@@ -71,8 +69,8 @@ export const TOPIC_SETTINGS = {
       doc: 'No effect: follower.replication.throttled.rate applies to every partition being reassigned.'
     })
   ),
-  'local.retention.bytes': own(long({ ...LOCAL, doc: NO_REMOTE })),
-  'local.retention.ms': own(long({ ...LOCAL, doc: NO_REMOTE })),
+  'local.retention.bytes': from('log.local.retention.bytes'),
+  'local.retention.ms': from('log.local.retention.ms'),
   'max.compaction.lag.ms': from('log.cleaner.max.compaction.lag.ms'),
   'max.message.bytes': from('message.max.bytes'),
   'message.timestamp.after.max.ms': from('log.message.timestamp.after.max.ms'),
@@ -82,9 +80,35 @@ export const TOPIC_SETTINGS = {
   'min.compaction.lag.ms': from('log.cleaner.min.compaction.lag.ms'),
   'min.insync.replicas': from('min.insync.replicas'),
   preallocate: from('log.preallocate'),
-  'remote.log.copy.disable': own(boolean({ default: false, doc: NO_REMOTE })),
-  'remote.log.delete.on.disable': own(boolean({ default: false, doc: NO_REMOTE })),
-  'remote.storage.enable': own(boolean({ default: false, doc: NO_REMOTE })),
+  'remote.copy.lag.bytes': own(
+    long({
+      default: -1,
+      min: -1,
+      doc: 'A closed segment is uploaded once this many bytes follow it, or by remote.copy.lag.ms if that is sooner. -1: the local retention size.'
+    })
+  ),
+  'remote.copy.lag.ms': own(
+    long({
+      default: 0,
+      min: -1,
+      doc: 'A closed segment is uploaded once its newest record is this old, or by remote.copy.lag.bytes if that is sooner. -1: the local retention time.'
+    })
+  ),
+  'remote.log.copy.disable': own(
+    boolean({ default: false, doc: 'Stops the uploads of a tiered topic. Its remote segments stay until they expire.' })
+  ),
+  'remote.log.delete.on.disable': own(
+    boolean({
+      default: false,
+      doc: 'Allows remote.storage.enable=false on a tiered topic, which deletes its remote segments.'
+    })
+  ),
+  'remote.storage.enable': own(
+    boolean({
+      default: false,
+      doc: 'Uploads closed segments to remote.storage.url, so that local.retention.* can delete them from the disks. A tiered topic is never compacted.'
+    })
+  ),
   'retention.bytes': from('log.retention.bytes'),
   'retention.ms': fromFirst<number>(
     { ...SETTINGS['log.retention.ms'], doc: 'How long records are retained. -1: no limit.' },
@@ -132,7 +156,7 @@ export const TOPIC_SETTINGS = {
 } as const
 
 /**
- * Topic settings of Kafka releases before and after 4.3, which migration tools copy. They are stored, have no effect,
+ * Topic settings of Kafka releases before 4.3, which migration tools copy. They are stored, have no effect,
  * and are described only for topics that set them.
  */
 export const IGNORED_TOPIC_SETTINGS: ReadonlyMap<string, Setting<unknown>> = new Map(
@@ -143,9 +167,7 @@ export const IGNORED_TOPIC_SETTINGS: ReadonlyMap<string, Setting<unknown>> = new
       default: LONG_MAX,
       min: 0,
       doc: 'No effect: replaced by message.timestamp.before.max.ms and message.timestamp.after.max.ms.'
-    }),
-    'remote.copy.lag.bytes': long({ default: 0, min: -1, doc: NO_REMOTE }),
-    'remote.copy.lag.ms': long({ default: 0, min: -1, doc: NO_REMOTE })
+    })
   }) as [string, Setting<unknown>][]
 )
 

@@ -13,6 +13,7 @@ import {
   type TopicSettingName,
   type TopicValues
 } from './topic-schema.ts'
+import { type Tiering, tieringOf } from './topic-tiering.ts'
 
 /** The settings of one topic in the shape that partitions use. */
 export interface TopicSettings {
@@ -30,6 +31,10 @@ export interface TopicSettings {
   readonly minInsyncReplicas: number | null
   /** False when cleanup.policy lacks delete: age and size remove nothing then. */
   readonly retentionDeletes: boolean
+  /** Null: no segments are uploaded, and `log` has the local retention. Otherwise it has the total one. */
+  readonly tiering: Tiering | null
+  /** Tiering is disabled, and the remote segments are to be deleted. */
+  readonly deletesRemote: boolean
   /** Null when records need no schema. */
   readonly schemaRules: SchemaRules | null
 }
@@ -94,7 +99,7 @@ function startsFrom(own: TopicSettingName, name: string): boolean {
 }
 
 /** Every topic setting: the topic's own value over that of `broker`. One that cannot be read counts as not set. */
-function topicValues(configs: ReadonlyMap<string, string>, broker: ConfigValues): TopicValues {
+export function topicValues(configs: ReadonlyMap<string, string>, broker: ConfigValues): TopicValues {
   const entries = TOPIC_SETTING_NAMES.map(name => {
     const text = configs.get(name)
     const parsed = text === undefined ? null : TOPIC_SETTINGS[name].setting.parse(text)
@@ -110,11 +115,13 @@ export function topicSettings(configs: ReadonlyMap<string, string>, broker: Conf
   const compressionType = values['compression.type']
   const maxMessageBytes = values['max.message.bytes']
   const retentionDeletes = values['cleanup.policy'].includes('delete')
-  const isCompacted = values['cleanup.policy'].includes('compact')
+  const isCompacted = values['cleanup.policy'].includes('compact') && !values['remote.storage.enable']
   const maxCompactionLagMs = values['max.compaction.lag.ms']
   const retention = { retentionBytes: values['retention.bytes'], retentionMs: values['retention.ms'] }
+  const tiering = tieringOf(values)
   const limits = segmentLimits({
     ...retention,
+    ...(tiering !== null && { local: tiering.local }),
     deletes: retentionDeletes,
     segmentMs: values['segment.ms'],
     segmentBytes: values['segment.bytes'],
@@ -152,6 +159,8 @@ export function topicSettings(configs: ReadonlyMap<string, string>, broker: Conf
     messageTimestampAfterMaxMs: values['message.timestamp.after.max.ms'],
     minInsyncReplicas: values['min.insync.replicas'],
     retentionDeletes,
+    tiering,
+    deletesRemote: !values['remote.storage.enable'] && values['remote.log.delete.on.disable'],
     schemaRules: schemaRules(values)
   }
 }
@@ -184,12 +193,5 @@ function checkTogether(configs: ReadonlyMap<string, string>, problems: TopicConf
   const successors = ['message.timestamp.before.max.ms', 'message.timestamp.after.max.ms']
   if (number(difference) < LONG_MAX && !successors.every(name => configs.has(name))) {
     problems.push({ name: difference, message: `${difference} is not enforced: set ${successors.join(' and ')}` })
-  }
-  const remote = 'remote.storage.enable'
-  if (configs.get(remote)?.trim().toLowerCase() === 'true') {
-    problems.push({
-      name: remote,
-      message: `${remote} is "true": must be false, because this broker has no remote storage`
-    })
   }
 }

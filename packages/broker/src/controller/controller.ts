@@ -94,7 +94,7 @@ export interface ControllerOptions {
   /** Applies an alteration to a resource's current own settings. */
   readonly configChanges: (alteration: ConfigAlteration, current: ReadonlyMap<string, string>) => ConfigChanges
   /** Why these topic settings are invalid; null if they are valid. */
-  readonly configProblem: (configs: ReadonlyMap<string, string>) => string | null
+  readonly configProblem: (configs: ReadonlyMap<string, string>, topic: string) => string | null
 }
 
 /** The controller's interface for the rest of the broker, whichever broker is the active controller. */
@@ -319,7 +319,7 @@ export class Controller {
     const key = collisionKey(topic.name)
     if (taken.keys.has(key))
       return refuse('INVALID_TOPIC_EXCEPTION', `${topic.name} collides with another topic of this request`)
-    const problem = this.#options.configProblem(topic.configs)
+    const problem = this.#options.configProblem(topic.configs, topic.name)
     if (problem !== null) return refuse('INVALID_CONFIG', problem)
     const replicas = this.#replicasOf(topic, taken)
     if ('errorCode' in replicas) return replicas

@@ -1,7 +1,13 @@
 // The commands that change the remote logs and claim the object store. They alone decide which objects are valid.
 import type { ErrorName } from '@streambus/protocol'
 import type { MetadataImage } from '../metadata/image.ts'
-import type { RemoteBounds, RemoteLog, RemoteLogRecord, RemoteSegment } from '../metadata/remote-table.ts'
+import {
+  mayHaveDiverged,
+  type RemoteBounds,
+  type RemoteLog,
+  type RemoteLogRecord,
+  type RemoteSegment
+} from '../metadata/remote-table.ts'
 import type { Refusal } from './command-queue.ts'
 import type { Commands } from './controller.ts'
 
@@ -40,10 +46,7 @@ export function changeRemoteLogs(
   return controller.execute<readonly ErrorName[] | Refusal>('change_remote_logs', decide, refusal => refusal)
 }
 
-/** An unclean election may have diverged from the segments, until a leader truncates them. */
-export function mayHaveDiverged(log: RemoteLog, uncleanEpoch = -1): boolean {
-  return log.segments.length > 0 && uncleanEpoch > log.leaderEpoch
-}
+export { mayHaveDiverged }
 
 /** Whether any segment's object is in the cluster's own store. */
 export function hasOwnSegments(image: MetadataImage): boolean {
@@ -80,22 +83,16 @@ function recordOf(image: MetadataImage, change: RemoteChange): RemoteLogRecord |
   if (partition === undefined) return 'UNKNOWN_TOPIC_ID'
   if (partition.leaderEpoch !== leaderEpoch) return 'FENCED_LEADER_EPOCH'
   if ('storeId' in change && change.storeId !== image.remote.store?.storeId) return 'INVALID_REQUEST'
-  const log = image.remote.logOf(topicId, index) ?? NEVER_TIERED
-  if (change.kind === 'append' && mayHaveDiverged(log, partition.uncleanEpoch)) return 'INVALID_REQUEST'
+  const log = image.remote.logOf(topicId, index) ?? { ...NEVER_TIERED, leaderEpoch }
+  const movesForward = change.kind === 'append' || change.kind === 'trim'
+  if (movesForward && mayHaveDiverged(log, partition.uncleanEpoch)) return 'INVALID_REQUEST'
   const changed = changedBy(log, change)
   if (changed === null) return 'INVALID_REQUEST'
   const { segments: _, sizeBytes: __, ...bounds } = log
   return { type: 'remote-log', topicId, index, ...bounds, added: [], ...changed }
 }
 
-const NEVER_TIERED: RemoteLog = {
-  startOffset: 0,
-  endOffset: 0,
-  sequence: 0,
-  leaderEpoch: 0,
-  segments: [],
-  sizeBytes: 0
-}
+const NEVER_TIERED = { startOffset: 0, endOffset: 0, sequence: 0, segments: [], sizeBytes: 0 }
 
 type Changed = Partial<RemoteBounds & Pick<RemoteLogRecord, 'added' | 'copiedOffset'>>
 
@@ -115,7 +112,9 @@ function changedBy(log: RemoteLog, change: RemoteChange): Changed | null {
     }
     case 'trim': {
       const startOffset = Math.max(change.offset, log.startOffset)
-      return startOffset > log.endOffset ? { startOffset, endOffset: startOffset, sequence } : { startOffset }
+      return startOffset > log.endOffset
+        ? { startOffset, endOffset: startOffset, sequence, leaderEpoch }
+        : { startOffset }
     }
     case 'truncate': {
       const endOffset = Math.min(change.offset, log.endOffset)

@@ -368,7 +368,7 @@ class ProduceCall {
   #accepted(leader: Leadership, appended: Appended, answer: PartitionAnswer): PartitionAnswer {
     answer.baseOffset = appended.baseOffset
     answer.logAppendTimeMs = appended.logAppendTimeMs
-    answer.logStartOffset = leader.replica.log.logStartOffset
+    answer.logStartOffset = leader.replica.clientLogStart
     if (this.#acks === -1) {
       this.#wait(leader, appended, answer)
       return answer

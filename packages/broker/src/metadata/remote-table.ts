@@ -113,6 +113,11 @@ export class RemoteTable {
   }
 }
 
+/** An unclean election may have diverged from the segments or the start offset, until a leader truncates the log. */
+export function mayHaveDiverged(log: RemoteLog, uncleanEpoch = -1): boolean {
+  return log.endOffset > 0 && uncleanEpoch > log.leaderEpoch
+}
+
 /** The index of the segment that holds `offset`, or of the first one after it; the count if there is none. */
 export function segmentIndexAt(segments: readonly RemoteSegment[], offset: number): number {
   let low = 0

@@ -43,6 +43,7 @@ export function applyRole(held: Held, roles: PartitionImage, host: RoleHost, awa
     held.leadership?.end('NOT_LEADER_OR_FOLLOWER')
     if (isLed || leader < 0) replication?.unfollow(replica)
     if (isLed && roles.logStart?.leaderEpoch === leaderEpoch) catchUpLogStart(replica, roles.logStart.offset)
+    if (isLed) catchUpRemoteEnd(replica)
     held.leadership = isLed ? new Leadership(replica, leaderEpoch, awaited) : null
   }
   // A fetch would put a damaged replica into the ISR. It waits for its resync instead.
@@ -63,6 +64,21 @@ function catchUpLogStart(replica: Replica, offset: number): void {
     replica.moveLogStart(offset)
   } catch (error) {
     // Serving deleted records again is better than failing the metadata update for every other partition.
+    if (!(error instanceof DiskError)) throw error
+  }
+}
+
+/**
+ * A leader that has lost records, by an unclean election or with its disk, continues after the remote segments. They
+ * hold only committed records, and truncating them to an empty log would delete the partition's whole history.
+ */
+function catchUpRemoteEnd(replica: Replica): void {
+  const { remote, log } = replica
+  if (remote === null || remote.endOffset <= log.logEndOffset) return
+  try {
+    replica.restartAt(remote.endOffset)
+  } catch (error) {
+    // The remote log is truncated instead.
     if (!(error instanceof DiskError)) throw error
   }
 }

@@ -320,10 +320,16 @@ export class PartitionSet {
         this.#replace(entry, partition)
       } else if (present !== null) {
         present.replica.updateSettings(settings)
-        applyRole(present, partition, this.#options, this.#awaited)
+        this.#applyRole(present, partition)
       }
       yield
     }
+  }
+
+  #applyRole(held: Held, image: PartitionImage): void {
+    const { replica } = held
+    replica.updateRemote(this.#image?.remote.logOf(replica.topicId, replica.index) ?? null)
+    applyRole(held, image, this.#options, this.#awaited)
   }
 
   #isAssigned(topic: string, index: number): boolean {
@@ -337,7 +343,7 @@ export class PartitionSet {
     try {
       const replica = this.#opener.open(entry, image, settings, markDamaged)
       const held: Held = { replica, leadership: null, followedEpoch: -1, copy: null }
-      applyRole(held, image, this.#options, this.#awaited)
+      this.#applyRole(held, image)
       return held
     } catch (error) {
       // Corruption, a missing disk or a full one takes only this partition offline.

@@ -19,12 +19,14 @@ import {
   type ReadResult,
   type RecordCount,
   RecordCounts,
+  type RetentionLimits,
   type SearchedLog,
   type Unread
 } from '@streambus/storage-log'
 import type { TopicSettings } from '../config/topic.ts'
 import type { DirectoryState } from '../log-dirs/directory-state.ts'
 import type { PartitionImage } from '../metadata/image.ts'
+import { mayHaveDiverged, type RemoteLog } from '../metadata/remote-table.ts'
 import type { Standing } from './damage.ts'
 import { gapEnd } from './log-gaps.ts'
 import type { TopicProbe } from './partition-probe.ts'
@@ -83,6 +85,8 @@ export class Replica {
   standing: Standing = 'silent'
   /** The epoch of the last unclean election; −1: none. See PartitionImage. */
   uncleanEpoch = -1
+  /** The committed segments in the object store; null: the partition was never tiered. */
+  remote: RemoteLog | null = null
   /** Every replica, in sync or not, has the committed records below. The leader computes it; 0: not known. */
   replicatedOffset = 0
   /** Lets a compaction round notice that the log was truncated, reset or moved. */
@@ -272,13 +276,36 @@ export class Replica {
     return Math.min(logStartOffset, this.#repairableRanges[0]?.fromOffset ?? logStartOffset)
   }
 
+  /** The log start that clients see. Remote segments count only if the local log continues them without a hole. */
+  get clientLogStart(): number {
+    const { remote, sharedLogStart } = this
+    if (remote === null || remote.endOffset < sharedLogStart) return sharedLogStart
+    return Math.min(
+      remote.startOffset,
+      this.isRemoteDiverged ? sharedLogStart : Math.max(this.highWatermark, sharedLogStart)
+    )
+  }
+
+  /** After an unclean election and until the leader truncates it, `remote` is valid only below the local start. */
+  get isRemoteDiverged(): boolean {
+    return this.remote !== null && mayHaveDiverged(this.remote, this.uncleanEpoch)
+  }
+
+  updateRemote(remote: RemoteLog | null): void {
+    if (remote === this.remote) return
+    const { clientLogStart } = this
+    this.remote = remote
+    if (this.clientLogStart !== clientLogStart) this.#logStartMoved()
+    this.#onDeletable()
+  }
+
   /** The offset at which a consumer's read ends. */
   endFor(isolation: Isolation): number {
     return isolation === 'committed' ? this.lastStableOffset : this.highWatermark
   }
 
   updateSettings(settings: TopicSettings): void {
-    const isShorter = keepsLess(settings.log, this.#settings.log)
+    const isShorter = keepsLess(localRetention(settings), localRetention(this.#settings))
     this.#settings = settings
     this.log.updateConfig(settings.log)
     if (isShorter) this.#onDeletable()
@@ -366,17 +393,35 @@ export class Replica {
    * the retention clock's time. Throws DiskError.
    */
   *retain(nowMs: number): Generator<void, void> {
+    if (this.remote !== null && !this.isRemoteDiverged) yield* this.#followRemoteStart(this.remote)
     while (!this.directory.isStalled && this.#retainStep(nowMs)) yield
     if (this.directory.isStalled) return
+    const { tiering } = this.#settings
+    if (tiering !== null) whereReadable(() => this.log.rollIfExpired(nowMs, this.highWatermark, tiering.local))
     this.log.maybeRoll(nowMs)
     this.log.expireProducers(nowMs)
+  }
+
+  *#followRemoteStart({ startOffset }: RemoteLog): Generator<void, void> {
+    const offset = Math.min(startOffset, this.highWatermark, this.log.durableEndOffset)
+    if (this.isGone || this.directory.isStalled || offset <= this.log.logStartOffset) return
+    this.log.deleteRecordsBefore(offset)
+    this.#logStartMoved()
+    yield
+  }
+
+  /** Local retention waits for the upload, and leaves no hole after remote segments. */
+  get #deletableEnd(): number {
+    const { remote, highWatermark } = this
+    if (this.#settings.tiering === null && (remote === null || remote.segments.length === 0)) return highWatermark
+    return remote === null || this.isRemoteDiverged ? 0 : Math.min(highWatermark, remote.endOffset)
   }
 
   /** Retention is the first to read a segment whose index is missing, and may find it corrupt. */
   #retainStep(nowMs: number): boolean {
     const { logStartOffset } = this.log
     try {
-      return this.log.retainStep(nowMs, this.highWatermark)
+      return this.log.retainStep(nowMs, this.#deletableEnd, localRetention(this.#settings))
     } catch (error) {
       if (!(error instanceof LogCorrupt)) throw error
       if (!this.isAlone) this.damaged(error, this.log.logEndOffset)
@@ -446,8 +491,12 @@ function watermarkOf({ log, committedOffset = log.logEndOffset }: ReplicaOptions
   return watermark
 }
 
+function localRetention({ tiering, log }: TopicSettings): RetentionLimits {
+  return tiering?.local ?? log
+}
+
 /** −1 means no limit. */
-function keepsLess(settings: TopicSettings['log'], than: TopicSettings['log']): boolean {
+function keepsLess(settings: RetentionLimits, than: RetentionLimits): boolean {
   const isLess = (limit: number, before: number): boolean => limit >= 0 && (before < 0 || limit < before)
   return isLess(settings.retentionMs, than.retentionMs) || isLess(settings.retentionBytes, than.retentionBytes)
 }

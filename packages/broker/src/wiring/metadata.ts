@@ -5,7 +5,7 @@ import type { Peers, RoutedCommands } from '../cluster/peers.ts'
 import type { ConfigValues } from '../config/schema.ts'
 import { electionRule, type TopicSettings, topicSettings, validateTopicConfigs } from '../config/topic.ts'
 import { ClusterCommands } from '../controller/cluster-commands.ts'
-import { CommandQueue } from '../controller/command-queue.ts'
+import { CommandQueue, refuse } from '../controller/command-queue.ts'
 import { Controller, type ControllerOptions } from '../controller/controller.ts'
 import type { ControllerProbe } from '../controller/controller-probe.ts'
 import { ElectionWatch } from '../controller/election-watch.ts'
@@ -21,6 +21,7 @@ import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../metadata/topic-names.ts'
 import type { Log } from '../observability/log.ts'
 import type { RepeatedLines } from '../observability/repeated-lines.ts'
 import { uncleanElectionLines, violationLines } from '../observability/replication-lines.ts'
+import { TieringPolicy } from './tiering-policy.ts'
 
 const REPLICATION_FACTOR = 'default.replication.factor'
 
@@ -79,7 +80,7 @@ export function createMetadata(options: MetadataOptions): MetadataParts {
       replicationFactor: isChosen(REPLICATION_FACTOR) ? settings()[REPLICATION_FACTOR] : -1
     }),
     minInSync,
-    configProblem: own => validateTopicConfigs(own)[0]?.message ?? null
+    ...configRules(options, new TieringPolicy(metadata.image, settings))
   })
   const { clientBackoffMs } = new RecentlyUnfencedBrokers(metadata, clock)
   const cluster = new ClusterCommands({
@@ -116,6 +117,20 @@ export function createMetadata(options: MetadataOptions): MetadataParts {
     isActiveController: () => queue.isActive,
     settingsOf,
     startMetadata: checkCancelled => peers.start(() => quorum.start({ follower: metadata, decider }), checkCancelled)
+  }
+}
+
+function configRules(
+  options: MetadataOptions,
+  tiering: TieringPolicy
+): Pick<ControllerOptions, 'configProblem' | 'configChanges'> {
+  return {
+    configProblem: (own, topic) => validateTopicConfigs(own)[0]?.message ?? tiering.topicProblem(topic, own),
+    configChanges(alteration, current) {
+      const changes = options.configChanges(alteration, current)
+      const problem = 'errorCode' in changes ? null : tiering.alterationProblem(alteration, changes)
+      return problem === null ? changes : refuse('INVALID_CONFIG', problem)
+    }
   }
 }
 

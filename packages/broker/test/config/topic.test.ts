@@ -153,7 +153,6 @@ describe('validation', () => {
     ['compression.gzip.level', '0', 'except 0'],
     ['leader.replication.throttled.replicas', '0:1,x', 'must be * or a comma-separated list of partition:broker'],
     ['local.retention.ms', '-3', 'from -2'],
-    ['remote.storage.enable', 'TRUE', 'this broker has no remote storage'],
     ['retention.m', '5', 'retention.m is not a topic setting (did you mean retention.ms?)'],
     ['log.retention.ms', '5', 'log.retention.ms is not a topic setting: the topic setting is retention.ms'],
     ['retention.hours', '5', 'retention.hours is not a topic setting: the topic setting is retention.ms'],

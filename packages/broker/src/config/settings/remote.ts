@@ -1,5 +1,7 @@
 // Definitions of the settings for the object store: tiered storage and continuous backup.
-import { string } from '../setting.ts'
+import { boolean, LONG_MAX, long, string } from '../setting.ts'
+
+const dynamic = 'cluster'
 
 export const REMOTE_SETTINGS = {
   'remote.storage.url': string({
@@ -8,5 +10,34 @@ export const REMOTE_SETTINGS = {
     allowed:
       'empty, s3://bucket/prefix or file:///path, without credentials, because clients can read settings. Put them in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY',
     doc: 'Object store for tiered topics and the continuous backup; the same on all brokers. For a store other than AWS, append ?endpoint=URL. Empty: both are off.'
+  }),
+  'remote.log.storage.system.enable': boolean({
+    default: false,
+    dynamic,
+    doc: "Kafka's switch for tiered storage. remote.storage.url alone enables it here; true requires that setting."
+  }),
+  'log.local.retention.ms': long({
+    default: -2,
+    min: -2,
+    dynamic,
+    doc: 'How long a tiered topic keeps uploaded records on the disks. -1: no limit. -2: as retention.ms.'
+  }),
+  'log.local.retention.bytes': long({
+    default: -2,
+    min: -2,
+    dynamic,
+    doc: 'Local size of a tiered partition above which uploaded segments are deleted from the disks. -1: no limit. -2: as retention.bytes.'
+  }),
+  'remote.log.manager.task.interval.ms': long({
+    default: 30_000,
+    min: 1,
+    dynamic,
+    doc: 'How often a leader checks for remote segments that exceed retention. Uploads start within a second, or this interval if it is shorter.'
+  }),
+  'remote.log.manager.copy.max.bytes.per.second': long({
+    default: LONG_MAX,
+    min: 1,
+    dynamic,
+    doc: 'Limits the average rate at which this broker uploads the segments of tiered topics.'
   })
 } as const
