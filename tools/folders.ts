@@ -171,6 +171,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'tests/applications': "KafkaJS applications with planted bugs, which the testkit's chaos must find",
   'tests/chaos': 'Many misbehaving clients at once',
   'tests/compaction': 'Many compaction rounds in one broker process',
+  'tests/remote': 'Tiered storage and restore on the file store, or on MinIO',
   'tests/compat': 'The same scenarios with every real client',
   'tests/compat/admin-tools': "Kafka's admin tools, compared on StreamBus and Apache Kafka",
   'tests/compat/groups': 'Consumer groups with every real client',

@@ -2,6 +2,7 @@ export * from './cut-format.ts'
 export * from './keys.ts'
 export * from './object-store.ts'
 export * from './owner.ts'
+export * from './probe.ts'
 export {
   type AbortedRange,
   checkChunk,

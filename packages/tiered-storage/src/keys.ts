@@ -1,9 +1,10 @@
-// The keys of the objects below a cluster's prefix. Only the owner file is ever written twice.
+// The keys of the objects below a cluster's prefix. Only the owner file and probes are ever written twice.
 
 export const OWNER_KEY = 'cluster.json'
 export const SEGMENTS_PREFIX = 'segments/'
 export const PACKS_PREFIX = 'packs/'
 export const CUTS_PREFIX = 'cuts/'
+export const PROBES_PREFIX = 'probes/'
 
 export interface PartitionId {
   readonly topicId: string

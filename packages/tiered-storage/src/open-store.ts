@@ -1,6 +1,6 @@
 // Opens the object store that a URL names.
 import { nodeClock } from '@streambus/base/node'
-import { type OpenStore, StoreError } from './object-store.ts'
+import type { OpenStore } from './object-store.ts'
 import { FileStore } from './stores/file-store.ts'
 import { parseStoreUrl } from './stores/store-url.ts'
 
@@ -9,5 +9,6 @@ export { canonicalStoreUrl } from './stores/store-url.ts'
 export const openStore: OpenStore = async (url, options) => {
   const location = parseStoreUrl(url)
   if (location.kind === 'file') return new FileStore(location, { ...options, clock: nodeClock })
-  throw new StoreError('misconfigured', `${location.url} is not a supported store`)
+  const { openS3Store } = await import('./stores/s3-store.ts')
+  return openS3Store(location, { ...options, clock: nodeClock, env: process.env })
 }

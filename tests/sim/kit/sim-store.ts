@@ -3,6 +3,7 @@ import type { Clock } from '@streambus/base'
 import {
   type ByteRange,
   type ObjectStore,
+  type StoredObject,
   StoreError,
   type StoreOperation,
   type StoreOptions
@@ -122,4 +123,10 @@ export class SimStore {
     if (isCorrupt && length > 0) bytes[at] = (bytes[at] as number) ^ 1
     return bytes
   }
+}
+
+export async function listAll(store: ObjectStore, prefix = ''): Promise<StoredObject[]> {
+  const objects: StoredObject[] = []
+  for await (const object of store.list(prefix)) objects.push(object)
+  return objects
 }

@@ -9,7 +9,7 @@ import {
   StoreError,
   type StoreOperation
 } from '../object-store.ts'
-import { type Attempt, checkKey, type RequestOptions, Requests } from './requests.ts'
+import { type Attempt, checkKey, isKey, type RequestOptions, Requests } from './requests.ts'
 import type { FileLocation } from './store-url.ts'
 import { withPoolThread } from './thread-limit.ts'
 
@@ -80,7 +80,7 @@ export class FileStore implements ObjectStore {
       return fs.readdir(directory, { withFileTypes: true }).catch(ignoring('ENOENT'))
     })
     const keys = (entries ?? [])
-      .filter(({ name }) => !/^\.|[\\:\p{Cc}]/u.test(name))
+      .filter(({ name }) => isKey(name))
       .map(entry => `${prefix}${entry.name}${entry.isDirectory() ? '/' : ''}`)
       .sort()
     let page: string[] = []

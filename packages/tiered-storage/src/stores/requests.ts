@@ -113,8 +113,12 @@ export class Requests {
   }
 }
 
+export function isKey(key: string): boolean {
+  return key.split('/').every(name => /^[^.\\:\p{Cc}][^\\:\p{Cc}]*$/u.test(name))
+}
+
 /** Keys are also read from stored objects, so one must never lead out of the prefix. */
 export function checkKey(key: string): string {
-  if (key.split('/').every(name => /^[^.\\:\p{Cc}][^\\:\p{Cc}]*$/u.test(name))) return key
+  if (isKey(key)) return key
   throw new StoreError('corrupt', `${JSON.stringify(key)} is not a valid key`)
 }

@@ -1,0 +1,132 @@
+// Turns S3's error responses and Node's network errors into StoreErrors that name the cause and the remedy.
+import { StoreError, type StoreErrorKind, type StoreOperation } from '../object-store.ts'
+import { TransientError } from './requests.ts'
+import type { HttpResponse, Target } from './s3-http.ts'
+
+export interface Failed extends Target {
+  readonly operation: StoreOperation
+  /** Begins the message. */
+  readonly what: string
+  readonly wallMs: number
+}
+
+/** The credentials are valid, but lack a permission. */
+export class AccessDenied extends StoreError {}
+/** The store lacks a feature that the request needs. */
+export class NotImplemented extends StoreError {}
+
+const PERMISSIONS: Readonly<Record<StoreOperation, string>> = {
+  put: 's3:PutObject on the prefix',
+  get: 's3:GetObject on the prefix',
+  list: 's3:ListBucket on the bucket',
+  delete: 's3:DeleteObject on the prefix'
+}
+
+const BY_CODE = new Map<string, readonly [StoreErrorKind, string]>([
+  ['NoSuchKey', ['not-found', 'the object does not exist']],
+  ['NoSuchBucket', ['misconfigured', 'the bucket does not exist. Create it, or correct the bucket or the endpoint']],
+  ['InvalidBucketName', ['misconfigured', 'the bucket name is invalid. Correct the URL']],
+  ['InvalidAccessKeyId', ['denied', 'the access key is unknown. Check AWS_ACCESS_KEY_ID and the endpoint']],
+  ['SignatureDoesNotMatch', ['denied', 'the secret key is wrong. Check AWS_SECRET_ACCESS_KEY']],
+  ['ExpiredToken', ['denied', 'the session token has expired. Renew the credentials']],
+  ['InvalidToken', ['denied', 'the session token is invalid. Check AWS_SESSION_TOKEN']],
+  ['InvalidTokenId', ['denied', 'the session token is invalid. Check AWS_SESSION_TOKEN']],
+  ['InvalidObjectState', ['misconfigured', 'the object is archived. Restore it, and remove the lifecycle rule']],
+  ['InvalidRange', ['corrupt', 'the object is truncated']],
+  ['PreconditionFailed', ['exists', 'the object already exists']]
+])
+/** For stores and proxies that send no error code. */
+const CODE_BY_STATUS: Readonly<Record<number, string>> = { 412: 'PreconditionFailed', 416: 'InvalidRange' }
+/** `BadDigest`: the body was corrupted in transit. `InternalError` can come with status 200. */
+const TRANSIENT =
+  /^(InternalError|BadDigest|IncompleteBody|RequestTimeout|ConditionalRequestConflict|OperationAborted)$/
+const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" }
+
+/** The text of the first element with this name. */
+export function xmlText(xml: string, name: string): string | undefined {
+  const text = new RegExp(`<${name}>([^<]*)</${name}>`).exec(xml)?.[1]
+  return text?.replace(/&(?:#(\d{1,6}|x[\da-f]{1,5})|(\w+));/gi, (whole, number?: string, entity?: string) =>
+    number === undefined ? (ENTITIES[entity ?? ''] ?? whole) : String.fromCodePoint(Number(`0${number}`))
+  )
+}
+
+export function errorCodeOf({ body, status }: HttpResponse): string | undefined {
+  return /<Error[ >].*?<Code>([\w.]{1,64})</s.exec(body.toString('utf8', 0, 4096))?.[1] ?? CODE_BY_STATUS[status]
+}
+
+/** The bucket's region, if the request failed because it named another. */
+export function otherRegionOf(response: HttpResponse, region: string): string | undefined {
+  if (![301, 307, 400].includes(response.status)) return undefined
+  const text = response.body.toString('utf8', 0, 4096)
+  const named = [
+    response.headers['x-amz-bucket-region'],
+    /expecting '([\w-]+)'/.exec(xmlText(text, 'Message') ?? '')?.[1],
+    xmlText(text, 'Region')
+  ]
+  return named.map(name => String(name ?? '')).find(name => /^[\w-]{1,64}$/.test(name) && name !== region)
+}
+
+export function responseError(response: HttpResponse, failed: Failed): StoreError {
+  const { status } = response
+  const { what, region, endpoint } = failed
+  const code = errorCodeOf(response)
+  const say = (text: string): string => `${what}: ${text} (HTTP ${status}${code === undefined ? '' : ` ${code}`})`
+  const actual = otherRegionOf(response, region)
+  if (actual !== undefined)
+    return new StoreError(
+      'misconfigured',
+      say(`the region is ${actual}, not ${region}. Put region=${actual} in the URL`)
+    )
+  const [kind, text] = BY_CODE.get(code ?? '') ?? []
+  if (kind !== undefined) return new StoreError(kind, say(text ?? ''))
+  if (code === 'RequestTimeTooSkewed') return new StoreError('misconfigured', say(skewOf(response, failed.wallMs)))
+  if (status === 503 || status === 429 || code === 'SlowDown')
+    return new TransientError(say('the store is throttling requests or is overloaded'), true)
+  const detail = messageOf(response, failed)
+  if (status === 501) return new NotImplemented('misconfigured', say(`the store does not support the request${detail}`))
+  if (status >= 500 || status === 408 || TRANSIENT.test(code ?? ''))
+    return new TransientError(say(`the store failed${detail}`))
+  if (code === undefined) {
+    const remedy = 'Check the scheme, host and port of the endpoint, and any proxy in front of it'
+    return new StoreError('misconfigured', say(`${endpoint.origin} did not respond as an S3 API. ${remedy}`))
+  }
+  if (status === 403 || status === 401)
+    return new AccessDenied('denied', say(`access is denied${detail}. Grant ${PERMISSIONS[failed.operation]}`))
+  return new StoreError('misconfigured', say(`the store rejected the request${detail}. Check the endpoint and bucket`))
+}
+
+export function networkError(error: NodeJS.ErrnoException, { what, endpoint }: Failed): StoreError {
+  const code = error.code ?? error.message
+  const say = (text: string): string => `${what}: ${endpoint.origin} ${text} (${code})`
+  if (code === 'ERR_INVALID_CHAR')
+    return new StoreError('misconfigured', `${what}: the credentials contain invalid characters`)
+  if (code === 'ENOTFOUND')
+    return new StoreError('unavailable', say('is not in DNS. Check the endpoint and the region'))
+  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
+    return new StoreError('misconfigured', say('has a certificate for another host name. Check the endpoint'))
+  if (/CERT|UNABLE_TO_VERIFY/.test(code))
+    return new StoreError('misconfigured', say('has an untrusted or expired certificate. Name its CA in AWS_CA_BUNDLE'))
+  if (/wrong version number|packet length too long/.test(error.message))
+    return new StoreError('misconfigured', say('does not use TLS. Check the scheme and port of the endpoint'))
+  if (code.startsWith('HPE_'))
+    return new StoreError('misconfigured', say('did not respond with HTTP. Check the scheme and port of the endpoint'))
+  const problem = code === 'ECONNRESET' || code === 'EPIPE' ? 'closed the connection' : 'is unreachable'
+  return new TransientError(say(`${problem}. Check the endpoint, and that the store is running`))
+}
+
+function skewOf({ headers }: HttpResponse, wallMs: number): string {
+  const seconds = Math.round((wallMs - Date.parse(headers.date ?? '')) / 1000)
+  const skew = Number.isNaN(seconds)
+    ? 'differs from'
+    : `is ${Math.abs(seconds)} s ${seconds > 0 ? 'ahead of' : 'behind'}`
+  return `this machine's clock ${skew} the store's. Synchronize both with NTP`
+}
+
+/** The store's own explanation, which may quote the request's credentials. */
+function messageOf({ body }: HttpResponse, { credentials }: Failed): string {
+  let message = xmlText(body.toString('utf8', 0, 16_384), 'Message') ?? ''
+  for (const secret of [credentials.sessionToken, credentials.secretAccessKey, credentials.accessKeyId])
+    if (secret) message = message.replaceAll(secret, '***')
+  message = message.replace(/Signature=\w+|\p{Cc}+/gu, ' ').replace(/\.$/, '')
+  return /^(access denied)?$/i.test(message) ? '' : `: ${message.slice(0, 400)}`
+}

@@ -1,0 +1,134 @@
+// Sends one signed request to S3 and reads the response, within deadlines that cover the body.
+import http from 'node:http'
+import https from 'node:https'
+import aws4 from 'aws4'
+import type { ByteRange } from '../object-store.ts'
+import { type Attempt, type RequestOptions, TransientError } from './requests.ts'
+import type { Credentials, Environment } from './s3-credentials.ts'
+
+/** How long the first attempt waits for a silent store. It doubles with each retry. */
+const SILENCE_MS = 2_000
+/** A slower transfer fails: 128 KiB/s. */
+const MIN_BYTES_PER_MS = 131
+const MAX_RESPONSE_BYTES = 2 ** 30
+/** Below the idle timeout of S3 and of common load balancers. */
+const IDLE_CONNECTION_MS = 4_000
+
+export interface HttpRequest {
+  readonly method: 'GET' | 'PUT' | 'DELETE'
+  /** Percent-encoded, with the query. */
+  readonly path: string
+  readonly headers?: Readonly<Record<string, string>>
+  readonly body?: readonly Uint8Array[]
+  readonly range?: ByteRange | undefined
+}
+
+export interface HttpResponse {
+  readonly status: number
+  readonly headers: http.IncomingHttpHeaders
+  /** Only the requested range, even if the store has ignored it. */
+  readonly body: Buffer
+}
+
+export interface Target {
+  readonly endpoint: URL
+  readonly region: string
+  readonly credentials: Credentials
+}
+
+export class S3Http {
+  readonly #clock: RequestOptions['clock']
+  readonly #transport: typeof http | typeof https
+  readonly #pool: http.Agent
+  /** A retry gets a new connection, because the pooled ones may lead to the same failing server. */
+  readonly #unpooled: http.Agent
+
+  constructor(options: { isTls: boolean; ca: Buffer | undefined; env: Environment; clock: RequestOptions['clock'] }) {
+    const { isTls, ca, env, clock } = options
+    const shared = { ...(ca && { ca }), ...(env['NODE_USE_ENV_PROXY'] === '1' && { proxyEnv: env }) }
+    this.#clock = clock
+    this.#transport = isTls ? https : http
+    this.#pool = new this.#transport.Agent({ ...shared, keepAlive: true, timeout: IDLE_CONNECTION_MS })
+    this.#unpooled = new this.#transport.Agent(shared)
+  }
+
+  /** Rejects with Node's error. `what` begins the message of a timeout. */
+  async send(target: Target, request: HttpRequest, attempt: Attempt, what: string): Promise<HttpResponse> {
+    const { method, body = [] } = request
+    const silenceMs = SILENCE_MS * 2 ** attempt.index
+    const startMs = this.#clock.monotonicMs()
+    const advice = `${target.endpoint.origin} did not respond in time. Check the endpoint, the network and firewalls`
+    const timeout = () => new TransientError(`${what}: ${advice}`)
+    attempt.expireIn(silenceMs + sizeOf(body) / MIN_BYTES_PER_MS, timeout)
+    const agent = attempt.index === 0 ? this.#pool : this.#unpooled
+    const options = { ...this.#sign(target, request), method, agent, signal: attempt.signal }
+    const outgoing = this.#transport.request(target.endpoint, options)
+    const incoming = await new Promise<http.IncomingMessage>((resolve, reject) => {
+      outgoing.on('response', resolve).on('error', reject).cork()
+      for (const part of body) outgoing.write(part)
+      outgoing.end()
+    })
+    const { statusCode: status = 0, headers } = incoming
+    let armedMs = Number.NEGATIVE_INFINITY
+    const onProgress = (bytes: number): void => {
+      const nowMs = this.#clock.monotonicMs()
+      const isFastEnough = nowMs - startMs < silenceMs + (sizeOf(body) + bytes) / MIN_BYTES_PER_MS
+      if (!isFastEnough || nowMs - armedMs < silenceMs / 8) return
+      armedMs = nowMs
+      attempt.expireIn(silenceMs, timeout)
+    }
+    onProgress(0)
+    const received = await readBody(incoming, status === 200 ? request.range : undefined, onProgress)
+    attempt.bytes = method === 'PUT' ? sizeOf(body) : received.length
+    return { status, headers, body: received }
+  }
+
+  close(): void {
+    this.#pool.destroy()
+    this.#unpooled.destroy()
+  }
+
+  #sign({ endpoint, region, credentials }: Target, { method, path, body, range, headers: given }: HttpRequest) {
+    const headers = {
+      ...given,
+      // The signature covers Content-MD5, which covers the body, so a second hash would add nothing.
+      ...(body && { 'Content-Length': String(sizeOf(body)), 'X-Amz-Content-Sha256': 'UNSIGNED-PAYLOAD' }),
+      ...(range && { Range: `bytes=${range.start}-${range.start + range.length - 1}` }),
+      'X-Amz-Date': new Date(this.#clock.wallMs()).toISOString().replace(/[:-]|\.\d+/g, ''),
+      'User-Agent': 'streambus'
+    }
+    const signed = aws4.sign({ service: 's3', host: endpoint.host, region, method, path, headers }, credentials)
+    return { path: signed.path, headers: signed.headers }
+  }
+}
+
+function sizeOf(parts: readonly Uint8Array[]): number {
+  return parts.reduce((sum, part) => sum + part.length, 0)
+}
+
+/** Copies each byte once, as it arrives, if the length is known. `window`: the only part to keep. */
+function readBody(
+  incoming: http.IncomingMessage,
+  window: ByteRange | undefined,
+  onProgress: (bytes: number) => void
+): Promise<Buffer> {
+  const { promise, resolve, reject } = Promise.withResolvers<Buffer>()
+  const declared = Number(incoming.headers['content-length'])
+  const { start, length } = window ?? { start: 0, length: declared }
+  const whole = length <= MAX_RESPONSE_BYTES ? Buffer.allocUnsafeSlow(length) : undefined
+  const chunks: Buffer[] = []
+  let position = 0
+  let filled = 0
+  incoming.on('data', (chunk: Buffer) => {
+    if (whole === undefined) chunks.push(chunk)
+    else if (position + chunk.length > start) filled += chunk.copy(whole, filled, Math.max(start - position, 0))
+    position += chunk.length
+    onProgress(position)
+    if (whole === undefined && position > MAX_RESPONSE_BYTES) incoming.destroy(new Error('the response exceeds 1 GiB'))
+    if (whole === undefined || filled < length || position === declared) return
+    resolve(whole)
+    incoming.destroy()
+  })
+  incoming.on('end', () => resolve(whole?.subarray(0, filled) ?? Buffer.concat(chunks))).on('error', reject)
+  return promise
+}

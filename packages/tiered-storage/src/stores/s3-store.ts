@@ -1,0 +1,183 @@
+// An object store in a bucket of S3 or a compatible service. It uses only what all of them support: single PUTs with
+// Content-MD5, ranged GETs, ListObjectsV2 and single DELETEs.
+import { createHash, randomUUID } from 'node:crypto'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { type ByteRange, type ObjectStore, type StoredObject, StoreError } from '../object-store.ts'
+import { checkKey, isKey } from './requests.ts'
+import { readCaBundle, S3Client, type S3Options } from './s3-client.ts'
+import { AccessDenied, errorCodeOf, NotImplemented, xmlText } from './s3-errors.ts'
+import type { HttpResponse } from './s3-http.ts'
+import { encodePath, type S3Location } from './store-url.ts'
+
+/** Hashing this much blocks the event loop for about 1 ms. */
+const HASH_SLICE_BYTES = 512 * 1024
+const CONCURRENT_DELETES = 8
+/** Identifies the call that wrote an object, in case its response is lost. */
+const WRITER_HEADER = 'x-amz-meta-streambus-writer'
+
+export async function openS3Store(location: S3Location, options: S3Options): Promise<ObjectStore> {
+  return new S3Store(location, new S3Client(location, { ...options, ca: await readCaBundle(options.env) }))
+}
+
+class S3Store implements ObjectStore {
+  readonly url: string
+  readonly #prefix: string
+  readonly #client: S3Client
+
+  constructor({ url, prefix }: S3Location, client: S3Client) {
+    this.url = url
+    this.#prefix = prefix
+    this.#client = client
+  }
+
+  async put(key: string, parts: readonly Uint8Array[], options?: { readonly ifAbsent?: boolean }): Promise<void> {
+    const headers = { 'Content-MD5': await md5(parts), 'Content-Type': 'application/octet-stream' }
+    const send = async (extra?: Record<string, string>): Promise<void> => {
+      await this.#client.send({
+        ...this.#object(key),
+        operation: 'put',
+        method: 'PUT',
+        headers: { ...headers, ...extra },
+        body: parts,
+        isExpected: response => response.headers.etag !== undefined && errorCodeOf(response) === undefined
+      })
+    }
+    if (options?.ifAbsent !== true) return send()
+    // Some stores ignore the condition or do not implement it. On those, only this check protects the object.
+    if ((await this.#writerOf(key)) !== null) throw new StoreError('exists', `${key} already exists in ${this.url}`)
+    const writer = randomUUID()
+    try {
+      await send({ 'If-None-Match': '*', [WRITER_HEADER]: writer })
+    } catch (error) {
+      if (error instanceof NotImplemented) return send()
+      if (!isKind(error, 'exists') || (await this.#writerOf(key)) !== writer) throw error
+    }
+  }
+
+  async get(key: string, range?: ByteRange): Promise<Buffer> {
+    if (range?.length === 0) return Buffer.alloc(0)
+    const { status, headers, body } = await this.#download(key, range)
+    if (range === undefined) return body
+    if (status === 206 && !headers['content-range']?.startsWith(`bytes ${range.start}-`))
+      throw new StoreError('unavailable', `${this.url} returned another range of ${key} than was requested`)
+    if (body.length < range.length) throw new StoreError('corrupt', `${key} in ${this.url} is truncated`)
+    return body.subarray(0, range.length)
+  }
+
+  async *list(prefix: string): AsyncIterable<StoredObject> {
+    for (let token: string | undefined; ; ) {
+      const xml = await this.#listPage(prefix, token === undefined ? {} : { 'continuation-token': token })
+      // Consoles create empty objects as folder markers.
+      yield* this.#objectsIn(xml).filter(({ key }) => isKey(key))
+      if (xmlText(xml, 'IsTruncated') !== 'true') return
+      const next = xmlText(xml, 'NextContinuationToken')
+      if (!next || next === token)
+        throw new StoreError('misconfigured', `${this.url} cannot be listed completely: the store needs ListObjectsV2`)
+      token = next
+    }
+  }
+
+  /** Bulk delete is missing from some stores, and S3 does not bill single DELETEs. */
+  async delete(keys: readonly string[]): Promise<void> {
+    const remaining = keys.toReversed()
+    const errors: unknown[] = []
+    const work = async (): Promise<void> => {
+      for (let key = remaining.pop(); key !== undefined && errors.length === 0; key = remaining.pop()) {
+        try {
+          await this.#client.send({
+            ...this.#object(key),
+            operation: 'delete',
+            method: 'DELETE',
+            isExpected: isNotHtml
+          })
+        } catch (error) {
+          if (!isKind(error, 'not-found')) errors.push(error)
+        }
+      }
+    }
+    await Promise.all(Array.from({ length: CONCURRENT_DELETES }, work))
+    if (errors.length > 0) throw errors[0]
+  }
+
+  close(): void {
+    this.#client.close()
+  }
+
+  #object(key: string): { path: string; subject: string } {
+    return { path: encodePath(`/${this.#prefix}${checkKey(key)}`), subject: key }
+  }
+
+  async #download(key: string, range: ByteRange | undefined): Promise<HttpResponse> {
+    try {
+      return await this.#client.send({
+        ...this.#object(key),
+        operation: 'get',
+        method: 'GET',
+        range,
+        isExpected: isNotHtml
+      })
+    } catch (error) {
+      if (!(error instanceof AccessDenied)) throw error
+      // S3 also responds with 403 for a missing key, unless the caller may list the whole bucket.
+      const [first] = this.#objectsIn(await this.#listPage(key, { 'max-keys': '1' }))
+      throw first?.key === key ? error : new StoreError('not-found', `${key} does not exist in ${this.url}`)
+    }
+  }
+
+  /** Null: the object does not exist. A GET, because the response to a HEAD has no error code. */
+  async #writerOf(key: string): Promise<string | null> {
+    try {
+      return String((await this.#download(key, { start: 0, length: 1 })).headers[WRITER_HEADER])
+    } catch (error) {
+      if (isKind(error, 'not-found')) return null
+      // An empty object has no first byte.
+      if (isKind(error, 'corrupt')) return String((await this.#download(key, undefined)).headers[WRITER_HEADER])
+      throw error
+    }
+  }
+
+  async #listPage(prefix: string, parameters: Record<string, string>): Promise<string> {
+    const query = Object.entries({ 'list-type': '2', prefix: `${this.#prefix}${prefix}`, ...parameters })
+    const { body } = await this.#client.send({
+      operation: 'list',
+      subject: prefix === '' ? 'the objects' : prefix,
+      method: 'GET',
+      path: `?${query.map(([name, value]) => `${name}=${encodeURIComponent(value)}`).join('&')}`,
+      isExpected: response => response.body.includes('</ListBucketResult>')
+    })
+    return body.toString()
+  }
+
+  #objectsIn(xml: string): StoredObject[] {
+    return Array.from(xml.matchAll(/<Contents>.*?<\/Contents>/gs), ([entry]) => {
+      const key = xmlText(entry, 'Key') ?? ''
+      if (!key.startsWith(this.#prefix)) throw new StoreError('misconfigured', `${this.url} ignores the list prefix`)
+      return { key: key.slice(this.#prefix.length), sizeBytes: Number(xmlText(entry, 'Size')) }
+    })
+  }
+}
+
+async function md5(parts: readonly Uint8Array[]): Promise<string> {
+  const hash = createHash('md5')
+  let sinceTurn = 0
+  for (const part of parts) {
+    for (let at = 0; at < part.length; at += HASH_SLICE_BYTES) {
+      const slice = part.subarray(at, at + HASH_SLICE_BYTES)
+      hash.update(slice)
+      sinceTurn += slice.length
+      if (sinceTurn < HASH_SLICE_BYTES) continue
+      sinceTurn = 0
+      await nextTurn()
+    }
+  }
+  return hash.digest('base64')
+}
+
+/** A store's web console responds to any path with a page. */
+function isNotHtml({ headers, status }: HttpResponse): boolean {
+  return status === 204 || !headers['content-type']?.startsWith('text/html')
+}
+
+function isKind(error: unknown, kind: StoreError['kind']): boolean {
+  return error instanceof StoreError && error.kind === kind
+}
