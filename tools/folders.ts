@@ -84,6 +84,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'packages/cli/src/acl': 'ACL administration',
   'packages/cli/src/apply': 'Connects export, apply and start --apply to a cluster',
   'packages/cli/src/backup': 'Copies of log directories',
+  'packages/cli/src/backup/bucket': 'Restores from an object store: cuts, packs and remote segments',
   'packages/cli/src/backup/cluster': 'Backups of a whole cluster over the network, and their restore',
   'packages/cli/src/brokers': 'Cluster state, diagnosis and partition reassignment',
   'packages/cli/src/commands': 'One file for each command',

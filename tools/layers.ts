@@ -95,6 +95,9 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'schema-registry/typescript',
     'storage-log',
     'storage-log/verify',
+    // Loaded by a restore from an object store.
+    'tiered-storage',
+    'tiered-storage/open',
     'wire-client'
   ],
   // Topics are created as any client does it; the broker's metrics go into a registry of prom-client.

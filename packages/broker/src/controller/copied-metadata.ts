@@ -3,6 +3,7 @@ import type { Clock, Disk, Prng } from '@streambus/base'
 import { DiskStorage, type OpenedStorage } from '@streambus/raft/embedded'
 import { METADATA_DIRECTORY, METADATA_LOG } from '@streambus/storage-log'
 import { MetadataState, type PartitionImage } from '../metadata/image.ts'
+import { piecesOf } from '../metadata/record-pieces.ts'
 import { type MetadataRecord, RecordCodec } from '../metadata/records.ts'
 import { randomUuid } from '../metadata/uuid.ts'
 import { type MetaProperties, readMetaProperties, writeMetaProperties } from './meta-properties.ts'
@@ -24,8 +25,6 @@ export interface OwnCluster {
   /** Setting `log.dirs.lost` to this id recreates those partitions empty. Until then they are offline. */
   readonly missingId: string
 }
-
-const RECORDS_PER_PIECE = 1_000
 
 /**
  * The copy gets new directory ids, which make it a new Raft member: it cannot know how the original has voted since. A
@@ -120,10 +119,7 @@ async function write(
 ): Promise<void> {
   const { directory, own, records, last } = of
   const codec = new RecordCodec()
-  const commands: Uint8Array[] = []
-  for (let at = 0; at < records.length; at += RECORDS_PER_PIECE) {
-    commands.push(codec.encodeAll(records.slice(at, at + RECORDS_PER_PIECE)))
-  }
+  const commands = Array.from(piecesOf(records), piece => codec.encodeAll(piece))
   const id = `${own.nodeId}-${own.directoryId}`
   const at = { index: last.index + 1, term: last.term + 1 }
   const founding = () => ({ commands, at })

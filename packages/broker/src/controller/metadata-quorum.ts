@@ -17,6 +17,7 @@ import {
   type StateMachine
 } from '@streambus/raft/embedded'
 import { LogCorrupt, type LogProbe } from '@streambus/storage-log'
+import { piecesOf } from '../metadata/record-pieces.ts'
 import { type MetadataRecord, NewerMetadata, RecordCodec } from '../metadata/records.ts'
 import { readFormerMetadata } from './former-metadata.ts'
 import { withoutLostVoters } from './lost-voters.ts'
@@ -32,7 +33,6 @@ const SNAPSHOT_AFTER_BYTES = 1024 * 1024
 const ENTRY_BYTES_MAX = 48 * 1024 * 1024
 /** A release of protocol version 0 exits on an entry whose batch exceeds a segment of its metadata log. */
 const VERSION_0_ENTRY_BYTES_MAX = 16 * 1024 * 1024 - 1024
-const RECORDS_PER_PIECE = 1_000
 const TICK_MS = 50
 const TRANSFER_TIMEOUT_MS = 1_000
 const TRANSFER_POLL_MS = 5
@@ -393,9 +393,7 @@ export class MetadataQuorum implements MetadataStream {
 
   /** Encodes lazily, so that other work can run between the chunks. */
   *#pieces(records: readonly MetadataRecord[]): Generator<Uint8Array, void> {
-    for (let at = 0; at < records.length; at += RECORDS_PER_PIECE) {
-      yield this.#codec.encodeAll(records.slice(at, at + RECORDS_PER_PIECE))
-    }
+    for (const piece of piecesOf(records)) yield this.#codec.encodeAll(piece)
   }
 
   #load(index: number, pieces: readonly Uint8Array[], follower: MetadataFollower): void {

@@ -4,14 +4,19 @@ import type { Clock, Disk, Prng } from '@streambus/base'
 import { DiskStorage, type OpenedStorage } from '@streambus/raft/embedded'
 import { METADATA_DIRECTORY } from '@streambus/storage-log'
 import { MetadataState, type PartitionImage } from '../metadata/image.ts'
+import { piecesOf } from '../metadata/record-pieces.ts'
 import { type MetadataRecord, RecordCodec } from '../metadata/records.ts'
 import { randomUuid } from '../metadata/uuid.ts'
 import { SEEDED } from '../security/sasl/first-users.ts'
 import { writeMetaProperties } from './meta-properties.ts'
 import { placeReplicas } from './placement.ts'
 import { originalReplicas } from './reassignment.ts'
+import { type PartitionRemoteLog, remoteLogsOf, remoteRecordsOf, withOrigin } from './restored-remote-logs.ts'
 
-const RECORDS_PER_ENTRY = 1_000
+export type { PartitionRemoteLog }
+
+/** The new cluster has its own records of these types. It must not claim the old cluster's store. */
+const REPLACED = ['cluster', 'broker', 'broker-state', 'broker-removed', 'producer-ids', 'remote-store', 'remote-log']
 /** Producers that outlive the old cluster have ids that were assigned after the backup; new ones must not get them. */
 const SKIPPED_PRODUCER_IDS = 2 ** 32
 
@@ -21,6 +26,10 @@ export interface RestoreRequest {
   readonly brokerIds: readonly number[]
   /** The ids of the new cluster are derived from it, so that each broker can be restored on its own machine. */
   readonly seed: string
+  /** The URL of the old cluster's store. Undefined: the backup holds all records, so the remote logs are dropped. */
+  readonly origin?: string | undefined
+  /** A user whose credentials are left out, so that `scram.users.file` can set new ones. */
+  readonly droppedUser?: string | undefined
 }
 
 export interface RestorePlan {
@@ -33,12 +42,17 @@ export interface RestorePlan {
   readonly reducedCount: number
   /** Brokers whose own dynamic settings are left out, because the new cluster has none with that id. */
   readonly droppedSettings: readonly string[]
+  /** Every segment has an origin. */
+  readonly remoteLogs: readonly PartitionRemoteLog[]
+  /** The SCRAM users of the old cluster. */
+  readonly users: ReadonlySet<string>
+  readonly hasAcls: boolean
   replicasOf(topicId: string, index: number): readonly number[]
 }
 
 /** Pure. Replicas stay where they were if the broker ids are the same. Throws UnknownMetadataRecord. */
 export function planRestore(request: RestoreRequest): RestorePlan {
-  const { brokerIds, seed } = request
+  const { brokerIds, seed, origin, droppedUser } = request
   const state = new MetadataState()
   state.restore(new RecordCodec().decodeAll(request.records))
   const isSame = state.brokers.size === brokerIds.length && brokerIds.every(id => state.brokers.has(id))
@@ -52,7 +66,7 @@ export function planRestore(request: RestoreRequest): RestorePlan {
   let reducedCount = 0
   const kept = state.records().flatMap((record): MetadataRecord[] => {
     const { type } = record
-    if (['cluster', 'broker', 'broker-state', 'broker-removed', 'producer-ids'].includes(type)) return []
+    if (REPLACED.includes(type) || (type === 'scram-user' && record.user === droppedUser)) return []
     if (type === 'config' && record.resource === 'broker' && !keptResources.includes(record.name)) {
       droppedSettings.add(record.name)
       return []
@@ -68,10 +82,12 @@ export function planRestore(request: RestoreRequest): RestorePlan {
     placed.set(`${record.topicId}/${record.index}`, replicas)
     return [{ type, topicId: record.topicId, ...restored(record, replicas, brokerIds.length === 1) }]
   })
+  const remoteLogs = origin === undefined ? [] : withOrigin(remoteLogsOf(state), origin)
   const records: MetadataRecord[] = [
     { type: 'cluster', clusterId },
     ...brokerIds.flatMap(nodeId => brokerRecords(nodeId, { brokerEpoch, state, isAlone: brokerIds.length === 1 })),
     ...kept,
+    ...remoteRecordsOf(remoteLogs),
     { type: 'producer-ids', next: state.nextProducerId + SKIPPED_PRODUCER_IDS }
   ]
   return {
@@ -81,11 +97,17 @@ export function planRestore(request: RestoreRequest): RestorePlan {
     records,
     reducedCount,
     droppedSettings: [...droppedSettings],
+    remoteLogs,
+    users: new Set(Array.from(state.scramUsers.all(), ({ user }) => user)),
+    hasAcls: kept.some(({ type }) => type === 'acl'),
     replicasOf: (topicId, index) => placed.get(`${topicId}/${index}`) ?? []
   }
 }
 
-/** The state after a clean shutdown of all brokers. The higher leader epoch lets consumers detect the truncation. */
+/**
+ * The state after a clean shutdown of all brokers. The higher leader epoch lets consumers detect the truncation. It has
+ * no unclean epoch, because all replicas are equal and continue the remote log.
+ */
 function restored(was: PartitionImage, replicas: readonly number[], isAlone: boolean): PartitionImage {
   const roles = isAlone ? { leader: replicas[0] as number, isr: replicas } : { leader: -1, isr: [], eligible: replicas }
   const epochs = { leaderEpoch: was.leaderEpoch + 1, partitionEpoch: was.partitionEpoch + 1 }
@@ -148,9 +170,8 @@ export async function writeRestoredMetadata(options: RestoredBroker): Promise<vo
 function entriesOf({ records }: RestorePlan, founderId: string): OpenedStorage['stored']['entries'] {
   const codec = new RecordCodec()
   const membership = { voters: [{ id: founderId, address: '' }], learners: [] }
-  const commands = Array.from({ length: Math.ceil(records.length / RECORDS_PER_ENTRY) }, (_, at) => {
-    const command = codec.encodeAll(records.slice(at * RECORDS_PER_ENTRY, (at + 1) * RECORDS_PER_ENTRY))
-    return { kind: 'command', command, index: at + 2, term: 0 } as const
+  const commands = Array.from(piecesOf(records), (piece, at) => {
+    return { kind: 'command', command: codec.encodeAll(piece), index: at + 2, term: 0 } as const
   })
   return [
     { kind: 'membership', membership, index: 1, term: 0 },

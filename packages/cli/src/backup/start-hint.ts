@@ -5,7 +5,9 @@ import { SECURE_DIRECTORY } from '@streambus/broker/secure'
 import { shellWord } from '../output/shell.ts'
 
 /** Without --secure the data of a secured broker would be served without TLS and authentication. */
-export function startHint(directories: readonly string[]): string {
-  const isSecured = fs.existsSync(path.join(directories[0] as string, SECURE_DIRECTORY))
+export function startHint(
+  directories: readonly string[],
+  isSecured = fs.existsSync(path.join(directories[0] as string, SECURE_DIRECTORY))
+): string {
   return `to start: streambus start ${isSecured ? '--secure ' : ''}--log-dirs ${shellWord(directories.join(','))}`
 }

@@ -1,16 +1,20 @@
-// `streambus restore`: copies a backup into empty log directories and checks the copy.
+// `streambus restore`: copies a backup, or a cut in an object store, into empty log directories and checks the copy.
 import fs from 'node:fs'
 import path from 'node:path'
 import { nodeClock, nodeDisk, nodePrng } from '@streambus/base/node'
 import { foundOwnCluster, type OwnCluster } from '@streambus/broker/copied-metadata'
 import { METADATA_DIRECTORY } from '@streambus/storage-log'
 import { damageIn } from '../backup/check-copy.ts'
-import { type ClusterRestoreOptions, restoreCluster } from '../backup/cluster/restore-cluster.ts'
+import { restoreCluster } from '../backup/cluster/restore-cluster.ts'
+import { printDamage } from '../backup/cluster/restore-output.ts'
+import { savedDirectory } from '../backup/cluster/saved-directory.ts'
+import { verifyCluster } from '../backup/cluster/verify-cluster.ts'
 import { type CopiedDirectory, LogsCopy } from '../backup/copy-logs.ts'
 import { clearAway, modeOf, PRIVATE, restrictTree } from '../backup/files.ts'
 import { namedDirectories } from '../backup/log-directories.ts'
 import { longWork } from '../backup/long-work.ts'
 import { type BrokerManifest, readManifest } from '../backup/manifest.ts'
+import { checkOptions, type RestoreOptions } from '../backup/restore-options.ts'
 import { requireRoom } from '../backup/room.ts'
 import { startHint } from '../backup/start-hint.ts'
 import { requireEmpty } from '../backup/targets.ts'
@@ -20,25 +24,40 @@ import { formatBytes } from '../output/format.ts'
 import { printJson } from '../output/table.ts'
 import { UsageError } from '../usage-error.ts'
 
-export type RestoreOptions = ClusterRestoreOptions
-
 const NAMED_MAX = 10
+const URL_SCHEME = /^[a-z][a-z\d]+:\/\//i
 
 /** Copies a backup into empty log directories and verifies them. Does not start a broker. */
 export async function restore(call: Call<RestoreOptions>): Promise<number> {
-  const source = path.resolve(call.args[0] as string)
+  const { args, options } = call
+  const given = args[0] as string
+  if (URL_SCHEME.test(given)) {
+    checkOptions(options, 'bucket')
+    return (await import('../backup/bucket/restore-bucket.ts')).restoreBucket(call, given)
+  }
+  const source = path.resolve(given)
   const manifest = readManifest(source)
-  if ('logDirs' in manifest) return restoreBroker(call, source, manifest)
-  await restoreCluster(call, source, manifest)
-  return ExitCode.ok
+  checkOptions(options, 'logDirs' in manifest ? 'broker' : 'cluster')
+  if ('logDirs' in manifest) return (options.verify === true ? verifyBroker : restoreBroker)(call, source, manifest)
+  return (options.verify === true ? verifyCluster : restoreCluster)(call, savedDirectory(nodeDisk, source, manifest))
+}
+
+async function verifyBroker(call: Call<RestoreOptions>, source: string, manifest: BrokerManifest): Promise<number> {
+  const { io, options } = call
+  const { createdAt, partitions, bytes } = manifest
+  const directories = manifest.logDirs.map(({ name }) => `${source}/${name}`)
+  const damage = await longWork(call, onBytes => damageIn(directories, onBytes))
+  if (options.json) printJson(io.stdout, { backup: source, createdAt, partitions, bytes, damage })
+  else {
+    io.stdout.line(`${source}: ${partitions} partitions as of ${createdAt}, ${formatBytes(bytes)}`)
+    printDamage(io, damage)
+    if (damage.length === 0) io.stdout.line('no damage found: it can be restored')
+  }
+  return damage.length > 0 ? ExitCode.damaged : ExitCode.ok
 }
 
 async function restoreBroker(call: Call<RestoreOptions>, source: string, manifest: BrokerManifest): Promise<number> {
   const { io, options } = call
-  if ((options.brokers ?? options.nodeId ?? options.restoreId) !== undefined) {
-    const wayOut = 'restore without these options, add the other brokers, and run `streambus cluster reassign`'
-    throw new UsageError(`--brokers, --node-id and --restore-id require a backup made with --cluster: ${wayOut}`)
-  }
   const targets = targetsOf(manifest, options.logDirs)
   const copies = manifest.logDirs.map(({ name }, index) => ({
     from: `${source}/${name}`,
@@ -66,7 +85,7 @@ async function restoreBroker(call: Call<RestoreOptions>, source: string, manifes
   else {
     const what = `${copied.partitions} partitions, ${formatBytes(copied.bytes)}, as of ${manifest.createdAt}`
     io.stdout.line(`${targets.join(', ')}: ${what}`)
-    for (const each of damage) io.stdout.line(`DAMAGED: ${each}`)
+    printDamage(io, damage)
     if (own !== null) tellOfOthers(io, own)
     io.stdout.line(startHint(targets))
   }

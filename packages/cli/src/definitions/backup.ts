@@ -30,20 +30,27 @@ With --cluster, it retries a leaderless partition for 60 s, or for --timeout.`
     )
   definition.program
     .command('restore <backup>')
-    .description('restore a backup into empty log directories')
+    .description('restore a backup directory, or an object store (s3://… or file:///…), into empty log directories')
     .option(
       '--log-dirs <directories>',
       'comma-separated target log directories (default for a single-broker backup: the original paths)'
     )
     .option(
       '--brokers <number>',
-      'restore a cluster backup onto brokers 1 to this number (default: the original brokers)',
+      'restore a cluster onto brokers 1 to this number (default: the original brokers)',
       whole('--brokers', 1, BROKERS_MAX)
     )
-    .option('--node-id <id>', 'restore only this broker of a cluster backup', whole('--node-id', 0))
+    .option('--node-id <id>', 'restore only this broker of a cluster', whole('--node-id', 0))
     .option(
       '--restore-id <text>',
       'with --node-id: an id that all brokers of one restore share; use a new one for each restore'
+    )
+    .option('--at <time|cut>', 'with an object store: this cut, or the last one until this time (default: the latest)')
+    .option('--list', 'list the cuts in an object store')
+    .option('--verify', 'read and check all that a restore needs, and write nothing')
+    .option(
+      '--drop-user <name>',
+      "leave out this user's credentials, so that start --secure or scram.users.file sets new ones"
     )
     .option('--progress', 'show progress on stderr even if it is not a terminal')
     .action(lazy(definition, async () => (await import('../commands/restore.ts')).restore))
@@ -52,12 +59,17 @@ With --cluster, it retries a leaderless partition for 60 s, or for --timeout.`
       `${examples([
         ['streambus restore /backup/monday --log-dirs /var/lib/streambus', 'one broker'],
         ['streambus restore /backup/all --log-dirs data --brokers 3', 'into data/1, data/2 and data/3'],
-        ['streambus restore /backup/all --log-dirs data --node-id 2 --restore-id a', 'only broker 2, into data']
+        ['streambus restore /backup/all --log-dirs data --node-id 2 --restore-id a', 'only broker 2, into data'],
+        ['streambus restore s3://bucket/prod --log-dirs data', 'the latest cut'],
+        ['streambus restore s3://bucket/prod --log-dirs data --at 2h', 'as of two hours ago'],
+        ['streambus restore s3://bucket/prod --verify', 'a rehearsal']
       ])}
 
 Existing data is never overwritten: move it away first. Run the command as the broker's OS user, who must own the files.
 The command prints how to start the restored brokers.
 A cluster backup is restored as a new cluster. A backup of one cluster member is restored as a single-broker cluster:
-start it without cluster.join, and let other brokers join it with empty log directories.`
+start it without cluster.join, and let other brokers join it with empty log directories.
+An object store is only read. The restored cluster needs its own remote.storage.url, and reads tiered records from the
+old prefix until it has copied them. With --node-id, give every machine the same URL, and the same cut name in --at.`
     )
 }

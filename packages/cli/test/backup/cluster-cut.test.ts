@@ -3,7 +3,8 @@ import type { Clock } from '@streambus/base'
 import { MemoryDisk, SeededPrng } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { restorePartition } from '../../src/backup/cluster/restore-partition.ts'
-import { partitionPath, saveCluster } from '../../src/backup/cluster/save.ts'
+import { saveCluster } from '../../src/backup/cluster/save.ts'
+import { savedDirectory } from '../../src/backup/cluster/saved-directory.ts'
 import { TryAgain } from '../../src/backup/cluster/source.ts'
 import { openOfflineLog } from '../../src/backup/offline-log.ts'
 import { committedIn, type Pair } from './committed.ts'
@@ -33,10 +34,11 @@ async function backUpAndRestore(seed: number) {
   cluster.run(300)
   const acknowledged = [...cluster.acknowledged]
   const restored = new Map<string, { records: Pair[]; endOffset: number; undecided: number }>()
-  for (const { name, topicId, segmentBytes, partitions } of (await save()).topics) {
-    const [saved, directory] = [partitions[0] as (typeof partitions)[number], `/data/${name}-0`]
-    const common = { disk, clock, segmentBytes, cutMs: 1, onBytes() {} }
-    await restorePartition({ ...common, path: partitionPath('/backup', topicId, 0), saved, directories: [directory] })
+  const backup = savedDirectory(disk, '/backup', await save())
+  const read = backup.open(backup.logs)
+  for (const saved of backup.logs.filter(({ index }) => index === 0)) {
+    const [name, directory] = [saved.topic, `/data/${saved.topic}-0`]
+    await restorePartition({ disk, clock, cutMs: 1, onBytes() {}, saved, read, directories: [directory] })
     const log = openOfflineLog({ disk, clock, directory })
     restored.set(name, { records: committedIn(log), endOffset: saved.endOffset, undecided: log.firstUndecidedOffset })
   }

@@ -13,10 +13,10 @@ import { longWork } from '../long-work.ts'
 import { type ClusterManifest, writeManifest } from '../manifest.ts'
 import { requireOutside, requireRoom } from '../room.ts'
 import { DamagedBatch } from './partition-copy.ts'
-import { readMetadata } from './restore-brokers.ts'
-import { readSaved } from './restore-partition.ts'
-import { partitionPath, saveCluster } from './save.ts'
+import { saveCluster } from './save.ts'
+import { savedDirectory } from './saved-directory.ts'
 import { TryAgain } from './source.ts'
+import { verifyLogs } from './verify-logs.ts'
 import { WireSource } from './wire-source.ts'
 
 /** Longer than a failover by session timeout, with a coordinator that has to load. */
@@ -85,11 +85,8 @@ function giveUp(error: unknown): never {
 }
 
 async function verify(backup: string, manifest: ClusterManifest, onBytes: (bytes: number) => void): Promise<void> {
-  readMetadata({ disk: nodeDisk, backup, manifest })
-  for (const { topicId, partitions } of manifest.topics) {
-    for (const [index, saved] of partitions.entries())
-      await readSaved({ disk: nodeDisk, path: partitionPath(backup, topicId, index), saved, onBytes })
-  }
+  const [damage] = await verifyLogs(savedDirectory(nodeDisk, backup, manifest), onBytes)
+  if (damage !== undefined) throw new DamagedError(damage)
 }
 
 /** The log directories of the bootstrap broker, if it runs on this machine. */

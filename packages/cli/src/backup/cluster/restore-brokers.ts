@@ -1,22 +1,22 @@
-// Turns a cluster backup into the log directories of the brokers of a new cluster.
-import { crc32 } from 'node:zlib'
-import { type Clock, type Disk, type Prng, readWhole } from '@streambus/base'
+// Turns a saved cluster into the log directories of the brokers of a new cluster.
+import type { Clock, Disk, Prng } from '@streambus/base'
 import { planRestore, type RestorePlan, writeRestoredMetadata } from '@streambus/broker/restored-metadata'
 import { LogDirectory, writeTopicId } from '@streambus/storage-log'
 import { DamagedError } from '../../damaged-error.ts'
-import type { ClusterManifest } from '../manifest.ts'
 import { restorePartition } from './restore-partition.ts'
-import { METADATA_FILE, partitionPath } from './save.ts'
+import { nameOfLog, type SavedCluster } from './saved-cluster.ts'
 
 type Checkpoint = Parameters<LogDirectory['saveCheckpoints']>[0] extends Iterable<infer Row> ? Row : never
 
-export interface SavedCluster {
-  readonly disk: Disk
-  readonly backup: string
-  readonly manifest: ClusterManifest
+export interface PlanOptions {
+  readonly brokerIds: readonly number[]
+  readonly restoreId: string
+  readonly droppedUser?: string | undefined
 }
 
-export interface RestoreBrokersOptions extends SavedCluster {
+export interface RestoreBrokersOptions {
+  readonly saved: SavedCluster
+  readonly disk: Disk
   readonly clock: Clock
   readonly prng: Prng
   readonly plan: RestorePlan
@@ -25,19 +25,25 @@ export interface RestoreBrokersOptions extends SavedCluster {
   readonly onBytes: (bytes: number) => void
 }
 
-/** Throws DamagedError. */
-export function readMetadata({ disk, backup, manifest }: SavedCluster): Buffer {
-  const path = `${backup}/${METADATA_FILE}`
-  if (!disk.exists(path)) throw new DamagedError(`${path} is missing`)
-  const records = readWhole(disk, path)
-  if (crc32(records) !== manifest.metadataChecksum) throw new DamagedError(`${path} has a checksum mismatch`)
-  return records
+/** The same arguments give the same plan on every machine. Throws DamagedError. */
+export function planOf(saved: SavedCluster, { brokerIds, restoreId, droppedUser }: PlanOptions): RestorePlan {
+  const seed = JSON.stringify([restoreId, saved.id, ...(droppedUser === undefined ? [] : [droppedUser])])
+  const origin = saved.cut === undefined ? undefined : saved.location
+  const plan = planRestore({ records: saved.metadata, brokerIds, seed, origin, droppedUser })
+  requireContinuous(saved, plan)
+  return plan
 }
 
-/** The same arguments give the same plan on every machine. Throws DamagedError. */
-export function planOf(saved: SavedCluster, brokerIds: readonly number[], restoreId: string): RestorePlan {
-  const seed = JSON.stringify([restoreId, saved.manifest.createdAt])
-  return planRestore({ records: readMetadata(saved), brokerIds, seed })
+/** A gap would hide lost records, and a local log that ends too early would reuse the offsets of remote ones. */
+function requireContinuous({ logs, cut }: SavedCluster, { remoteLogs }: RestorePlan): void {
+  const locals = new Map(logs.map(log => [nameOfLog(log), log]))
+  for (const { log: remote, ...partition } of remoteLogs) {
+    const name = nameOfLog(partition)
+    const { startOffset = 0, endOffset = 0 } = locals.get(name) ?? {}
+    if (remote.segments.length === 0 || (startOffset <= remote.endOffset && remote.endOffset <= endOffset)) continue
+    const problem = `its remote log ends at offset ${remote.endOffset}, outside ${startOffset} to ${endOffset}`
+    throw new DamagedError(`${name} is incomplete in ${cut?.name}: ${problem}; ${cut?.alternatives}`)
+  }
 }
 
 /** Durable when it resolves. The metadata comes last: no broker starts on directories without it. */
@@ -61,23 +67,22 @@ async function restorePartitions(
   options: RestoreBrokersOptions,
   opened: ReadonlyMap<string, LogDirectory>
 ): Promise<ReadonlyMap<string, readonly Checkpoint[]>> {
-  const { disk, backup, manifest, plan, logDirs, onBytes } = options
+  const { disk, saved, plan, logDirs, onBytes } = options
   const checkpoints = new Map([...opened.keys()].map(path => [path, [] as Checkpoint[]]))
   const countIn = (path: string): number => checkpoints.get(path)?.length ?? 0
-  const cutMs = Date.parse(manifest.createdAt)
-  for (const { name: topic, topicId, segmentBytes, partitions } of manifest.topics) {
-    for (const [index, saved] of partitions.entries()) {
-      const replicas = plan.replicasOf(topicId, index)
-      const homes = replicas.flatMap(id => logDirs.get(id)?.toSorted((a, b) => countIn(a) - countIn(b))[0] ?? [])
-      if (homes.length === 0) continue
-      const directories = homes.map(home => (opened.get(home) as LogDirectory).partitionPath(topic, index))
-      const path = partitionPath(backup, topicId, index)
-      const end = await restorePartition({ ...options, path, saved, directories, segmentBytes, cutMs })
-      for (const directory of directories) writeTopicId(disk, directory, topicId)
-      const row = { topic, partition: index, recoveryPoint: end, logStartOffset: saved.startOffset }
-      for (const home of homes) checkpoints.get(home)?.push(replicas.length > 1 ? { ...row, highWatermark: end } : row)
-      onBytes(0)
-    }
+  const cutMs = Date.parse(saved.createdAt)
+  const logs = saved.logs.filter(({ topicId, index }) => plan.replicasOf(topicId, index).some(id => logDirs.has(id)))
+  const read = saved.open(logs)
+  for (const log of logs) {
+    const { topic, topicId, index, startOffset } = log
+    const replicas = plan.replicasOf(topicId, index)
+    const homes = replicas.flatMap(id => logDirs.get(id)?.toSorted((a, b) => countIn(a) - countIn(b))[0] ?? [])
+    const directories = homes.map(home => (opened.get(home) as LogDirectory).partitionPath(topic, index))
+    const end = await restorePartition({ ...options, saved: log, read, directories, cutMs })
+    for (const directory of directories) writeTopicId(disk, directory, topicId)
+    const row = { topic, partition: index, recoveryPoint: end, logStartOffset: startOffset }
+    for (const home of homes) checkpoints.get(home)?.push(replicas.length > 1 ? { ...row, highWatermark: end } : row)
+    onBytes(0)
   }
   return checkpoints
 }

@@ -1,27 +1,25 @@
-// `streambus restore` of a cluster backup: writes the log directories of all brokers of a new cluster, or of one.
+// `streambus restore` of a cluster backup or a cut: writes the log directories of a new cluster's brokers.
 import { randomUUID } from 'node:crypto'
 import { nodeDisk, nodePrng } from '@streambus/base/node'
 import type { RestorePlan } from '@streambus/broker/restored-metadata'
-import type { Call } from '../../io.ts'
+import { ADMIN, SECURE_DIRECTORY } from '@streambus/broker/secure'
+import { DamagedError } from '../../damaged-error.ts'
+import { ExitCode } from '../../exit-codes.ts'
+import type { Call, Io } from '../../io.ts'
 import { formatBytes } from '../../output/format.ts'
 import { printJson } from '../../output/table.ts'
 import { UsageError } from '../../usage-error.ts'
 import { copySecure } from '../copy-secure.ts'
 import { clearAway, makeDirectory, PRIVATE, restrictTree } from '../files.ts'
-import { type LogDirsOption, namedDirectories } from '../log-directories.ts'
+import { namedDirectories } from '../log-directories.ts'
 import { longWork } from '../long-work.ts'
-import type { ClusterManifest } from '../manifest.ts'
+import type { RestoreOptions } from '../restore-options.ts'
 import { requireRoom } from '../room.ts'
 import { startHint } from '../start-hint.ts'
 import { requireEmpty } from '../targets.ts'
 import { planOf, restoreBrokers } from './restore-brokers.ts'
-
-export interface ClusterRestoreOptions extends LogDirsOption {
-  readonly progress?: boolean
-  readonly brokers?: number
-  readonly nodeId?: number
-  readonly restoreId?: string
-}
+import { OWN_STORE_FLAG, printDamage, printStoreNotes, remoteSummary, summaryOf } from './restore-output.ts'
+import type { SavedCluster } from './saved-cluster.ts'
 
 interface Layout {
   /** All brokers of the new cluster. */
@@ -32,45 +30,54 @@ interface Layout {
   readonly logDirs: ReadonlyMap<number, readonly string[]>
 }
 
-/** Rejects with UsageError, DamagedError; the directories are empty again then. */
-export async function restoreCluster(
-  call: Call<ClusterRestoreOptions>,
-  backup: string,
-  manifest: ClusterManifest
-): Promise<void> {
+interface Restored {
+  readonly saved: SavedCluster
+  readonly plan: RestorePlan
+  readonly layout: Layout
+  readonly bytes: number
+  /** Remote segments that the restored cluster cannot read. Its other records are complete. */
+  readonly damage: readonly string[]
+}
+
+/** Resolves with the exit code. Rejects with UsageError, DamagedError; the directories are empty again then. */
+export async function restoreCluster(call: Call<RestoreOptions>, saved: SavedCluster): Promise<number> {
   const { io, options } = call
-  const layout = layoutOf(manifest, options)
+  const { restoreId = randomUUID(), dropUser: droppedUser } = options
+  const { location, cut } = saved
+  const layout = layoutOf(saved, options)
   const { brokerIds, roots, logDirs } = layout
   requireEmpty(roots)
-  const saved = { disk: nodeDisk, backup, manifest }
-  const plan = planOf(saved, brokerIds, options.restoreId ?? randomUUID())
-  const bytes = manifest.topics
-    .flatMap(({ topicId, partitions }) =>
-      partitions.map((each, index) => each.bytes * plan.replicasOf(topicId, index).filter(id => logDirs.has(id)).length)
-    )
+  const plan = planOf(saved, { brokerIds, restoreId, droppedUser })
+  if (droppedUser !== undefined && !plan.users.has(droppedUser))
+    throw new UsageError(`--drop-user: the backup has no user ${droppedUser}`)
+  const bytes = saved.logs
+    .map(log => log.bytes * plan.replicasOf(log.topicId, log.index).filter(id => logDirs.has(id)).length)
     .reduce((sum, each) => sum + each, 0)
   for (const root of roots) requireRoom(root, [], bytes / roots.length)
-  try {
+  const damage = await longWork(call, async onBytes => {
+    const found = (await cut?.checkRemote({ plan, isDeep: false, onBytes })) ?? []
     for (const directory of [roots, ...logDirs.values()].flat()) makeDirectory(directory, PRIVATE)
-    for (const directories of startDirectories(layout)) copySecure(backup, directories[0] as string, [backup])
-    await longWork(call, onBytes =>
-      restoreBrokers({ ...saved, clock: io.clock, prng: nodePrng, plan, logDirs, onBytes })
-    )
+    if (cut === undefined)
+      for (const directories of startDirectories(layout)) copySecure(location, directories[0] as string, [location])
+    await restoreBrokers({ saved, disk: nodeDisk, clock: io.clock, prng: nodePrng, plan, logDirs, onBytes })
     for (const root of roots) restrictTree(root, 0)
-  } catch (error) {
+    return found
+  }).catch((error: unknown) => {
     clearAway(roots)
-    throw error
-  }
-  print(call, { backup, manifest, plan, layout, bytes })
+    if (cut === undefined || !(error instanceof DamagedError)) throw error
+    throw new DamagedError(`${cut.name} cannot be restored: ${error.message}; ${cut.alternatives}`, { cause: error })
+  })
+  print(call, { saved, plan, layout, bytes, damage })
+  return damage.length > 0 ? ExitCode.damaged : ExitCode.ok
 }
 
 /** Several brokers get a directory each, named by the id, as `start --brokers` expects. Throws UsageError. */
-function layoutOf(manifest: ClusterManifest, options: ClusterRestoreOptions): Layout {
+function layoutOf(saved: SavedCluster, options: RestoreOptions): Layout {
   const { brokers, nodeId, restoreId } = options
   const roots = namedDirectories(options.logDirs ?? '')
   if (roots.length === 0 || new Set(roots).size < roots.length)
-    throw new UsageError('--log-dirs: a cluster backup requires target directories, without duplicates')
-  const brokerIds = brokers === undefined ? manifest.brokerIds : Array.from({ length: brokers }, (_, at) => at + 1)
+    throw new UsageError('--log-dirs: the restore of a cluster requires target directories, without duplicates')
+  const brokerIds = brokers === undefined ? saved.brokerIds : Array.from({ length: brokers }, (_, at) => at + 1)
   if ((nodeId === undefined) !== (restoreId === undefined)) {
     const why = 'the same for all brokers of one restore, and different for each restore'
     throw new UsageError(`--node-id and --restore-id require each other; the restore id must be ${why}`)
@@ -93,31 +100,53 @@ function startDirectories(layout: Layout): readonly (readonly string[])[] {
   return startsTogether(layout) ? [layout.roots] : [...layout.logDirs.values()]
 }
 
-function print(
-  { io, options }: Call<ClusterRestoreOptions>,
-  of: { backup: string; manifest: ClusterManifest; plan: RestorePlan; layout: Layout; bytes: number }
-): void {
-  const { backup, manifest, plan, layout, bytes } = of
-  const { createdAt, partitions } = manifest
+function print({ io, options }: Call<RestoreOptions>, restored: Restored): void {
+  const { saved, plan, layout, bytes, damage } = restored
   const { clusterId, reducedCount, droppedSettings } = plan
   const { brokerIds, roots, logDirs } = layout
   if (options.json) {
     const brokers = [...logDirs].map(([nodeId, directories]) => ({ nodeId, logDirs: directories }))
-    const common = { backup, createdAt, partitions, bytes, logDirs: roots, damage: [], clusterId }
+    const common = { ...summaryOf(saved, plan), bytes, logDirs: roots, damage, clusterId }
     return printJson(io.stdout, { ...common, brokerIds, brokers, reducedPartitions: reducedCount, droppedSettings })
   }
   const which = `broker ${[...logDirs.keys()].join(', ')} of the new cluster ${clusterId}`
-  io.stdout.line(`${roots.join(', ')}: ${which}; ${partitions} partitions as of ${createdAt}, ${formatBytes(bytes)}`)
+  const when = `${saved.createdAt}${saved.cut === undefined ? '' : ` (${saved.cut.name})`}`
+  io.stdout.line(`${roots.join(', ')}: ${which}; ${saved.logs.length} partitions as of ${when}, ${formatBytes(bytes)}`)
+  printDamage(io, damage)
+  if (damage.length > 0) io.stdout.line('the cluster can start, but reads of these offsets will fail')
   if (reducedCount > 0)
     io.stdout.line(`partitions whose replication factor is reduced to ${brokerIds.length}: ${reducedCount}`)
   if (droppedSettings.length > 0)
     io.stdout.line(
       `the dynamic settings of broker ${droppedSettings.join(', ')} were dropped: the new cluster has no such broker`
     )
-  if (brokerIds.length === 1) return io.stdout.line(startHint(roots))
-  if (startsTogether(layout)) return io.stdout.line(`${startHint(roots)} --brokers ${brokerIds.length}`)
-  for (const directories of logDirs.values()) io.stdout.line(`${startHint(directories)} --join HOST:PORT,…`)
-  io.stdout.line(
-    `--join lists each broker's cluster.listener; the other brokers wait for broker ${plan.founder.nodeId}`
+  printStart(io, restored)
+  if (saved.cut === undefined) return
+  printStoreNotes(io, remoteSummary(plan))
+  printSecurityNotes(io, restored)
+}
+
+function printStart({ stdout }: Io, { saved, plan, layout }: Restored): void {
+  const { brokerIds, roots, logDirs } = layout
+  // A bucket has no secure directory, so the user that `--secure` creates is the evidence.
+  const hintFor = (directories: readonly string[]): string =>
+    saved.cut === undefined
+      ? startHint(directories)
+      : `${startHint(directories, plan.users.has(ADMIN))} ${OWN_STORE_FLAG}`
+  if (brokerIds.length === 1) return stdout.line(hintFor(roots))
+  if (startsTogether(layout)) return stdout.line(`${hintFor(roots)} --brokers ${brokerIds.length}`)
+  for (const directories of logDirs.values()) stdout.line(`${hintFor(directories)} --join HOST:PORT,…`)
+  stdout.line(`--join lists each broker's cluster.listener; the other brokers wait for broker ${plan.founder.nodeId}`)
+}
+
+function printSecurityNotes({ stdout }: Io, { plan, layout }: Restored): void {
+  stdout.line('a bucket holds no configuration files, TLS keys or certificates')
+  if (plan.users.size > 0 || plan.hasAcls)
+    stdout.line('users and ACLs are restored, but apply only if the brokers start with their security settings')
+  if (!plan.users.has(ADMIN)) return
+  const places = startDirectories(layout).map(([first]) => first)
+  stdout.line(`first copy your saved ${SECURE_DIRECTORY} directory into ${places.join(' and ')}`)
+  stdout.line(
+    `without it, --secure creates a new CA, and ${ADMIN} keeps the old password unless --drop-user ${ADMIN} is used`
   )
 }

@@ -1,0 +1,34 @@
+// The options of `streambus restore`, and which of them fit each kind of backup.
+import { UsageError } from '../usage-error.ts'
+import type { LogDirsOption } from './log-directories.ts'
+
+export interface RestoreOptions extends LogDirsOption {
+  readonly progress?: boolean
+  readonly brokers?: number
+  readonly nodeId?: number
+  readonly restoreId?: string
+  readonly dropUser?: string
+  readonly at?: string
+  readonly list?: boolean
+  readonly verify?: boolean
+  readonly remoteStorageUrl?: string
+}
+
+const TARGET_OPTIONS = ['logDirs', 'brokers', 'nodeId', 'restoreId', 'dropUser', 'remoteStorageUrl'] as const
+
+/** Throws UsageError for an option that would have no effect. */
+export function checkOptions(options: RestoreOptions, source: 'bucket' | 'cluster' | 'broker'): void {
+  const reject = (names: readonly (keyof RestoreOptions)[], why: string): void => {
+    const given = names.find(name => options[name] !== undefined)
+    if (given !== undefined) throw new UsageError(`--${given.replace(/[A-Z]/g, '-$&').toLowerCase()} ${why}`)
+  }
+  if (source !== 'bucket') reject(['at', 'list'], 'requires the URL of an object store: a backup directory has one cut')
+  if (source !== 'broker') reject(['remoteStorageUrl'], "is only for the backup of one broker's files")
+  if (source === 'broker') {
+    const remedy = 'restore without it, add the other brokers, and run `streambus cluster reassign`'
+    reject(['brokers', 'nodeId', 'restoreId'], `requires a backup made with --cluster: ${remedy}`)
+    reject(['dropUser'], 'requires a backup made with --cluster, or an object store')
+  }
+  if (options.list === true) reject([...TARGET_OPTIONS, 'at', 'verify'], 'cannot be combined with --list')
+  if (options.verify === true) reject(TARGET_OPTIONS, 'cannot be combined with --verify, which writes nothing')
+}
