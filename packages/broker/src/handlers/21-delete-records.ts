@@ -5,17 +5,18 @@ import {
   type DeleteRecordsRequest,
   type DeleteRecordsResponse,
   deleteRecordsApi,
+  type ErrorName,
   Errors,
   type Input
 } from '@streambus/protocol'
 import { OffsetOutOfRange } from '@streambus/storage-log'
 import { untilAllCommitted } from '../partition/all-committed.ts'
-import type { NotLed } from '../partition/commit-queue.ts'
 import type { Leadership } from '../partition/leadership.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
 import { inStep } from '../scheduling/time-slices.ts'
 import { confirmLeaders, type Unconfirmed } from './confirm-leaders.ts'
 import type { Handler } from './handler.ts'
+import { needsTrim, type TrimController, trimRemoteLogs } from './trim-remote-logs.ts'
 
 const NO_WATERMARK = -1
 const NOBODY: ReadonlySet<Leadership> = new Set()
@@ -28,6 +29,15 @@ export interface DeleteRecordsDependencies {
   readonly partitions: Pick<PartitionSet, 'leader'>
   /** Whether the topic's `cleanup.policy` is `compact` alone: there each key's last record is kept for good. */
   readonly isOnlyCompacted: (topic: string) => boolean
+  readonly controller: TrimController
+}
+
+/** A requested partition whose remote start was to be moved first. */
+interface Trim {
+  readonly leader: Leadership
+  readonly offset: number
+  readonly previousStart: number
+  error?: ErrorName | undefined
 }
 
 export function deleteRecordsHandler(
@@ -41,13 +51,24 @@ export function deleteRecordsHandler(
       const allowed = new Set(request.topics.filter(({ name }) => access.isAllowed('DELETE', 'TOPIC', name)))
       const wait = untilAllCommitted(notYetCommitted(dependencies, allowed), Math.max(0, request.timeoutMs))
       const late = (await wait) ?? NOBODY
+      const trims = trimsOf(dependencies, allowed, late)
+      if (trims.size > 0) await commitTrims(dependencies.controller, [...trims.values()])
       const topics = request.topics.map(({ name }) => ({ name, partitions: [] as PartitionAnswer[] }))
       const replicating: Promise<void>[] = []
       const unconfirmed: Unconfirmed[] = []
       function* deletion(topic: number, at: number, part: PartitionRequest): DiskWork {
         const { name, partitions } = topics[topic] as (typeof topics)[number]
         const leader = dependencies.partitions.leader(name, part.partitionIndex)
-        const response = yield* answer(leader, part, late, dependencies.isOnlyCompacted(name))
+        const trim = trims.get(part)
+        const offset = trim?.offset ?? part.offset
+        const response = yield* answer(
+          trim?.error ?? leader,
+          { ...part, offset },
+          late,
+          dependencies.isOnlyCompacted(name)
+        )
+        if (trim !== undefined && trim.error === undefined)
+          trim.leader.replica.lastDeletion = { startOffset: trim.previousStart, atMs: clock.monotonicMs() }
         partitions[at] = response
         if (typeof leader === 'string' || leader.inSync === null) return
         if (response.errorCode === Errors.NONE.code) replicating.push(replicated(leader, response, deadlineMs))
@@ -79,6 +100,31 @@ function notYetCommitted(
   )
 }
 
+function trimsOf(
+  { partitions, isOnlyCompacted }: DeleteRecordsDependencies,
+  topics: ReadonlySet<DeleteRecordsRequest['topics'][number]>,
+  late: ReadonlySet<Leadership>
+): ReadonlyMap<PartitionRequest, Trim> {
+  const trims = new Map<PartitionRequest, Trim>()
+  for (const { name, partitions: parts } of topics) {
+    for (const part of parts) {
+      const leader = partitions.leader(name, part.partitionIndex)
+      if (typeof leader === 'string' || late.has(leader) || isOnlyCompacted(name)) continue
+      const { replica } = leader
+      const offset = part.offset === -1 ? replica.highWatermark : part.offset
+      if (needsTrim(replica, offset)) trims.set(part, { leader, offset, previousStart: replica.clientLogStart })
+    }
+  }
+  return trims
+}
+
+async function commitTrims(controller: TrimController, trims: readonly Trim[]): Promise<void> {
+  const offsets = new Map<Leadership, number>()
+  for (const { leader, offset } of trims) offsets.set(leader, Math.max(offset, offsets.get(leader) ?? 0))
+  const errors = await trimRemoteLogs(controller, offsets)
+  for (const trim of trims) trim.error = errors.get(trim.leader)
+}
+
 /** Turns `response` into an error unless the followers have its low watermark in time. */
 function replicated(leader: Leadership, response: PartitionAnswer, deadlineMs: number): Promise<void> {
   return new Promise(resolve => {
@@ -97,7 +143,7 @@ function notAllowed({ partitionIndex }: PartitionRequest): PartitionAnswer {
 }
 
 function* answer(
-  leader: Leadership | NotLed,
+  leader: Leadership | ErrorName,
   { partitionIndex, offset }: PartitionRequest,
   late: ReadonlySet<Leadership>,
   isOnlyCompacted: boolean

@@ -244,6 +244,7 @@ function adminHandlers(dependencies: HandlerDependencies): AnyHandler[] {
     }),
     deleteTopicsHandler({ controller, clock, isEnabled: () => settings()['delete.topic.enable'] }),
     deleteRecordsHandler({
+      controller,
       partitions,
       clock,
       isOnlyCompacted: topic => isOnlyCompacted(partitions.find(topic, 0)?.settings)

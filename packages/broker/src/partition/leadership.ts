@@ -182,7 +182,7 @@ export class Leadership {
     if (target < 0 || target > highWatermark) throw new OffsetOutOfRange(target, log.logStartOffset, highWatermark)
     this.replica.moveLogStart(target)
     for (const watcher of this.#tailWatchers) watcher.committed()
-    return log.logStartOffset
+    return this.replica.remote === null ? log.logStartOffset : this.replica.clientLogStart
   }
 
   /** `waiter` is called when no replica that can be elected has a lower log start than this one has now. */

@@ -30,6 +30,7 @@ export interface LogMaintenanceOptions {
   readonly partitions: PartitionSet
   readonly diskWatch: DiskWatch
   readonly peers: Pick<Peers, 'agedMs'>
+  readonly remote: { readonly uploader: { catchUp(): Promise<void> } } | null
   /** Where compaction runs. Default: a worker thread, which can only access the real disk. */
   readonly compaction?: CompactionRunner
   readonly onFatal: (error: DiskError) => void
@@ -66,6 +67,10 @@ export function createLogMaintenance(options: LogMaintenanceOptions): LogMainten
     },
     async catchUp() {
       await housekeeping.catchUp()
+      if (options.remote !== null) {
+        await options.remote.uploader.catchUp()
+        await housekeeping.catchUp()
+      }
       if (settings()['log.cleaner.enable']) await cleaner.catchUp()
     },
     async stop() {

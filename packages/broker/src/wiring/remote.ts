@@ -10,6 +10,7 @@ import type { Log } from '../observability/log.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
 import type { RemoteProbe } from '../remote/remote-probe.ts'
 import { ForeignStore, Stores } from '../remote/stores.ts'
+import { Uploader } from '../remote/uploader.ts'
 import { Sleeper } from '../scheduling/sleep.ts'
 import type { MetadataParts } from './metadata.ts'
 
@@ -27,10 +28,13 @@ export interface RemoteOptions extends MetadataParts {
   readonly clusterId: string
   readonly peers: Peers
   readonly partitions: PartitionSet
+  /** The clock by which records age. */
+  readonly retentionNowMs: () => number
 }
 
 export class RemoteStorage {
   readonly stores: Stores
+  readonly uploader: Uploader
   readonly #probe: RemoteProbe
   readonly #sleeper: Sleeper
 
@@ -44,6 +48,7 @@ export class RemoteStorage {
       openStore: url => open(url, { onRequest: request => this.#probe.requested(request) }),
       onChecked: problem => this.#probe.storeChecked(problem)
     })
+    this.uploader = new Uploader({ ...options, stores: this.stores, probe: this.#probe })
   }
 
   /** Called before the broker registers. Rejects if the prefix is another cluster's; other problems may pass. */
@@ -57,10 +62,12 @@ export class RemoteStorage {
   /** Called when the partitions are open. */
   start(): void {
     void this.#watchStore()
+    this.uploader.start()
   }
 
   stop(): void {
     this.#sleeper.stop()
+    this.uploader.stop()
     this.stores.close()
   }
 

@@ -72,15 +72,18 @@ export async function createSubsystems(options: SubsystemOptions): Promise<Runni
     settingsOf,
     onDeletable: replica => maintenance.housekeeping.retainSoon(replica)
   })
-  const remote = remoteCode && new remoteCode.RemoteStorage({ ...options, ...claimed, ...metadata, peers, partitions })
-  const maintenance: LogMaintenance = createLogMaintenance({ ...options, partitions, diskWatch, peers })
+  const retentionNowMs = (): number => maintenance.retentionClock.nowMs()
+  const remote =
+    remoteCode &&
+    new remoteCode.RemoteStorage({ ...options, ...claimed, ...metadata, peers, partitions, retentionNowMs })
+  const maintenance: LogMaintenance = createLogMaintenance({ ...options, partitions, diskWatch, peers, remote })
   const local = { nodeId: config.values['node.id'], image: controller.image, controller, partitions, peers }
   const lag: Lag = createLag({
     ...local,
     clock: peers.clock,
     others: peers,
     groups: () => coordinators.groups,
-    retentionNowMs: () => maintenance.retentionClock.nowMs()
+    retentionNowMs
   })
   const timelines = new GroupTimelines()
   const coordinators = createCoordinators({ ...options, ...local, listener: lag.groups, timelines })

@@ -219,6 +219,7 @@ describe('DeleteRecords', () => {
   ])
   const ask = async (version: number, topic: string, wanted: [partitionIndex: number, offset: number][]) => {
     const handler = deleteRecordsHandler({
+      controller: admin.controller,
       clock: admin.clock,
       partitions: {
         leader(name, index) {

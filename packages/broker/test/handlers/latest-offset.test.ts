@@ -127,6 +127,7 @@ test('who only asks is no producer that waits, and no latency of a batch', async
 test.each([-1, 3])('DeleteRecords to %d takes what was written before it', async offset => {
   write(0, 3)
   const handler = deleteRecordsHandler({
+    controller: null as never,
     clock: plane.clock,
     partitions: plane.partitions,
     isOnlyCompacted: () => false

@@ -34,7 +34,12 @@ async function leading(isr: readonly number[], overrides: Partial<IsrHost> = {})
   for (const id of isr.slice(1)) await report(id, 0)
   const outcome: { errorCode?: number } = {}
   const deleteRecords = async (): Promise<void> => {
-    const handler = deleteRecordsHandler({ clock, partitions: { leader: () => leader }, isOnlyCompacted: () => false })
+    const handler = deleteRecordsHandler({
+      clock,
+      controller: null as never,
+      partitions: { leader: () => leader },
+      isOnlyCompacted: () => false
+    })
     const request = { topics: [{ name: 't', partitions: [{ partitionIndex: 0, offset: 2 }] }], timeoutMs: TIMEOUT_MS }
     const response = handler.handle(request, { access: { isAllowed: () => true } } as never)
     void (response as Promise<DeleteRecordsResponse>).then(({ topics }) =>

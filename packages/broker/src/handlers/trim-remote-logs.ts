@@ -1,0 +1,32 @@
+// The first step of DeleteRecords on tiered partitions: commits their new start offsets. Needs no object store.
+import type { ErrorName } from '@streambus/protocol'
+import type { Commands } from '../controller/controller.ts'
+import { changeRemoteLogs, type RemoteChange } from '../controller/remote-commands.ts'
+import type { Leadership } from '../partition/leadership.ts'
+import type { Replica } from '../partition/replica.ts'
+
+export type TrimController = Pick<Commands, 'image' | 'execute' | 'applied'>
+
+/** Whether deleting the records before `offset` changes the remote log, or must invalidate an upload in flight. */
+export function needsTrim({ remote, settings, clientLogStart, highWatermark }: Replica, offset: number): boolean {
+  const isTiered = settings.tiering !== null || (remote !== null && remote.segments.length > 0)
+  return isTiered && offset <= highWatermark && offset > (remote?.startOffset ?? clientLogStart)
+}
+
+/** Resolves with a retriable error for each partition whose trim may not have been committed. */
+export async function trimRemoteLogs(
+  controller: TrimController,
+  offsets: ReadonlyMap<Leadership, number>
+): Promise<ReadonlyMap<Leadership, ErrorName>> {
+  const changes = Array.from(offsets, ([{ replica, epoch: leaderEpoch }, offset]): RemoteChange => {
+    return { kind: 'trim', topicId: replica.topicId, index: replica.index, leaderEpoch, offset }
+  })
+  const results = await changeRemoteLogs(controller, changes)
+  await controller.applied()
+  const errors = new Map<Leadership, ErrorName>()
+  for (const [at, leader] of [...offsets.keys()].entries()) {
+    if ('errorCode' in results) errors.set(leader, 'REQUEST_TIMED_OUT')
+    else if (results[at] !== 'NONE') errors.set(leader, 'NOT_LEADER_OR_FOLLOWER')
+  }
+  return errors
+}

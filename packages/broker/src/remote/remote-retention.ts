@@ -1,0 +1,63 @@
+// Decides which records leave a remote log: by retention, after an unclean election, or when tiering is disabled.
+import { skippedMs } from '@streambus/base'
+import { isUnreadable } from '@streambus/storage-log'
+import type { RemoteLog } from '../metadata/remote-table.ts'
+import type { Replica } from '../partition/replica.ts'
+import type { LeaderChange } from './remote-commits.ts'
+
+/** The change that must be committed before anything is uploaded; null if there is none. */
+export function repairOf(replica: Replica): LeaderChange | null {
+  const { remote } = replica
+  if (remote === null) return null
+  if (replica.isRemoteDiverged) return { kind: 'truncate', offset: sharedEnd(replica, remote) }
+  if (remote.segments.length === 0) return null
+  if (replica.settings.deletesRemote) return { kind: 'truncate', offset: remote.startOffset }
+  return hasHole(replica, remote) ? { kind: 'trim', offset: replica.sharedLogStart } : null
+}
+
+/**
+ * Drops the segments that exceed the total retention; null if none does. Records that are not uploaded yet are left to
+ * a later check. `nowMs` is the retention clock's time.
+ */
+export function expiryOf(replica: Replica, nowMs: number): LeaderChange | null {
+  const { remote, settings, clock } = replica
+  if (remote === null || remote.segments.length === 0) return null
+  const { retentionMs, retentionBytes } = settings.log
+  let excessBytes = retentionBytes < 0 ? -1 : remote.sizeBytes + bytesAfter(replica, remote.endOffset) - retentionBytes
+  let offset = -1
+  for (const { sizeBytes, maxTimestampMs, endOffset } of remote.segments) {
+    const ageMs = nowMs - maxTimestampMs + skippedMs(clock.skips, maxTimestampMs)
+    if (excessBytes < sizeBytes && (retentionMs < 0 || ageMs <= retentionMs)) break
+    excessBytes -= sizeBytes
+    offset = endOffset
+  }
+  return offset < 0 ? null : { kind: 'trim', offset }
+}
+
+/** The local bytes that are not in the remote log as well (KAFKA-20732). Unreadable ones delete nothing. */
+function bytesAfter({ log }: Replica, offset: number): number {
+  try {
+    return log.bytesBetween(offset, log.logEndOffset)
+  } catch (error) {
+    if (!isUnreadable(error)) throw error
+    return 0
+  }
+}
+
+/**
+ * The records between the remote end and the local start are gone, so the log can only start after them. A lost range
+ * is no such hole: it was reported when the log was opened, and reads skip it in both tiers.
+ */
+function hasHole({ log, sharedLogStart }: Replica, { endOffset }: RemoteLog): boolean {
+  if (sharedLogStart <= endOffset) return false
+  return !log.lostRanges.some(range => range.fromOffset <= endOffset && range.untilOffset >= sharedLogStart)
+}
+
+/** Two logs that have an offset in the same leader epoch are equal up to it. Below the local start nothing differs. */
+function sharedEnd({ log, sharedLogStart, uncleanEpoch }: Replica, remote: RemoteLog): number {
+  const uncleanStart = log.endOffsetForEpoch(uncleanEpoch - 1).endOffset
+  const shared = remote.segments.findLast(
+    ({ endOffset, lastEpoch }) => endOffset <= uncleanStart && log.epochOf(endOffset - 1) === lastEpoch
+  )
+  return Math.max(shared?.endOffset ?? Math.min(remote.startOffset, uncleanStart), sharedLogStart)
+}

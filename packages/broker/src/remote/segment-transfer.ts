@@ -1,0 +1,95 @@
+// Puts one segment object into the cluster's store: from the local log, or from the store that it was restored from.
+import type { Clock, Prng } from '@streambus/base'
+import { SegmentObjectBuilder, segmentKey, verifySegmentObject } from '@streambus/tiered-storage'
+import type { RemoteSegment } from '../metadata/remote-table.ts'
+import type { Leadership } from '../partition/leadership.ts'
+import type { Replica } from '../partition/replica.ts'
+import { slicedResult } from '../scheduling/time-slices.ts'
+import type { OwnStore, Stores } from './stores.ts'
+import { type DueSegment, uploadOffsetOf } from './upload-lag.ts'
+
+/** A single larger batch is an object by itself. */
+export const OBJECT_BYTES_MAX = 32 * 1024 * 1024
+const SLICE_BYTES = 1024 * 1024
+/** The budget per turn of the event loop for reading and checking slices. */
+const TURN_MS = 2
+
+export interface TransferHost {
+  readonly clock: Clock
+  readonly prng: Prng
+  readonly stores: Pick<Stores, 'own' | 'holding'>
+}
+
+/**
+ * Uploads the next range of `due`, and resolves with the segment to commit. Null: the log changed while it was read.
+ * Rejects with StoreError, or with the error of a local read.
+ */
+export async function uploadSegment(
+  { clock, prng }: TransferHost,
+  { store }: OwnStore,
+  leadership: Leadership,
+  due: DueSegment
+): Promise<RemoteSegment | null> {
+  const { replica } = leadership
+  const sequence = replica.remote?.sequence ?? 0
+  const object = await slicedResult(clock, readObject(leadership, due), TURN_MS)
+  if (object === null) return null
+  const { parts, summary } = object
+  const maxTimestampMs = summary.maxTimestampMs >= 0 ? summary.maxTimestampMs : due.segment.writtenMs
+  // Each attempt has a key of its own, so a late PUT of an earlier one cannot replace the committed object.
+  const segment = { ...summary, maxTimestampMs, sequence, nonce: prng.u32() >>> 1 }
+  await store.put(segmentKey(replica, segment), parts)
+  return segment
+}
+
+/** Downloads and verifies a segment that has an `origin`, and stores it under the same key. Rejects with StoreError. */
+export async function copySegment(
+  { stores }: TransferHost,
+  { store }: OwnStore,
+  replica: Replica,
+  segment: RemoteSegment
+): Promise<void> {
+  const key = segmentKey(replica, segment)
+  const bytes = await (await stores.holding(segment.origin)).get(key)
+  verifySegmentObject(bytes, replica, segment)
+  await store.put(key, [bytes])
+}
+
+/** One slice per step. */
+function* readObject(
+  leadership: Leadership,
+  { segment: { endOffset: untilOffset } }: DueSegment
+): Generator<void, ReturnType<SegmentObjectBuilder['finish']> | null> {
+  const { replica } = leadership
+  const { remote, truncationCount, log } = replica
+  const startOffset = uploadOffsetOf(replica)
+  // Segments are contiguous, also where a lost range lies between them.
+  const baseOffset = remote !== null && remote.segments.length > 0 ? remote.endOffset : startOffset
+  const builder = new SegmentObjectBuilder(replica, baseOffset)
+  for (let fromOffset = startOffset; fromOffset < untilOffset; fromOffset = builder.endOffset) {
+    const read = replica.read({ fromOffset, untilOffset, bytesMax: SLICE_BYTES, minOneBatch: true })
+    const isFull = builder.sizeBytes > 0 && builder.sizeBytes + read.bytes > OBJECT_BYTES_MAX
+    // A copy, because the pooled buffers count against the memory of fetches.
+    const batches = read.buffer === null || isFull ? null : Buffer.from(read.buffer)
+    read.release()
+    if (batches === null) break
+    addChecked(builder, batches, replica, untilOffset)
+    yield
+    const isChanged = replica.truncationCount !== truncationCount || replica.sharedLogStart > startOffset
+    if (isChanged || leadership.endedBy !== null) return null
+  }
+  if (builder.sizeBytes === 0) throw new Error(`no local batch can be read at offset ${startOffset}`)
+  return builder.finish(log.abortedTransactions(startOffset, builder.endOffset))
+}
+
+/** A corrupt batch makes a replicated log resync from another replica, which then uploads the range. */
+function addChecked(builder: SegmentObjectBuilder, batches: Buffer, replica: Replica, untilOffset: number): void {
+  try {
+    builder.add(batches)
+  } catch (cause) {
+    const remedy = replica.isAlone ? `. To accept the loss, delete the records before offset ${untilOffset}` : ''
+    const error = new Error(`${(cause as Error).message}${remedy}`, { cause })
+    if (!replica.isAlone) replica.damaged(error, untilOffset)
+    throw error
+  }
+}
