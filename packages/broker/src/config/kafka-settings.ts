@@ -47,7 +47,7 @@ const NAMES = {
     metadata.log.segment.min.bytes metadata.max.idle.interval.ms metrics.num.samples num.io.threads
     num.network.threads num.recovery.threads.per.data.dir num.replica.alter.log.dirs.threads num.replica.fetchers
     offsets.load.buffer.size offsets.topic.compression.codec producer.id.expiration.check.interval.ms
-    producer.purgatory.purge.interval.requests quota.window.num quota.window.size.seconds remote.fetch.max.wait.ms
+    producer.purgatory.purge.interval.requests quota.window.num quota.window.size.seconds
     remote.log.manager.copier.thread.pool.size remote.log.manager.copy.quota.window.num
     remote.log.manager.copy.quota.window.size.seconds remote.log.manager.expiration.thread.pool.size
     remote.log.manager.fetch.quota.window.num remote.log.manager.fetch.quota.window.size.seconds
@@ -73,9 +73,8 @@ const NAMES = {
     log.initial.task.delay.ms log.message.timestamp.difference.max.ms
     metadata.log.max.record.bytes.between.snapshots metadata.log.max.snapshot.interval.ms metadata.log.segment.ms
     metadata.max.retention.bytes metadata.max.retention.ms metrics.sample.window.ms
-    remote.list.offsets.request.timeout.ms remote.log.index.file.cache.total.size.bytes
+    remote.log.index.file.cache.total.size.bytes
     remote.log.index.file.cache.ttl.ms
-    remote.log.manager.fetch.max.bytes.per.second
     remote.log.manager.task.retry.backoff.max.ms remote.log.manager.task.retry.backoff.ms
     replica.high.watermark.checkpoint.interval.ms server.max.startup.time.ms
     socket.connection.setup.timeout.max.ms socket.connection.setup.timeout.ms unclean.leader.election.interval.ms`,

@@ -1,6 +1,7 @@
 // Handles ListOffsets v1–11: finds the first, last or time-based offset of partitions. v2: isolation. v4: leader
 // epoch. v7: max timestamp (-3). v8: earliest local (-4). v9: latest tiered (-5). v11: earliest that is to be tiered
 // (-6).
+
 import type { Clock } from '@streambus/base'
 import {
   Errors,
@@ -10,10 +11,18 @@ import {
   listOffsetsApi
 } from '@streambus/protocol'
 import { isUnreadable } from '@streambus/storage-log'
+import {
+  epochAt,
+  offsetForTimestamp,
+  offsetOfMaxTimestamp,
+  remoteRange,
+  whenLoaded
+} from '../partition/across-tiers.ts'
 import { untilAllCommitted } from '../partition/all-committed.ts'
 import { DEBUGGING_REPLICA_ID, type FollowerReader } from '../partition/follower-reader.ts'
 import { Leadership } from '../partition/leadership.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
+import { RemoteMiss } from '../partition/remote-tier.ts'
 import type { Isolation, Replica } from '../partition/replica.ts'
 import { resultSoon } from '../scheduling/time-slices.ts'
 import type { Access } from '../security/access.ts'
@@ -34,6 +43,9 @@ const OFFSET_NOT_AVAILABLE_SINCE = 5
 const STARTS: ReadonlySet<number> = new Set([EARLIEST, EARLIEST_LOCAL, LATEST_TIERED, EARLIEST_PENDING_UPLOAD])
 /** Below the patience of every client, and how long those wait that cannot say it. */
 const WAIT_MS_MAX = 5_000
+/** How long a start offset waits for the remote index that has its leader epoch. */
+const EPOCH_WAIT_MS = 500
+const REMOTE_WAIT_MS_MAX = 300_000
 /** Time budget per event loop turn, for a request with many partitions. */
 const TURN_MS = 5
 /** So many are answered between two looks at the clock. */
@@ -63,6 +75,8 @@ export interface ListOffsetsDependencies {
   readonly partitions: PartitionSet
   readonly clock: Clock
   readonly onStorageError: StorageErrorListener
+  /** `remote.list.offsets.request.timeout.ms`. */
+  readonly remoteWaitMs?: () => number
 }
 
 /** Whoever has written with acks=1 and asks then where the partition ends is told of what was written. */
@@ -79,16 +93,27 @@ export function listOffsetsHandler(
       const ends = request.topics.flatMap(({ name, partitions: parts }) =>
         parts.filter(part => !STARTS.has(part.timestamp)).map(part => partitions.leader(name, part.partitionIndex))
       )
-      const { timeoutMs } = request
+      const { timeoutMs, replicaId } = request
       const waitMs = timeoutMs > 0 ? Math.min(timeoutMs, WAIT_MS_MAX) : WAIT_MS_MAX
       const late = untilAllCommitted(
         ends.filter(leader => typeof leader !== 'string').filter(leader => !leader.isShortOfReplicas),
         waitMs
       )
       const answered = (unsynced: ReadonlySet<Leadership>) => {
-        const asked: Asked = { apiVersion, access, isolation, late: unsynced, unconfirmed: [] }
+        const asked: Asked = {
+          apiVersion,
+          access,
+          isolation,
+          replicaId,
+          timeoutMs,
+          needsRemoteEpochs: apiVersion >= LEADER_EPOCH_SINCE,
+          late: unsynced,
+          unconfirmed: [],
+          downloads: []
+        }
         const response = resultSoon(clock, answers(dependencies, request, asked), TURN_MS)
-        return response instanceof Promise || asked.unconfirmed.length > 0 ? confirmed(response, asked) : response
+        const isFinal = !(response instanceof Promise) && asked.unconfirmed.length + asked.downloads.length === 0
+        return isFinal ? response : confirmed(response, asked)
       }
       return late === null ? answered(NOBODY) : late.then(answered)
     }
@@ -99,69 +124,103 @@ interface Asked {
   readonly apiVersion: number
   readonly access: Access
   readonly isolation: Isolation
+  readonly replicaId: number
+  readonly timeoutMs: number
+  readonly needsRemoteEpochs: boolean
   /** Partitions whose end is not known for certain in time. */
   readonly late: ReadonlySet<Leadership>
   /** Collects the searches by timestamp that found no record: a newer leader may have one. */
   readonly unconfirmed: Unconfirmed[]
+  /** Each adds a partition to the response, once its remote data has arrived. */
+  readonly downloads: Promise<void>[]
 }
 
-async function confirmed<T>(built: T | Promise<T>, { unconfirmed }: Asked): Promise<T> {
+async function confirmed<T>(built: T | Promise<T>, { unconfirmed, downloads }: Asked): Promise<T> {
   const response = await built
+  if (downloads.length > 0) await Promise.all(downloads)
   await confirmLeaders(unconfirmed)
   return response
 }
 
 function* answers(
-  { partitions, onStorageError }: ListOffsetsDependencies,
+  dependencies: ListOffsetsDependencies,
   request: ListOffsetsRequest,
   asked: Asked
 ): Generator<void, Input<ListOffsetsResponse>> {
   const seen = new Set<string>()
-  const answerOne = (name: string, part: PartitionRequest): PartitionAnswer => {
-    const key = `${name}/${part.partitionIndex}`
-    if (seen.has(key)) return refused(part, Errors.INVALID_REQUEST.code)
-    seen.add(key)
-    if (!asked.access.isAllowed('DESCRIBE', 'TOPIC', name)) {
-      return refused(part, Errors.TOPIC_AUTHORIZATION_FAILED.code)
-    }
-    const since = part.timestamp >= 0 ? 1 : SINCE.get(part.timestamp)
-    if (since === undefined || asked.apiVersion < since) return refused(part, Errors.UNSUPPORTED_VERSION.code)
-    const leader = partitions.leader(name, part.partitionIndex, part.currentLeaderEpoch)
-    const isForFollower = leader === 'NOT_LEADER_OR_FOLLOWER' && request.replicaId === DEBUGGING_REPLICA_ID
-    const source = isForFollower ? partitions.copy(name, part.partitionIndex, part.currentLeaderEpoch) : leader
-    if (typeof source === 'string') return refused(part, Errors[source].code)
-    try {
-      return answer(part, source, asked)
-    } catch (error) {
-      if (!isUnreadable(error)) throw error
-      onStorageError(source.replica, error)
-      return refused(part, Errors.KAFKA_STORAGE_ERROR.code)
-    }
-  }
   const topics: Input<ListOffsetsResponse>['topics'][number][] = []
   let count = 0
   for (const { name, partitions: parts } of request.topics) {
     const found: PartitionAnswer[] = []
-    for (const part of parts) {
+    for (const [at, part] of parts.entries()) {
       if (++count % PARTITIONS_PER_LOOK === 0) yield
-      found.push(answerOne(name, part))
+      const key = `${name}/${part.partitionIndex}`
+      try {
+        found[at] = seen.has(key) ? refused(part, Errors.INVALID_REQUEST.code) : lookUp(dependencies, name, part, asked)
+      } catch (error) {
+        if (!(error instanceof RemoteMiss)) throw error
+        asked.downloads.push(lookUpRemote(dependencies, name, part, asked).then(late => void (found[at] = late)))
+      }
+      seen.add(key)
     }
     topics.push({ name, partitions: found })
   }
   return { topics }
 }
 
-function answer(
-  request: PartitionRequest,
-  source: Leadership | FollowerReader,
-  { apiVersion, isolation, late, unconfirmed }: Asked
+/** Throws RemoteMiss. */
+function lookUp(
+  { partitions, onStorageError }: ListOffsetsDependencies,
+  name: string,
+  part: PartitionRequest,
+  asked: Asked
 ): PartitionAnswer {
+  if (!asked.access.isAllowed('DESCRIBE', 'TOPIC', name)) return refused(part, Errors.TOPIC_AUTHORIZATION_FAILED.code)
+  const since = part.timestamp >= 0 ? 1 : SINCE.get(part.timestamp)
+  if (since === undefined || asked.apiVersion < since) return refused(part, Errors.UNSUPPORTED_VERSION.code)
+  const leader = partitions.leader(name, part.partitionIndex, part.currentLeaderEpoch)
+  const isForFollower = leader === 'NOT_LEADER_OR_FOLLOWER' && asked.replicaId === DEBUGGING_REPLICA_ID
+  const source = isForFollower ? partitions.copy(name, part.partitionIndex, part.currentLeaderEpoch) : leader
+  if (typeof source === 'string') return refused(part, Errors[source].code)
+  try {
+    return answer(part, source, asked)
+  } catch (error) {
+    if (!isUnreadable(error) || error instanceof RemoteMiss) throw error
+    onStorageError(source.replica, error)
+    return refused(part, Errors.KAFKA_STORAGE_ERROR.code)
+  }
+}
+
+/** A start offset needs the store only for its leader epoch, and is returned without it rather than late. */
+async function lookUpRemote(
+  dependencies: ListOffsetsDependencies,
+  name: string,
+  part: PartitionRequest,
+  asked: Asked
+): Promise<PartitionAnswer> {
+  const { clock, remoteWaitMs, onStorageError } = dependencies
+  const isStart = STARTS.has(part.timestamp)
+  const searchWaitMs = asked.timeoutMs > 0 ? asked.timeoutMs : (remoteWaitMs?.() ?? WAIT_MS_MAX)
+  const waitMs = Math.min(searchWaitMs, isStart ? EPOCH_WAIT_MS : REMOTE_WAIT_MS_MAX)
+  try {
+    return await whenLoaded(clock, waitMs, () => lookUp(dependencies, name, part, asked))
+  } catch (error) {
+    if (!(error instanceof RemoteMiss)) throw error
+    if (isStart) return lookUp(dependencies, name, part, { ...asked, needsRemoteEpochs: false })
+    if (error.failure === null) return refused(part, Errors.REQUEST_TIMED_OUT.code)
+    onStorageError({ topic: name, index: part.partitionIndex }, error)
+    return refused(part, Errors.KAFKA_STORAGE_ERROR.code)
+  }
+}
+
+function answer(request: PartitionRequest, source: Leadership | FollowerReader, asked: Asked): PartitionAnswer {
+  const { apiVersion, late, unconfirmed } = asked
   const leader = source instanceof Leadership ? source : null
   if (leader !== null && late.has(leader) && !STARTS.has(request.timestamp)) {
     const isKnown = apiVersion >= OFFSET_NOT_AVAILABLE_SINCE
     return refused(request, (isKnown ? Errors.OFFSET_NOT_AVAILABLE : Errors.LEADER_NOT_AVAILABLE).code)
   }
-  const { offset, timestamp, leaderEpoch } = find(source.replica, request.timestamp, isolation, leader?.epoch)
+  const { offset, timestamp, leaderEpoch } = find(source.replica, request.timestamp, asked, leader?.epoch)
   const found = { partitionIndex: request.partitionIndex, errorCode: Errors.NONE.code, offset, timestamp }
   const response = apiVersion >= LEADER_EPOCH_SINCE ? { ...found, leaderEpoch } : found
   const isSearch = request.timestamp >= 0 || request.timestamp === MAX_TIMESTAMP
@@ -170,25 +229,40 @@ function answer(
 }
 
 /** `leaderEpoch` is undefined on a follower. */
-function find(replica: Replica, timestamp: number, isolation: Isolation, leaderEpoch?: number): Found {
+function find(
+  replica: Replica,
+  timestamp: number,
+  { isolation, needsRemoteEpochs }: Asked,
+  leaderEpoch?: number
+): Found {
   const { log } = replica
+  if (STARTS.has(timestamp)) {
+    const offset = startOffset(replica, timestamp)
+    if (offset < 0) return NOTHING
+    const isKnown = needsRemoteEpochs || remoteRange(replica, offset) === null
+    return { offset, timestamp: -1, leaderEpoch: isKnown ? epochAt(replica, offset) : -1 }
+  }
   const endOffset = replica.endFor(isolation)
+  if (timestamp === LATEST)
+    return { offset: endOffset, timestamp: -1, leaderEpoch: leaderEpoch ?? log.epochOf(endOffset) }
+  if (timestamp === MAX_TIMESTAMP) return offsetOfMaxTimestamp(replica, endOffset) ?? NOTHING
+  const found = offsetForTimestamp(replica, timestamp)
+  // A record that is not committed yet is not there yet.
+  return found === null || found.offset >= endOffset ? NOTHING : found
+}
+
+/** −1: none. */
+function startOffset({ clientLogStart, sharedLogStart, remote, settings }: Replica, timestamp: number): number {
+  const remoteEnd = remote?.segments.at(-1)?.endOffset ?? 0
   switch (timestamp) {
-    case LATEST:
-      return { offset: endOffset, timestamp: -1, leaderEpoch: leaderEpoch ?? log.epochOf(endOffset) }
     case EARLIEST:
+      return clientLogStart
     case EARLIEST_LOCAL:
-      return { offset: replica.sharedLogStart, timestamp: -1, leaderEpoch: log.epochOf(log.logStartOffset) }
+      return Math.max(clientLogStart, sharedLogStart)
     case LATEST_TIERED:
-    case EARLIEST_PENDING_UPLOAD:
-      return NOTHING
-    case MAX_TIMESTAMP:
-      return log.offsetOfMaxTimestamp(endOffset) ?? NOTHING
-    default: {
-      const found = log.offsetForTimestamp(timestamp)
-      // A record that is not committed yet is not there yet.
-      return found === null || found.offset >= endOffset ? NOTHING : found
-    }
+      return remoteEnd - 1
+    default:
+      return settings.tiering === null ? -1 : Math.max(remoteEnd, clientLogStart)
   }
 }
 

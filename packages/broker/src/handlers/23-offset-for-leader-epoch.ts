@@ -1,16 +1,23 @@
 // Handles OffsetForLeaderEpoch v2–4: tells clients where a leader epoch ended, so that they notice lost records. Needs
 // no more than Describe; v3 adds the replica id, which only followers set.
+import type { Clock } from '@streambus/base'
 import {
+  type ErrorName,
   Errors,
   type Input,
   type OffsetForLeaderEpochRequest,
   type OffsetForLeaderEpochResponse,
   offsetForLeaderEpochApi
 } from '@streambus/protocol'
+import { epochEnd, whenLoaded } from '../partition/across-tiers.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
+import { RemoteMiss } from '../partition/remote-tier.ts'
 import type { Access } from '../security/access.ts'
 import { confirmLeaders, type Unconfirmed } from './confirm-leaders.ts'
 import type { Handler } from './handler.ts'
+
+/** How long an epoch that ends in a remote segment waits for its index. The other partitions wait with it. */
+const REMOTE_WAIT_MS = 1_000
 
 type PartitionRequest = OffsetForLeaderEpochRequest['topics'][number]['partitions'][number]
 type PartitionAnswer = Input<OffsetForLeaderEpochResponse>['topics'][number]['partitions'][number]
@@ -18,6 +25,7 @@ type PartitionAnswer = Input<OffsetForLeaderEpochResponse>['topics'][number]['pa
 /** Where an epoch ended in our log: clients find out by it whether what they read was truncated (KIP-101, 320). */
 export function offsetForLeaderEpochHandler(dependencies: {
   readonly partitions: PartitionSet
+  readonly clock: Clock
 }): Handler<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse> {
   const answer = (
     access: Access,
@@ -29,8 +37,8 @@ export function offsetForLeaderEpochHandler(dependencies: {
     const leader = access.isAllowed('DESCRIBE', 'TOPIC', topic)
       ? dependencies.partitions.leader(topic, partition, currentLeaderEpoch)
       : 'TOPIC_AUTHORIZATION_FAILED'
-    if (typeof leader === 'string') return { partition, errorCode: Errors[leader].code, leaderEpoch: -1, endOffset: -1 }
-    const { epoch, endOffset } = leader.replica.epochEndForConsumers(request.leaderEpoch)
+    if (typeof leader === 'string') return failed(request, leader)
+    const { epoch, endOffset } = epochEnd(leader.replica, request.leaderEpoch)
     const response = { partition, errorCode: Errors.NONE.code, leaderEpoch: epoch, endOffset }
     // A newer leader may know the epoch.
     if (request.leaderEpoch > leader.epoch && leader.inSync !== null) unconfirmed.push({ leader, response })
@@ -40,11 +48,34 @@ export function offsetForLeaderEpochHandler(dependencies: {
     api: offsetForLeaderEpochApi,
     handle(request, { access }) {
       const unconfirmed: Unconfirmed[] = []
-      const topics = request.topics.map(({ topic, partitions }) => ({
-        topic,
-        partitions: partitions.map(part => answer(access, topic, part, unconfirmed))
-      }))
-      return unconfirmed.length === 0 ? { topics } : confirmLeaders(unconfirmed).then(() => ({ topics }))
+      const downloads: Promise<void>[] = []
+      const topics = request.topics.map(({ topic, partitions: parts }) => {
+        const partitions = parts.map((part, at): PartitionAnswer => {
+          const attempt = (): PartitionAnswer => answer(access, topic, part, unconfirmed)
+          try {
+            return attempt()
+          } catch (error) {
+            if (!(error instanceof RemoteMiss)) throw error
+            const loaded = whenLoaded(dependencies.clock, REMOTE_WAIT_MS, () => void (partitions[at] = attempt()))
+            downloads.push(loaded.catch(keepError))
+            return failed(part, 'KAFKA_STORAGE_ERROR')
+          }
+        })
+        return { topic, partitions }
+      })
+      if (unconfirmed.length + downloads.length === 0) return { topics }
+      return Promise.all(downloads)
+        .then(() => confirmLeaders(unconfirmed))
+        .then(() => ({ topics }))
     }
   }
+}
+
+function failed({ partition }: PartitionRequest, error: ErrorName): PartitionAnswer {
+  return { partition, errorCode: Errors[error].code, leaderEpoch: -1, endOffset: -1 }
+}
+
+/** The client retries, and the download continues meanwhile. */
+function keepError(error: unknown): void {
+  if (!(error instanceof RemoteMiss)) throw error
 }

@@ -147,9 +147,15 @@ function dataHandlers(dependencies: HandlerDependencies): AnyHandler[] {
     produceHandler({ ...told, partitions, probe, clock, schemas, transactions: transactions.starts }),
     fetchHandler({
       ...dependencies,
-      bytesMax: () => settings()['fetch.max.bytes']
+      bytesMax: () => settings()['fetch.max.bytes'],
+      remoteWaitMs: () => settings()['remote.fetch.max.wait.ms']
     }),
-    listOffsetsHandler({ partitions, clock, onStorageError }),
+    listOffsetsHandler({
+      partitions,
+      clock,
+      onStorageError,
+      remoteWaitMs: () => settings()['remote.list.offsets.request.timeout.ms']
+    }),
     metadataHandler({
       ...(settled !== undefined && { settled }),
       controller,
@@ -167,7 +173,7 @@ function dataHandlers(dependencies: HandlerDependencies): AnyHandler[] {
       offsetsTopic,
       transactionsTopic: transactions.topic
     }),
-    offsetForLeaderEpochHandler({ partitions })
+    offsetForLeaderEpochHandler({ partitions, clock })
   ]
 }
 

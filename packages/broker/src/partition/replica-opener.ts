@@ -1,4 +1,5 @@
 // Opens replicas in their log directories, and chooses the directory for new ones.
+
 import type { Clock, DiskError } from '@streambus/base'
 import {
   type CheckedLog,
@@ -24,6 +25,7 @@ import {
   refuseIfLost,
   refuseIfMoved
 } from './partition-home.ts'
+import type { RemoteTier } from './remote-tier.ts'
 import { Replica } from './replica.ts'
 import type { TopicEntry } from './topic-entry.ts'
 
@@ -45,6 +47,8 @@ export interface ReplicaOpenerOptions extends PartitionHomesOptions {
   readonly syncsLater?: boolean
   /** Retention may have new segments to delete. Default: the next retention check finds them. */
   readonly onDeletable?: (replica: Replica) => void
+  /** Undefined: this broker has no object store. */
+  readonly remoteTier?: () => RemoteTier | undefined
   /** The result of the startup check of the log in a directory, or null. Rethrows the check's error. */
   readonly checkedLog?: (directory: string) => CheckedLog | null
 }
@@ -102,7 +106,8 @@ export class ReplicaOpener {
       directory: this.#options.stateOf(home),
       ...(image.replicas.length > 1 && { committedOffset: home.highWatermarkOf(topic.name, index) }),
       onDeletable: () => this.#options.onDeletable?.(replica),
-      onDamaged
+      onDamaged,
+      tier: this.#options.remoteTier?.()
     })
     this.#byDirectory.get(home)?.add(replica)
     return replica

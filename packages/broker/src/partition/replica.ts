@@ -1,4 +1,5 @@
 // One partition's log on this broker, with its settings and high watermark, as leader or follower.
+
 import type { Clock, DiskWork } from '@streambus/base'
 import {
   HEADER_BYTES,
@@ -30,6 +31,7 @@ import { mayHaveDiverged, type RemoteLog } from '../metadata/remote-table.ts'
 import type { Standing } from './damage.ts'
 import { gapEnd } from './log-gaps.ts'
 import type { TopicProbe } from './partition-probe.ts'
+import { NO_REMOTE_TIER, type RemoteTier } from './remote-tier.ts'
 import { Watermark } from './watermark.ts'
 
 export interface ReplicaOptions {
@@ -48,6 +50,8 @@ export interface ReplicaOptions {
   readonly onDeletable?: () => void
   /** Called each time that corruption is found. Default: it is not repaired. */
   readonly onDamaged?: () => void
+  /** Default: reads of remote segments fail. */
+  readonly tier?: RemoteTier | undefined
 }
 
 /** `committed` is Kafka's read_committed: no aborted records, and none beyond the last stable offset. */
@@ -64,6 +68,8 @@ export class Replica {
   readonly clock: Clock
   readonly probe: TopicProbe
   readonly watermark: Watermark
+  /** Reads the remote segments; see across-tiers.ts. */
+  readonly tier: RemoteTier
   /** The wall time of the last produced batch since startup; 0: none. */
   lastAppendMs = 0
   /** The end of the last produced batch since startup; 0: none. Only markers follow it. */
@@ -116,6 +122,7 @@ export class Replica {
     this.log = options.log
     this.clock = options.clock
     this.probe = options.probe
+    this.tier = options.tier ?? NO_REMOTE_TIER
     this.directory = options.directory
     this.#settings = options.settings
     this.#onDeletable = options.onDeletable ?? (() => {})

@@ -1,7 +1,9 @@
 // Writes the dead letters of one share partition, and finishes each job once its letter is durable.
+
 import type { Clock, Timer } from '@streambus/base'
 import { type BatchRecord, readRecords } from '@streambus/protocol/records'
 import { isUnreadable } from '@streambus/storage-log'
+import { isLoading, whenLoaded } from '../partition/across-tiers.ts'
 import { type DeadLetter, type DeadLetterSink, DeadLetterTopicError, type DeathCause } from './dead-letter.ts'
 import type { Job } from './job.ts'
 import type { JobLog } from './job-log.ts'
@@ -11,6 +13,12 @@ import type { QueueName, QueueProbe } from './share-probe.ts'
 const LETTERS_MAX = 500
 const LETTER_BYTES_MAX = 1024 * 1024
 const RETRY_MS = 1_000
+const REMOTE_WAIT_MS = 10_000
+
+interface Letters {
+  readonly letters: DeadLetter[]
+  readonly unreadable: Error | null
+}
 
 export interface DeadLetterRelayOptions {
   readonly name: QueueName
@@ -52,7 +60,7 @@ export class DeadLetterRelay {
     for (const offset of queue.dead) if (offsets.push(offset) === LETTERS_MAX) break
     // A deposed leader must not bury a job that its successor has completed.
     if (!(await commit()) || this.#state === 'stopped') return
-    const { letters, unreadable } = this.#read(offsets)
+    const { letters, unreadable } = await this.#readLoaded(offsets)
     const errors = letters.length === 0 ? [] : await sink.write(name, letters)
     if (this.#state !== 'busy') return
     for (const [at, { record }] of letters.entries()) {
@@ -72,7 +80,16 @@ export class DeadLetterRelay {
     onRelayed()
   }
 
-  #read(offsets: readonly number[]): { letters: DeadLetter[]; unreadable: Error | null } {
+  /** Waits for the record of the first job if that is remote. */
+  #readLoaded(offsets: readonly number[]): Promise<Letters> {
+    const read = (): Letters => (this.#state === 'stopped' ? { letters: [], unreadable: null } : this.#read(offsets))
+    return whenLoaded(this.#options.clock, REMOTE_WAIT_MS, read).catch((error: unknown) => {
+      if (!isUnreadable(error)) throw error
+      return { letters: [], unreadable: error }
+    })
+  }
+
+  #read(offsets: readonly number[]): Letters {
     const { queue, log } = this.#options
     const letters: DeadLetter[] = []
     let unreadable: Error | null = null
@@ -89,7 +106,8 @@ export class DeadLetterRelay {
           bytes += place.batch.sizeOf(place.position)
         }
       } catch (error) {
-        if (!isUnreadable(error)) throw error
+        if (isLoading(error) && letters.length > 0) break
+        if (!isUnreadable(error) || isLoading(error)) throw error
         unreadable = error
         queue.postponeDead(offset)
       }

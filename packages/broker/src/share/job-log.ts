@@ -1,4 +1,5 @@
 // Reads the records of a share partition from the leader's log, through a cache that all share partitions use.
+
 import {
   BatchRefused,
   computeCrc,
@@ -13,12 +14,15 @@ import {
   walkBatches
 } from '@streambus/protocol/records'
 import { LogCorrupt } from '@streambus/storage-log'
+import { localOffset, readRemote } from '../partition/across-tiers.ts'
 import type { Replica } from '../partition/replica.ts'
 import { firstWhere } from './sorted.ts'
 import type { Window, WindowCache } from './window-cache.ts'
 
-const READ_BYTES = 64 * 1024
+const READ_LIMITS = { bytesMax: 64 * 1024, minOneBatch: true }
 const WINDOWS_PER_LOG_MAX = 16
+
+type WindowRead = Pick<Window, 'batches' | 'nextOffset' | 'aborted' | 'bytes'>
 
 /** A record's place in its batch. */
 export interface RecordPlace {
@@ -50,7 +54,7 @@ export class JobLog {
 
   /** Null: retention or compaction has removed the record. */
   find(offset: number): RecordPlace | null {
-    if (offset < this.#replica.sharedLogStart) return null
+    if (offset < this.#replica.clientLogStart) return null
     const { first } = this.from(offset, false)
     return first !== null && first.batch.offsets[first.position] === offset ? first : null
   }
@@ -85,34 +89,41 @@ export class JobLog {
     return this.#latest
   }
 
-  /** Reads up to the log end: a new leader's high watermark can be below jobs that its predecessor has listed. */
   #read(fromOffset: number): Window {
-    const replica = this.#replica
-    const { log, lastStableOffset: decidedOffset } = replica
-    const read = replica.read({ fromOffset, untilOffset: log.logEndOffset, bytesMax: READ_BYTES, minOneBatch: true })
+    const decidedOffset = this.#replica.lastStableOffset
+    const { bytes, ...read } = this.#readRemote(fromOffset) ?? this.#readLocal(localOffset(this.#replica, fromOffset))
+    this.bytesRead += bytes
+    const [oldest] = this.#windows
+    if (oldest !== undefined && this.#windows.size >= WINDOWS_PER_LOG_MAX) this.#cache.evict(oldest)
+    const window = { fromOffset, decidedOffset, ...read, indexed: new Map(), siblings: this.#windows, bytes: 0 }
+    this.#cache.charge(window, bytes)
+    return window
+  }
+
+  #readRemote(fromOffset: number): WindowRead | null {
+    const read = readRemote(this.#replica, fromOffset, READ_LIMITS)
+    return read && { ...read, batches: split(Buffer.from(read.batches)), bytes: read.batches.length }
+  }
+
+  /** Reads up to the log end: a new leader's high watermark can be below jobs that its predecessor has listed. */
+  #readLocal(fromOffset: number): WindowRead {
+    const { log } = this.#replica
+    const read = this.#replica.read({ fromOffset, untilOffset: log.logEndOffset, ...READ_LIMITS })
     const buffer = Buffer.from(read.buffer ?? [])
     read.release()
-    this.bytesRead += buffer.length
-    const batches = this.#trustedBatches(buffer)
+    const batches = this.#trustedBatches(split(buffer))
     const last = batches.at(-1)
     const nextOffset = last === undefined ? read.nextOffset : readLastOffset(last, 0) + 1
     const hasTransactions = batches.some(batch => isTransactional(batch, 0))
     const aborted = hasTransactions ? log.abortedTransactions(fromOffset, nextOffset) : []
-    const [oldest] = this.#windows
-    if (oldest !== undefined && this.#windows.size >= WINDOWS_PER_LOG_MAX) this.#cache.evict(oldest)
-    const cached = { indexed: new Map(), siblings: this.#windows, bytes: 0 }
-    const window = { fromOffset, nextOffset, batches, decidedOffset, aborted, ...cached }
-    this.#cache.charge(window, buffer.length)
-    return window
+    return { batches, nextOffset, aborted, bytes: buffer.length }
   }
 
   /**
    * The batches before the first corrupt one, because a wrong flag or offset would skip jobs for good. The CRC does not
    * cover a batch's base offset, so that must fit the next batch and the log end.
    */
-  #trustedBatches(buffer: Buffer): Buffer[] {
-    const batches: Buffer[] = []
-    walkBatches(buffer, (at, sizeBytes) => void batches.push(buffer.subarray(at, at + sizeBytes)))
+  #trustedBatches(batches: Buffer[]): Buffer[] {
     const { logEndOffset } = this.#replica.log
     for (const [at, batch] of batches.entries()) {
       const next = batches[at + 1]
@@ -152,9 +163,16 @@ export class JobLog {
       quarantined: null,
       way: `Unless another replica has it, accept the loss by deleting the records before offset ${endOffset}`
     })
-    if (!replica.isAlone) replica.damaged(error, replica.log.logEndOffset)
+    // A resync does not replace a remote segment.
+    if (!replica.isAlone && endOffset > replica.log.logStartOffset) replica.damaged(error, replica.log.logEndOffset)
     return error
   }
+}
+
+function split(buffer: Buffer): Buffer[] {
+  const batches: Buffer[] = []
+  walkBatches(buffer, (at, sizeBytes) => void batches.push(buffer.subarray(at, at + sizeBytes)))
+  return batches
 }
 
 function isAborted(batch: Buffer, { aborted }: Window): boolean {

@@ -1,4 +1,5 @@
 // One share group's queue on a partition that this broker leads: connects its state machine to time, log and storage.
+
 import { ageMs, type Clock, type Prng, type Timer } from '@streambus/base'
 import { AcknowledgeType } from '@streambus/protocol'
 import { isUnreadable } from '@streambus/storage-log'
@@ -6,7 +7,9 @@ import type { ShareGroupSettings } from '../config/share-group.ts'
 import { DataAccessError } from '../data-access/access-error.ts'
 import type { SharePartitionId } from '../inter-broker/share-state.ts'
 import { randomUuid } from '../metadata/uuid.ts'
+import { isLoading, whenLoaded } from '../partition/across-tiers.ts'
 import type { Leadership } from '../partition/leadership.ts'
+import { RemoteMiss } from '../partition/remote-tier.ts'
 import { afterTurn } from '../scheduling/after-turn.ts'
 import { runSliced } from '../scheduling/time-slices.ts'
 import { type AcknowledgementBatch, acknowledge, type ShareError } from './acknowledge.ts'
@@ -29,6 +32,8 @@ const CONFIRM_MS = 5_000
 const CLOCK_STEP_MS_MAX = 60_000
 /** An unused share partition is unloaded after this time. */
 const IDLE_MS_MAX = 120_000
+/** How long loading waits for the remote data that decides its start offset. */
+const REMOTE_WAIT_MS = 10_000
 /** For an observer, the log is read ahead until this many jobs are ready. The unread records then count as ready. */
 const SURVEY_READY_MAX = 1_000
 
@@ -137,7 +142,8 @@ export class SharePartition {
     const { nextOffset, readyCount } = this.#queue
     const { endOffset } = this.#dispatcher
     const { log } = this.leadership.replica
-    if (readyCount > 0 || nextOffset < log.activeSegment.baseOffset) return Number.POSITIVE_INFINITY
+    if (readyCount > 0 || nextOffset < Math.max(log.activeSegment.baseOffset, log.logStartOffset))
+      return Number.POSITIVE_INFINITY
     const bytes = nextOffset < endOffset ? this.#reading(() => log.bytesBetween(nextOffset, endOffset)) : 0
     return typeof bytes === 'number' ? bytes : Number.POSITIVE_INFINITY
   }
@@ -203,7 +209,7 @@ export class SharePartition {
     this.#waiters.delete(waiter)
   }
 
-  /** FetchWatcher: the high watermark or the log start has moved, or the leadership has ended. */
+  /** FetchWatcher: the high watermark or the log start has moved, remote data has arrived, or the leadership has ended. */
   wake(): void {
     const { endedBy } = this.leadership
     if (endedBy === null) this.#planServing()
@@ -233,9 +239,12 @@ export class SharePartition {
     const queue = this.#queue
     try {
       const { progress: stored, pages } = await store.load({ ...id, ...owner })
-      if (this.#closedBy !== null) return
+      const resume = (): number | null =>
+        this.#closedBy === null ? resumeOffset(leadership.replica, stored, this.#settings) : null
+      const nextOffset = await whenLoaded(clock, REMOTE_WAIT_MS, resume)
+      if (nextOffset === null) return
       queue.advance(this.#now())
-      await runSliced(clock, queue.restore(pages, resumeOffset(leadership.replica, stored, this.#settings)))
+      await runSliced(clock, queue.restore(pages, nextOffset))
       if (this.#closedBy !== null) return
       const onWritten = (error: Error | null): void => (error === null ? this.#planServing() : this.#fail(error))
       this.#writer = new StateWriter({ id, ...owner, queue, store, stored, writeBytesMax, onWritten })
@@ -252,10 +261,13 @@ export class SharePartition {
     this.close(shareErrorOf(error))
   }
 
-  #reading<T>(read: () => T): T | ShareError {
+  /** Null: remote data is on its way, and wakes the waiters when it arrives. */
+  #reading<T>(read: () => T): T | ShareError | null {
     try {
       return read()
     } catch (error) {
+      if (error instanceof RemoteMiss) error.notify(this)
+      if (isLoading(error)) return null
       if (!isUnreadable(error)) throw error
       this.#probe.failed(error)
       return shareErrorOf(error)
@@ -281,7 +293,7 @@ export class SharePartition {
     }
     this.#settings = settings
     this.#queue.advance(now)
-    this.#queue.deleteBelow(this.leadership.replica.sharedLogStart)
+    this.#queue.deleteBelow(this.leadership.replica.clientLogStart)
     if (settings.deadLetterTopic === null) this.#queue.abandonDead()
     return true
   }
@@ -336,7 +348,7 @@ export class SharePartition {
     const error = this.#reading(() => this.#dispatcher.scan(SURVEY_READY_MAX))
     const isDone =
       queue.readyCount >= SURVEY_READY_MAX || queue.isFull || queue.nextOffset >= this.#dispatcher.endOffset
-    if (isDone || error !== undefined) this.#isSurveying = false
+    if (isDone || error != null) this.#isSurveying = false
   }
 }
 

@@ -1,20 +1,22 @@
 // Decides where a share partition continues after its state is loaded.
+
 import type { ShareGroupSettings } from '../config/share-group.ts'
 import type { ShareProgress } from '../inter-broker/share-state.ts'
+import { epochEnd, offsetForTimestamp } from '../partition/across-tiers.ts'
 import type { Replica } from '../partition/replica.ts'
 
 /** Throws what `isUnreadable` recognizes. */
 export function resumeOffset(replica: Replica, stored: ShareProgress, settings: ShareGroupSettings): number {
   if (stored.startOffset < 0) return initialOffset(replica, settings)
   // After an unclean election, other records can have the offsets of finished ones.
-  const epochEnd = stored.leaderEpoch < 0 ? -1 : replica.epochEndForConsumers(stored.leaderEpoch).endOffset
-  return Math.min(stored.nextOffset, epochEnd < 0 ? replica.log.logEndOffset : epochEnd)
+  const endOffset = stored.leaderEpoch < 0 ? -1 : epochEnd(replica, stored.leaderEpoch).endOffset
+  return Math.min(stored.nextOffset, endOffset < 0 ? replica.log.logEndOffset : endOffset)
 }
 
 function initialOffset(replica: Replica, { offsetReset, isReadCommitted }: ShareGroupSettings): number {
-  if (offsetReset === 'earliest') return replica.sharedLogStart
+  if (offsetReset === 'earliest') return replica.clientLogStart
   const endOffset = replica.endFor(isReadCommitted ? 'committed' : 'uncommitted')
   if (offsetReset === 'latest') return endOffset
-  const found = replica.log.offsetForTimestamp(Math.max(0, replica.clock.wallMs() - offsetReset.durationMs))
+  const found = offsetForTimestamp(replica, Math.max(0, replica.clock.wallMs() - offsetReset.durationMs))
   return Math.min(found?.offset ?? endOffset, endOffset)
 }

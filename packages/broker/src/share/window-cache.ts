@@ -1,6 +1,6 @@
 // The recently read batches of all share partitions, within one memory limit.
 import type { IndexedBatch } from '@streambus/protocol/records'
-import type { Log } from '@streambus/storage-log'
+import type { RemoteBatches } from '../partition/remote-tier.ts'
 
 const CACHE_BYTES_MAX = 16 * 1024 * 1024
 
@@ -12,7 +12,7 @@ export interface Window {
   /** The last stable offset at the time of the read. */
   readonly decidedOffset: number
   /** As of the read, because compaction later removes both a transaction's batches and its index entry. */
-  readonly aborted: ReturnType<Log['abortedTransactions']>
+  readonly aborted: RemoteBatches['aborted']
   readonly indexed: Map<Buffer, IndexedBatch>
   /** The windows of its log. */
   readonly siblings: Set<Window>

@@ -365,9 +365,17 @@ export class LocalView implements BrokerView {
   }
 }
 
-function logViewOf({ log, highWatermark, lastStableOffset, lastAppendMs }: Replica): LogView {
-  const { logStartOffset, logEndOffset: endOffset, sizeBytes, segmentCount: segments } = log
-  return { logStartOffset, highWatermark, lastStableOffset, lastAppendMs, endOffset, sizeBytes, segments }
+function logViewOf({ log, clientLogStart, highWatermark, lastStableOffset, lastAppendMs }: Replica): LogView {
+  const { logEndOffset: endOffset, sizeBytes, segmentCount: segments } = log
+  return {
+    logStartOffset: clientLogStart,
+    highWatermark,
+    lastStableOffset,
+    lastAppendMs,
+    endOffset,
+    sizeBytes,
+    segments
+  }
 }
 
 function observerOf({ quorum, peers }: LocalParts, nodeId: number): Observer {

@@ -11,7 +11,7 @@ import type { Monitoring } from './monitoring.ts'
 export interface PartitionsOptions
   extends BrokerContext,
     Monitoring,
-    Required<Pick<PartitionSetOptions, 'directories' | 'logProbe' | 'settingsOf' | 'onDeletable'>> {
+    Required<Pick<PartitionSetOptions, 'directories' | 'logProbe' | 'settingsOf' | 'onDeletable' | 'remoteTier'>> {
   readonly claimed: ClaimedDirectories
   readonly peers: Peers
   readonly diskWatch: DiskWatch
@@ -40,6 +40,7 @@ export function createPartitions(options: PartitionsOptions): PartitionSet {
     onOffline: bindOffline(options.metrics, log),
     ...(peers.replication !== null && { replication: peers.replication }),
     onDeletable,
+    remoteTier: options.remoteTier,
     checkedLog: directory => logChecks.take(directory),
     onStray: directory =>
       log.warn('a directory that belongs to no topic was set aside', { event: 'stray_directory', directory })

@@ -1,4 +1,5 @@
 // Creates tiered storage and the continuous backup. Loaded only if `remote.storage.url` is set.
+
 import type { Clock, Prng } from '@streambus/base'
 import type { OpenStore } from '@streambus/tiered-storage'
 import { openStore } from '@streambus/tiered-storage/open'
@@ -9,6 +10,7 @@ import { bindRemote } from '../observability/bind-remote.ts'
 import type { Log } from '../observability/log.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
 import type { RemoteProbe } from '../remote/remote-probe.ts'
+import { RemoteReader } from '../remote/remote-reader.ts'
 import { ForeignStore, Stores } from '../remote/stores.ts'
 import { Uploader } from '../remote/uploader.ts'
 import { Sleeper } from '../scheduling/sleep.ts'
@@ -34,6 +36,7 @@ export interface RemoteOptions extends MetadataParts {
 
 export class RemoteStorage {
   readonly stores: Stores
+  readonly reader: RemoteReader
   readonly uploader: Uploader
   readonly #probe: RemoteProbe
   readonly #sleeper: Sleeper
@@ -47,6 +50,13 @@ export class RemoteStorage {
       url: config.values['remote.storage.url'],
       openStore: url => open(url, { onRequest: request => this.#probe.requested(request) }),
       onChecked: problem => this.#probe.storeChecked(problem)
+    })
+    this.reader = new RemoteReader({
+      stores: this.stores,
+      probe: this.#probe,
+      clock,
+      bytesMax: config.values['remote.fetch.cache.bytes'],
+      bytesPerSecond: () => options.settings()['remote.log.manager.fetch.max.bytes.per.second']
     })
     this.uploader = new Uploader({ ...options, stores: this.stores, probe: this.#probe })
   }
@@ -68,6 +78,7 @@ export class RemoteStorage {
   stop(): void {
     this.#sleeper.stop()
     this.uploader.stop()
+    this.reader.stop()
     this.stores.close()
   }
 

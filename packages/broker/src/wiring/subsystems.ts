@@ -70,6 +70,7 @@ export async function createSubsystems(options: SubsystemOptions): Promise<Runni
     diskWatch,
     logChecks,
     settingsOf,
+    remoteTier: () => remote?.reader,
     onDeletable: replica => maintenance.housekeeping.retainSoon(replica)
   })
   const retentionNowMs = (): number => maintenance.retentionClock.nowMs()

@@ -1,5 +1,5 @@
 // Definitions of the settings for the object store: tiered storage and continuous backup.
-import { boolean, LONG_MAX, long, string } from '../setting.ts'
+import { boolean, int, LONG_MAX, long, string } from '../setting.ts'
 
 const dynamic = 'cluster'
 
@@ -39,5 +39,28 @@ export const REMOTE_SETTINGS = {
     min: 1,
     dynamic,
     doc: 'Limits the average rate at which this broker uploads the segments of tiered topics.'
+  }),
+  'remote.fetch.cache.bytes': long({
+    default: 128 * 1024 * 1024,
+    min: 4 * 1024 * 1024,
+    doc: 'Memory for reading remote segments: cached data, indexes and downloads in flight. Unused data is freed after 30 to 40 s.'
+  }),
+  'remote.fetch.max.wait.ms': int({
+    default: 500,
+    min: 1,
+    dynamic,
+    doc: 'How long a Fetch request that asks not to wait still waits for a download, if it has no other records.'
+  }),
+  'remote.list.offsets.request.timeout.ms': long({
+    default: 30_000,
+    min: 1,
+    dynamic,
+    doc: 'How long a search by timestamp waits for the object store, unless the ListOffsets request has its own timeout.'
+  }),
+  'remote.log.manager.fetch.max.bytes.per.second': long({
+    default: LONG_MAX,
+    min: 1,
+    dynamic,
+    doc: 'Limits the average rate at which this broker downloads remote segments for readers.'
   })
 } as const

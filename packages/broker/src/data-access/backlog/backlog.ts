@@ -36,7 +36,7 @@ export interface Backlog {
   readonly lagSeconds: number | null
   /** Time until retention may delete that record; Infinity: never; null: unknown. */
   readonly headroomSeconds: number | null
-  /** The budget was used up before this backlog was complete. */
+  /** The budget was used up before this backlog was complete, or remote data that it needs is not loaded. */
   readonly isEstimate: boolean
 }
 

@@ -1,6 +1,8 @@
 // Measures the backlog after a committed offset in the partitions that this broker leads.
+
 import type { Clock } from '@streambus/base'
 import { isUnreadable, type RetainedSegment, type Unread } from '@streambus/storage-log'
+import { remoteRange } from '../../partition/across-tiers.ts'
 import type { PartitionSet } from '../../partition/partition-set.ts'
 import type { Replica } from '../../partition/replica.ts'
 import { runSliced, slicedResult } from '../../scheduling/time-slices.ts'
@@ -14,6 +16,8 @@ import {
 } from './backlog.ts'
 import { EndOffsetHistory } from './end-offset-history.ts'
 import { lagOf } from './partition-lag.ts'
+import { RemoteAges } from './remote-ages.ts'
+import { withRemoteSegments } from './remote-segments.ts'
 import { type HeadroomQuestion, retentionHeadroomSeconds } from './retention-headroom.ts'
 import { StartOffsetHistory } from './start-offset-history.ts'
 import { UnreadAges, type UnreadQuestion } from './unread-ages.ts'
@@ -26,6 +30,8 @@ const COUNT_MS = 200
 const CACHED_MAX = 100_000
 /** A cached record is dropped when no coordinator has needed it for one to two such periods. */
 const CACHE_PERIOD_MS = 300_000
+
+const NO_RECORDS = { records: 0, isExact: true }
 
 export interface LocalBacklogsOptions {
   readonly partitions: Pick<PartitionSet, 'leader' | 'all'>
@@ -55,6 +61,7 @@ interface Search extends UnreadQuestion<Unread> {
 export class LocalBacklogs {
   readonly #options: LocalBacklogsOptions
   readonly #ages = new UnreadAges<Unread>({ entriesMax: CACHED_MAX })
+  readonly #remoteAges = new RemoteAges()
   readonly #histories = new WeakMap<Replica, History>()
   #cacheSweptMs: number
   #isSampling = false
@@ -77,7 +84,7 @@ export class LocalBacklogs {
     const { dataEndOffset, lastDeletion } = replica
     const nowMs = this.#options.clock.monotonicMs()
     return {
-      logStartOffset: replica.log.logStartOffset,
+      logStartOffset: replica.clientLogStart,
       endOffset: replica.highWatermark,
       dayAgoStartOffset: this.#historyOf(replica).starts.dayAgoOffset,
       dataEndOffset,
@@ -115,7 +122,7 @@ export class LocalBacklogs {
       if (replica.log.logEndOffset > 0 || this.#histories.has(replica)) {
         const { ends, starts } = this.#historyOf(replica)
         ends.add(clock.wallMs(), endsOf(replica))
-        starts.add(clock.wallMs(), replica.log.logStartOffset)
+        starts.add(clock.wallMs(), replica.clientLogStart)
       }
       yield
     }
@@ -123,6 +130,7 @@ export class LocalBacklogs {
     if (clock.monotonicMs() - this.#cacheSweptMs < CACHE_PERIOD_MS) return
     this.#cacheSweptMs = clock.monotonicMs()
     this.#ages.endRound()
+    this.#remoteAges.endRound()
   }
 
   *#measureAll(queries: readonly BacklogQuery[], options: MeasureOptions): Generator<void, (Backlog | null)[]> {
@@ -146,9 +154,18 @@ export class LocalBacklogs {
     const nowMs = this.#options.clock.wallMs()
     const { ends, starts } = this.#historyOf(replica)
     const search = { group, partition: replica, committedOffset, withAborted, nowMs, times: ends }
-    const lagSeconds = offsets === 0 ? 0 : withAges ? yield* this.#ageSeconds(search, budget) : null
-    const next = offsets === 0 ? 'nothing' : withAges ? this.#whatFollows(search, range) : 'records'
-    const records = next === 'nothing' ? 0 : yield* this.#countRecords(search, range, offsets, budget)
+    const remote = offsets === 0 ? null : remoteRange(replica, committedOffset)
+    const remoteOffsets = remote === null ? 0 : remote.endOffset - remote.startOffset
+    const remoteAge = remote !== null && withAges ? this.#remoteAges.ageOf(search, remote) : null
+    const remoteCount = remote === null ? NO_RECORDS : replica.tier.countRecords(remote, withAborted)
+    const searchesLog = offsets > 0 && withAges && remoteAge === null
+    const knownSeconds = offsets === 0 ? 0 : (remoteAge?.seconds ?? null)
+    const lagSeconds = searchesLog ? yield* this.#ageSeconds(search, budget) : knownSeconds
+    const next = offsets === 0 ? 'nothing' : searchesLog ? this.#whatFollows(search, range) : 'records'
+    const records =
+      next === 'nothing'
+        ? 0
+        : remoteCount.records + (yield* this.#countRecords(search, range, offsets - remoteOffsets, budget))
     const unreadOffset = lagSeconds === 0 ? null : Math.max(committedOffset, range.logStartOffset)
     return {
       logStartOffset,
@@ -156,20 +173,20 @@ export class LocalBacklogs {
       dayAgoStartOffset: starts.dayAgoOffset,
       recentEndOffset: ends.watermarksSince(nowMs - RECENT_MS)[0] ?? range.endOffset,
       records,
-      hasTransactions: replica.hasTransactions,
+      hasTransactions: replica.hasTransactions || remoteCount.records < remoteOffsets,
       isHeldBack: next === 'open-transaction',
       lagSeconds,
       headroomSeconds: withAges ? this.#headroom(replica, unreadOffset, ends) : null,
-      isEstimate: budget.leftMs <= 0
+      isEstimate: budget.leftMs <= 0 || !remoteCount.isExact || remoteAge?.isEstimate === true
     }
   }
 
   /** `nothing`: only markers, aborted or deleted records follow the committed offset. */
   #whatFollows(search: Search, { logStartOffset, endOffset }: Range): 'nothing' | 'open-transaction' | 'records' {
     const unread = this.#ages.foundFor(search)
-    const { log, highWatermark, lastStableOffset } = search.partition
+    const { clientLogStart, highWatermark, lastStableOffset } = search.partition
     // Records that were deleted meanwhile are still inside the measured range.
-    if (unread === null || log.logStartOffset !== logStartOffset) return 'records'
+    if (unread === null || clientLogStart !== logStartOffset) return 'records'
     const { record, nextOffset, untilOffset } = unread
     // The search may be an earlier one, which says nothing about the records appended since.
     if (nextOffset >= endOffset && (record !== null || nextOffset >= untilOffset)) return 'nothing'
@@ -182,6 +199,9 @@ export class LocalBacklogs {
     const { partition: replica, withAborted } = search
     if (!replica.hasTransactions && !replica.settings.isCompacted) return offsets
     const { clock } = this.#options
+    const { logStartOffset } = replica.log
+    // Local retention may have passed the first of the offsets since the range was taken.
+    if (replica.remote !== null && range.endOffset - offsets < logStartOffset) return offsets
     let records = offsets
     for (let leftMs = Math.min(COUNT_MS, budget.leftMs); leftMs > 0; ) {
       const startedMs = clock.monotonicMs()
@@ -193,7 +213,7 @@ export class LocalBacklogs {
       records = count.records
       if (count.isDone) return records
       yield
-      if (replica.log.logStartOffset !== range.logStartOffset) return records
+      if (replica.log.logStartOffset !== logStartOffset) return records
     }
     return records
   }
@@ -214,14 +234,15 @@ export class LocalBacklogs {
     return this.#ages.estimateOf(search)
   }
 
-  #headroom({ log, settings }: Replica, unreadOffset: number | null, ends: EndOffsetHistory): number | null {
+  #headroom(replica: Replica, unreadOffset: number | null, ends: EndOffsetHistory): number | null {
     if (unreadOffset === null) return Number.POSITIVE_INFINITY
+    const { log, settings } = replica
     const { logStartOffset, logEndOffset, sizeBytes } = log
     const recordsPerSecond = ends.recordsPerSecondSince(this.#options.clock.wallMs() - RECENT_MS)
     const question = (segments: readonly RetainedSegment[]): HeadroomQuestion => ({
-      segments,
+      segments: withRemoteSegments(replica, segments),
       config: settings.retentionDeletes ? settings.log : { ...settings.log, retentionMs: -1, retentionBytes: -1 },
-      logStartOffset,
+      logStartOffset: replica.remote === null ? logStartOffset : replica.clientLogStart,
       committedOffset: unreadOffset,
       unreadOffset,
       bytesPerSecond: recordsPerSecond * (sizeBytes / Math.max(1, logEndOffset - logStartOffset)),
@@ -245,7 +266,7 @@ export class LocalBacklogs {
     let history = this.#histories.get(replica)
     if (history !== undefined) return history
     const nowMs = this.#options.clock.wallMs()
-    history = { ends: new EndOffsetHistory(), starts: new StartOffsetHistory(nowMs, replica.log.logStartOffset) }
+    history = { ends: new EndOffsetHistory(), starts: new StartOffsetHistory(nowMs, replica.clientLogStart) }
     history.ends.add(nowMs, endsOf(replica))
     this.#histories.set(replica, history)
     return history
@@ -262,8 +283,8 @@ function* whileTrue<T>(condition: () => boolean, steps: Generator<void, T>): Gen
   return null
 }
 
-function rangeOf({ log, highWatermark }: Replica): Range {
-  return { logStartOffset: log.logStartOffset, endOffset: highWatermark }
+function rangeOf({ clientLogStart, highWatermark }: Replica): Range {
+  return { logStartOffset: clientLogStart, endOffset: highWatermark }
 }
 
 function endsOf({ log, highWatermark }: Replica): { logEndOffset: number; highWatermark: number } {

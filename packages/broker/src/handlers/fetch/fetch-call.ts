@@ -1,7 +1,10 @@
 // Decides when a consumer's Fetch request gets its response, and parks it until then.
+
 import type { Timer } from '@streambus/base'
 import type { FetchResponse, Input } from '@streambus/protocol'
+import { remoteRange } from '../../partition/across-tiers.ts'
 import type { ParkedFetches } from '../../partition/parked-fetches.ts'
+import { RemoteMiss } from '../../partition/remote-tier.ts'
 import type { Isolation, Replica } from '../../partition/replica.ts'
 import { afterTurn } from '../../scheduling/after-turn.ts'
 import type { WaitResult } from '../handler.ts'
@@ -17,6 +20,8 @@ const URGENT = Number.POSITIVE_INFINITY
 
 export interface FetchCallDependencies extends LookupDependencies, PartitionReadDependencies, ResponseDependencies {
   readonly parked: ParkedFetches
+  /** `remote.fetch.max.wait.ms`. Default: 0. */
+  readonly remoteWaitMs?: () => number
 }
 
 type Response = Input<FetchResponse> | Promise<Input<FetchResponse>>
@@ -44,7 +49,12 @@ export class FetchCall implements ParkedFetch {
     const { request, context, scope } = this.#fetch
     const partitions = scope.partitions()
     lookUpReaders(partitions, this.#dependencies, request, context)
-    const waitMs = Math.min(request.maxWaitMs, WAIT_MS_MAX)
+    let waitMs = Math.min(request.maxWaitMs, WAIT_MS_MAX)
+    // A client that never waits would otherwise poll in a tight loop during each download.
+    if ((waitMs <= 0 || this.#isDue) && partitions.some(isRemote)) {
+      waitMs = this.#dependencies.remoteWaitMs?.() ?? 0
+      this.#missingBytes = 1
+    }
     if (waitMs <= 0 || scope.isEmpty) return this.#respond()
     for (const partition of partitions) if (!this.#isDue) this.#count(partition)
     if (this.#isDue) return this.#respond()
@@ -69,12 +79,23 @@ export class FetchCall implements ParkedFetch {
   }
 
   #count(partition: FetchPartition): void {
-    const bytes = this.#bytesReadyIn(partition)
+    const bytes = this.#bytesLoadedIn(partition)
     if (bytes === 0) return
     this.#missingBytes -= bytes - (this.#readyBytes?.get(partition) ?? 0)
     if (this.#isDue) return
     this.#readyBytes ??= new Map()
     this.#readyBytes.set(partition, bytes)
+  }
+
+  /** A failing store is reported only when the wait ends, so that the client does not retry in a tight loop. */
+  #bytesLoadedIn(partition: FetchPartition): number {
+    try {
+      return this.#bytesReadyIn(partition)
+    } catch (error) {
+      if (!(error instanceof RemoteMiss)) throw error
+      error.notify(partition)
+      return 0
+    }
   }
 
   #bytesReadyIn({ reader, request, preferredReadReplica }: FetchPartition): number {
@@ -83,8 +104,11 @@ export class FetchCall implements ParkedFetch {
     if (isOutOfRange(replica, request) || divergence(replica, request) !== null) return URGENT
     const { fetchOffset } = request
     if (fetchOffset >= replica.endFor(this.#isolation)) return 0
+    const range = remoteRange(replica, fetchOffset)
+    if (range !== null) replica.tier.prepare(range)
     // A read covers one segment, and an older segment does not grow.
-    if (this.#fetch.request.minBytes <= 1 || fetchOffset < replica.log.activeSegment.baseOffset) return URGENT
+    if (this.#fetch.request.minBytes <= 1 || range !== null || fetchOffset < replica.log.activeSegment.baseOffset)
+      return URGENT
     return Math.min(this.#bytesFrom(replica, fetchOffset), Math.max(request.partitionMaxBytes, 0))
   }
 
@@ -114,4 +138,8 @@ export class FetchCall implements ParkedFetch {
   #respond(): Response {
     return new ResponseBuilder(this.#dependencies, this.#fetch).build()
   }
+}
+
+function isRemote({ reader, request }: FetchPartition): boolean {
+  return typeof reader !== 'string' && remoteRange(reader.replica, request.fetchOffset) !== null
 }

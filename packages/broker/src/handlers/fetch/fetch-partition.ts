@@ -1,6 +1,8 @@
 // One partition that a consumer fetches: its position, and the replica that serves it.
+
 import type { ErrorName, FetchRequest } from '@streambus/protocol'
 import type { EpochEnd } from '@streambus/storage-log'
+import { remoteEpochEnd } from '../../partition/across-tiers.ts'
 import type { FetchWatcher } from '../../partition/fetch-watchers.ts'
 import type { ReplicaReader } from '../../partition/follower-reader.ts'
 import type { Replica } from '../../partition/replica.ts'
@@ -67,11 +69,13 @@ export class FetchPartition implements FetchWatcher {
 
 /**
  * Compares the client's last fetched epoch with the epoch cache (KIP-320). Null: the logs agree up to the fetch offset.
- * 'unknown': the cache lacks that epoch. Otherwise, where the client must truncate.
+ * 'unknown': the cache lacks that epoch. Otherwise, where the client must truncate. Throws RemoteMiss.
  */
 export function divergence(replica: Replica, request: PartitionRequest): EpochEnd | 'unknown' | null {
   const { fetchOffset, lastFetchedEpoch } = request
   if (lastFetchedEpoch < 0) return null
+  const remoteEnd = remoteEpochEnd(replica, lastFetchedEpoch, fetchOffset)
+  if (remoteEnd !== null) return remoteEnd
   const { epoch, endOffset } = replica.log.endOffsetForEpoch(lastFetchedEpoch)
   if (epoch < 0 || endOffset < 0) return 'unknown'
   if (epoch === lastFetchedEpoch && endOffset >= fetchOffset) return null
@@ -80,6 +84,6 @@ export function divergence(replica: Replica, request: PartitionRequest): EpochEn
 }
 
 /** A lost first segment is in range while another replica may have it: a consumer that resets would skip records. */
-export function isOutOfRange({ log, sharedLogStart }: Replica, { fetchOffset }: PartitionRequest): boolean {
-  return fetchOffset < sharedLogStart || fetchOffset > log.logEndOffset
+export function isOutOfRange({ log, clientLogStart }: Replica, { fetchOffset }: PartitionRequest): boolean {
+  return fetchOffset < clientLogStart || fetchOffset > log.logEndOffset
 }

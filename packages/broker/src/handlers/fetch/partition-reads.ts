@@ -1,9 +1,12 @@
 // Reads the partitions of one Fetch response, within the byte limit that they share.
+
 import type { ByteSource, Clock } from '@streambus/base'
 import { type ErrorName, Errors } from '@streambus/protocol'
 import { countRecords, readMaxTimestamp } from '@streambus/protocol/records'
 import { isUnreadable, OffsetOutOfRange, type ReadResult } from '@streambus/storage-log'
+import { isLoading, localOffset, readRemote } from '../../partition/across-tiers.ts'
 import type { ReplicaReader } from '../../partition/follower-reader.ts'
+import type { RemoteBatches } from '../../partition/remote-tier.ts'
 import type { Isolation, Replica } from '../../partition/replica.ts'
 import type { StorageErrorListener } from '../storage-error.ts'
 import { divergence, type FetchPartition, isOutOfRange, type PartitionRequest } from './fetch-partition.ts'
@@ -41,7 +44,7 @@ export class PartitionReads {
   }
 
   get hasRecords(): boolean {
-    return this.#results.length > 0
+    return this.#bytes > 0
   }
 
   /** Returns the records' buffers to their pool. */
@@ -53,43 +56,62 @@ export class PartitionReads {
     if (typeof reader === 'string') return emptyResponse(request, Errors[reader].code, null)
     if (reader.endedBy !== null) return emptyResponse(request, Errors[reader.endedBy].code, null)
     const { replica } = reader
-    const divergingEpoch = divergence(replica, request)
-    if (divergingEpoch === 'unknown') return emptyResponse(request, Errors.OFFSET_OUT_OF_RANGE.code, replica)
-    const { isolation } = this.#limits
-    const response = emptyResponse(request, Errors.NONE.code, replica)
-    // read_uncommitted gets null.
-    if (isolation === 'committed') response.abortedTransactions = NONE_ABORTED
-    if (divergingEpoch !== null) return { ...response, divergingEpoch }
-    if (preferredReadReplica >= 0) return { ...response, preferredReadReplica }
-    if (isOutOfRange(replica, request)) return emptyResponse(request, Errors.OFFSET_OUT_OF_RANGE.code, replica)
-    if (request.fetchOffset >= replica.endFor(isolation)) return response
     try {
-      this.#addRecords(response, reader, request)
-      return response
+      return this.#respond(reader, request, preferredReadReplica)
     } catch (error) {
+      if (isLoading(error)) return this.#withoutRecords(request, replica)
       return emptyResponse(request, Errors[readErrorOf(error, replica, this.#dependencies)].code, replica)
     }
   }
 
+  #withoutRecords(request: PartitionRequest, replica: Replica): Draft {
+    const response = emptyResponse(request, Errors.NONE.code, replica)
+    // read_uncommitted gets null.
+    if (this.#limits.isolation === 'committed') response.abortedTransactions = NONE_ABORTED
+    return response
+  }
+
+  #respond(reader: ReplicaReader, request: PartitionRequest, preferredReadReplica: number): PartitionResponse {
+    const { replica } = reader
+    const divergingEpoch = divergence(replica, request)
+    if (divergingEpoch === 'unknown') return emptyResponse(request, Errors.OFFSET_OUT_OF_RANGE.code, replica)
+    const response = this.#withoutRecords(request, replica)
+    if (divergingEpoch !== null) return { ...response, divergingEpoch }
+    if (preferredReadReplica >= 0) return { ...response, preferredReadReplica }
+    if (isOutOfRange(replica, request)) return emptyResponse(request, Errors.OFFSET_OUT_OF_RANGE.code, replica)
+    if (request.fetchOffset < replica.endFor(this.#limits.isolation)) this.#addRecords(response, reader, request)
+    return response
+  }
+
   #addRecords(response: Draft, reader: ReplicaReader, request: PartitionRequest): void {
     const { isolation } = this.#limits
-    const { fetchOffset: fromOffset, partitionMaxBytes } = request
+    const { replica } = reader
+    const { fetchOffset, partitionMaxBytes } = request
     const bytesMax = Math.max(0, Math.min(partitionMaxBytes, this.#limits.bytesMax - this.#bytes))
     // The first batch of a response may exceed every limit (KIP-74).
     const minOneBatch = !this.hasRecords
     if (bytesMax === 0 && !minOneBatch) return
+    const remote = readRemote(replica, fetchOffset, { bytesMax, minOneBatch })
+    if (remote !== null) return this.#addRemote(response, remote, replica)
+    const fromOffset = localOffset(replica, fetchOffset)
     const bytesAtOnce = Math.max(0, this.#limits.bytesAtOnce - this.#bytes)
     const result = reader.read({ fromOffset, bytesMax, minOneBatch, bytesAtOnce }, isolation)
     if (result.buffer === null) return
-    const { replica } = reader
     if (isolation === 'committed') response.abortedTransactions = abortedIn(result, fromOffset, replica)
-    response.records = this.#recordsOf(result, result.buffer, replica)
+    response.records = this.#recordsOf(result.late, result.buffer, replica)
     this.#results.push(result)
     this.#bytes += result.bytes
   }
 
+  #addRemote(response: Draft, { batches, aborted }: RemoteBatches, replica: Replica): void {
+    if (batches.length === 0) return
+    if (this.#limits.isolation === 'committed') response.abortedTransactions = aborted
+    response.records = this.#recordsOf(null, batches, replica)
+    this.#bytes += batches.length
+  }
+
   /** Counts the records as consumed. */
-  #recordsOf({ late }: ReadResult, buffer: Buffer, { probe }: Replica): Buffer | ByteSource {
+  #recordsOf(late: ByteSource | null, buffer: Buffer, { probe }: Replica): Buffer | ByteSource {
     const timestampMs = readMaxTimestamp(buffer, 0)
     let ageMs = timestampMs < 0 ? -1 : this.#dependencies.clock.wallMs() - timestampMs
     if (late === null) {
@@ -130,7 +152,7 @@ function emptyResponse({ partition }: PartitionRequest, errorCode: number, repli
     errorCode,
     highWatermark: replica?.highWatermark ?? -1,
     lastStableOffset: replica?.lastStableOffset ?? -1,
-    logStartOffset: replica?.log.logStartOffset ?? -1,
+    logStartOffset: replica?.clientLogStart ?? -1,
     abortedTransactions: null,
     records: NO_RECORDS
   }

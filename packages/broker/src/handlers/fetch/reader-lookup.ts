@@ -55,7 +55,9 @@ export function lookUpReaders(
     let reader: ReplicaReader | ErrorName = leader
     partition.preferredReadReplica = -1
     if (typeof leader !== 'string') {
-      if (rackId !== '' && !isDebugging) partition.preferredReadReplica = nearest?.(leader, rackId, fetchOffset) ?? -1
+      // Only the leader always knows that an offset was deleted.
+      if (rackId !== '' && !isDebugging && fetchOffset >= leader.replica.clientLogStart)
+        partition.preferredReadReplica = nearest?.(leader, rackId, fetchOffset) ?? -1
     } else if (leader === 'NOT_LEADER_OR_FOLLOWER' && (rackId !== '' || isDebugging)) {
       reader = partitions.copy(name, index, currentLeaderEpoch)
     }

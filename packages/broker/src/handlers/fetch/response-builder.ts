@@ -1,7 +1,9 @@
 // Builds the response to a consumer's Fetch request, time-sliced if it has many partitions.
+
 import { Errors, type FetchRequest, type FetchResponse, type Input } from '@streambus/protocol'
 import { Leadership } from '../../partition/leadership.ts'
 import type { PartitionProbe } from '../../partition/partition-probe.ts'
+import type { Replica } from '../../partition/replica.ts'
 import { resultSoon } from '../../scheduling/time-slices.ts'
 import { confirmLeaders, type Unconfirmed } from '../confirm-leaders.ts'
 import { isMoved, type LeaderName, type TellLeaders, whenHeard } from '../current-leaders.ts'
@@ -114,7 +116,7 @@ export class ResponseBuilder {
   #doubt({ reader, request }: FetchPartition, response: PartitionResponse): void {
     if (reader instanceof Leadership) {
       if (reader.inSync !== null) this.#unconfirmed.push({ leader: reader, response })
-    } else if (typeof reader !== 'string' && request.fetchOffset >= reader.replica.log.logStartOffset) {
+    } else if (typeof reader !== 'string' && request.fetchOffset >= deletedBelow(reader.replica)) {
       Object.assign(response, NO_DIVERGENCE, { errorCode: Errors.NOT_LEADER_OR_FOLLOWER.code })
     }
   }
@@ -134,6 +136,11 @@ export class ResponseBuilder {
     }))
     return { nodeEndpoints: tellLeaders(topics, session) }
   }
+}
+
+/** A follower's metadata can lag behind its log, and then lacks the remote segments below its local start. */
+function deletedBelow({ remote, settings, log }: Replica): number {
+  return remote?.startOffset ?? (settings.tiering === null ? log.logStartOffset : 0)
 }
 
 function reportsMissing({ errorCode, divergingEpoch }: PartitionResponse): boolean {

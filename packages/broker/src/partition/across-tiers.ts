@@ -1,0 +1,88 @@
+// Reads and lookups that cover a replica's remote segments as well as its local log. All may throw RemoteMiss.
+import type { Clock } from '@streambus/base'
+import type { EpochEnd, TimestampOffset } from '@streambus/storage-log'
+import { type RemoteBatches, RemoteMiss, type RemoteRange, type RemoteRead } from './remote-tier.ts'
+import type { Replica } from './replica.ts'
+
+/** The part from `fromOffset` on that is below the local log. Null: there is none. */
+export function remoteRange(replica: Replica, fromOffset = 0): RemoteRange | null {
+  const { remote } = replica
+  if (remote === null) return null
+  const startOffset = Math.max(fromOffset, replica.clientLogStart)
+  // Local data takes precedence: after an unclean election, the remote copy of it may have diverged.
+  const endOffset = Math.min(remote.endOffset, replica.sharedLogStart)
+  if (startOffset >= endOffset) return null
+  const { topic, topicId, index } = replica
+  return { topic, topicId, index, segments: remote.segments, startOffset, endOffset }
+}
+
+/** Null: the next batch is in the local log, at or after `localOffset(replica, fromOffset)`. */
+export function readRemote(replica: Replica, fromOffset: number, limits: RemoteRead): RemoteBatches | null {
+  const range = remoteRange(replica, fromOffset)
+  if (range === null) return null
+  const result = replica.tier.read(range, limits)
+  return result.batches.length === 0 && result.nextOffset >= range.endOffset ? null : result
+}
+
+/** Skips a gap at the end of the remote range. */
+export function localOffset(replica: Replica, offset: number): number {
+  return remoteRange(replica, offset)?.endOffset ?? offset
+}
+
+export function offsetForTimestamp(replica: Replica, timestamp: number): TimestampOffset | null {
+  const range = remoteRange(replica)
+  return (range && replica.tier.findTimestamp(range, timestamp)) ?? replica.log.offsetForTimestamp(timestamp)
+}
+
+export function offsetOfMaxTimestamp(replica: Replica, untilOffset: number): TimestampOffset | null {
+  const range = remoteRange(replica)
+  const local = replica.log.offsetOfMaxTimestamp(untilOffset)
+  return (range && replica.tier.findMaxTimestamp(range, local?.timestamp ?? 0)) ?? local
+}
+
+/** The leader epoch that wrote `offset`; −1: unknown. */
+export function epochAt(replica: Replica, offset: number): number {
+  const range = remoteRange(replica, offset)
+  const { log } = replica
+  return range === null ? log.epochOf(Math.max(offset, log.logStartOffset)) : replica.tier.epochAt(range)
+}
+
+/** Where `epoch` ends, for consumers. */
+export function epochEnd(replica: Replica, epoch: number): EpochEnd {
+  return remoteEpochEnd(replica, epoch) ?? replica.epochEndForConsumers(epoch)
+}
+
+/** Null: the epoch does not end below both `belowOffset` and the local log, whose epoch cache forgets what is older. */
+export function remoteEpochEnd(
+  replica: Replica,
+  epoch: number,
+  belowOffset = Number.POSITIVE_INFINITY
+): EpochEnd | null {
+  const range = epoch < 0 ? null : remoteRange(replica)
+  if (range === null || replica.log.endOffsetForEpoch(epoch).endOffset > replica.log.logStartOffset) return null
+  if (belowOffset <= range.startOffset) return null
+  return replica.tier.epochEnd({ ...range, endOffset: Math.min(range.endOffset, belowOffset) }, epoch)
+}
+
+/** A download is under way, and has not failed repeatedly. */
+export function isLoading(error: unknown): error is RemoteMiss & { readonly failure: null } {
+  return error instanceof RemoteMiss && error.failure === null
+}
+
+/** Repeats `attempt` as the data that it misses arrives. Rejects with its RemoteMiss after a failure or `waitMs`. */
+export async function whenLoaded<T>(clock: Clock, waitMs: number, attempt: () => T): Promise<T> {
+  const untilMs = clock.monotonicMs() + waitMs
+  for (;;) {
+    try {
+      return attempt()
+    } catch (error) {
+      const leftMs = untilMs - clock.monotonicMs()
+      if (!isLoading(error) || leftMs <= 0) throw error
+      const { promise, resolve: wake } = Promise.withResolvers<void>()
+      const timer = clock.after(leftMs, wake)
+      error.notify({ wake })
+      await promise
+      timer.cancel()
+    }
+  }
+}

@@ -1,0 +1,93 @@
+// The interface through which a replica's clients read its remote segments.
+import { type EpochEnd, SegmentOffline, type TimestampOffset } from '@streambus/storage-log'
+import type { RemoteSegment } from '../metadata/remote-table.ts'
+import type { FetchWatcher } from './fetch-watchers.ts'
+
+/** The offsets of a partition that only the object store has. */
+export interface RemoteRange {
+  readonly topic: string
+  readonly topicId: string
+  readonly index: number
+  /** They may extend beyond the range on both sides. */
+  readonly segments: readonly RemoteSegment[]
+  readonly startOffset: number
+  readonly endOffset: number
+}
+
+export interface RemoteRead {
+  readonly bytesMax: number
+  /** Return one batch even if it is larger than `bytesMax`. */
+  readonly minOneBatch: boolean
+}
+
+export interface RemoteBatches {
+  /** Whole batches with verified checksums. A view of the cache: do not change it, and copy it to keep it. */
+  readonly batches: Buffer
+  readonly nextOffset: number
+  /** The aborted transactions that overlap the batches. */
+  readonly aborted: readonly {
+    readonly producerId: number
+    readonly firstOffset: number
+    readonly lastOffset: number
+  }[]
+}
+
+/** Methods use the cache only. If it lacks something, they start the download and throw RemoteMiss. */
+export interface RemoteTier {
+  /** Throws unless `read` can be served. */
+  prepare(range: RemoteRange): void
+  /** The first batches of the range. */
+  read(range: RemoteRange, limits: RemoteRead): RemoteBatches
+  /** The first record with at least this timestamp. */
+  findTimestamp(range: RemoteRange, timestamp: number): TimestampOffset | null
+  /** The first record with the largest timestamp, if that is at least `timestampMin`. */
+  findMaxTimestamp(range: RemoteRange, timestampMin: number): TimestampOffset | null
+  /** The leader epoch at the start of the range. */
+  epochAt(range: RemoteRange): number
+  /** Null: no later epoch begins in the range. */
+  epochEnd(range: RemoteRange, epoch: number): EpochEnd | null
+  /** The first record of the range that a consumer would receive. */
+  findUnread(range: RemoteRange, withAborted: boolean): TimestampOffset | null
+  /** The timestamp of a record at most one chunk before the start of the range. */
+  timestampNear(range: RemoteRange): number
+  /** Never throws. Offsets whose indexes are not loaded yet count as records. */
+  countRecords(range: RemoteRange, withAborted: boolean): { readonly records: number; readonly isExact: boolean }
+}
+
+/** Remote data is not in the cache. `isUnreadable` recognizes it. */
+export class RemoteMiss extends SegmentOffline {
+  /** Why downloads keep failing; null: the data is on its way. */
+  readonly failure: Error | null
+  readonly #watchers: Set<FetchWatcher> | null
+
+  /** `watchers` is null if waiting cannot help. */
+  constructor(failure: Error | null, watchers: Set<FetchWatcher> | null) {
+    const cause = failure ?? new Error('the object store has not sent them yet')
+    super('', cause)
+    this.message = `remote records cannot be read: ${cause.message}`
+    this.failure = failure
+    this.#watchers = watchers
+  }
+
+  /** Wakes `watcher` once, when another attempt may have a different result. */
+  notify(watcher: FetchWatcher): void {
+    this.#watchers?.add(watcher)
+  }
+}
+
+function noStore(): never {
+  throw new RemoteMiss(new Error('set remote.storage.url on this broker, as on the others'), null)
+}
+
+/** For a broker without `remote.storage.url`, which must not hide the remote records of its partitions. */
+export const NO_REMOTE_TIER: RemoteTier = {
+  prepare: noStore,
+  read: noStore,
+  findTimestamp: noStore,
+  findMaxTimestamp: noStore,
+  epochAt: noStore,
+  epochEnd: noStore,
+  findUnread: noStore,
+  timestampNear: noStore,
+  countRecords: ({ startOffset, endOffset }) => ({ records: endOffset - startOffset, isExact: false })
+}
