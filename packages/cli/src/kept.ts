@@ -1,5 +1,5 @@
 // Computes a topic's effective retention, which exceeds its settings because only whole segments are deleted.
-import { keptAtMost } from '@streambus/storage-log'
+import { keptAtMost, shorterLimit } from '@streambus/storage-log'
 import type { ClusterClient } from '@streambus/wire-client'
 import { type ConfigEntry, describeConfigs, ResourceType } from './config-resource.ts'
 import { isChanged } from './config-source.ts'
@@ -34,7 +34,13 @@ export function keptOf(configs: readonly ConfigEntry[], partitions: number): Kep
     hasOwnSegmentBytes: !isOurs || isOwn('segment.bytes')
   }
   if (Object.values(settings).some(Number.isNaN)) return null
-  const { ms, bytes } = keptAtMost(settings)
+  const isOn = (name: string): boolean => byName.get(name)?.value === 'true'
+  const local = {
+    retentionMs: shorterLimit(number('local.retention.ms'), settings.retentionMs),
+    retentionBytes: shorterLimit(number('local.retention.bytes'), settings.retentionBytes)
+  }
+  const isUploaded = isOurs && isOn('remote.storage.enable') && !isOn('remote.log.copy.disable')
+  const { ms, bytes } = keptAtMost(isUploaded ? { ...settings, local } : settings)
   return { ms, bytesPerPartition: bytes, bytes: bytes === null ? null : bytes * partitions }
 }
 

@@ -1,4 +1,5 @@
 import fs from 'node:fs'
+import { pathToFileURL } from 'node:url'
 import { commitOffsets, withClient } from '@streambus/client'
 import { Kafka, logLevel, type Message } from 'kafkajs'
 import { describe, expect, onTestFinished, test } from 'vitest'
@@ -223,4 +224,20 @@ test('rejects what is not a positive duration', async () => {
   for (const bad of ['', '7', '-1d', '0s', '1 month', 'P1M', '7x', 0, -1, 1.5, Number.NaN, Infinity, undefined, {}]) {
     await expect(advanceTime(bad as string)).rejects.toThrow(/^advanceTime got .*; expected a positive duration/)
   }
+})
+
+test('a time skip moves the records of a tiered topic to the store, and then expires them', LONG, async () => {
+  const config = { 'remote.storage.enable': 'true', 'local.retention.ms': 3_600_000, 'retention.ms': 86_400_000 }
+  const store = tempDir('store')
+  onTestFinished(() => store.remove())
+  const settings = { 'remote.storage.url': pathToFileURL(store.path).href }
+  const target = await started(startBroker({ config: settings, topics: { tiered: { config } } }))
+  const { send, range } = await clientOf(target)
+  await send('tiered', { value: 'old' })
+  await expect.poll(() => target.broker.parts?.remote?.stores.own(), LONG).toBeDefined()
+  await target.advanceTime('2h')
+  expect([await range('tiered'), countIn(target, 'tiered')]).toEqual(['0..1', 0])
+  await send('tiered', { value: 'never uploaded before the skip' })
+  await target.advanceTime('25h')
+  expect(await range('tiered')).toBe('2..2')
 })

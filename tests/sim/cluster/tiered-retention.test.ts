@@ -117,7 +117,7 @@ test('an unclean leader that lacks uploaded records continues after them', () =>
     await orders.uploaded('0-2 2-4 4-6')
     cluster.start(4)
     await cluster.healed()
-    expect(orders.storedLetters()).toBe('abcdxy')
+    expect(await orders.readLetters()).toBe('abcdxyz')
     await orders.until(() => orders.localStarts(4, 5), '6 6')
   }))
 

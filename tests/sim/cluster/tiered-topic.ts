@@ -1,6 +1,7 @@
 // Helpers for scripts with a tiered topic whose segments hold two batches of one record each.
-import { expect } from 'vitest'
+
 import { segmentKey, verifySegmentObject } from '@streambus/tiered-storage'
+import { expect } from 'vitest'
 import type { PartitionRef } from '../../safety/session.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
@@ -70,7 +71,7 @@ export class TieredPartition implements PartitionRef {
   }
 
   /** Waits until `read` returns `expected`. */
-  until<T>(read: () => T, expected: T): Promise<void> {
+  until<T extends string | number | boolean | undefined>(read: () => T, expected: T): Promise<void> {
     return this.#cluster.until(() => (read() === expected ? null : `${read()} is not ${expected}`), 60_000)
   }
 

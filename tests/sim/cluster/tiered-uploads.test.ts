@@ -1,6 +1,10 @@
 // The leader uploads each offset exactly once, whatever happens to the store, the controller or itself.
-import { expect, test } from 'vitest'
+
+import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { segmentKey } from '@streambus/tiered-storage'
+import { expect, test } from 'vitest'
+import { initProducerId, produce } from '../../safety/producers.ts'
+import { retrying } from '../../safety/session.ts'
 import type { SimCluster } from './sim-cluster.ts'
 import { BATCH_BYTES, STORE_URL, TieredPartition, withTiering } from './tiered-topic.ts'
 
@@ -23,6 +27,77 @@ test('closed segments are uploaded, and a new replica copies only the local tail
     await orders.uploaded('0-2 2-4 4-6 6-8')
     expect([orders.storedLetters(), orders.replica()?.clientLogStart]).toEqual(['abcdefgh', 0])
   }))
+
+test('an open transaction holds the uploads back, and a replica that has only its end still aborts it', () =>
+  withTiering(async cluster => {
+    const orders = await TieredPartition.create(cluster, [1, 2], { 'local.retention.bytes': String(4 * BATCH_BYTES) })
+    const session = cluster.session()
+    const transactionalId = 'payments'
+    const id = await initProducerId(session, transactionalId)
+    const writeAborted = async (baseSequence: number) => {
+      const builder = new RecordBatchBuilder()
+      builder.append({ key: null, value: Buffer.alloc(400, 'x'), timestamp: session.clock.wallMs() })
+      const records = builder.build({ ...id, baseSequence, isTransactional: true })
+      await retrying(session, () => produce(session, orders, { records, transactionalId }))
+    }
+    await orders.write('abc')
+    await writeAborted(0)
+    await orders.write('de')
+    await writeAborted(1)
+    await orders.write('fgh')
+    await cluster.sleep(3_000)
+    expect(orders.ranges).toBe('0-2')
+    cluster.store.latencyMs = request => (isUpload(request) ? 5_000 : 0)
+    await initProducerId(session, transactionalId)
+    await orders.uploaded('0-2 2-4')
+    cluster.store.faultOf = request => (isUpload(request) ? 'unavailable' : null)
+    await orders.until(() => orders.localStarts(1), '6')
+
+    await cluster.admin.reassign(orders, [5])
+    await orders.until(() => orders.leader, 5)
+    expect([orders.ranges, await orders.readLetters()]).toEqual(['0-2 2-4 4-6', 'abcdefgh'])
+    cluster.store.faultOf = () => null
+    await orders.write('ijklmn')
+    await orders.until(() => (orders.replica()?.log.logStartOffset ?? 0) > 10, true)
+    expect(await orders.readLetters()).toBe('abcdefghijklmn')
+  }))
+
+test('a broker with an empty disk copies only the local tail, and serves both tiers as leader', () =>
+  withTiering(async cluster => {
+    const orders = await TieredPartition.create(cluster, [4, 5, 1])
+    await orders.write('abcde')
+    await orders.until(() => orders.localStarts(4, 5, 1), '4 4 4')
+    await cluster.stop('kill', 4)
+    cluster.machine(4).wipe()
+    cluster.start(4)
+    await cluster.healed()
+    await cluster.admin.elect(orders)
+    await orders.until(() => orders.leader, 4)
+    expect([orders.replica()?.log.sizeBytes, await orders.readLetters()]).toEqual([BATCH_BYTES, 'abcde'])
+  }))
+
+test('the gaps and filler batches of a formerly compacted topic do not stall the uploads of either replica', () =>
+  withTiering(
+    async cluster => {
+      const compacted = { 'remote.storage.enable': 'false', 'cleanup.policy': 'compact', 'local.retention.bytes': '-2' }
+      const orders = await TieredPartition.create(cluster, [1], { ...compacted, 'min.cleanable.dirty.ratio': '0' })
+      for (const [key, letter] of ['1a', '2x', '2x', '2x', '2b', '3c', '4d', '5e', '6f'] as const)
+        await cluster.produce(orders, [{ key: key as string, value: (letter as string).repeat(400) }])
+      await cluster.sleep(3_000)
+      await orders.set('cleanup.policy', 'delete')
+      await cluster.admin.reassign(orders, [1, 2])
+      await cluster.healed()
+      await cluster.admin.setConfig(null, 'remote.log.manager.copy.max.bytes.per.second', '1')
+      await orders.set('remote.storage.enable', 'true')
+      await orders.until(() => orders.remote?.segments.length, 1)
+      await cluster.admin.reassign(orders, [2])
+      await orders.until(() => orders.leader, 2)
+      await cluster.admin.setConfig(null, 'remote.log.manager.copy.max.bytes.per.second', null)
+      await orders.until(() => orders.storedLetters().slice(0, 4), 'abcd')
+      expect(await orders.readLetters()).toBe('abcdef')
+    },
+    { 'log.cleaner.backoff.ms': '500' }
+  ))
 
 test('a restart does not raise the log start to the local start (KAFKA-15351)', () =>
   withTiering(async cluster => {
@@ -158,7 +233,7 @@ test('a lost segment that no replica has does not cost the remote segments befor
     cluster.store.faultOf = () => null
     cluster.start(1)
     await orders.uploaded('0-2 2-6')
-    expect(orders.storedLetters()).toBe('abef')
+    expect([orders.storedLetters(), await orders.readLetters()]).toEqual(['abef', 'abefg'])
   }))
 
 test('a local start beyond the remote end becomes the log start', () =>
@@ -210,14 +285,13 @@ test('restored segments are verified and copied, also while uploads are disabled
     await orders.set('remote.log.copy.disable', 'true')
     const { objects } = cluster.store
     const partition = { topicId: orders.topic.id, index: 0 }
-    const { segments = [], ...bounds } = orders.remote as NonNullable<typeof orders.remote>
+    const { segments, sizeBytes: _, ...bounds } = orders.remote as NonNullable<typeof orders.remote>
     for (const key of segments.map(each => segmentKey(partition, each))) {
       objects.set(`${origin}/${key}`, objects.get(`${STORE_URL}/${key}`) as Buffer)
       objects.delete(`${STORE_URL}/${key}`)
     }
-    const { sizeBytes: _, ...fields } = bounds
     const added = segments.map(each => ({ ...each, origin }))
-    const records = [{ type: 'remote-log', ...partition, ...fields, added } as const]
+    const records = [{ type: 'remote-log', ...partition, ...bounds, added } as const]
     const decide = () => ({ records, respond: () => 'NONE' })
     await cluster.machine(3).running?.controller.execute('change_remote_logs', decide, () => 'refused')
     cluster.store.faultOf = ({ path }) => (path.startsWith(origin) ? 'corrupt' : null)

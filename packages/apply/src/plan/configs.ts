@@ -101,6 +101,8 @@ function dataLoss({ name, before, after }: Edit): string[] {
     const isLower = Number(after) >= 0 && (Number(before) < 0 || Number(after) < Number(before))
     return isLower ? [`a lower ${name} deletes the records beyond the new limit`] : []
   }
+  if (name === 'remote.storage.enable' && before === 'true' && canonical(after ?? '') !== 'true')
+    return [`disabling ${name} deletes the records that are only in the object store`]
   if (!/^(log\.)?cleanup\.policy$/.test(name)) return []
   if (after === null) return [`the default of ${name} may delete records`]
   const added = canonical(after)

@@ -320,16 +320,15 @@ export class PartitionSet {
         this.#replace(entry, partition)
       } else if (present !== null) {
         present.replica.updateSettings(settings)
-        this.#applyRole(present, partition)
+        present.replica.updateRemote(this.#remoteOf(present.replica))
+        applyRole(present, partition, this.#options, this.#awaited)
       }
       yield
     }
   }
 
-  #applyRole(held: Held, image: PartitionImage): void {
-    const { replica } = held
-    replica.updateRemote(this.#image?.remote.logOf(replica.topicId, replica.index) ?? null)
-    applyRole(held, image, this.#options, this.#awaited)
+  #remoteOf({ topicId, index }: Replica): Replica['remote'] {
+    return this.#image?.remote.logOf(topicId, index) ?? null
   }
 
   #isAssigned(topic: string, index: number): boolean {
@@ -343,7 +342,8 @@ export class PartitionSet {
     try {
       const replica = this.#opener.open(entry, image, settings, markDamaged)
       const held: Held = { replica, leadership: null, followedEpoch: -1, copy: null }
-      this.#applyRole(held, image)
+      replica.remote = this.#remoteOf(replica)
+      applyRole(held, image, this.#options, this.#awaited)
       return held
     } catch (error) {
       // Corruption, a missing disk or a full one takes only this partition offline.

@@ -107,10 +107,10 @@ describe('as the protocol shows them', () => {
     expect(describeTopic(defaults, new Map())).toBe(defaults)
     const rows = describeTopic(defaults, new Map([['segment.ms', 'x']]))
     expect(rows).toEqual(defaults)
-    expect(rows.find(row => row.name === 'local.retention.ms')).toMatchObject({
-      value: '-2',
+    expect(rows.find(row => row.name === 'remote.copy.lag.ms')).toMatchObject({
+      value: '0',
       source: 5,
-      synonyms: [{ name: 'local.retention.ms', value: '-2', source: 5 }]
+      synonyms: [{ name: 'remote.copy.lag.ms', value: '0', source: 5 }]
     })
     expect(rows.find(row => row.name === 'flush.ms')?.value).toBe('9223372036854775807')
   })

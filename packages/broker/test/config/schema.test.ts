@@ -80,6 +80,9 @@ const KAFKA_TOPIC_SETTINGS = [
   'min.compaction.lag.ms',
   'min.insync.replicas',
   'preallocate',
+  // Kafka 4.4.
+  'remote.copy.lag.bytes',
+  'remote.copy.lag.ms',
   'remote.log.copy.disable',
   'remote.log.delete.on.disable',
   'remote.storage.enable',

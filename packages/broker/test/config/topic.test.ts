@@ -51,6 +51,8 @@ describe('settings in force', () => {
       messageTimestampAfterMaxMs: HOUR_MS,
       minInsyncReplicas: 1,
       retentionDeletes: true,
+      tiering: null,
+      deletesRemote: false,
       schemaRules: null
     })
   })

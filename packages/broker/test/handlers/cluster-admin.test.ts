@@ -200,7 +200,7 @@ describe('DeleteRecords', () => {
       isAllCommitted: true,
       inSync: null,
       endedBy: null,
-      replica: { highWatermark: 9, prepareLogStart: () => [] }
+      replica: { highWatermark: 9, remote: null, settings: { tiering: null }, prepareLogStart: () => [] }
     }) as unknown as Leadership
   const partitions = new Map<number, Leadership>([
     [0, partition(offset => (offset === -1 ? 9 : offset))],

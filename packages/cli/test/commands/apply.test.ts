@@ -1,6 +1,7 @@
 // Tests `streambus export` and `streambus apply` against brokers.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { SpawnedBroker, type StartOptions, startBroker, startCluster, tempDir } from '@streambus/testkit'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { run } from '../fake-io.ts'
@@ -105,6 +106,18 @@ test.each([
   const before = await exported()
   expect(await apply(`topics:\n  a:\n${rest}`)).toMatchObject({ exitCode: 1, stderr: expect.stringMatching(message) })
   expect(await exported()).toBe(before)
+})
+
+test('disabling tiering is a change that loses data, and a tiered topic rolls by its local retention', async () => {
+  const store = tempDir('store')
+  onTestFinished(() => store.remove())
+  const { apply, cli } = await started({ config: { 'remote.storage.url': pathToFileURL(store.path).href } })
+  const file = (config: string) => `topics: { a: { config: { local.retention.ms: 4h, ${config} } } }`
+  expect(await apply(file('remote.storage.enable: true'))).toMatchObject({ exitCode: 0 })
+  const [described] = JSON.parse((await cli(['topic', 'describe', 'a', '--json'])).stdout)
+  expect(described.keptAtMost.ms).toBe((7 * 24 + 1) * 3_600_000)
+  const disabled = await apply(file('remote.storage.enable: false, remote.log.delete.on.disable: true'), '--dry-run')
+  expect(disabled.stdout).toContain('warning: disabling remote.storage.enable deletes the records')
 })
 
 test('the plan names changes that lose data, and --dry-run makes none', async () => {

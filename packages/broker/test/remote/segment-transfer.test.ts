@@ -1,0 +1,61 @@
+import { ManualClock, SeededPrng } from '@streambus/testkit'
+import { type ObjectStore, verifySegmentObject } from '@streambus/tiered-storage'
+import { expect, test } from 'vitest'
+import { Leadership } from '../../src/partition/leadership.ts'
+import { uploadSegment } from '../../src/remote/segment-transfer.ts'
+import { type DueSegment, dueSegments, uploadLagOf } from '../../src/remote/upload-lag.ts'
+import { batchOf, newReplica } from '../replication/replicas.ts'
+
+const TIERING = { local: { retentionMs: -1, retentionBytes: -1 }, copyLagMs: 0, copyLagBytes: 0 }
+const BATCH_BYTES = batchOf('x'.repeat(1_000_000)).length
+
+/** A leader with one closed segment of `count` batches. For the upload, each clock reading takes 1 ms. */
+function leaderWith(count: number) {
+  const clock = new ManualClock()
+  const { replica } = newReplica(clock, { tiering: TIERING, flushPolicy: 'os' })
+  const leadership = new Leadership(replica, 0)
+  replica.log.updateConfig({ ...replica.log.config, segmentBytes: count * BATCH_BYTES })
+  const batch = batchOf('x'.repeat(1_000_000))
+  for (let at = 0; at <= count; at++) leadership.appendOwn(batch)
+  const objects: Buffer[] = []
+  const store = { put: async (_key, parts) => void objects.push(Buffer.concat(parts)) } as ObjectStore
+  const turns: (() => void)[] = []
+  let nowMs = 0
+  const slow = { monotonicMs: () => nowMs++, after: (_ms: number, run: () => void) => turns.push(run) }
+  const host = { clock: slow as never, prng: new SeededPrng(1), stores: null as never }
+  /** `between` runs before each later turn of the event loop. */
+  const upload = (between = (): void => {}) => {
+    const [due] = dueSegments(replica, clock.wallMs())
+    const uploaded = uploadSegment(host, { store, storeId: '' }, leadership, due as DueSegment)
+    for (const turn of turns) {
+      between()
+      turn()
+    }
+    return uploaded
+  }
+  return { clock, replica, leadership, objects, upload }
+}
+
+test('an object ends before 32 MiB and is read over many turns, and the lag counts the rest (KAFKA-19530)', async () => {
+  const { clock, replica, objects, upload } = leaderWith(35)
+  expect(uploadLagOf(replica, clock.wallMs() + 60_000)).toEqual({ bytes: 35 * BATCH_BYTES, ms: 60_000 })
+  let turns = 0
+  const segment = await upload(() => void turns++)
+  if (segment === null) throw new Error('nothing was uploaded')
+  expect(segment).toMatchObject({ baseOffset: 0, endOffset: 33, sizeBytes: 33 * BATCH_BYTES, sequence: 0 })
+  expect(turns).toBeGreaterThan(10)
+  verifySegmentObject(objects[0] as Buffer, replica, segment)
+  const { endOffset, sizeBytes } = segment
+  replica.updateRemote({ startOffset: 0, endOffset, sequence: 1, leaderEpoch: 0, segments: [segment], sizeBytes })
+  expect(uploadLagOf(replica, clock.wallMs())?.bytes).toBe(2 * BATCH_BYTES)
+})
+
+test.for<[string, (leadership: Leadership) => void]>([
+  ['truncated', ({ replica }) => replica.truncateTo(3)],
+  ['moved', ({ replica }) => replica.continueIn(replica.log, replica.directory)],
+  ['trimmed', leadership => void leadership.deleteRecordsBefore(1)],
+  ['deleted', leadership => leadership.end('UNKNOWN_TOPIC_OR_PARTITION')]
+])('nothing is uploaded from a log that is %s while it is read', async ([, change]) => {
+  const { leadership, objects, upload } = leaderWith(4)
+  expect([await upload(() => change(leadership)), objects]).toEqual([null, []])
+})
