@@ -5,6 +5,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   wiring: [
     'admin',
     'admin-tasks',
+    'backup',
     'base/keystore',
     'cluster',
     'config',
@@ -141,6 +142,19 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'log-dirs': ['config', 'metadata', 'scheduling', 'storage-log', 'storage-log/compaction'],
   metadata: ['inter-broker', 'protocol', 'security'],
   scheduling: [],
+  backup: [
+    'config',
+    'controller',
+    'coordinator',
+    'inter-broker',
+    'metadata',
+    'partition',
+    'protocol/records',
+    'remote',
+    'scheduling',
+    'storage-log',
+    'tiered-storage'
+  ],
   remote: [
     'config',
     'controller',

@@ -60,6 +60,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'packages/broker/src/data-access': 'PartitionReader and PartitionWriter: any partition, from any broker',
   'packages/broker/src/data-access/backlog':
     'What follows a committed offset: records, their age, and the retention headroom',
+  'packages/broker/src/backup': 'The continuous backup: cuts, and the collection of unneeded objects',
   'packages/broker/src/remote': 'Tiered storage: uploads of segments, and reads from the object store',
   'packages/broker/src/share': 'Share partitions: the job queues of the partitions that this broker leads',
   'packages/broker/src/view': 'Read-only views of this broker and of the whole cluster',
@@ -210,6 +211,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'tests/sim/cluster': 'Whole brokers, with only their disks, clocks and connections simulated',
   'tests/sim/cluster/queues': 'Job queues under broker and worker faults',
   'tests/sim/cluster/registry': 'The schema registry under leader changes',
+  'tests/sim/cluster/remote': 'Tiered storage and the continuous backup under broker and store faults',
   'tests/sim/cluster/safety': 'Faults combined with corruption, compaction and admin operations',
   'tests/sim/kit': 'The clock, disk, network and produce workload of all simulations',
   'tests/sim/members': 'Members of both protocols',

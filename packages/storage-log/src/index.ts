@@ -42,6 +42,7 @@ export {
   parsePartitionDirectoryName,
   partitionDirectoryName
 } from './file-names.ts'
+export { fillerFor } from './leader-batches.ts'
 export { Log } from './log.ts'
 export { LogCopy } from './log-copy.ts'
 export type {

@@ -30,6 +30,8 @@ export interface CutPartition {
    * and the last ends at `endOffset`. Empty if the two offsets are equal.
    */
   readonly extents: readonly Extent[]
+  /** The first and last sequence of each run of remote segments in `metadata`, which the collector does not decode. */
+  readonly segmentRuns?: readonly number[]
 }
 
 export interface CutTopic {
@@ -70,7 +72,7 @@ interface Head extends Omit<Cut, 'metadata' | 'topics'> {
 }
 
 type ExtentRow = [key: string, position: number, length: number, baseOffset: number, endOffset: number, crc: number]
-type PartitionRow = [startOffset: number, endOffset: number, leaderEpoch: number, extents: ExtentRow[]]
+type PartitionRow = [start: number, end: number, leaderEpoch: number, extents: ExtentRow[], ...segmentRuns: number[]]
 
 const MAGIC = 0x53_42_43_54
 const VERSION = 1
@@ -174,18 +176,19 @@ function* valuesOf({ clusterId, storeId, atMs, brokerIds, metadata, topics }: Cu
     yield partitions.slice(at, at + PARTITIONS_PER_FRAME).map(rowOf)
 }
 
-function rowOf({ startOffset, endOffset, leaderEpoch, extents }: CutPartition): PartitionRow {
+function rowOf({ startOffset, endOffset, leaderEpoch, extents, segmentRuns = [] }: CutPartition): PartitionRow {
   const rows = extents.map((e): ExtentRow => [e.key, e.position, e.length, e.baseOffset, e.endOffset, e.crc])
-  return [startOffset, endOffset, leaderEpoch, rows]
+  return [startOffset, endOffset, leaderEpoch, rows, ...segmentRuns]
 }
 
 /** `keys` lets the extents of one pack share a string. */
-function partitionOf([startOffset, end, leaderEpoch, rows]: PartitionRow, keys: Map<string, string>): CutPartition {
+function partitionOf(row: PartitionRow, keys: Map<string, string>): CutPartition {
+  const [startOffset, end, leaderEpoch, rows, ...segmentRuns] = row
   const extents = rows.map(([key, position, length, baseOffset, endOffset, crc]): Extent => {
     if (!keys.has(key)) keys.set(key, key)
     return { key: keys.get(key) as string, position, length, baseOffset, endOffset, crc }
   })
-  return { startOffset, endOffset: end, leaderEpoch, extents }
+  return { startOffset, endOffset: end, leaderEpoch, extents, ...(segmentRuns.length > 0 && { segmentRuns }) }
 }
 
 function frameReader(bytes: Buffer): () => unknown {

@@ -6,7 +6,13 @@ function sample(partitionCounts: readonly number[], metadataBytes: number): Cut 
     const partitions = Array.from({ length }, (_, index) => {
       const endOffset = 2 ** 40 + index
       const extent = { key: `packs/${topic}`, position: index, length: 70, baseOffset: 3, endOffset, crc: 2 ** 32 - 1 }
-      return { startOffset: 5, endOffset, leaderEpoch: topic, extents: [extent] }
+      return {
+        startOffset: 5,
+        endOffset,
+        leaderEpoch: topic,
+        extents: [extent],
+        ...(index === 1 && { segmentRuns: [2, 9] })
+      }
     })
     return { name: `topic-${topic}`, topicId: `id-${topic}`, segmentBytes: 1024, partitions }
   })

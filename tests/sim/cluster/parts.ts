@@ -5,6 +5,8 @@ import '@streambus/schema-registry'
 
 export { type ClusterBootstrapOptions, findCluster } from '../../../packages/broker/src/cluster/cluster-bootstrap.ts'
 export { parseNodeIdRequest } from '../../../packages/broker/src/cluster/node-ids.ts'
+export { RecordCodec } from '../../../packages/broker/src/metadata/records.ts'
+export { RemoteTable } from '../../../packages/broker/src/metadata/remote-table.ts'
 export { ConsoleLogs } from '../../../packages/broker/src/wiring/console-logs.ts'
 export { commitOffsets, committedOffsets } from '../../../packages/broker/src/wiring/console-offsets.ts'
 export { abortTransaction } from '../../../packages/broker/src/wiring/console-transactions.ts'

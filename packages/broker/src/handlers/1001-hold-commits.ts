@@ -8,18 +8,15 @@ import {
   type Input
 } from '@streambus/protocol'
 import type { Transactions } from '../coordinator/transaction/transactions.ts'
-import { TRANSACTIONS_TOPIC } from '../metadata/topic-names.ts'
-import type { PartitionSet } from '../partition/partition-set.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import type { Handler } from './handler.ts'
 
 export function holdCommitsHandler({
-  transactions: { hold, runtime },
-  partitions
+  transactions
 }: {
-  readonly transactions: Pick<Transactions, 'hold' | 'runtime'>
-  readonly partitions: Pick<PartitionSet, 'leader'>
+  readonly transactions: Pick<Transactions, 'hold' | 'loadedShards'>
 }): Handler<HoldCommitsRequest, HoldCommitsResponse> {
+  const { hold } = transactions
   return {
     api: holdCommitsApi,
     async handle({ holdId, release }, { access }) {
@@ -30,12 +27,7 @@ export function holdCommitsHandler({
         return hold.release(holdId)
           ? response('NONE')
           : response('REQUEST_TIMED_OUT', "the backup's hold on commits has expired")
-      // Before the hold: a shard that loads later may have a commit with only some of its markers.
-      runtime.adopt()
-      const shards = runtime.activePartitions().flatMap(partitionIndex => {
-        const leader = partitions.leader(TRANSACTIONS_TOPIC, partitionIndex)
-        return typeof leader === 'string' ? [] : [{ partitionIndex, leaderEpoch: leader.epoch }]
-      })
+      const shards = transactions.loadedShards()
       const result = await hold.begin(holdId)
       if (result === 'held') return { ...response('NONE'), shards }
       const reason =

@@ -1,5 +1,6 @@
 // The inter-broker protocol: every metadata record and RPC, with its wire name, its shape and its first version.
 // Released entries never change. ARCHITECTURE.md, "Inter-broker protocol", says how to add one.
+import * as backup from './backup-shapes.ts'
 import {
   array,
   boolean,
@@ -389,6 +390,18 @@ export const RPCS = {
     strings,
     { ...IDEMPOTENT, since: 2 }
   ),
+
+  // Served by any broker with an object store, for a cut of the continuous backup.
+  holdForCut: rpc('holdForCut', [string], array(backup.shard), { since: 3 }),
+  releaseForCut: rpc('releaseForCut', [string], boolean, { since: 3 }),
+  pinEnds: rpc('pinEnds', [string, array(backup.endQuery)], array(backup.partitionEnd), { since: 3 }),
+  startPacking: rpc(
+    'startPacking',
+    [struct({ attemptId: string, storeId: string, keys: strings }), array(backup.packRange)],
+    boolean,
+    { since: 3 }
+  ),
+  awaitPacking: rpc('awaitPacking', [string], nullable(array(backup.packedRange)), { since: 3 }),
 
   // Served by any broker.
   wallClock: rpc('wallClock', [], number),

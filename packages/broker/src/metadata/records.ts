@@ -107,6 +107,7 @@ export type MetadataRecord =
 export type ConfigResource = 'topic' | 'broker' | 'group'
 
 const VERSION = 0
+const MSGPACK_ARRAY_32 = 0xdd
 const OPTIONS = { useRecords: false, moreTypes: false }
 
 /** A record from a newer release, or invalid bytes. The broker does not guess, so the metadata log is unreadable. */
@@ -132,6 +133,19 @@ export class RecordCodec {
     return Buffer.from(
       this.#packr.pack(records.map(record => ({ v: VERSION, ...metadataRecord.convert(record, 'encode') })))
     )
+  }
+
+  /** What `decodeAll` reads, for many records. Yields after each. */
+  *encodeInSteps(records: readonly MetadataRecord[]): Generator<void, Buffer> {
+    const header = Buffer.of(MSGPACK_ARRAY_32, 0, 0, 0, 0)
+    header.writeUInt32BE(records.length, 1)
+    const parts: Buffer[] = [header]
+    for (const record of records) {
+      // Without the header of an array of one.
+      parts.push(this.encodeAll([record]).subarray(1))
+      yield
+    }
+    return Buffer.concat(parts)
   }
 
   decodeAll(bytes: Uint8Array): MetadataRecord[] {

@@ -57,6 +57,15 @@ export interface ReplicaOptions {
 /** `committed` is Kafka's read_committed: no aborted records, and none beyond the last stable offset. */
 export type Isolation = 'uncommitted' | 'committed'
 
+/** What a cut of the continuous backup still needs of a leader's log. Each offset becomes Infinity when it expires. */
+export interface ReplicaPin {
+  /** Retention keeps the records from here on, and compaction their tombstones and markers. */
+  readonly keptOffset: number
+  /** The values at the time of the cut. Compaction must not replace a record with one that is not in the cut. */
+  readonly highWatermark: number
+  readonly lastStableOffset: number
+}
+
 /** Lives as long as this broker has the partition open. A Leadership on top of it serves the clients. */
 export class Replica {
   readonly topic: string
@@ -95,6 +104,7 @@ export class Replica {
   remote: RemoteLog | null = null
   /** Every replica, in sync or not, has the committed records below. The leader computes it; 0: not known. */
   replicatedOffset = 0
+  pin: ReplicaPin | null = null
   /** Lets a compaction round notice that the log was truncated, reset or moved. */
   truncationCount = 0
   /** For the Leadership or Following: the log's durable end has moved. */
@@ -165,7 +175,11 @@ export class Replica {
 
   /** Compaction keeps the tombstones and transaction markers from here on: another replica may not have them yet. */
   get purgeLimit(): number {
-    return this.isAlone ? Number.POSITIVE_INFINITY : this.replicatedOffset
+    return this.#unpinned(this.isAlone ? Number.POSITIVE_INFINITY : this.replicatedOffset)
+  }
+
+  #unpinned(limit: number): number {
+    return this.pin === null ? limit : Math.min(limit, this.pin.keptOffset)
   }
 
   /**
@@ -428,7 +442,7 @@ export class Replica {
   #retainStep(nowMs: number): boolean {
     const { logStartOffset } = this.log
     try {
-      return this.log.retainStep(nowMs, this.#deletableEnd, localRetention(this.#settings))
+      return this.log.retainStep(nowMs, this.#unpinned(this.#deletableEnd), localRetention(this.#settings))
     } catch (error) {
       if (!(error instanceof LogCorrupt)) throw error
       if (!this.isAlone) this.damaged(error, this.log.logEndOffset)

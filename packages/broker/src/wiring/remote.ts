@@ -3,9 +3,11 @@
 import type { Clock, Prng } from '@streambus/base'
 import type { OpenStore } from '@streambus/tiered-storage'
 import { openStore } from '@streambus/tiered-storage/open'
+import { ContinuousBackup } from '../backup/continuous-backup.ts'
 import type { Peers } from '../cluster/peers.ts'
 import type { Config } from '../config/load.ts'
 import type { ConfigValues } from '../config/schema.ts'
+import type { Transactions } from '../coordinator/transaction/transactions.ts'
 import { bindRemote } from '../observability/bind-remote.ts'
 import type { Log } from '../observability/log.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
@@ -30,6 +32,8 @@ export interface RemoteOptions extends MetadataParts {
   readonly clusterId: string
   readonly peers: Peers
   readonly partitions: PartitionSet
+  /** Not called before `start` or the first RPC. */
+  readonly transactions: () => Transactions
   /** The clock by which records age. */
   readonly retentionNowMs: () => number
 }
@@ -39,6 +43,7 @@ export class RemoteStorage {
   readonly reader: RemoteReader
   readonly uploader: Uploader
   readonly #probe: RemoteProbe
+  readonly #backup: ContinuousBackup
   readonly #sleeper: Sleeper
 
   constructor(options: RemoteOptions) {
@@ -59,6 +64,9 @@ export class RemoteStorage {
       bytesPerSecond: () => options.settings()['remote.log.manager.fetch.max.bytes.per.second']
     })
     this.uploader = new Uploader({ ...options, stores: this.stores, probe: this.#probe })
+    const nodeId = config.values['node.id']
+    this.#backup = new ContinuousBackup({ ...options, nodeId, stores: this.stores, probe: this.#probe })
+    options.peers.serve(this.#backup.services())
   }
 
   /** Called before the broker registers. Rejects if the prefix is another cluster's; other problems may pass. */
@@ -73,11 +81,13 @@ export class RemoteStorage {
   start(): void {
     void this.#watchStore()
     this.uploader.start()
+    this.#backup.start()
   }
 
   stop(): void {
     this.#sleeper.stop()
     this.uploader.stop()
+    this.#backup.stop()
     this.reader.stop()
     this.stores.close()
   }

@@ -2,6 +2,7 @@
 
 import type { LogDirectory, LogProbe } from '@streambus/storage-log'
 import { GroupTimelines } from '../coordinator/group/timeline.ts'
+import type { Transactions } from '../coordinator/transaction/transactions.ts'
 import { ReplicaSizeReader } from '../data-access/replica-sizes.ts'
 import type { ConfigCatalogue } from '../handlers/config-catalogue.ts'
 import { configChanges } from '../handlers/config-changes.ts'
@@ -74,18 +75,13 @@ export async function createSubsystems(options: SubsystemOptions): Promise<Runni
     onDeletable: replica => maintenance.housekeeping.retainSoon(replica)
   })
   const retentionNowMs = (): number => maintenance.retentionClock.nowMs()
-  const remote =
-    remoteCode &&
-    new remoteCode.RemoteStorage({ ...options, ...claimed, ...metadata, peers, partitions, retentionNowMs })
+  const transactions = (): Transactions => coordinators.transactions
+  const remoteParts = { ...options, ...claimed, ...metadata, peers, partitions, retentionNowMs, transactions }
+  const remote = remoteCode && new remoteCode.RemoteStorage(remoteParts)
   const maintenance: LogMaintenance = createLogMaintenance({ ...options, partitions, diskWatch, peers, remote })
   const local = { nodeId: config.values['node.id'], image: controller.image, controller, partitions, peers }
-  const lag: Lag = createLag({
-    ...local,
-    clock: peers.clock,
-    others: peers,
-    groups: () => coordinators.groups,
-    retentionNowMs
-  })
+  const groups = (): Running['coordinators']['groups'] => coordinators.groups
+  const lag: Lag = createLag({ ...local, clock: peers.clock, others: peers, groups, retentionNowMs })
   const timelines = new GroupTimelines()
   const coordinators = createCoordinators({ ...options, ...local, listener: lag.groups, timelines })
   peers.serve(new Map([...coordinators.transactions.services(), ...options.schemas.services()]))

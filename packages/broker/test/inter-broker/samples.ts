@@ -182,6 +182,36 @@ export const RPC_SAMPLES: { [Name in RpcName]: [request: RpcRequest<Name>, respo
   abortTransaction: [['x', producer], true],
   loadShareState: [[{ ...shareOwner, leaderEpoch: 3, fromSlot: 1 }], { ...shareState, nextSlot: 5 }],
   writeShareStates: [[[{ ...shareOwner, sequence: 7, ...shareState }]], ['NONE']],
+  holdForCut: [['A'], [{ partitionIndex: 1, leaderEpoch: 2 }]],
+  releaseForCut: [['A'], true],
+  pinEnds: [
+    ['A', [{ topicId: 'T', index: 1, leaderEpoch: 3, keptOffset: 7, lastEpoch: 2 }]],
+    [
+      {
+        clientStartOffset: 1,
+        startOffset: 2,
+        endOffset: 9,
+        lastEpochEndOffset: 8,
+        purgedOffset: 4,
+        lostOffset: 3,
+        sizeBytes: 700
+      }
+    ]
+  ],
+  startPacking: [
+    [
+      { attemptId: 'A', storeId: 'S', keys: ['k'] },
+      [{ topicId: 'T', index: 1, leaderEpoch: 3, fromOffset: 7, untilOffset: 9, purgeLimit: 8 }]
+    ],
+    true
+  ],
+  awaitPacking: [
+    ['k'],
+    [
+      { range: 0, extent: { key: 'k', position: 1, length: 70, baseOffset: 7, endOffset: 9, crc: 5 }, problem: null },
+      { range: 1, extent: null, problem: 'p' }
+    ]
+  ],
   schemaRequest: [
     [{ method: 'GET', path: '/subjects', accept: 'application/json', body: '' }, 'deleted=true'],
     { status: 200, contentType: 'application/json', text: '[]', route: '/subjects' }

@@ -11,6 +11,18 @@ export const REMOTE_SETTINGS = {
       'empty, s3://bucket/prefix or file:///path, without credentials, because clients can read settings. Put them in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY',
     doc: 'Object store for tiered topics and the continuous backup; the same on all brokers. For a store other than AWS, append ?endpoint=URL. Empty: both are off.'
   }),
+  'remote.backup.interval.ms': long({
+    default: 20_000,
+    min: 0,
+    dynamic,
+    doc: 'How often the continuous backup takes a cut. Each costs one PUT, and one per broker with new records. 0: off.'
+  }),
+  'remote.backup.retention.ms': long({
+    default: 86_400_000,
+    min: 0,
+    dynamic,
+    doc: 'How long cuts stay restorable, and deleted data in the object store: all of the last 15 minutes, then one per 15 minutes. The newest cut is always kept.'
+  }),
   'remote.log.storage.system.enable': boolean({
     default: false,
     dynamic,

@@ -6,37 +6,54 @@ export const HOLD_MS_MAX = 10_000
 /** Markers that take longer wait for an offline partition; other transactions must not wait with them. */
 export const DRAIN_MS_MAX = 2_000
 
+/** There is at most one hold of each kind at a time. */
+export interface HoldKind {
+  readonly holdMsMax: number
+  readonly drainMsMax: number
+}
+
+const OPERATOR_BACKUP: HoldKind = { holdMsMax: HOLD_MS_MAX, drainMsMax: DRAIN_MS_MAX }
+
 interface Hold {
   readonly id: string
+  readonly kind: HoldKind
   readonly expiry: Timer
-  /** Commits that were decided during the hold. */
-  readonly delayed: (() => void)[]
+  /** The commits from this number on were decided during the hold. */
+  readonly firstDelayed: number
+  /** How many earlier commits lack markers, including those that another hold delays. */
+  undrainedCount: number
   readonly drained: (isDrained: boolean) => void
 }
 
 export class CommitHold {
   readonly #clock: Pick<Clock, 'after'>
-  #hold: Hold | null = null
-  #writingCount = 0
+  /** Oldest first, like `#delayed`. */
+  #holds: readonly Hold[] = []
+  #delayed: { readonly number: number; readonly start: () => void }[] = []
+  #nextNumber = 0
+  #unfinishedCount = 0
 
   constructor(clock: Pick<Clock, 'after'>) {
     this.#clock = clock
   }
 
-  /** Runs `write`, which writes all markers of one commit: in this turn, or when the hold ends. */
+  /** Runs `write`, which writes all markers of one commit: in this turn, or when the current holds have ended. */
   run(write: () => Promise<void>): Promise<void> {
-    const hold = this.#hold
-    if (hold === null) return this.#write(write)
-    return new Promise(resolve => void hold.delayed.push(() => resolve(this.#write(write))))
+    const number = this.#nextNumber++
+    this.#unfinishedCount++
+    if (this.#holds.length === 0) return this.#write(number, write)
+    return new Promise(resolve => void this.#delayed.push({ number, start: () => resolve(this.#write(number, write)) }))
   }
 
   /** `held`: every commit decided before the call has all its markers, and no later one has any. */
-  async begin(id: string): Promise<'held' | 'busy' | 'not-drained'> {
-    if (this.#hold !== null) return 'busy'
+  async begin(id: string, kind = OPERATOR_BACKUP): Promise<'held' | 'busy' | 'not-drained'> {
+    if (this.#holds.some(hold => hold.kind === kind)) return 'busy'
     const { promise, resolve: drained } = Promise.withResolvers<boolean>()
-    this.#hold = { id, drained, delayed: [], expiry: this.#clock.after(HOLD_MS_MAX, () => this.release(id)) }
-    if (this.#writingCount === 0) return 'held'
-    const timeout = this.#clock.after(DRAIN_MS_MAX, () => this.release(id))
+    const expiry = this.#clock.after(kind.holdMsMax, () => this.release(id))
+    const undrainedCount = this.#unfinishedCount
+    this.#holds = [...this.#holds, { id, kind, expiry, firstDelayed: this.#nextNumber, undrainedCount, drained }]
+    if (undrainedCount === 0) return 'held'
+    const timeout = this.#clock.after(kind.drainMsMax, () => this.release(id))
     const isDrained = await promise
     timeout.cancel()
     return isDrained ? 'held' : 'not-drained'
@@ -44,30 +61,34 @@ export class CommitHold {
 
   /** False: this hold has expired, or was never taken. */
   release(id: string): boolean {
-    const hold = this.#hold
-    if (hold?.id !== id) return false
+    const hold = this.#holds.find(each => each.id === id)
+    if (hold === undefined) return false
     this.#end(hold)
-    for (const write of hold.delayed) write()
+    const firstDelayed = this.#holds[0]?.firstDelayed ?? this.#nextNumber
+    const freed = this.#delayed.filter(({ number }) => number < firstDelayed)
+    this.#delayed = this.#delayed.slice(freed.length)
+    for (const { start } of freed) start()
     return true
   }
 
   /** The next coordinator writes the delayed markers. */
   close(): void {
-    if (this.#hold !== null) this.#end(this.#hold)
+    for (const hold of this.#holds) this.#end(hold)
+    this.#delayed = []
   }
 
   #end(hold: Hold): void {
-    this.#hold = null
+    this.#holds = this.#holds.filter(each => each !== hold)
     hold.expiry.cancel()
     hold.drained(false)
   }
 
-  async #write(write: () => Promise<void>): Promise<void> {
-    this.#writingCount++
+  async #write(number: number, write: () => Promise<void>): Promise<void> {
     try {
       await write()
     } finally {
-      if (--this.#writingCount === 0) this.#hold?.drained(true)
+      this.#unfinishedCount--
+      for (const hold of this.#holds) if (number < hold.firstDelayed && --hold.undrainedCount === 0) hold.drained(true)
     }
   }
 }

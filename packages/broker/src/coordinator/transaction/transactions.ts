@@ -189,6 +189,15 @@ export class Transactions {
     await Promise.all(ended)
   }
 
+  /** Read before a hold begins: a shard that loads later may have a commit with only some of its markers. */
+  loadedShards(): { partitionIndex: number; leaderEpoch: number }[] {
+    this.runtime.adopt()
+    return this.runtime.activePartitions().flatMap(partitionIndex => {
+      const leader = this.#partitions.leader(TRANSACTIONS_TOPIC, partitionIndex)
+      return typeof leader === 'string' ? [] : [{ partitionIndex, leaderEpoch: leader.epoch }]
+    })
+  }
+
   /** Whoever waits gets the error, which should make clients try again. */
   close(error: ErrorName): void {
     this.hold.close()

@@ -35,6 +35,7 @@ export interface CleanableReplica extends CleanedPartition {
   readonly isGone: boolean
   readonly highWatermark: number
   readonly lastStableOffset: number
+  readonly pin?: Pick<CleanableReplica, 'highWatermark' | 'lastStableOffset'> | null
   readonly truncationCount: number
   readonly purgeLimit: number
   admitPurge(purgedOffset: CleanedGroup['purgedOffset']): boolean
@@ -177,7 +178,9 @@ export class LogCleaner {
     const checkpointed = isAllDirty ? -1 : home.firstDirtyOffsetOf(partition.topic, partition.index)
     // Only the active segment is dirty, and that one is never compacted.
     if (checkpointed >= log.activeSegment.baseOffset || log.segmentCount === 1) return null
-    const { lastStableOffset, highWatermark } = partition
+    const pinned = partition.pin ?? partition
+    const lastStableOffset = Math.min(partition.lastStableOffset, pinned.lastStableOffset)
+    const highWatermark = Math.min(partition.highWatermark, pinned.highWatermark)
     const nowMs = this.#options.ageNowMs()
     try {
       return log.planRound({ checkpointed, lastStableOffset, highWatermark, nowMs })

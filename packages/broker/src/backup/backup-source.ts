@@ -1,0 +1,149 @@
+// Serves the active controller's RPCs for a cut: holds commits, reads and pins the ends of partitions, and packs them.
+import type { Clock } from '@streambus/base'
+import { isUnreadable } from '@streambus/storage-log'
+import type { HoldKind } from '../coordinator/transaction/commit-hold.ts'
+import type { Transactions } from '../coordinator/transaction/transactions.ts'
+import { CoordinatorError } from '../inter-broker/coordinator-error.ts'
+import type { RpcHandlers } from '../inter-broker/table.ts'
+import type { PartitionSet } from '../partition/partition-set.ts'
+import type { Stores } from '../remote/stores.ts'
+import { slicedResult } from '../scheduling/time-slices.ts'
+import { orNullAfter } from './deadline.ts'
+import { type PackedRange, type PackRange, writePacks } from './pack-writer.ts'
+import { Pin } from './pin.ts'
+
+/** The longest delay that a cut causes for a commit, even if the controller dies. */
+export const CUT_HOLD: HoldKind = { holdMsMax: 2_000, drainMsMax: 1_000 }
+/** Shorter than the timeout of an RPC. */
+const POLL_MS = 3_000
+const SLICE_MS = 5
+
+export type BackupRpcs = RpcHandlers<'holdForCut' | 'releaseForCut' | 'pinEnds' | 'startPacking' | 'awaitPacking'>
+
+export interface EndQuery {
+  readonly topicId: string
+  readonly index: number
+  readonly leaderEpoch: number
+  /** The store lacks records from here on. */
+  readonly keptOffset: number
+  /** The leader epoch in which the extents in the store last matched the log; −1: there are none. */
+  readonly lastEpoch: number
+}
+
+export interface PartitionEnd {
+  /** Below `startOffset` if clients read remote segments. */
+  readonly clientStartOffset: number
+  readonly startOffset: number
+  /** The high watermark. */
+  readonly endOffset: number
+  /** Where `lastEpoch` ends in this log; −1: unknown. */
+  readonly lastEpochEndOffset: number
+  readonly purgedOffset: number
+  /** The end of the last lost range; 0: there is none. */
+  readonly lostOffset: number
+  readonly sizeBytes: number
+}
+
+export interface BackupSourceOptions {
+  readonly clock: Clock
+  readonly stores: Pick<Stores, 'own'>
+  readonly partitions: Pick<PartitionSet, 'leaderById' | 'nameOf'>
+  readonly transactions: () => Pick<Transactions, 'hold' | 'loadedShards'>
+}
+
+export class BackupSource implements BackupRpcs {
+  readonly #options: BackupSourceOptions
+  /** The latest round. Only one runs at a time, which bounds the memory. */
+  #packing: { readonly id: string; readonly result: Promise<readonly PackedRange[]> } | null = null
+
+  constructor(options: BackupSourceOptions) {
+    this.#options = options
+  }
+
+  /** Resolves with the transaction coordinators that the hold covers. */
+  readonly holdForCut: BackupRpcs['holdForCut'] = async attemptId => {
+    const transactions = this.#options.transactions()
+    const shards = transactions.loadedShards()
+    const result = await transactions.hold.begin(attemptId, CUT_HOLD)
+    if (result === 'held') return shards
+    throw retriable(
+      result === 'busy'
+        ? 'an earlier attempt still holds commits'
+        : 'a committed transaction lacks markers: a partition is unavailable, or `streambus backup` holds commits'
+    )
+  }
+
+  /** False: the hold has expired. */
+  readonly releaseForCut: BackupRpcs['releaseForCut'] = async attemptId =>
+    this.#options.transactions().hold.release(attemptId)
+
+  readonly pinEnds: BackupRpcs['pinEnds'] = (attemptId, queries) =>
+    slicedResult(this.#options.clock, this.#pinAll(attemptId, queries), SLICE_MS)
+
+  /** Starts a round that fills at most the packs `keys`. The first key identifies it. */
+  readonly startPacking: BackupRpcs['startPacking'] = async ({ attemptId, storeId, keys }, ranges) => {
+    const earlier = this.#packing?.result.catch(() => {}) ?? Promise.resolve()
+    const result = earlier.then(() => this.#pack({ attemptId, storeId, keys }, ranges))
+    // The controller may be gone before it requests the result.
+    result.catch(() => {})
+    this.#packing = { id: keys[0] ?? '', result }
+    return true
+  }
+
+  /** Null: the round is still running. */
+  readonly awaitPacking: BackupRpcs['awaitPacking'] = async id => {
+    if (this.#packing?.id !== id) throw retriable('the upload was interrupted by a restart or another controller')
+    return orNullAfter(this.#options.clock, POLL_MS, this.#packing.result)
+  }
+
+  async #pack(round: Parameters<BackupRpcs['startPacking']>[0], ranges: readonly PackRange[]) {
+    try {
+      const { store, storeId } = await this.#options.stores.own()
+      if (storeId !== round.storeId) throw new Error(`${store.url} is not the active controller's store`)
+      return await writePacks({ ...this.#options, ...round, store }, ranges)
+    } catch (error) {
+      throw retriable((error as Error).message)
+    }
+  }
+
+  *#pinAll(attemptId: string, queries: readonly EndQuery[]): Generator<void, PartitionEnd[]> {
+    const ends: PartitionEnd[] = []
+    for (const query of queries) {
+      const end = this.#pin(attemptId, query)
+      if (typeof end === 'string')
+        throw retriable(`${this.#options.partitions.nameOf(query.topicId) ?? query.topicId}-${query.index} ${end}`)
+      ends.push(end)
+      yield
+    }
+    return ends
+  }
+
+  /** A string is a problem. */
+  #pin(attemptId: string, { topicId, index, leaderEpoch, keptOffset, lastEpoch }: EndQuery): PartitionEnd | string {
+    const leadership = this.#options.partitions.leaderById(topicId, index, leaderEpoch)
+    if (typeof leadership === 'string') return `is not served by its leader (${leadership})`
+    if (!leadership.isEndKnown) return 'has a new leader whose high watermark has not caught up'
+    const { replica } = leadership
+    const { log } = replica
+    try {
+      const { purgedOffset } = replica
+      replica.pin = new Pin(attemptId, replica, keptOffset)
+      return {
+        clientStartOffset: replica.clientLogStart,
+        startOffset: replica.sharedLogStart,
+        endOffset: replica.highWatermark,
+        lastEpochEndOffset: log.endOffsetForEpoch(lastEpoch).endOffset,
+        purgedOffset,
+        lostOffset: log.lostRanges.at(-1)?.untilOffset ?? 0,
+        sizeBytes: log.sizeBytes
+      }
+    } catch (error) {
+      if (!isUnreadable(error)) throw error
+      return `cannot be read: ${(error as Error).message}`
+    }
+  }
+}
+
+function retriable(message: string): CoordinatorError {
+  return new CoordinatorError('REQUEST_TIMED_OUT', message)
+}

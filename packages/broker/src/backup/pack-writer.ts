@@ -1,0 +1,141 @@
+// Reads ranges of pinned partitions on their leader, and uploads them together in a few packs.
+import { crc32 } from 'node:zlib'
+import type { Clock } from '@streambus/base'
+import {
+  computeCrc,
+  readBaseOffset,
+  readCrc,
+  readLastOffset,
+  readRecordCount,
+  walkBatches
+} from '@streambus/protocol/records'
+import { fillerFor } from '@streambus/storage-log'
+import type { Extent, ObjectStore } from '@streambus/tiered-storage'
+import type { PartitionSet } from '../partition/partition-set.ts'
+import type { Replica } from '../partition/replica.ts'
+import { turnKeeper } from '../scheduling/time-slices.ts'
+import { Pin } from './pin.ts'
+
+/** A pack ends with the read that reaches this size. */
+export const PACK_BYTES = 16 * 1024 * 1024
+const READ_BYTES = 256 * 1024
+const SLICE_MS = 5
+
+export interface PackRange {
+  readonly topicId: string
+  readonly index: number
+  readonly leaderEpoch: number
+  readonly fromOffset: number
+  readonly untilOffset: number
+  /** A higher purged offset means that the range may lack the tombstone or marker of a record in the store. */
+  readonly purgeLimit: number
+}
+
+/** Has an extent or a problem. The extents of a range follow each other from its start; they may not reach its end. */
+export interface PackedRange {
+  /** The index of the range in the request. */
+  readonly range: number
+  readonly extent: Extent | null
+  readonly problem: string | null
+}
+
+export interface PackOptions {
+  readonly clock: Clock
+  readonly partitions: Pick<PartitionSet, 'leaderById'>
+  readonly store: ObjectStore
+  readonly attemptId: string
+  readonly keys: readonly string[]
+}
+
+interface Pack {
+  readonly key: string
+  readonly parts: Buffer[]
+  sizeBytes: number
+}
+
+/** Resolves when the packs are stored. Each is uploaded while the next one is read. Rejects with StoreError. */
+export async function writePacks(options: PackOptions, ranges: readonly PackRange[]): Promise<PackedRange[]> {
+  const pause = turnKeeper(options.clock, SLICE_MS)
+  const results: PackedRange[] = []
+  const uploads: Promise<void>[] = []
+  const errors: unknown[] = []
+  let at = 0
+  let rest = ranges[0]
+  for (const key of options.keys) {
+    const pack: Pack = { key, parts: [], sizeBytes: 0 }
+    while (rest !== undefined && pack.sizeBytes < PACK_BYTES) {
+      const result = await appendRange({ ...options, pack, pause }, rest)
+      results.push({ range: at, ...result })
+      const fromOffset = result.extent?.endOffset ?? rest.untilOffset
+      rest = fromOffset < rest.untilOffset ? { ...rest, fromOffset } : ranges[++at]
+    }
+    if (pack.sizeBytes > 0) uploads.push(options.store.put(key, pack.parts).catch(error => void errors.push(error)))
+  }
+  await Promise.all(uploads)
+  if (errors.length > 0) throw errors[0]
+  return results
+}
+
+/** Appends batches until the range ends or the pack is full; after a problem, none. */
+async function appendRange(
+  options: PackOptions & { readonly pack: Pack; readonly pause: () => Promise<void> | null },
+  range: PackRange
+): Promise<Omit<PackedRange, 'range'>> {
+  const { pack, pause } = options
+  const parts: Buffer[] = []
+  let endOffset = range.fromOffset
+  let length = 0
+  let crc = 0
+  try {
+    while (endOffset < range.untilOffset && pack.sizeBytes + length < PACK_BYTES) {
+      await pause()
+      const { batches, nextOffset } = readBatches(pinnedReplica(options, range), endOffset, range.untilOffset)
+      parts.push(batches)
+      length += batches.length
+      crc = crc32(batches, crc)
+      endOffset = nextOffset
+    }
+  } catch (error) {
+    return { extent: null, problem: (error as Error).message }
+  }
+  const baseOffset = readBaseOffset(parts[0] as Buffer, 0)
+  const extent = { key: pack.key, position: pack.sizeBytes, length, baseOffset, endOffset, crc }
+  pack.parts.push(...parts)
+  pack.sizeBytes += length
+  return { extent, problem: null }
+}
+
+function pinnedReplica({ partitions, attemptId }: PackOptions, range: PackRange): Replica {
+  const leadership = partitions.leaderById(range.topicId, range.index, range.leaderEpoch)
+  if (typeof leadership === 'string') throw new Error(`its leader has changed (${leadership})`)
+  const { replica } = leadership
+  if (!Pin.holds(replica, attemptId)) throw new Error('the upload has taken too long')
+  if (replica.purgedOffset > range.purgeLimit) throw new Error('compaction has removed tombstones before the upload')
+  const lost = replica.log.lostRanges.find(each => each.untilOffset > range.fromOffset)
+  if (lost === undefined || lost.fromOffset >= range.untilOffset) return replica
+  const remedy = `restart another replica, or accept the loss by deleting the records before offset ${lost.untilOffset}`
+  throw new Error(`offsets ${lost.fromOffset} to ${lost.untilOffset - 1} are missing from its files: ${remedy}`)
+}
+
+/** At least one batch, with verified CRCs. Where compaction has left none, an empty one stands for the gap. */
+function readBatches(replica: Replica, fromOffset: number, untilOffset: number) {
+  const read = replica.read({ fromOffset, untilOffset, bytesMax: READ_BYTES, minOneBatch: true })
+  const all = Buffer.from(read.buffer ?? [])
+  read.release()
+  let nextOffset = untilOffset
+  let end = 0
+  walkBatches(all, (at, sizeBytes) => {
+    const baseOffset = readBaseOffset(all, at)
+    const endOffset = readLastOffset(all, at) + 1
+    if (computeCrc(all, at, at + sizeBytes) !== readCrc(all, at))
+      throw new Error(`the batch at offset ${baseOffset} has a CRC mismatch`)
+    // One empty batch may have replaced records on both sides of an extent's boundary.
+    const isCrossing = readRecordCount(all, at) === 0 && (baseOffset < fromOffset || endOffset > untilOffset)
+    if (!isCrossing || at === 0) nextOffset = isCrossing ? Math.min(endOffset, untilOffset) : endOffset
+    if (!isCrossing) end = at + sizeBytes
+    return !isCrossing
+  })
+  if (end > 0) return { batches: all.subarray(0, end), nextOffset }
+  const filler = fillerFor(fromOffset, nextOffset, Math.max(0, replica.log.epochOf(nextOffset - 1)))
+  return { batches: filler, nextOffset: readLastOffset(filler, 0) + 1 }
+}

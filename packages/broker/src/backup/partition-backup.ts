@@ -1,0 +1,187 @@
+// Tracks which offsets of one partition are in packs, and decides which ranges its leader uploads next.
+import type { CutPartition, Extent } from '@streambus/tiered-storage'
+import type { PartitionEnd } from './backup-source.ts'
+
+/** Larger extents are never merged. */
+const SMALL_BYTES = 4 * 1024 * 1024
+/** An extent is merged with the later ones once they are this many times larger, so sizes grow by a factor of 4. */
+const MERGE_RATIO = 3
+/** Extents are rewritten when they exceed twice the log's size by this much. */
+const REWRITE_SLACK_BYTES = 16 * 1024
+
+export interface OffsetRange {
+  readonly fromOffset: number
+  readonly untilOffset: number
+}
+
+/** A partition as one attempt sees it. `startOffset` is the first offset that no remote segment has. */
+export interface LogState extends Omit<PartitionEnd, 'clientStartOffset'> {
+  readonly leaderEpoch: number
+  /** −1: none. */
+  readonly uncleanEpoch: number
+  readonly isCompacted: boolean
+}
+
+export interface PackStates {
+  /** Packs that have vanished from the store. */
+  readonly vanished: ReadonlySet<string>
+  /** The sizes of packs of which the next cut needs little. */
+  readonly sparse: ReadonlyMap<string, number>
+}
+
+/** Each offset from the start to the end is in an extent, in a missing range, or in a compaction gap. */
+export class PartitionBackup {
+  #startOffset = 0
+  #endOffset = 0
+  #leaderEpoch = -1
+  /** The log's purged offset when the first extent was planned. No extent has a record whose tombstone is below. */
+  #purgedOffset = 0
+  #extents: readonly Extent[] = []
+  #missing: readonly OffsetRange[] = []
+
+  constructor(saved?: CutPartition) {
+    if (saved === undefined) return
+    this.#startOffset = saved.startOffset
+    this.#endOffset = saved.endOffset
+    this.#leaderEpoch = saved.leaderEpoch
+    this.#extents = saved.extents
+  }
+
+  get extents(): readonly Extent[] {
+    return this.#extents
+  }
+
+  /** Ascending. */
+  get missing(): readonly OffsetRange[] {
+    return this.#missing
+  }
+
+  get leaderEpoch(): number {
+    return this.#leaderEpoch
+  }
+
+  /** The first offset that the store lacks. */
+  get keptOffset(): number {
+    return this.#missing[0]?.fromOffset ?? this.#endOffset
+  }
+
+  /** Valid when nothing is missing. */
+  get saved(): CutPartition {
+    const extents = this.#extents
+    return { startOffset: this.#startOffset, endOffset: this.#endOffset, leaderEpoch: this.#leaderEpoch, extents }
+  }
+
+  /** The highest purged offset at which the log from `fromOffset` on still continues the extents below. */
+  purgeLimitAt(fromOffset: number): number {
+    return Math.max(fromOffset, this.#purgedOffset)
+  }
+
+  /** Moves the start and end to the log's, and makes everything missing that has to be uploaded for them. */
+  plan(log: LogState, packs: PackStates): void {
+    const hasGrown = log.endOffset > this.#endOffset
+    if (!this.#isContinuedBy(log)) this.#restart(log)
+    this.#leaderEpoch = log.leaderEpoch
+    this.#moveBounds(log)
+    this.#drop(({ key }) => packs.vanished.has(key))
+    if (!this.#canRead(log, this.keptOffset, 0) || this.#isWasteful(log, packs)) return this.#restart(log)
+    const merged = new Set(hasGrown ? smallTailOf(this.#extents) : [])
+    this.#drop(
+      extent =>
+        (merged.has(extent) || packs.sparse.has(extent.key)) && this.#canRead(log, extent.baseOffset, log.lostOffset)
+    )
+  }
+
+  /** Adds the next extent of the missing range that begins at `fromOffset`. False: it overlaps its neighbors. */
+  add(fromOffset: number, extent: Extent): boolean {
+    const at = this.#extents.findLastIndex(({ endOffset }) => endOffset <= fromOffset) + 1
+    const range = this.#missing.find(each => each.fromOffset === fromOffset)
+    const { baseOffset, endOffset } = extent
+    if (range === undefined || endOffset > range.untilOffset || baseOffset < (this.#extents[at - 1]?.endOffset ?? 0))
+      return false
+    this.#extents = this.#extents.toSpliced(at, 0, extent)
+    const rest = endOffset < range.untilOffset ? [{ ...range, fromOffset: endOffset }] : []
+    this.#missing = this.#missing.flatMap(each => (each === range ? rest : [each]))
+    return true
+  }
+
+  #isContinuedBy({ startOffset, endOffset, lastEpochEndOffset, uncleanEpoch }: LogState): boolean {
+    const hasDiverged =
+      uncleanEpoch > this.#leaderEpoch || (lastEpochEndOffset >= 0 && lastEpochEndOffset < this.#endOffset)
+    return !hasDiverged && startOffset < this.#endOffset && this.#endOffset <= endOffset
+  }
+
+  #canRead({ purgedOffset }: LogState, fromOffset: number, lostOffset: number): boolean {
+    return purgedOffset <= this.purgeLimitAt(fromOffset) && lostOffset <= fromOffset
+  }
+
+  /** Compaction has made the log much smaller than its extents, or than a pack that only a rewrite can release. */
+  #isWasteful(log: LogState, { sparse }: PackStates): boolean {
+    if (log.lostOffset > log.startOffset) return false
+    const bytes = this.#extents.reduce((sum, { length }) => sum + length, 0)
+    const isStuck = ({ key, baseOffset }: Extent): boolean =>
+      (sparse.get(key) ?? 0) > log.sizeBytes && !this.#canRead(log, baseOffset, 0)
+    return bytes > 2 * log.sizeBytes + REWRITE_SLACK_BYTES || this.#extents.some(isStuck)
+  }
+
+  #restart({ startOffset, endOffset, purgedOffset }: LogState): void {
+    this.#startOffset = startOffset
+    this.#endOffset = endOffset
+    this.#purgedOffset = purgedOffset
+    this.#extents = []
+    this.#missing = []
+    this.#addMissing([{ fromOffset: startOffset, untilOffset: endOffset }])
+  }
+
+  #moveBounds(log: LogState): void {
+    // A new leader may have older records. In a compacted log the extents may lack their tombstones.
+    const startOffset = log.isCompacted ? Math.max(log.startOffset, this.#startOffset) : log.startOffset
+    const firstOffset = Math.min(this.#startOffset, this.#extents[0]?.baseOffset ?? Infinity)
+    const added = [
+      { fromOffset: startOffset, untilOffset: firstOffset },
+      { fromOffset: this.#endOffset, untilOffset: log.endOffset }
+    ]
+    this.#startOffset = startOffset
+    this.#endOffset = log.endOffset
+    this.#extents = this.#extents.filter(({ endOffset }) => endOffset > startOffset)
+    this.#addMissing(added)
+  }
+
+  #drop(isDropped: (extent: Extent) => boolean): void {
+    const dropped = new Set(this.#extents.filter(isDropped))
+    if (dropped.size === 0) return
+    const ranges = this.#extents.flatMap((extent, at) => {
+      // With the compaction gap before it, so that neighbors become one range.
+      const fromOffset = dropped.has(this.#extents[at - 1] as Extent) ? this.#extents[at - 1]?.endOffset : undefined
+      return dropped.has(extent) ? [{ fromOffset: fromOffset ?? extent.baseOffset, untilOffset: extent.endOffset }] : []
+    })
+    this.#extents = this.#extents.filter(extent => !dropped.has(extent))
+    this.#addMissing(ranges)
+  }
+
+  /** Joins adjacent ranges, and leaves out what is below the start. */
+  #addMissing(ranges: readonly OffsetRange[]): void {
+    const joined: OffsetRange[] = []
+    for (const range of [...this.#missing, ...ranges].sort((a, b) => a.fromOffset - b.fromOffset)) {
+      const { untilOffset } = range
+      const fromOffset = Math.max(range.fromOffset, this.#startOffset)
+      const last = joined.at(-1)
+      if (fromOffset >= untilOffset) continue
+      if (last === undefined || last.untilOffset < fromOffset) joined.push({ fromOffset, untilOffset })
+      else joined[joined.length - 1] = { ...last, untilOffset: Math.max(last.untilOffset, untilOffset) }
+    }
+    this.#missing = joined
+  }
+}
+
+/** The last extents that are due to be merged with each other and with the new records. */
+function smallTailOf(extents: readonly Extent[]): readonly Extent[] {
+  let first = extents.length
+  let laterBytes = 0
+  for (let at = extents.length - 1; at >= 0; at--) {
+    const { length } = extents[at] as Extent
+    if (length >= SMALL_BYTES) break
+    if (length * MERGE_RATIO <= laterBytes) first = at
+    laterBytes += length
+  }
+  return extents.slice(first)
+}

@@ -1,0 +1,28 @@
+// The shapes of the continuous backup's RPCs. `backup/backup-source.ts` documents their fields.
+import { nullable, number, string, struct } from './shape.ts'
+
+const partition = { topicId: string, index: number, leaderEpoch: number }
+
+export const shard = struct({ partitionIndex: number, leaderEpoch: number })
+
+export const endQuery = struct({ ...partition, keptOffset: number, lastEpoch: number })
+
+export const partitionEnd = struct({
+  clientStartOffset: number,
+  startOffset: number,
+  endOffset: number,
+  lastEpochEndOffset: number,
+  purgedOffset: number,
+  lostOffset: number,
+  sizeBytes: number
+})
+
+export const packRange = struct({ ...partition, fromOffset: number, untilOffset: number, purgeLimit: number })
+
+export const packedRange = struct({
+  range: number,
+  extent: nullable(
+    struct({ key: string, position: number, length: number, baseOffset: number, endOffset: number, crc: number })
+  ),
+  problem: nullable(string)
+})

@@ -1,0 +1,40 @@
+// Helpers for scripts with the continuous backup.
+import type { PartitionRef } from '../../../safety/session.ts'
+import type { SimCluster } from '../sim-cluster.ts'
+import { STORE_URL } from '../tiered-topic.ts'
+import { StoredCut } from './stored-cuts.ts'
+
+export function keysOf(cluster: SimCluster, prefix: string): string[] {
+  return cluster.store.keys(STORE_URL, prefix)
+}
+
+/** Waits for a cut that was begun after the call. */
+export async function nextCut(cluster: SimCluster, timeoutMs = 45_000): Promise<StoredCut> {
+  const sinceMs = cluster.newProcess().wallMs()
+  const isTaken = (): boolean => (cluster.image.remote.store?.lastCutMs ?? 0) > sinceMs
+  await cluster.until(() => (isTaken() ? null : 'there is no new cut'), timeoutMs)
+  return new StoredCut(cluster.store, STORE_URL, keysOf(cluster, 'cuts/').at(-1) ?? '')
+}
+
+export function activeController(cluster: SimCluster): number {
+  const isActive = (id: number): boolean => {
+    const { running, life } = cluster.machine(id)
+    return life?.isPaused === false && running?.isActiveController() === true
+  }
+  return cluster.ids.find(isActive) ?? -1
+}
+
+/** A topic with one partition. */
+export async function createPartition(
+  cluster: SimCluster,
+  name: string,
+  replicas: readonly number[],
+  configs: Readonly<Record<string, string>> = {}
+): Promise<PartitionRef> {
+  return { topic: await cluster.admin.createTopic({ name, assignment: [replicas], configs }), index: 0 }
+}
+
+export function logged(cluster: SimCluster, text: string): Promise<void> {
+  const isLogged = (): boolean => cluster.trace.lines().some(line => line.includes(text))
+  return cluster.until(() => (isLogged() ? null : `no broker logs "${text}"`), 120_000)
+}

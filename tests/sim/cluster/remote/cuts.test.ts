@@ -1,0 +1,228 @@
+// The cuts of the continuous backup on five brokers: consistency, continuation, cost and outages.
+import { holdCommitsApi } from '@streambus/protocol'
+import { expect, test } from 'vitest'
+import { PartitionLedger } from '../../../safety/ledger.ts'
+import { TransactionalProducer } from '../../../safety/producers.ts'
+import { withSimCluster } from '../scripted.ts'
+import type { SimCluster } from '../sim-cluster.ts'
+import { STORE_URL, TieredPartition, withTiering } from '../tiered-topic.ts'
+import { activeController, createPartition, keysOf, logged, nextCut } from './backup-script.ts'
+import { type StoredCut, storedCuts } from './stored-cuts.ts'
+
+const OFTEN = { 'remote.backup.interval.ms': '1000', 'transaction.state.log.num.partitions': '5' }
+const COMPACTING = { ...OFTEN, 'log.cleaner.backoff.ms': '200' }
+const COMPACTED = {
+  'cleanup.policy': 'compact',
+  'segment.bytes': '1024',
+  'min.cleanable.dirty.ratio': '0.01',
+  'delete.retention.ms': '100'
+}
+
+function putCount({ store }: SimCluster): number {
+  return store.requests.filter(({ operation }) => operation === 'put').length
+}
+
+function tableOf(records: ReturnType<StoredCut['read']>['records']): Record<string, string> {
+  const last = new Map(records.map(({ key, value }) => [key, value?.trim()]))
+  return Object.fromEntries([...last].filter(([, value]) => value !== undefined))
+}
+
+test('a single broker takes cuts, and continues them after a restart', () =>
+  withSimCluster({ brokers: 1, settings: { ...OFTEN, 'remote.storage.url': STORE_URL } }, async cluster => {
+    const orders = await createPartition(cluster, 'orders', [1])
+    await cluster.produce(orders, ['a'])
+    const [first] = (await nextCut(cluster)).partition(orders)?.extents ?? []
+    await cluster.stop('graceful', 1)
+    cluster.start(1)
+    await cluster.produce(orders, ['b'])
+    const cut = await nextCut(cluster)
+    expect([cut.values(orders), cut.partition(orders)?.extents[0]]).toEqual([['a', 'b'], first])
+  }))
+
+test('every cut has whole transactions and all that was acknowledged, under load and failovers', () =>
+  withSimCluster(
+    { brokers: 5, delayMsMax: 15, diskMsMax: 20, settings: { ...COMPACTING, 'remote.storage.url': STORE_URL } },
+    async cluster => {
+      const ledgers: PartitionLedger[] = []
+      for (const [at, replicas] of [[1, 2, 3], [4, 5, 1, 2], [5, 4, 3], [3]].entries())
+        ledgers.push(new PartitionLedger(await createPartition(cluster, `t${at}`, replicas), false))
+      const clock = cluster.newProcess()
+      const commitsMs: number[] = []
+      let isOver = false
+      const producers = ['a', 'b', 'c'].map(async id => {
+        const producer = new TransactionalProducer(cluster.session(), id)
+        while (!isOver) {
+          for (const ledger of ledgers) await producer.write(ledger, 1)
+          await producer.end(cluster.random.chance(0.2) ? 'abort' : 'commit')
+          commitsMs[ledgers[0]?.required().length ?? 0] ??= clock.wallMs()
+          await cluster.sleep(cluster.random.below(200))
+        }
+      })
+      for (const how of ['kill', 'graceful'] as const) {
+        await cluster.sleep(6_000)
+        const id = activeController(cluster)
+        await cluster.stop(how, id)
+        await cluster.sleep(3_000)
+        cluster.start(id)
+        await nextCut(cluster, 15_000)
+      }
+      isOver = true
+      await Promise.all(producers)
+      const cuts = storedCuts(cluster.store, STORE_URL).filter(({ cut }) => cut.topics.length >= ledgers.length)
+      expect(cuts.length).toBeGreaterThan(10)
+      for (const stored of cuts) {
+        const views = ledgers.map(ledger => stored.read(ledger).records.length)
+        expect(new Set(views).size, `${stored.key} has ${views.join()} records`).toBe(1)
+        expect(views[0]).toBeGreaterThanOrEqual(commitsMs.findLastIndex(ms => ms < stored.cut.atMs))
+      }
+      const last = await nextCut(cluster)
+      for (const ledger of ledgers) expect(last.read(ledger).records).toEqual((await cluster.read(ledger)).records)
+    }
+  ))
+
+test("a cut neither waits for an operator's hold, nor ends it, nor omits a commit that it delays", () =>
+  withTiering(async cluster => {
+    const ledger = new PartitionLedger(await createPartition(cluster, 'orders', [1, 2]), false)
+    const producer = new TransactionalProducer(cluster.session(), 'a')
+    await producer.write(ledger, 1)
+    const { client } = cluster.session()
+    const hold = async (release: boolean) => {
+      for (const id of cluster.ids)
+        expect(await (await client.node(id)).send(holdCommitsApi, { holdId: 'h', release })).toMatchObject({
+          errorCode: 0
+        })
+    }
+    await hold(false)
+    expect((await nextCut(cluster, 3_000)).values(ledger)).toEqual([])
+    await producer.end('commit')
+    const next = nextCut(cluster)
+    await cluster.sleep(3_000)
+    await hold(true)
+    expect((await next).values(ledger)).toHaveLength(1)
+  }, OFTEN))
+
+test('a partition without a leader stops the cuts, and the error names it', () =>
+  withTiering(async cluster => {
+    const lone = await createPartition(cluster, 'lone', [5])
+    await cluster.produce(lone, ['a'])
+    await cluster.stop('kill', 5)
+    const keys = keysOf(cluster, 'cuts/')
+    await logged(cluster, 'lone-0 has no leader')
+    expect(keysOf(cluster, 'cuts/')).toEqual(keys)
+    cluster.start(5)
+    expect((await nextCut(cluster, 8_000)).values(lone)).toEqual(['a'])
+  }, OFTEN))
+
+test('a recreated topic and an unclean election do not continue the earlier extents', () =>
+  withTiering(async cluster => {
+    const deleted = await createPartition(cluster, 'orders', [1, 2])
+    await cluster.produce(deleted, ['old'])
+    await nextCut(cluster)
+    await cluster.admin.deleteTopic(deleted.topic)
+    const orders = await createPartition(cluster, 'orders', [4, 5], { 'min.insync.replicas': '1' })
+    await cluster.produce(orders, ['a'])
+    await cluster.stop('graceful', 5)
+    await cluster.produce(orders, ['lost'])
+    expect((await nextCut(cluster)).values(orders)).toEqual(['a', 'lost'])
+    await cluster.admin.setConfig(null, 'remote.backup.interval.ms', '0')
+    await cluster.stop('kill', 4)
+    cluster.start(5)
+    await cluster.sleep(8_000)
+    expect(await cluster.admin.elect(orders, 'unclean')).toBe('NONE')
+    for (const value of ['b', 'c']) await cluster.produce(orders, [value])
+    await cluster.admin.setConfig(null, 'remote.backup.interval.ms', '1000')
+    const cut = await nextCut(cluster)
+    expect([cut.values(orders), cut.partition(deleted)]).toEqual([['a', 'b', 'c'], undefined])
+  }, OFTEN))
+
+test('a key stays deleted when its tombstone is purged between two cuts, and the extents shrink with the log', () =>
+  withTiering(async cluster => {
+    const table = await createPartition(cluster, 'table', [2, 3, 4], COMPACTED)
+    const write = async (key: string, count: number) => {
+      for (let at = 0; at < count; at++) await cluster.produce(table, [{ key, value: String(at).padEnd(800) }])
+    }
+    await write('gone', 1)
+    await write('kept', 1)
+    expect(tableOf((await nextCut(cluster)).read(table).records)).toEqual({ gone: '0', kept: '0' })
+    await cluster.admin.setConfig(null, 'remote.backup.interval.ms', '0')
+    // Without the pin, as after its expiry.
+    await cluster.sleep(1_000)
+    const replica = cluster.machine(2).running!.partitions.find('table', 0)!
+    replica.pin = null
+    await cluster.produce(table, [{ key: 'gone', value: null }])
+    while (replica.purgedOffset === 0) await Promise.all([write('busy', 2), cluster.sleep(500)])
+    await cluster.admin.setConfig(null, 'remote.backup.interval.ms', '1000')
+    expect(tableOf((await nextCut(cluster)).read(table).records)).toEqual({ kept: '0', busy: '1' })
+    for (let round = 0; round < 8; round++) await Promise.all([write('busy', 10), cluster.sleep(1_000)])
+    await cluster.sleep(3_000)
+    const { extents = [] } = (await nextCut(cluster)).partition(table) ?? {}
+    expect(extents.reduce((sum, { length }) => sum + length, 0)).toBeLessThan(30_000)
+    for (const cut of storedCuts(cluster.store, STORE_URL)) cut.verify()
+  }, COMPACTING))
+
+test('compaction and retention remove nothing between the end of a cut and its upload', () =>
+  withTiering(async cluster => {
+    await cluster.admin.setConfig(null, 'remote.backup.interval.ms', '0')
+    const table = await createPartition(cluster, 'table', [2, 3], COMPACTED)
+    const events = await createPartition(cluster, 'events', [2], { 'segment.bytes': '1024', 'retention.bytes': '1000' })
+    const write = async (value: string) => {
+      for (const to of [table, events]) await cluster.produce(to, [{ key: 'k', value: value.padEnd(800) }])
+    }
+    await write('a')
+    // The leader stalls before it reads.
+    const { stores } = cluster.machine(2).running!.remote!
+    const replica = cluster.machine(2).running!.partitions.find('table', 0)!
+    const own = stores.own.bind(stores)
+    const resumed = Promise.withResolvers<void>()
+    stores.own = async () => (replica.pin === null ? own() : resumed.promise.then(own))
+    const next = nextCut(cluster)
+    await cluster.admin.setConfig(null, 'remote.backup.interval.ms', '10000')
+    await cluster.until(() => (replica.pin === null ? 'not pinned' : null))
+    for (const value of 'bcd') await write(value)
+    await cluster.sleep(4_000)
+    resumed.resolve()
+    const cut = await next
+    expect([table, events].map(each => tableOf(cut.read(each).records))).toEqual([{ k: 'a' }, { k: 'a' }])
+  }, COMPACTING))
+
+test('during a store outage retention continues, and afterwards the cuts do', () =>
+  withTiering(async cluster => {
+    const events = await createPartition(cluster, 'events', [3], { 'segment.bytes': '1024', 'retention.bytes': '1000' })
+    await nextCut(cluster)
+    cluster.store.faultOf = ({ operation }) => (operation === 'put' ? 'unavailable' : null)
+    for (const value of 'abcd') await cluster.produce(events, [value.padEnd(800)])
+    const { log } = cluster.machine(3).running!.partitions.find('events', 0)!
+    await cluster.until(() => (log.logStartOffset === 2 ? null : 'retention is blocked'), 125_000)
+    await logged(cluster, 'unavailable')
+    cluster.store.faultOf = () => null
+    expect((await nextCut(cluster)).values(events).map(value => value?.trim())).toEqual(['c', 'd'])
+  }, OFTEN))
+
+test('a tiered partition is covered while its uploader is behind, and then only from the remote end', () =>
+  withTiering(async cluster => {
+    const orders = await TieredPartition.create(cluster, [3, 4, 5])
+    const lettersOf = (cut: StoredCut) => cut.values(orders).map(value => value?.[0])
+    cluster.store.faultOf = ({ operation, path }) =>
+      operation === 'put' && path.includes('/segments/') ? 'denied' : null
+    await orders.write('abcde')
+    const behind = await nextCut(cluster)
+    expect([lettersOf(behind).join(''), behind.partition(orders)?.startOffset]).toEqual(['abcde', 0])
+    cluster.store.faultOf = () => null
+    await orders.uploaded('0-2 2-4')
+    const cut = await nextCut(cluster)
+    expect([lettersOf(cut).join(''), cut.partition(orders)?.startOffset]).toEqual(['abcde', 4])
+  }, OFTEN))
+
+test('1,000 slow partitions cause under 20 PUTs a minute', () =>
+  withTiering(async cluster => {
+    const assignment = Array.from({ length: 1_000 }, (_, index) => [1 + (index % 5)])
+    const topic = await cluster.admin.createTopic({ name: 'slow', assignment })
+    await nextCut(cluster)
+    const [before, untilMs] = [putCount(cluster), cluster.nowMs + 62_000]
+    let count = 0
+    for (; cluster.nowMs < untilMs; count++)
+      await Promise.all([cluster.produce({ topic, index: (count * 7) % 1_000 }, ['a']), cluster.sleep(500)])
+    expect(putCount(cluster) - before).toBe(18)
+    const cut = await nextCut(cluster)
+    expect(cut.partitions.flatMap(partition => cut.values(partition))).toHaveLength(count)
+  }))

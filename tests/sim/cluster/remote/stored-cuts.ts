@@ -1,0 +1,132 @@
+// Reads the cuts in a simulated store without any request, and checks that every object that they need is intact.
+import { crc32 } from 'node:zlib'
+import {
+  isControl,
+  isTransactional,
+  readBaseOffset,
+  readLastOffset,
+  readProducerId,
+  readRecords,
+  walkBatches
+} from '@streambus/protocol/records'
+import { type Cut, type CutPartition, decodeCut, segmentKey, verifySegmentObject } from '@streambus/tiered-storage'
+import type { ReadRecord, ReplicaView } from '../../../safety/read-replica.ts'
+import { labelOf, type PartitionRef } from '../../../safety/session.ts'
+import type { SimStore } from '../../kit/sim-store.ts'
+import { holds } from '../../kit/violation.ts'
+import { RecordCodec, RemoteTable } from '../parts.ts'
+
+/** Oldest first. */
+export function storedCuts(store: SimStore, url: string): StoredCut[] {
+  return store.keys(url, 'cuts/').map(key => new StoredCut(store, url, key))
+}
+
+/** Every method throws Violation if an object is missing or corrupt, or the cut breaks a rule of its format. */
+export class StoredCut {
+  readonly key: string
+  readonly cut: Cut
+  readonly remote = new RemoteTable()
+  readonly #store: SimStore
+  readonly #url: string
+
+  constructor(store: SimStore, url: string, key: string) {
+    this.#store = store
+    this.#url = url
+    this.key = key
+    this.cut = decodeCut(this.#object(key))
+    for (const record of new RecordCodec().decodeAll(this.cut.metadata))
+      if (record.type === 'remote-log') this.remote.apply(record)
+  }
+
+  get partitions(): PartitionRef[] {
+    return this.cut.topics.flatMap(({ name, topicId: id, partitions }) =>
+      partitions.map((_, index) => ({ topic: { name, id }, index }))
+    )
+  }
+
+  /** Undefined: the cut does not have it. */
+  partition({ topic, index }: PartitionRef): CutPartition | undefined {
+    return this.cut.topics.find(({ topicId }) => topicId === topic.id)?.partitions[index]
+  }
+
+  /** Reads all partitions. */
+  verify(): void {
+    for (const partition of this.partitions) this.read(partition)
+  }
+
+  /** What a read_committed consumer receives from both tiers after a restore; open transactions are aborted. */
+  read(of: PartitionRef): ReplicaView {
+    const { startOffset: localStart = 0, endOffset = 0 } = this.partition(of) ?? {}
+    const log = this.remote.logOf(of.topic.id, of.index)
+    const startOffset = log !== undefined && log.segments.length > 0 ? log.startOffset : localStart
+    const remote = this.#remoteBatches(of)
+    const remoteEnd = remote.length === 0 ? localStart : (log?.endOffset ?? 0)
+    holds(remoteEnd === localStart, 'LOST', () => `${this.key}: the tiers of ${labelOf(of)} do not meet`)
+    const local = this.#localBatches(of).filter(batch => readLastOffset(batch, 0) >= localStart)
+    const records = committedIn([...remote, ...local]).filter(({ offset }) => offset >= startOffset)
+    return { records, startOffset, endOffset, problem: null }
+  }
+
+  values(of: PartitionRef): (string | null)[] {
+    return this.read(of).records.map(({ value }) => value)
+  }
+
+  #remoteBatches({ topic, index }: PartitionRef): Buffer[] {
+    const partition = { topicId: topic.id, index }
+    return (this.remote.logOf(topic.id, index)?.segments ?? []).flatMap(segment => {
+      const bytes = this.#object(segmentKey(partition, segment), segment.origin)
+      verifySegmentObject(bytes, partition, segment)
+      return batchesIn(bytes.subarray(0, segment.sizeBytes)).filter(each => readBaseOffset(each, 0) < segment.endOffset)
+    })
+  }
+
+  #localBatches(of: PartitionRef): Buffer[] {
+    const { extents = [], startOffset = 0, endOffset = 0 } = this.partition(of) ?? {}
+    const where = `${this.key}: ${labelOf(of)}`
+    const batches = extents.flatMap(({ key, position, length, crc }) => {
+      const bytes = this.#object(key).subarray(position, position + length)
+      holds(crc32(bytes) === crc, 'CORRUPT', () => `${where} has a corrupt extent in ${key}`)
+      return batchesIn(bytes)
+    })
+    let nextOffset = -1
+    for (const batch of batches) {
+      holds(readBaseOffset(batch, 0) >= nextOffset, 'CORRUPT', () => `${where} has an overlap at ${nextOffset}`)
+      nextOffset = readLastOffset(batch, 0) + 1
+    }
+    const reached = batches.length === 0 ? startOffset : nextOffset
+    holds(reached === endOffset, 'LOST', () => `${where} ends at ${reached}, not at ${endOffset}`)
+    return batches
+  }
+
+  #object(key: string, url = this.#url): Buffer {
+    const bytes = this.#store.objects.get(`${url}/${key}`)
+    holds(bytes !== undefined, 'LOST', () => `${this.key} needs ${key}, which ${url} does not have`)
+    return bytes
+  }
+}
+
+function batchesIn(bytes: Buffer): Buffer[] {
+  const batches: Buffer[] = []
+  walkBatches(bytes, (at, sizeBytes) => void batches.push(bytes.subarray(at, at + sizeBytes)))
+  return batches
+}
+
+function committedIn(batches: readonly Buffer[]): ReadRecord[] {
+  const committed: ReadRecord[] = []
+  const open = new Map<number, ReadRecord[]>()
+  const textOf = (bytes: Buffer | null = null): string | null => bytes?.toString('latin1') ?? null
+  for (const batch of batches) {
+    const producerId = readProducerId(batch, 0)
+    const records = readRecords(batch).map(({ offset, key, value, headers }) => {
+      return { offset, key: textOf(key), value: textOf(value), id: textOf(headers[0]?.value) }
+    })
+    const earlier = open.get(producerId) ?? []
+    if (isControl(batch, 0)) {
+      // The key of a marker is a version and a type; type 1 is COMMIT.
+      if (records[0]?.key?.charCodeAt(3) === 1) committed.push(...earlier)
+      open.delete(producerId)
+    } else if (isTransactional(batch, 0)) open.set(producerId, [...earlier, ...records])
+    else committed.push(...records)
+  }
+  return committed.sort((a, b) => a.offset - b.offset)
+}
