@@ -346,7 +346,11 @@ function judge(arrow: Arrow, table: Readonly<Record<string, readonly string[]>>,
   }
 }
 
-const SIMULATION_DOORS: ReadonlySet<string> = new Set(['tests/sim/broker-parts.ts', 'tests/sim/cluster/parts.ts'])
+const TEST_DOORS: ReadonlySet<string> = new Set([
+  'tests/sim/broker-parts.ts',
+  'tests/sim/cluster/parts.ts',
+  'tests/remote/parts.ts'
+])
 
 function leavesPackage(file: string, specifier: string): boolean {
   if (!specifier.startsWith('.')) return false
@@ -359,8 +363,8 @@ function leavesPackage(file: string, specifier: string): boolean {
   // All simulations share one kit, which imports the testkit by path for the same reason.
   if (file.includes('/test/') && specifier.includes('/tests/sim/kit/')) return false
   if (file.startsWith('tests/sim/kit/') && target === 'packages/testkit') return false
-  // Simulations compose brokers from their parts, or look at them, through these doors only.
-  if (SIMULATION_DOORS.has(file) && ['packages/broker', 'packages/cli'].includes(target)) return false
+  // Simulations and tests outside the packages use the inside of the broker and the CLI through these files only.
+  if (TEST_DOORS.has(file) && ['packages/broker', 'packages/cli'].includes(target)) return false
   return target !== home && (target.startsWith('packages/') || home.startsWith('packages/'))
 }
 

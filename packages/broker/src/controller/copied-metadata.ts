@@ -7,6 +7,10 @@ import { piecesOf } from '../metadata/record-pieces.ts'
 import { type MetadataRecord, RecordCodec } from '../metadata/records.ts'
 import { randomUuid } from '../metadata/uuid.ts'
 import { type MetaProperties, readMetaProperties, writeMetaProperties } from './meta-properties.ts'
+import { enablesTiering, type PartitionRemoteLog, remoteLogsOf, remoteRecordsOf } from './restored-remote-logs.ts'
+
+export { withOrigin } from './restored-remote-logs.ts'
+export type { PartitionRemoteLog }
 
 export interface CopiedMetadataOptions {
   readonly disk: Disk
@@ -14,6 +18,14 @@ export interface CopiedMetadataOptions {
   readonly prng: Prng
   /** All log directories of the copy. No other process may use them. */
   readonly directories: readonly string[]
+  /** The remote logs that the copy keeps, each segment with an origin. Undefined: none, and tiering is disabled. */
+  readonly remoteLogs?: readonly PartitionRemoteLog[] | undefined
+}
+
+export interface CopiedRemote {
+  /** The original had claimed an object store. */
+  readonly hadStore: boolean
+  readonly logs: readonly PartitionRemoteLog[]
 }
 
 export interface OwnCluster {
@@ -26,19 +38,24 @@ export interface OwnCluster {
   readonly missingId: string
 }
 
+/** Null: the data is from a release without clusters. Throws if the metadata is unreadable. */
+export async function remoteOfCopy(options: CopiedMetadataOptions): Promise<CopiedRemote | null> {
+  const { home } = findDirectories(options)
+  if (home === undefined) return null
+  const { state } = await read(options, home)
+  return { hadStore: state.remote.store !== null, logs: remoteLogsOf(state) }
+}
+
 /**
  * The copy gets new directory ids, which make it a new Raft member: it cannot know how the original has voted since. A
- * copy of a broker with peers also gets a new cluster id, because the peers may continue without it.
+ * copy of a broker with peers also gets a new cluster id, because the peers may continue without it. The copy
+ * loses the claim of the original's object store, so it neither writes nor deletes there.
  *
  * Null: the data is from a release without clusters. Throws, without changing anything, if the metadata is unreadable.
  */
 export async function foundOwnCluster(options: CopiedMetadataOptions): Promise<OwnCluster | null> {
-  const { disk, prng, directories } = options
-  const found = directories.flatMap(path => {
-    const properties = readMetaProperties(disk, path)
-    return properties === null ? [] : [{ path, properties }]
-  })
-  const home = found.find(({ path }) => disk.exists(`${path}/${METADATA_LOG}`))
+  const { disk, prng, remoteLogs } = options
+  const { found, home } = findDirectories(options)
   if (home === undefined) return null
   const { nodeId, clusterId: formerId } = home.properties
   const { state, members, last } = await read(options, home)
@@ -48,8 +65,11 @@ export async function foundOwnCluster(options: CopiedMetadataOptions): Promise<O
   const missingId = randomUuid(prng)
   const missing: string[] = []
   for (const id of others) state.apply({ type: 'broker-removed', nodeId: id, epoch: state.lastBrokerEpoch })
+  state.remote.clear()
+  state.applyAll(remoteRecordsOf(remoteLogs ?? []))
   const records = state.records().flatMap((record): readonly MetadataRecord[] => {
     if (record.type === 'cluster') return [{ ...record, clusterId }]
+    if (remoteLogs === undefined && enablesTiering(record)) return []
     // A stored default belongs to the former replication factor.
     if (others.size > 0 && record.type === 'config' && record.isAutomatic === true) return []
     if (record.type !== 'partition') return [record]
@@ -80,6 +100,14 @@ interface Home {
 interface Position {
   readonly index: number
   readonly term: number
+}
+
+function findDirectories({ disk, directories }: CopiedMetadataOptions): { found: Home[]; home: Home | undefined } {
+  const found = directories.flatMap(path => {
+    const properties = readMetaProperties(disk, path)
+    return properties === null ? [] : [{ path, properties }]
+  })
+  return { found, home: found.find(({ path }) => disk.exists(`${path}/${METADATA_LOG}`)) }
 }
 
 async function read(options: CopiedMetadataOptions, { path, properties }: Home) {
@@ -143,7 +171,7 @@ function alone(
   partition: PartitionImage,
   of: { readonly nodeId: number; readonly ids: ReadonlyMap<string, string>; readonly missingId: string }
 ): PartitionImage {
-  const { index, leaderEpoch, partitionEpoch, replicas, directories } = partition
+  const { index, leaderEpoch, partitionEpoch, replicas, directories, uncleanEpoch } = partition
   const { nodeId, ids, missingId } = of
   const at = replicas.indexOf(nodeId)
   const directory = at === -1 ? missingId : (directories?.[at] ?? '')
@@ -154,7 +182,9 @@ function alone(
     partitionEpoch: partitionEpoch + 1,
     replicas: [nodeId],
     isr: [nodeId],
-    directories: [ids.get(directory) ?? directory]
+    directories: [ids.get(directory) ?? directory],
+    // The remote log may still have to be truncated for that election.
+    ...(uncleanEpoch !== undefined && { uncleanEpoch })
   }
 }
 

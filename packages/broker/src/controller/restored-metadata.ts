@@ -11,7 +11,13 @@ import { SEEDED } from '../security/sasl/first-users.ts'
 import { writeMetaProperties } from './meta-properties.ts'
 import { placeReplicas } from './placement.ts'
 import { originalReplicas } from './reassignment.ts'
-import { type PartitionRemoteLog, remoteLogsOf, remoteRecordsOf, withOrigin } from './restored-remote-logs.ts'
+import {
+  enablesTiering,
+  type PartitionRemoteLog,
+  remoteLogsOf,
+  remoteRecordsOf,
+  withOrigin
+} from './restored-remote-logs.ts'
 
 export type { PartitionRemoteLog }
 
@@ -26,7 +32,7 @@ export interface RestoreRequest {
   readonly brokerIds: readonly number[]
   /** The ids of the new cluster are derived from it, so that each broker can be restored on its own machine. */
   readonly seed: string
-  /** The URL of the old cluster's store. Undefined: the backup holds all records, so the remote logs are dropped. */
+  /** The URL of the old cluster's store. Undefined: the backup holds all records, so tiering is disabled. */
   readonly origin?: string | undefined
   /** A user whose credentials are left out, so that `scram.users.file` can set new ones. */
   readonly droppedUser?: string | undefined
@@ -44,6 +50,8 @@ export interface RestorePlan {
   readonly droppedSettings: readonly string[]
   /** Every segment has an origin. */
   readonly remoteLogs: readonly PartitionRemoteLog[]
+  /** Topics that are no longer tiered, because the request has no origin. */
+  readonly untieredTopics: readonly string[]
   /** The SCRAM users of the old cluster. */
   readonly users: ReadonlySet<string>
   readonly hasAcls: boolean
@@ -64,9 +72,12 @@ export function planRestore(request: RestoreRequest): RestorePlan {
   const keptResources = ['', SEEDED, ...brokerIds.map(String)]
   const droppedSettings = new Set<string>()
   let reducedCount = 0
-  const kept = state.records().flatMap((record): MetadataRecord[] => {
+  const all = state.records()
+  const switches = new Set(origin === undefined ? all.filter(enablesTiering) : [])
+  const kept = all.flatMap((record): MetadataRecord[] => {
     const { type } = record
-    if (REPLACED.includes(type) || (type === 'scram-user' && record.user === droppedUser)) return []
+    if (REPLACED.includes(type) || switches.has(record)) return []
+    if (type === 'scram-user' && record.user === droppedUser) return []
     if (type === 'config' && record.resource === 'broker' && !keptResources.includes(record.name)) {
       droppedSettings.add(record.name)
       return []
@@ -98,6 +109,9 @@ export function planRestore(request: RestoreRequest): RestorePlan {
     reducedCount,
     droppedSettings: [...droppedSettings],
     remoteLogs,
+    untieredTopics: [...switches].flatMap(each =>
+      each.type === 'config' && each.resource === 'topic' ? each.name : []
+    ),
     users: new Set(Array.from(state.scramUsers.all(), ({ user }) => user)),
     hasAcls: kept.some(({ type }) => type === 'acl'),
     replicasOf: (topicId, index) => placed.get(`${topicId}/${index}`) ?? []

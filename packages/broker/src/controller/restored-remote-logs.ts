@@ -3,6 +3,8 @@ import type { MetadataImage } from '../metadata/image.ts'
 import type { MetadataRecord } from '../metadata/records.ts'
 import { type RemoteLog, RemoteTable } from '../metadata/remote-table.ts'
 
+const TIERING_SWITCHES = ['remote.storage.enable', 'remote.log.storage.system.enable']
+
 export interface PartitionRemoteLog {
   readonly topic: string
   readonly topicId: string
@@ -31,4 +33,9 @@ export function remoteRecordsOf(logs: readonly PartitionRemoteLog[]): MetadataRe
     table.apply({ type: 'remote-log', topicId, index, ...bounds, added })
   }
   return [...table.records()]
+}
+
+/** A cluster that is restored without a store drops these settings: its local retention would wait for uploads. */
+export function enablesTiering(record: MetadataRecord): boolean {
+  return record.type === 'config' && TIERING_SWITCHES.includes(record.key) && /true/i.test(record.value ?? '')
 }

@@ -60,10 +60,15 @@ export function exportMetadataHandler({
         clusterId: image.clusterId,
         brokerIds: [...image.brokers.keys()].toSorted((a, b) => a - b),
         topics,
-        records: includeRecords ? new RecordCodec().encodeAll(image.records()) : EMPTY
+        records: includeRecords ? new RecordCodec().encodeAll(image.records().filter(isExported)) : EMPTY
       }
     }
   }
+}
+
+/** A backup fetches the records of remote segments, so it does not need their list, which can be very long. */
+function isExported({ type }: MetadataRecord): boolean {
+  return type !== 'remote-log' && type !== 'remote-store'
 }
 
 function hasSecrets(image: MetadataImage): boolean {

@@ -1,8 +1,10 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { planRestore } from '../../src/controller/restored-metadata.ts'
+import { planRestore, type RestorePlan } from '../../src/controller/restored-metadata.ts'
 import { MetadataState } from '../../src/metadata/image.ts'
+import { piecesOf } from '../../src/metadata/record-pieces.ts'
 import { type MetadataRecord, RecordCodec } from '../../src/metadata/records.ts'
+import { mayHaveDiverged, type RemoteLog } from '../../src/metadata/remote-table.ts'
 
 const BROKERS = [1, 2, 3, 4, 5]
 
@@ -56,4 +58,48 @@ test('applied lines of scram.users.file stay applied, so that a deleted user doe
   const plan = planRestore({ records, brokerIds: [1], seed: 'a' })
   expect(plan.records).toContainEqual(seeded)
   expect(plan.droppedSettings).toEqual([])
+})
+
+function tieredBackup(segmentCount: number): Buffer {
+  const sizes = { nonce: 1, sizeBytes: 9, indexBytes: 9, maxTimestampMs: 0, lastEpoch: 7 }
+  const added = Array.from({ length: segmentCount }, (_, at) => {
+    return { baseOffset: at, endOffset: at + 1, sequence: at, ...sizes, ...(at === 0 && { origin: 's3://first' }) }
+  })
+  const roles = { leader: 1, leaderEpoch: 7, partitionEpoch: 9, uncleanEpoch: 7, replicas: [1], isr: [1] }
+  const bounds = { startOffset: 0, endOffset: segmentCount, sequence: segmentCount, leaderEpoch: 7 }
+  return new RecordCodec().encodeAll([
+    { type: 'topic', name: 'orders', id: 'id' },
+    { type: 'partition', topicId: 'id', index: 0, ...roles },
+    { type: 'config', resource: 'topic', name: 'orders', key: 'remote.storage.enable', value: 'true' },
+    { type: 'remote-store', storeId: 'old' },
+    { type: 'remote-log', topicId: 'id', index: 0, ...bounds, added }
+  ])
+}
+
+function stateOf({ records }: RestorePlan): MetadataState {
+  const state = new MetadataState()
+  state.restore(records)
+  return state
+}
+
+test('remote segments get an origin unless they have one, and neither the claim nor a divergence is restored', () => {
+  const state = stateOf(planRestore({ records: tieredBackup(2), brokerIds: [1], seed: 'a', origin: 's3://second' }))
+  const log = state.remote.logOf('id', 0) as RemoteLog
+  expect(log.segments.map(({ origin }) => origin)).toEqual(['s3://first', 's3://second'])
+  expect(state.remote.store).toBeNull()
+  expect(mayHaveDiverged(log, state.topicById('id')?.partitions[0]?.uncleanEpoch)).toBe(false)
+  expect(state.configsOf('topic', 'orders').size).toBe(1)
+})
+
+test('a backup with all records is restored without tiering, so that retention does not wait for a store', () => {
+  const plan = planRestore({ records: tieredBackup(2), brokerIds: [1], seed: 'a' })
+  expect([...stateOf(plan).remote.records()]).toEqual([])
+  expect([stateOf(plan).configsOf('topic', 'orders').size, plan.untieredTopics]).toEqual([0, ['orders']])
+})
+
+test('many remote segments do not make a Raft entry large', () => {
+  const plan = planRestore({ records: tieredBackup(10_000), brokerIds: [1], seed: 'a', origin: 's3://second' })
+  const pieces = [...piecesOf(plan.records)]
+  expect(Math.max(...pieces.map(piece => new RecordCodec().encodeAll(piece).length))).toBeLessThan(256 * 1024)
+  expect(stateOf({ ...plan, records: pieces.flat() }).remote.logOf('id', 0)?.segments).toHaveLength(10_000)
 })

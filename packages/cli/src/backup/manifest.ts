@@ -22,6 +22,8 @@ export interface BrokerManifest extends Summary {
     /** Its original path. */
     readonly path: string
   }[]
+  /** Partitions whose older records are only in the object store. Undefined: none. */
+  readonly tieredPartitions?: readonly string[]
 }
 
 /** Version 2: the metadata and the batches of a whole cluster. Checksums are CRC-32. */

@@ -9,6 +9,7 @@ import { clusterOf, type LogDirsOption, logDirectories, nodeOf } from '../backup
 import { longWork } from '../backup/long-work.ts'
 import { type BrokerManifest, writeManifest } from '../backup/manifest.ts'
 import { requireOutside, requireRoom } from '../backup/room.ts'
+import { tieredPartitionsIn } from '../backup/tiered-copy.ts'
 import { cutTransactions } from '../backup/transaction-cut.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
@@ -94,7 +95,15 @@ async function ofBroker(call: Call<BackupOptions>, target: string): Promise<numb
     const found = options.verify === false ? [] : await damageIn(targets, onBytes)
     cut?.settle(() => onBytes(0))
     const logDirs = copies.map(({ from, to }) => ({ name: path.basename(to), path: from }))
-    const written = { createdAt, clusterId: clusterOf(directories[0] as string) ?? '', ...copied, logDirs }
+    const tieredPartitions = await tieredPartitionsIn(targets, `${target}/scratch`)
+    const clusterId = clusterOf(directories[0] as string) ?? ''
+    const written = {
+      createdAt,
+      clusterId,
+      ...copied,
+      logDirs,
+      ...(tieredPartitions.length > 0 && { tieredPartitions })
+    }
     writeManifest(target, written)
     return { manifest: written, damage: found }
   })
@@ -107,8 +116,8 @@ function print(
   { target, manifest, damage }: { target: string; manifest: BrokerManifest; damage: readonly string[] }
 ): void {
   if (options.json) return printJson(io.stdout, { backup: target, ...manifest, damage })
-  const { partitions, bytes, createdAt, logDirs } = manifest
-  const whose = `all data of broker ${nodeOf(`${target}/${logDirs[0]?.name}`)}`
+  const { partitions, bytes, createdAt, logDirs, tieredPartitions } = manifest
+  const whose = `all ${tieredPartitions === undefined ? '' : 'local '}data of broker ${nodeOf(`${target}/${logDirs[0]?.name}`)}`
   io.stdout.line(
     `${target}: ${partitions} partitions, ${formatBytes(bytes)}; ${whose} acknowledged before ${createdAt}`
   )
@@ -116,5 +125,10 @@ function print(
   if (damage.length > 0) {
     io.stdout.line('the source was already corrupt; run `streambus verify-log` on its log directories for details')
   }
-  io.stdout.line(`to restore: streambus restore ${shellArguments([target])} --log-dirs DIRECTORY`)
+  const restore = `to restore: streambus restore ${shellArguments([target])} --log-dirs DIRECTORY`
+  if (tieredPartitions === undefined) return io.stdout.line(restore)
+  io.stdout.line(
+    `INCOMPLETE: the older records of ${tieredPartitions.length} tiered partitions are only in the object store; backup --cluster copies them too`
+  )
+  io.stdout.line(`${restore} --remote-storage-url URL`)
 }

@@ -2,11 +2,11 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { nodeClock, nodeDisk, nodePrng } from '@streambus/base/node'
-import { foundOwnCluster, type OwnCluster } from '@streambus/broker/copied-metadata'
+import { foundOwnCluster, type OwnCluster, type PartitionRemoteLog } from '@streambus/broker/copied-metadata'
 import { METADATA_DIRECTORY } from '@streambus/storage-log'
 import { damageIn } from '../backup/check-copy.ts'
 import { restoreCluster } from '../backup/cluster/restore-cluster.ts'
-import { printDamage } from '../backup/cluster/restore-output.ts'
+import { OWN_STORE_FLAG, printDamage, printStoreNotes, remoteSummary } from '../backup/cluster/restore-output.ts'
 import { savedDirectory } from '../backup/cluster/saved-directory.ts'
 import { verifyCluster } from '../backup/cluster/verify-cluster.ts'
 import { type CopiedDirectory, LogsCopy } from '../backup/copy-logs.ts'
@@ -18,6 +18,7 @@ import { checkOptions, type RestoreOptions } from '../backup/restore-options.ts'
 import { requireRoom } from '../backup/room.ts'
 import { startHint } from '../backup/start-hint.ts'
 import { requireEmpty } from '../backup/targets.ts'
+import { keptRemoteLogs, NO_STORE, requireStoreChoice } from '../backup/tiered-copy.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call, Io } from '../io.ts'
 import { formatBytes } from '../output/format.ts'
@@ -44,13 +45,15 @@ export async function restore(call: Call<RestoreOptions>): Promise<number> {
 
 async function verifyBroker(call: Call<RestoreOptions>, source: string, manifest: BrokerManifest): Promise<number> {
   const { io, options } = call
-  const { createdAt, partitions, bytes } = manifest
+  const { createdAt, partitions, bytes, tieredPartitions } = manifest
   const directories = manifest.logDirs.map(({ name }) => `${source}/${name}`)
   const damage = await longWork(call, onBytes => damageIn(directories, onBytes))
-  if (options.json) printJson(io.stdout, { backup: source, createdAt, partitions, bytes, damage })
+  if (options.json) printJson(io.stdout, { backup: source, createdAt, partitions, bytes, tieredPartitions, damage })
   else {
     io.stdout.line(`${source}: ${partitions} partitions as of ${createdAt}, ${formatBytes(bytes)}`)
     printDamage(io, damage)
+    if (tieredPartitions !== undefined)
+      io.stdout.line(`not checked: the remote segments of ${tieredPartitions.length} tiered partitions`)
     if (damage.length === 0) io.stdout.line('no damage found: it can be restored')
   }
   return damage.length > 0 ? ExitCode.damaged : ExitCode.ok
@@ -67,35 +70,51 @@ async function restoreBroker(call: Call<RestoreOptions>, source: string, manifes
     targets[0] as string,
     copies.map(({ from }) => from)
   )
-  const { copied, damage, own } = await longWork(call, async onBytes => {
+  const url = await requireStoreChoice(manifest, options.remoteStorageUrl)
+  const { copied, damage, own, remote } = await longWork(call, async onBytes => {
     const copy = new LogsCopy(copies, { onBytes })
     await copy.refresh()
     const done = await copy.finish()
     const found = await damageIn(targets, onBytes)
-    const ownCluster = await ownClusterOf(targets, found)
+    const kept = await keptRemoteLogs({ directories: targets, url, onBytes })
+    const ownCluster = await ownClusterOf(targets, kept?.logs, found)
     for (const each of copies) keepMetadataModes(each)
-    return { copied: done, damage: found, own: ownCluster }
+    return { copied: done, damage: found, own: ownCluster, remote: kept }
   }).catch((error: unknown) => {
     // Leave the directories empty for the next attempt.
     clearAway(targets)
     throw error
   })
-  if (options.json)
-    printJson(io.stdout, { backup: source, createdAt: manifest.createdAt, ...copied, logDirs: targets, damage, ...own })
-  else {
+  const summary = remoteSummary({ remoteLogs: remote?.logs ?? [] })
+  if (options.json) {
+    const tiered = manifest.tieredPartitions !== undefined && { ...summary, shortened: remote?.shortened ?? [] }
+    const { createdAt } = manifest
+    printJson(io.stdout, { backup: source, createdAt, ...copied, logDirs: targets, damage, ...own, ...tiered })
+  } else {
     const what = `${copied.partitions} partitions, ${formatBytes(copied.bytes)}, as of ${manifest.createdAt}`
     io.stdout.line(`${targets.join(', ')}: ${what}`)
     printDamage(io, damage)
     if (own !== null) tellOfOthers(io, own)
-    io.stdout.line(startHint(targets))
+    if (url === NO_STORE) io.stdout.line('tiering is disabled, and tiered partitions have only their local records')
+    for (const { partition, startOffset } of remote?.shortened ?? [])
+      io.stdout.line(
+        `${partition}: the object store no longer has all records below offset ${startOffset}, so they are dropped`
+      )
+    const needsStore = remote?.hadStore === true || summary.remoteSegments > 0
+    io.stdout.line(needsStore ? `${startHint(targets)} ${OWN_STORE_FLAG}` : startHint(targets))
+    if (needsStore) printStoreNotes(io, summary)
   }
   return damage.length > 0 ? ExitCode.damaged : ExitCode.ok
 }
 
 /** Returns null and adds to `damage` if the metadata is unreadable; the broker prints the remedy on startup. */
-async function ownClusterOf(directories: readonly string[], damage: string[]): Promise<OwnCluster | null> {
+async function ownClusterOf(
+  directories: readonly string[],
+  remoteLogs: readonly PartitionRemoteLog[] | undefined,
+  damage: string[]
+): Promise<OwnCluster | null> {
   try {
-    return await foundOwnCluster({ disk: nodeDisk, clock: nodeClock, prng: nodePrng, directories })
+    return await foundOwnCluster({ disk: nodeDisk, clock: nodeClock, prng: nodePrng, directories, remoteLogs })
   } catch (error) {
     damage.push(`metadata: ${(error as Error).message}`)
     return null

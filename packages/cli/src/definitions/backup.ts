@@ -25,9 +25,14 @@ export function defineBackup(definition: Definition): void {
 
 A backup contains every record acknowledged before it started, whole transactions, committed offsets, topics, settings,
 schemas, users, ACLs and quotas. It does not contain the configuration file. Store it on a separate disk.
-Without --cluster, the command copies one broker's files, so it covers only partitions with a replica on that broker.
+Without --cluster, the command copies one broker's files, so it covers only partitions with a replica on that broker,
+and only the local segments of tiered topics.
 With --cluster, it retries a leaderless partition for 60 s, or for --timeout.`
     )
+  defineRestore(definition)
+}
+
+function defineRestore(definition: Definition): void {
   definition.program
     .command('restore <backup>')
     .description('restore a backup directory, or an object store (s3://… or file:///…), into empty log directories')
@@ -51,6 +56,10 @@ With --cluster, it retries a leaderless partition for 60 s, or for --timeout.`
     .option(
       '--drop-user <name>',
       "leave out this user's credentials, so that start --secure or scram.users.file sets new ones"
+    )
+    .option(
+      '--remote-storage-url <url>',
+      "for a single-broker backup with tiered topics: that broker's object store, or none to restore only the local records"
     )
     .option('--progress', 'show progress on stderr even if it is not a terminal')
     .action(lazy(definition, async () => (await import('../commands/restore.ts')).restore))

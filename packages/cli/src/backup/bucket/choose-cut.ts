@@ -1,5 +1,12 @@
 // Names the cuts of a store, and finds the one that --at means.
-import { CUTS_PREFIX, type ListedCut, listCuts, type ObjectStore, readOwner } from '@streambus/tiered-storage'
+import {
+  CUTS_PREFIX,
+  type ListedCut,
+  listCuts,
+  type ObjectStore,
+  type Owner,
+  readOwner
+} from '@streambus/tiered-storage'
 import { formatTimestamp } from '../../output/format.ts'
 import { parseTime } from '../../time-text.ts'
 import { UsageError } from '../../usage-error.ts'
@@ -16,13 +23,18 @@ export function isCutName(text: string): boolean {
   return CUT_NAME.test(text)
 }
 
+/** Rejects with UsageError, StoreError. */
+export async function requireOwner(store: ObjectStore): Promise<Owner> {
+  const owner = await readOwner(store)
+  if (owner !== null) return owner
+  throw new UsageError(`${store.url} holds no StreamBus cluster: use the cluster's remote.storage.url`)
+}
+
 /** Oldest first, and at least one. Rejects with UsageError, StoreError. */
 export async function requireCuts(store: ObjectStore): Promise<readonly ListedCut[]> {
   const cuts = await listCuts(store)
   if (cuts.length > 0) return cuts
-  const owner = await readOwner(store)
-  if (owner === null)
-    throw new UsageError(`${store.url} holds no StreamBus cluster: use the cluster's remote.storage.url`)
+  const owner = await requireOwner(store)
   const why = 'remote.backup.interval.ms was 0, or no cut was completed'
   throw new UsageError(`${store.url} belongs to cluster ${owner.clusterId}, but ${CUTS_PREFIX} is empty: ${why}`)
 }

@@ -107,7 +107,14 @@ function print({ io, options }: Call<RestoreOptions>, restored: Restored): void 
   if (options.json) {
     const brokers = [...logDirs].map(([nodeId, directories]) => ({ nodeId, logDirs: directories }))
     const common = { ...summaryOf(saved, plan), bytes, logDirs: roots, damage, clusterId }
-    return printJson(io.stdout, { ...common, brokerIds, brokers, reducedPartitions: reducedCount, droppedSettings })
+    return printJson(io.stdout, {
+      ...common,
+      brokerIds,
+      brokers,
+      untieredTopics: plan.untieredTopics,
+      reducedPartitions: reducedCount,
+      droppedSettings
+    })
   }
   const which = `broker ${[...logDirs.keys()].join(', ')} of the new cluster ${clusterId}`
   const when = `${saved.createdAt}${saved.cut === undefined ? '' : ` (${saved.cut.name})`}`
@@ -120,6 +127,10 @@ function print({ io, options }: Call<RestoreOptions>, restored: Restored): void 
     io.stdout.line(
       `the dynamic settings of broker ${droppedSettings.join(', ')} were dropped: the new cluster has no such broker`
     )
+  if (plan.untieredTopics.length > 0) {
+    io.stdout.line(`all records of these tiered topics are now on the disks: ${plan.untieredTopics.join(', ')}`)
+    io.stdout.line('to tier them again, set remote.storage.url to an unused prefix, and remote.storage.enable=true')
+  }
   printStart(io, restored)
   if (saved.cut === undefined) return
   printStoreNotes(io, remoteSummary(plan))

@@ -28,6 +28,7 @@ const LATEST = -1
 const EARLIEST = -2
 const RESPONSE_BYTES_MAX = 16 * 1024 * 1024
 const PARTITION_BYTES_MAX = 4 * 1024 * 1024
+const DOWNLOAD_WAIT_MS = 5_000
 const EMPTY = Buffer.alloc(0)
 
 export class WireSource implements BackupSource {
@@ -79,14 +80,23 @@ export class WireSource implements BackupSource {
     })
   }
 
-  fetch(leaderId: number, positions: readonly FetchPosition[]): Promise<readonly Fetched[]> {
+  async fetch(leaderId: number, positions: readonly FetchPosition[]): Promise<readonly Fetched[]> {
+    const results = await this.#fetch(leaderId, positions, 0)
+    // A leader returns no records of a remote segment until it has downloaded them.
+    const isDownloading =
+      results.every(({ batches }) => batches?.length === 0) &&
+      results.some(({ highWatermark }, at) => highWatermark > (positions[at] as FetchPosition).offset)
+    return isDownloading ? this.#fetch(leaderId, positions, DOWNLOAD_WAIT_MS) : results
+  }
+
+  #fetch(leaderId: number, positions: readonly FetchPosition[], maxWaitMs: number): Promise<readonly Fetched[]> {
     return retriable(async () => {
       const topics = positions.map(({ partition: { topic, index, leaderEpoch }, offset, lastEpoch }) => {
         const at = { fetchOffset: offset, lastFetchedEpoch: lastEpoch, currentLeaderEpoch: leaderEpoch }
         const partitions = [{ partition: index, ...at, partitionMaxBytes: PARTITION_BYTES_MAX }]
         return { topic: topic.name, topicId: topic.topicId, partitions }
       })
-      const request = { maxWaitMs: 0, minBytes: 0, maxBytes: RESPONSE_BYTES_MAX, topics, forgottenTopicsData: [] }
+      const request = { maxWaitMs, minBytes: 1, maxBytes: RESPONSE_BYTES_MAX, topics, forgottenTopicsData: [] }
       const response = await this.#send(leaderId, fetchApi, request)
       check(`a fetch from broker ${leaderId}`, response)
       const results = response.responses.flatMap(({ partitions }) => partitions)

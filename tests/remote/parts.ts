@@ -1,0 +1,10 @@
+// What the tests of the restore use of the inside of the broker and the CLI.
+export { type MetadataRecord, RecordCodec } from '../../packages/broker/src/metadata/records.ts'
+export type { RemoteSegment } from '../../packages/broker/src/metadata/remote-table.ts'
+export { readExtents } from '../../packages/cli/src/backup/bucket/extent-reader.ts'
+export { savedCut } from '../../packages/cli/src/backup/bucket/saved-cut.ts'
+export { verifyLogs } from '../../packages/cli/src/backup/cluster/verify-logs.ts'
+export { openOfflineLog } from '../../packages/cli/src/backup/offline-log.ts'
+export { committedIn } from '../../packages/cli/test/backup/committed.ts'
+export { cli, expectWhole, Transfers } from '../../packages/cli/test/backup/transfers.ts'
+export { run } from '../../packages/cli/test/fake-io.ts'
