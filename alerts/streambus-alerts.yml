@@ -474,6 +474,66 @@ groups:
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/RetentionClockBehind"
           dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
+  - name: streambus-remote
+    interval: 30s
+    rules:
+      # A broker without remote.storage.url has the backend "none". That is correct once the feature is off everywhere.
+      - alert: RemoteStoreUnavailable
+        expr: >-
+          streambus_remote_store_usable{backend!="none"} == 0
+          or (
+            streambus_remote_store_usable{backend="none"} == 0
+            and on (job, cluster, namespace) (streambus_remote_store_usable{backend!="none"} or streambus_remote_segments > 0)
+          )
+        for: 5m
+        labels:
+          severity: warning
+          component: remote
+        annotations:
+          summary: "A broker cannot use the object store"
+          description: "Broker {{ $labels.instance }} has been unable to use the object store (backend {{ $labels.backend }}) for 5 minutes, so its uploads, cuts and remote reads fail. First step: run `streambus cluster status` for the cause."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/RemoteStoreUnavailable"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-remote?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+
+      - alert: RemoteUploadLagHigh
+        expr: (max without (instance, pod) (streambus_remote_upload_lag_seconds) or max without (instance, pod) (last_over_time(streambus_remote_upload_lag_seconds[2m]))) > 900
+        for: 10m
+        labels:
+          severity: warning
+          component: remote
+        annotations:
+          summary: "Uploads are more than 15 minutes behind"
+          description: "Data of topic '{{ $labels.topic }}' has waited {{ $value | humanizeDuration }} for its upload, and local retention cannot delete it. First step: look for the event remote_upload_failed in the log of the partition leaders."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/RemoteUploadLagHigh"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-remote?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}"
+
+      # The timestamp is 0 until the first cut, so a backup that has never worked fires too.
+      - alert: BackupStale
+        expr: >-
+          time() - max without (instance, pod, backend) (streambus_backup_last_cut_timestamp_seconds)
+          > 2 * max without (instance, pod, backend) (streambus_backup_interval_seconds) + 60
+        for: 5m
+        labels:
+          severity: critical
+          component: remote
+        annotations:
+          summary: "The continuous backup has no recent cut"
+          description: "{{ if gt $value 1e9 }}The object store has no restorable cut{{ else }}The last restorable cut is {{ $value | humanizeDuration }} old{{ end }}. First step: look for the event backup_cut_failed in the log of the active controller."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/BackupStale"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-remote?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}"
+
+      - alert: RemoteObjectCorrupt
+        expr: increase(streambus_remote_corruptions_total[15m]) > 0 or (streambus_remote_corruptions_total unless streambus_remote_corruptions_total offset 15m) > 0
+        for: 0m
+        labels:
+          severity: critical
+          component: remote
+        annotations:
+          summary: "An object in the store is corrupt or missing"
+          description: "Broker {{ $labels.instance }} could not read an object ({{ $labels.reason }}), and does not serve its records. First step: find its key in the broker log, under the event remote_object_corrupt or remote_collect_failed."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/RemoteObjectCorrupt"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-remote?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
+
   - name: streambus-groups
     interval: 30s
     rules:

@@ -229,6 +229,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'security',
     'share',
     'storage-log',
+    'tiered-storage',
     'view'
   ]
 }

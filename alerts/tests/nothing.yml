@@ -123,6 +123,18 @@ tests:
         alertname: RetentionClockBehind
         exp_alerts: []
       - eval_time: 2h
+        alertname: RemoteStoreUnavailable
+        exp_alerts: []
+      - eval_time: 2h
+        alertname: RemoteUploadLagHigh
+        exp_alerts: []
+      - eval_time: 2h
+        alertname: BackupStale
+        exp_alerts: []
+      - eval_time: 2h
+        alertname: RemoteObjectCorrupt
+        exp_alerts: []
+      - eval_time: 2h
         alertname: ConsumerLagSecondsHigh
         exp_alerts: []
       - eval_time: 2h

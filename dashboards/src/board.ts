@@ -10,6 +10,7 @@ export const BOARDS = {
   'streambus-queues': 'StreamBus Queues',
   'streambus-topics': 'StreamBus Topics',
   'streambus-storage': 'StreamBus Storage',
+  'streambus-remote': 'StreamBus Object Store',
   'streambus-capacity': 'StreamBus Capacity Planning',
   'streambus-security': 'StreamBus Security',
   'streambus-transactions': 'StreamBus Transactions',

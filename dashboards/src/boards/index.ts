@@ -8,6 +8,7 @@ import { monitoring } from './monitoring.ts'
 import { overview } from './overview.ts'
 import { performance } from './performance.ts'
 import { queues } from './queues.ts'
+import { remote } from './remote.ts'
 import { runtime } from './runtime.ts'
 import { security } from './security.ts'
 import { serviceLevels } from './service-levels.ts'
@@ -22,6 +23,7 @@ export const boards: readonly Board[] = [
   queues,
   topics,
   storage,
+  remote,
   capacity,
   security,
   transactions,

@@ -1,4 +1,5 @@
 // What the console reads of the broker that serves it. The broker's own views have these fields and more.
+import type { RemoteLogFacts } from './remote-facts.ts'
 export interface CheckFacts {
   readonly name: string
   readonly state: 'ok' | 'warning' | 'degraded' | 'error'
@@ -170,6 +171,8 @@ export interface PartitionFacts {
     readonly sizeBytes: number
     /** Wall time; 0: nothing was appended since the start. */
     readonly lastAppendMs: number
+    /** Only if the partition is tiered. */
+    readonly remote?: RemoteLogFacts
   } | null
 }
 

@@ -10,6 +10,7 @@ import type {
   Totals,
   TransactionFacts
 } from './broker-facts.ts'
+import type { RemoteFacts } from './remote-facts.ts'
 
 /** Part of every response that several brokers contribute to. */
 export interface Completeness {
@@ -61,6 +62,8 @@ export interface ClusterSource {
     Gathered<{ readonly all: readonly TransactionFacts[]; readonly hanging: readonly HangingFacts[] }>
   >
   brokers(options: { readonly withChecks: boolean }): Promise<Gathered<readonly BrokerReportFacts[]>>
+  /** Null, and the default: there is no object store. */
+  remoteStorage?(): Promise<Gathered<RemoteFacts | null>>
 }
 
 /** The broker that has the requested item did not respond, so it is unknown whether the item exists. */

@@ -1,6 +1,7 @@
 // The cluster page's data: every broker with its disks, the metadata quorum, and this broker's listeners.
 import type { BrokerFacts, ClusterFacts, DirectoryFacts, QuorumFacts, ReplicaFacts } from './broker-facts.ts'
 import type { BrokerReportFacts, ClusterSource, Completeness } from './cluster-source.ts'
+import type { RemoteFacts } from './remote-facts.ts'
 
 export interface ClusterPage extends ClusterFacts, Completeness {
   /** One for each broker that responded. */
@@ -23,6 +24,8 @@ export interface ClusterPage extends ClusterFacts, Completeness {
   readonly replicas: ReplicaFacts
   /** Partitions without a leader. */
   readonly offline: number
+  /** Null: there is no object store. */
+  readonly remote: RemoteFacts | null
   readonly directories: readonly (Pick<DirectoryFacts, 'path'> & {
     readonly brokerId: number
     readonly used: number
@@ -35,7 +38,10 @@ export interface ClusterPage extends ClusterFacts, Completeness {
 }
 
 export async function clusterOf(facts: BrokerFacts, cluster: ClusterSource, nowMs: number): Promise<ClusterPage> {
-  const { value: reports, missingBrokers } = await cluster.brokers({ withChecks: true })
+  const [{ value: reports, missingBrokers }, remote] = await Promise.all([
+    cluster.brokers({ withChecks: true }),
+    cluster.remoteStorage?.()
+  ])
   const { topics, partitions } = facts.counts()
   const listeners = facts.listeners()
   return {
@@ -56,6 +62,7 @@ export async function clusterOf(facts: BrokerFacts, cluster: ClusterSource, nowM
     quorum: facts.quorum(),
     replicas: replicasOf(reports),
     offline: facts.partitionHealth?.().offline ?? 0,
+    remote: remote?.value ?? null,
     directories: reports.flatMap(({ id: brokerId, directories }) =>
       directories.map(({ path, usedBytes: used, availableBytes: free, totalBytes: size, problem }) => {
         return { brokerId, path, used, free, size, problem }

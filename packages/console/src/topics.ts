@@ -9,6 +9,7 @@ import {
   missingIn
 } from './cluster-source.ts'
 import { ROWS_MAX } from './groups.ts'
+import type { RemoteLogFacts } from './remote-facts.ts'
 import { type ScanHost, turnsOf } from './turns.ts'
 
 export interface TopicReader {
@@ -51,6 +52,8 @@ export interface TopicPage extends TopicRow, Completeness {
       readonly end: number
       readonly size: number
       readonly lastAppendMs: number
+      /** Only if the partition is tiered. */
+      readonly remote?: RemoteLogFacts
     } | null
   }[]
   readonly settings: readonly {
@@ -208,7 +211,8 @@ function logOf(
     start: log.logStartOffset,
     end: log.highWatermark,
     size: log.sizeBytes,
-    lastAppendMs: log.lastAppendMs
+    lastAppendMs: log.lastAppendMs,
+    ...(log.remote && { remote: log.remote })
   }
   return { partition: index, leader, replicas, isr, isElsewhere: !replicas.includes(brokerId), log: shown }
 }

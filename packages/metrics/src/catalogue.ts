@@ -11,6 +11,7 @@ import { logDirectoryMetrics } from './catalogue/log-directories.ts'
 import { metadataMetrics } from './catalogue/metadata.ts'
 import { produceMetrics } from './catalogue/produce.ts'
 import { queueMetrics } from './catalogue/queues.ts'
+import { remoteMetrics } from './catalogue/remote.ts'
 import { replicationMetrics } from './catalogue/replication.ts'
 import { requestMetrics } from './catalogue/requests.ts'
 import { runtimeMetrics } from './catalogue/runtime.ts'
@@ -44,6 +45,7 @@ export const catalogue = {
   ...storageMetrics,
   ...logDirectoryMetrics,
   ...compactionMetrics,
+  ...remoteMetrics,
   ...securityMetrics,
   ...tlsMetrics,
   ...accessMetrics,
@@ -71,6 +73,7 @@ export const sections: readonly { readonly title: string; readonly metrics: Read
   { title: 'Partition logs', metrics: storageMetrics },
   { title: 'Log directories', metrics: logDirectoryMetrics },
   { title: 'Compaction', metrics: compactionMetrics },
+  { title: 'Tiered storage and continuous backup', metrics: remoteMetrics },
   { title: 'Authentication', metrics: securityMetrics },
   { title: 'TLS', metrics: tlsMetrics },
   { title: 'ACLs, quotas and audit log', metrics: accessMetrics },

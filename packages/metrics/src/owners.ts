@@ -52,6 +52,8 @@ export const owners = {
   io: source('broker/src/observability/measured-disk.ts', 'when a disk operation ends'),
   clock: source('broker/src/observability/bind-retention-clock.ts', 'on each retention check'),
   cleaner: source('broker/src/observability/bind-cleaner.ts', 'when compaction plans or ends a round'),
+  remote: source('broker/src/observability/bind-remote.ts', 'when a store request, an upload or a cut ends'),
+  remoteState: source('broker/src/observability/bind-remote-state.ts', 'at a scrape'),
   transactions: source('broker/src/observability/bind-transactions.ts', 'when a transaction changes'),
   authorization: source(
     'broker/src/observability/bind-authorization.ts',

@@ -3,6 +3,7 @@ import type { Clock } from '@streambus/base'
 import type { BrokerView, LogDirectoryView } from '../view/broker-view.ts'
 import type { DiskProbe } from './disk-probe.ts'
 import { type CheckResult, type HealthCheck, worse } from './health.ts'
+import { remoteProblems } from './remote-check.ts'
 
 const OK: CheckResult = { state: 'ok', message: '' }
 
@@ -62,7 +63,7 @@ async function checkStorage(sources: HealthSources): Promise<CheckResult> {
     .filter(({ state }) => state !== 'ok')
     .map(({ state, message }) => ({ state: state === 'lost' ? (isServing ? 'degraded' : 'error') : state, message }))
   const error = problems.find(({ state }) => state === 'error')
-  if (error === undefined) return joined([...offlinePartitions(view), ...problems])
+  if (error === undefined) return joined([...offlinePartitions(view), ...problems, ...remoteProblems(view)])
   // A directory that rejects writes still serves reads, and the requests that free space.
   return found.every(({ isGone = false }) => isGone) ? { ...error, isOutage: true } : error
 }

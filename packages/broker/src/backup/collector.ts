@@ -2,7 +2,7 @@
 //
 // Each deletion is decided first and confirmed by the quorum afterwards. What was garbage while this broker was the
 // active controller stays garbage, so the deletion is harmless however late it arrives.
-import { isPackKey, PACKS_PREFIX } from '@streambus/tiered-storage'
+import { isPackKey, PACKS_PREFIX, StoreError } from '@streambus/tiered-storage'
 import { slicedResult } from '../scheduling/time-slices.ts'
 import type { ControllerTerm } from './controller-term.ts'
 import type { CutCatalog } from './cut-catalog.ts'
@@ -49,7 +49,8 @@ export class Collector {
     await this.#delete(new Map(expired.map(key => [key, 0])), key => catalog.remove([key]))
     const unknown = corrupt.find(key => !expired.includes(key))
     if (unknown !== undefined)
-      throw new Error(
+      throw new StoreError(
+        'corrupt',
         `${unknown} in ${store.url} is corrupt. No data is deleted until that cut expires or you delete it`
       )
     const segments = await slicedResult(clock, this.#garbageSegments(), SLICE_MS)
@@ -84,7 +85,7 @@ export class Collector {
     if (first === undefined) return
     const effect = 'cuts that need them cannot be restored, and the next cut uploads their records again'
     const what = `${unseen.size} packs, such as ${first}, have vanished from ${store.url}`
-    probe.collectFailed(new Error(`${what}: ${effect}. Check the bucket's lifecycle rules`))
+    probe.collectFailed(new StoreError('not-found', `${what}: ${effect}. Check the bucket's lifecycle rules`))
   }
 
   *#garbageSegments(): Generator<void, Map<string, number>> {

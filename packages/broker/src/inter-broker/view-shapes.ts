@@ -1,5 +1,18 @@
 // The shapes of what brokers report to each other for the view of the cluster. table.ts declares the RPCs.
-import { array, boolean, bytes, map, nullable, number, optional, type Shape, set, string, struct } from './shape.ts'
+import {
+  array,
+  boolean,
+  bytes,
+  map,
+  nullable,
+  number,
+  optional,
+  type Shape,
+  set,
+  since,
+  string,
+  struct
+} from './shape.ts'
 
 const maybeNumber = nullable(number)
 const partitionId = { topic: string, partition: number }
@@ -153,6 +166,8 @@ export const hangingTransaction = struct({
   lastTimestampMs: number
 })
 
+const uploadLag = nullable(struct({ bytes: number, ms: number }))
+
 export const leaderLog = struct({
   logStartOffset: number,
   highWatermark: number,
@@ -160,7 +175,11 @@ export const leaderLog = struct({
   endOffset: number,
   lastAppendMs: number,
   sizeBytes: number,
-  segments: number
+  segments: number,
+  remote: since(
+    3,
+    struct({ sizeBytes: number, segments: number, originSegments: number, localStartOffset: number, uploadLag })
+  )
 })
 
 export const brokerReport = struct({
@@ -189,6 +208,18 @@ export const brokerReport = struct({
       availableBytes: maybeNumber,
       totalBytes: maybeNumber,
       problem: nullable(string)
+    })
+  ),
+  remote: since(
+    3,
+    struct({
+      state: string,
+      url: nullable(string),
+      problem: nullable(string),
+      backupIntervalMs: maybeNumber,
+      cacheBytes: number,
+      requests: array(struct({ operation: string, count: number, failed: number, bytes: number })),
+      uploadLag
     })
   )
 })

@@ -41,16 +41,16 @@ export class RepeatedLines {
 
   /**
    * For a state that lasts, such as a full disk: one line a minute for each key, and the next one says how many were
-   * left out. Keys that clients choose are fine, their number is limited.
+   * left out. Keys that clients choose are fine, their number is limited. Returns whether the line is due.
    */
-  remind(key: string, line: RepeatedLine): void {
-    if (!line.log.isEnabled(line.level)) return
+  remind(key: string, line: RepeatedLine): boolean {
+    if (!line.log.isEnabled(line.level)) return false
     const nowMs = this.#clock.monotonicMs()
     const known = this.#reminders.get(key)
     if (known !== undefined && nowMs < known.untilMs) {
       known.suppressed++
       this.#onSuppressed()
-      return
+      return false
     }
     const suppressed = known?.suppressed ?? 0
     this.#siteOf(key).write(suppressed > 0 ? { ...line, fields: { ...line.fields, suppressed } } : line)
@@ -58,6 +58,7 @@ export class RepeatedLines {
     this.#reminders.delete(key)
     if (this.#reminders.size >= this.#remindersMax) this.#dropOldest()
     this.#reminders.set(key, { line, untilMs: nowMs + REMIND_MS, suppressed: 0 })
+    return true
   }
 
   /** Writes what is still held back, and plans nothing more. For the end of the process. */

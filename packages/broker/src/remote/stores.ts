@@ -42,6 +42,13 @@ export class ForeignStore extends StoreError {
   }
 }
 
+/** The store is reachable, but has no owner yet. Normal during a cluster's first seconds. */
+export class UnclaimedStore extends StoreError {
+  constructor(message: string) {
+    super('unavailable', message)
+  }
+}
+
 interface Check {
   readonly result: Promise<OwnStore>
   storeId: string | undefined
@@ -117,11 +124,11 @@ export class Stores {
     if (hasOwnSegments(image))
       throw new StoreError('misconfigured', `${store.url} does not have this cluster's remote segments. ${shared}`)
     if (!isActiveController() || image.clusterId === '')
-      throw new StoreError('unavailable', `the active controller has not claimed ${store.url}. ${shared}`)
+      throw new UnclaimedStore(`the active controller has not claimed ${store.url}. ${shared}`)
     const storeId = randomUuid(prng)
     const refusal = await claimStore(controller, storeId, image.remote.store?.storeId ?? null)
     if (image.remote.store?.storeId !== storeId)
-      throw new StoreError('unavailable', `${store.url} was not claimed: ${refusal?.errorMessage ?? 'retrying'}`)
+      throw new UnclaimedStore(`${store.url} was not claimed: ${refusal?.errorMessage ?? 'retrying'}`)
     return writeOwner(store, { clusterId: image.clusterId, storeId })
   }
 }

@@ -7,6 +7,7 @@ import type { Transaction } from '../coordinator/transaction/transaction.ts'
 import type { PartitionId } from '../data-access/backlog/backlog.ts'
 import type { GroupLagView } from './lag/lag-view.ts'
 import type { QueueDetails, QueueView } from './queues/queue-view.ts'
+import type { RemoteLogView, RemoteView } from './remote-view.ts'
 
 export type BrokerStatus = 'stopped' | 'starting' | 'running' | 'stopping'
 
@@ -42,6 +43,8 @@ export interface LogView {
   readonly lastAppendMs: number
   readonly sizeBytes: number
   readonly segments: number
+  /** Only if the partition is tiered. `sizeBytes` and `segments` cover the local log. */
+  readonly remote?: RemoteLogView
 }
 
 export interface PartitionView {
@@ -226,6 +229,8 @@ export interface BrokerView {
   quorum(): QuorumView
   replicas(): ReplicaCounts
   partitionHealth(): PartitionHealth
+  /** Null if neither this broker nor the cluster has an object store. */
+  remote(): RemoteView | null
   /** Sorted by name. */
   topicNames(): readonly string[]
   topic(name: string): TopicView | null

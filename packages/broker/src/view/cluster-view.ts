@@ -3,6 +3,7 @@ import type { HangingTransaction } from '../coordinator/transaction/hanging.ts'
 import type { GroupDetails, GroupView, LogView, PartitionView, TopicView, TransactionView } from './broker-view.ts'
 import type { GroupLagView } from './lag/lag-view.ts'
 import type { QueueDetails, QueueView } from './queues/queue-view.ts'
+import type { RemoteStatus } from './remote-status.ts'
 import type { BrokerReport } from './view-services.ts'
 
 /** A result is complete only if `missingBrokers` is empty. */
@@ -44,4 +45,6 @@ export interface ClusterView {
   transactions(): Promise<Gathered<ClusterTransactions>>
   /** Sorted by id. Fenced brokers are missing. */
   brokers(options: { readonly withChecks: boolean }): Promise<Gathered<readonly BrokerReport[]>>
+  /** Null: tiered storage and the continuous backup are off. */
+  remoteStorage(): Promise<Gathered<RemoteStatus | null>>
 }

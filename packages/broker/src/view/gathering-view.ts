@@ -10,6 +10,7 @@ import type { ClusterTopic, ClusterTransactions, ClusterView, Gathered } from '.
 import type { GroupLagView } from './lag/lag-view.ts'
 import { fromLeaders, ownersOf, type TopicLookup } from './leader-requests.ts'
 import type { QueueDetails, QueueView } from './queues/queue-view.ts'
+import { type RemoteStatus, type RemoteStatusView, remoteStatusOf } from './remote-status.ts'
 import type { BrokerReport, CoordinatorPage, ViewServices } from './view-services.ts'
 
 /** A coordinator may itself wait for a slow leader, and a health check for a slow disk. */
@@ -19,7 +20,7 @@ const EVENTS_TIMEOUT_MS = 500
 const SLICE_MS = 5
 
 export interface GatheringViewOptions extends Pick<BrokerCallsOptions<ViewServices>, 'clock' | 'local' | 'others'> {
-  readonly view: Pick<BrokerView, 'brokerId' | 'cluster' | 'topic'>
+  readonly view: Pick<BrokerView, 'brokerId' | 'cluster' | 'topic'> & RemoteStatusView
   /** False below the protocol version that has them: no broker has any, and some may lack the RPCs. */
   readonly hasShareGroups: () => boolean
 }
@@ -125,6 +126,11 @@ export class GatheringView implements ClusterView {
 
   brokers({ withChecks }: { readonly withChecks: boolean }): Promise<Gathered<readonly BrokerReport[]>> {
     return this.#fromBrokers(id => this.#brokers.call(id, 'describeBroker', withChecks))
+  }
+
+  async remoteStorage(): Promise<Gathered<RemoteStatus | null>> {
+    const { value: reports, missingBrokers } = await this.brokers({ withChecks: false })
+    return { value: remoteStatusOf(this.#options.view, reports), missingBrokers }
   }
 
   async #gatherGroups(): Promise<Gathered<readonly GroupLagView[]>> {

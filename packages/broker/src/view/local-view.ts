@@ -42,6 +42,7 @@ import type { GroupLag } from './lag/group-lag.ts'
 import type { GroupLagView } from './lag/lag-view.ts'
 import type { GroupQueues } from './queues/group-queues.ts'
 import type { QueueDetails, QueueView } from './queues/queue-view.ts'
+import { type RemoteSource, type RemoteView, remoteLogViewOf, remoteViewOf } from './remote-view.ts'
 import { countPartitions, countReplicas, type Observer } from './replica-counts.ts'
 
 /** What exists only once the start has come that far. */
@@ -61,6 +62,7 @@ export interface LocalParts {
   readonly lag: { readonly groups: GroupLag }
   readonly queues: GroupQueues
   readonly timelines: GroupTimelines
+  readonly remote: { readonly source: RemoteSource } | null
 }
 
 export interface LocalViewOptions {
@@ -185,7 +187,7 @@ export class LocalView implements BrokerView {
 
   leaderLog({ topic, partition }: PartitionId): LogView | null {
     const leader = this.#authoritative?.partitions.leader(topic, partition)
-    return typeof leader === 'object' ? logViewOf(leader.replica) : null
+    return typeof leader === 'object' ? this.#logView(leader.replica, true) : null
   }
 
   committedOffsets(): number {
@@ -339,6 +341,17 @@ export class LocalView implements BrokerView {
     })
   }
 
+  remote(): RemoteView | null {
+    if (this.#parts === null) return null
+    const { controller, partitions, remote } = this.#parts
+    return remoteViewOf({
+      image: controller.image,
+      source: remote?.source ?? null,
+      ledReplicas: () => this.#authoritative && Array.from(partitions.leaderships(), ({ replica }) => replica),
+      wallMs: () => this.#options.clock.wallMs()
+    })
+  }
+
   topicNames(): readonly string[] {
     return [...(this.#parts?.controller.image.topics() ?? [])].map(({ name }) => name).sort()
   }
@@ -361,7 +374,13 @@ export class LocalView implements BrokerView {
 
   #partition(topic: string, { index, leader, leaderEpoch, replicas, isr }: PartitionImage): PartitionView {
     const replica = this.#parts?.partitions.find(topic, index)
-    return { index, leader, leaderEpoch, replicas, isr, local: replica === undefined ? null : logViewOf(replica) }
+    const local = replica === undefined ? null : this.#logView(replica, leader === this.brokerId)
+    return { index, leader, leaderEpoch, replicas, isr, local }
+  }
+
+  #logView(replica: Replica, isLeader: boolean): LogView {
+    const remote = remoteLogViewOf(replica, this.#parts?.remote?.source ?? null, isLeader)
+    return remote === null ? logViewOf(replica) : { ...logViewOf(replica), remote }
   }
 }
 

@@ -7,6 +7,7 @@ import type { BrokerView, GroupDetails, GroupView, LogView, TransactionView } fr
 import { clientListeners } from './client-listeners.ts'
 import type { GroupLagView } from './lag/lag-view.ts'
 import type { QueueDetails, QueueView } from './queues/queue-view.ts'
+import { type RemoteReport, remoteReportOf } from './remote-view.ts'
 
 /** Items of one coordinator in the order of their ids. */
 export interface CoordinatorPage<Item> {
@@ -54,6 +55,8 @@ export interface BrokerReport {
     readonly totalBytes: number | null
     readonly problem: string | null
   }[]
+  /** Only if the broker or the cluster has an object store. */
+  readonly remote?: RemoteReport
 }
 
 /** The response of a coordinator that has loaded the group's shard. */
@@ -152,6 +155,7 @@ function pageOf<Item>(
 async function reportOf({ view, checks, traffic }: ViewServicesOptions, withChecks: boolean): Promise<BrokerReport> {
   const results = withChecks ? await checks() : []
   const { led, underReplicated, underMinIsr } = view.replicas()
+  const remote = view.remote()
   return {
     id: view.brokerId,
     version: view.version,
@@ -168,6 +172,7 @@ async function reportOf({ view, checks, traffic }: ViewServicesOptions, withChec
       availableBytes: space?.availableBytes ?? null,
       totalBytes: space?.totalBytes ?? null,
       problem: error ?? refusal ?? warning
-    }))
+    })),
+    ...(remote && { remote: remoteReportOf(remote) })
   }
 }

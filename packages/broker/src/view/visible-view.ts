@@ -1,9 +1,11 @@
 // Restricts the views to the topics, groups and transactions that a caller may describe.
 import type { HttpAccess } from '../security/acl/http-access.ts'
+import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import type { BrokerView, GroupDetails, GroupView, TopicView, TransactionView } from './broker-view.ts'
 import type { ClusterView, Gathered } from './cluster-view.ts'
 import type { GroupLagView } from './lag/lag-view.ts'
 import type { QueueDetails, QueueView } from './queues/queue-view.ts'
+import type { StoreView } from './remote-view.ts'
 
 /** As on the Kafka port, what the caller may not describe looks absent. Without `access` nothing is hidden. */
 export function visibleCluster(cluster: ClusterView, access: HttpAccess | undefined): ClusterView {
@@ -22,7 +24,16 @@ export function visibleCluster(cluster: ClusterView, access: HttpAccess | undefi
         all: only.transactions(all),
         hanging: only.inTopics(hanging)
       })),
-    brokers: options => cluster.brokers(options)
+    brokers: options =>
+      mapped(cluster.brokers(options), reports =>
+        reports.map(each => (each.remote === undefined ? each : { ...each, remote: only.store(each.remote) }))
+      ),
+    remoteStorage: () =>
+      mapped(
+        cluster.remoteStorage(),
+        status =>
+          status && { ...status, url: only.seesSettings() ? status.url : null, brokers: status.brokers.map(only.store) }
+      )
   }
 }
 
@@ -57,6 +68,7 @@ export function visibleTo<View extends Partial<BrokerView>>(view: View, access: 
 function filtersOf(access: HttpAccess) {
   const seesTopic = (name: string): boolean => access.wouldAllow('DESCRIBE', 'TOPIC', name)
   const seesGroup = (id: string): boolean => access.wouldAllow('DESCRIBE', 'GROUP', id)
+  const seesSettings = (): boolean => access.wouldAllow('DESCRIBE_CONFIGS', 'CLUSTER', CLUSTER_NAME)
   const inTopics = <T extends { readonly topic: string }>(all: readonly T[]): T[] =>
     all.filter(({ topic }) => seesTopic(topic))
   const byTopic = <T>(map: ReadonlyMap<string, T>): Map<string, T> =>
@@ -73,8 +85,12 @@ function filtersOf(access: HttpAccess) {
   return {
     seesTopic,
     seesGroup,
+    seesSettings,
     inTopics,
     details,
+    // The URL is a broker setting, and the store's errors quote it.
+    store: <Store extends StoreView>(store: Store): Store =>
+      seesSettings() ? store : { ...store, url: null, problem: null },
     topic: <Topic extends TopicView>(topic: Topic): Topic =>
       access.wouldAllow('DESCRIBE_CONFIGS', 'TOPIC', topic.name) ? topic : { ...topic, configs: new Map() },
     groups: (all: readonly GroupLagView[]) => all.filter(({ group }) => seesGroup(group.groupId)).map(lag),

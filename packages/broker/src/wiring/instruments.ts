@@ -14,6 +14,7 @@ import { bindLogState } from '../observability/bind-log-state.ts'
 import { bindMetadata } from '../observability/bind-metadata.ts'
 import { bindPartitions } from '../observability/bind-partitions.ts'
 import { bindQueues } from '../observability/bind-queues.ts'
+import { bindRemoteState } from '../observability/bind-remote-state.ts'
 import { bindReplicas } from '../observability/bind-replicas.ts'
 import { bindSockets, type SocketSources } from '../observability/bind-sockets.ts'
 import { bindState } from '../observability/bind-state.ts'
@@ -84,6 +85,7 @@ export function connectInstruments(options: InstrumentOptions): Instruments {
   bindLag(metrics, { view, clock, budget, groupsMax })
   bindQueues(metrics, { view, budget, groupsMax })
   bindTopics(metrics, { view, clock, budget, slots })
+  bindRemoteState(metrics, view, slots)
   bindReplicas(metrics, view)
   bindLogState(metrics, { logs: () => view.logs(), openFiles: () => openFiles.count }, clock)
   bindLimits(metrics, { settings, pools: [pools.input, pools.output] })

@@ -1,6 +1,7 @@
 // Creates tiered storage and the continuous backup. Loaded only if `remote.storage.url` is set.
 
 import type { Clock, Prng } from '@streambus/base'
+import type { BrokerMetrics } from '@streambus/metrics'
 import type { OpenStore } from '@streambus/tiered-storage'
 import { openStore } from '@streambus/tiered-storage/open'
 import { ContinuousBackup } from '../backup/continuous-backup.ts'
@@ -8,19 +9,23 @@ import type { Peers } from '../cluster/peers.ts'
 import type { Config } from '../config/load.ts'
 import type { ConfigValues } from '../config/schema.ts'
 import type { Transactions } from '../coordinator/transaction/transactions.ts'
-import { bindRemote } from '../observability/bind-remote.ts'
+import { RemoteMonitor } from '../observability/bind-remote.ts'
 import type { Log } from '../observability/log.ts'
+import type { RepeatedLines } from '../observability/repeated-lines.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
-import type { RemoteProbe } from '../remote/remote-probe.ts'
 import { RemoteReader } from '../remote/remote-reader.ts'
-import { ForeignStore, Stores } from '../remote/stores.ts'
+import { ForeignStore, Stores, UnclaimedStore } from '../remote/stores.ts'
+import { uploadLagOf } from '../remote/upload-lag.ts'
 import { Uploader } from '../remote/uploader.ts'
 import { Sleeper } from '../scheduling/sleep.ts'
+import type { RemoteSource } from '../view/remote-view.ts'
 import type { MetadataParts } from './metadata.ts'
 
 /** A store that takes longer to respond does not delay the startup. */
 const STARTUP_CHECK_MS = 2_000
 const CHECK_INTERVAL_MS = 5_000
+/** After startup, the wait for the active controller's claim is not reported as a problem for this long. */
+const CLAIM_GRACE_MS = 15_000
 
 export interface RemoteOptions extends MetadataParts {
   readonly config: Config
@@ -28,6 +33,8 @@ export interface RemoteOptions extends MetadataParts {
   readonly clock: Clock
   readonly prng: Prng
   readonly log: Log
+  readonly metrics: BrokerMetrics
+  readonly repeated: RepeatedLines
   readonly openStore?: OpenStore
   readonly clusterId: string
   readonly peers: Peers
@@ -42,19 +49,33 @@ export class RemoteStorage {
   readonly stores: Stores
   readonly reader: RemoteReader
   readonly uploader: Uploader
-  readonly #probe: RemoteProbe
   readonly #backup: ContinuousBackup
+  /** For the broker's view. */
+  readonly source: RemoteSource
+  readonly #probe: RemoteMonitor
   readonly #sleeper: Sleeper
 
   constructor(options: RemoteOptions) {
     const { config, clock, openStore: open = openStore } = options
-    this.#probe = bindRemote(options)
+    this.#probe = new RemoteMonitor({ ...options, url: config.values['remote.storage.url'] })
+    this.source = {
+      store: () => ({
+        ...this.#probe.view,
+        backupIntervalMs: options.settings()['remote.backup.interval.ms'],
+        cacheBytes: this.reader.cachedBytes
+      }),
+      uploadLagOf: replica => uploadLagOf(replica, clock.wallMs())
+    }
     this.#sleeper = new Sleeper(clock)
+    const graceUntilMs = clock.monotonicMs() + CLAIM_GRACE_MS
     this.stores = new Stores({
       ...options,
       url: config.values['remote.storage.url'],
       openStore: url => open(url, { onRequest: request => this.#probe.requested(request) }),
-      onChecked: problem => this.#probe.storeChecked(problem)
+      onChecked: problem => {
+        const isExpected = problem instanceof UnclaimedStore && clock.monotonicMs() < graceUntilMs
+        if (!isExpected) this.#probe.storeChecked(problem)
+      }
     })
     this.reader = new RemoteReader({
       stores: this.stores,

@@ -22,6 +22,7 @@ import type {
   TopicView
 } from '../../src/view/broker-view.ts'
 import { type GroupLagView, sumOf } from '../../src/view/lag/lag-view.ts'
+import type { RemoteView } from '../../src/view/remote-view.ts'
 
 /** A view whose answers a test sets. Starts as one healthy broker with nothing in it. */
 export class FakeBrokerView implements BrokerView {
@@ -94,6 +95,7 @@ export class FakeBrokerView implements BrokerView {
   partitionHealth = (): PartitionHealth => this.currentPartitionHealth
   quorum = (): QuorumView => this.currentQuorum
   replicas = (): ReplicaCounts => this.currentReplicas
+  remote = (): RemoteView | null => null
   topicNames = (): readonly string[] => this.currentTopics.map(({ name }) => name)
   topic = (name: string): TopicView | null =>
     this.currentTopics.find(entry => entry.name === name) ?? (INTERNAL_TOPICS.has(name) ? topic(name) : null)

@@ -1,6 +1,7 @@
 // `streambus cluster status`: shows the state of the brokers, with a remedy for each problem.
 
 import type { ClusterClient } from '@streambus/wire-client'
+import type { AdminOption } from '../admin-port.ts'
 import {
   type BrokerState,
   type ClusterState,
@@ -14,6 +15,13 @@ import { counted, judgeCluster, topicsOnOneBroker } from '../brokers/judge-clust
 import type { ClusterFinding } from '../brokers/missing-quorum.ts'
 import { shareCopied } from '../brokers/moves.ts'
 import { type PendingUpgrade, readPendingUpgrade } from '../brokers/pending-upgrade.ts'
+import {
+  type RemoteStatus,
+  type RemoteStatusReader,
+  remoteFacts,
+  remoteFindings,
+  remoteStatusReader
+} from '../brokers/remote-status.ts'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
@@ -28,6 +36,8 @@ interface Status {
   readonly sizes: ReplicaSizes
   /** Not a finding: the cluster is healthy, and operators delay finalizing to keep the option of a rollback. */
   readonly pendingUpgrade: PendingUpgrade | null
+  /** Null: there is no object store. */
+  readonly remoteStorage: RemoteStatus | null
 }
 
 const MOVES_MAX = 10
@@ -35,32 +45,38 @@ const MOVES_MAX = 10
 const QUORUM_ROLES: Readonly<Record<string, string>> = { leads: 'leader', votes: 'voter', follows: 'observer' }
 
 /** Once, or with --watch until interrupted. */
-export async function clusterStatus(call: Call<WatchOptions>): Promise<number> {
+export async function clusterStatus(call: Call<WatchOptions & AdminOption>): Promise<number> {
   const { io, options } = call
+  const readRemote = remoteStatusReader(call)
   if (isWatching(call)) {
     await watchCluster(call, {
       what: 'the cluster',
       frame: async cluster => {
-        const status = await look(cluster)
+        const status = await look(cluster, readRemote)
         return printedLines(io.stdout, sink => print(sink, status))
       }
     })
     return ExitCode.ok
   }
-  const status = await withCluster(call, look)
+  const status = await withCluster(call, cluster => look(cluster, readRemote))
   if (options.json) printJson(io.stdout, toJson(status))
   else print(io.stdout, status)
   return ExitCode.ok
 }
 
-async function look(cluster: ClusterClient): Promise<Status> {
+async function look(cluster: ClusterClient, readRemote: RemoteStatusReader): Promise<Status> {
   const state = await readClusterState(cluster)
   const sizes: ReplicaSizes = state.moves.length === 0 ? () => 0 : await readSizes(cluster, state.brokers)
+  const [pendingUpgrade, remoteStorage] = await Promise.all([
+    readPendingUpgrade(cluster, state.brokers),
+    readRemote(cluster, state)
+  ])
   return {
     state,
-    findings: judgeCluster(state),
+    findings: [...judgeCluster(state), ...remoteFindings(remoteStorage)],
     sizes,
-    pendingUpgrade: await readPendingUpgrade(cluster, state.brokers)
+    pendingUpgrade,
+    remoteStorage
   }
 }
 
@@ -78,7 +94,7 @@ function rowOf({ partitions, quorum }: ClusterState, { id, ...broker }: BrokerSt
   }
 }
 
-function toJson({ state, findings, sizes, pendingUpgrade }: Status) {
+function toJson({ state, findings, sizes, pendingUpgrade, remoteStorage }: Status) {
   return {
     clusterId: state.clusterId,
     isHealthy: findings.length === 0,
@@ -87,7 +103,8 @@ function toJson({ state, findings, sizes, pendingUpgrade }: Status) {
     metadataLeader: state.quorum?.leaderId ?? null,
     moves: state.moves.map(move => ({ ...move, copied: shareCopied(state, sizes, move) })),
     topicsOnOneBroker: topicsOnOneBroker(state),
-    pendingUpgrade
+    pendingUpgrade,
+    ...(remoteStorage && { remoteStorage })
   }
 }
 
@@ -100,6 +117,7 @@ function print(sink: Sink, status: Status): void {
   printFacts(sink, [
     ['cluster', clusterId],
     ['holds', `${counted(topics, 'topic')} with ${counted(partitions.length, 'partition')}`],
+    ...remoteFacts(status.remoteStorage),
     ['state', findings.length === 0 ? 'healthy' : `${counted(findings.length, 'problem')}, see below`]
   ])
   printTable(

@@ -2,23 +2,26 @@
 
 import { EARLIEST, LATEST, listOffsets } from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
+import type { AdminOption } from '../admin-port.ts'
 import { withCluster } from '../cluster.ts'
 import { describeConfigs, ResourceType } from '../config-resource.ts'
 import { isChanged } from '../config-source.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { keptOf, keptText } from '../kept.ts'
+import { formatBytes } from '../output/format.ts'
 import { bold, printFacts, printJson, printTable } from '../output/table.ts'
+import { type RemoteLog, readRemoteLogs, uploadLagText } from '../remote-storage.ts'
 import type { Sink } from '../sink.ts'
 
 type Description = Awaited<ReturnType<typeof describe>>
 
 /** One topic after the other. */
-export async function topicDescribe(call: Call): Promise<number> {
+export async function topicDescribe(call: Call<AdminOption>): Promise<number> {
   const { io, args, options } = call
   const descriptions = await withCluster(call, async cluster => {
     const found: Description[] = []
-    for (const name of args) found.push(await describe(cluster, name))
+    for (const name of args) found.push(await describe(call, cluster, name))
     return found
   })
   if (options.json) printJson(io.stdout, descriptions)
@@ -26,13 +29,15 @@ export async function topicDescribe(call: Call): Promise<number> {
   return ExitCode.ok
 }
 
-async function describe(cluster: ClusterClient, name: string) {
+async function describe(call: Call<AdminOption>, cluster: ClusterClient, name: string) {
   const topic = await cluster.topic(name)
   const led = topic.partitions.filter(({ leaderId }) => leaderId >= 0).map(({ partitionIndex }) => partitionIndex)
   const first = await listOffsets(cluster, name, { partitions: led, timestampMs: EARLIEST })
   const next = await listOffsets(cluster, name, { partitions: led, timestampMs: LATEST })
   const configs = await describeConfigs(cluster, { type: ResourceType.topic, name })
   const kept = keptOf(configs, topic.partitions.length)
+  const isTiered = configs.some(each => each.name === 'remote.storage.enable' && each.value?.toLowerCase() === 'true')
+  const remoteLogs = isTiered ? await remoteLogsOf(call, cluster, name) : null
   return {
     name,
     id: topic.topicId,
@@ -49,10 +54,23 @@ async function describe(cluster: ClusterClient, name: string) {
         inSync: partition.isrNodes,
         offline: partition.offlineReplicas,
         firstOffset: first.get(partition.partitionIndex) ?? null,
-        nextOffset: next.get(partition.partitionIndex) ?? null
+        nextOffset: next.get(partition.partitionIndex) ?? null,
+        ...(remoteLogs && { remote: remoteLogs.get(partition.partitionIndex) ?? null })
       }))
       .sort((a, b) => a.partition - b.partition)
   }
+}
+
+/** Empty, with a notice, if the admin port is unavailable. */
+function remoteLogsOf(
+  call: Call<AdminOption>,
+  cluster: ClusterClient,
+  name: string
+): Promise<ReadonlyMap<number, RemoteLog | null>> {
+  return readRemoteLogs(call, cluster, name).catch((error: Error) => {
+    call.io.stderr.line(`streambus: the remote size and upload lag of ${name} are unknown: ${error.message}`)
+    return new Map()
+  })
 }
 
 function print(sink: Sink, { name, id, configs, keeps, partitions }: Description): void {
@@ -74,6 +92,18 @@ function print(sink: Sink, { name, id, configs, keeps, partitions }: Description
       { title: 'IN SYNC', value: row => row.inSync.join(','), cuts: true },
       { title: 'FIRST', value: row => row.firstOffset ?? '?', align: 'right' },
       { title: 'NEXT', value: row => row.nextOffset ?? '?', align: 'right' }
+    ],
+    partitions
+  )
+  if (partitions.every(({ remote }) => remote === undefined)) return
+  sink.line('')
+  printTable(
+    sink,
+    [
+      { title: 'PARTITION', value: row => row.partition, align: 'right' },
+      { title: 'LOCAL FIRST', value: row => row.remote?.localStartOffset ?? '?', align: 'right' },
+      { title: 'REMOTE SIZE', value: row => formatBytes(row.remote?.sizeBytes ?? -1), align: 'right' },
+      { title: 'UPLOAD LAG', value: row => uploadLagText(row.remote), align: 'right' }
     ],
     partitions
   )

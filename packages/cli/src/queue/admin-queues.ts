@@ -1,7 +1,7 @@
 // Reads the cluster's job queues from the admin API of any broker.
 import { Errors } from '@streambus/protocol'
 import { BrokerError } from '@streambus/wire-client'
-import { getJson } from '../admin-http.ts'
+import { getInCamelCase as get } from '../admin-json.ts'
 import type { AdminRequest } from '../group/admin-groups.ts'
 import type { Queue, QueueDetails, QueueReader } from './queue.ts'
 import { unknownQueue } from './share-groups.ts'
@@ -55,16 +55,4 @@ function checked<Body extends Response>(response: Body): Body {
 
 function missingIn(responses: readonly Response[]): number[] {
   return [...new Set(responses.flatMap(({ missingBrokers }) => missingBrokers))].sort((a, b) => a - b)
-}
-
-async function get<Body>({ address, timeoutMs }: AdminRequest, path: string): Promise<Body> {
-  return inCamelCase(await getJson(address, path, timeoutMs)) as Body
-}
-
-/** The CLI's JSON has the fields of the admin API, in the CLI's spelling. */
-function inCamelCase(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(inCamelCase)
-  if (typeof value !== 'object' || value === null) return value
-  const camel = (key: string): string => key.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase())
-  return Object.fromEntries(Object.entries(value).map(([key, field]) => [camel(key), inCamelCase(field)]))
 }

@@ -7,6 +7,8 @@ import { usePolled } from '../broker.ts'
 import { bytes, counted, duration, orUnknown, whole } from '../format.ts'
 import { html } from '../html.ts'
 import { MissingBrokers, Pending } from '../status.ts'
+import { Fact } from './fact.ts'
+import { RemoteStorage } from './remote-storage.ts'
 
 const LIVE_MS = 3_000
 
@@ -28,6 +30,7 @@ export function ClusterPage(): VNode {
     <h2>Partitions</h2>
     <${Partitions} page=${data} />
     <${Reassignments} topic=${null} />
+    ${data.remote === null ? null : html`<${RemoteStorage} remote=${data.remote} brokers=${data.brokers} />`}
     <h2>Metadata quorum</h2>
     <${Quorum} page=${data} />
     <h2>Listeners of broker ${data.brokerId}</h2>
@@ -102,16 +105,6 @@ function Quorum({ page: { quorum, term } }: { readonly page: Page }): VNode {
     </dl>
     ${voters === 1 ? html`<p class="soft">The quorum has one voter, so it tolerates no broker failure.</p>` : null}
   `
-}
-
-interface FactProps {
-  readonly name: string
-  readonly value: string
-  readonly isBad?: boolean
-}
-
-export function Fact({ name, value, isBad = false }: FactProps): VNode {
-  return html`<div><dt class="soft">${name}</dt><dd class=${isBad ? 'bad' : ''}>${value}</dd></div>`
 }
 
 function Listeners({ listeners }: Pick<Page, 'listeners'>): VNode {

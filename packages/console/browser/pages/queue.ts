@@ -8,8 +8,8 @@ import { html } from '../html.ts'
 import { addressOf, recordAddress } from '../route.ts'
 import { subcommand } from '../shell.ts'
 import { MissingBrokers } from '../status.ts'
-import { Fact } from './cluster.ts'
 import { Command } from './command-line.ts'
+import { Fact } from './fact.ts'
 import { ageText, backlogText, JobCells, JobHeadings, Status } from './queues.ts'
 
 const LIVE_MS = 2_000

@@ -13,6 +13,7 @@ import { MissingBrokers } from '../status.ts'
 import { DeadLetters } from './dead-letters.ts'
 import { Records } from './records.ts'
 import { Redrive } from './redrive.ts'
+import { lagText } from './remote-storage.ts'
 import { TopicSchemas } from './schemas.ts'
 import { Readers } from './topics.ts'
 import { WriteRecord } from './write-record.ts'
@@ -58,12 +59,20 @@ export function TopicPage({ name, tab }: { readonly name: string; readonly tab: 
 
 function extentText(topic: Page): string {
   if (topic.offline === topic.partitions) return 'size unknown'
-  return `${partialSum(bytes(topic.size), topic)}, ${partialSum(counted(topic.records, 'record'), topic)}`
+  const local = partialSum(bytes(topic.size), topic)
+  const remote = topic.logs.reduce((sum, { log }) => sum + (log?.remote?.sizeBytes ?? 0), 0)
+  const size = isTiered(topic.logs) ? `${local} local, ${partialSum(bytes(remote), topic)} remote` : local
+  return `${size}, ${partialSum(counted(topic.records, 'record'), topic)}`
+}
+
+function isTiered(logs: Page['logs']): boolean {
+  return logs.some(({ log }) => log?.remote !== undefined)
 }
 
 function Content({ topic, tab }: { readonly topic: Page; readonly tab: string }): VNode {
   const { name, partitions, logs, settings, bootstrap } = topic
-  if (tab === 'partitions') return html`<${Reassignments} topic=${name} /><${Logs} logs=${logs} />`
+  if (tab === 'partitions')
+    return html`<${Reassignments} topic=${name} /><${Logs} logs=${logs} /><${RemoteLogs} logs=${logs} />`
   if (tab === 'settings') return html`<${Settings} name=${name} settings=${settings} />`
   if (tab === 'write') return html`<${WriteRecord} topic=${name} bootstrap=${bootstrap} />`
   if (tab === 'redrive') return html`<${RedriveTab} topic=${topic} />`
@@ -111,6 +120,32 @@ function Logs({ logs }: Pick<Page, 'logs'>): VNode {
           <td class="number wide">
             ${isr.join(', ')}${isWhole ? null : html` <span class="tag warn">under-replicated</span>`}
           </td>
+        </tr>`
+      })}
+    </tbody>
+  </table>`
+}
+
+function RemoteLogs({ logs }: Pick<Page, 'logs'>): VNode | null {
+  if (!isTiered(logs)) return null
+  return html`<h2>Tiered storage</h2>
+  <table>
+    <thead>
+      <tr>
+        <th scope="col">Partition</th>
+        <th scope="col" class="number">Remote size</th>
+        <th scope="col" class="number">Local start offset</th>
+        <th scope="col" class="number">Upload lag</th>
+      </tr>
+    </thead>
+    <tbody>
+      ${logs.map(({ partition, log }) => {
+        const { sizeBytes = 0, localStartOffset = log?.start, uploadLag = null } = log?.remote ?? {}
+        return html`<tr key=${partition}>
+          <th scope="row">${partition}</th>
+          <td class="number strong">${orUnknown(log && sizeBytes, bytes)}</td>
+          <td class="number">${orUnknown(localStartOffset ?? null)}</td>
+          <td class="number">${lagText(uploadLag)}</td>
         </tr>`
       })}
     </tbody>

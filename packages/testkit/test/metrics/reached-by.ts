@@ -10,6 +10,27 @@ const BY_TEST: Readonly<Record<string, readonly MetricKey[]>> = {
     'fetchSessionEvictions',
     'fetchSessionRejections'
   ],
+  'broker/test/observability/bind-remote.test.ts': [
+    'remoteStoreUsable',
+    'remoteUploadLagBytes',
+    'remoteUploadLagSeconds',
+    'remoteSize',
+    'remoteSegments',
+    'remoteOriginSegments',
+    'remoteCacheSize',
+    'backupLastCut',
+    'backupInterval',
+    'remoteRequests',
+    'remoteRequestDuration',
+    'remoteRequestBytes',
+    'remoteUploadedBytes',
+    'remoteFailures',
+    'remoteCorruptions',
+    'remoteCacheReads',
+    'remoteCollectedObjects',
+    'remoteCollectedBytes',
+    'backupCutDuration'
+  ],
   'broker/test/observability/bind-queues.test.ts': [
     'queueWorkers',
     'queueBacklog',

@@ -21,6 +21,7 @@ import { monitoringHealthRoute } from './monitoring-health.ts'
 import { monitoringMetricsRoute } from './monitoring-metrics.ts'
 import { queueRoute, queuesRoute } from './queues.ts'
 import { readyRoute, recoveryOf } from './ready.ts'
+import { remoteStorageRoute } from './remote-storage.ts'
 import { runbookRoutes } from './runbooks.ts'
 import { topicRoute } from './topic.ts'
 import { topicsRoute } from './topics.ts'
@@ -41,6 +42,18 @@ export interface AdminRoutesOptions {
   readonly page?: (acceptEncoding: string | undefined) => Promise<AdminResponse>
 }
 
+/** The routes whose content depends on the caller's ACLs. */
+const FILTERED_ROUTES = [
+  remoteStorageRoute,
+  topicsRoute,
+  topicRoute,
+  groupsRoute,
+  groupRoute,
+  queuesRoute,
+  queueRoute,
+  transactionsRoute
+]
+
 /** Every route of the admin port. */
 export function adminRoutes(options: AdminRoutesOptions): readonly Route[] {
   const { view, cluster, health, metrics, clock, log, logControl } = options
@@ -55,7 +68,7 @@ export function adminRoutes(options: AdminRoutesOptions): readonly Route[] {
     monitoringHealthRoute(health),
     monitoringMetricsRoute(metrics, view),
     clusterRoute(view, cluster, options.ports),
-    ...[topicsRoute, topicRoute, groupsRoute, groupRoute, queuesRoute, queueRoute, transactionsRoute].map(create =>
+    ...FILTERED_ROUTES.map(create =>
       onceStarted(view, {
         ...create(options),
         handle(request) {

@@ -2,6 +2,7 @@
 import type { LogView } from '../../view/broker-view.ts'
 import type { ClusterPartition, ClusterView } from '../../view/cluster-view.ts'
 import { failure, json, type Route } from '../route.ts'
+import { describeRemoteLog } from './remote-storage.ts'
 
 export function topicRoute({ cluster }: { readonly cluster: ClusterView }): Route {
   return {
@@ -38,12 +39,13 @@ function describePartition({ index, leader, leaderEpoch, replicas, isr, log, loc
   }
 }
 
-function describeLog({ logStartOffset, highWatermark, endOffset, sizeBytes, segments }: LogView): object {
+function describeLog({ logStartOffset, highWatermark, endOffset, sizeBytes, segments, remote }: LogView): object {
   return {
     start_offset: logStartOffset,
     high_watermark: highWatermark,
     end_offset: endOffset,
     size_bytes: sizeBytes,
-    segments
+    segments,
+    remote: remote === undefined ? null : describeRemoteLog(remote)
   }
 }

@@ -1,0 +1,59 @@
+// Updates the gauges of the object store, the tiered topics and the continuous backup at each scrape.
+import { type BrokerMetrics, type Cells, OVERFLOW_LABEL } from '@streambus/metrics'
+import type { BrokerView } from '../view/broker-view.ts'
+import { type RemoteLogView, type RemoteView, totalLag, totalSize } from '../view/remote-view.ts'
+import type { TopicSlots } from './topic-slots.ts'
+
+const GAUGES = [
+  'remoteStoreUsable',
+  'remoteCacheSize',
+  'backupLastCut',
+  'backupInterval',
+  'remoteSize',
+  'remoteSegments',
+  'remoteOriginSegments',
+  'remoteUploadLagBytes',
+  'remoteUploadLagSeconds'
+] as const
+
+export function bindRemoteState(
+  metrics: BrokerMetrics,
+  view: Pick<BrokerView, 'remote' | 'startedWallMs'>,
+  slots: Pick<TopicSlots, 'has'>
+): void {
+  const { cells } = metrics
+  metrics.beforeRender(() => {
+    const remote = view.remote()
+    for (const key of GAUGES) cells[key].clear()
+    if (remote === null) return
+    setStore(cells, remote, view.startedWallMs)
+    const byLabel = Map.groupBy(remote.ledLogs() ?? [], ({ topic }) => (slots.has(topic) ? topic : OVERFLOW_LABEL))
+    for (const [label, logs] of byLabel) setTopic(cells, label, logs)
+  })
+}
+
+/** The value of the label `backend`. Metrics may be served without authentication, so they omit the bucket's name. */
+export function backendOf(url: string | null): string {
+  return url?.split(':', 1)[0]?.toLowerCase() ?? 'none'
+}
+
+function setStore(cells: Cells, remote: RemoteView, startedWallMs: number): void {
+  const { url, state, cacheBytes, backupIntervalMs } = remote.store()
+  const backend = backendOf(url)
+  cells.remoteStoreUsable.child(backend).set(state === 'usable' ? 1 : 0)
+  if (url !== null) cells.remoteCacheSize.child(backend).set(cacheBytes)
+  if (backupIntervalMs === null || backupIntervalMs === 0) return
+  cells.backupInterval.child(backend).set(backupIntervalMs / 1000)
+  cells.backupLastCut.child(backend).set((remote.backup(backupIntervalMs, startedWallMs).lastCutMs ?? 0) / 1000)
+}
+
+function setTopic(cells: Cells, topic: string, logs: readonly RemoteLogView[]): void {
+  const { sizeBytes, segments, originSegments } = totalSize(logs)
+  cells.remoteSize.child(topic).set(sizeBytes)
+  cells.remoteSegments.child(topic).set(segments)
+  cells.remoteOriginSegments.child(topic).set(originSegments)
+  const lag = totalLag(logs.map(({ uploadLag }) => uploadLag))
+  if (lag === null) return
+  cells.remoteUploadLagBytes.child(topic).set(lag.bytes)
+  cells.remoteUploadLagSeconds.child(topic).set(lag.ms / 1000)
+}

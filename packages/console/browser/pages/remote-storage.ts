@@ -1,0 +1,76 @@
+// The Cluster page's section on the object store: the last cut, the upload lag and each broker's requests.
+
+import type { VNode } from 'preact'
+import type { RemoteBrokerFacts, RemoteFacts, UploadLagFacts } from '../../src/remote-facts.ts'
+import { bytes, counted, duration, orUnknown, whole } from '../format.ts'
+import { html } from '../html.ts'
+import { Fact } from './fact.ts'
+
+const OPERATIONS = ['put', 'get', 'list', 'delete']
+const STATE_KINDS: Readonly<Record<string, string>> = { usable: 'good', checking: 'calm', 'no response': 'warn' }
+
+interface RemoteStorageProps {
+  readonly remote: RemoteFacts
+  /** All registered brokers. */
+  readonly brokers: readonly { readonly id: number }[]
+}
+
+export function RemoteStorage({ remote, brokers }: RemoteStorageProps): VNode {
+  const { url, sizeBytes, segments, originSegments, uploadLag, backup } = remote
+  const ids = brokers.map(({ id }) => id).sort((a, b) => a - b)
+  return html`
+    <h2>Object store</h2>
+    ${url === null ? null : html`<p><code>${url}</code></p>`}
+    <dl class="facts">
+      <${Fact} name="Last restorable cut" value=${cutText(backup)} isBad=${backup.isOverdue} />
+      <${Fact} name="Upload lag" value=${lagText(uploadLag)} />
+      <${Fact} name="Tiered data" value=${`${bytes(sizeBytes)} in ${counted(segments, 'segment')}`} />
+      ${originSegments === 0 ? null : html`<${Fact} name="Left to copy" value=${counted(originSegments, 'segment')} />`}
+    </dl>
+    <table>
+      <thead>
+        <tr>
+          <th scope="col">Broker</th>
+          <th scope="col">Store</th>
+          <th scope="col" class="number">Upload lag</th>
+          ${OPERATIONS.map(name => html`<th scope="col" class="number wide">${name.toUpperCase()}</th>`)}
+          <th scope="col" class="number">Failed</th>
+          <th scope="col" class="number wide">Cache</th>
+        </tr>
+      </thead>
+      <tbody>
+        ${ids.map(id => html`<${Broker} key=${id} id=${id} broker=${remote.brokers.find(each => each.id === id)} />`)}
+      </tbody>
+    </table>
+    <p class="soft">Requests are counted since each broker started, retries included.</p>
+  `
+}
+
+export function lagText(lag: UploadLagFacts | null): string {
+  if (lag === null) return 'unknown'
+  return lag.bytes === 0 ? 'none' : `${bytes(lag.bytes)}, ${duration(lag.ms)}`
+}
+
+function cutText({ intervalMs, ageMs }: RemoteFacts['backup']): string {
+  const age = ageMs === null ? 'none' : `${duration(ageMs)} ago`
+  return intervalMs === 0 ? `${age} (backup is off)` : age
+}
+
+function Broker({ id, broker }: { readonly id: number; readonly broker: RemoteBrokerFacts | undefined }): VNode {
+  const state = broker?.state ?? 'no response'
+  const sum = (name: 'count' | 'failed', only?: string): string => {
+    const requests = broker?.requests.filter(({ operation }) => only === undefined || operation === only)
+    return orUnknown(requests?.reduce((total, each) => total + each[name], 0) ?? null, whole)
+  }
+  return html`<tr>
+    <th scope="row">${id}</th>
+    <td>
+      <span class=${`tag ${STATE_KINDS[state] ?? 'bad'}`}>${state}</span>
+      ${broker?.problem ? html` <small class="soft">${broker.problem}</small>` : null}
+    </td>
+    <td class="number strong">${lagText(broker?.uploadLag ?? null)}</td>
+    ${OPERATIONS.map(name => html`<td class="number wide">${sum('count', name)}</td>`)}
+    <td class="number">${sum('failed')}</td>
+    <td class="number wide">${orUnknown(broker?.cacheBytes ?? null, bytes)}</td>
+  </tr>`
+}
