@@ -7,6 +7,7 @@ export { type ClusterBootstrapOptions, findCluster } from '../../../packages/bro
 export { parseNodeIdRequest } from '../../../packages/broker/src/cluster/node-ids.ts'
 export { RecordCodec } from '../../../packages/broker/src/metadata/records.ts'
 export { RemoteTable } from '../../../packages/broker/src/metadata/remote-table.ts'
+export { NO_REMOTE_TIER } from '../../../packages/broker/src/partition/remote-tier.ts'
 export { ConsoleLogs } from '../../../packages/broker/src/wiring/console-logs.ts'
 export { commitOffsets, committedOffsets } from '../../../packages/broker/src/wiring/console-offsets.ts'
 export { abortTransaction } from '../../../packages/broker/src/wiring/console-transactions.ts'

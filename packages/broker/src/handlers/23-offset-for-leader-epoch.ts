@@ -56,8 +56,8 @@ export function offsetForLeaderEpochHandler(dependencies: {
             return attempt()
           } catch (error) {
             if (!(error instanceof RemoteMiss)) throw error
-            const loaded = whenLoaded(dependencies.clock, REMOTE_WAIT_MS, () => void (partitions[at] = attempt()))
-            downloads.push(loaded.catch(keepError))
+            const loaded = whenLoaded(dependencies.clock, REMOTE_WAIT_MS, attempt)
+            downloads.push(loaded.then(late => void (partitions[at] = late), keepError))
             return failed(part, 'KAFKA_STORAGE_ERROR')
           }
         })

@@ -7,7 +7,7 @@ const DOWNLOADS_MAX = 32
 /** Read-ahead leaves the other connections, and half of the cache, to readers that wait. */
 const AHEAD_DOWNLOADS_MAX = 24
 export const AHEAD_SHARE = 0.5
-/** A download that a reader has waited for is not evicted for this long, or readers could evict each other's forever. */
+/** An awaited download is not evicted for this long, or readers could evict each other's data forever. */
 const HOLD_MS = 5_000
 /** The first use shortens the hold to this. */
 const USED_HOLD_MS = 1_000
@@ -46,7 +46,8 @@ interface Entry<T> {
   /** The end of the hold, or of the backoff. */
   untilMs: number
   failures: number
-  failure: Error | null
+  /** Reused, because a fetch of thousands of cold partitions would otherwise capture a stack trace for each. */
+  miss: RemoteMiss | null
   /** Only for read-ahead, which is not retried. */
   readonly onFailed: (() => void) | null
 }
@@ -93,7 +94,8 @@ export class DownloadCache<T extends object> {
       this.#queued.add(entry)
       this.#startQueued()
     }
-    throw new RemoteMiss(entry.failures >= FAILURES_REPORTED ? entry.failure : null, entry.watchers)
+    entry.miss ??= new RemoteMiss(null, entry.watchers)
+    throw entry.miss
   }
 
   /** Whether `id` has a download in any state. Keeps it from expiring. */
@@ -133,7 +135,7 @@ export class DownloadCache<T extends object> {
 
   #add(download: Download<T>, onFailed: (() => void) | null): Entry<T> {
     const usedMs = this.#options.clock.monotonicMs()
-    const state = { value: null, isAwaited: false, usedMs, untilMs: 0, failures: 0, failure: null }
+    const state = { value: null, isAwaited: false, usedMs, untilMs: 0, failures: 0, miss: null }
     const entry = { download, watchers: new Set<FetchWatcher>(), onFailed, ...state }
     for (const id of download.ids) this.#byId.set(id, entry)
     return entry
@@ -193,7 +195,7 @@ export class DownloadCache<T extends object> {
     try {
       entry.value = await download.load()
     } catch (error) {
-      entry.failure = error as Error
+      if (++entry.failures >= FAILURES_REPORTED) entry.miss = new RemoteMiss(error as Error, entry.watchers)
     }
     if (!this.#loading.delete(entry)) return
     if (entry.value === null) this.#fail(entry)
@@ -213,7 +215,7 @@ export class DownloadCache<T extends object> {
       this.#remove(entry)
       return entry.onFailed()
     }
-    const backoffMs = Math.min(BACKOFF_MS_MIN * 2 ** entry.failures++, BACKOFF_MS_MAX)
+    const backoffMs = Math.min(BACKOFF_MS_MIN * 2 ** (entry.failures - 1), BACKOFF_MS_MAX)
     entry.untilMs = this.#options.clock.monotonicMs() + backoffMs
     this.#backingOff.add(entry)
   }

@@ -209,7 +209,7 @@ export class SharePartition {
     this.#waiters.delete(waiter)
   }
 
-  /** FetchWatcher: the high watermark or the log start has moved, remote data has arrived, or the leadership has ended. */
+  /** FetchWatcher: an offset has moved, remote data has arrived, or the leadership has ended. */
   wake(): void {
     const { endedBy } = this.leadership
     if (endedBy === null) this.#planServing()

@@ -59,7 +59,8 @@ export class PartitionReads {
     try {
       return this.#respond(reader, request, preferredReadReplica)
     } catch (error) {
-      if (isLoading(error)) return this.#withoutRecords(request, replica)
+      // At the log end, an empty response would confirm the epoch that could not be checked.
+      if (isLoading(error) && request.fetchOffset < replica.highWatermark) return this.#withoutRecords(request, replica)
       return emptyResponse(request, Errors[readErrorOf(error, replica, this.#dependencies)].code, replica)
     }
   }

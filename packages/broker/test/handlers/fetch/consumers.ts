@@ -108,7 +108,11 @@ export async function append(plane: DataPlane, indexes: readonly number[], value
 export function applyRoles(plane: DataPlane, roles: ReadonlyMap<number, Partial<PartitionImage>>): void {
   const topic = plane.controller.image.topicByName('t')
   const partitions = topic?.partitions.map(partition => ({ ...partition, ...roles.get(partition.index) }))
-  const image = { topicByName: () => ({ ...topic, partitions }), wasDeleted: () => false }
+  const image = {
+    topicByName: () => ({ ...topic, partitions }),
+    wasDeleted: () => false,
+    remote: plane.controller.image.remote
+  }
   plane.partitions.apply(image as unknown as MetadataImage, ['t'])
 }
 
