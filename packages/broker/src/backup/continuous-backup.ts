@@ -7,7 +7,7 @@ import type { MetadataQuorum } from '../controller/metadata-quorum.ts'
 import { recordCut } from '../controller/remote-commands.ts'
 import { type OtherBrokers, type Services, servicesOf } from '../inter-broker/other-brokers.ts'
 import type { RemoteProbe } from '../remote/remote-probe.ts'
-import type { OwnStore } from '../remote/stores.ts'
+import type { OwnStore, Stores } from '../remote/stores.ts'
 import { Sleeper } from '../scheduling/sleep.ts'
 import { type BackupRpcs, BackupSource, type BackupSourceOptions } from './backup-source.ts'
 import { Collector } from './collector.ts'
@@ -15,6 +15,7 @@ import type { CallBroker, ControllerTerm } from './controller-term.ts'
 import { CutCatalog } from './cut-catalog.ts'
 import { CatchingUp, Cutter, type CutterOptions } from './cutter.ts'
 import { checkLeaders } from './read-ends.ts'
+import { staleCopyProblem } from './stale-copy.ts'
 
 const TICK_MS = 500
 const COLLECT_MS = 60_000
@@ -26,6 +27,7 @@ const QUIET_MS = 5_000
 
 export interface ContinuousBackupOptions extends BackupSourceOptions, Pick<CutterOptions, 'settingsOf'> {
   readonly nodeId: number
+  readonly stores: Pick<Stores, 'own' | 'disown'>
   readonly prng: Prng
   readonly settings: () => ConfigValues
   readonly probe: RemoteProbe
@@ -79,7 +81,10 @@ export class ContinuousBackup {
       const refusal = await recordCut(controller, term.storeId, atMs)
       if (refusal !== null) throw new Error(`the cut was not recorded: ${refusal.errorMessage}`)
     }
-    const catalog = new CutCatalog(term, await listCuts(term.store))
+    const cuts = await listCuts(term.store)
+    const problem = await staleCopyProblem(term, cuts)
+    if (problem !== null) return this.#options.stores.disown(problem)
+    const catalog = new CutCatalog(term, cuts)
     const cutter = new Cutter({ term, catalog, settingsOf, record })
     void this.#takeCuts(term, cutter)
     void this.#collect(term, new Collector(term, catalog, cutter))

@@ -59,6 +59,7 @@ export class Stores {
   readonly #options: StoresOptions
   readonly #opened = new Map<string, Promise<ObjectStore>>()
   #check: Check | null = null
+  #disowned: StoreError | null = null
   #isClosed = false
 
   constructor(options: StoresOptions) {
@@ -67,6 +68,16 @@ export class Stores {
 
   /** Rejects with StoreError. Call it for each piece of work: it is cheap, and the store can be replaced. */
   own(): Promise<OwnStore> {
+    return this.#disowned === null ? this.#checked() : Promise.reject(this.#disowned)
+  }
+
+  /** Another cluster uses the store under the same ids. Until this broker restarts, it only reads there. */
+  disown(problem: StoreError): void {
+    this.#disowned = problem
+    this.#options.onChecked(problem)
+  }
+
+  #checked(): Promise<OwnStore> {
     const { clock, controller, onChecked } = this.#options
     const last = this.#check
     const storeId = (): string | undefined => controller.image.remote.store?.storeId
@@ -77,7 +88,7 @@ export class Stores {
     const settle = (validMs: number, problem: StoreError | null): void => {
       check.storeId = storeId()
       check.untilMs = clock.monotonicMs() + validMs
-      if (!this.#isClosed) onChecked(problem)
+      if (!this.#isClosed) onChecked(this.#disowned ?? problem)
     }
     check.result.then(
       () => settle(CHECK_MS, null),
@@ -89,7 +100,7 @@ export class Stores {
 
   /** The store that holds a segment with this `origin`. Rejects with StoreError. */
   async holding(origin: string | undefined): Promise<ObjectStore> {
-    return origin === undefined ? (await this.own()).store : this.#open(origin)
+    return origin === undefined ? (await this.#checked()).store : this.#open(origin)
   }
 
   close(): void {

@@ -152,8 +152,8 @@ function printStart({ stdout }: Io, { saved, plan, layout }: Restored): void {
 
 function printSecurityNotes({ stdout }: Io, { plan, layout }: Restored): void {
   stdout.line('a bucket holds no configuration files, TLS keys or certificates')
-  if (plan.users.size > 0 || plan.hasAcls)
-    stdout.line('users and ACLs are restored, but apply only if the brokers start with their security settings')
+  if (plan.users.size > 0) stdout.line('users are restored, but clients authenticate only on SASL listeners')
+  if (plan.hasAcls) stdout.line('ACLs are restored, but enforced only if you set authorizer.class.name again')
   if (!plan.users.has(ADMIN)) return
   const places = startDirectories(layout).map(([first]) => first)
   stdout.line(`first copy your saved ${SECURE_DIRECTORY} directory into ${places.join(' and ')}`)
