@@ -44,6 +44,7 @@ const LONG_TESTS: readonly Script[] = [
   script('failover-many', 'tests/failover/many-main.ts', 'failover with thousands of partitions'),
   script('safety', 'tests/safety/main.ts', 'full restarts of three real brokers, one with corrupted files'),
   script('queues', 'tests/queues/main.ts', 'job queues on five real brokers, while brokers and workers are killed'),
+  script('disaster', 'tests/disaster/main.ts', 'three real brokers lose all disks, and are restored from a bucket'),
   script('minio', 'tests/remote/minio-main.ts', 'tiered storage and restore against a real MinIO'),
   script('raft-kills', 'packages/raft/test/process/main.ts', 'three Raft processes under kill -9'),
   script('raft', 'packages/raft/test/sim/main.ts', 'simulation: a Raft cluster'),
