@@ -84,7 +84,9 @@ export function writeLicences(output) {
     .sort((a, b) => (a < b ? -1 : 1))
     .map(folder => {
       const [file] = globSync('{LICENSE,LICENCE,license}*', { cwd: folder })
-      return `${path.basename(folder)}\n\n${readFileSync(path.join(folder, file), 'utf8').trim()}\n`
+      // Some packages of the AWS SDK lack the file, and have the license of its core.
+      const text = file === undefined && folder.includes('/@aws-sdk/') ? '../core/LICENSE' : file
+      return `${folder.replace(/^.*node_modules\//, '')}\n\n${readFileSync(path.join(folder, text), 'utf8').trim()}\n`
     })
   for (const file of globSync('deps/{leveldb/*/LICENSE,snappy/*/COPYING}', { cwd: CLASSIC_LEVEL })) {
     licences.push(`${file} of classic-level\n\n${readFileSync(path.join(CLASSIC_LEVEL, file), 'utf8').trim()}\n`)

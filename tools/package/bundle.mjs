@@ -8,10 +8,11 @@ const PACKAGES = fileURLToPath(new URL('../../packages/', import.meta.url))
 
 /**
  * Libraries that are bundled into dist. The native parts of msgpackr and level have install scripts, which pnpm and
- * locked-down machines reject; every start loads commander and pino; the others consist mostly of unused files.
+ * locked-down machines reject; every start loads commander and pino; the others are small or consist mostly of unused
+ * files.
  */
 export const CARRIED =
-  /^(commander|pino|msgpackr|level|ajv|ajv-draft-04|node-forge|yaml|preact|@preact\/signals|htm|uplot)(\/|$)/
+  /^(commander|pino|msgpackr|level|ajv|ajv-draft-04|node-forge|yaml|preact|@preact\/signals|htm|uplot|aws4|@aws-sdk)(\/|$)/
 
 /** The native part of `level`, with LevelDB's binaries in `prebuilds`. */
 export const CLASSIC_LEVEL = fileURLToPath(new URL('../../node_modules/classic-level', import.meta.url))
