@@ -120,7 +120,7 @@ async function serve(
 function notStarted(error: unknown, config: Config, errors: LineOutput): number {
   if (error instanceof StartCancelled) return ExitCode.ok
   errors.write(`${startFailure(error, config)}\n`)
-  return ExitCode.failed
+  return error instanceof ConfigErrors ? ExitCode.config : ExitCode.failed
 }
 
 interface Created {

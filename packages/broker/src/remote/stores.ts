@@ -17,6 +17,8 @@ const CHECK_MS = 60_000
 /** Callers share a failure for this long, so that their retries do not multiply the requests. */
 const RETRY_MS = 1_000
 
+const SHARED = 'All brokers need the same remote.storage.url, and a file store must be on a shared file system'
+
 export interface OwnStore {
   readonly store: ObjectStore
   readonly storeId: string
@@ -31,23 +33,20 @@ export interface StoresOptions {
   readonly isActiveController: () => boolean
   readonly clock: Clock
   readonly prng: Prng
-  /** The outcome of each check; null: the store is usable. */
-  readonly onChecked: (problem: StoreError | null) => void
+  /** Why the cluster's metadata.version is too low. Null: it suffices. */
+  readonly versionProblem: () => string | null
 }
 
 /** The prefix belongs to another cluster. */
 export class ForeignStore extends StoreError {
   constructor(url: string, { clusterId }: Owner) {
-    super('misconfigured', `${url} belongs to cluster ${clusterId}: set remote.storage.url to an unused prefix`)
+    const remedy = 'Use an unused prefix; `streambus restore` recovers the cluster that owns this one'
+    super('misconfigured', `${url} belongs to another cluster, with the id ${clusterId}. ${remedy}`)
   }
 }
 
-/** The store is reachable, but has no owner yet. Normal during a cluster's first seconds. */
-export class UnclaimedStore extends StoreError {
-  constructor(message: string) {
-    super('unavailable', message)
-  }
-}
+/** The claim of the prefix is not complete, or this broker has not seen it yet. */
+export class UnclaimedStore extends StoreError {}
 
 interface Check {
   readonly result: Promise<OwnStore>
@@ -60,6 +59,8 @@ export class Stores {
   readonly #opened = new Map<string, Promise<ObjectStore>>()
   #check: Check | null = null
   #disowned: StoreError | null = null
+  /** The id that this broker has committed and not yet seen in the store. Retries reuse it. */
+  #unwrittenId: string | undefined
   #isClosed = false
 
   constructor(options: StoresOptions) {
@@ -74,25 +75,23 @@ export class Stores {
   /** Another cluster uses the store under the same ids. Until this broker restarts, it only reads there. */
   disown(problem: StoreError): void {
     this.#disowned = problem
-    this.#options.onChecked(problem)
   }
 
   #checked(): Promise<OwnStore> {
-    const { clock, controller, onChecked } = this.#options
+    const { clock, controller } = this.#options
     const last = this.#check
     const storeId = (): string | undefined => controller.image.remote.store?.storeId
     const isRunning = last?.untilMs === Number.POSITIVE_INFINITY
     if (last !== null && (isRunning || (last.storeId === storeId() && clock.monotonicMs() < last.untilMs)))
       return last.result
     const check: Check = { result: this.#verify(), storeId: undefined, untilMs: Number.POSITIVE_INFINITY }
-    const settle = (validMs: number, problem: StoreError | null): void => {
+    const settle = (validMs: number): void => {
       check.storeId = storeId()
       check.untilMs = clock.monotonicMs() + validMs
-      if (!this.#isClosed) onChecked(this.#disowned ?? problem)
     }
     check.result.then(
-      () => settle(CHECK_MS, null),
-      (error: StoreError) => settle(RETRY_MS, error)
+      () => settle(CHECK_MS),
+      () => settle(RETRY_MS)
     )
     this.#check = check
     return check.result
@@ -100,7 +99,7 @@ export class Stores {
 
   /** The store that holds a segment with this `origin`. Rejects with StoreError. */
   async holding(origin: string | undefined): Promise<ObjectStore> {
-    return origin === undefined ? (await this.#checked()).store : this.#open(origin)
+    return origin === undefined ? (await this.#checked()).store : this.open(origin)
   }
 
   close(): void {
@@ -108,7 +107,8 @@ export class Stores {
     for (const opening of this.#opened.values()) void opening.then(store => store.close()).catch(() => {})
   }
 
-  #open(url: string): Promise<ObjectStore> {
+  /** Sends no request, and does not check the owner. */
+  open(url = this.#options.url): Promise<ObjectStore> {
     if (this.#isClosed) return Promise.reject(new StoreError('unavailable', 'the broker is stopping'))
     const opening = this.#opened.get(url) ?? this.#options.openStore(url)
     this.#opened.set(url, opening)
@@ -116,30 +116,49 @@ export class Stores {
   }
 
   async #verify(): Promise<OwnStore> {
-    const { image } = this.#options.controller
-    const store = await this.#open(this.#options.url)
+    const { controller, clusterId, isActiveController } = this.#options
+    const store = await this.open()
     const owner = (await readOwner(store)) ?? (await this.#claim(store))
+    this.#unwrittenId = undefined
     const { storeId } = owner
-    if (owner.clusterId !== this.#options.clusterId) throw new ForeignStore(store.url, owner)
-    if (storeId === image.remote.store?.storeId) return { store, storeId }
-    const why = 'it is an earlier store of this cluster, or belongs to another cluster with the same id'
-    const remedy = 'Set remote.storage.url as on the other brokers, or to an unused prefix'
-    throw new StoreError('misconfigured', `${store.url} is not this cluster's store: ${why}. ${remedy}`)
+    const currentId = controller.image.remote.store?.storeId
+    // Only the active controller can be sure that the cluster has never claimed a store.
+    const isForeign = currentId === undefined ? isActiveController() : lineageOf(currentId) !== lineageOf(storeId)
+    if (owner.clusterId !== clusterId || isForeign) throw new ForeignStore(store.url, owner)
+    // An earlier store of this cluster, or the delayed write of an earlier claim.
+    if (storeId !== currentId) await this.#commit(store, storeId)
+    return { store, storeId }
   }
 
-  /** The id is committed before it is written, so an owner file with another id is never the current one. */
+  /** The id is committed before it is written, so that no two stores get the same one. */
   async #claim(store: ObjectStore): Promise<Owner> {
-    const { controller, prng, isActiveController } = this.#options
+    const { controller, prng, clusterId } = this.#options
+    let storeId = controller.image.remote.store?.storeId
+    if (storeId === undefined || storeId !== this.#unwrittenId) {
+      storeId = storeId === undefined ? randomUuid(prng) : `${lineageOf(storeId)}.${randomUuid(prng)}`
+      await this.#commit(store, storeId)
+      this.#unwrittenId = storeId
+    }
+    return writeOwner(store, { clusterId, storeId })
+  }
+
+  /** Makes `store` the cluster's store, unless the present one has segments. */
+  async #commit({ url }: ObjectStore, storeId: string): Promise<void> {
+    const { controller, isActiveController, versionProblem } = this.#options
     const { image } = controller
-    const shared = 'All brokers need the same remote.storage.url, and a file store must be on a shared file system'
     if (hasOwnSegments(image))
-      throw new StoreError('misconfigured', `${store.url} does not have this cluster's remote segments. ${shared}`)
+      throw new StoreError('misconfigured', `${url} does not have this cluster's remote segments. ${SHARED}`)
+    const tooOld = versionProblem()
+    if (tooOld !== null) throw new UnclaimedStore('misconfigured', tooOld)
     if (!isActiveController() || image.clusterId === '')
-      throw new UnclaimedStore(`the active controller has not claimed ${store.url}. ${shared}`)
-    const storeId = randomUuid(prng)
+      throw new UnclaimedStore('unavailable', `the active controller has not claimed ${url}. ${SHARED}`)
     const refusal = await claimStore(controller, storeId, image.remote.store?.storeId ?? null)
     if (image.remote.store?.storeId !== storeId)
-      throw new UnclaimedStore(`${store.url} was not claimed: ${refusal?.errorMessage ?? 'retrying'}`)
-    return writeOwner(store, { clusterId: image.clusterId, storeId })
+      throw new UnclaimedStore('unavailable', `${url} was not claimed: ${refusal?.errorMessage ?? 'retrying'}`)
   }
+}
+
+/** All store ids of a cluster begin with its first, which tells them from those of a cluster with the same id. */
+function lineageOf(storeId: string): string {
+  return storeId.replace(/\..*/, '')
 }

@@ -9,6 +9,7 @@ import { judgeGroups } from './judge-groups.ts'
 import { judgeLimits } from './judge-limits.ts'
 import { judgeAdvertised } from './judge-listeners.ts'
 import { judgeAdminIdentity, judgeBootstrap, judgeHealth, judgeOpenPorts, judgeScope } from './judge-ports.ts'
+import { judgeRemote } from './judge-remote.ts'
 import { judgeRequests } from './judge-requests.ts'
 import { judgeRuntime } from './judge-runtime.ts'
 import { judgeDisks, judgePartitions } from './judge-storage.ts'
@@ -22,6 +23,7 @@ const JUDGES: readonly ((gathered: Gathered) => Finding[])[] = [
   judgeAdvertised,
   judgePartitions,
   judgeDisks,
+  judgeRemote,
   judgeLimits,
   judgeRuntime,
   judgeRequests,

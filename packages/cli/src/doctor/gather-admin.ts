@@ -2,13 +2,15 @@
 
 import type { Clock } from '@streambus/base'
 import type { AdminAddress } from '../admin-address.ts'
-import { getJson } from '../admin-http.ts'
+import { askJson, getJson } from '../admin-http.ts'
 import { listAdminGroups, topicHeadrooms } from '../group/admin-groups.ts'
 import { momentAfter, momentOf, NEW_MS_MAX } from '../top/moments.ts'
 import type { Moment } from '../top/rates.ts'
 import { attempt } from './attempt.ts'
-import type { AdminFacts, GroupFacts, HealthFacts, PortFacts } from './gathered.ts'
+import type { AdminFacts, GroupFacts, HealthFacts, PortFacts, RemoteFacts } from './gathered.ts'
 import { HEADROOM_SECONDS_MIN } from './judge-groups.ts'
+
+const REMOTE_PATH = '/api/v1/remote-storage'
 
 export interface AdminOptions {
   readonly address: AdminAddress
@@ -22,13 +24,14 @@ export interface AdminOptions {
 /** Reads the broker's health, its ports, the cluster's groups and two scrapes of its metrics. Never rejects. */
 export async function gatherAdmin(options: AdminOptions): Promise<AdminFacts> {
   const { address, clock, limitMs, intervalMs } = options
-  const [health, ports, groups, metrics] = await Promise.all([
+  const [health, ports, groups, remote, metrics] = await Promise.all([
     attempt('/health', () => healthOf(options), { clock, limitMs: 2 * limitMs }),
     attempt('/api/v1/cluster', () => portsOf(options), { clock, limitMs: 2 * limitMs }),
     attempt('/api/v1/groups', () => groupsOf(options), { clock, limitMs: 2 * limitMs }),
+    attempt(REMOTE_PATH, () => remoteOf(options), { clock, limitMs: 2 * limitMs }),
     attempt('/metrics', () => metricsOf(options), { clock, limitMs: 2 * limitMs + intervalMs + NEW_MS_MAX })
   ])
-  return { address, health, ports, groups, metrics }
+  return { address, health, ports, groups, remote, metrics }
 }
 
 async function groupsOf({ address, limitMs: timeoutMs }: AdminOptions): Promise<GroupFacts | null> {
@@ -41,6 +44,14 @@ async function groupsOf({ address, limitMs: timeoutMs }: AdminOptions): Promise<
       headrooms.push({ group, topic, seconds })
   }
   return { groups, headrooms, missingBrokers }
+}
+
+async function remoteOf({ address, limitMs }: AdminOptions): Promise<RemoteFacts | null> {
+  const { status, json } = await askJson(address, { path: REMOTE_PATH }, limitMs)
+  if (status === 404) return null
+  if (status !== 200) throw new Error(`${REMOTE_PATH} responded with HTTP ${status}`)
+  const body = json as { remote_storage?: RemoteFacts | null; missing_brokers?: number[] }
+  return body.remote_storage ? { ...body.remote_storage, missingBrokers: body.missing_brokers ?? [] } : null
 }
 
 async function portsOf({ address, limitMs }: AdminOptions): Promise<readonly PortFacts[]> {

@@ -85,6 +85,15 @@ export interface AdminFacts {
   readonly metrics: Attempt<Interval>
   /** The groups of the whole cluster. The value is null for an older release, whose metrics are checked instead. */
   readonly groups?: Attempt<GroupFacts | null>
+  /** The value is null if the cluster has no object store, or for an older release. */
+  readonly remote?: Attempt<RemoteFacts | null>
+}
+
+export interface RemoteFacts {
+  /** Null: the ACLs hide it. */
+  readonly url: string | null
+  readonly brokers: readonly { readonly id: number; readonly state: string; readonly problem: string | null }[]
+  readonly missingBrokers: readonly number[]
 }
 
 export interface GroupFacts {

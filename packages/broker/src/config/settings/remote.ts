@@ -6,9 +6,12 @@ const dynamic = 'cluster'
 export const REMOTE_SETTINGS = {
   'remote.storage.url': string({
     default: '',
-    pattern: /^(|s3:\/\/[^\s/?#@]+[^\s#]*|file:\/\/.+)$/i,
+    pattern:
+      /^(?:s3:\/\/[\w.-]+(?:\/[^\s?#@]*)?(?:\?(?:(?:endpoint|region)=[^\s?#@&]+(?:&|$))+)?|file:\/\/[^/?#@]*\/[^?#]+)?$/i,
+    redact: text =>
+      text.replace(/(?<=\/\/)[^/].*@|^[^/]*@/s, '***@').replace(/([?&](?!region=|endpoint=[^?&]*(?:&|$))).+/s, '$1***'),
     allowed:
-      'empty, s3://bucket/prefix or file:///path, without credentials, because clients can read settings. Put them in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY',
+      'empty, file:///path or s3://bucket/prefix with the optional parameters endpoint and region, without credentials, because clients can read settings. Put them in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY',
     doc: 'Object store for tiered topics and the continuous backup; the same on all brokers. For a store other than AWS, append ?endpoint=URL. Empty: both are off.'
   }),
   'remote.backup.interval.ms': long({
