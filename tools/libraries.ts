@@ -17,6 +17,7 @@ export const LIBRARIES: Readonly<Record<string, readonly string[]>> = {
     'packages/broker/src/metadata/',
     'packages/raft/src/storage/',
     'packages/raft/src/transport/',
+    'packages/tiered-storage/src/cut-format.ts',
     'packages/console/src/records/'
   ],
   aws4: ['packages/tiered-storage/src/stores/', 'tests/remote/'],

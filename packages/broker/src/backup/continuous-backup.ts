@@ -5,6 +5,7 @@ import type { ConfigValues } from '../config/schema.ts'
 import type { Commands } from '../controller/controller.ts'
 import type { MetadataQuorum } from '../controller/metadata-quorum.ts'
 import { recordCut } from '../controller/remote-commands.ts'
+import { CoordinatorError } from '../inter-broker/coordinator-error.ts'
 import { type OtherBrokers, type Services, servicesOf } from '../inter-broker/other-brokers.ts'
 import type { RemoteProbe } from '../remote/remote-probe.ts'
 import type { OwnStore, Stores } from '../remote/stores.ts'
@@ -159,7 +160,9 @@ export class ContinuousBackup {
       const local = this.#rpcs[name] as (...args: unknown[]) => Promise<unknown>
       return await (brokerId === nodeId ? local(...args) : peers.ask(brokerId, name, args))
     } catch (cause) {
-      throw new Error(`broker ${brokerId}: ${(cause as Error).message}`, { cause })
+      const isUnserved = cause instanceof CoordinatorError && cause.errorName === 'UNSUPPORTED_VERSION'
+      const remedy = isUnserved ? '. Set remote.storage.url on every broker' : ''
+      throw new Error(`broker ${brokerId}: ${(cause as Error).message}${remedy}`, { cause })
     }
   }
 }

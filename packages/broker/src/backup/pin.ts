@@ -12,6 +12,7 @@ export class Pin implements ReplicaPin {
   readonly #lastStableOffset: number
   readonly #untilMs: number
   readonly #keptUntilMs: number
+  readonly #unpurgedUntilMs: number
 
   /** Pins the records from `keptOffset` to the current high watermark. */
   constructor(attemptId: string, replica: Replica, keptOffset: number) {
@@ -24,6 +25,9 @@ export class Pin implements ReplicaPin {
     this.#untilMs = clock.monotonicMs() + PIN_MS
     const isBehind = previous instanceof Pin && keptOffset < previous.#highWatermark
     this.#keptUntilMs = isBehind ? previous.#keptUntilMs : this.#untilMs
+    // A purge would restart the upload of a large log, and tombstones take little space: any progress counts.
+    const isStuck = isBehind && keptOffset <= previous.#keptOffset
+    this.#unpurgedUntilMs = isStuck ? previous.#unpurgedUntilMs : this.#untilMs
   }
 
   /** Whether compaction has used no record beyond the end that this attempt has read. */
@@ -34,6 +38,10 @@ export class Pin implements ReplicaPin {
   /** DeleteRecords frees disk space at once. */
   get keptOffset(): number {
     return this.#isBefore(this.#keptUntilMs) ? Math.max(this.#keptOffset, this.#replica.log.logStartOffset) : Infinity
+  }
+
+  get purgeLimit(): number {
+    return this.#isBefore(this.#unpurgedUntilMs) ? this.#keptOffset : Infinity
   }
 
   get highWatermark(): number {

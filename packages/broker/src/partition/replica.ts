@@ -59,8 +59,10 @@ export type Isolation = 'uncommitted' | 'committed'
 
 /** What a cut of the continuous backup still needs of a leader's log. Each offset becomes Infinity when it expires. */
 export interface ReplicaPin {
-  /** Retention keeps the records from here on, and compaction their tombstones and markers. */
+  /** Retention keeps the records from here on. */
   readonly keptOffset: number
+  /** Compaction keeps the tombstones and markers from here on. */
+  readonly purgeLimit: number
   /** The values at the time of the cut. Compaction must not replace a record with one that is not in the cut. */
   readonly highWatermark: number
   readonly lastStableOffset: number
@@ -175,11 +177,8 @@ export class Replica {
 
   /** Compaction keeps the tombstones and transaction markers from here on: another replica may not have them yet. */
   get purgeLimit(): number {
-    return this.#unpinned(this.isAlone ? Number.POSITIVE_INFINITY : this.replicatedOffset)
-  }
-
-  #unpinned(limit: number): number {
-    return this.pin === null ? limit : Math.min(limit, this.pin.keptOffset)
+    const limit = this.isAlone ? Number.POSITIVE_INFINITY : this.replicatedOffset
+    return Math.min(limit, this.pin?.purgeLimit ?? limit)
   }
 
   /**
@@ -442,7 +441,8 @@ export class Replica {
   #retainStep(nowMs: number): boolean {
     const { logStartOffset } = this.log
     try {
-      return this.log.retainStep(nowMs, this.#unpinned(this.#deletableEnd), localRetention(this.#settings))
+      const deletableEnd = Math.min(this.#deletableEnd, this.pin?.keptOffset ?? Number.POSITIVE_INFINITY)
+      return this.log.retainStep(nowMs, deletableEnd, localRetention(this.#settings))
     } catch (error) {
       if (!(error instanceof LogCorrupt)) throw error
       if (!this.isAlone) this.damaged(error, this.log.logEndOffset)

@@ -226,3 +226,38 @@ test('1,000 slow partitions cause under 20 PUTs a minute', () =>
     const cut = await nextCut(cluster)
     expect(cut.partitions.flatMap(partition => cut.values(partition))).toHaveLength(count)
   }))
+
+test('a first backup that outlasts several attempts uploads each byte once, in bounded packs', () =>
+  withSimCluster({ brokers: 1, settings: { 'remote.storage.url': STORE_URL } }, async cluster => {
+    await cluster.admin.setConfig(null, 'remote.backup.interval.ms', '0')
+    const large = await createPartition(cluster, 'large', [1], { 'segment.bytes': '100000000' })
+    for (let count = 0; count < 70; count++) await cluster.produce(large, ['a'.repeat(1_000_000)])
+    cluster.store.latencyMs = ({ path }) => (path.includes('/packs/0') ? 70_000 : 0)
+    await cluster.admin.setConfig(null, 'remote.backup.interval.ms', '20000')
+    const firstCut = nextCut(cluster, 150_000)
+    await logged(cluster, 'broker 1 is still uploading')
+    const { extents = [] } = (await firstCut).partition(large) ?? {}
+    expect(extents.map(({ baseOffset, endOffset }) => endOffset - baseOffset)).toEqual([17, 17, 17, 17, 2])
+    expect(keysOf(cluster, 'packs/')).toHaveLength(5)
+  }))
+
+test('a broker that stalls during the hold delays commits for at most two seconds', () =>
+  withTiering(async cluster => {
+    const controller = activeController(cluster)
+    const ledger = new PartitionLedger(await createPartition(cluster, 'orders', [controller]), false)
+    const producer = new TransactionalProducer(cluster.session(), 'a')
+    await producer.write(ledger, 1)
+    const slow = cluster.ids.find(id => id !== controller) ?? -1
+    await createPartition(cluster, 'slow', [slow])
+    await nextCut(cluster)
+    const { hold } = cluster.machine(slow).running!.coordinators.transactions
+    const stalled = Promise.withResolvers<void>()
+    hold.begin = () => new Promise(() => stalled.resolve())
+    await stalled.promise
+    await cluster.sleep(10)
+    const beganMs = cluster.nowMs
+    await producer.end('commit')
+    const replica = cluster.machine(controller).running!.partitions.find('orders', 0)!
+    await cluster.until(() => (replica.lastStableOffset === 2 ? null : 'the commit is held'), 2_100)
+    expect(cluster.nowMs - beganMs).toBeGreaterThan(1_000)
+  }, OFTEN))

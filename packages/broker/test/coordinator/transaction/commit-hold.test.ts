@@ -53,3 +53,14 @@ test('a commit that is stuck does not keep the others waiting', async () => {
   clock.advance(DRAIN_MS_MAX)
   expect([await begun, started]).toEqual(['not-drained', ['stuck', 'other']])
 })
+
+test('a second kind of hold waits for the commits that the first delays, and delays later ones beyond it', async () => {
+  const { hold, started, commit } = setup()
+  await hold.begin('a')
+  const finish = commit('first')
+  const begun = hold.begin('b', { holdMsMax: 1, drainMsMax: 1 })
+  commit('second')
+  expect([hold.release('a'), started, await stateOf(begun)]).toEqual([true, ['first'], 'pending'])
+  finish()
+  expect([await begun, hold.release('b'), started]).toEqual(['held', true, ['first', 'second']])
+})

@@ -1,0 +1,211 @@
+// The collector deletes what nothing needs, and never what a retained cut needs.
+import { packKey, segmentKey } from '@streambus/tiered-storage'
+import { expect, test } from 'vitest'
+import { withSimCluster } from '../scripted.ts'
+import type { SimCluster } from '../sim-cluster.ts'
+import { STORE_URL, TieredPartition } from '../tiered-topic.ts'
+import { activeController, createPartition, keysOf, logged, nextCut } from './backup-script.ts'
+import { storedCuts } from './stored-cuts.ts'
+
+const MINUTE_MS = 60_000
+
+function withCollector(script: (cluster: SimCluster) => Promise<void>, own = {}, brokers = 3): Promise<void> {
+  const settings = {
+    'remote.storage.url': STORE_URL,
+    'remote.backup.interval.ms': '5000',
+    'remote.backup.retention.ms': '40000',
+    'log.retention.check.interval.ms': '5000',
+    'remote.log.manager.task.interval.ms': '5000',
+    ...own
+  }
+  return withSimCluster({ brokers, settings }, script)
+}
+
+function plant({ store }: SimCluster, key: string, bytes: Buffer = Buffer.from('x')): string {
+  store.objects.set(`${STORE_URL}/${key}`, bytes)
+  return key
+}
+
+function gone(cluster: SimCluster, keys: readonly string[], timeoutMs = 3 * MINUTE_MS): Promise<void> {
+  const left = (): string | undefined => keys.find(key => cluster.store.objects.has(`${STORE_URL}/${key}`))
+  return cluster.until(() => (left() === undefined ? null : `${left()} is not deleted`), timeoutMs)
+}
+
+function verifyCuts({ store }: SimCluster): void {
+  for (const cut of storedCuts(store, STORE_URL)) cut.verify()
+}
+
+test('every retained cut stays readable under retention, deletions, failovers and store faults', () =>
+  withCollector(
+    async cluster => {
+      const { random, store } = cluster
+      const orders = await TieredPartition.create(cluster, [1, 2, 3], { 'retention.bytes': '3000' })
+      const plain = await createPartition(cluster, 'plain', [3, 4, 5], { 'retention.bytes': '2000' })
+      const doomed = await TieredPartition.create(cluster, [4], {}, 'doomed')
+      await doomed.write('abcde')
+      await doomed.uploaded('0-2 2-4')
+      const early = [...keysOf(cluster, 'segments/'), (await nextCut(cluster)).key]
+      await cluster.admin.deleteTopic(doomed.topic)
+      store.latencyMs = () => random.below(300)
+      store.faultOf = () => (random.chance(0.08) ? random.pick(['unavailable', 'lost-response', 'corrupt']) : null)
+      for (let round = 1; round <= 40; round++) {
+        await orders.write('x')
+        await cluster.produce(plain, ['y'])
+        await cluster.sleep(3_000)
+        verifyCuts(cluster)
+        const id = activeController(cluster)
+        if (round % 18 !== 0 || id < 0) continue
+        await cluster.stop('kill', id)
+        cluster.start(id)
+      }
+      store.faultOf = () => null
+      await gone(cluster, early)
+      await cluster.sleep(100_000)
+      const cuts = storedCuts(store, STORE_URL)
+      const packs = cuts.flatMap(cut => cut.partitions.flatMap(each => cut.partition(each)?.extents ?? []))
+      expect(keysOf(cluster, 'packs/')).toEqual([...new Set(packs.map(({ key }) => key))].sort())
+      expect(keysOf(cluster, 'segments/')).toHaveLength(orders.remote?.segments.length ?? -1)
+      verifyCuts(cluster)
+    },
+    {},
+    5
+  ))
+
+test('without backups, orphans and trimmed segments are deleted, but no pending upload and no foreign key', () =>
+  withCollector(
+    async cluster => {
+      const orders = await TieredPartition.create(cluster, [1])
+      await orders.write('abcdefg')
+      await orders.uploaded('0-2 2-4 4-6')
+      const [trimmed = '', ...listed] = keysOf(cluster, 'segments/')
+      const keyOf = (baseOffset: number, sequence: number) =>
+        segmentKey({ topicId: orders.topic.id, index: 0 }, { baseOffset, sequence, nonce: 7 })
+      const orphans = [keyOf(2, 1), packKey({ sequence: 1, term: 1 }, '0'.repeat(16))].map(key => plant(cluster, key))
+      const kept = [keyOf(6, 3), 'segments/notes', 'packs/notes', 'cuts/notes'].map(key => plant(cluster, key))
+      await cluster.admin.deleteRecords(orders, 2)
+      await gone(cluster, [trimmed, ...orphans], 5 * MINUTE_MS)
+      expect(keysOf(cluster, '')).toEqual(['cluster.json', ...listed, ...kept].sort())
+    },
+    { 'remote.backup.interval.ms': '0' },
+    1
+  ))
+
+test('a large prefix is listed rarely, and its trimmed segments are deleted regardless', () =>
+  withCollector(
+    async cluster => {
+      const orders = await TieredPartition.create(cluster, [1])
+      await orders.write('abcde')
+      await orders.uploaded('0-2 2-4')
+      const [trimmed = ''] = keysOf(cluster, 'segments/')
+      for (let count = 0; count < 20_000; count++) plant(cluster, `segments/other/${count}`)
+      await cluster.sleep(MINUTE_MS)
+      await cluster.admin.deleteRecords(orders, 2)
+      await gone(cluster, [trimmed])
+      expect(cluster.store.requests.filter(({ path }) => path.endsWith('/segments/'))).toHaveLength(1)
+    },
+    {},
+    1
+  ))
+
+test('a pack that has vanished from the store is uploaded again', () =>
+  withCollector(
+    async cluster => {
+      const orders = await createPartition(cluster, 'orders', [1])
+      for (const value of 'abc') await Promise.all([cluster.produce(orders, [value]), cluster.sleep(6_000)])
+      const [, middle] = (await nextCut(cluster)).partition(orders)?.extents ?? []
+      cluster.store.objects.delete(`${STORE_URL}/${middle?.key}`)
+      await logged(cluster, 'have vanished')
+      expect((await nextCut(cluster)).values(orders)).toEqual(['a', 'b', 'c'])
+    },
+    {},
+    1
+  ))
+
+test('a quiet partition does not keep a large, mostly dead pack', () =>
+  withCollector(
+    async cluster => {
+      await nextCut(cluster)
+      const quiet = await createPartition(cluster, 'quiet', [1])
+      const busy = await createPartition(cluster, 'busy', [1], { 'segment.bytes': '1000000' })
+      await cluster.produce(quiet, ['a'])
+      await cluster.produce(busy, ['b'.repeat(400_000)])
+      await nextCut(cluster)
+      const shared = keysOf(cluster, 'packs/')
+      expect(shared).toHaveLength(1)
+      await cluster.admin.deleteTopic(busy.topic)
+      await gone(cluster, shared)
+      expect((await nextCut(cluster)).values(quiet)).toEqual(['a'])
+    },
+    {},
+    1
+  ))
+
+test('nothing that a corrupt cut may need is deleted, and the next controller uploads everything again', () =>
+  withCollector(
+    async cluster => {
+      const orders = await createPartition(cluster, 'orders', [1])
+      await cluster.produce(orders, ['a'])
+      const packs = (await nextCut(cluster)).partition(orders)?.extents.map(({ key }) => key) ?? []
+      await cluster.stop('graceful', 1)
+      const corrupt = keysOf(cluster, 'cuts/').map(key => plant(cluster, key))
+      cluster.start(1)
+      await logged(cluster, `${corrupt[0]} in ${STORE_URL} is corrupt`)
+      expect(keysOf(cluster, 'packs/')).toEqual([...packs, expect.any(String)])
+      await gone(cluster, [...corrupt, ...packs])
+      expect((await nextCut(cluster)).values(orders)).toEqual(['a'])
+    },
+    { 'remote.backup.retention.ms': '60000' },
+    1
+  ))
+
+test("a deposed controller's late cut is never the newest, and is deleted", () =>
+  withCollector(
+    async cluster => {
+      const { store } = cluster
+      const orders = await createPartition(cluster, 'orders', [1, 2, 3])
+      await nextCut(cluster)
+      const deposed = activeController(cluster)
+      let late = ''
+      store.faultOf = ({ operation, path }) => {
+        if (late !== '' || operation !== 'put' || !path.includes('/cuts/')) return null
+        late = path.slice(STORE_URL.length + 1)
+        cluster.pause(deposed)
+        return 'late'
+      }
+      await cluster.produce(orders, ['a'])
+      await cluster.until(() => (late !== '' && keysOf(cluster, 'cuts/').includes(late) ? null : 'no late cut'), 60_000)
+      expect(keysOf(cluster, 'cuts/').at(-1)).not.toBe(late)
+      cluster.start(deposed)
+      await gone(cluster, [late], MINUTE_MS + 1_000)
+      verifyCuts(cluster)
+    },
+    { 'remote.backup.retention.ms': '600000' }
+  ))
+
+test("a controller that is paused during a listing deletes none of its successor's objects", () =>
+  withCollector(async cluster => {
+    const { store } = cluster
+    const orders = await createPartition(cluster, 'orders', [1, 2, 3])
+    await nextCut(cluster)
+    const deposed = activeController(cluster)
+    const denyPuts = (prefix: string): void => {
+      store.faultOf = ({ operation, path }) => (operation === 'put' && path.includes(prefix) ? 'denied' : null)
+    }
+    denyPuts('/packs/')
+    await cluster.produce(orders, ['a'])
+    store.latencyMs = ({ operation, path }) => {
+      if (operation !== 'list' || !path.endsWith('/packs/')) return 0
+      store.latencyMs = () => 0
+      cluster.pause(deposed)
+      // Only the successor's memory knows that its pack is needed.
+      denyPuts('/cuts/')
+      return 20_000
+    }
+    await cluster.until(() => (cluster.machine(deposed).life?.isPaused ? null : 'no listing'))
+    await cluster.sleep(21_000)
+    expect(keysOf(cluster, 'packs/')).toHaveLength(1)
+    cluster.start(deposed)
+    await cluster.sleep(1_000)
+    store.faultOf = () => null
+    expect((await nextCut(cluster)).values(orders)).toEqual(['a'])
+  }))
