@@ -102,7 +102,7 @@ export class CutCatalog {
   /** Reads the cuts of earlier terms, once. Resolves with the keys of the corrupt ones. Rejects with StoreError. */
   async readAll(): Promise<string[]> {
     const corrupt: string[] = []
-    for (const entry of [...this.#entries.values()])
+    for (const entry of this.#entries.values())
       if (entry.segments === null && (await this.#read(entry)) === null && this.#entries.has(entry.key))
         corrupt.push(entry.key)
     return corrupt

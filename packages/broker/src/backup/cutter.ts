@@ -15,7 +15,7 @@ import { randomUuid } from '../metadata/uuid.ts'
 import { slicedResult } from '../scheduling/time-slices.ts'
 import { allSettled, type ControllerTerm } from './controller-term.ts'
 import type { CutCatalog } from './cut-catalog.ts'
-import type { PackRange } from './pack-writer.ts'
+import type { PackedRange, PackRange } from './pack-writer.ts'
 import { type LogState, PartitionBackup } from './partition-backup.ts'
 import { PIN_MS } from './pin.ts'
 import { type EndedPartition, type Ends, type LedPartition, nameOf, readEnds } from './read-ends.ts'
@@ -145,7 +145,7 @@ export class Cutter {
     const compacted = new Set([...topics].filter(topic => settingsOf(topic).isCompacted))
     const topicIds = new Set(Array.from(topics, ({ id }) => id))
     for (const id of this.#backups?.keys() ?? []) if (!topicIds.has(id)) this.#backups?.delete(id)
-    const packs = { vanished: new Set(this.#vanished), sparse: new Map<string, number>() }
+    const packs = { vanished: this.#vanished, sparse: new Map<string, number>() }
     for (const [key, liveBytes] of yield* this.liveBytes()) {
       const sizeBytes = catalog.packSizes.get(key) ?? 0
       if (sizeBytes >= SPARSE_BYTES_MIN && liveBytes < sizeBytes * SPARSE_SHARE) packs.sparse.set(key, sizeBytes)
@@ -154,7 +154,6 @@ export class Cutter {
       this.#backupOf(partition).plan(logStateOf(partition, compacted.has(partition.topic)), packs)
       yield
     }
-    for (const key of packs.vanished) this.#vanished.delete(key)
   }
 
   /** Lets one leader upload what is missing of its partitions, in rounds. */
@@ -183,15 +182,10 @@ export class Cutter {
     try {
       const ranges = wanted.map(({ range }) => range)
       await term.call(leader, 'startPacking', { attemptId, storeId: term.storeId, keys }, ranges)
-      for (const { range, extent, problem } of await this.#awaitRound(leader, keys[0] as string)) {
-        const { partition, cursor } = wanted[range] as Wanted
-        if (extent === null) problems.set(partition, problem ?? '')
-        else if (!problems.has(partition)) {
-          catalog.packSizes.set(extent.key, extent.position + extent.length)
-          this.#uploadedBytes += extent.length
-          if (!this.#backupOf(partition).add(cursor.offset, extent)) this.#diverged(partition, problems)
-          cursor.offset = extent.endOffset
-        }
+      for (const result of await this.#awaitRound(leader, keys[0] as string)) {
+        const own = wanted[result.range] as Wanted
+        const problem = problems.get(own.partition) ?? this.#apply(own, result)
+        if (problem !== null) problems.set(own.partition, problem)
       }
     } finally {
       for (const key of keys) this.#uploading.delete(key)
@@ -207,9 +201,18 @@ export class Cutter {
     throw new Error('this broker is no longer the active controller')
   }
 
-  #diverged(partition: LedPartition, problems: Map<LedPartition, string>): void {
+  /** Returns the partition's problem, or null. */
+  #apply(wanted: Wanted, { extent, problem }: PackedRange): string | null {
+    const { partition, nextOffset } = wanted
+    const backup = this.#backupOf(partition)
+    if (problem?.isUnreadable === true) backup.unreadable(nextOffset)
+    if (extent === null) return problem?.message ?? ''
+    this.#options.catalog.packSizes.set(extent.key, extent.position + extent.length)
+    this.#uploadedBytes += extent.length
+    wanted.nextOffset = extent.endOffset
+    if (backup.add(nextOffset, extent)) return null
     this.#backups?.get(partition.topic.id)?.splice(partition.index, 1, new PartitionBackup())
-    problems.set(partition, 'its replicas are compacted differently, so it is uploaded again')
+    return 'its replicas are compacted differently, so it is uploaded again'
   }
 
   #rangesOf(partition: LedPartition): Wanted[] {
@@ -218,7 +221,7 @@ export class Cutter {
     return backup.missing.map(missing => {
       const purgeLimit = backup.purgeLimitAt(missing.fromOffset)
       const range = { topicId: topic.id, index, leaderEpoch, ...missing, purgeLimit }
-      return { partition, range, cursor: { offset: missing.fromOffset } }
+      return { partition, range, nextOffset: missing.fromOffset }
     })
   }
 
@@ -239,7 +242,7 @@ export class Cutter {
   }
 
   #savedOf(partition: LedPartition): CutPartition {
-    const { saved } = this.#backupOf(partition)
+    const saved = this.#backupOf(partition).save()
     const segmentRuns = this.#segments?.get(partition.topic.id)?.get(partition.index)
     return segmentRuns === undefined ? saved : { ...saved, segmentRuns }
   }
@@ -249,7 +252,7 @@ interface Wanted {
   readonly partition: LedPartition
   readonly range: PackRange
   /** Where the next extent of the range begins. */
-  readonly cursor: { offset: number }
+  nextOffset: number
 }
 
 function backupsOf(cut: Cut | null): Map<string, PartitionBackup[]> {

@@ -9,7 +9,7 @@ import {
   readRecordCount,
   walkBatches
 } from '@streambus/protocol/records'
-import { fillerFor } from '@streambus/storage-log'
+import { fillerFor, isUnreadable } from '@streambus/storage-log'
 import type { Extent, ObjectStore } from '@streambus/tiered-storage'
 import type { PartitionSet } from '../partition/partition-set.ts'
 import type { Replica } from '../partition/replica.ts'
@@ -36,7 +36,8 @@ export interface PackedRange {
   /** The index of the range in the request. */
   readonly range: number
   readonly extent: Extent | null
-  readonly problem: string | null
+  /** `isUnreadable`: the log is corrupt, or its disk fails. */
+  readonly problem: { readonly message: string; readonly isUnreadable: boolean } | null
 }
 
 export interface PackOptions {
@@ -46,6 +47,8 @@ export interface PackOptions {
   readonly attemptId: string
   readonly keys: readonly string[]
 }
+
+class CorruptBatch extends Error {}
 
 interface Pack {
   readonly key: string
@@ -96,7 +99,10 @@ async function appendRange(
       endOffset = nextOffset
     }
   } catch (error) {
-    return { extent: null, problem: (error as Error).message }
+    return {
+      extent: null,
+      problem: { message: (error as Error).message, isUnreadable: isUnreadable(error) || error instanceof CorruptBatch }
+    }
   }
   const baseOffset = readBaseOffset(parts[0] as Buffer, 0)
   const extent = { key: pack.key, position: pack.sizeBytes, length, baseOffset, endOffset, crc }
@@ -127,8 +133,7 @@ function readBatches(replica: Replica, fromOffset: number, untilOffset: number) 
   walkBatches(all, (at, sizeBytes) => {
     const baseOffset = readBaseOffset(all, at)
     const endOffset = readLastOffset(all, at) + 1
-    if (computeCrc(all, at, at + sizeBytes) !== readCrc(all, at))
-      throw new Error(`the batch at offset ${baseOffset} has a CRC mismatch`)
+    if (computeCrc(all, at, at + sizeBytes) !== readCrc(all, at)) throw corruptBatch(replica, baseOffset, endOffset)
     // One empty batch may have replaced records on both sides of an extent's boundary.
     const isCrossing = readRecordCount(all, at) === 0 && (baseOffset < fromOffset || endOffset > untilOffset)
     if (!isCrossing || at === 0) nextOffset = isCrossing ? Math.min(endOffset, untilOffset) : endOffset
@@ -138,4 +143,12 @@ function readBatches(replica: Replica, fromOffset: number, untilOffset: number) 
   if (end > 0) return { batches: all.subarray(0, end), nextOffset }
   const filler = fillerFor(fromOffset, nextOffset, Math.max(0, replica.log.epochOf(nextOffset - 1)))
   return { batches: filler, nextOffset: readLastOffset(filler, 0) + 1 }
+}
+
+/** Starts the repair from another replica, if there is one. */
+function corruptBatch(replica: Replica, baseOffset: number, endOffset: number): CorruptBatch {
+  const remedy = replica.isAlone ? `: to accept its loss, delete the records before offset ${endOffset}` : ''
+  const error = new CorruptBatch(`the batch at offset ${baseOffset} has a CRC mismatch${remedy}`)
+  if (!replica.isAlone) replica.damaged(error, endOffset)
+  return error
 }

@@ -8,6 +8,8 @@ const SMALL_BYTES = 4 * 1024 * 1024
 const MERGE_RATIO = 3
 /** Extents are rewritten when they exceed twice the log's size by this much. */
 const REWRITE_SLACK_BYTES = 16 * 1024
+/** For this many cuts after a read has failed, the extents in the store are not read from the log again. */
+const UNREADABLE_CUTS = 100
 
 export interface OffsetRange {
   readonly fromOffset: number
@@ -38,13 +40,13 @@ export class PartitionBackup {
   #purgedOffset = 0
   #extents: readonly Extent[] = []
   #missing: readonly OffsetRange[] = []
+  /** As in the latest cut. */
+  #saved: CutPartition | null
+  #unreadableCuts = 0
 
-  constructor(saved?: CutPartition) {
-    if (saved === undefined) return
-    this.#startOffset = saved.startOffset
-    this.#endOffset = saved.endOffset
-    this.#leaderEpoch = saved.leaderEpoch
-    this.#extents = saved.extents
+  constructor(saved: CutPartition | null = null) {
+    this.#saved = saved
+    if (saved !== null) this.#load(saved)
   }
 
   get extents(): readonly Extent[] {
@@ -65,10 +67,23 @@ export class PartitionBackup {
     return this.#missing[0]?.fromOffset ?? this.#endOffset
   }
 
-  /** Valid when nothing is missing. */
-  get saved(): CutPartition {
+  /** Called for each cut, when nothing is missing. */
+  save(): CutPartition {
     const extents = this.#extents
-    return { startOffset: this.#startOffset, endOffset: this.#endOffset, leaderEpoch: this.#leaderEpoch, extents }
+    this.#unreadableCuts = Math.max(0, this.#unreadableCuts - 1)
+    this.#saved = {
+      startOffset: this.#startOffset,
+      endOffset: this.#endOffset,
+      leaderEpoch: this.#leaderEpoch,
+      extents
+    }
+    return this.#saved
+  }
+
+  /** The leader cannot read the range from `fromOffset`. Returns to the latest cut's extents if they have it. */
+  unreadable(fromOffset: number): void {
+    this.#unreadableCuts = UNREADABLE_CUTS
+    if (this.#saved !== null && fromOffset < this.#saved.endOffset) this.#load(this.#saved)
   }
 
   /** The highest purged offset at which the log from `fromOffset` on still continues the extents below. */
@@ -77,7 +92,8 @@ export class PartitionBackup {
   }
 
   /** Moves the start and end to the log's, and makes everything missing that has to be uploaded for them. */
-  plan(log: LogState, packs: PackStates): void {
+  plan(state: LogState, packs: PackStates): void {
+    const log = this.#unreadableCuts > 0 ? { ...state, lostOffset: state.endOffset } : state
     const hasGrown = log.endOffset > this.#endOffset
     if (!this.#isContinuedBy(log)) this.#restart(log)
     this.#leaderEpoch = log.leaderEpoch
@@ -102,6 +118,15 @@ export class PartitionBackup {
     const rest = endOffset < range.untilOffset ? [{ ...range, fromOffset: endOffset }] : []
     this.#missing = this.#missing.flatMap(each => (each === range ? rest : [each]))
     return true
+  }
+
+  #load({ startOffset, endOffset, leaderEpoch, extents }: CutPartition): void {
+    this.#startOffset = startOffset
+    this.#endOffset = endOffset
+    this.#leaderEpoch = leaderEpoch
+    this.#purgedOffset = 0
+    this.#extents = extents
+    this.#missing = []
   }
 
   #isContinuedBy({ startOffset, endOffset, lastEpochEndOffset, uncleanEpoch }: LogState): boolean {

@@ -1,5 +1,5 @@
 // The shapes of the continuous backup's RPCs. `backup/backup-source.ts` documents their fields.
-import { nullable, number, string, struct } from './shape.ts'
+import { boolean, nullable, number, string, struct } from './shape.ts'
 
 const partition = { topicId: string, index: number, leaderEpoch: number }
 
@@ -24,5 +24,5 @@ export const packedRange = struct({
   extent: nullable(
     struct({ key: string, position: number, length: number, baseOffset: number, endOffset: number, crc: number })
   ),
-  problem: nullable(string)
+  problem: nullable(struct({ message: string, isUnreadable: boolean }))
 })

@@ -30,7 +30,7 @@ function cut(backup: PartitionBackup, log: Partial<LogState>, packs = NO_PACKS):
 function threeExtents(): PartitionBackup {
   const backup = new PartitionBackup()
   for (const endOffset of [110, 150, 170]) cut(backup, { startOffset: 10, endOffset })
-  return new PartitionBackup(backup.saved)
+  return new PartitionBackup(backup.save())
 }
 
 test.each<[string, Partial<LogState>, string]>([

@@ -209,7 +209,7 @@ export const RPC_SAMPLES: { [Name in RpcName]: [request: RpcRequest<Name>, respo
     ['k'],
     [
       { range: 0, extent: { key: 'k', position: 1, length: 70, baseOffset: 7, endOffset: 9, crc: 5 }, problem: null },
-      { range: 1, extent: null, problem: 'p' }
+      { range: 1, extent: null, problem: { message: 'p', isUnreadable: true } }
     ]
   ],
   schemaRequest: [

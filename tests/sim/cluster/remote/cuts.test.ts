@@ -1,7 +1,8 @@
 // The cuts of the continuous backup on five brokers: consistency, continuation, cost and outages.
 import { holdCommitsApi } from '@streambus/protocol'
-import { expect, test } from 'vitest'
-import { PartitionLedger } from '../../../safety/ledger.ts'
+import { expect, test, vi } from 'vitest'
+import { applyDamage } from '../../../safety/damage.ts'
+import { type Entry, PartitionLedger } from '../../../safety/ledger.ts'
 import { TransactionalProducer } from '../../../safety/producers.ts'
 import { withSimCluster } from '../scripted.ts'
 import type { SimCluster } from '../sim-cluster.ts'
@@ -22,7 +23,9 @@ function putCount({ store }: SimCluster): number {
   return store.requests.filter(({ operation }) => operation === 'put').length
 }
 
-function tableOf(records: ReturnType<StoredCut['read']>['records']): Record<string, string> {
+function tableOf(
+  records: readonly { readonly key: string | null; readonly value: string | null }[]
+): Record<string, string> {
   const last = new Map(records.map(({ key, value }) => [key, value?.trim()]))
   return Object.fromEntries([...last].filter(([, value]) => value !== undefined))
 }
@@ -160,6 +163,38 @@ test('a key stays deleted when its tombstone is purged between two cuts, and the
     for (const cut of storedCuts(cluster.store, STORE_URL)) cut.verify()
   }, COMPACTING))
 
+test('every cut of a compacted topic has the table of its last transaction, under failovers', () =>
+  withSimCluster({ brokers: 5, settings: { ...COMPACTING, 'remote.storage.url': STORE_URL } }, async cluster => {
+    const { random } = cluster
+    const table = new PartitionLedger(await createPartition(cluster, 'table', [2, 3, 4], COMPACTED), true)
+    const counter = new PartitionLedger(await createPartition(cluster, 'counter', [5, 1, 2]), false)
+    const entries = vi.spyOn(table, 'newEntry').mock.results
+    const producer = new TransactionalProducer(cluster.session(), 'a')
+    cluster.store.latencyMs = () => random.below(1_500)
+    for (let count = 1; count <= 80; count++) {
+      await producer.write(table, 3)
+      await producer.write(counter, 1)
+      await producer.end(random.chance(0.2) ? 'abort' : 'commit')
+      await cluster.sleep(random.below(500))
+      if (count % 40 !== 0) continue
+      const id = count % 80 === 0 ? activeController(cluster) : (cluster.partition(table)?.leader ?? -1)
+      await cluster.stop('kill', id)
+      await cluster.sleep(3_000)
+      cluster.start(id)
+    }
+    await nextCut(cluster)
+    const committed = entries
+      .map(({ value }) => value as Entry)
+      .filter(each => each.transaction?.outcome === 'committed')
+    const cuts = storedCuts(cluster.store, STORE_URL)
+    for (const cut of cuts)
+      expect(tableOf(cut.read(table).records), cut.key).toEqual(
+        tableOf(committed.slice(0, 3 * cut.values(counter).length))
+      )
+    expect(cuts.length).toBeGreaterThan(10)
+    expect(cuts.at(-1)?.values(table).length).toBeLessThan(committed.length)
+  }))
+
 test('compaction and retention remove nothing between the end of a cut and its upload', () =>
   withTiering(async cluster => {
     await cluster.admin.setConfig(null, 'remote.backup.interval.ms', '0')
@@ -261,3 +296,24 @@ test('a broker that stalls during the hold delays commits for at most two second
     await cluster.until(() => (replica.lastStableOffset === 2 ? null : 'the commit is held'), 2_100)
     expect(cluster.nowMs - beganMs).toBeGreaterThan(1_000)
   }, OFTEN))
+
+test('a corrupt local batch is never uploaded, and stops the cuts only if the store lacks it', () =>
+  withSimCluster({ brokers: 1, settings: { ...OFTEN, 'remote.storage.url': STORE_URL } }, async cluster => {
+    const orders = await createPartition(cluster, 'orders', [1])
+    const corruptLastBatch = (): void => {
+      const { log } = cluster.machine(1).running!.partitions.find('orders', 0)!
+      const path = `${log.directory}/00000000000000000000.log`
+      applyDamage(cluster.machine(1).disk, { kind: 'flip', path, position: log.sizeBytes - 2, bit: 0 })
+    }
+    await cluster.produce(orders, ['a'])
+    await nextCut(cluster)
+    corruptLastBatch()
+    // These make the first extent due for a merge.
+    for (const value of 'bcdef') await Promise.all([cluster.produce(orders, [value]), nextCut(cluster)])
+    expect((await nextCut(cluster)).values(orders).join('')).toBe('abcdef')
+    await cluster.produce(orders, ['g'])
+    corruptLastBatch()
+    await logged(cluster, 'orders-0 was not uploaded: the batch at offset 6 has a CRC mismatch')
+    await cluster.admin.deleteRecords(orders, 7)
+    expect((await nextCut(cluster)).values(orders)).toEqual([])
+  }))
