@@ -27,3 +27,15 @@ test('idle followers stay in the ISR with the shortest timeouts', () => {
     expect(cluster.partition(orders)).toEqual(before)
   })
 })
+
+// A follower that has not reported the leader's log start cannot join the ISR.
+test('the followers of an idle partition learn of a log start that no request has moved', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const orders = { topic: await cluster.admin.createTopic(ORDERS), index: 0 }
+    await cluster.produce(orders, ['a', 'b'])
+    await cluster.sleep(1_000)
+    const replicaOn = (id: number) => cluster.machine(id).running?.partitions.find('orders', 0)
+    replicaOn(1)?.moveLogStart(2)
+    await cluster.sleep(1_000)
+    expect([2, 3].map(id => replicaOn(id)?.log.logStartOffset)).toEqual([2, 2])
+  }))

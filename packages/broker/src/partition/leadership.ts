@@ -81,7 +81,11 @@ export class Leadership {
     this.#onLatency = latencyMs => replica.probe.committed(latencyMs)
     replica.log.announceEpoch(epoch)
     replica.onDurable = () => this.#acknowledge()
-    replica.onLogStart = () => this.#watchers.wakeAll()
+    replica.onLogStart = () => {
+      this.#watchers.wakeAll()
+      // A follower joins the ISR only once it has reported this log start.
+      for (const watcher of this.#tailWatchers) watcher.committed()
+    }
   }
 
   /** The error for all further requests; null while this broker leads. */
@@ -181,7 +185,6 @@ export class Leadership {
     const target = offset === -1 ? highWatermark : offset
     if (target < 0 || target > highWatermark) throw new OffsetOutOfRange(target, log.logStartOffset, highWatermark)
     this.replica.moveLogStart(target)
-    for (const watcher of this.#tailWatchers) watcher.committed()
     return this.replica.remote === null ? log.logStartOffset : this.replica.clientLogStart
   }
 
