@@ -70,6 +70,11 @@ export class PartitionLedger implements PartitionRef {
     return [...this.#byOffset.values()].filter(entry => this.#isRequired(entry))
   }
 
+  /** The records whose offsets are known, outside aborted and undecided transactions. */
+  committed(): Entry[] {
+    return [...this.#byOffset.values()].filter(isCommitted)
+  }
+
   /** Records that let compaction remove `entry`, if they were written and committed. */
   replacementsOf(entry: Entry): Entry[] {
     const mayReplace = ({ offset, transaction }: Entry): boolean =>
@@ -80,7 +85,7 @@ export class PartitionLedger implements PartitionRef {
   /** Holds at any time for any replica: the view has only committed records, at their offsets, and skips none. */
   checkView({ records, endOffset }: ReplicaView, replica: string, fromOffset = 0): void {
     if (this.isAbandoned) return
-    for (const record of records) this.#checkRecord(record, replica)
+    for (const record of records) this.checkRecord(record, replica)
     const served = new Set(records.map(({ offset }) => offset))
     const lost = this.required().filter(
       ({ offset }) => offset >= fromOffset && offset < endOffset && !served.has(offset)
@@ -104,17 +109,19 @@ export class PartitionLedger implements PartitionRef {
     return null
   }
 
-  #checkRecord({ id, key, value, offset }: ReadRecord, replica: string): void {
+  /** The record must be a committed one, at its offset. */
+  checkRecord({ id, key, value, offset }: ReadRecord, replica: string): Entry {
     const entry = this.#entries.get(id ?? '')
     const where = `offset ${offset} of ${labelOf(this)}`
     const isKnown = entry !== undefined && entry.key === key && entry.value === value
     holds(isKnown, 'CORRUPT', () => `${replica} serves ${id} at ${where}, which no client has sent there`)
     this.#place(entry, offset, replica)
     const { transaction } = entry
-    if (transaction === null) return
+    if (transaction === null) return entry
     if (transaction.outcome === 'committing') transaction.outcome = 'committed'
     const { outcome } = transaction
     holds(outcome === 'committed', 'ABORTED_READ', () => `${replica} serves ${where}, whose transaction is ${outcome}`)
+    return entry
   }
 
   #place(entry: Entry, offset: number, replica: string): void {

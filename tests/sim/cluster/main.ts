@@ -4,23 +4,24 @@ import { exitWithUsage, parseOptions } from '../../../tools/script-options.ts'
 import { simulateQueues } from './queues/simulate-queues.ts'
 import { simulateRegistry } from './registry/simulate-registry.ts'
 import { FEATURES, type Feature } from './safety/plan.ts'
-import { simulateSafety } from './safety/simulate-safety.ts'
+import { simulateRemote, simulateSafety } from './safety/simulate-safety.ts'
 import { type ClusterOutcome, simulateCluster } from './simulate-cluster.ts'
 
 const SCENARIOS = {
   failover: { script: 'test:long cluster-sim', seeds: 10_000, simulate: simulateCluster },
   safety: { script: 'test:long safety-sim', seeds: 3_000, simulate: simulateSafety },
+  remote: { script: 'test:long remote-sim', seeds: 1_000, simulate: simulateRemote },
   registry: { script: 'test:long registry-sim', seeds: 100, simulate: simulateRegistry },
   queues: { script: 'test:long queues-sim', seeds: 2_000, simulate: simulateQueues }
 }
 
-const USAGE = `usage: npm run test:long cluster-sim|safety-sim|registry-sim|queues-sim -- [options]
+const USAGE = `usage: npm run test:long cluster-sim|safety-sim|remote-sim|registry-sim|queues-sim -- [options]
 
   --seed S         the first seed (default 1); S,S,… runs only those
-  --seeds N        the number of seeds (default 10000; safety 3000, registry 100, queues 2000; 1 with --seed)
+  --seeds N        the number of seeds (default 10000; safety 3000, remote 1000, registry 100, queues 2000; 1 with --seed)
   --trace          prints every event; without it, only the last events of each failing seed
   --quiet          prints one line per failing seed
-  --without A,B    for safety-sim, disables: ${FEATURES.join(', ')}
+  --without A,B    for safety-sim and remote-sim, disables: ${FEATURES.join(', ')}
   --scenario NAME  ${Object.keys(SCENARIOS).join(', ')}; implied by the name of the test`
 
 /** Of a seed that fails. */

@@ -1,6 +1,7 @@
 // What the simulation of a cluster uses of the inside of the broker and the CLI. Modules that brokers load on demand
 // are loaded here: an event must not wait for a file.
 import '../../../packages/broker/src/cluster/network-peers.ts'
+import '../../../packages/broker/src/wiring/remote.ts'
 import '@streambus/schema-registry'
 
 export { type ClusterBootstrapOptions, findCluster } from '../../../packages/broker/src/cluster/cluster-bootstrap.ts'

@@ -121,6 +121,11 @@ export class SimCluster {
     })
   }
 
+  /** For a restored cluster, whose metadata log begins again. */
+  forgetImage(): void {
+    this.#latest = null
+  }
+
   machine(id: number): Machine {
     const machine = this.machines.get(id)
     if (machine === undefined) throw new Error(`there is no broker ${id}`)

@@ -19,7 +19,6 @@ import { checkLeaders } from './read-ends.ts'
 import { staleCopyProblem } from './stale-copy.ts'
 
 const TICK_MS = 500
-const COLLECT_MS = 60_000
 /** The first delay after a failed attempt. It doubles, because each attempt holds commits. */
 const RETRY_MS = 500
 const RETRY_MS_MAX = 20_000
@@ -116,8 +115,10 @@ export class ContinuousBackup {
   }
 
   async #collect(term: ControllerTerm, collector: Collector): Promise<void> {
-    const { clock, probe, stores } = this.#options
-    for (let dueMs = clock.monotonicMs() + COLLECT_MS / 2; ; dueMs = clock.monotonicMs() + COLLECT_MS) {
+    const { clock, probe, stores, settings } = this.#options
+    const afterTasks = (count: number): number =>
+      clock.monotonicMs() + count * settings()['remote.log.manager.task.interval.ms']
+    for (let dueMs = afterTasks(1); ; dueMs = afterTasks(2)) {
       if (!(await this.#waitUntil(term, () => clock.monotonicMs() >= dueMs))) return
       try {
         // The prefix may have been emptied, and claimed by another cluster.

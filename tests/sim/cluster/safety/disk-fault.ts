@@ -90,7 +90,9 @@ export function damageBroker(context: Context, id: number, voters: readonly numb
 
 /** Records with an intact copy may be set aside, but not deleted. */
 export function checkSurvivors(context: Context, { ledger, survivors }: Forfeit): void {
-  const bytes = Buffer.concat(contentsOf(context, ({ isDirectory }) => !isDirectory))
+  const { objects } = context.cluster.store
+  const remote = [...objects].flatMap(([path, object]) => (path.includes('/segments/') ? [object] : []))
+  const bytes = Buffer.concat([...contentsOf(context, ({ isDirectory }) => !isDirectory), ...remote])
   // A transaction that was open at the time of the damage may since have committed a newer value of the key.
   // That value must be on a disk, unless it is a tombstone, which expires.
   const isCompactedAway = (entry: Entry): boolean =>

@@ -6,6 +6,7 @@ import { damageBroker, type Forfeit } from './disk-fault.ts'
 import type { TopicModel } from './model.ts'
 import type { Operator } from './operator.ts'
 import type { Feature } from './plan.ts'
+import { disturbStore, healStore } from './store-faults.ts'
 import type { Workload } from './workload.ts'
 
 const STOP_KINDS: readonly StopKind[] = ['graceful', 'kill', 'power']
@@ -48,6 +49,7 @@ export class Episode {
     this.#isOver = true
     const forfeits = (has('damage') || has('metadata-damage')) && random.chance(0.7) ? await this.#damage(voters) : []
     cluster.reconnect()
+    if (plan.hasStore) healStore(this.#context)
     cluster.diskMsMax = plan.diskMsMax
     for (const id of shuffled(random, cluster.ids)) {
       if (cluster.machines.get(id)?.life === null) await cluster.sleep(random.pick([0, 0, 30, 400]))
@@ -57,7 +59,7 @@ export class Episode {
   }
 
   #steps(): Step[] {
-    const { cluster, random } = this.#context
+    const { cluster, random, plan } = this.#context
     const [operator, workload, topic, ledger] = [this.#operator, this.#workload, this.#topic, this.#ledger]
     return [
       [3, null, () => workload.write(ledger, random.between(2, 6))],
@@ -80,7 +82,9 @@ export class Episode {
       [2, 'delete-records', () => this.#deleteRecords()],
       [1, 'membership', () => operator.join()],
       [2, 'membership', () => operator.leave(random.pick(cluster.ids))],
-      [1, 'wide-fetch', () => this.#fetchFromStaleLeader()]
+      [1, 'wide-fetch', () => this.#fetchFromStaleLeader()],
+      [plan.hasStore ? 4 : 0, null, () => disturbStore(this.#context)],
+      [plan.hasStore ? 8 : 0, null, () => this.#fillSegments()]
     ]
   }
 
@@ -165,6 +169,13 @@ export class Episode {
       this.#workload.write(this.#ledger, 3)
       await cluster.sleep(COMPACTION_MS / 3)
     }
+  }
+
+  /** Gives the leader segments to upload, and time to begin. */
+  async #fillSegments(): Promise<void> {
+    const { cluster, random } = this.#context
+    this.#workload.write(this.#ledger, random.between(6, 20))
+    await cluster.sleep(random.pick([100, 400, 1_200]))
   }
 
   /** Often the followers hang during the request, and the leader is killed after its response. */

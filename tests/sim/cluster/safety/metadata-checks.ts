@@ -19,6 +19,8 @@ export class MetadataChecks {
   #checkedIndex = -1
   /** From a damage until the cluster has healed, replicas may be reset. */
   isRepairing = false
+  /** The cluster is being replaced by a restored one. */
+  isStopped = false
 
   constructor(cluster: SimCluster, model: Model) {
     this.#cluster = cluster
@@ -46,7 +48,7 @@ export class MetadataChecks {
 
   #afterEvent(): void {
     const { metadataIndex } = this.#cluster
-    if (metadataIndex === this.#checkedIndex) return
+    if (this.isStopped || metadataIndex === this.#checkedIndex) return
     // Entries that were applied together hide the states between them.
     const isOneStep = metadataIndex === this.#checkedIndex + 1
     this.#checkedIndex = metadataIndex

@@ -5,6 +5,7 @@ import { labelOf } from '../../../safety/session.ts'
 import { holds } from '../../kit/violation.ts'
 import { type Context, shuffled } from './context.ts'
 import { replicationFactorOf, Setting, type TopicModel } from './model.ts'
+import { drawTiering } from './store-faults.ts'
 import { Tasks } from './tasks.ts'
 
 const MIN_ISR = 'min.insync.replicas'
@@ -160,10 +161,10 @@ export class Operator {
   }
 
   async #create(name: string): Promise<void> {
-    const { cluster, random, model, has } = this.#context
+    const { cluster, random, model, plan, has } = this.#context
     const size = Math.min(cluster.ids.length, random.pick([1, 2, 2, 3, 3, 3, 3, 3, 4]))
     const assignment = Array.from({ length: random.pick([1, 1, 2]) }, () => this.#drawReplicas(size))
-    const isCompacted = has('compaction') && random.chance(0.7)
+    const isCompacted = has('compaction') && random.chance(plan.hasStore ? 0.4 : 0.7)
     const minIsr = random.chance(0.3) ? this.#drawMinIsr(size) : null
     const configs: Configs = {
       'segment.bytes': random.pick(['1024', '1024', '4096']),
@@ -172,7 +173,8 @@ export class Operator {
         'delete.retention.ms': random.pick(['100', '400']),
         'min.cleanable.dirty.ratio': '0.01',
         'segment.ms': '400'
-      })
+      }),
+      ...(plan.hasStore && !isCompacted && random.chance(0.8) && drawTiering(random))
     }
     const all = { ...configs, ...(minIsr !== null && { [MIN_ISR]: String(minIsr) }) }
     cluster.trace.add(`new topic ${name}: ${JSON.stringify({ assignment, ...all })}`)

@@ -35,9 +35,11 @@ export interface Plan {
   /** How often recovery points are written. */
   readonly checkpointMs: number
   readonly features: readonly Feature[]
+  /** Most topics are tiered, and the seed ends with a restore from the continuous backup. */
+  readonly hasStore: boolean
 }
 
-export function drawPlan(random: Random, without: readonly Feature[]): Plan {
+export function drawPlan(random: Random, without: readonly Feature[], hasStore: boolean): Plan {
   const brokers = random.pick([1, 2, 3, 3, 3, 3, 3, 4, 4, 5])
   const drawn = FEATURES.filter(feature => random.chance(SHARES[feature] ?? USUAL_SHARE))
   const features = drawn.filter(feature => !without.includes(feature))
@@ -50,7 +52,8 @@ export function drawPlan(random: Random, without: readonly Feature[]): Plan {
     pauseMsMax: random.pick([400, 1_500, 4_000]),
     staticMinIsr: features.includes('min-isr-above-rf') || minIsr === 1 ? minIsr : null,
     checkpointMs: random.pick([700, 60_000]),
-    features
+    features,
+    hasStore
   }
 }
 

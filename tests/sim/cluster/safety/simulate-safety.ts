@@ -9,12 +9,14 @@ import { TOPIC } from '../producer.ts'
 import { SimCluster } from '../sim-cluster.ts'
 import type { ClusterOutcome } from '../simulate-cluster.ts'
 import type { Context } from './context.ts'
+import { Disaster } from './disaster.ts'
 import { checkSurvivors, type Forfeit } from './disk-fault.ts'
 import { Episode } from './episode.ts'
 import { MetadataChecks } from './metadata-checks.ts'
 import { Model } from './model.ts'
 import { Operator } from './operator.ts'
 import { drawPlan, type Feature, settingsOf } from './plan.ts'
+import { STORE_SETTINGS } from './store-faults.ts'
 import { Workload } from './workload.ts'
 
 /** How long a replica of a healthy cluster may serve less than it should, while it detects corruption. */
@@ -26,12 +28,15 @@ export interface SafetyOptions {
   readonly seed: number
   readonly linesMax?: number
   readonly without?: readonly Feature[]
+  readonly hasStore?: boolean
 }
 
-export async function simulateSafety({ seed, linesMax = 0, without = [] }: SafetyOptions): Promise<ClusterOutcome> {
+export async function simulateSafety(options: SafetyOptions): Promise<ClusterOutcome> {
+  const { seed, linesMax = 0, without = [], hasStore = false } = options
   const random = new Random(seed)
-  const plan = drawPlan(random.fork('plan'), without)
-  const cluster = new SimCluster({ ...plan, seed, linesMax, settings: settingsOf(plan) })
+  const plan = drawPlan(random.fork('plan'), without, hasStore)
+  const settings = { ...settingsOf(plan), ...(hasStore && STORE_SETTINGS) }
+  const cluster = new SimCluster({ ...plan, seed, linesMax, settings })
   const { trace, loop } = cluster
   const counts = new Map<string, number>()
   const model = new Model(plan.staticMinIsr)
@@ -47,13 +52,22 @@ export async function simulateSafety({ seed, linesMax = 0, without = [] }: Safet
   trace.add(JSON.stringify(plan))
   let violation: Violation | null = null
   try {
-    await cluster.run(() => new SafetyRun(context).play())
+    await cluster.run(async () => {
+      const disaster = hasStore ? new Disaster(context) : null
+      void disaster?.watch()
+      await new SafetyRun(context).play()
+      await disaster?.play(settings)
+    })
   } catch (error) {
     violation = error instanceof Violation ? error : new Violation('CRASH', String((error as Error).stack))
     for (const line of replicaStates(cluster)) trace.add(line)
     trace.add(`VIOLATION ${violation.message}`)
   }
   return { seed, hash: trace.digest(), events: loop.eventCount, violation, lines: trace.lines(), counts }
+}
+
+export function simulateRemote(options: SafetyOptions): Promise<ClusterOutcome> {
+  return simulateSafety({ ...options, hasStore: true })
 }
 
 /** For the trace of a seed that fails. */

@@ -47,7 +47,7 @@ export const REMOTE_SETTINGS = {
     default: 30_000,
     min: 1,
     dynamic,
-    doc: 'How often a leader checks for remote segments that exceed retention. Uploads start within a second, or this interval if it is shorter.'
+    doc: 'How often a leader checks for remote segments that exceed retention. Unneeded objects are deleted every second time. Uploads start within a second, or this interval if it is shorter.'
   }),
   'remote.log.manager.copy.max.bytes.per.second': long({
     default: LONG_MAX,

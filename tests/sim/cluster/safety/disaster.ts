@@ -1,0 +1,141 @@
+// Copies the bucket at random moments of a seed. In the end every cut of each copy must verify, and a cluster that is
+// restored from one must have all that was acknowledged before its cut, with whole transactions.
+import { listCuts } from '@streambus/tiered-storage'
+import type { Entry, PartitionLedger } from '../../../safety/ledger.ts'
+import { labelOf } from '../../../safety/session.ts'
+import { holds } from '../../kit/violation.ts'
+import { LOG_DIR } from '../machine.ts'
+import { planOf, restoreBrokers, savedCut, verifyLogs } from '../parts.ts'
+import type { Context } from './context.ts'
+import { STORE_URL } from './store-faults.ts'
+
+const POLL_MS = 50
+const COPY_CHANCE = 0.03
+const COPIES_MAX = 3
+
+type Bucket = ReadonlyMap<string, Buffer>
+type Saved = Awaited<ReturnType<typeof savedCut>>
+
+export class Disaster {
+  readonly #context: Context
+  readonly #clock
+  readonly #random
+  readonly #copies: Bucket[] = []
+  /** A wall time by which each record was known to be committed. */
+  readonly #committedMs = new Map<Entry, number>()
+  #isWatching = true
+
+  constructor(context: Context) {
+    this.#context = context
+    this.#clock = context.cluster.newProcess()
+    this.#random = context.cluster.random.fork('disaster')
+  }
+
+  async watch(): Promise<void> {
+    const { cluster, model } = this.#context
+    for (; this.#isWatching; await cluster.sleep(POLL_MS)) {
+      for (const entry of model.partitions.flatMap(ledger => ledger.committed()))
+        if (!this.#committedMs.has(entry)) this.#committedMs.set(entry, this.#clock.wallMs())
+      if (cluster.image.remote.store?.lastCutMs === undefined || !this.#random.chance(COPY_CHANCE)) continue
+      if (this.#copies.push(new Map(cluster.store.objects)) > COPIES_MAX)
+        this.#copies.splice(this.#random.below(this.#copies.length), 1)
+    }
+  }
+
+  /** Called on a healed cluster without clients. `settings` are those that the brokers start with. */
+  async play(settings: Record<string, string>): Promise<void> {
+    const { cluster, checks, count } = this.#context
+    const healedMs = this.#clock.wallMs()
+    await cluster.until(() => ((cluster.image.remote.store?.lastCutMs ?? 0) > healedMs ? null : 'no cut is taken'))
+    this.#isWatching = false
+    checks.isStopped = true
+    await cluster.stop('power', ...cluster.ids)
+    const copies = [...this.#copies, new Map(cluster.store.objects)]
+    for (const { operation } of cluster.store.requests) count(`store requests (${operation})`)
+    for (const copy of copies) await this.#verify(copy)
+    const saved = await this.#open(this.#random.pick(copies))
+    await this.#restore(saved)
+    settings['remote.storage.url'] = `${STORE_URL}-restored`
+    cluster.start(...cluster.ids)
+    await cluster.healed()
+    await this.#checkRecords(Date.parse(saved.createdAt))
+    const isCopied = (): boolean =>
+      [...cluster.image.remote.all()].every(({ log }) => log.segments.every(({ origin }) => origin === undefined))
+    await cluster.until(() => (isCopied() ? null : 'segments are still in the old prefix'))
+    for (const key of cluster.store.keys(STORE_URL)) cluster.store.objects.delete(`${STORE_URL}/${key}`)
+    await this.#checkRecords(Date.parse(saved.createdAt))
+  }
+
+  #open(bucket: Bucket, at?: string): Promise<Saved> {
+    const { store } = this.#context.cluster
+    store.objects.clear()
+    for (const [path, bytes] of bucket) store.objects.set(path, bytes)
+    return savedCut({ store: store.open(STORE_URL), openStore: async url => store.open(url), clock: this.#clock, at })
+  }
+
+  async #verify(bucket: Bucket): Promise<void> {
+    const { cluster, count } = this.#context
+    await this.#open(bucket)
+    for (const { sequence, term } of await listCuts(cluster.store.open(STORE_URL))) {
+      const saved = await this.#open(bucket, `cut-${sequence}-${term}`)
+      const plan = planOf(saved, { brokerIds: saved.brokerIds, restoreId: '' })
+      const remote = await saved.cut?.checkRemote({ plan, isDeep: true, onBytes() {} })
+      const [damage] = [...(await verifyLogs(saved, () => {})), ...(remote ?? [])]
+      holds(damage === undefined, 'BROKEN_CUT', () => `${saved.cut?.name}: ${damage}`)
+      count('verified cuts')
+    }
+  }
+
+  async #restore(saved: Saved): Promise<void> {
+    const { cluster, count } = this.#context
+    cluster.trace.add(`RESTORE from ${saved.cut?.name}`)
+    const plan = planOf(saved, { brokerIds: cluster.ids, restoreId: 'sim' })
+    for (const { log } of plan.remoteLogs) for (const _ of log.segments) count('restored remote segments')
+    for (const [id, machine] of cluster.machines) {
+      machine.wipe()
+      const logDirs = new Map([[id, [LOG_DIR]]])
+      await restoreBrokers({
+        saved,
+        plan,
+        logDirs,
+        disk: machine.disk,
+        clock: this.#clock,
+        prng: this.#random,
+        onBytes() {}
+      })
+    }
+    cluster.forgetImage()
+  }
+
+  async #checkRecords(cutMs: number): Promise<void> {
+    const { model } = this.#context
+    const views = new Map<PartitionLedger, readonly Entry[]>()
+    for (const ledger of model.partitions) views.set(ledger, await this.#read(ledger))
+    const transactions = new Set([...views.values()].flat().map(({ transaction }) => transaction))
+    for (const [ledger, served] of views) {
+      for (const entry of ledger.committed().filter(each => !isReflected(ledger, served, each))) {
+        const what = `the restored ${labelOf(ledger)} lacks offset ${entry.offset}`
+        holds((this.#committedMs.get(entry) ?? cutMs) >= cutMs, 'LOST', () => `${what}, which is older than the cut`)
+        const isTorn = entry.transaction !== null && transactions.has(entry.transaction)
+        holds(!isTorn, 'TORN', () => `${what}, and has other records of its transaction`)
+      }
+    }
+  }
+
+  async #read(ledger: PartitionLedger): Promise<readonly Entry[]> {
+    const { cluster } = this.#context
+    if (cluster.partition(ledger) === undefined) return []
+    const { records, problem } = await cluster.read(ledger)
+    holds(problem === null, 'UNREADABLE', () => `the restored ${labelOf(ledger)}: ${problem}`)
+    return records.map(record => ledger.checkRecord(record, 'the restored cluster'))
+  }
+}
+
+/** Whether the records that are served show the effect of `entry`, or of something that may have removed it. */
+function isReflected(ledger: PartitionLedger, served: readonly Entry[], entry: Entry): boolean {
+  if (served.includes(entry) || entry.offset < ledger.deletableBefore) return true
+  if (!ledger.isCompacted) return false
+  const latest = served.findLast(({ key }) => key === entry.key)
+  if (latest !== undefined) return latest.offset > entry.offset
+  return [entry, ...ledger.replacementsOf(entry)].some(({ value }) => value === null)
+}
