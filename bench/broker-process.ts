@@ -34,6 +34,8 @@ export class BrokerProcess {
   readonly address: Address
   readonly adminAddress: Address
   readonly directory: string
+  /** As it was given, for a replacement of this broker. */
+  readonly environment: Readonly<Record<string, string>>
   /** From spawn to the first successful ApiVersions answer. */
   readonly readyMs: number
   readonly #child: ChildProcess
@@ -41,12 +43,13 @@ export class BrokerProcess {
   private constructor(
     child: ChildProcess,
     addresses: { kafka: Address; admin: Address },
-    started: { directory: string; readyMs: number }
+    started: Pick<BrokerProcess, 'directory' | 'environment' | 'readyMs'>
   ) {
     this.#child = child
     this.address = addresses.kafka
     this.adminAddress = addresses.admin
     this.directory = started.directory
+    this.environment = started.environment
     this.readyMs = started.readyMs
   }
 
@@ -80,7 +83,8 @@ export class BrokerProcess {
       child.kill('SIGKILL')
       throw new Error(`${(error as Error).message}; it printed:\n${output}`, { cause: error })
     }
-    return new BrokerProcess(child, { kafka: address, admin }, { directory, readyMs: performance.now() - startMs })
+    const started = { directory, environment: options.environment ?? {}, readyMs: performance.now() - startMs }
+    return new BrokerProcess(child, { kafka: address, admin }, started)
   }
 
   get pid(): number {

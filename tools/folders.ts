@@ -8,6 +8,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'bench/lag': 'The freshness and cost of cluster-wide lag',
   'bench/overhead': 'The CPU cost of metrics',
   'bench/queues': 'Job queues, compared with Apache Kafka and BullMQ',
+  'bench/remote': 'Tiered storage and the continuous backup, on MinIO',
   'bench/schemas': 'The schema registry with many subjects',
   'bench/scrape': 'The cost of scraping many series',
   'bench/services': 'The service workload: small keyed records on three brokers',

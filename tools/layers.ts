@@ -131,7 +131,10 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'protocol/records',
     'storage-log',
     'storage-log/compaction',
-    'testkit'
+    'testkit',
+    'tiered-storage',
+    'tiered-storage/open',
+    'wire-client'
   ]
 }
 

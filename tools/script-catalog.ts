@@ -57,6 +57,7 @@ const LONG_TESTS: readonly Script[] = [
     'tests/sim/cluster/main.ts --scenario safety',
     'simulation: crashes, corruption, admin operations'
   ),
+  script('remote-sim', 'tests/sim/cluster/main.ts --scenario remote', 'simulation: safety-sim with an object store'),
   script('registry-sim', 'tests/sim/cluster/main.ts --scenario registry', 'simulation: schema registry failover'),
   script('queues-sim', 'tests/sim/cluster/main.ts --scenario queues', 'simulation: job queues under faults'),
   script('observability', 'tests/observability/main.ts', 'metrics, dashboards and alerts in a real Prometheus'),
@@ -71,6 +72,7 @@ const BENCHMARKS: readonly Script[] = [
   script('services', 'bench/services/main.ts', 'small keyed records on three brokers, against Kafka and bare Node'),
   script('groups', 'bench/groups/main.ts', 'consumer group joins, rebalances, heartbeats and commits'),
   script('queues', 'bench/queues/main.ts', 'job queues, against Apache Kafka and BullMQ'),
+  script('remote', 'bench/remote/main.ts', 'tiered storage and the continuous backup, on MinIO'),
   script('transactions', 'bench/transactions/main.ts', 'many transactional ids and open transactions'),
   script('storage', 'bench/storage/main.ts', 'the storage engine, against plain file operations'),
   script('overhead', 'bench/overhead/main.ts', 'the CPU cost of metrics'),
