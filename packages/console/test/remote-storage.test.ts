@@ -47,6 +47,16 @@ test('the admin API has the last cut, the remote size and the requests of every 
   expect((await json('/api/v1/topics/single')).partitions[0].log.remote).toBeNull()
 })
 
+test('only the leader has the detailed metrics of a tiered topic', async () => {
+  const seriesOf = async (id: number): Promise<string[]> => {
+    const { adminUrl } = fixture.cluster.brokers.find(({ nodeId }) => nodeId === id) ?? fixture.emptyBroker
+    const response = await fetch(`${adminUrl}/metrics/detailed?family=streambus_remote_size_bytes`)
+    return (await response.text()).match(/^streambus_.*/gm) ?? []
+  }
+  expect(await seriesOf(3)).toEqual([expect.stringMatching(/\{topic="double"\} [1-9]/)])
+  expect(await seriesOf(4)).toEqual([])
+})
+
 test('cluster status and topic describe show the store, and say when the admin port is needed', async () => {
   const status = await streambus('cluster status')
   for (const fact of [url, /last cut: +\S+ ago/, /upload lag: +[\dn]/, /store requests: +\d+ PUT/])

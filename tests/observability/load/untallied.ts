@@ -39,6 +39,18 @@ export const UNTALLIED: Readonly<Record<string, string>> = {
       'the load has no share group; bind-queue-events.test.ts and cluster-queues.test.ts check these'
     ])
   ),
+  ...Object.fromEntries(
+    [
+      'requests',
+      'request_bytes',
+      'uploaded_bytes',
+      'failures',
+      'corruptions',
+      'cache_reads',
+      'collected_objects',
+      'collected_bytes'
+    ].map(name => [`streambus_remote_${name}_total`, 'the load has no object store; bind-remote.test.ts checks these'])
+  ),
   streambus_raft_elections_total: 'passes on no wire, and is not told by the files',
   streambus_raft_snapshots_total: 'passes on no wire, and those that were replaced are gone'
 }

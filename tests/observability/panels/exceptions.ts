@@ -1,8 +1,20 @@
 // Lists the panels and rules that may be empty, infinite or constant, each with the reason.
+import { dashboards } from './query/collect.ts'
+
 type Reasons = Readonly<Record<string, string>>
+
+const NO_STORE = 'no scene has an object store'
+const STORE_PANELS = dashboards
+  .filter(({ uid }) => uid === 'streambus-remote')
+  .flatMap(({ title, panels }) =>
+    panels.flatMap(panel =>
+      panel.type === 'row' ? [] : [{ name: `${title} / ${panel.title}`, targets: panel.targets }]
+    )
+  )
 
 /** Panels that may be without numbers even where everything happens. */
 export const NOTHING_TO_SHOW: Reasons = {
+  ...Object.fromEntries(STORE_PANELS.map(({ name }) => [name, NO_STORE])),
   'StreamBus Monitoring / Firing Alerts': 'no alerts are loaded',
   'StreamBus Monitoring / Failed Notifications': 'no Alertmanager is scraped',
   'StreamBus Monitoring / Notifications': 'no Alertmanager is scraped'
@@ -28,6 +40,9 @@ const MACHINE = 'depends on the limits of the machine'
 
 /** Queries that no scene moves, or not always. */
 export const STANDS_STILL: Reasons = {
+  ...Object.fromEntries(
+    STORE_PANELS.flatMap(({ name, targets }) => targets.map(({ refId }) => [`${name} ${refId}`, NO_STORE]))
+  ),
   'StreamBus Overview / Errors B': BUG,
   'StreamBus Consumers / Partitions with Unknown Lag A': 'no scene takes a consumed partition offline',
   'StreamBus Queues / Partitions with Unknown Backlog A': 'no scene takes a partition of a queue offline',

@@ -1,7 +1,8 @@
 // Updates the gauges of the object store, the tiered topics and the continuous backup at each scrape.
 import { type BrokerMetrics, type Cells, OVERFLOW_LABEL } from '@streambus/metrics'
 import type { BrokerView } from '../view/broker-view.ts'
-import { type RemoteLogView, type RemoteView, totalLag, totalSize } from '../view/remote-view.ts'
+import type { RemoteLogView, RemoteView } from '../view/remote-view.ts'
+import { REMOTE_TOPIC_GAUGES } from './remote-gauges.ts'
 import type { TopicSlots } from './topic-slots.ts'
 
 const GAUGES = [
@@ -9,11 +10,7 @@ const GAUGES = [
   'remoteCacheSize',
   'backupLastCut',
   'backupInterval',
-  'remoteSize',
-  'remoteSegments',
-  'remoteOriginSegments',
-  'remoteUploadLagBytes',
-  'remoteUploadLagSeconds'
+  ...REMOTE_TOPIC_GAUGES.map(({ key }) => key)
 ] as const
 
 export function bindRemoteState(
@@ -48,12 +45,8 @@ function setStore(cells: Cells, remote: RemoteView, startedWallMs: number): void
 }
 
 function setTopic(cells: Cells, topic: string, logs: readonly RemoteLogView[]): void {
-  const { sizeBytes, segments, originSegments } = totalSize(logs)
-  cells.remoteSize.child(topic).set(sizeBytes)
-  cells.remoteSegments.child(topic).set(segments)
-  cells.remoteOriginSegments.child(topic).set(originSegments)
-  const lag = totalLag(logs.map(({ uploadLag }) => uploadLag))
-  if (lag === null) return
-  cells.remoteUploadLagBytes.child(topic).set(lag.bytes)
-  cells.remoteUploadLagSeconds.child(topic).set(lag.ms / 1000)
+  for (const { key, of } of REMOTE_TOPIC_GAUGES) {
+    const value = of(logs)
+    if (value !== null) cells[key].child(topic).set(value)
+  }
 }

@@ -8,10 +8,11 @@ import type { QueueView } from '../view/queues/queue-view.ts'
 import { GROUP_GAUGES, GROUP_PARTITION_GAUGES, GROUP_TOPIC_GAUGES, type LagGauge, topicLagsOf } from './lag-gauges.ts'
 import { PARTITION_GAUGES, sumsOf, TOPIC_GAUGES } from './partition-gauges.ts'
 import { figuresOf, QUEUE_GAUGES, QUEUE_TOPIC_GAUGES, queueTopicsOf } from './queue-gauges.ts'
+import { REMOTE_TOPIC_GAUGES } from './remote-gauges.ts'
 
 const SLICE_MS = 5
 
-const BY_TOPIC = [...TOPIC_GAUGES, ...PARTITION_GAUGES].map(({ key }) => key)
+const BY_TOPIC = [...TOPIC_GAUGES, ...PARTITION_GAUGES, ...REMOTE_TOPIC_GAUGES].map(({ key }) => key)
 const BY_GROUP = [...GROUP_GAUGES, ...GROUP_TOPIC_GAUGES, ...GROUP_PARTITION_GAUGES].map(({ key }) => key)
 const BY_QUEUE = [...QUEUE_GAUGES, ...QUEUE_TOPIC_GAUGES].map(({ key }) => key)
 
@@ -101,6 +102,8 @@ class DetailedSeries {
   *#listTopic(topic: TopicView, brokerId: number): Generator<void> {
     const sums = sumsOf(topic)
     for (const { key, of } of TOPIC_GAUGES) this.#add(key, [topic.name], of(sums, brokerId))
+    const tiered = topic.partitions.flatMap(({ leader, local }) => (leader === brokerId ? (local?.remote ?? []) : []))
+    if (tiered.length > 0) for (const { key, of } of REMOTE_TOPIC_GAUGES) this.#add(key, [topic.name], of(tiered))
     for (const partition of topic.partitions) {
       for (const { key, of } of PARTITION_GAUGES) {
         this.#add(key, [topic.name, String(partition.index)], of(partition, brokerId))

@@ -406,8 +406,8 @@ describe('topics and cluster', () => {
           leader_epoch: 0,
           replicas: [1],
           isr: [1],
-          log: { start_offset: 2, high_watermark: 8, end_offset: 9, size_bytes: 70, segments: 1 },
-          local: { start_offset: 2, high_watermark: 8, end_offset: 9, size_bytes: 70, segments: 1 }
+          log: { start_offset: 2, high_watermark: 8, end_offset: 9, size_bytes: 70, segments: 1, remote: null },
+          local: { start_offset: 2, high_watermark: 8, end_offset: 9, size_bytes: 70, segments: 1, remote: null }
         },
         { partition: 1, leader: 2, leader_epoch: 4, replicas: [2], isr: [2], log: null, local: null }
       ],
