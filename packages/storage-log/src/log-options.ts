@@ -34,6 +34,8 @@ export interface ReadOptions {
   readonly minOneBatch: boolean
   /** What is larger is left in the file and read when it is sent: see `ReadResult.late`. Default: nothing is. */
   readonly bytesAtOnce?: number
+  /** Provides the buffer of a read that is not larger than `bytesAtOnce`. Default: the log's pool. */
+  readonly pool?: ReadBufferPool
 }
 
 export interface ReadResult {

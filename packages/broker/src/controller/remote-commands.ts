@@ -46,8 +46,6 @@ export function changeRemoteLogs(
   return controller.execute<readonly ErrorName[] | Refusal>('change_remote_logs', decide, refusal => refusal)
 }
 
-export { mayHaveDiverged }
-
 /** Whether any segment's object is in the cluster's own store. */
 export function hasOwnSegments(image: MetadataImage): boolean {
   for (const { log } of image.remote.all()) if (log.segments.some(({ origin }) => origin === undefined)) return true

@@ -423,7 +423,7 @@ export class Replica {
   }
 
   *#followRemoteStart({ startOffset }: RemoteLog): Generator<void, void> {
-    const offset = Math.min(startOffset, this.highWatermark, this.log.durableEndOffset)
+    const offset = this.#unpinned(Math.min(startOffset, this.highWatermark, this.log.durableEndOffset))
     if (this.isGone || this.directory.isStalled || offset <= this.log.logStartOffset) return
     this.log.deleteRecordsBefore(offset)
     this.#logStartMoved()

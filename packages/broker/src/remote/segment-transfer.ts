@@ -1,15 +1,15 @@
 // Puts one segment object into the cluster's store: from the local log, or from the store that it was restored from.
-import type { Clock, Prng } from '@streambus/base'
+import type { BufferPool, Clock, Prng } from '@streambus/base'
 import { SegmentObjectBuilder, segmentKey, verifySegmentObject } from '@streambus/tiered-storage'
 import type { RemoteSegment } from '../metadata/remote-table.ts'
 import type { Leadership } from '../partition/leadership.ts'
 import type { Replica } from '../partition/replica.ts'
 import { slicedResult } from '../scheduling/time-slices.ts'
 import type { OwnStore, Stores } from './stores.ts'
-import { type DueSegment, uploadOffsetOf } from './upload-lag.ts'
+import { bytesToUpload, type DueSegment, uploadOffsetOf } from './upload-lag.ts'
 
 /** A single larger batch is an object by itself. */
-export const OBJECT_BYTES_MAX = 32 * 1024 * 1024
+const OBJECT_BYTES_MAX = 32 * 1024 * 1024
 const SLICE_BYTES = 1024 * 1024
 /** The budget per turn of the event loop for reading and checking slices. */
 const TURN_MS = 2
@@ -20,25 +20,33 @@ export interface TransferHost {
   readonly stores: Pick<Stores, 'own' | 'holding'>
 }
 
+/** The size of the next object from `due`, or slightly more. */
+export function objectBytesOf(replica: Replica, due: DueSegment): number {
+  return Math.min(bytesToUpload(replica, due.segment), OBJECT_BYTES_MAX)
+}
+
 /**
  * Uploads the next range of `due`, and resolves with the segment to commit. Null: the log changed while it was read.
  * Rejects with StoreError, or with the error of a local read.
  */
 export async function uploadSegment(
-  { clock, prng }: TransferHost,
+  { clock, prng, buffers }: Omit<TransferHost, 'stores'> & { readonly buffers: BufferPool },
   { store }: OwnStore,
   leadership: Leadership,
   due: DueSegment
 ): Promise<RemoteSegment | null> {
   const { replica } = leadership
   const sequence = replica.remote?.sequence ?? 0
-  const object = await slicedResult(clock, readObject(leadership, due), TURN_MS)
+  const buffer = buffers.take(objectBytesOf(replica, due))
+  const object = await slicedResult(clock, readObject(leadership, due, buffer), TURN_MS)
   if (object === null) return null
   const { parts, summary } = object
   const maxTimestampMs = summary.maxTimestampMs >= 0 ? summary.maxTimestampMs : due.segment.writtenMs
   // Each attempt has a key of its own, so a late PUT of an earlier one cannot replace the committed object.
   const segment = { ...summary, maxTimestampMs, sequence, nonce: prng.u32() >>> 1 }
   await store.put(segmentKey(replica, segment), parts)
+  // Not after a failure, when a socket may still be sending it.
+  buffers.give(buffer)
   return segment
 }
 
@@ -55,10 +63,11 @@ export async function copySegment(
   await store.put(key, [bytes])
 }
 
-/** One slice per step. */
+/** Reads one slice per step, directly into `buffer`: fresh buffers would cost more than the reads and CRCs. */
 function* readObject(
   leadership: Leadership,
-  { segment: { endOffset: untilOffset } }: DueSegment
+  { segment: { endOffset: untilOffset } }: DueSegment,
+  buffer: Buffer
 ): Generator<void, ReturnType<SegmentObjectBuilder['finish']> | null> {
   const { replica } = leadership
   const { remote, truncationCount, log } = replica
@@ -66,13 +75,14 @@ function* readObject(
   // Segments are contiguous, also where a lost range lies between them.
   const baseOffset = remote !== null && remote.segments.length > 0 ? remote.endOffset : startOffset
   const builder = new SegmentObjectBuilder(replica, baseOffset)
+  const room = (): number => Math.max(0, buffer.length - builder.sizeBytes)
+  const take = (bytes: number): Buffer =>
+    bytes <= room() ? buffer.subarray(builder.sizeBytes) : Buffer.allocUnsafe(bytes)
+  const pool = { take, give() {} }
   for (let fromOffset = startOffset; fromOffset < untilOffset; fromOffset = builder.endOffset) {
-    const read = replica.read({ fromOffset, untilOffset, bytesMax: SLICE_BYTES, minOneBatch: true })
-    const isFull = builder.sizeBytes > 0 && builder.sizeBytes + read.bytes > OBJECT_BYTES_MAX
-    // A copy, because the pooled buffers count against the memory of fetches.
-    const batches = read.buffer === null || isFull ? null : Buffer.from(read.buffer)
-    read.release()
-    if (batches === null) break
+    const bytesMax = Math.min(SLICE_BYTES, room())
+    const { buffer: batches } = replica.read({ fromOffset, untilOffset, bytesMax, minOneBatch: true, pool })
+    if (batches === null || (builder.sizeBytes > 0 && batches.length > room())) break
     addChecked(builder, batches, replica, untilOffset)
     yield
     const isChanged = replica.truncationCount !== truncationCount || replica.sharedLogStart > startOffset

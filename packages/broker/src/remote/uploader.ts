@@ -1,4 +1,5 @@
 // Schedules the work of this broker's leaders on their remote logs: uploads, copies after a restore, and retention.
+import { BufferPool } from '@streambus/base'
 import type { ConfigValues } from '../config/schema.ts'
 import type { Commands } from '../controller/controller.ts'
 import type { RemoteLog, RemoteSegment } from '../metadata/remote-table.ts'
@@ -9,15 +10,16 @@ import { runSliced } from '../scheduling/time-slices.ts'
 import { RemoteCommits } from './remote-commits.ts'
 import type { RemoteProbe } from './remote-probe.ts'
 import { expiryOf, repairOf } from './remote-retention.ts'
-import { copySegment, OBJECT_BYTES_MAX, type TransferHost, uploadSegment } from './segment-transfer.ts'
+import { copySegment, objectBytesOf, type TransferHost, uploadSegment } from './segment-transfer.ts'
 import { TransferQueue } from './transfer-queue.ts'
-import { bytesToUpload, dueSegments } from './upload-lag.ts'
+import { dueSegments } from './upload-lag.ts'
 
 const SCAN_MS = 1_000
 const TURN_MS = 5
 /** Each transfer holds one object in memory. */
 const UPLOADS_MAX = 4
 const COPIES_MAX = 2
+const IDLE_BYTES_MAX = 128 * 1024 * 1024
 
 export interface UploaderOptions extends TransferHost {
   readonly controller: Pick<Commands, 'image' | 'execute' | 'applied'>
@@ -38,6 +40,8 @@ export class Uploader {
   readonly #dropping = new Map<Leadership, Promise<unknown>>()
   /** Spares each scan a search of the segments. */
   readonly #withoutOrigins = new WeakSet<Leadership>()
+  /** Replaced with each retention check, so that an idle uploader holds no memory. */
+  #buffers = new BufferPool(IDLE_BYTES_MAX)
   #retainedMs = Number.NEGATIVE_INFINITY
   /** The monotonic time by which the rate limit will have admitted all earlier transfers, at `#rate`. */
   #admittedMs = 0
@@ -80,7 +84,10 @@ export class Uploader {
     while (!this.#sleeper.isStopped) {
       const intervalMs = settings()['remote.log.manager.task.interval.ms']
       const isRetentionDue = clock.monotonicMs() - this.#retainedMs >= intervalMs
-      if (isRetentionDue) this.#retainedMs = clock.monotonicMs()
+      if (isRetentionDue) {
+        this.#retainedMs = clock.monotonicMs()
+        this.#buffers = new BufferPool(IDLE_BYTES_MAX)
+      }
       await runSliced(clock, this.#scan(isRetentionDue), TURN_MS)
       await this.#sleeper.sleep(Math.min(SCAN_MS, intervalMs))
     }
@@ -128,8 +135,8 @@ export class Uploader {
     if (leadership.endedBy !== null || repairOf(replica) !== null) return false
     const [due] = dueSegments(replica, retentionNowMs())
     if (due === undefined) return false
-    this.#charge(Math.min(bytesToUpload(replica, due.segment), OBJECT_BYTES_MAX))
-    const segment = await uploadSegment(this.#options, own, leadership, due)
+    this.#charge(objectBytesOf(replica, due))
+    const segment = await uploadSegment({ ...this.#options, buffers: this.#buffers }, own, leadership, due)
     if (segment === null) return false
     onStored()
     const append = { kind: 'append', storeId: own.storeId, segment } as const

@@ -1,3 +1,4 @@
+import { BufferPool } from '@streambus/base'
 import { ManualClock, SeededPrng } from '@streambus/testkit'
 import { type ObjectStore, verifySegmentObject } from '@streambus/tiered-storage'
 import { expect, test } from 'vitest'
@@ -10,19 +11,19 @@ const TIERING = { local: { retentionMs: -1, retentionBytes: -1 }, copyLagMs: 0, 
 const BATCH_BYTES = batchOf('x'.repeat(1_000_000)).length
 
 /** A leader with one closed segment of `count` batches. For the upload, each clock reading takes 1 ms. */
-function leaderWith(count: number) {
+function leaderWith(count: number, valueBytes = 1_000_000) {
   const clock = new ManualClock()
   const { replica } = newReplica(clock, { tiering: TIERING, flushPolicy: 'os' })
   const leadership = new Leadership(replica, 0)
-  replica.log.updateConfig({ ...replica.log.config, segmentBytes: count * BATCH_BYTES })
-  const batch = batchOf('x'.repeat(1_000_000))
+  const batch = batchOf('x'.repeat(valueBytes))
+  replica.log.updateConfig({ ...replica.log.config, segmentBytes: count * batch.length, maxMessageBytes: batch.length })
   for (let at = 0; at <= count; at++) leadership.appendOwn(batch)
   const objects: Buffer[] = []
   const store = { put: async (_key, parts) => void objects.push(Buffer.concat(parts)) } as ObjectStore
   const turns: (() => void)[] = []
   let nowMs = 0
   const slow = { monotonicMs: () => nowMs++, after: (_ms: number, run: () => void) => turns.push(run) }
-  const host = { clock: slow as never, prng: new SeededPrng(1), stores: null as never }
+  const host = { clock: slow as never, prng: new SeededPrng(1), buffers: new BufferPool(0) }
   /** `between` runs before each later turn of the event loop. */
   const upload = (between = (): void => {}) => {
     const [due] = dueSegments(replica, clock.wallMs())
@@ -57,5 +58,15 @@ test.for<[string, (leadership: Leadership) => void]>([
   ['deleted', leadership => leadership.end('UNKNOWN_TOPIC_OR_PARTITION')]
 ])('nothing is uploaded from a log that is %s while it is read', async ([, change]) => {
   const { leadership, objects, upload } = leaderWith(4)
-  expect([await upload(() => change(leadership)), objects]).toEqual([null, []])
+  expect([await upload(() => change(leadership)), objects.length]).toEqual([null, 0])
+})
+
+test.for([
+  { count: 3, valueBytes: 1_500_000 },
+  { count: 1, valueBytes: 34_000_000 }
+])('$count batches of $valueBytes bytes are one object', async ({ count, valueBytes }) => {
+  const { replica, objects, upload } = leaderWith(count, valueBytes)
+  const segment = await upload()
+  expect(segment?.endOffset).toBe(count)
+  verifySegmentObject(objects[0] as Buffer, replica, segment as NonNullable<typeof segment>)
 })

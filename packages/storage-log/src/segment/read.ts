@@ -43,8 +43,7 @@ export function emptyRead(nextOffset: number): ReadResult {
  * the bytes there are no batches.
  */
 export function readBatches(segment: Segment, position: number, host: ReadHost, options: ReadOptions): ReadResult {
-  const { pool } = host
-  const { bytesMax, bytesAtOnce = Number.POSITIVE_INFINITY } = options
+  const { bytesMax, bytesAtOnce = Number.POSITIVE_INFINITY, pool = host.pool } = options
   const available = segment.sizeBytes - position
   const wanted = Math.min(available, Math.max(bytesMax, HEADER_BYTES))
   if (wanted > bytesAtOnce) return readLate(segment, position, host, options)
