@@ -76,28 +76,34 @@ test('a broker with an empty disk copies only the local tail, and serves both ti
     expect([orders.replica()?.log.sizeBytes, await orders.readLetters()]).toEqual([BATCH_BYTES, 'abcde'])
   }))
 
-test('the gaps and filler batches of a formerly compacted topic do not stall the uploads of either replica', () =>
+test.for([1, 2])('compaction gaps (broker 1) and filler batches (broker 2) do not stall the uploads of broker %i', id =>
   withTiering(
     async cluster => {
       const compacted = { 'remote.storage.enable': 'false', 'cleanup.policy': 'compact', 'local.retention.bytes': '-2' }
       const orders = await TieredPartition.create(cluster, [1], { ...compacted, 'min.cleanable.dirty.ratio': '0' })
-      for (const [key, letter] of ['1a', '2x', '2x', '2x', '2b', '3c', '4d', '5e', '6f'] as const)
-        await cluster.produce(orders, [{ key: key as string, value: (letter as string).repeat(400) }])
+      const session = cluster.session()
+      for (const [key = '', letter = ''] of ['1a', '2x', '2b', '3c', '4d', '5e', '6f', '7g']) {
+        // Without a producer id, whose last batch compaction would keep.
+        const builder = new RecordBatchBuilder()
+        builder.append({ key: Buffer.from(key), value: Buffer.alloc(400, letter), timestamp: session.clock.wallMs() })
+        await retrying(session, () => produce(session, orders, { records: builder.build(), transactionalId: null }))
+      }
       await cluster.sleep(3_000)
       await orders.set('cleanup.policy', 'delete')
       await cluster.admin.reassign(orders, [1, 2])
       await cluster.healed()
       await cluster.admin.setConfig(null, 'remote.log.manager.copy.max.bytes.per.second', '1')
       await orders.set('remote.storage.enable', 'true')
-      await orders.until(() => orders.remote?.segments.length, 1)
-      await cluster.admin.reassign(orders, [2])
-      await orders.until(() => orders.leader, 2)
+      await orders.uploaded('0-1')
+      await cluster.admin.reassign(orders, [id])
+      await orders.until(() => orders.leader, id)
       await cluster.admin.setConfig(null, 'remote.log.manager.copy.max.bytes.per.second', null)
       await orders.until(() => orders.storedLetters().slice(0, 4), 'abcd')
-      expect(await orders.readLetters()).toBe('abcdef')
+      expect(await orders.readLetters()).toBe('abcdefg')
     },
     { 'log.cleaner.backoff.ms': '500' }
-  ))
+  )
+)
 
 test('a restart does not raise the log start to the local start (KAFKA-15351)', () =>
   withTiering(async cluster => {

@@ -33,7 +33,8 @@ export function* dueSegments(replica: Replica, nowMs: number): Generator<DueSegm
     const next = segments[at + 1]
     followingBytes -= segment.sizeBytes
     if (next === undefined || segment.endOffset > lastStableOffset) return
-    if (segment.endOffset <= fromOffset || segment.sizeBytes === 0) continue
+    // A segment that was compacted earlier may end with a gap.
+    if (segment.endOffset <= fromOffset || bytesToUpload(replica, segment) === 0) continue
     const dueMs = copyLagMs === 0 || followingBytes >= copyLagBytes ? 0 : newestMs(replica, segment, next) + copyLagMs
     if (dueMs > nowMs) return
     yield { segment, sinceMs: Math.max(dueMs, next.createdMs) }
