@@ -423,7 +423,8 @@ export class Replica {
   }
 
   *#followRemoteStart({ startOffset }: RemoteLog): Generator<void, void> {
-    const offset = this.#unpinned(Math.min(startOffset, this.highWatermark, this.log.durableEndOffset))
+    const keptOffset = this.pin?.keptOffset ?? Number.POSITIVE_INFINITY
+    const offset = Math.min(startOffset, this.highWatermark, this.log.durableEndOffset, keptOffset)
     if (this.isGone || this.directory.isStalled || offset <= this.log.logStartOffset) return
     this.log.deleteRecordsBefore(offset)
     this.#logStartMoved()
