@@ -1,16 +1,18 @@
 // The short form of `npm run test:long package`: packs this checkout and uses it from another folder, with the
 // clone's packages and no registry. Only the long form has jest, mocha, pnpm, yarn, other versions of Node, publint
 // and attw.
-import { execFileSync } from 'node:child_process'
+import { execFile, execFileSync } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
+import { promisify } from 'node:util'
 import { gunzipSync } from 'node:zlib'
 import { type TempDir, tempDir } from '@streambus/testkit'
 import fc from 'fast-check'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { encodeStore } from '../security/keystores.ts'
 import { checkedPorts, LOCAL_DEFAULTS } from '../security/listed-ports.ts'
 import { issue } from '../security/pki.ts'
+import { MockS3 } from '../sim/kit/mock-s3.ts'
 import { faultExamplesWith, writeExamples } from './examples.ts'
 import { createProject, type Project, pack, run, throughCommand } from './project.ts'
 
@@ -133,6 +135,34 @@ test('importing streambus/queue loads no broker code', () => {
   expect(files).toEqual([expect.stringMatching(/\/streambus\/dist\/client\/src\/queue\/index\.js$/)])
   // A setting and a file extension that only the broker and its storage know.
   expect(/log\.dirs|\.txnindex/.exec(fs.readFileSync(new URL(files[0] ?? ''), 'utf8'))?.[0]).toBeUndefined()
+})
+
+const LOADED_BY_BROKER = `
+  const loaded = []
+  require('node:module').registerHooks({ load: (url, context, next) => (loaded.push(url), next(url, context)) })
+  const url = process.argv[1]
+  require('streambus/testkit').startBroker({ config: { 'remote.storage.url': url } }).then(async broker => {
+    const status = () => fetch(broker.adminUrl + '/api/v1/remote-storage').then(response => response.json())
+    while (url && (await status()).remote_storage.brokers[0].state === 'checking');
+    console.log(JSON.stringify({ loaded, state: (await status()).remote_storage?.brokers[0].state }))
+    await broker.stop()
+  })`
+
+test('the package carries the S3 client and the credential chain, and loads them only for a store', async () => {
+  const mock = await new MockS3().start()
+  onTestFinished(() => mock.stop())
+  const profile = path.join(directory.path, 'credentials')
+  fs.writeFileSync(profile, '[default]\naws_access_key_id=from-profile\naws_secret_access_key=secret\n')
+  const start = async (url: string): Promise<{ loaded: string[]; state?: string }> => {
+    const options = { cwd: directory.path, env: { ...process.env, AWS_SHARED_CREDENTIALS_FILE: profile } }
+    return JSON.parse((await promisify(execFile)(project.node, ['-e', LOADED_BY_BROKER, url], options)).stdout)
+  }
+  const ofStore = (urls: string[]): string[] =>
+    urls.filter(url => /parts\/(tiered-storage|broker-wiring-remote)/.test(url))
+  expect(ofStore((await start('')).loaded)).toEqual([])
+  const { loaded, state } = await start(mock.url('a'))
+  expect([state, ofStore(loaded).length > 0]).toEqual(['usable', true])
+  expect(mock.requests[0]?.headers.authorization).toContain('from-profile')
 })
 
 const HISTORY = `

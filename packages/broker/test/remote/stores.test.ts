@@ -1,0 +1,38 @@
+import { nodeClock, nodePrng } from '@streambus/base/node'
+import { expect, test, vi } from 'vitest'
+import { SimStore } from '../../../../tests/sim/kit/sim-store.ts'
+import { Stores, type StoresOptions } from '../../src/remote/stores.ts'
+
+const URL = 's3://bucket/a'
+
+/** The active controller of a cluster whose current store id is `first.second`. */
+function controllerWith(state: { segments: object[]; ownerId?: string; versionProblem?: string }) {
+  const store = new SimStore(nodeClock)
+  const owner = Buffer.from(JSON.stringify({ clusterId: 'c', storeId: state.ownerId }))
+  if (state.ownerId !== undefined) store.objects.set(`${URL}/cluster.json`, owner)
+  const remote = { store: { storeId: 'first.second' }, all: () => [{ log: { segments: state.segments } }] }
+  const execute = vi.fn()
+  const stores = new Stores({
+    url: URL,
+    clusterId: 'c',
+    openStore: async url => store.open(url),
+    controller: { image: { clusterId: 'c', remote }, execute } as unknown as StoresOptions['controller'],
+    isActiveController: () => true,
+    clock: nodeClock,
+    prng: nodePrng,
+    versionProblem: () => state.versionProblem ?? null
+  })
+  const changes = () => execute.mock.calls.length + store.requests.filter(({ operation }) => operation !== 'get').length
+  return { stores, changes }
+}
+
+test.each([
+  ['an emptied prefix, if the cluster has segments', { segments: [{}] }, "does not have this cluster's remote"],
+  ['an earlier store, if the cluster has segments', { segments: [{}], ownerId: 'first' }, 'does not have'],
+  ['the prefix of a cluster with the same id', { segments: [], ownerId: 'other.second' }, 'another cluster'],
+  ['any prefix below the required metadata.version', { segments: [], versionProblem: 'raise it' }, 'raise it']
+])('the controller does not claim %s', async (_, state, message) => {
+  const { stores, changes } = controllerWith(state)
+  await expect(stores.own()).rejects.toThrow(message)
+  expect(changes()).toBe(0)
+})

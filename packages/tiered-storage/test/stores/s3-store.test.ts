@@ -1,0 +1,159 @@
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { MOCK_KEYS, type MockResponse, MockS3, s3Error } from '../../../../tests/sim/kit/mock-s3.ts'
+import { listAll } from '../../../../tests/sim/kit/sim-store.ts'
+import { ManualClock } from '../../../testkit/src/manual-clock.ts'
+import { probeStore } from '../../src/probe.ts'
+import type { Environment } from '../../src/stores/s3-credentials.ts'
+import { openS3Store } from '../../src/stores/s3-store.ts'
+import { parseStoreUrl, type S3Location } from '../../src/stores/store-url.ts'
+
+const BYTES = [Buffer.from('bytes')]
+
+/** Deadlines follow the manual clock, and backoffs, which are shorter than any deadline, are skipped. */
+async function opened(env: Environment = { ...MOCK_KEYS, AWS_REGION: 'us-east-1' }) {
+  const mock = await new MockS3().start()
+  const manual = new ManualClock()
+  const clock = {
+    monotonicMs: () => manual.monotonicMs(),
+    wallMs: () => manual.wallMs(),
+    after(ms: number, run: () => void) {
+      if (ms >= 2_000) return manual.after(ms, run)
+      const immediate = setImmediate(run)
+      return { cancel: () => clearImmediate(immediate) }
+    }
+  }
+  const outcomes: string[] = []
+  const location = parseStoreUrl(mock.url('p')) as S3Location
+  const store = await openS3Store(location, { clock, env, onRequest: ({ outcome }) => void outcomes.push(outcome) })
+  onTestFinished(() => {
+    store.close()
+    mock.stop()
+  })
+  const respondOnce = (...responses: MockResponse[]) => void (mock.intercept = () => responses.shift())
+  return { mock, manual, store, outcomes, respondOnce }
+}
+
+test.each<[string, MockResponse]>([
+  ['the bucket does not exist', s3Error(404, 'NoSuchBucket')],
+  ['the access key is unknown', s3Error(403, 'InvalidAccessKeyId')],
+  ['the secret key is wrong', s3Error(403, 'SignatureDoesNotMatch')],
+  ['the session token has expired', s3Error(400, 'ExpiredToken')],
+  ['Synchronize both with NTP', s3Error(403, 'RequestTimeTooSkewed')],
+  ['Put region=eu-west-1', { status: 301, headers: { 'x-amz-bucket-region': 'eu-west-1' } }],
+  ['Put region=eu-west-2', s3Error(400, 'AuthorizationHeaderMalformed', '', '<Region>eu-west-2</Region>')],
+  ['did not respond as an S3 API', { status: 404, body: 'no such page' }],
+  ['did not respond as an S3 API', { status: 200, headers: { 'content-type': 'text/html' }, body: '<html>' }],
+  ['rejected the request: bad ***.', s3Error(400, 'InvalidArgument', `bad ${MOCK_KEYS.AWS_ACCESS_KEY_ID}`)]
+])('an error says "%s", and is not retried', async (text, response) => {
+  const { store, mock } = await opened()
+  mock.intercept = () => response
+  for (const send of [
+    () => store.get('a'),
+    () => store.put('a', BYTES),
+    () => listAll(store),
+    () => store.delete(['a'])
+  ])
+    await expect(send()).rejects.toThrow(text)
+  expect(mock.requests).toHaveLength(4)
+})
+
+test.each([
+  ['put', 's3:PutObject'],
+  ['get', 's3:GetObject'],
+  ['list', 's3:ListBucket'],
+  ['delete', 's3:DeleteObject']
+])('the probe names the permission that %s lacks', async (denied, permission) => {
+  const { store, mock } = await opened()
+  mock.intercept = ({ operation }) => (operation === denied ? s3Error(403, 'AccessDenied') : undefined)
+  await expect(probeStore(store, 'x')).rejects.toThrow(new RegExp(`^the ${denied} check failed.*Grant ${permission}`))
+})
+
+test('a 403 for a missing key is not-found only if a list confirms it', async () => {
+  const { store, mock, respondOnce } = await opened()
+  respondOnce(s3Error(403, 'AccessDenied'))
+  await expect(store.get('a')).rejects.toMatchObject({ kind: 'not-found' })
+  mock.intercept = () => s3Error(403, 'AccessDenied')
+  await expect(store.get('a')).rejects.toThrow('s3:ListBucket')
+})
+
+test("without a configured region, the bucket's is used", async () => {
+  const { store, mock, respondOnce } = await opened(MOCK_KEYS)
+  respondOnce({ status: 301, headers: { 'x-amz-bucket-region': 'eu-west-1' } })
+  await store.put('a', BYTES)
+  expect(mock.requests[1]?.headers.authorization).toContain('/eu-west-1/s3/')
+})
+
+test('throttling, a failure inside a 200 and a bad digest are retried, three times at most', async () => {
+  const { store, mock, outcomes, respondOnce } = await opened()
+  const inside = { ...s3Error(200, 'InternalError'), headers: { etag: 'e' } }
+  respondOnce({ status: 429 }, inside, s3Error(400, 'BadDigest'))
+  await store.put('a', BYTES)
+  expect(outcomes.splice(0)).toEqual(['throttled', 'unavailable', 'unavailable', 'ok'])
+  expect(Object.keys(mock.requests[0]?.headers ?? {}).filter(name => name.includes('checksum'))).toEqual([])
+  mock.intercept = () => s3Error(503, 'SlowDown')
+  await expect(store.get('a')).rejects.toMatchObject({ kind: 'unavailable' })
+  expect(outcomes).toEqual(Array(4).fill('throttled'))
+})
+
+test('half a response times out, and is retried on a new connection', async () => {
+  const { store, mock, manual } = await opened()
+  await store.put('a', BYTES)
+  const halfSent = new Promise(resolve => {
+    mock.intercept = (_, raw) => {
+      mock.intercept = () => undefined
+      raw.writeHead(200, { 'content-length': 5 }).write('by', () => setImmediate(() => setImmediate(resolve)))
+      return null
+    }
+  })
+  const read = store.get('a')
+  await halfSent
+  manual.advance(2_000)
+  expect(String(await read)).toBe('bytes')
+  const [put, first, second] = mock.requests.map(({ clientPort }) => clientPort)
+  expect([first === put, second === put]).toEqual([true, false])
+})
+
+test.each(['a lost response', 'a 409', 'a 501'])('a conditional put succeeds after %s', async fault => {
+  const { store, mock } = await opened()
+  mock.intercept = (request, raw) => {
+    if (request.operation !== 'put') return undefined
+    mock.intercept = () => undefined
+    if (fault === 'a 409') return s3Error(409, 'ConditionalRequestConflict')
+    if (fault === 'a 501') return s3Error(501, 'NotImplemented')
+    mock.respond(request)
+    raw.destroy()
+    return null
+  }
+  await store.put('a', BYTES, { ifAbsent: true })
+  expect(String(await store.get('a'))).toBe('bytes')
+})
+
+test('a wrong range and an incomplete list are errors', async () => {
+  const { store, respondOnce } = await opened()
+  respondOnce({ status: 206, headers: { 'content-range': 'bytes 0-1/5' }, body: 'by' })
+  await expect(store.get('a', { start: 1, length: 2 })).rejects.toThrow('another range')
+  respondOnce({ status: 200, body: '<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>' })
+  await expect(listAll(store)).rejects.toThrow('cannot be listed completely')
+})
+
+test('container credentials are cached, and refreshed before they expire', async () => {
+  const { store, mock, manual } = await opened({})
+  const source = await new MockS3().start()
+  onTestFinished(() => source.stop())
+  source.intercept = () => {
+    const Expiration = new Date(manual.wallMs() + 3_600_000).toISOString()
+    const keys = { AccessKeyId: 'a', SecretAccessKey: 's', Token: `token-${source.requests.length}`, Expiration }
+    return { status: 200, body: JSON.stringify(keys) }
+  }
+  vi.stubEnv('AWS_CONTAINER_CREDENTIALS_FULL_URI', source.endpoint)
+  const token = () => store.put('a', BYTES).then(() => mock.requests.at(-1)?.headers['x-amz-security-token'])
+  expect([await token(), await token()]).toEqual(['token-1', 'token-1'])
+  manual.advance(3_400_000)
+  await expect.poll(token).toBe('token-2')
+})
+
+test('missing credentials are named before any request is sent', async () => {
+  const { store, mock } = await opened({})
+  await expect(store.get('a')).rejects.toThrow('no AWS credentials were found')
+  expect(mock.requests).toEqual([])
+})
