@@ -9,6 +9,10 @@ import path from 'node:path'
 import aws4 from 'aws4'
 import { eventually } from '../../tools/wait.ts'
 
+const PROGRAM = process.env['STREAMBUS_MINIO'] || 'minio'
+// A broker that inherits the variable rejects it as an unknown setting.
+delete process.env['STREAMBUS_MINIO']
+
 const BUCKET = 'streambus'
 const MISSING =
   'MinIO was not found. Put `minio` on PATH or name it in STREAMBUS_MINIO. To install it: `micromamba create -p /tmp/minio -c conda-forge minio-server`, then STREAMBUS_MINIO=/tmp/minio/bin/minio'
@@ -38,7 +42,7 @@ export async function startMinio({ port, parent = os.tmpdir(), region }: MinioOp
   const credentials = { accessKeyId: 'streambus-test', secretAccessKey: randomBytes(18).toString('hex') }
   const directory = await mkdtemp(path.join(parent, 'streambus-minio-'))
   const args = ['server', '--quiet', '--address', host, '--certs-dir', `${directory}/certs`, `${directory}/data`]
-  const server = spawn(process.env['STREAMBUS_MINIO'] || 'minio', args, {
+  const server = spawn(PROGRAM, args, {
     stdio: ['ignore', 'ignore', 'pipe'],
     env: {
       PATH: process.env['PATH'],

@@ -11,7 +11,7 @@ export interface ByteRange {
   readonly length: number
 }
 
-/** The objects below one prefix. Every method retries a few times and has a deadline; then it rejects with StoreError. */
+/** The objects below one prefix. Each method has a deadline and bounded retries, and rejects with StoreError. */
 export interface ObjectStore {
   /** Contains no secrets. */
   readonly url: string

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
+import { canonicalStoreUrl } from '../../src/open-store.ts'
 import { bucketAddress } from '../../src/stores/s3-client.ts'
-import { canonicalStoreUrl } from '../../src/stores/store-url.ts'
 
 test.each([
   ['S3://bucket/', 's3://bucket'],

@@ -2,14 +2,17 @@
 import { boolean, int, LONG_MAX, long, string } from '../setting.ts'
 
 const dynamic = 'cluster'
+const S3_URL = /s3:\/\/[\w.-]+(?:\/[^\s?#@]*)?(?:\?(?!.*%40)(?:(?:endpoint|region)=[^\s?#@&]+(?:&|$))+)?/
+const FILE_URL = /file:\/\/[^/?#@]*\/[^?#]+/
+/** The parts of a rejected URL that may be secrets. */
+const USER_INFO = /(?<=\/\/)[^/].*(?:@|%40)|^[^/]*@/s
+const UNKNOWN_PARAMETERS = /([?&](?!region=|endpoint=)|(?<=\?.*)\?).+/s
 
 export const REMOTE_SETTINGS = {
   'remote.storage.url': string({
     default: '',
-    pattern:
-      /^(?:s3:\/\/[\w.-]+(?:\/[^\s?#@]*)?(?:\?(?:(?:endpoint|region)=[^\s?#@&]+(?:&|$))+)?|file:\/\/[^/?#@]*\/[^?#]+)?$/i,
-    redact: text =>
-      text.replace(/(?<=\/\/)[^/].*@|^[^/]*@/s, '***@').replace(/([?&](?!region=|endpoint=[^?&]*(?:&|$))).+/s, '$1***'),
+    pattern: new RegExp(`^(?:${S3_URL.source}|${FILE_URL.source})?$`, 'i'),
+    redact: text => text.replace(USER_INFO, '***@').replace(UNKNOWN_PARAMETERS, '$1***'),
     allowed:
       'empty, file:///path or s3://bucket/prefix with the optional parameters endpoint and region, without credentials, because clients can read settings. Put them in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY',
     doc: 'Object store for tiered topics and the continuous backup; the same on all brokers. For a store other than AWS, append ?endpoint=URL. Empty: both are off.'
