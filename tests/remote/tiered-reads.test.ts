@@ -14,6 +14,8 @@ test('a read_committed consumer, a search by time and a cluster backup cover bot
   const { url } = await testStore()
   const config = {
     'remote.storage.url': url,
+    // A cut keeps its local segments until the next one.
+    'remote.backup.interval.ms': 0,
     'remote.log.manager.task.interval.ms': 100,
     'log.retention.check.interval.ms': 1000,
     'offsets.topic.num.partitions': 1,
