@@ -206,6 +206,7 @@ test("a controller that is paused during a listing deletes none of its successor
     expect(keysOf(cluster, 'packs/')).toHaveLength(1)
     cluster.start(deposed)
     await cluster.sleep(1_000)
+    expect(keysOf(cluster, 'packs/')).toHaveLength(1)
     store.faultOf = () => null
     expect((await nextCut(cluster)).values(orders)).toEqual(['a'])
   }))
