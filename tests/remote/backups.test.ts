@@ -7,7 +7,10 @@ import { testStore } from './test-store.ts'
 import { keysIn, place, QUICK_TIERING, untilTiered, writeHistory } from './tiered-topic.ts'
 
 async function start(dataDir: string, url = '') {
-  const broker = await startBroker({ dataDir, config: { ...QUICK_TIERING, 'remote.storage.url': url } })
+  const broker = await startBroker({
+    dataDir,
+    config: { ...QUICK_TIERING, 'remote.storage.url': url, 'remote.backup.interval.ms': 0 }
+  })
   onTestFinished(() => broker.kill())
   return { broker, at: ['-b', broker.bootstrap] }
 }
