@@ -1,4 +1,5 @@
 // The file that says which cluster a prefix belongs to.
+import { crc32 } from 'node:zlib'
 import { OWNER_KEY } from './keys.ts'
 import { type ObjectStore, StoreError } from './object-store.ts'
 
@@ -21,7 +22,7 @@ export async function readOwner(store: ObjectStore): Promise<Owner | null> {
 /** Resolves with the owner that the store has afterwards: another cluster may have been first. */
 export async function writeOwner(store: ObjectStore, owner: Owner): Promise<Owner> {
   try {
-    await store.put(OWNER_KEY, [Buffer.from(`${JSON.stringify(owner)}\n`)], { ifAbsent: true })
+    await store.put(OWNER_KEY, [encodeOwner(owner)], { ifAbsent: true })
   } catch (error) {
     if (!(error instanceof StoreError) || error.kind !== 'exists') throw error
   }
@@ -29,10 +30,20 @@ export async function writeOwner(store: ObjectStore, owner: Owner): Promise<Owne
   return parseOwner(store, await store.get(OWNER_KEY))
 }
 
+/** With a checksum, because a corrupt id would pass for that of another cluster. */
+export function encodeOwner({ clusterId, storeId }: Owner): Buffer {
+  return Buffer.from(`${JSON.stringify({ clusterId, storeId, crc: crcOf(clusterId, storeId) })}\n`)
+}
+
+function crcOf(clusterId: string, storeId: string): number {
+  return crc32(`${clusterId} ${storeId}`)
+}
+
 function parseOwner(store: ObjectStore, bytes: Buffer): Owner {
   try {
-    const { clusterId, storeId } = JSON.parse(bytes.toString()) as Record<string, unknown>
-    if (typeof clusterId === 'string' && typeof storeId === 'string') return { clusterId, storeId }
+    const { clusterId, storeId, crc } = JSON.parse(bytes.toString()) as Record<string, unknown>
+    if (typeof clusterId === 'string' && typeof storeId === 'string' && crc === crcOf(clusterId, storeId))
+      return { clusterId, storeId }
   } catch {
     // Reported below.
   }

@@ -1,4 +1,5 @@
 // Which prefix a cluster accepts, and what its brokers report about it. For two real clusters, see tests/remote.
+import { encodeOwner } from '@streambus/tiered-storage'
 import { expect, test } from 'vitest'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
@@ -9,7 +10,10 @@ const options = { brokers: 3, linesMax: 5_000, settings: { 'remote.storage.url':
 /** Longer than a broker trusts its last check. */
 const NOTICED_MS = 70_000
 
-const ownerOf = (cluster: SimCluster, path = OWNER) => JSON.parse(String(cluster.store.objects.get(path)))
+function ownerOf(cluster: SimCluster, path = OWNER) {
+  const { clusterId, storeId } = JSON.parse(String(cluster.store.objects.get(path)))
+  return { clusterId, storeId }
+}
 const storeIdOf = (cluster: SimCluster) => cluster.image.remote.store?.storeId
 
 /** For each broker, the id of the store that it accepts, or its error. */
@@ -68,7 +72,7 @@ test('a cluster that loses the race to one with the same id leaves the prefix al
     const rival = { clusterId: cluster.image.clusterId, storeId: 'rival' }
     cluster.store.objects.clear()
     cluster.store.faultOf = ({ operation, path }) => {
-      if (operation === 'put' && path === OWNER) cluster.store.objects.set(OWNER, Buffer.from(JSON.stringify(rival)))
+      if (operation === 'put' && path === OWNER) cluster.store.objects.set(OWNER, encodeOwner(rival))
       return null
     }
     await cluster.sleep(NOTICED_MS)

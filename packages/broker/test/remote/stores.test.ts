@@ -1,4 +1,5 @@
 import { nodeClock, nodePrng } from '@streambus/base/node'
+import { encodeOwner, readOwner } from '@streambus/tiered-storage'
 import { expect, test, vi } from 'vitest'
 import { SimStore } from '../../../../tests/sim/kit/sim-store.ts'
 import { Stores, type StoresOptions } from '../../src/remote/stores.ts'
@@ -8,7 +9,7 @@ const URL = 's3://bucket/a'
 /** The active controller of a cluster whose current store id is `first.second`. */
 function controllerWith(state: { segments: object[]; ownerId?: string; versionProblem?: string }) {
   const store = new SimStore(nodeClock)
-  const owner = Buffer.from(JSON.stringify({ clusterId: 'c', storeId: state.ownerId }))
+  const owner = encodeOwner({ clusterId: 'c', storeId: state.ownerId ?? '' })
   if (state.ownerId !== undefined) store.objects.set(`${URL}/cluster.json`, owner)
   const remote = { store: { storeId: 'first.second' }, all: () => [{ log: { segments: state.segments } }] }
   const execute = vi.fn()
@@ -35,4 +36,13 @@ test.each([
   const { stores, changes } = controllerWith(state)
   await expect(stores.own()).rejects.toThrow(message)
   expect(changes()).toBe(0)
+})
+
+test('an owner file with any flipped bit is corrupt, and never names another cluster', async () => {
+  const store = new SimStore(nodeClock)
+  const owner = encodeOwner({ clusterId: 'cluster', storeId: 'store' })
+  for (let at = 0; at < owner.length - 1; at++) {
+    store.objects.set(`${URL}/cluster.json`, Buffer.from(owner.map((byte, i) => (i === at ? byte ^ 1 : byte))))
+    await expect(readOwner(store.open(URL))).rejects.toMatchObject({ kind: 'corrupt' })
+  }
 })
