@@ -11,7 +11,7 @@ import { brokerOn, fillRemote, NO_BACKUP, SHORT_TAIL, TIERED, TOPIC, WAIT_MS_MAX
 
 const WRITE_INTERVAL_MS = 5_000
 
-/** The seconds from the start of a broker with an empty disk until it is in the ISR of a partition with `bytes` tiered. */
+/** From the start of a broker with an empty disk until it is in the ISR of a partition with `bytes` tiered. */
 export async function replaceSeconds(url: string, bytes: number): Promise<number> {
   const brokers = await startBrokers(() => brokerOn(url, NO_BACKUP))
   const [leader, , lost] = brokers as [BrokerProcess, BrokerProcess, BrokerProcess]

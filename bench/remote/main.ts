@@ -1,6 +1,6 @@
 // `npm run bench remote`: tiered storage and the continuous backup, on a MinIO that it starts.
 import { execFile } from 'node:child_process'
-import path from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { parseArgs, promisify } from 'node:util'
 import { type Minio, startMinio } from '../../tests/remote/minio.ts'
 import { count, runBench } from '../command-line.ts'
@@ -69,7 +69,7 @@ const PASSES: Readonly<Record<string, (run: Run) => Promise<void>>> = {
     note(`${1_000 * share} slow partitions`, OWN, 'PUTs/min', rate)
   },
   async memory({ minio, share, note }) {
-    const script = path.join(import.meta.dirname, 'segment-memory.ts')
+    const script = fileURLToPath(new URL('./segment-memory.ts', import.meta.url))
     const { stdout } = await withPrefix(minio, null, url =>
       promisify(execFile)(process.execPath, ['--expose-gc', script, url, String(100_000 * share)])
     )

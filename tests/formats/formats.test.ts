@@ -1,9 +1,10 @@
 import fs from 'node:fs'
 import path from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { produceApi } from '@streambus/protocol'
 import { startBroker, tempDir } from '@streambus/testkit'
 import { type Address, Connection, parseBootstrap } from '@streambus/wire-client'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { printedJson } from '../printed.ts'
 import { expectJobs } from '../share-jobs.ts'
 import { look, type Seen } from './look.ts'
@@ -30,8 +31,9 @@ const written = fs
 test.each(written)('what format %s has stored opens whole, and writing goes on', async place => {
   const directory = tempDir('format')
   fs.cpSync(path.join(GOLDEN, place, 'disk'), directory.path, { recursive: true })
-  const seen = JSON.parse(fs.readFileSync(path.join(GOLDEN, place, 'seen.json'), 'utf8')) as Seen
-  const broker = await startBroker({ dataDir: directory.path, config: SETTINGS })
+  const seen = seenIn(place)
+  const config = { ...SETTINGS, ...(hasStore(place) && { 'remote.storage.url': storeFrom(place) }) }
+  const broker = await startBroker({ dataDir: directory.path, config })
   try {
     expect(await look(broker.bootstrap)).toMatchObject(seen)
     expect(await sendAgain(broker.bootstrap, path.join(directory.path, 'orders-0')), 'a known sequence').toBe(
@@ -48,6 +50,36 @@ test.each(written)('what format %s has stored opens whole, and writing goes on',
     directory.remove()
   }
 })
+
+test.each(written.filter(hasStore))('the object store of format %s alone restores all records', async place => {
+  const directory = tempDir('format')
+  onTestFinished(() => directory.remove())
+  await printedJson(['restore', storeFrom(place), '--log-dirs', directory.path])
+  const config = { ...SETTINGS, 'remote.storage.url': storeFrom(null) }
+  const broker = await startBroker({ dataDir: directory.path, config })
+  onTestFinished(() => broker.stop())
+  const { records, groups } = await look(broker.bootstrap)
+  const seen = seenIn(place)
+  for (const name of ['orders-0', 'orders-1', 'latest-0', 'history-0'])
+    expect(records[name]).toEqual(seen.records[name])
+  expect(groups).toMatchObject(seen.groups)
+})
+
+function seenIn(place: string): Seen {
+  return JSON.parse(fs.readFileSync(path.join(GOLDEN, place, 'seen.json'), 'utf8')) as Seen
+}
+
+function hasStore(place: string): boolean {
+  return fs.existsSync(path.join(GOLDEN, place, 'store'))
+}
+
+/** The URL of a copy of the fixture's store, or of an empty one. */
+function storeFrom(place: string | null): string {
+  const directory = tempDir('format-store')
+  onTestFinished(() => directory.remove())
+  if (place !== null) fs.cpSync(path.join(GOLDEN, place, 'store'), directory.path, { recursive: true })
+  return pathToFileURL(directory.path).href
+}
 
 /** What the idempotent producer sent last, as it would after a lost answer. Returns the offset that it is told. */
 async function sendAgain(bootstrap: string, partition: string): Promise<number | undefined> {

@@ -1,12 +1,15 @@
 // `npm run formats:write -- DIRECTORY`: writes sample data that later releases must be able to read. It holds a
 // directory after a clean stop, one after a kill and one after a power cut, each with what clients saw last. README.md
 // says how a new format is added.
+import assert from 'node:assert/strict'
 import fs from 'node:fs'
 import path from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { initProducerIdApi, produceApi } from '@streambus/protocol'
 import { type CodecName, RecordBatchBuilder } from '@streambus/protocol/records'
 import { SpawnedBroker } from '@streambus/testkit'
 import { Connection, parseBootstrap } from '@streambus/wire-client'
+import { eventually } from '../../tools/wait.ts'
 import { printed } from '../printed.ts'
 import { leaveJobs } from '../share-jobs.ts'
 import { look } from './look.ts'
@@ -15,14 +18,19 @@ const CODECS: readonly CodecName[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
 const WRITTEN = Date.UTC(2026, 0, 1)
 /** Small logs, and nothing that ages away before somebody opens them again. */
 const SETTINGS = { 'log.retention.ms': '-1', 'offsets.topic.num.partitions': '2', 'default.replication.factor': '1' }
+const QUICK_STORE = { 'log.retention.check.interval.ms': '200', 'remote.backup.interval.ms': '3000' }
 
 const [, , target] = process.argv
 if (target === undefined) throw new Error('name the directory to write to')
 for (const end of ['stopped', 'killed', 'power-cut'] as const) {
   const dataDir = path.join(target, end, 'disk')
   fs.mkdirSync(dataDir, { recursive: true })
-  const broker = await SpawnedBroker.start({ dataDir, config: SETTINGS })
+  const store = path.resolve(target, end, 'store')
+  const config = { ...SETTINGS, ...QUICK_STORE, 'remote.storage.url': pathToFileURL(store).href }
+  fs.mkdirSync(store)
+  const broker = await SpawnedBroker.start({ dataDir, config })
   await fill(broker)
+  await untilTieredAndCut(dataDir, store)
   const worker = await leaveJobs(broker.bootstrap)
   const seen = await look(broker.bootstrap)
   fs.writeFileSync(path.join(target, end, 'seen.json'), `${JSON.stringify(seen)}\n`)
@@ -32,6 +40,14 @@ for (const end of ['stopped', 'killed', 'power-cut'] as const) {
   if (end === 'power-cut') loseTails(dataDir)
   // Locks mean nothing here, and a ballast is a megabyte of nothing that each start makes anew.
   for (const name of fs.readdirSync(dataDir)) if (/lock|ballast/.test(name)) fs.rmSync(path.join(dataDir, name))
+}
+
+/** Waits until records are only in the store, and then for a cut that has everything. */
+async function untilTieredAndCut(dataDir: string, store: string): Promise<void> {
+  await eventually(() => assert.ok(!fs.existsSync(`${dataDir}/history-0/${'0'.repeat(20)}.log`)), 60_000)
+  const cutCount = (): number => fs.readdirSync(`${store}/cuts`).length
+  const before = cutCount()
+  await eventually(() => assert.ok(cutCount() >= before + 2), 60_000)
 }
 
 /** What only the page cache has had of small logs: the journal has it, too. */
@@ -46,6 +62,7 @@ async function fill({ bootstrap }: SpawnedBroker): Promise<void> {
   const run = (command: string): Promise<string> => printed([...command.split(' '), '--bootstrap', bootstrap])
   await run('topic create orders --partitions 2 -c segment.bytes=2048')
   await run('topic create latest -c cleanup.policy=compact -c segment.bytes=1024')
+  await run('topic create history -c segment.bytes=1024 -c remote.storage.enable=true -c local.retention.bytes=1')
   await run('topic create gone')
   await run('config set broker 0 message.max.bytes=2000000')
   const [address] = parseBootstrap(bootstrap)
@@ -67,7 +84,8 @@ async function produce(connection: Connection): Promise<void> {
     for (const [topic, index] of [
       ['orders', 0],
       ['orders', 1],
-      ['latest', 0]
+      ['latest', 0],
+      ['history', 0]
     ] as const) {
       const builder = new RecordBatchBuilder()
       for (let record = 0; record < 3; record++) {

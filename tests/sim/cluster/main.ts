@@ -18,7 +18,7 @@ const SCENARIOS = {
 const USAGE = `usage: npm run test:long cluster-sim|safety-sim|remote-sim|registry-sim|queues-sim -- [options]
 
   --seed S         the first seed (default 1); S,S,… runs only those
-  --seeds N        the number of seeds (default 10000; safety 3000, remote 1000, registry 100, queues 2000; 1 with --seed)
+  --seeds N        the number of seeds (default: 100 to 10000, by scenario; 1 with --seed)
   --trace          prints every event; without it, only the last events of each failing seed
   --quiet          prints one line per failing seed
   --without A,B    for safety-sim and remote-sim, disables: ${FEATURES.join(', ')}
