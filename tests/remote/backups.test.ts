@@ -9,7 +9,7 @@ import { keysIn, place, QUICK_TIERING, untilTiered, writeHistory } from './tiere
 async function start(dataDir: string, url = '') {
   const broker = await startBroker({
     dataDir,
-    config: { ...QUICK_TIERING, 'remote.storage.url': url, 'remote.backup.interval.ms': 0 }
+    config: { ...QUICK_TIERING, 'remote.backup.interval.ms': 500, 'remote.storage.url': url }
   })
   onTestFinished(() => broker.kill())
   return { broker, at: ['-b', broker.bootstrap] }

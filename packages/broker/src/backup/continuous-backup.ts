@@ -8,7 +8,7 @@ import { recordCut } from '../controller/remote-commands.ts'
 import { CoordinatorError } from '../inter-broker/coordinator-error.ts'
 import { type OtherBrokers, type Services, servicesOf } from '../inter-broker/other-brokers.ts'
 import type { RemoteProbe } from '../remote/remote-probe.ts'
-import type { OwnStore, Stores } from '../remote/stores.ts'
+import type { OwnStore } from '../remote/stores.ts'
 import { Sleeper } from '../scheduling/sleep.ts'
 import { type BackupRpcs, BackupSource, type BackupSourceOptions } from './backup-source.ts'
 import { Collector } from './collector.ts'
@@ -16,7 +16,6 @@ import type { CallBroker, ControllerTerm } from './controller-term.ts'
 import { CutCatalog } from './cut-catalog.ts'
 import { CatchingUp, Cutter, type CutterOptions } from './cutter.ts'
 import { checkLeaders } from './read-ends.ts'
-import { staleCopyProblem } from './stale-copy.ts'
 
 const TICK_MS = 500
 /** The first delay after a failed attempt. It doubles, because each attempt holds commits. */
@@ -27,7 +26,6 @@ const QUIET_MS = 5_000
 
 export interface ContinuousBackupOptions extends BackupSourceOptions, Pick<CutterOptions, 'settingsOf'> {
   readonly nodeId: number
-  readonly stores: Pick<Stores, 'own' | 'disown'>
   readonly prng: Prng
   readonly settings: () => ConfigValues
   readonly probe: RemoteProbe
@@ -81,10 +79,7 @@ export class ContinuousBackup {
       const refusal = await recordCut(controller, term.storeId, atMs)
       if (refusal !== null) throw new Error(`the cut was not recorded: ${refusal.errorMessage}`)
     }
-    const cuts = await listCuts(term.store)
-    const problem = await staleCopyProblem(term, cuts)
-    if (problem !== null) return this.#options.stores.disown(problem)
-    const catalog = new CutCatalog(term, cuts)
+    const catalog = new CutCatalog(term, await listCuts(term.store))
     const cutter = new Cutter({ term, catalog, settingsOf, record })
     void this.#takeCuts(term, cutter)
     void this.#collect(term, new Collector(term, catalog, cutter))

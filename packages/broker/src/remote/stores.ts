@@ -1,5 +1,5 @@
 // Gives the broker its object store once that is proven to be the cluster's, and the stores that it was restored from.
-import type { Clock, Prng } from '@streambus/base'
+import type { Prng } from '@streambus/base'
 import {
   type ObjectStore,
   type OpenStore,
@@ -11,6 +11,7 @@ import {
 import type { Commands } from '../controller/controller.ts'
 import { claimStore, hasOwnSegments } from '../controller/remote-commands.ts'
 import { randomUuid } from '../metadata/uuid.ts'
+import { requireNoStaleCopy, StaleCopy, type StaleCopyOptions } from './stale-copy.ts'
 
 /** A store that was emptied or swapped under a running broker is noticed within this time. */
 const CHECK_MS = 60_000
@@ -24,14 +25,13 @@ export interface OwnStore {
   readonly storeId: string
 }
 
-export interface StoresOptions {
+export interface StoresOptions extends StaleCopyOptions {
   readonly url: string
   /** Known before the metadata of a new cluster has it. */
   readonly clusterId: string
   readonly openStore: OpenStore
   readonly controller: Pick<Commands, 'image' | 'execute'>
   readonly isActiveController: () => boolean
-  readonly clock: Clock
   readonly prng: Prng
   /** Why the cluster's metadata.version is too low. Null: it suffices. */
   readonly versionProblem: () => string | null
@@ -58,7 +58,8 @@ export class Stores {
   readonly #options: StoresOptions
   readonly #opened = new Map<string, Promise<ObjectStore>>()
   #check: Check | null = null
-  #disowned: StoreError | null = null
+  /** Undefined: this broker has not yet checked, as the active controller, that it runs on no stale copy. */
+  #copyCheck: Promise<void> | undefined
   /** The id that this broker has committed and not yet seen in the store. Retries reuse it. */
   #unwrittenId: string | undefined
   #isClosed = false
@@ -68,15 +69,19 @@ export class Stores {
   }
 
   /** Rejects with StoreError. Call it for each piece of work: it is cheap, and the store can be replaced. */
-  own(): Promise<OwnStore> {
-    return this.#disowned === null ? this.#checked() : Promise.reject(this.#disowned)
+  async own(): Promise<OwnStore> {
+    const own = await this.#checked()
+    if (this.#options.isActiveController()) {
+      this.#copyCheck ??= requireNoStaleCopy(this.#options, own.store).catch((error: unknown) => {
+        if (!(error instanceof StaleCopy)) this.#copyCheck = undefined
+        throw error
+      })
+    }
+    await this.#copyCheck
+    return own
   }
 
-  /** Another cluster uses the store under the same ids. Until this broker restarts, it only reads there. */
-  disown(problem: StoreError): void {
-    this.#disowned = problem
-  }
-
+  /** Enough for reads, which a stale copy may continue. */
   #checked(): Promise<OwnStore> {
     const { clock, controller } = this.#options
     const last = this.#check

@@ -21,6 +21,8 @@ import { planOf, restoreBrokers } from './restore-brokers.ts'
 import { OWN_STORE_FLAG, printDamage, printStoreNotes, remoteSummary, summaryOf } from './restore-output.ts'
 import type { SavedCluster } from './saved-cluster.ts'
 
+const DAMAGE_LINES_MAX = 20
+
 interface Layout {
   /** All brokers of the new cluster. */
   readonly brokerIds: readonly number[]
@@ -119,7 +121,8 @@ function print({ io, options }: Call<RestoreOptions>, restored: Restored): void 
   const which = `broker ${[...logDirs.keys()].join(', ')} of the new cluster ${clusterId}`
   const when = `${saved.createdAt}${saved.cut === undefined ? '' : ` (${saved.cut.name})`}`
   io.stdout.line(`${roots.join(', ')}: ${which}; ${saved.logs.length} partitions as of ${when}, ${formatBytes(bytes)}`)
-  printDamage(io, damage)
+  printDamage(io, damage.slice(0, DAMAGE_LINES_MAX))
+  if (damage.length > DAMAGE_LINES_MAX) io.stdout.line(`--verify lists all ${damage.length} damaged segments`)
   if (damage.length > 0) io.stdout.line('the cluster can start, but reads of these offsets will fail')
   if (reducedCount > 0)
     io.stdout.line(`partitions whose replication factor is reduced to ${brokerIds.length}: ${reducedCount}`)
