@@ -155,6 +155,8 @@ class PartitionCheck {
   async #walkSegments(epochs: EpochsCheck | null, snapshots: SnapshotsCheck): Promise<void> {
     const { producersMax = PRODUCERS_MAX } = this.#options
     const replay = new ProducerReplay({ baseOffset: this.#segments[0] ?? 0, producersMax })
+    // A replay cannot begin at a snapshot below the first segment, because the batches between them are deleted.
+    snapshots.reach((this.#segments[0] ?? 0) - 1, null)
     for (const [i, baseOffset] of this.#segments.entries()) {
       // What was taken where this segment begins knows of the transactions that are open there.
       if (i === 0 || this.#walk.endOffset === baseOffset) snapshots.reach(baseOffset, replay)
