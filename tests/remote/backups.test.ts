@@ -52,7 +52,8 @@ test("the copy of a broker's files is not presented as complete, and never chang
 
   const keys = await keysIn(url)
   expect(await cli(restore('a', '--remote-storage-url', url))).toContain('NEW_URL')
-  const copy = await start(`${root}/a`, url)
+  await expect(start(`${root}/a`, url)).rejects.toThrow('unused prefix')
+  const copy = await start(`${root}/a`, (await testStore()).url)
   expect(await cli(['consume', 'history', ...copy.at])).toBe(history)
   await cli(['produce', 'history', ...copy.at], `${'f'.repeat(700)}\n`)
   await copy.broker.advanceTime(30 * 86_400_000)

@@ -94,8 +94,8 @@ test('three brokers under load are restored onto two, and those onto one', async
   await original.kill()
   await load.stop()
 
-  const keys = await keysIn(first)
   expect(await cli(['restore', first, '--verify'])).toContain('no damage found')
+  const keys = await keysIn(first)
   await cli(['restore', first, '--log-dirs', `${root}/b`, '--brokers', '2'])
   const restored = await start(2, `${root}/b`, second)
   expect(await stateOf(restored.bootstrap)).toEqual(state)
@@ -141,6 +141,7 @@ test('a broker on a copied log directory does not write to the prefix that the o
   for (let count = 0; count < 2; count++) await nextCut(url)
   await original.kill()
 
+  expect(await cli(['restore', url, '--verify'])).toContain('no damage found')
   const keys = await keysIn(url)
   const copy = await SpawnedBroker.start({ dataDir: `${root}/copy`, config: configOf(url) })
   onTestFinished(() => copy.kill())
