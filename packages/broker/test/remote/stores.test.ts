@@ -19,6 +19,7 @@ function controllerWith(state: { segments: object[]; ownerId?: string; versionPr
     openStore: async url => store.open(url),
     controller: { image: { clusterId: 'c', remote }, execute } as unknown as StoresOptions['controller'],
     isActiveController: () => true,
+    quorum: { confirm: async () => {} },
     clock: nodeClock,
     prng: nodePrng,
     versionProblem: () => state.versionProblem ?? null
