@@ -215,6 +215,7 @@ export class DiskStorage implements RaftStorage {
   }
 
   receivePiece(snapshot: Position, piece: number, bytes: Uint8Array): void {
+    this.#snapshots.expect(snapshot, piece)
     this.#enqueue(
       () => this.#snapshots.receive(snapshot, piece, bytes),
       () => {}

@@ -98,11 +98,13 @@ export class SnapshotStore {
     return this.#received !== null && isSame(this.#received.snapshot, snapshot) ? this.#received.count : 0
   }
 
-  async receive(snapshot: Position, piece: number, bytes: Uint8Array): Promise<void> {
-    const { index, term } = snapshot
-    if (this.receivedCount(snapshot) === 0) this.#received = { snapshot: { index, term }, count: 0 }
-    if (this.#received !== null) this.#received.count = piece + 1
-    await this.#put(pieceKey(snapshot, piece), bytes)
+  /** Counts a piece whose write is queued. The next one may arrive before that write has begun. */
+  expect({ index, term }: Position, piece: number): void {
+    this.#received = { snapshot: { index, term }, count: piece + 1 }
+  }
+
+  receive(snapshot: Position, piece: number, bytes: Uint8Array): Promise<void> {
+    return this.#put(pieceKey(snapshot, piece), bytes)
   }
 
   /** Null: what has arrived is not whole; it is forgotten. */

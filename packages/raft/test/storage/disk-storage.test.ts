@@ -279,6 +279,17 @@ test('without a database, snapshots are files that survive a power cut', async (
   )
 })
 
+// The fetcher drops a piece that does not follow the count, so a disk slower than the network never got a snapshot.
+test('a received piece counts before it is written', async () => {
+  const { storage } = await open(newPlace())
+  const snapshot = { index: 9, term: 2, membership: THREE }
+  for (const [piece, text] of ['a', 'b', 'c'].entries()) {
+    expect(storage.receivedCount(snapshot)).toBe(piece)
+    storage.receivePiece(snapshot, piece, Buffer.from(text))
+  }
+  expect(String(await new Promise(resolve => storage.completeReceived(snapshot, 3, resolve)))).toBe('a,b,c')
+})
+
 test('pieces of a snapshot that is on its way survive a restart', async () => {
   const place = newPlace()
   const { storage } = await open(place)
