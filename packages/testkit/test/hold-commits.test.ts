@@ -1,9 +1,10 @@
+import { setTimeout } from 'node:timers/promises'
 import { holdCommitsApi, listOffsetsApi } from '@streambus/protocol'
 import { type Address, Connection, parseBootstrap } from '@streambus/wire-client'
 import { expect, onTestFinished, test } from 'vitest'
 import { beginTransaction, startBroker } from '../src/index.ts'
 
-test('a commit during HoldCommits is acknowledged, and gets its markers at the release', async () => {
+test('a commit during HoldCommits gets its markers and its response at the release', async () => {
   const config = { 'transaction.state.log.num.partitions': 1 }
   const broker = await startBroker({ memory: true, topics: ['orders'], config })
   onTestFinished(() => broker.stop())
@@ -21,8 +22,10 @@ test('a commit during HoldCommits is acknowledged, and gets its markers at the r
   })
   const held = await connection.send(holdCommitsApi, { holdId: 'h', release: false })
   expect(held).toMatchObject({ errorCode: 0, shards: [{ partitionIndex: 0 }] })
-  await transaction.end(true)
-  expect(await lastStableOffset()).toBe(0)
+  const committed = transaction.end(true)
+  const response = Promise.race([committed.then(() => 'acknowledged'), setTimeout(100, 'held')])
+  expect([await response, await lastStableOffset()]).toEqual(['held', 0])
   expect(await connection.send(holdCommitsApi, { holdId: 'h', release: true })).toMatchObject({ errorCode: 0 })
+  await committed
   await expect.poll(lastStableOffset).toBe(2)
 })

@@ -97,10 +97,11 @@ test("a cut neither waits for an operator's hold, nor ends it, nor omits a commi
     }
     await hold(false)
     expect((await nextCut(cluster, 3_000)).values(ledger)).toEqual([])
-    await producer.end('commit')
+    const committed = producer.end('commit')
+    await cluster.sleep(100)
     const next = nextCut(cluster)
     await cluster.sleep(3_000)
-    await hold(true)
+    await Promise.all([hold(true), committed])
     expect((await next).values(ledger)).toHaveLength(1)
   }, OFTEN))
 

@@ -25,11 +25,18 @@ interface Hold {
   readonly drained: (isDrained: boolean) => void
 }
 
+interface Delayed {
+  readonly number: number
+  readonly start: () => void
+  readonly freed: PromiseWithResolvers<boolean>
+  readonly transactionalId: string
+}
+
 export class CommitHold {
   readonly #clock: Pick<Clock, 'after'>
   /** Oldest first, like `#delayed`. */
   #holds: readonly Hold[] = []
-  #delayed: { readonly number: number; readonly start: () => void }[] = []
+  #delayed: Delayed[] = []
   #nextNumber = 0
   #unfinishedCount = 0
 
@@ -38,11 +45,19 @@ export class CommitHold {
   }
 
   /** Runs `write`, which writes all markers of one commit: in this turn, or when the current holds have ended. */
-  run(write: () => Promise<void>): Promise<void> {
+  run(transactionalId: string, write: () => Promise<void>): Promise<void> {
     const number = this.#nextNumber++
     this.#unfinishedCount++
     if (this.#holds.length === 0) return this.#write(number, write)
-    return new Promise(resolve => void this.#delayed.push({ number, start: () => resolve(this.#write(number, write)) }))
+    return new Promise(resolve => {
+      const start = (): void => resolve(this.#write(number, write))
+      this.#delayed.push({ number, start, freed: Promise.withResolvers(), transactionalId })
+    })
+  }
+
+  /** Null: no commit of this id is delayed. Resolves when its markers begin, or with false on `close`. */
+  whenFreed(transactionalId: string): Promise<boolean> | null {
+    return this.#delayed.findLast(each => each.transactionalId === transactionalId)?.freed.promise ?? null
   }
 
   /** `held`: every commit decided before the call has all its markers, and no later one has any. */
@@ -65,15 +80,19 @@ export class CommitHold {
     if (hold === undefined) return false
     this.#end(hold)
     const firstDelayed = this.#holds[0]?.firstDelayed ?? this.#nextNumber
-    const freed = this.#delayed.filter(({ number }) => number < firstDelayed)
-    this.#delayed = this.#delayed.slice(freed.length)
-    for (const { start } of freed) start()
+    const due = this.#delayed.filter(({ number }) => number < firstDelayed)
+    this.#delayed = this.#delayed.slice(due.length)
+    for (const { start, freed } of due) {
+      start()
+      freed.resolve(true)
+    }
     return true
   }
 
   /** The next coordinator writes the delayed markers. */
   close(): void {
     for (const hold of this.#holds) this.#end(hold)
+    for (const { freed } of this.#delayed) freed.resolve(false)
     this.#delayed = []
   }
 

@@ -5,6 +5,7 @@ import { OFFSETS_TOPIC } from '../../metadata/topic-names.ts'
 import type { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
 import type { InternalTopic } from '../runtime/internal-topic.ts'
 import type { Decision } from '../runtime/shard.ts'
+import type { CommitHold } from './commit-hold.ts'
 import type { ProducerIds } from './producer-ids.ts'
 import type { Partitions, ProducerName, Transaction, TransactionChange } from './transaction.ts'
 import type { TransactionProbe } from './transaction-probe.ts'
@@ -16,6 +17,7 @@ const ENDING_MS_MAX = 1_000
 export interface TransactionCoordinatorOptions {
   readonly clock: Clock
   readonly producerIds: ProducerIds
+  readonly hold: Pick<CommitHold, 'whenFreed'>
   readonly probe: Pick<TransactionProbe, 'phaseEnded'>
   /** Where the offsets of groups are. */
   readonly groups: {
@@ -81,7 +83,7 @@ export class TransactionCoordinator {
   async end(transactionalId: string, producer: ProducerName, isCommit: boolean): Promise<void> {
     const { clock, probe } = this.#options
     const beganMs = clock.monotonicMs()
-    await this.#decide(transactionalId, (shard, nowMs) => shard.end(transactionalId, producer, isCommit, nowMs))
+    await this.#disclose(transactionalId, (shard, nowMs) => shard.end(transactionalId, producer, isCommit, nowMs))
     probe.phaseEnded('prepare', clock.monotonicMs() - beganMs)
   }
 
@@ -90,7 +92,7 @@ export class TransactionCoordinator {
     const { clock, probe } = this.#options
     const beganMs = clock.monotonicMs()
     const next = await this.#withProducerId(newProducerId =>
-      this.#decide(transactionalId, (shard, nowMs) =>
+      this.#disclose(transactionalId, (shard, nowMs) =>
         shard.endWithEpoch(transactionalId, producer, { isCommit, newProducerId, nowMs })
       )
     )
@@ -100,7 +102,7 @@ export class TransactionCoordinator {
 
   /** Null: there is no such id. */
   describe(transactionalId: string): Promise<Transaction | null> {
-    return this.#runtime.decide(transactionalId, shard => {
+    return this.#disclose(transactionalId, shard => {
       return { records: [], answer: shard.find(transactionalId) ?? null }
     })
   }
@@ -111,7 +113,44 @@ export class TransactionCoordinator {
       return { records: [], answer: [...shard.transactions()] }
     })
     if (isLoading) throw new CoordinatorError('COORDINATOR_LOAD_IN_PROGRESS', 'the coordinator is loading its state')
-    return answers.flat()
+    const all = answers.flat()
+    const commits = all.filter(({ state }) => state === 'PrepareCommit')
+    for (const commit of commits) this.#runtime.shardOf(commit.transactionalId)?.decided(commit)
+    await Promise.all(commits.map(({ transactionalId }) => this.#whileHeld(transactionalId)))
+    return all
+  }
+
+  /**
+   * For a response that may reveal a commit. A client acts on it, for example by committing an offset, and a backup
+   * that holds the commit would have that offset without the transaction.
+   */
+  async #disclose<T>(
+    transactionalId: string,
+    run: (shard: TransactionShard, nowMs: number) => Decision<TransactionChange, T>
+  ): Promise<Exclude<T, 'ending'>> {
+    let seen: Transaction | undefined
+    try {
+      const answer = await this.#decide(transactionalId, (shard, nowMs) => {
+        seen = shard.find(transactionalId)
+        return run(shard, nowMs)
+      })
+      // If the decision's own request timed out, its markers have not begun, and a hold would not wait for them.
+      if (seen !== undefined) this.#runtime.shardOf(transactionalId)?.decided(seen)
+      return answer
+    } finally {
+      await this.#whileHeld(transactionalId)
+    }
+  }
+
+  /** Takes at most HOLD_MS_MAX, which is below the request timeouts of clients. Rejects if the shard is unloaded. */
+  async #whileHeld(transactionalId: string): Promise<void> {
+    const freed = this.#options.hold.whenFreed(transactionalId)
+    if (freed === null) return
+    const shard = this.#runtime.shardOf(transactionalId)
+    // A held commit cannot complete, so only the unloading ends it.
+    const unloaded = new Promise<boolean>(resolve => shard?.whenEnded(transactionalId, () => resolve(false)))
+    if (shard === null || !(await Promise.race([freed, unloaded])))
+      throw new CoordinatorError('NOT_COORDINATOR', `this broker is no longer the coordinator of ${transactionalId}`)
   }
 
   /** Takes a producer id only for who needs one. */

@@ -76,6 +76,8 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
   /** Why transactions that are about to end were aborted. */
   readonly #reasons = new Map<string, AbortReason>()
   readonly #whenEnded = new Map<string, (() => void)[]>()
+  /** The decisions that `onDecided` was called for. */
+  readonly #reported = new WeakSet<Transaction>()
   #isLoaded = false
 
   constructor(options: TransactionShardOptions) {
@@ -100,7 +102,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     this.#isLoaded = true
     for (const transaction of this.#transactions.values()) {
       if (transaction.state === 'Ongoing') this.#follow(transaction.transactionalId, transaction)
-      else if (isEnding(transaction)) this.#options.onDecided(transaction)
+      else this.decided(transaction)
     }
     this.#options.timers.setSweep(EXPIRY, this.#options.settings().expiryCheckMs, laterMs => this.#expire(laterMs))
   }
@@ -226,6 +228,14 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     return this.#decide(transaction, successorOf(transaction))
   }
 
+  /** This state is committed in the log. If it is a decision and still current, its markers begin, once. */
+  decided(transaction: Transaction): void {
+    const isCurrent = this.#transactions.get(transaction.transactionalId) === transaction
+    if (!isCurrent || !isEnding(transaction) || this.#reported.has(transaction)) return
+    this.#reported.add(transaction)
+    this.#options.onDecided(transaction)
+  }
+
   /** All partitions know how the transaction has ended. */
   complete({ transactionalId, producerId, producerEpoch }: Transaction, nowMs: number): Decided<void> {
     const present = this.#transactions.get(transactionalId)
@@ -270,16 +280,12 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
 
   #decide<T>(transaction: Transaction, answer: T): Decided<T> {
     const { timers } = this.#options
-    const committed = (): void => this.#tell(transaction)
+    const committed = (): void => this.decided(transaction)
     // Written, perhaps, and not committed in time: then it is final once that is made up for.
     const failed = (): void => {
       timers.set(`decided ${transaction.transactionalId}`, RETRY_MS, () => ({ ...nothing(), committed, failed }))
     }
     return { ...write(transaction, answer), committed, failed }
-  }
-
-  #tell(transaction: Transaction): void {
-    if (this.#transactions.get(transaction.transactionalId) === transaction) this.#options.onDecided(transaction)
   }
 
   #follow(transactionalId: string, transaction: Transaction | null): void {

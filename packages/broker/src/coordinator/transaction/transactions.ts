@@ -97,6 +97,7 @@ export class Transactions {
     this.coordinator = new TransactionCoordinator(this.runtime, {
       clock,
       producerIds: this.producerIds,
+      hold: this.hold,
       probe,
       groups
     })
@@ -207,7 +208,7 @@ export class Transactions {
 
   async #finish(transaction: Transaction, coordinatorEpoch: number): Promise<void> {
     const write = (): Promise<void> => this.markers.write(transaction, coordinatorEpoch)
-    await (transaction.state === 'PrepareCommit' ? this.hold.run(write) : write())
+    await (transaction.state === 'PrepareCommit' ? this.hold.run(transaction.transactionalId, write) : write())
     while (!(await this.#isComplete(transaction))) await this.markers.pause()
   }
 

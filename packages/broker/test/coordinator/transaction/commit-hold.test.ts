@@ -9,7 +9,7 @@ function setup() {
   /** Returns the function that completes its markers. */
   const commit = (name: string): (() => void) => {
     const { promise, resolve } = Promise.withResolvers<void>()
-    void hold.run(() => {
+    void hold.run(name, () => {
       started.push(name)
       return promise
     })
