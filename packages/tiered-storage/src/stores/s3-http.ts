@@ -10,6 +10,8 @@ import type { Credentials, Environment } from './s3-credentials.ts'
 const SILENCE_MS = 2_000
 /** A slower transfer fails: 128 KiB/s. */
 const MIN_BYTES_PER_MS = 131
+/** A request body is written in slices of this size, each with its own deadline. */
+const SLICE_BYTES = 1024 * 1024
 const MAX_RESPONSE_BYTES = 2 ** 30
 /** Below the idle timeout of S3 and of common load balancers. */
 const IDLE_CONNECTION_MS = 4_000
@@ -59,14 +61,14 @@ export class S3Http {
     const startMs = this.#clock.monotonicMs()
     const advice = `${target.endpoint.origin} did not respond in time. Check the endpoint, the network and firewalls`
     const timeout = () => new TransientError(`${what}: ${advice}`)
-    attempt.expireIn(silenceMs + sizeOf(body) / MIN_BYTES_PER_MS, timeout)
+    const awaitSlice = (): void =>
+      attempt.expireIn(silenceMs + Math.min(sizeOf(body), SLICE_BYTES) / MIN_BYTES_PER_MS, timeout)
     const agent = attempt.index === 0 ? this.#pool : this.#unpooled
     const options = { ...this.#sign(target, request), method, agent, signal: attempt.signal }
     const outgoing = this.#transport.request(target.endpoint, options)
     const incoming = await new Promise<http.IncomingMessage>((resolve, reject) => {
-      outgoing.on('response', resolve).on('error', reject).cork()
-      for (const part of body) outgoing.write(part)
-      outgoing.end()
+      outgoing.on('response', resolve).on('error', reject)
+      writeBody(outgoing, body, awaitSlice).catch(reject)
     })
     const { statusCode: status = 0, headers } = incoming
     let armedMs = Number.NEGATIVE_INFINITY
@@ -104,6 +106,26 @@ export class S3Http {
 
 function sizeOf(parts: readonly Uint8Array[]): number {
   return parts.reduce((sum, part) => sum + part.length, 0)
+}
+
+/** Calls `onProgress` at the start, and whenever the socket has accepted a slice. */
+async function writeBody(outgoing: http.ClientRequest, body: readonly Uint8Array[], onProgress: () => void) {
+  let queuedBytes = 0
+  onProgress()
+  for (const part of body) {
+    for (let at = 0; at < part.length; at += SLICE_BYTES) {
+      const slice = part.subarray(at, at + SLICE_BYTES)
+      queuedBytes += slice.length
+      if (queuedBytes < SLICE_BYTES) outgoing.write(slice)
+      else {
+        await new Promise(resolve => outgoing.write(slice, resolve))
+        if (outgoing.destroyed) return
+        queuedBytes = 0
+        onProgress()
+      }
+    }
+  }
+  outgoing.end()
 }
 
 /** Copies each byte once, as it arrives, if the length is known. `window`: the only part to keep. */

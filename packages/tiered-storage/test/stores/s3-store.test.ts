@@ -113,6 +113,23 @@ test('half a response times out, and is retried on a new connection', async () =
   expect([first === put, second === put]).toEqual([true, false])
 })
 
+test('a large PUT without a response is retried after seconds, whatever its size', async () => {
+  const { store, mock, manual, outcomes } = await opened()
+  const received = new Promise(resolve => {
+    mock.intercept = () => {
+      mock.intercept = () => undefined
+      setImmediate(resolve)
+      return null
+    }
+  })
+  const put = store.put('a', [Buffer.alloc(5 << 20, 1), Buffer.alloc(9, 2)])
+  await received
+  manual.advance(10_100)
+  await put
+  expect(outcomes).toEqual(['unavailable', 'ok'])
+  expect((await store.get('a', { start: (5 << 20) - 1, length: 2 })).join()).toBe('1,2')
+})
+
 test.each(['a lost response', 'a 409', 'a 501'])('a conditional put succeeds after %s', async fault => {
   const { store, mock } = await opened()
   mock.intercept = (request, raw) => {
