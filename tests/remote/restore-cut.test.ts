@@ -2,6 +2,7 @@
 import fs from 'node:fs'
 import { crc32 } from 'node:zlib'
 import { nodeClock, nodeDisk } from '@streambus/base/node'
+import { startBroker } from '@streambus/testkit'
 import { type Extent, type ObjectStore, StoreError } from '@streambus/tiered-storage'
 import { openStore } from '@streambus/tiered-storage/open'
 import { expect, onTestFinished, test, vi } from 'vitest'
@@ -113,6 +114,40 @@ test.each(['corrupt cut', 'corrupt pack', 'missing pack', 'truncated pack'])(
     expect((await restore('--verify', '--at', 'cut-2-1')).exitCode).toBe(0)
   }
 )
+
+test.each([0, 1, 2])('--skip-damaged leaves out only the records of pack %i, and keeps the offsets', async lost => {
+  const { store, root, restore } = await setup()
+  await flipBit(store, (await threeCuts(store)).packs[lost] as string)
+  const { exitCode, text } = await restore('--log-dirs', root, '--skip-damaged')
+  expect([exitCode, text]).toEqual([4, expect.stringContaining(`DAMAGED: orders-0, offsets ${lost} to ${lost}`)])
+  const values = [0, 1, 2].filter(offset => offset !== lost)
+  for (const id of [1, 2]) expect(restoredLog(`${root}/${id}`)).toMatchObject({ start: 0, end: 3, values })
+})
+
+test('a cut under the key of another is damage', async () => {
+  const { store, restore } = await setup()
+  const [first = '', , last = ''] = (await threeCuts(store)).cuts
+  await store.put(last, [await store.get(first)])
+  expect(await restore('--verify')).toEqual({ exitCode: 4, text: expect.stringContaining('holds another cut') })
+})
+
+test('a cut does not need an earlier prefix for the segments that were copied after it', async () => {
+  const { store, root, restore } = await setup()
+  const segments = [{ ...(await putSegment(store, 0)), origin: (await emptyStore()).url }]
+  await putCut(store, { sequence: 1, partitions: [partitionOf([], 1)], segments })
+  expect((await restore('--verify')).exitCode).toBe(0)
+  await restore('--log-dirs', root, '--brokers', '1')
+  const config = { 'remote.storage.url': (await emptyStore()).url, 'log.retention.ms': '-1', 'node.id': '1' }
+  const broker = await startBroker({ dataDir: root, config })
+  onTestFinished(() => broker.stop())
+  expect((await run(['consume', 'orders', '-b', broker.bootstrap])).stdout.toString()).toBe('0\n')
+})
+
+test('the directory of a store, given as a path, is an error that names its URL', async () => {
+  const root = place()
+  fs.writeFileSync(`${root}/cluster.json`, '')
+  expect((await run(['restore', root, '--verify'])).stderr).toContain('give its URL, file://')
+})
 
 test('the local log continues the remote log, and a transaction that is open at the cut is aborted', async () => {
   const { store, root, restore } = await setup()

@@ -19,6 +19,7 @@ import {
   withOrigin
 } from './restored-remote-logs.ts'
 
+export { urlsOf } from '../metadata/remote-table.ts'
 export type { PartitionRemoteLog }
 
 /** The new cluster has its own records of these types. It must not claim the old cluster's store. */

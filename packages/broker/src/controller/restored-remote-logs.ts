@@ -16,10 +16,13 @@ export function remoteLogsOf(image: MetadataImage): PartitionRemoteLog[] {
   return Array.from(image.remote.all(), each => ({ topic: image.topicById(each.topicId)?.name ?? '', ...each }))
 }
 
-/** Points the cluster's own segments to its store `origin`. Those that it had not copied yet keep their origin. */
+/** Points the segments to the store `origin`. Those that the cluster had not copied yet also keep their origin. */
 export function withOrigin(logs: readonly PartitionRemoteLog[], origin: string): PartitionRemoteLog[] {
   return logs.map(({ log, ...partition }) => {
-    const segments = log.segments.map(segment => ({ ...segment, origin: segment.origin ?? origin }))
+    const segments = log.segments.map(segment => ({
+      ...segment,
+      origin: segment.origin === undefined ? origin : `${origin} ${segment.origin}`
+    }))
     return { ...partition, log: { ...log, segments } }
   })
 }

@@ -14,7 +14,7 @@ export interface RemoteSegment {
   /** If no record has a timestamp, the time of the last append. */
   readonly maxTimestampMs: number
   readonly lastEpoch: number
-  /** The URL of the prefix that holds the object, until a restored cluster has copied it to its own. */
+  /** Where the object is until a restored cluster has copied it to its own prefix; see `urlsOf`. */
   readonly origin?: string
 }
 
@@ -116,6 +116,14 @@ export class RemoteTable {
 /** An unclean election may have diverged from the segments or the start offset, until a leader truncates the log. */
 export function mayHaveDiverged(log: RemoteLog, uncleanEpoch = -1): boolean {
   return log.endOffset > 0 && uncleanEpoch > log.leaderEpoch
+}
+
+/**
+ * The prefixes that may hold a segment, in the order to try them. There are several after the restore of a restored
+ * cluster, which may have copied the segment since its cut. A canonical URL has no spaces.
+ */
+export function urlsOf(origin: string): string[] {
+  return origin.split(' ')
 }
 
 /** The index of the segment that holds `offset`, or of the first one after it; the count if there is none. */

@@ -10,6 +10,7 @@ import {
 } from '@streambus/tiered-storage'
 import type { Commands } from '../controller/controller.ts'
 import { claimStore, hasOwnSegments } from '../controller/remote-commands.ts'
+import { urlsOf } from '../metadata/remote-table.ts'
 import { randomUuid } from '../metadata/uuid.ts'
 import { requireNoStaleCopy, StaleCopy, type StaleCopyOptions } from './stale-copy.ts'
 
@@ -103,8 +104,13 @@ export class Stores {
   }
 
   /** The store that holds a segment with this `origin`. Rejects with StoreError. */
-  async holding(origin: string | undefined): Promise<ObjectStore> {
-    return origin === undefined ? (await this.#checked()).store : this.open(origin)
+  async holding(origin: string | undefined): Promise<Pick<ObjectStore, 'get'>> {
+    if (origin === undefined) return (await this.#checked()).store
+    const [first, ...others] = await Promise.all(urlsOf(origin).map(url => this.open(url)))
+    return {
+      get: (key, range) =>
+        others.reduce((read, store) => read.catch(() => store.get(key, range)), (first as ObjectStore).get(key, range))
+    }
   }
 
   close(): void {

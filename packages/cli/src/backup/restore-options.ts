@@ -11,10 +11,19 @@ export interface RestoreOptions extends LogDirsOption {
   readonly at?: string
   readonly list?: boolean
   readonly verify?: boolean
+  readonly skipDamaged?: boolean
   readonly remoteStorageUrl?: string
 }
 
-const TARGET_OPTIONS = ['logDirs', 'brokers', 'nodeId', 'restoreId', 'dropUser', 'remoteStorageUrl'] as const
+const TARGET_OPTIONS = [
+  'logDirs',
+  'brokers',
+  'nodeId',
+  'restoreId',
+  'dropUser',
+  'remoteStorageUrl',
+  'skipDamaged'
+] as const
 
 /** Throws UsageError for an option that would have no effect. */
 export function checkOptions(options: RestoreOptions, source: 'bucket' | 'cluster' | 'broker'): void {
@@ -23,6 +32,9 @@ export function checkOptions(options: RestoreOptions, source: 'bucket' | 'cluste
     if (given !== undefined) throw new UsageError(`--${given.replace(/[A-Z]/g, '-$&').toLowerCase()} ${why}`)
   }
   if (source !== 'bucket') reject(['at', 'list'], 'requires the URL of an object store: a backup directory has one cut')
+  if (source !== 'bucket') reject(['skipDamaged'], 'requires the URL of an object store')
+  if (options.nodeId !== undefined)
+    reject(['skipDamaged'], 'cannot be combined with --node-id: the replicas could differ')
   if (source !== 'broker') reject(['remoteStorageUrl'], "is only for the backup of one broker's files")
   if (source === 'broker') {
     const remedy = 'restore without it, add the other brokers, and run `streambus cluster reassign`'

@@ -1,6 +1,7 @@
 // `streambus restore`: copies a backup, or a cut in an object store, into empty log directories and checks the copy.
 import fs from 'node:fs'
 import path from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { nodeClock, nodeDisk, nodePrng } from '@streambus/base/node'
 import { foundOwnCluster, type OwnCluster, type PartitionRemoteLog } from '@streambus/broker/copied-metadata'
 import { METADATA_DIRECTORY } from '@streambus/storage-log'
@@ -37,6 +38,8 @@ export async function restore(call: Call<RestoreOptions>): Promise<number> {
     return (await import('../backup/bucket/restore-bucket.ts')).restoreBucket(call, given)
   }
   const source = path.resolve(given)
+  if (fs.existsSync(path.join(source, 'cluster.json')))
+    throw new UsageError(`${source} is an object store: give its URL, ${pathToFileURL(source).href}`)
   const manifest = readManifest(source)
   checkOptions(options, 'logDirs' in manifest ? 'broker' : 'cluster')
   if ('logDirs' in manifest) return (options.verify === true ? verifyBroker : restoreBroker)(call, source, manifest)

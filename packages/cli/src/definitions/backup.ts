@@ -53,6 +53,7 @@ function defineRestore(definition: Definition): void {
     .option('--at <time|cut>', 'with an object store: this cut, or the last one until this time (default: the latest)')
     .option('--list', 'list the cuts in an object store')
     .option('--verify', 'read and check all that a restore needs, and write nothing')
+    .option('--skip-damaged', 'with an object store: leave out the records of damaged packs, and restore the rest')
     .option(
       '--drop-user <name>',
       "leave out this user's credentials, so that start --secure or scram.users.file sets new ones"

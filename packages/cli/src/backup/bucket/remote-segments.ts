@@ -1,5 +1,6 @@
 // Checks that the remote segments of a restored cluster are in the stores that their origins name.
 import type { PartitionRemoteLog } from '@streambus/broker/restored-metadata'
+import { urlsOf } from '@streambus/broker/restored-metadata'
 import { type OpenStore, SEGMENTS_PREFIX, StoreError, segmentKey, verifySegmentObject } from '@streambus/tiered-storage'
 import { nameOfLog, type RemoteCheck } from '../cluster/saved-cluster.ts'
 import { damageOf, forEachParallel } from './downloads.ts'
@@ -40,8 +41,20 @@ export function segmentsByOrigin(logs: readonly PartitionRemoteLog[]): ReadonlyM
   return Map.groupBy(all, ({ segment }) => segment.origin as string)
 }
 
-/** In the order of `segments`. Rejects with StoreError if the store cannot be read. */
+/** The segments that are intact in none of the origin's stores. Rejects with StoreError if one cannot be read. */
 export async function damagedSegments(
+  origin: string,
+  segments: readonly LocatedSegment[],
+  check: SegmentCheck
+): Promise<SegmentDamage[]> {
+  const [first = '', ...others] = urlsOf(origin)
+  let damage = await damagedIn(first, segments, check)
+  for (const url of others) if (damage.length > 0) damage = await damagedIn(url, damage, check)
+  return damage
+}
+
+/** In the order of `segments`. */
+async function damagedIn(
   origin: string,
   segments: readonly LocatedSegment[],
   { openStore, isDeep, onBytes }: SegmentCheck

@@ -42,6 +42,7 @@ export async function savedCut(options: SavedCutOptions): Promise<SavedCluster> 
     .catch((error: unknown) => {
       throw new DamagedError(`${name} in ${store.url} cannot be read: ${damageOf(error).message}; ${alternatives}`)
     })
+  if (cut.atMs !== chosen.atMs) throw new DamagedError(`${name} in ${store.url} holds another cut; ${alternatives}`)
   const extents = extentsByLog(cut)
   return {
     location: store.url,

@@ -23,6 +23,8 @@ export interface RestoreBrokersOptions {
   /** The empty log directories of each broker that is restored here. */
   readonly logDirs: ReadonlyMap<number, readonly string[]>
   readonly onBytes: (bytes: number) => void
+  /** See RestorePartitionOptions. */
+  readonly onSkipped?: ((damage: DamagedError) => void) | undefined
 }
 
 /** The same arguments give the same plan on every machine. Throws DamagedError. */

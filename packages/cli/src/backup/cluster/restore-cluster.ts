@@ -39,6 +39,8 @@ interface Restored {
   readonly bytes: number
   /** Remote segments that the restored cluster cannot read. Its other records are complete. */
   readonly damage: readonly string[]
+  /** What --skip-damaged has left out. */
+  readonly skipped: readonly string[]
 }
 
 /** Resolves with the exit code. Rejects with UsageError, DamagedError; the directories are empty again then. */
@@ -56,21 +58,24 @@ export async function restoreCluster(call: Call<RestoreOptions>, saved: SavedClu
     .map(log => log.bytes * plan.replicasOf(log.topicId, log.index).filter(id => logDirs.has(id)).length)
     .reduce((sum, each) => sum + each, 0)
   for (const root of roots) requireRoom(root, [], bytes / roots.length)
+  const skipped: string[] = []
+  const onSkipped = options.skipDamaged === true ? ({ message }: Error) => void skipped.push(message) : undefined
   const damage = await longWork(call, async onBytes => {
     const found = (await cut?.checkRemote({ plan, isDeep: false, onBytes })) ?? []
     for (const directory of [roots, ...logDirs.values()].flat()) makeDirectory(directory, PRIVATE)
     if (cut === undefined)
       for (const directories of startDirectories(layout)) copySecure(location, directories[0] as string, [location])
-    await restoreBrokers({ saved, disk: nodeDisk, clock: io.clock, prng: nodePrng, plan, logDirs, onBytes })
+    await restoreBrokers({ saved, disk: nodeDisk, clock: io.clock, prng: nodePrng, plan, logDirs, onBytes, onSkipped })
     for (const root of roots) restrictTree(root, 0)
     return found
   }).catch((error: unknown) => {
     clearAway(roots)
     if (cut === undefined || !(error instanceof DamagedError)) throw error
-    throw new DamagedError(`${cut.name} cannot be restored: ${error.message}; ${cut.alternatives}`, { cause: error })
+    const remedy = `${cut.alternatives}. Those may need the same pack; --skip-damaged restores the intact records`
+    throw new DamagedError(`${cut.name} cannot be restored: ${error.message}; ${remedy}`, { cause: error })
   })
-  print(call, { saved, plan, layout, bytes, damage })
-  return damage.length > 0 ? ExitCode.damaged : ExitCode.ok
+  print(call, { saved, plan, layout, bytes, damage, skipped })
+  return damage.length + skipped.length > 0 ? ExitCode.damaged : ExitCode.ok
 }
 
 /** Several brokers get a directory each, named by the id, as `start --brokers` expects. Throws UsageError. */
@@ -103,12 +108,12 @@ function startDirectories(layout: Layout): readonly (readonly string[])[] {
 }
 
 function print({ io, options }: Call<RestoreOptions>, restored: Restored): void {
-  const { saved, plan, layout, bytes, damage } = restored
+  const { saved, plan, layout, bytes, damage, skipped } = restored
   const { clusterId, reducedCount, droppedSettings } = plan
   const { brokerIds, roots, logDirs } = layout
   if (options.json) {
     const brokers = [...logDirs].map(([nodeId, directories]) => ({ nodeId, logDirs: directories }))
-    const common = { ...summaryOf(saved, plan), bytes, logDirs: roots, damage, clusterId }
+    const common = { ...summaryOf(saved, plan), bytes, logDirs: roots, damage: [...skipped, ...damage], clusterId }
     return printJson(io.stdout, {
       ...common,
       brokerIds,
@@ -121,6 +126,7 @@ function print({ io, options }: Call<RestoreOptions>, restored: Restored): void 
   const which = `broker ${[...logDirs.keys()].join(', ')} of the new cluster ${clusterId}`
   const when = `${saved.createdAt}${saved.cut === undefined ? '' : ` (${saved.cut.name})`}`
   io.stdout.line(`${roots.join(', ')}: ${which}; ${saved.logs.length} partitions as of ${when}, ${formatBytes(bytes)}`)
+  printSkipped(io, skipped)
   printDamage(io, damage.slice(0, DAMAGE_LINES_MAX))
   if (damage.length > DAMAGE_LINES_MAX) io.stdout.line(`--verify lists all ${damage.length} damaged segments`)
   if (damage.length > 0) io.stdout.line('the cluster can start, but reads of these offsets will fail')
@@ -138,6 +144,14 @@ function print({ io, options }: Call<RestoreOptions>, restored: Restored): void 
   if (saved.cut === undefined) return
   printStoreNotes(io, remoteSummary(plan))
   printSecurityNotes(io, restored)
+}
+
+function printSkipped(io: Io, skipped: readonly string[]): void {
+  if (skipped.length === 0) return
+  printDamage(io, skipped)
+  io.stdout.line(
+    'these records are left out: in their partitions, transactions may be torn and deleted keys may return'
+  )
 }
 
 function printStart({ stdout }: Io, { saved, plan, layout }: Restored): void {

@@ -1,5 +1,5 @@
 // The parts of the output that the kinds of restore, and their rehearsal, share.
-import type { RestorePlan } from '@streambus/broker/restored-metadata'
+import { type RestorePlan, urlsOf } from '@streambus/broker/restored-metadata'
 import type { Io } from '../../io.ts'
 import { printable } from '../../output/format.ts'
 import type { SavedCluster } from './saved-cluster.ts'
@@ -18,7 +18,7 @@ export function remoteSummary({ remoteLogs }: Pick<RestorePlan, 'remoteLogs'>): 
   return {
     remoteSegments: segments.length,
     remoteBytes: segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
-    origins: [...new Set(segments.flatMap(({ origin }) => origin ?? []))]
+    origins: [...new Set(segments.flatMap(({ origin }) => (origin === undefined ? [] : urlsOf(origin))))]
   }
 }
 

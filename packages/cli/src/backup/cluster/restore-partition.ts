@@ -1,7 +1,7 @@
 // Builds the replicas of one partition from its saved batches, and checks them on the way.
 import type { Clock, Disk } from '@streambus/base'
 import { readBaseOffset, readLastOffset, walkBatches } from '@streambus/protocol/records'
-import { AppendRefused, type Log } from '@streambus/storage-log'
+import { AppendRefused, fillerFor, type Log } from '@streambus/storage-log'
 import { DamagedError } from '../../damaged-error.ts'
 import { abortOpenTransactions, openOfflineLog } from '../offline-log.ts'
 import { nameOfLog, type ReadLog, type SavedLog } from './saved-cluster.ts'
@@ -17,11 +17,13 @@ export interface RestorePartitionOptions {
   readonly cutMs: number
   /** Called after each piece; throws to end the work. */
   readonly onBytes: (bytes: number) => void
+  /** Gets each part that cannot be read, whose offsets become a gap. Default: such a part is an error. */
+  readonly onSkipped?: ((damage: DamagedError) => void) | undefined
 }
 
 /** Resolves with the log end offset, when the logs are durable and closed. Rejects with DamagedError. */
 export async function restorePartition(options: RestorePartitionOptions): Promise<number> {
-  const { disk, clock, saved, read, directories, cutMs, onBytes } = options
+  const { disk, clock, saved, read, directories, cutMs, onBytes, onSkipped } = options
   const { startOffset, endOffset, leaderEpoch, segmentBytes } = saved
   const name = nameOfLog(saved)
   const logs: Log[] = []
@@ -39,14 +41,19 @@ export async function restorePartition(options: RestorePartitionOptions): Promis
       if (!isBegun) begin(Math.min(startOffset, readBaseOffset(batches, 0)))
       for (const log of logs) log.appendFollowed(batches, leaderEpoch, () => {})
     }
+    let hasSkipped = false
     await read(saved, {
       onBatches,
       onDamage(error) {
-        throw error
+        if (onSkipped === undefined) throw error
+        hasSkipped = true
+        onSkipped(error)
       }
     })
     if (!isBegun) begin(startOffset)
     for (const log of logs) {
+      if (hasSkipped && log.logEndOffset < endOffset)
+        log.appendFollowed(fillerFor(endOffset - 1, endOffset, leaderEpoch), leaderEpoch, () => {})
       if (log.logEndOffset !== endOffset) throw new DamagedError(`${name} does not end at offset ${endOffset}`)
       log.deleteRecordsBefore(startOffset)
       abortOpenTransactions(log, cutMs)
