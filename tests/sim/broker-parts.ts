@@ -28,6 +28,7 @@ export { groupHandlers, transactionHandlers } from '../../packages/broker/src/ha
 export { HandlerRegistry } from '../../packages/broker/src/handlers/registry.ts'
 export { DirectoryState } from '../../packages/broker/src/log-dirs/directory-state.ts'
 export type { MetadataImage, PartitionImage, TopicImage } from '../../packages/broker/src/metadata/image.ts'
+export { RemoteTable } from '../../packages/broker/src/metadata/remote-table.ts'
 export { OFFSETS_TOPIC } from '../../packages/broker/src/metadata/topic-names.ts'
 export { type IsrProposal, type IsrResponse, IsrTracker } from '../../packages/broker/src/partition/isr-tracker.ts'
 export { Leadership } from '../../packages/broker/src/partition/leadership.ts'

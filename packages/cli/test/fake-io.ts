@@ -23,7 +23,7 @@ export interface RunOptions {
   readonly terminal?: { readonly rows: number; readonly columns: number }
   readonly clock?: Clock
   /** Called when the command waits for a Ctrl-C, with what that runs and with how many bytes were printed so far. */
-  readonly onInterrupt?: (interrupt: () => void, printedBytes: () => number) => void
+  readonly onInterrupt?: (interrupt: () => void, printedBytes: () => number, hasWarned: () => boolean) => void
 }
 
 /**
@@ -46,7 +46,11 @@ export async function run(args: readonly string[], options: RunOptions = {}): Pr
     env: { STREAMBUS_BOOTSTRAP: nobody, STREAMBUS_ADMIN: nobody, ...options.env },
     clock: options.clock ?? nodeClock,
     onInterrupt(interrupt) {
-      options.onInterrupt?.(interrupt, () => stdout.readableLength)
+      options.onInterrupt?.(
+        interrupt,
+        () => stdout.readableLength,
+        () => stderr.readableLength > 0
+      )
       return () => {}
     }
   }

@@ -54,6 +54,7 @@ export const owners = {
   cleaner: source('broker/src/observability/bind-cleaner.ts', 'when compaction plans or ends a round'),
   remote: source('broker/src/observability/bind-remote.ts', 'when a store request, an upload or a cut ends'),
   remoteState: source('broker/src/observability/bind-remote-state.ts', 'at a scrape'),
+  remoteTopics: source('broker/src/observability/remote-gauges.ts', 'at a scrape'),
   transactions: source('broker/src/observability/bind-transactions.ts', 'when a transaction changes'),
   authorization: source(
     'broker/src/observability/bind-authorization.ts',

@@ -230,7 +230,7 @@ test('a time skip moves the records of a tiered topic to the store, and then exp
   const config = { 'remote.storage.enable': 'true', 'local.retention.ms': 3_600_000, 'retention.ms': 86_400_000 }
   const store = tempDir('store')
   onTestFinished(() => store.remove())
-  const settings = { 'remote.storage.url': pathToFileURL(store.path).href }
+  const settings = { 'remote.storage.url': pathToFileURL(store.path).href, 'remote.backup.interval.ms': 0 }
   const target = await started(startBroker({ config: settings, topics: { tiered: { config } } }))
   const { send, range } = await clientOf(target)
   await send('tiered', { value: 'old' })

@@ -5,6 +5,7 @@ import {
   DirectoryState,
   type MetadataImage,
   PartitionSet,
+  RemoteTable,
   Replication,
   SILENT_PARTITION_PROBE,
   SILENT_REPLICATION_PROBE,
@@ -225,7 +226,7 @@ export class SimNode {
   #adopt({ partitions, image }: Running): void {
     const topic: TopicImage = { name: TOPIC, id: TOPIC_ID, partitions: image.partitions, configs: new Map() }
     const topicByName = (name: string): TopicImage | undefined => (name === TOPIC ? topic : undefined)
-    partitions.apply({ topicByName } as MetadataImage, [TOPIC])
+    partitions.apply({ topicByName, remote: new RemoteTable() } as MetadataImage, [TOPIC])
     partitions.takeAssignments()
   }
 

@@ -7,6 +7,7 @@ import { DISK_SETTINGS } from './settings/disk.ts'
 import { GROUP_SETTINGS } from './settings/groups.ts'
 import { LOG_SETTINGS } from './settings/log.ts'
 import { METRICS_SETTINGS } from './settings/metrics.ts'
+import { REMOTE_SETTINGS } from './settings/remote.ts'
 import { ENTRY_SETTINGS, SASL_SETTINGS, TLS_SETTINGS } from './settings/security.ts'
 import { SERVER_SETTINGS } from './settings/server.ts'
 import { SHARE_GROUP_SETTINGS } from './settings/share-groups.ts'
@@ -41,6 +42,7 @@ const SUBJECTS = [
   ['Authentication', { ...SASL_SETTINGS, ...ENTRY_SETTINGS }],
   ['Logs', LOG_SETTINGS],
   ['Disks and clock', DISK_SETTINGS],
+  ['Tiered storage and backup', REMOTE_SETTINGS],
   ['Consumer groups', GROUP_SETTINGS],
   ['Share groups', SHARE_GROUP_SETTINGS],
   ['Transactions', TRANSACTION_SETTINGS],

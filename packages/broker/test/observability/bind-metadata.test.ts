@@ -79,7 +79,7 @@ test('commands of the controller are in its queue, then in hand, each by what it
   expect(controllerQueueSize.value).toBe(1)
   expect(controllerEventQueue.child('create_topics').sum).toBe(0.04)
   expect(controllerEventProcessing.child('create_topics').sum).toBe(0.01)
-  expect([controllerEventQueue.size, controllerEventProcessing.size]).toEqual([16, 16])
+  expect([controllerEventQueue.size, controllerEventProcessing.size]).toEqual([18, 18])
 })
 
 test('the log of the metadata counts as a log, and as that of the quorum', () => {

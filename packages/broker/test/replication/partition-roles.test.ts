@@ -4,6 +4,7 @@ import { ManualClock, MemoryDisk } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { DirectoryState } from '../../src/log-dirs/directory-state.ts'
 import type { MetadataImage, PartitionImage } from '../../src/metadata/image.ts'
+import { RemoteTable } from '../../src/metadata/remote-table.ts'
 import { SILENT_PARTITION_PROBE } from '../../src/partition/partition-probe.ts'
 import { PartitionSet, type ReplicationHost } from '../../src/partition/partition-set.ts'
 import { TOPIC_DEFAULTS } from '../bare-broker.ts'
@@ -59,7 +60,8 @@ function openSet(disk = new MemoryDisk()) {
     }
     const topic = { name: 't', id: TOPIC_ID, partitions: [image], configs: new Map() }
     const topicByName = (name: string) => (name === 't' ? topic : undefined)
-    partitions.apply({ topicByName, wasDeleted: (_id: string) => false as boolean } as MetadataImage, ['t'])
+    const wasDeleted = (_id: string): boolean => false
+    partitions.apply({ topicByName, wasDeleted, remote: new RemoteTable() } as MetadataImage, ['t'])
     return [...told]
   }
   const leader = () => {

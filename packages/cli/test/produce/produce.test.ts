@@ -2,7 +2,7 @@ import { createHash, randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { readRecords } from '@streambus/protocol/records'
 import { ManualClock } from '@streambus/testkit'
-import { afterEach, describe, expect, it } from 'vitest'
+import { afterEach, describe, expect, it, vi } from 'vitest'
 import { run } from '../fake-io.ts'
 import { FakeKafka, type Fate } from '../fake-kafka.ts'
 
@@ -76,8 +76,7 @@ describe('a broker that refuses', () => {
     kafka = await FakeKafka.start(fates)
     const { exitCode, stderr } = await run(['produce', 't', '-b', kafka.bootstrap], {
       stdin: TEXT,
-      // Soon after it was told of.
-      onInterrupt: interrupt => void setTimeout(interrupt, 400)
+      onInterrupt: (interrupt, _printed, hasWarned) => void vi.waitUntil(hasWarned, 20_000).then(interrupt)
     })
     expect(exitCode).toBe(130)
     expect(said(stderr)).toEqual([

@@ -12,7 +12,9 @@ export const remoteMetrics = {
       'streambus_remote_store_usable',
       '1 if the last check of the object store succeeded. Backend "none": the cluster has a store, but this broker lacks remote.storage.url.',
       backend
-    ),
+    )
+  }),
+  ...ownedBy('remoteTopics', {
     remoteUploadLagBytes: gauge(
       'streambus_remote_upload_lag_bytes',
       'Bytes that are due for upload and not committed, in the partitions that this broker leads.',
@@ -36,7 +38,9 @@ export const remoteMetrics = {
       'streambus_remote_origin_segments',
       'Remote segments that are still only in the prefix that the cluster was restored from.',
       fromLeaders
-    ),
+    )
+  }),
+  ...ownedBy('remoteState', {
     remoteCacheSize: gauge('streambus_remote_cache_size_bytes', 'Memory used by the cache of remote segments.', {
       ...backend,
       unit: 'bytes'

@@ -33,7 +33,8 @@ export class Disaster {
 
   async watch(): Promise<void> {
     const { cluster, model } = this.#context
-    for (; this.#isWatching; await cluster.sleep(POLL_MS)) {
+    while (this.#isWatching) {
+      await cluster.sleep(POLL_MS)
       for (const entry of model.partitions.flatMap(ledger => ledger.committed()))
         if (!this.#committedMs.has(entry)) this.#committedMs.set(entry, this.#clock.wallMs())
       if (cluster.image.remote.store?.lastCutMs === undefined || !this.#random.chance(COPY_CHANCE)) continue
