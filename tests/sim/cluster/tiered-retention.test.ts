@@ -120,26 +120,3 @@ test('an unclean leader that lacks uploaded records continues after them', () =>
     expect(await orders.readLetters()).toBe('abcdxyz')
     await orders.until(() => orders.localStarts(4, 5), '6 6')
   }))
-
-test('an unclean leader with other records at uploaded offsets truncates the remote log', () =>
-  withTiering(async cluster => {
-    const configs = { 'min.insync.replicas': '1', 'local.retention.bytes': '-1' }
-    const orders = await TieredPartition.create(cluster, [4, 5], configs)
-    const electUnclean = async (stopped: number, id: number) => {
-      await cluster.stop('graceful', stopped)
-      cluster.start(id)
-      await cluster.sleep(5_000)
-      expect(await cluster.admin.elect(orders, 'unclean')).toBe('NONE')
-    }
-    await orders.write('abc')
-    await orders.uploaded('0-2')
-    await cluster.stop('graceful', 5)
-    cluster.store.faultOf = () => 'unavailable'
-    await orders.write('defgh')
-    await electUnclean(4, 5)
-    cluster.store.faultOf = () => null
-    await orders.write('wxyz')
-    await orders.until(() => orders.storedLetters(), 'abcwxy')
-    await electUnclean(5, 4)
-    await orders.until(() => orders.storedLetters(), 'abcdef')
-  }))

@@ -10,7 +10,6 @@ import {
 import type { TopicSettings } from '../config/topic.ts'
 import type { TopicImage } from '../metadata/image.ts'
 import { RecordCodec } from '../metadata/records.ts'
-import { mayHaveDiverged } from '../metadata/remote-table.ts'
 import { randomUuid } from '../metadata/uuid.ts'
 import { slicedResult } from '../scheduling/time-slices.ts'
 import { allSettled, type ControllerTerm } from './controller-term.ts'
@@ -260,13 +259,11 @@ function backupsOf(cut: Cut | null): Map<string, PartitionBackup[]> {
   return new Map(topics.map(({ topicId, partitions }) => [topicId, partitions.map(each => new PartitionBackup(each))]))
 }
 
-/** Throws if the remote segments in the cut's metadata and the local log leave a hole, or may have diverged. */
+/** Throws if the remote segments in the cut's metadata and the local log leave a gap, which the leader then fills. */
 function logStateOf(partition: EndedPartition, isCompacted: boolean): LogState {
   const { remote, leaderEpoch, uncleanEpoch } = partition
   const { clientStartOffset, ...end } = partition.end
   const isTiered = remote !== undefined && remote.segments.length > 0
-  if (isTiered && mayHaveDiverged(remote, uncleanEpoch))
-    throw new Error(`the remote log of ${nameOf(partition)} is not yet truncated after an unclean election`)
   const startOffset = isTiered ? remote.endOffset : clientStartOffset
   if (startOffset < end.startOffset || startOffset > end.endOffset)
     throw new Error(`the remote log of ${nameOf(partition)} does not end inside its local log`)

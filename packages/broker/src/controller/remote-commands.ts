@@ -2,7 +2,6 @@
 import type { ErrorName } from '@streambus/protocol'
 import type { MetadataImage } from '../metadata/image.ts'
 import {
-  mayHaveDiverged,
   type RemoteBounds,
   type RemoteLog,
   type RemoteLogRecord,
@@ -18,8 +17,8 @@ export type RemoteChange = { readonly topicId: string; readonly index: number; r
   { readonly kind: 'append'; readonly storeId: string; readonly segment: RemoteSegment }
   /** Deletes the records below `offset`, which may lie beyond the end. */
   | { readonly kind: 'trim'; readonly offset: number }
-  /** Drops the records from `offset` on, and confirms that this leader's log continues the others. */
-  | { readonly kind: 'truncate'; readonly offset: number }
+  /** Drops all segments, and keeps the start offset, so that the local records stay. */
+  | { readonly kind: 'clear' }
   /** All segments that begin below `offset` are in the store `storeId`. */
   | { readonly kind: 'copied'; readonly storeId: string; readonly offset: number }
 )
@@ -82,8 +81,6 @@ function recordOf(image: MetadataImage, change: RemoteChange): RemoteLogRecord |
   if (partition.leaderEpoch !== leaderEpoch) return 'FENCED_LEADER_EPOCH'
   if ('storeId' in change && change.storeId !== image.remote.store?.storeId) return 'INVALID_REQUEST'
   const log = image.remote.logOf(topicId, index) ?? { ...NEVER_TIERED, leaderEpoch }
-  const movesForward = change.kind === 'append' || change.kind === 'trim'
-  if (movesForward && mayHaveDiverged(log, partition.uncleanEpoch)) return 'INVALID_REQUEST'
   const changed = changedBy(log, change)
   if (changed === null) return 'INVALID_REQUEST'
   const { segments: _, sizeBytes: __, ...bounds } = log
@@ -114,10 +111,8 @@ function changedBy(log: RemoteLog, change: RemoteChange): Changed | null {
         ? { startOffset, endOffset: startOffset, sequence, leaderEpoch }
         : { startOffset }
     }
-    case 'truncate': {
-      const endOffset = Math.min(change.offset, log.endOffset)
-      return { startOffset: Math.min(log.startOffset, endOffset), endOffset, sequence, leaderEpoch }
-    }
+    case 'clear':
+      return { endOffset: log.startOffset, sequence }
     case 'copied':
       return { copiedOffset: change.offset }
   }

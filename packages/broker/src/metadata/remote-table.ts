@@ -3,7 +3,7 @@
 /** A range of a partition's batches, as one object. */
 export interface RemoteSegment {
   readonly baseOffset: number
-  /** Exclusive. After an unclean election the object may hold further batches, which are not part of the log. */
+  /** Exclusive. */
   readonly endOffset: number
   /** With `baseOffset` and `nonce`, gives the object's key. */
   readonly sequence: number
@@ -25,7 +25,7 @@ export interface RemoteBounds {
   readonly endOffset: number
   /** Increases whenever `endOffset` changes, which invalidates every upload that began earlier. */
   readonly sequence: number
-  /** The leader epoch that last appended or truncated. A later unclean election may have diverged from the segments. */
+  /** The leader epoch that last advanced `endOffset`. The leader of a later unclean election may have diverged. */
   readonly leaderEpoch: number
 }
 
@@ -113,7 +113,7 @@ export class RemoteTable {
   }
 }
 
-/** An unclean election may have diverged from the segments or the start offset, until a leader truncates the log. */
+/** No leader has appended since the unclean election, so a replica's log may differ from the segments. */
 export function mayHaveDiverged(log: RemoteLog, uncleanEpoch = -1): boolean {
   return log.endOffset > 0 && uncleanEpoch > log.leaderEpoch
 }
@@ -143,8 +143,6 @@ function keptSegments(segments: readonly RemoteSegment[], record: RemoteLogRecor
   const untilOffset = added[0]?.baseOffset ?? record.endOffset
   if (untilOffset <= startOffset) return []
   const kept = segments.slice(segmentIndexAt(segments, startOffset), segmentIndexAt(segments, untilOffset - 1) + 1)
-  const last = kept.at(-1)
-  if (last !== undefined && last.endOffset > untilOffset) kept[kept.length - 1] = { ...last, endOffset: untilOffset }
   for (const [at, segment] of kept.entries()) {
     if (segment.baseOffset >= copiedOffset) break
     const { origin, ...copied } = segment

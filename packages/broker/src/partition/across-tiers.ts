@@ -9,7 +9,7 @@ export function remoteRange(replica: Replica, fromOffset = 0): RemoteRange | nul
   const { remote } = replica
   if (remote === null) return null
   const startOffset = Math.max(fromOffset, replica.clientLogStart)
-  // Local data takes precedence: after an unclean election, the remote copy of it may have diverged.
+  // Local data takes precedence, because it needs no download.
   const endOffset = Math.min(remote.endOffset, replica.sharedLogStart)
   if (startOffset >= endOffset) return null
   const { topic, topicId, index } = replica

@@ -1,6 +1,7 @@
 // An open replica with its current role on this broker: leader, follower or neither.
 import { assert, DiskError } from '@streambus/base'
 import type { PartitionImage } from '../metadata/image.ts'
+import { mayHaveDiverged, type RemoteLog } from '../metadata/remote-table.ts'
 import type { NotLed } from './commit-queue.ts'
 import type { FollowerReader } from './follower-reader.ts'
 import type { IsrHost } from './isr-tracker.ts'
@@ -29,9 +30,14 @@ export interface RoleHost {
   readonly nodeId: number
   /** Undefined: there is no other broker. */
   readonly replication?: ReplicationHost
+  /** A new leader has discarded its log, which ended at `logEndOffset`, and continues at the remote end. */
+  readonly onRemoteRestart?: (replica: Replica, logEndOffset: number) => void
 }
 
-/** Makes the replica leader or follower, as the metadata says. `awaited`: see Leadership. */
+/**
+ * Makes the replica leader or follower, as the metadata says. `awaited`: see Leadership. Throws DiskError if a leader
+ * cannot continue its remote log; the replica must be closed then.
+ */
 export function applyRole(held: Held, roles: PartitionImage, host: RoleHost, awaited: Set<Leadership>): void {
   const { nodeId, replication } = host
   const { replica } = held
@@ -43,7 +49,7 @@ export function applyRole(held: Held, roles: PartitionImage, host: RoleHost, awa
     held.leadership?.end('NOT_LEADER_OR_FOLLOWER')
     if (isLed || leader < 0) replication?.unfollow(replica)
     if (isLed && roles.logStart?.leaderEpoch === leaderEpoch) catchUpLogStart(replica, roles.logStart.offset)
-    if (isLed) catchUpRemoteEnd(replica)
+    if (isLed) catchUpRemoteEnd(replica, host)
     held.leadership = isLed ? new Leadership(replica, leaderEpoch, awaited) : null
   }
   // A fetch would put a damaged replica into the ISR. It waits for its resync instead.
@@ -69,18 +75,28 @@ function catchUpLogStart(replica: Replica, offset: number): void {
 }
 
 /**
- * A leader that has lost records, by an unclean election or with its disk, continues after the remote segments. They
- * hold only committed records, and truncating them to an empty log would delete the partition's whole history.
+ * A leader that has lost records or diverged, by an unclean election or with its disk, continues after the remote
+ * segments, because they hold only committed records.
  */
-function catchUpRemoteEnd(replica: Replica): void {
+function catchUpRemoteEnd(replica: Replica, host: RoleHost): void {
   const { remote, log } = replica
-  if (remote === null || remote.endOffset <= log.logEndOffset) return
-  try {
-    replica.restartAt(remote.endOffset)
-  } catch (error) {
-    // The remote log is truncated instead.
-    if (!(error instanceof DiskError)) throw error
-  }
+  const { logEndOffset } = log
+  if (remote === null || (remote.endOffset <= logEndOffset && !hasDiverged(replica, remote))) return
+  // Otherwise a crash during the restart could keep the diverged records after the remote end.
+  replica.truncateTo(remote.endOffset)
+  replica.restartAt(remote.endOffset)
+  host.onRemoteRestart?.(replica, logEndOffset)
+}
+
+/** Two logs that have an offset in the same leader epoch are equal up to it. */
+function hasDiverged({ log, uncleanEpoch }: Replica, remote: RemoteLog): boolean {
+  const last = remote.segments.at(-1)
+  const { logStartOffset, logEndOffset } = log
+  if (last === undefined || logStartOffset === logEndOffset || !mayHaveDiverged(remote, uncleanEpoch)) return false
+  // The leader that wrote this record has already made the comparison.
+  if (log.epochOf(logEndOffset - 1) >= uncleanEpoch) return false
+  if (logStartOffset >= remote.endOffset) return log.epochOf(logStartOffset) < last.lastEpoch
+  return log.epochOf(remote.endOffset - 1) !== last.lastEpoch
 }
 
 export function endCopy(held: Held, error: NotLed): void {

@@ -10,7 +10,7 @@ import { closeLogs } from './close-logs.ts'
 import type { NotLed } from './commit-queue.ts'
 import { type DamageStep, damageStep } from './damage.ts'
 import { FollowerReader } from './follower-reader.ts'
-import { applyRole, endCopy, type Held, type ReplicationHost } from './held-partition.ts'
+import { applyRole, endCopy, type Held, type ReplicationHost, type RoleHost } from './held-partition.ts'
 import type { LateSyncs } from './late-syncs.ts'
 import type { Leadership } from './leadership.ts'
 import { OFFLINE_REPORT, reportReplica, reportUnreadable } from './log-report.ts'
@@ -25,7 +25,7 @@ import { leaderIn, type TopicEntry } from './topic-entry.ts'
 
 export type { ReplicationHost }
 
-export interface PartitionSetOptions extends ReplicaOpenerOptions {
+export interface PartitionSetOptions extends ReplicaOpenerOptions, Pick<RoleHost, 'onRemoteRestart'> {
   readonly probe: PartitionProbe
   /** A topic's effective settings. */
   readonly settingsOf: (topic: TopicImage) => TopicSettings
@@ -321,7 +321,7 @@ export class PartitionSet {
       } else if (present !== null) {
         present.replica.updateSettings(settings)
         present.replica.updateRemote(this.#remoteOf(present.replica))
-        applyRole(present, partition, this.#options, this.#awaited)
+        entry.partitions[index] = this.#withRole(entry, present, partition)
       }
       yield
     }
@@ -343,14 +343,28 @@ export class PartitionSet {
       const replica = this.#opener.open(entry, image, settings, markDamaged)
       const held: Held = { replica, leadership: null, followedEpoch: -1, copy: null }
       replica.remote = this.#remoteOf(replica)
-      applyRole(held, image, this.#options, this.#awaited)
-      return held
+      return this.#withRole(entry, held, image)
     } catch (error) {
       // Corruption, a missing disk or a full one takes only this partition offline.
       if (!(error instanceof LogCorrupt || error instanceof PartitionMissing || error instanceof DiskError)) throw error
       if (error instanceof DiskError) this.#waiting.add(entry.id)
       if (error instanceof LogCorrupt || error instanceof ReplicaLost) markDamaged()
       this.#options.onOffline(entry.name, index, error)
+      return null
+    }
+  }
+
+  /** Null: the replica is offline until `retryOffline`, whose recovery repairs a partly changed log. */
+  #withRole(entry: TopicEntry, held: Held, image: PartitionImage): Held | null {
+    try {
+      applyRole(held, image, this.#options, this.#awaited)
+      return held
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+      this.#close(held, 'NOT_LEADER_OR_FOLLOWER')
+      this.#opener.requireRecovery(held.replica)
+      this.#waiting.add(entry.id)
+      this.#options.onOffline(entry.name, image.index, error)
       return null
     }
   }

@@ -60,6 +60,8 @@ export class ReplicaOpener {
   readonly #homes: PartitionHomes
   readonly #byDirectory: ReadonlyMap<LogDirectory, Set<Replica>>
   readonly #assignments: DirectoryAssignment[] = []
+  /** The directories of logs that this process has closed uncleanly, and opens again. */
+  readonly #unclean = new Set<string>()
 
   constructor(options: ReplicaOpenerOptions, deletions: Deletions) {
     const { directories, openFiles } = options
@@ -91,8 +93,11 @@ export class ReplicaOpener {
     const log = Log.open({
       ...this.#logOptions(home, topic.name, index, settings),
       ...home.checkpointOf(topic.name, index),
-      ...(checked == null ? { cleanStart: home.cleanStart } : { ...checked, cleanStart: true })
+      ...(checked == null
+        ? { cleanStart: home.cleanStart && !this.#unclean.has(directory) }
+        : { ...checked, cleanStart: true })
     })
+    this.#unclean.delete(directory)
     this.lateSyncs.add(log)
     if (!hasTopicId) writeTopicId(disk, directory, topic.id)
     const replica: Replica = new Replica({
@@ -111,6 +116,11 @@ export class ReplicaOpener {
     })
     this.#byDirectory.get(home)?.add(replica)
     return replica
+  }
+
+  /** The next `open` of this closed replica recovers its log as after a crash. */
+  requireRecovery({ log }: Replica): void {
+    this.#unclean.add(log.directory)
   }
 
   /** Opens the files of the replica's closed log in `home`. Throws LogCorrupt or DiskError. */

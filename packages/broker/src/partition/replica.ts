@@ -27,7 +27,7 @@ import {
 import type { TopicSettings } from '../config/topic.ts'
 import type { DirectoryState } from '../log-dirs/directory-state.ts'
 import type { PartitionImage } from '../metadata/image.ts'
-import { mayHaveDiverged, type RemoteLog } from '../metadata/remote-table.ts'
+import type { RemoteLog } from '../metadata/remote-table.ts'
 import type { Standing } from './damage.ts'
 import { gapEnd } from './log-gaps.ts'
 import type { TopicProbe } from './partition-probe.ts'
@@ -300,15 +300,7 @@ export class Replica {
   get clientLogStart(): number {
     const { remote, sharedLogStart } = this
     if (remote === null || remote.endOffset < sharedLogStart) return sharedLogStart
-    return Math.min(
-      remote.startOffset,
-      this.isRemoteDiverged ? sharedLogStart : Math.max(this.highWatermark, sharedLogStart)
-    )
-  }
-
-  /** After an unclean election and until the leader truncates it, `remote` is valid only below the local start. */
-  get isRemoteDiverged(): boolean {
-    return this.remote !== null && mayHaveDiverged(this.remote, this.uncleanEpoch)
+    return Math.min(remote.startOffset, Math.max(this.highWatermark, sharedLogStart))
   }
 
   updateRemote(remote: RemoteLog | null): void {
@@ -413,7 +405,7 @@ export class Replica {
    * the retention clock's time. Throws DiskError.
    */
   *retain(nowMs: number): Generator<void, void> {
-    if (this.remote !== null && !this.isRemoteDiverged) yield* this.#followRemoteStart(this.remote)
+    if (this.remote !== null) yield* this.#followRemoteStart(this.remote)
     while (!this.directory.isStalled && this.#retainStep(nowMs)) yield
     if (this.directory.isStalled) return
     const { tiering } = this.#settings
@@ -435,7 +427,7 @@ export class Replica {
   get #deletableEnd(): number {
     const { remote, highWatermark } = this
     if (this.#settings.tiering === null && (remote === null || remote.segments.length === 0)) return highWatermark
-    return remote === null || this.isRemoteDiverged ? 0 : Math.min(highWatermark, remote.endOffset)
+    return remote === null ? 0 : Math.min(highWatermark, remote.endOffset)
   }
 
   /** Retention is the first to read a segment whose index is missing, and may find it corrupt. */

@@ -1,4 +1,4 @@
-// Decides which records leave a remote log: by retention, after an unclean election, or when tiering is disabled.
+// Decides which records leave a remote log: by retention, or when tiering is disabled.
 import { skippedMs } from '@streambus/base'
 import { isUnreadable } from '@streambus/storage-log'
 import type { RemoteLog } from '../metadata/remote-table.ts'
@@ -9,9 +9,8 @@ import type { LeaderChange } from './remote-commits.ts'
 export function repairOf(replica: Replica): LeaderChange | null {
   const { remote } = replica
   if (remote === null) return null
-  if (replica.isRemoteDiverged) return { kind: 'truncate', offset: sharedEnd(replica, remote) }
   if (remote.segments.length === 0) return null
-  if (replica.settings.deletesRemote) return { kind: 'truncate', offset: remote.startOffset }
+  if (replica.settings.deletesRemote) return { kind: 'clear' }
   return hasHole(replica, remote) ? { kind: 'trim', offset: replica.sharedLogStart } : null
 }
 
@@ -51,13 +50,4 @@ function bytesAfter({ log }: Replica, offset: number): number {
 function hasHole({ log, sharedLogStart }: Replica, { endOffset }: RemoteLog): boolean {
   if (sharedLogStart <= endOffset) return false
   return !log.lostRanges.some(range => range.fromOffset <= endOffset && range.untilOffset >= sharedLogStart)
-}
-
-/** Two logs that have an offset in the same leader epoch are equal up to it. Below the local start nothing differs. */
-function sharedEnd({ log, sharedLogStart, uncleanEpoch }: Replica, remote: RemoteLog): number {
-  const uncleanStart = log.endOffsetForEpoch(uncleanEpoch - 1).endOffset
-  const shared = remote.segments.findLast(
-    ({ endOffset, lastEpoch }) => endOffset <= uncleanStart && log.epochOf(endOffset - 1) === lastEpoch
-  )
-  return Math.max(shared?.endOffset ?? Math.min(remote.startOffset, uncleanStart), sharedLogStart)
 }

@@ -36,7 +36,7 @@ export class Uploader {
   /** Separate queues, so that an unreachable origin does not delay the uploads. */
   readonly #uploads: TransferQueue
   readonly #copies: TransferQueue
-  /** The trim or truncation that is being committed for each partition. */
+  /** The deletion that is being committed for each partition. */
   readonly #dropping = new Map<Leadership, Promise<unknown>>()
   /** Spares each scan a search of the segments. */
   readonly #withoutOrigins = new WeakSet<Leadership>()

@@ -42,6 +42,14 @@ export function createPartitions(options: PartitionsOptions): PartitionSet {
     onDeletable,
     remoteTier: options.remoteTier,
     checkedLog: directory => logChecks.take(directory),
+    onRemoteRestart: ({ topic, index: partition, remote }, logEndOffset) =>
+      log.warn('the leader lacks uploaded records, so it discards its log and continues at the end of its remote log', {
+        event: 'remote_log_continued',
+        topic,
+        partition,
+        log_end_offset: logEndOffset,
+        offset: remote?.endOffset
+      }),
     onStray: directory =>
       log.warn('a directory that belongs to no topic was set aside', { event: 'stray_directory', directory })
   })

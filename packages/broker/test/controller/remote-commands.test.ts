@@ -86,16 +86,6 @@ test('a change needs the topic, the leader epoch and the store, and is the only 
   expect(rig.log).toMatchObject({ startOffset: 0, endOffset: 5, sizeBytes: 50, segments: [append.segment] })
 })
 
-test('a start offset without segments does not delete the records of an unclean leader', async () => {
-  const rig = new Rig()
-  await rig.change({ kind: 'trim', offset: 100 })
-  rig.elect(true)
-  expect([await rig.append(100, 105), await rig.change({ kind: 'trim', offset: 101 })].flat()).not.toContain('NONE')
-  await rig.change({ kind: 'truncate', offset: 40 })
-  expect(await rig.append(40, 45)).toEqual(['NONE'])
-  expect(rig.log).toMatchObject({ startOffset: 40, endOffset: 45 })
-})
-
 test('a snapshot splits a long log into records, and a deleted topic has no remote log', async () => {
   const rig = new Rig()
   for (let offset = 0; offset < 900; offset += 2) await rig.append(offset, offset + 2)
@@ -123,7 +113,7 @@ test('a store is replaced only while it has no segments, and only the current on
 })
 
 const step = fc.record({
-  kind: fc.constantFrom('append', 'append', 'append', 'trim', 'truncate', 'copied', 'elect'),
+  kind: fc.constantFrom('append', 'append', 'append', 'trim', 'clear', 'copied', 'elect'),
   /** Relative to the remote end. */
   shift: fc.oneof(fc.constant(0), fc.integer({ min: -12, max: 3 })),
   length: fc.integer({ min: 0, max: 5 }),
@@ -137,11 +127,9 @@ class Model {
   holders = new Map<number, { readonly id: number; readonly baseOffset: number; origin: string | undefined }>()
   start = 0
   end = 0
-  isDiverged = false
 
   /** False: the change is rejected. `id` identifies an appended segment. */
   apply({ kind, length, isFaulty }: Step, offset: number, id: number): boolean {
-    if (this.isDiverged && (kind === 'append' || kind === 'trim')) return false
     if (kind === 'append') {
       const fits = this.holders.size === 0 ? offset + length > this.end : offset === this.end
       if (isFaulty || length === 0 || !fits) return false
@@ -152,10 +140,8 @@ class Model {
     } else if (kind === 'trim') {
       this.start = Math.max(this.start, offset)
       this.end = Math.max(this.end, this.start)
-    } else if (kind === 'truncate') {
-      this.end = Math.min(this.end, offset)
-      this.start = Math.min(this.start, this.end)
-      this.isDiverged = false
+    } else if (kind === 'clear') {
+      this.end = this.start
     } else for (const holder of this.holders.values()) if (holder.baseOffset < offset) holder.origin = undefined
     this.holders = new Map([...this.holders].filter(([at]) => at >= this.start && at < this.end))
     return true
@@ -181,7 +167,6 @@ test('any sequence of changes matches a model of offsets, also after a snapshot'
         const { kind, shift, length, isFaulty } = each
         if (kind === 'elect') {
           rig.elect(isFaulty)
-          model.isDiverged ||= isFaulty && model.end > 0
           continue
         }
         const { sequence = 0, endOffset = 0 } = rig.log ?? {}
