@@ -1,8 +1,15 @@
 // No fault of a local log deletes or hides intact remote segments.
 import { expect, test } from 'vitest'
+import { localOffset, type Replica } from './parts.ts'
+import { logged, nextCut } from './remote/backup-script.ts'
 import type { SimCluster } from './sim-cluster.ts'
 import { TieredPartition, withTiering } from './tiered-topic.ts'
 
+const segment = (offset: number) => `/data/orders-0/${String(offset).padStart(20, '0')}.log`
+const failUploads = (cluster: SimCluster) => {
+  cluster.store.faultOf = ({ operation, path }) =>
+    operation === 'put' && path.includes('/segments/') ? 'unavailable' : null
+}
 const isLogged = (cluster: SimCluster, text: string) => cluster.trace.lines().some(line => line.includes(text))
 
 /** Replaces the only running replica with `id`. */
@@ -69,4 +76,75 @@ test('an unclean leader that agrees with the remote segments keeps its records a
     await electUnclean(cluster, orders, 5)
     await orders.write('x')
     expect([await orders.readLetters(), orders.localStarts(5)]).toEqual(['abcx', '0'])
+  }))
+
+/** Offsets 0 to 5 are remote, 8 is in the active segment, and the file with 6 and 7 is lost. Uploads still fail. */
+async function loseSegment(cluster: SimCluster, localBytes = '1'): Promise<TieredPartition> {
+  const orders = await TieredPartition.create(cluster, [1], { 'local.retention.bytes': localBytes })
+  await orders.write('abcdefg')
+  await orders.uploaded('0-2 2-4 4-6')
+  await orders.until(() => orders.localStarts(1), localBytes === '1' ? '6' : '0')
+  failUploads(cluster)
+  await orders.write('hi')
+  await cluster.stop('graceful', 1)
+  cluster.damage(1, { kind: 'delete', path: segment(6) })
+  cluster.start(1)
+  await cluster.healed()
+  return orders
+}
+
+test.for(['1', '-1'])('a lost segment after the remote end is skipped, with local.retention.bytes=%s', localBytes =>
+  withTiering(
+    async cluster => {
+      const orders = await loseSegment(cluster, localBytes)
+      expect([orders.replica()?.clientLogStart, await orders.readLetters()]).toEqual([0, 'abcdefi'])
+      cluster.store.faultOf = () => null
+      await orders.uploaded('0-2 2-4 4-6 6-8')
+      await logged(cluster, 'offsets 6 to 7 are in neither tier')
+      await nextCut(cluster)
+      await orders.write('jk')
+      await orders.uploaded('0-2 2-4 4-6 6-8 8-10')
+      expect([orders.storedLetters(), await orders.readLetters()]).toEqual(['abcdefij', 'abcdefijk'])
+    },
+    { 'remote.backup.interval.ms': '2000' }
+  )
+)
+
+test('a new leader that never had the lost segment keeps the remote ones, also with uploads disabled', () =>
+  withTiering(async cluster => {
+    const orders = await loseSegment(cluster)
+    await orders.set('local.retention.bytes', '-2')
+    await orders.set('remote.log.copy.disable', 'true')
+    await cluster.admin.reassign(orders, [2])
+    await orders.until(() => orders.leader, 2)
+    await cluster.sleep(3_000)
+    expect([orders.ranges, await orders.readLetters()]).toEqual(['0-2 2-4 4-6', 'abcdefi'])
+    cluster.store.faultOf = () => null
+    await orders.uploaded('0-2 2-4 4-6 6-8')
+  }))
+
+test('a follower whose metadata lags behind its log start skips nothing', () =>
+  withTiering(async cluster => {
+    const orders = await TieredPartition.create(cluster, [1, 2])
+    await orders.write('abc')
+    await orders.uploaded('0-2')
+    const stale = orders.remote ?? null
+    await orders.write('de')
+    await orders.until(() => orders.localStarts(2), '4')
+    const follower = orders.replica(2) as Replica
+    follower.updateRemote(stale)
+    expect(follower.clientLogStart).toBe(0)
+    expect(() => localOffset(follower, 2)).toThrow('metadata')
+  }))
+
+test('a lost local segment does not hide its uploaded copy', () =>
+  withTiering(async cluster => {
+    const orders = await TieredPartition.create(cluster, [1], KEPT_LOCALLY)
+    await orders.write('abcdefg')
+    await orders.uploaded('0-2 2-4 4-6')
+    await cluster.stop('graceful', 1)
+    cluster.damage(1, { kind: 'delete', path: segment(2) })
+    cluster.start(1)
+    await cluster.healed()
+    expect(await orders.readLetters()).toBe('abcdefg')
   }))

@@ -227,35 +227,6 @@ test('a corrupt batch of the only replica stalls the uploads until it is deleted
     await orders.uploaded('4-6')
   }))
 
-test('a lost segment that no replica has does not cost the remote segments before it', () =>
-  withTiering(async cluster => {
-    const orders = await TieredPartition.create(cluster, [1])
-    await orders.write('abc')
-    await orders.until(() => orders.localStarts(1), '2')
-    cluster.store.faultOf = request => (isUpload(request) ? 'unavailable' : null)
-    await orders.write('defg')
-    await cluster.stop('graceful', 1)
-    cluster.damage(1, { kind: 'delete', path: segment(2) })
-    cluster.store.faultOf = () => null
-    cluster.start(1)
-    await orders.uploaded('0-2 2-6')
-    expect([orders.storedLetters(), await orders.readLetters()]).toEqual(['abef', 'abefg'])
-  }))
-
-test('a local start beyond the remote end becomes the log start', () =>
-  withTiering(async cluster => {
-    const orders = await TieredPartition.create(cluster, [1])
-    await orders.write('abc')
-    await orders.uploaded('0-2')
-    cluster.store.faultOf = request => (isUpload(request) ? 'unavailable' : null)
-    await orders.write('defg')
-    orders.replica()?.moveLogStart(4)
-    expect(orders.replica()?.clientLogStart).toBe(4)
-    cluster.store.faultOf = () => null
-    await orders.uploaded('4-6')
-    expect(orders.remote?.startOffset).toBe(4)
-  }))
-
 test('a partition with a backlog does not starve another under the rate limit', () =>
   withTiering(
     async cluster => {

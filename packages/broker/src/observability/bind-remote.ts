@@ -105,6 +105,11 @@ export class RemoteMonitor implements RemoteProbe {
     this.#failed('upload', error, partition)
   }
 
+  gapCommitted({ topic, index: partition }: ProbedPartition, offset: number, untilOffset: number): void {
+    const message = `offsets ${offset} to ${untilOffset - 1} are in neither tier, so consumers skip them`
+    this.#log.error(message, { event: 'remote_gap_committed', topic, partition, offset })
+  }
+
   cacheRead(isHit: boolean): void {
     this.#cacheReads[isHit ? 'hit' : 'miss'].add(1)
   }

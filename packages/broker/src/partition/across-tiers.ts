@@ -24,9 +24,12 @@ export function readRemote(replica: Replica, fromOffset: number, limits: RemoteR
   return result.batches.length === 0 && result.nextOffset >= range.endOffset ? null : result
 }
 
-/** Skips a gap at the end of the remote range. */
+/** Skips a gap between the tiers. A follower cannot tell one from segments that its metadata does not list yet. */
 export function localOffset(replica: Replica, offset: number): number {
-  return remoteRange(replica, offset)?.endOffset ?? offset
+  const { remote, sharedLogStart } = replica
+  if (remote === null || offset >= sharedLogStart || offset < replica.clientLogStart) return offset
+  if (replica.isLeader || remote.endOffset >= sharedLogStart) return sharedLogStart
+  throw new RemoteMiss(new Error(`the follower's metadata has no segment for offset ${offset} yet`), null)
 }
 
 export function offsetForTimestamp(replica: Replica, timestamp: number): TimestampOffset | null {

@@ -50,6 +50,7 @@ export function applyRole(held: Held, roles: PartitionImage, host: RoleHost, awa
     if (isLed || leader < 0) replication?.unfollow(replica)
     if (isLed && roles.logStart?.leaderEpoch === leaderEpoch) catchUpLogStart(replica, roles.logStart.offset)
     if (isLed) catchUpRemoteEnd(replica, host)
+    if (isLed) dropUploadedLoss(replica)
     held.leadership = isLed ? new Leadership(replica, leaderEpoch, awaited) : null
   }
   // A fetch would put a damaged replica into the ISR. It waits for its resync instead.
@@ -86,6 +87,17 @@ function catchUpRemoteEnd(replica: Replica, host: RoleHost): void {
   replica.truncateTo(remote.endOffset)
   replica.restartAt(remote.endOffset)
   host.onRemoteRestart?.(replica, logEndOffset)
+}
+
+/** Local reads skip a lost range, so the local start moves past the part of it that the remote segments have. */
+function dropUploadedLoss(replica: Replica): void {
+  const { remote, log } = replica
+  if (remote === null || remote.segments.length === 0) return
+  const lost = log.lostRanges.findLast(({ fromOffset }) => fromOffset < remote.endOffset)
+  if (lost === undefined) return
+  const offset = Math.min(lost.untilOffset, remote.endOffset)
+  replica.commitFollowed(offset)
+  replica.moveLogStart(offset)
 }
 
 /** Two logs that have an offset in the same leader epoch are equal up to it. */

@@ -91,6 +91,7 @@ export class Replica {
   isGone = false
   /** No other broker has a replica. */
   isAlone = true
+  isLeader = true
   /** A reassignment is adding this replica. */
   isMoving = false
   /** Another replica is in the ISR, so a corrupt log can resync from it. */
@@ -222,6 +223,7 @@ export class Replica {
   /** Applies the partition's metadata to this replica on broker `nodeId`. */
   updateRoles(roles: PartitionImage, nodeId: number): void {
     this.isAlone = roles.replicas.length === 1
+    this.isLeader = roles.leader === nodeId
     this.isMoving = roles.adding?.includes(nodeId) === true
     this.isBackedUp = roles.leader >= 0 && roles.isr.some(id => id !== nodeId)
     this.uncleanEpoch = roles.uncleanEpoch ?? -1
@@ -296,11 +298,28 @@ export class Replica {
     return Math.min(logStartOffset, this.#repairableRanges[0]?.fromOffset ?? logStartOffset)
   }
 
-  /** The log start that clients see. Remote segments count only if the local log continues them without a hole. */
+  /** The log start that clients see. A gap between the tiers does not hide the remote segments. */
   get clientLogStart(): number {
     const { remote, sharedLogStart } = this
-    if (remote === null || remote.endOffset < sharedLogStart) return sharedLogStart
+    if (remote === null || (remote.segments.length === 0 && remote.endOffset < sharedLogStart)) return sharedLogStart
     return Math.min(remote.startOffset, Math.max(this.highWatermark, sharedLogStart))
+  }
+
+  /** The offsets directly after the remote segments that are in neither tier. Only a leader's result is reliable. */
+  get remoteGap(): LostRange | null {
+    const { remote, log, sharedLogStart } = this
+    if (remote === null || remote.segments.length === 0) return null
+    const fromOffset = remote.endOffset
+    if (fromOffset < sharedLogStart) return { fromOffset, untilOffset: sharedLogStart }
+    const lost = log.lostRanges.find(range => range.fromOffset <= fromOffset && fromOffset < range.untilOffset)
+    if (lost === undefined || this.#repairableRanges.includes(lost)) return null
+    // The offsets of a lost tail are reused.
+    const untilOffset = Math.min(
+      whereReadable(() => gapEnd(log, fromOffset)) ?? 0,
+      lost.untilOffset,
+      this.highWatermark
+    )
+    return fromOffset < untilOffset ? { fromOffset, untilOffset } : null
   }
 
   updateRemote(remote: RemoteLog | null): void {

@@ -13,6 +13,8 @@ export interface RemoteProbe {
   /** A segment is uploaded and committed. */
   uploaded(partition: ProbedPartition, bytes: number): void
   uploadFailed(partition: ProbedPartition, error: Error): void
+  /** The remote log now skips [fromOffset, untilOffset), which the local log had lost before the upload. */
+  gapCommitted(partition: ProbedPartition, fromOffset: number, untilOffset: number): void
   /** A read needed a chunk of a remote segment. */
   cacheRead(isHit: boolean): void
   /** A download failed. A `corrupt` or `not-found` error means that the object is damaged. */

@@ -1,17 +1,12 @@
 // Decides which records leave a remote log: by retention, or when tiering is disabled.
 import { skippedMs } from '@streambus/base'
 import { isUnreadable } from '@streambus/storage-log'
-import type { RemoteLog } from '../metadata/remote-table.ts'
 import type { Replica } from '../partition/replica.ts'
 import type { LeaderChange } from './remote-commits.ts'
 
-/** The change that must be committed before anything is uploaded; null if there is none. */
-export function repairOf(replica: Replica): LeaderChange | null {
-  const { remote } = replica
-  if (remote === null) return null
-  if (remote.segments.length === 0) return null
-  if (replica.settings.deletesRemote) return { kind: 'clear' }
-  return hasHole(replica, remote) ? { kind: 'trim', offset: replica.sharedLogStart } : null
+/** Drops all segments of a topic that has disabled tiering; null otherwise. */
+export function clearingOf({ remote, settings }: Replica): LeaderChange | null {
+  return settings.deletesRemote && remote !== null && remote.segments.length > 0 ? { kind: 'clear' } : null
 }
 
 /**
@@ -41,13 +36,4 @@ function bytesAfter({ log }: Replica, offset: number): number {
     if (!isUnreadable(error)) throw error
     return 0
   }
-}
-
-/**
- * The records between the remote end and the local start are gone, so the log can only start after them. A lost range
- * is no such hole: it was reported when the log was opened, and reads skip it in both tiers.
- */
-function hasHole({ log, sharedLogStart }: Replica, { endOffset }: RemoteLog): boolean {
-  if (sharedLogStart <= endOffset) return false
-  return !log.lostRanges.some(range => range.fromOffset <= endOffset && range.untilOffset >= sharedLogStart)
 }

@@ -1,7 +1,8 @@
 // Puts one segment object into the cluster's store: from the local log, or from the store that it was restored from.
 import type { BufferPool, Clock, Prng } from '@streambus/base'
+import { fillerFor, type LostRange } from '@streambus/storage-log'
 import { SegmentObjectBuilder, segmentKey, verifySegmentObject } from '@streambus/tiered-storage'
-import type { RemoteSegment } from '../metadata/remote-table.ts'
+import type { RemoteLog, RemoteSegment } from '../metadata/remote-table.ts'
 import type { Leadership } from '../partition/leadership.ts'
 import type { Replica } from '../partition/replica.ts'
 import { slicedResult } from '../scheduling/time-slices.ts'
@@ -50,6 +51,24 @@ export async function uploadSegment(
   return segment
 }
 
+/** Uploads an empty batch for the replica's `remoteGap`, which keeps the remote log contiguous. Rejects with StoreError. */
+export async function uploadGap(
+  { prng }: TransferHost,
+  { store }: OwnStore,
+  replica: Replica,
+  { fromOffset, untilOffset }: LostRange
+): Promise<RemoteSegment> {
+  const { segments, sequence } = replica.remote as RemoteLog
+  // The gap expires with the segment before it.
+  const { lastEpoch, maxTimestampMs } = segments.at(-1) as RemoteSegment
+  const builder = new SegmentObjectBuilder(replica, fromOffset)
+  builder.add(fillerFor(fromOffset, untilOffset, Math.max(lastEpoch, replica.log.epochOf(untilOffset - 1))))
+  const { parts, summary } = builder.finish([])
+  const segment = { ...summary, maxTimestampMs, sequence, nonce: prng.u32() >>> 1 }
+  await store.put(segmentKey(replica, segment), parts)
+  return segment
+}
+
 /** Downloads and verifies a segment that has an `origin`, and stores it under the same key. Rejects with StoreError. */
 export async function copySegment(
   { stores }: TransferHost,
@@ -72,7 +91,7 @@ function* readObject(
   const { replica } = leadership
   const { remote, truncationCount, log } = replica
   const startOffset = uploadOffsetOf(replica)
-  // Segments are contiguous, also where a lost range lies between them.
+  // Segments are contiguous, also where a compaction gap lies between them.
   const baseOffset = remote !== null && remote.segments.length > 0 ? remote.endOffset : startOffset
   const builder = new SegmentObjectBuilder(replica, baseOffset)
   const room = (): number => Math.max(0, buffer.length - builder.sizeBytes)

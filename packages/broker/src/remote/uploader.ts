@@ -9,8 +9,9 @@ import { Sleeper } from '../scheduling/sleep.ts'
 import { runSliced } from '../scheduling/time-slices.ts'
 import { RemoteCommits } from './remote-commits.ts'
 import type { RemoteProbe } from './remote-probe.ts'
-import { expiryOf, repairOf } from './remote-retention.ts'
-import { copySegment, objectBytesOf, type TransferHost, uploadSegment } from './segment-transfer.ts'
+import { clearingOf, expiryOf } from './remote-retention.ts'
+import { copySegment, objectBytesOf, type TransferHost, uploadGap, uploadSegment } from './segment-transfer.ts'
+import type { OwnStore } from './stores.ts'
 import { TransferQueue } from './transfer-queue.ts'
 import { dueSegments } from './upload-lag.ts'
 
@@ -24,7 +25,7 @@ const IDLE_BYTES_MAX = 128 * 1024 * 1024
 export interface UploaderOptions extends TransferHost {
   readonly controller: Pick<Commands, 'image' | 'execute' | 'applied'>
   readonly partitions: Pick<PartitionSet, 'leaderships'>
-  readonly probe: Pick<RemoteProbe, 'uploaded' | 'uploadFailed'>
+  readonly probe: Pick<RemoteProbe, 'uploaded' | 'uploadFailed' | 'gapCommitted'>
   readonly settings: () => ConfigValues
   readonly retentionNowMs: () => number
 }
@@ -100,8 +101,8 @@ export class Uploader {
       const { replica } = leadership
       if (replica.remote === null && replica.settings.tiering === null) continue
       if (this.#sleeper.isStopped) return
-      if (repairOf(replica) !== null || (isRetentionDue && expiryOf(replica, nowMs) !== null)) this.#drop(leadership)
-      if (dueSegments(replica, nowMs).next().done !== true) this.#uploads.add(leadership)
+      if (clearingOf(replica) !== null || (isRetentionDue && expiryOf(replica, nowMs) !== null)) this.#drop(leadership)
+      if (replica.remoteGap !== null || dueSegments(replica, nowMs).next().done !== true) this.#uploads.add(leadership)
       if (this.#firstWithOrigin(leadership, replica.remote) !== undefined) this.#copies.add(leadership)
       yield
     }
@@ -112,16 +113,9 @@ export class Uploader {
   /** Needs no store, and is decided again when it is sent. */
   #drop(leadership: Leadership): void {
     if (this.#dropping.has(leadership)) return
-    const { probe, retentionNowMs } = this.#options
+    const { retentionNowMs } = this.#options
     const { replica } = leadership
-    const committed = this.#commits.commit(leadership, () => {
-      const repair = repairOf(replica)
-      if (repair?.kind === 'trim') {
-        const missing = `offsets ${replica.remote?.endOffset} to ${repair.offset - 1} are in neither tier`
-        probe.uploadFailed(replica, new Error(`${missing}, so the remote segments before them are dropped`))
-      }
-      return repair ?? expiryOf(replica, retentionNowMs())
-    })
+    const committed = this.#commits.commit(leadership, () => clearingOf(replica) ?? expiryOf(replica, retentionNowMs()))
     this.#dropping.set(
       leadership,
       committed.then(() => this.#dropping.delete(leadership))
@@ -129,23 +123,33 @@ export class Uploader {
   }
 
   async #upload(leadership: Leadership, onStored: () => void): Promise<boolean> {
-    const { stores, probe, retentionNowMs } = this.#options
+    const { stores, probe } = this.#options
     const { replica } = leadership
     const own = await stores.own()
-    if (leadership.endedBy !== null || repairOf(replica) !== null) return false
-    const [due] = dueSegments(replica, retentionNowMs())
-    if (due === undefined) return false
-    this.#charge(objectBytesOf(replica, due))
-    const segment = await uploadSegment({ ...this.#options, buffers: this.#buffers }, own, leadership, due)
+    if (leadership.endedBy !== null || clearingOf(replica) !== null) return false
+    // A gap is committed even with uploads disabled, because a cut needs contiguous tiers.
+    const gap = replica.remoteGap
+    const segment = await (gap === null
+      ? this.#uploadDue(own, leadership)
+      : uploadGap(this.#options, own, replica, gap))
     if (segment === null) return false
     onStored()
     const append = { kind: 'append', storeId: own.storeId, segment } as const
-    await this.#commits.commit(leadership, () => (replica.settings.tiering === null ? null : append))
+    const isWanted = (): boolean => (gap === null ? replica.settings.tiering !== null : !replica.settings.deletesRemote)
+    await this.#commits.commit(leadership, () => (isWanted() ? append : null))
     // Only the remote log tells whether an attempt with an unknown outcome was committed.
     const last = replica.remote?.segments.at(-1)
     if (last?.sequence !== segment.sequence || last.nonce !== segment.nonce) return false
     probe.uploaded(replica, segment.sizeBytes)
+    if (gap !== null) probe.gapCommitted(replica, segment.baseOffset, segment.endOffset)
     return true
+  }
+
+  async #uploadDue(own: OwnStore, leadership: Leadership): Promise<RemoteSegment | null> {
+    const [due] = dueSegments(leadership.replica, this.#options.retentionNowMs())
+    if (due === undefined) return null
+    this.#charge(objectBytesOf(leadership.replica, due))
+    return uploadSegment({ ...this.#options, buffers: this.#buffers }, own, leadership, due)
   }
 
   async #copy(leadership: Leadership, onStored: () => void): Promise<boolean> {
