@@ -32,6 +32,8 @@ export interface CutPartition {
   readonly extents: readonly Extent[]
   /** The first and last sequence of each run of remote segments in `metadata`, which the collector does not decode. */
   readonly segmentRuns?: readonly number[]
+  /** The extents may lack tombstones or transaction markers that another replica still has. */
+  readonly isPurged?: boolean
 }
 
 export interface CutTopic {
@@ -72,7 +74,9 @@ interface Head extends Omit<Cut, 'metadata' | 'topics'> {
 }
 
 type ExtentRow = [key: string, position: number, length: number, baseOffset: number, endOffset: number, crc: number]
-type PartitionRow = [start: number, end: number, leaderEpoch: number, extents: ExtentRow[], ...segmentRuns: number[]]
+type RareFields = Pick<CutPartition, 'isPurged'>
+/** The extents are followed by the segment runs, and then by a map if any rare field is set. */
+type PartitionRow = [start: number, end: number, leaderEpoch: number, extents: ExtentRow[], ...(number | RareFields)[]]
 
 const MAGIC = 0x53_42_43_54
 const VERSION = 1
@@ -176,19 +180,28 @@ function* valuesOf({ clusterId, storeId, atMs, brokerIds, metadata, topics }: Cu
     yield partitions.slice(at, at + PARTITIONS_PER_FRAME).map(rowOf)
 }
 
-function rowOf({ startOffset, endOffset, leaderEpoch, extents, segmentRuns = [] }: CutPartition): PartitionRow {
+function rowOf({
+  startOffset,
+  endOffset,
+  leaderEpoch,
+  extents,
+  segmentRuns = [],
+  ...rare
+}: CutPartition): PartitionRow {
   const rows = extents.map((e): ExtentRow => [e.key, e.position, e.length, e.baseOffset, e.endOffset, e.crc])
-  return [startOffset, endOffset, leaderEpoch, rows, ...segmentRuns]
+  return [startOffset, endOffset, leaderEpoch, rows, ...segmentRuns, ...(Object.keys(rare).length > 0 ? [rare] : [])]
 }
 
 /** `keys` lets the extents of one pack share a string. */
 function partitionOf(row: PartitionRow, keys: Map<string, string>): CutPartition {
-  const [startOffset, end, leaderEpoch, rows, ...segmentRuns] = row
+  const [startOffset, end, leaderEpoch, rows, ...rest] = row
+  const segmentRuns = rest.filter(each => typeof each === 'number')
+  const rare = rest.find(each => typeof each !== 'number')
   const extents = rows.map(([key, position, length, baseOffset, endOffset, crc]): Extent => {
     if (!keys.has(key)) keys.set(key, key)
     return { key: keys.get(key) as string, position, length, baseOffset, endOffset, crc }
   })
-  return { startOffset, endOffset: end, leaderEpoch, extents, ...(segmentRuns.length > 0 && { segmentRuns }) }
+  return { startOffset, endOffset: end, leaderEpoch, extents, ...(segmentRuns.length > 0 && { segmentRuns }), ...rare }
 }
 
 function frameReader(bytes: Buffer): () => unknown {

@@ -11,7 +11,8 @@ function sample(partitionCounts: readonly number[], metadataBytes: number): Cut 
         endOffset,
         leaderEpoch: topic,
         extents: [extent],
-        ...(index === 1 && { segmentRuns: [2, 9] })
+        ...(index === 1 && { segmentRuns: [2, 9] }),
+        ...(index > 0 && topic === 1 && { isPurged: true })
       }
     })
     return { name: `topic-${topic}`, topicId: `id-${topic}`, segmentBytes: 1024, partitions }

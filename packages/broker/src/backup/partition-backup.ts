@@ -36,8 +36,13 @@ export class PartitionBackup {
   #startOffset = 0
   #endOffset = 0
   #leaderEpoch = -1
-  /** The log's purged offset when the first extent was planned. No extent has a record whose tombstone is below. */
+  /**
+   * No extent has a record whose tombstone is below. It is the log's purged offset when the first extent was planned,
+   * or 0 if another leader may have added extents since.
+   */
   #purgedOffset = 0
+  /** A leader of the extents had purged tombstones or markers. */
+  #isPurged = false
   #extents: readonly Extent[] = []
   #missing: readonly OffsetRange[] = []
   /** As in the latest cut. */
@@ -75,7 +80,8 @@ export class PartitionBackup {
       startOffset: this.#startOffset,
       endOffset: this.#endOffset,
       leaderEpoch: this.#leaderEpoch,
-      extents
+      extents,
+      ...(this.#isPurged && { isPurged: true })
     }
     return this.#saved
   }
@@ -95,16 +101,24 @@ export class PartitionBackup {
   plan(state: LogState, packs: PackStates): void {
     const log = this.#unreadableCuts > 0 ? { ...state, lostOffset: state.endOffset } : state
     const hasGrown = log.endOffset > this.#endOffset
+    if (log.leaderEpoch !== this.#leaderEpoch) this.#purgedOffset = 0
+    this.#isPurged ||= log.purgedOffset > 0
     if (!this.#isContinuedBy(log)) this.#restart(log)
     this.#leaderEpoch = log.leaderEpoch
     this.#moveBounds(log)
     this.#drop(({ key }) => packs.vanished.has(key))
     if (!this.#canRead(log, this.keptOffset, 0) || this.#isWasteful(log, packs)) return this.#restart(log)
     const merged = new Set(hasGrown ? smallTailOf(this.#extents) : [])
+    const isCompacted = log.isCompacted || this.#isPurged
+    const isWorthMoving = (extent: Extent): boolean => {
+      const releasedBytes = packs.sparse.get(extent.key)
+      return releasedBytes !== undefined && (!isCompacted || this.#bytesFrom(extent.baseOffset) <= releasedBytes)
+    }
     this.#drop(
-      extent =>
-        (merged.has(extent) || packs.sparse.has(extent.key)) && this.#canRead(log, extent.baseOffset, log.lostOffset)
+      extent => (merged.has(extent) || isWorthMoving(extent)) && this.#canRead(log, extent.baseOffset, log.lostOffset)
     )
+    // Replicas compact independently: this leader may supply a record whose tombstone or marker later extents lack.
+    if (isCompacted) this.#dropFrom(this.keptOffset)
   }
 
   /** Adds the next extent of the missing range that begins at `fromOffset`. False: it overlaps its neighbors. */
@@ -120,11 +134,12 @@ export class PartitionBackup {
     return true
   }
 
-  #load({ startOffset, endOffset, leaderEpoch, extents }: CutPartition): void {
+  #load({ startOffset, endOffset, leaderEpoch, extents, isPurged = false }: CutPartition): void {
     this.#startOffset = startOffset
     this.#endOffset = endOffset
     this.#leaderEpoch = leaderEpoch
     this.#purgedOffset = 0
+    this.#isPurged = isPurged
     this.#extents = extents
     this.#missing = []
   }
@@ -142,16 +157,20 @@ export class PartitionBackup {
   /** Compaction has made the log much smaller than its extents, or than a pack that only a rewrite can release. */
   #isWasteful(log: LogState, { sparse }: PackStates): boolean {
     if (log.lostOffset > log.startOffset) return false
-    const bytes = this.#extents.reduce((sum, { length }) => sum + length, 0)
     const isStuck = ({ key, baseOffset }: Extent): boolean =>
       (sparse.get(key) ?? 0) > log.sizeBytes && !this.#canRead(log, baseOffset, 0)
-    return bytes > 2 * log.sizeBytes + REWRITE_SLACK_BYTES || this.#extents.some(isStuck)
+    return this.#bytesFrom(0) > 2 * log.sizeBytes + REWRITE_SLACK_BYTES || this.#extents.some(isStuck)
+  }
+
+  #bytesFrom(offset: number): number {
+    return this.#extents.reduce((sum, { endOffset, length }) => sum + (endOffset > offset ? length : 0), 0)
   }
 
   #restart({ startOffset, endOffset, purgedOffset }: LogState): void {
     this.#startOffset = startOffset
     this.#endOffset = endOffset
     this.#purgedOffset = purgedOffset
+    this.#isPurged = purgedOffset > 0
     this.#extents = []
     this.#missing = []
     this.#addMissing([{ fromOffset: startOffset, untilOffset: endOffset }])
@@ -181,6 +200,12 @@ export class PartitionBackup {
     })
     this.#extents = this.#extents.filter(extent => !dropped.has(extent))
     this.#addMissing(ranges)
+  }
+
+  /** `fromOffset` is in no extent. */
+  #dropFrom(fromOffset: number): void {
+    this.#extents = this.#extents.filter(({ endOffset }) => endOffset <= fromOffset)
+    this.#addMissing([{ fromOffset, untilOffset: this.#endOffset }])
   }
 
   /** Joins adjacent ranges, and leaves out what is below the start. */

@@ -62,6 +62,36 @@ test('the extents of a vanished or sparse pack are replaced alone, unless the lo
   ]).toEqual(['110-150', '10-170', '110-150', '', '', '10-170'])
 })
 
+test.each<[string, Partial<LogState>, Partial<LogState>]>([
+  ['is compacted', {}, { isCompacted: true }],
+  ['has purged tombstones', {}, { purgedOffset: 20 }],
+  ['had purged tombstones on an earlier leader', { purgedOffset: 20 }, {}]
+])('if a log %s, all extents after a replaced one are replaced too', (_, earlier, current) => {
+  const log = { startOffset: 10, endOffset: 170 }
+  const backup = threeExtents()
+  cut(backup, { ...log, ...earlier })
+  const vanished = { ...NO_PACKS, vanished: new Set(['p110']) }
+  const sparse = (sizeBytes: number) => ({ ...NO_PACKS, sparse: new Map([['p110', sizeBytes]]) })
+  const ranges = [vanished, sparse(MIB), sparse(50)].map(packs =>
+    cut(new PartitionBackup(backup.save()), { ...log, ...current, leaderEpoch: 4 }, packs)
+  )
+  // Releasing 50 bytes is not worth the upload of 60.
+  expect(ranges).toEqual(['110-170', '110-170', ''])
+})
+
+test("the purged offset of one leader does not excuse the next leader's purges", () => {
+  const backup = new PartitionBackup()
+  const log = { endOffset: 100, isCompacted: true, purgedOffset: 90 }
+  const upload = (baseOffset: number, endOffset: number) =>
+    backup.add(baseOffset, { key: 'p', position: 0, length: 1, baseOffset, endOffset, crc: 0 })
+  backup.plan({ ...LOG, ...log }, NO_PACKS)
+  upload(0, 30)
+  // This leader still has values whose tombstones the first has purged.
+  backup.plan({ ...LOG, ...log, purgedOffset: 0, leaderEpoch: 4 }, NO_PACKS)
+  upload(30, 60)
+  expect(cut(backup, { ...log, leaderEpoch: 5 })).toBe('0-100')
+})
+
 test('an extent that overlaps its predecessor is rejected', () => {
   const backup = threeExtents()
   backup.plan({ ...LOG, startOffset: 10, endOffset: 180 }, NO_PACKS)

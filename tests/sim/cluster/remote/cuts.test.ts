@@ -164,6 +164,37 @@ test('a key stays deleted when its tombstone is purged between two cuts, and the
     for (const cut of storedCuts(cluster.store, STORE_URL)) cut.verify()
   }, COMPACTING))
 
+test('a key stays deleted when a less compacted leader replaces the extent of a sparse pack', () =>
+  withTiering(
+    async cluster => {
+      // The filler and the table's first records share the first pack.
+      const filler = await createPartition(cluster, 'filler', [2], { 'segment.bytes': '30000000' })
+      const table = await createPartition(cluster, 'table', [2, 3], { ...COMPACTED, 'segment.bytes': '120000' })
+      await cluster.healed()
+      const replicaOn = (id: number) => cluster.machine(id).running!.partitions.find('table', 0)!
+      replicaOn(3).admitPurge = () => false
+      for (let count = 0; count < 20; count++) await cluster.produce(filler, ['x'.repeat(820_000)])
+      await cluster.produce(table, [{ key: 'gone', value: 'old' }])
+      for (let count = 0; count < 30; count++) {
+        await cluster.produce(table, [{ key: `k${count}`, value: 'v'.repeat(50_000) }])
+        if (count === 16) await cluster.produce(table, [{ key: 'gone', value: null }])
+        await cluster.sleep(600)
+      }
+      await cluster.until(() => (replicaOn(2).purgedOffset > 0 ? null : 'the tombstone is not purged'))
+      await cluster.admin.setConfig(null, 'remote.backup.interval.ms', '1000')
+      const [first] = (await nextCut(cluster)).partition(table)?.extents ?? []
+      await cluster.admin.reassign(table, [3, 2])
+      await cluster.admin.elect(table)
+      await cluster.until(() => (cluster.partition(table)?.leader === 3 ? null : 'the leader has not changed'))
+      await cluster.admin.deleteTopic(filler.topic)
+      await nextCut(cluster)
+      const cut = await nextCut(cluster)
+      expect(cut.partition(table)?.extents[0]?.key).not.toBe(first?.key)
+      expect(Object.keys(tableOf(cut.read(table).records))).not.toContain('gone')
+    },
+    { ...COMPACTING, 'remote.backup.interval.ms': '0', 'auto.leader.rebalance.enable': 'false' }
+  ))
+
 test('every cut of a compacted topic has the table of its last transaction, under failovers', () =>
   withSimCluster({ brokers: 5, settings: { ...COMPACTING, 'remote.storage.url': STORE_URL } }, async cluster => {
     const { random } = cluster
