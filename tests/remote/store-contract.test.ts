@@ -1,5 +1,6 @@
 // What every object store does. The simulated store is included, so that the simulations can be trusted.
 import { randomBytes } from 'node:crypto'
+import { mkdirSync } from 'node:fs'
 import { nodeClock } from '@streambus/base/node'
 import { type ObjectStore, probeStore, type StoreOptions, type StoreRequest } from '@streambus/tiered-storage'
 import { openStore } from '@streambus/tiered-storage/open'
@@ -12,7 +13,12 @@ import { testStore } from './test-store.ts'
 type Open = (name: string, options?: StoreOptions) => Promise<ObjectStore>
 
 function below(url: string): Open {
-  return (name, options) => openStore(url.replace(/\?|$/, `/${encodeURIComponent(name)}$&`), options)
+  return (name, options) => {
+    const own = url.replace(/\?|$/, `/${encodeURIComponent(name)}$&`)
+    // A cluster's claim would create it.
+    if (own.startsWith('file:')) mkdirSync(new URL(own), { recursive: true })
+    return openStore(own, options)
+  }
 }
 
 async function onMock(ignored: readonly string[] = []): Promise<Open> {

@@ -12,6 +12,7 @@ import type { Commands } from '../controller/controller.ts'
 import { claimStore, hasOwnSegments } from '../controller/remote-commands.ts'
 import { urlsOf } from '../metadata/remote-table.ts'
 import { randomUuid } from '../metadata/uuid.ts'
+import { mountedStore, notMounted } from './mounted-store.ts'
 import { requireNoStaleCopy, StaleCopy, type StaleCopyOptions } from './stale-copy.ts'
 
 /** A store that was emptied or swapped under a running broker is noticed within this time. */
@@ -63,6 +64,8 @@ export class Stores {
   #copyCheck: Promise<void> | undefined
   /** The id that this broker has committed and not yet seen in the store. Retries reuse it. */
   #unwrittenId: string | undefined
+  /** The file store has had the cluster's owner file, so it is never claimed again by this process. */
+  #wasMounted = false
   #isClosed = false
 
   constructor(options: StoresOptions) {
@@ -138,12 +141,20 @@ export class Stores {
     if (owner.clusterId !== clusterId || isForeign) throw new ForeignStore(store.url, owner)
     // An earlier store of this cluster, or the delayed write of an earlier claim.
     if (storeId !== currentId) await this.#commit(store, storeId)
-    return { store, storeId }
+    if (!store.url.startsWith('file:')) return { store, storeId }
+    this.#wasMounted = true
+    return { store: mountedStore(store, storeId, () => this.#expire()), storeId }
+  }
+
+  /** The next use checks the owner again. */
+  #expire(): void {
+    if (this.#check !== null && Number.isFinite(this.#check.untilMs)) this.#check.untilMs = 0
   }
 
   /** The id is committed before it is written, so that no two stores get the same one. */
   async #claim(store: ObjectStore): Promise<Owner> {
     const { controller, prng, clusterId } = this.#options
+    if (this.#wasMounted) throw notMounted(store)
     let storeId = controller.image.remote.store?.storeId
     if (storeId === undefined || storeId !== this.#unwrittenId) {
       storeId = storeId === undefined ? randomUuid(prng) : `${lineageOf(storeId)}.${randomUuid(prng)}`

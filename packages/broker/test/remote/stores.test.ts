@@ -1,13 +1,21 @@
+import fs from 'node:fs/promises'
+import os from 'node:os'
+import path from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { nodeClock, nodePrng } from '@streambus/base/node'
 import { encodeOwner, readOwner } from '@streambus/tiered-storage'
-import { expect, test, vi } from 'vitest'
+import { openStore } from '@streambus/tiered-storage/open'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { SimStore } from '../../../../tests/sim/kit/sim-store.ts'
 import { Stores, type StoresOptions } from '../../src/remote/stores.ts'
 
 const URL = 's3://bucket/a'
 
 /** The active controller of a cluster whose current store id is `first.second`. */
-function controllerWith(state: { segments: object[]; ownerId?: string; versionProblem?: string }) {
+function controllerWith(
+  state: { segments: object[]; ownerId?: string; versionProblem?: string },
+  own: Partial<StoresOptions> = {}
+) {
   const store = new SimStore(nodeClock)
   const owner = encodeOwner({ clusterId: 'c', storeId: state.ownerId ?? '' })
   if (state.ownerId !== undefined) store.objects.set(`${URL}/cluster.json`, owner)
@@ -22,7 +30,8 @@ function controllerWith(state: { segments: object[]; ownerId?: string; versionPr
     quorum: { confirm: async () => {} },
     clock: nodeClock,
     prng: nodePrng,
-    versionProblem: () => state.versionProblem ?? null
+    versionProblem: () => state.versionProblem ?? null,
+    ...own
   })
   const changes = () => execute.mock.calls.length + store.requests.filter(({ operation }) => operation !== 'get').length
   return { stores, changes }
@@ -46,4 +55,50 @@ test('an owner file with any flipped bit is corrupt, and never names another clu
     store.objects.set(`${URL}/cluster.json`, Buffer.from(owner.map((byte, i) => (i === at ? byte ^ 1 : byte))))
     await expect(readOwner(store.open(URL))).rejects.toMatchObject({ kind: 'corrupt' })
   }
+})
+
+/** A claimed file store whose root is a mount point. */
+async function mounted(segments: object[]) {
+  const directory = await fs.mkdtemp(path.join(os.tmpdir(), 'mounted-'))
+  onTestFinished(async () => {
+    vi.restoreAllMocks()
+    await fs.rm(directory, { recursive: true })
+  })
+  const [root, share, hidden] = ['root', 'share', 'hidden'].map(name => path.join(directory, name)) as [
+    string,
+    string,
+    string
+  ]
+  await fs.mkdir(root)
+  await fs.writeFile(path.join(root, 'cluster.json'), encodeOwner({ clusterId: 'c', storeId: 'first.second' }))
+  const { stores } = controllerWith({ segments }, { url: pathToFileURL(root).href, openStore })
+  const { rename } = fs
+  const unmount = () => rename(root, share).then(() => fs.mkdir(root))
+  const remount = () => rename(root, hidden).then(() => rename(share, root))
+  return { stores, root, unmount, remount, store: (await stores.own()).store }
+}
+
+test.for([[[{}]], [[]]])(
+  'an unmounted file store is neither written to nor claimed, with segments %j',
+  async ([segments]) => {
+    const { stores, store, root, unmount, remount } = await mounted(segments as object[])
+    await unmount()
+    await expect(store.put('packs/a', [Buffer.from('a')])).rejects.toThrow('Mount it')
+    await expect(stores.own()).rejects.toThrow('Mount it')
+    expect(await fs.readdir(root)).toEqual([])
+    await remount()
+    await store.put('packs/a', [Buffer.from('a')])
+  }
+)
+
+test.for([false, true])('a put fails if the store is unmounted during it; remounted: %s', async isRemounted => {
+  const { store, unmount, remount } = await mounted([{}])
+  const { prototype } = (await openStore('file:///unused')).constructor as { prototype: typeof store }
+  const { put } = prototype
+  vi.spyOn(prototype, 'put').mockImplementation(async function (this: typeof store, ...args) {
+    await unmount()
+    await put.apply(this, args)
+    if (isRemounted) await remount()
+  })
+  await expect(store.put('packs/a', [Buffer.from('a')])).rejects.toThrow(/mount/i)
 })

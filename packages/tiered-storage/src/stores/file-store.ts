@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import fs from 'node:fs/promises'
 import path from 'node:path'
+import { OWNER_KEY } from '../keys.ts'
 import {
   type ByteRange,
   type ObjectStore,
@@ -41,7 +42,7 @@ export class FileStore implements ObjectStore {
   put(key: string, parts: readonly Uint8Array[], options?: { readonly ifAbsent?: boolean }): Promise<void> {
     return this.#run('put', key, async attempt => {
       const file = this.#pathOf(key)
-      const temporary = path.join(await this.#prepareTemporaryDirectory(), randomUUID())
+      const temporary = path.join(await this.#prepareTemporaryDirectory(key), randomUUID())
       try {
         attempt.bytes = await writeDurably(temporary, parts)
         attempt.signal.throwIfAborted()
@@ -151,9 +152,11 @@ export class FileStore implements ObjectStore {
     return this.#removeEmpty(path.dirname(directory))
   }
 
-  async #prepareTemporaryDirectory(): Promise<string> {
+  /** Only the claim creates the root: later, a missing root means that its file system is not mounted. */
+  async #prepareTemporaryDirectory(key: string): Promise<string> {
     const directory = path.join(this.#root, TEMPORARY)
-    const created = await fs.mkdir(directory, { recursive: true, mode: DIRECTORY_MODE })
+    const options = { recursive: key === OWNER_KEY, mode: DIRECTORY_MODE }
+    const created = await fs.mkdir(directory, options).catch(ignoring('EEXIST'))
     if (created !== undefined) await fsyncParents(directory, path.dirname(created))
     if (this.#clock.monotonicMs() < this.#nextCleanMs) return directory
     this.#nextCleanMs = this.#clock.monotonicMs() + LEFT_OVER_MS

@@ -70,3 +70,12 @@ test('a conditional put works without hard links', async () => {
 test.each(['../a', '/a', 'a\\b', '.tmp/a'])('the key %s cannot lead out of the objects', async key => {
   await expect((await opened()).store.get(key)).rejects.toThrow('is not a valid key')
 })
+
+test('only the claim creates the root', async () => {
+  const { directory, store } = await opened()
+  await fs.rmdir(directory)
+  await expect(store.put('packs/a', BYTES)).rejects.toThrow('Check the mount')
+  await expect(fs.stat(directory)).rejects.toThrow('ENOENT')
+  await store.put('cluster.json', BYTES)
+  await store.put('packs/a', BYTES)
+})
