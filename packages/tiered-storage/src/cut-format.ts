@@ -34,6 +34,8 @@ export interface CutPartition {
   readonly segmentRuns?: readonly number[]
   /** The extents may lack tombstones or transaction markers that another replica still has. */
   readonly isPurged?: boolean
+  /** The high watermark, if it was below `endOffset`. Another leader may have other records from here on. */
+  readonly committedOffset?: number
 }
 
 export interface CutTopic {
@@ -74,7 +76,7 @@ interface Head extends Omit<Cut, 'metadata' | 'topics'> {
 }
 
 type ExtentRow = [key: string, position: number, length: number, baseOffset: number, endOffset: number, crc: number]
-type RareFields = Pick<CutPartition, 'isPurged'>
+type RareFields = Pick<CutPartition, 'isPurged' | 'committedOffset'>
 /** The extents are followed by the segment runs, and then by a map if any rare field is set. */
 type PartitionRow = [start: number, end: number, leaderEpoch: number, extents: ExtentRow[], ...(number | RareFields)[]]
 

@@ -12,7 +12,7 @@ function sample(partitionCounts: readonly number[], metadataBytes: number): Cut 
         leaderEpoch: topic,
         extents: [extent],
         ...(index === 1 && { segmentRuns: [2, 9] }),
-        ...(index > 0 && topic === 1 && { isPurged: true })
+        ...(index > 0 && topic === 1 && { isPurged: true, committedOffset: 0 })
       }
     })
     return { name: `topic-${topic}`, topicId: `id-${topic}`, segmentBytes: 1024, partitions }

@@ -13,7 +13,7 @@ import { type PackedRange, type PackRange, writePacks } from './pack-writer.ts'
 import { Pin } from './pin.ts'
 
 /** The longest delay that a cut causes for a commit, even if the controller dies. */
-export const CUT_HOLD: HoldKind = { holdMsMax: 2_000, drainMsMax: 1_000 }
+export const CUT_HOLD: HoldKind = { holdMsMax: 2_000, drainMsMax: 500, allowsPendingMarkers: true }
 /** Shorter than the timeout of an RPC. */
 const POLL_MS = 3_000
 const SLICE_MS = 5
@@ -28,14 +28,18 @@ export interface EndQuery {
   readonly keptOffset: number
   /** The leader epoch in which the extents in the store last matched the log; −1: there are none. */
   readonly lastEpoch: number
+  /** The producers whose commit markers are not replicated here yet, and must be below the end nevertheless. */
+  readonly committingProducerIds: readonly number[]
 }
 
 export interface PartitionEnd {
   /** Below `startOffset` if clients read remote segments. */
   readonly clientStartOffset: number
   readonly startOffset: number
-  /** The high watermark. */
+  /** The high watermark, or the log end if the high watermark may be below an acknowledged record or a commit. */
   readonly endOffset: number
+  /** The high watermark. */
+  readonly committedOffset: number
   /** Where `lastEpoch` ends in this log; −1: unknown. */
   readonly lastEpochEndOffset: number
   readonly purgedOffset: number
@@ -48,7 +52,7 @@ export interface BackupSourceOptions {
   readonly clock: Clock
   readonly stores: Pick<Stores, 'own'>
   readonly partitions: Pick<PartitionSet, 'leaderById' | 'nameOf'>
-  readonly transactions: () => Pick<Transactions, 'hold' | 'loadedShards'>
+  readonly transactions: () => Pick<Transactions, 'hold' | 'loadedShards' | 'markers'>
 }
 
 export class BackupSource implements BackupRpcs {
@@ -60,17 +64,13 @@ export class BackupSource implements BackupRpcs {
     this.#options = options
   }
 
-  /** Resolves with the transaction coordinators that the hold covers. */
+  /** Resolves with the transaction coordinators that the hold covers, and the markers that it did not wait for. */
   readonly holdForCut: BackupRpcs['holdForCut'] = async attemptId => {
     const transactions = this.#options.transactions()
     const shards = transactions.loadedShards()
     const result = await transactions.hold.begin(attemptId, CUT_HOLD)
-    if (result === 'held') return shards
-    throw retriable(
-      result === 'busy'
-        ? 'an earlier attempt still holds commits'
-        : 'a committed transaction lacks markers: a partition is unavailable, or `streambus backup` holds commits'
-    )
+    if (result === 'held') return { shards, pendingCommits: transactions.markers.pendingCommits }
+    throw retriable(result === 'busy' ? 'an earlier attempt still holds commits' : '`streambus backup` holds commits')
   }
 
   /** False: the hold has expired. */
@@ -119,19 +119,24 @@ export class BackupSource implements BackupRpcs {
   }
 
   /** A string is a problem. */
-  #pin(attemptId: string, { topicId, index, leaderEpoch, keptOffset, lastEpoch }: EndQuery): PartitionEnd | string {
+  #pin(attemptId: string, query: EndQuery): PartitionEnd | string {
+    const { topicId, index, leaderEpoch, keptOffset, lastEpoch, committingProducerIds } = query
     const leadership = this.#options.partitions.leaderById(topicId, index, leaderEpoch)
     if (typeof leadership === 'string') return `is not served by its leader (${leadership})`
-    if (!leadership.isEndKnown) return 'has a new leader whose high watermark has not caught up'
-    const { replica } = leadership
+    const { replica, isEndKnown, inSyncCount, minInSync } = leadership
+    if (!isEndKnown && inSyncCount >= minInSync) return 'has a new leader whose high watermark has not caught up'
     const { log } = replica
     try {
+      // A committed transaction's records are in this log, so a marker follows them unless a transaction is open.
+      const unmarked = committingProducerIds.find(producerId => log.transactionOf(producerId).firstOffset >= 0)
+      if (unmarked !== undefined) return `lacks the commit marker of producer ${unmarked}`
       const { purgedOffset } = replica
       replica.pin = new Pin(attemptId, replica, keptOffset)
       return {
         clientStartOffset: replica.clientLogStart,
         startOffset: replica.sharedLogStart,
-        endOffset: replica.highWatermark,
+        endOffset: isEndKnown && committingProducerIds.length === 0 ? replica.highWatermark : log.logEndOffset,
+        committedOffset: replica.highWatermark,
         lastEpochEndOffset: log.endOffsetForEpoch(lastEpoch).endOffset,
         purgedOffset,
         lostOffset: log.lostRanges.at(-1)?.untilOffset ?? 0,

@@ -35,6 +35,7 @@ export interface PackStates {
 export class PartitionBackup {
   #startOffset = 0
   #endOffset = 0
+  #committedOffset = 0
   #leaderEpoch = -1
   /**
    * No extent has a record whose tombstone is below. It is the log's purged offset when the first extent was planned,
@@ -81,7 +82,8 @@ export class PartitionBackup {
       endOffset: this.#endOffset,
       leaderEpoch: this.#leaderEpoch,
       extents,
-      ...(this.#isPurged && { isPurged: true })
+      ...(this.#isPurged && { isPurged: true }),
+      ...(this.#committedOffset < this.#endOffset && { committedOffset: this.#committedOffset })
     }
     return this.#saved
   }
@@ -101,7 +103,10 @@ export class PartitionBackup {
   plan(state: LogState, packs: PackStates): void {
     const log = this.#unreadableCuts > 0 ? { ...state, lostOffset: state.endOffset } : state
     const hasGrown = log.endOffset > this.#endOffset
-    if (log.leaderEpoch !== this.#leaderEpoch) this.#purgedOffset = 0
+    const isNewLeader = log.leaderEpoch !== this.#leaderEpoch
+    if (isNewLeader) this.#purgedOffset = 0
+    if (isNewLeader || log.endOffset < this.#endOffset) this.#dropUncommitted()
+    this.#committedOffset = log.committedOffset
     this.#isPurged ||= log.purgedOffset > 0
     if (!this.#isContinuedBy(log)) this.#restart(log)
     this.#leaderEpoch = log.leaderEpoch
@@ -134,7 +139,8 @@ export class PartitionBackup {
     return true
   }
 
-  #load({ startOffset, endOffset, leaderEpoch, extents, isPurged = false }: CutPartition): void {
+  #load({ startOffset, endOffset, leaderEpoch, extents, isPurged = false, committedOffset }: CutPartition): void {
+    this.#committedOffset = committedOffset ?? endOffset
     this.#startOffset = startOffset
     this.#endOffset = endOffset
     this.#leaderEpoch = leaderEpoch
@@ -142,6 +148,13 @@ export class PartitionBackup {
     this.#isPurged = isPurged
     this.#extents = extents
     this.#missing = []
+  }
+
+  #dropUncommitted(): void {
+    if (this.#committedOffset >= this.#endOffset) return
+    this.#extents = this.#extents.filter(({ endOffset }) => endOffset <= this.#committedOffset)
+    this.#endOffset = this.#extents.at(-1)?.endOffset ?? this.#startOffset
+    this.#missing = this.#missing.filter(({ untilOffset }) => untilOffset <= this.#endOffset)
   }
 
   #isContinuedBy({ startOffset, endOffset, lastEpochEndOffset, uncleanEpoch }: LogState): boolean {

@@ -1,4 +1,5 @@
 // Reads the ends of all partitions and the metadata as a consistent cut. ARCHITECTURE.md, "Backups", has the rules.
+import type { PendingCommit } from '../coordinator/transaction/marker-writer.ts'
 import type { MetadataImage, TopicImage } from '../metadata/image.ts'
 import type { MetadataRecord } from '../metadata/records.ts'
 import type { RemoteLog } from '../metadata/remote-table.ts'
@@ -43,6 +44,12 @@ export interface ReadEndsOptions {
   readonly onMetadata: () => void
 }
 
+interface Held {
+  /** By partition name. */
+  readonly pendingCommits: ReadonlyMap<string, readonly PendingCommit[]>
+  readonly isOver: () => boolean
+}
+
 export function nameOf({ topic, index }: LedPartition): string {
   return `${topic.name}-${index}`
 }
@@ -64,22 +71,23 @@ export async function readEnds(options: ReadEndsOptions): Promise<Ends> {
   const atMs = Math.floor(term.clock.wallMs())
   const before = partitionsOf(term.image)
   const coordinators = before.filter(({ topic }) => topic.name === TRANSACTIONS_TOPIC)
-  const ends = await whileHeld(options, coordinators, isOver => readInOrder(options, before, isOver))
+  const ends = await whileHeld(options, coordinators, held => readInOrder(options, before, held))
   await term.confirm()
   requireUnchanged(term.image, before, [...coordinators, ...ends.partitions])
   return { atMs, ...ends }
 }
 
 /** Group offsets refer to records and records to schemas, so each is read before what it refers to. */
-async function readInOrder(options: ReadEndsOptions, before: readonly LedPartition[], isOver: () => boolean) {
+async function readInOrder(options: ReadEndsOptions, before: readonly LedPartition[], held: Held) {
   const { image } = options.term
   const pin = async (partitions: readonly LedPartition[], isRead: (name: string) => boolean) => {
     const ended = await pinEnds(
       options,
-      partitions.filter(({ topic }) => isRead(topic.name))
+      partitions.filter(({ topic }) => isRead(topic.name)),
+      held
     )
     // A late step would replace the pins of the next attempt.
-    if (isOver()) throw new Error('the hold has ended')
+    if (held.isOver()) throw new Error('the hold has ended')
     return ended
   }
   const offsets = await pin(before, name => name === OFFSETS_TOPIC)
@@ -92,11 +100,16 @@ async function readInOrder(options: ReadEndsOptions, before: readonly LedPartiti
   return { records, brokerIds, partitions: [...offsets, ...data, ...schemas] }
 }
 
-async function pinEnds(options: ReadEndsOptions, partitions: readonly LedPartition[]): Promise<EndedPartition[]> {
+async function pinEnds(
+  options: ReadEndsOptions,
+  partitions: readonly LedPartition[],
+  held: Held
+): Promise<EndedPartition[]> {
   const { term, attemptId, backupOf } = options
   const queryOf = (partition: LedPartition): EndQuery => {
     const { topic, index, leaderEpoch } = partition
-    return { topicId: topic.id, index, leaderEpoch, ...backupOf(partition) }
+    const committingProducerIds = held.pendingCommits.get(nameOf(partition))?.map(each => each.producerId) ?? []
+    return { topicId: topic.id, index, leaderEpoch, committingProducerIds, ...backupOf(partition) }
   }
   const requests: Promise<EndedPartition[]>[] = []
   for (const [leader, led] of Map.groupBy(partitions, partition => partition.leader)) {
@@ -109,18 +122,19 @@ async function pinEnds(options: ReadEndsOptions, partitions: readonly LedPartiti
   return (await Promise.all(requests)).flat()
 }
 
-/** Runs `read` while no coordinator writes a commit marker and no commit has only some of its markers. */
+/** Runs `read` while no coordinator begins a commit's markers. Earlier commits have all but the pending ones. */
 async function whileHeld<T>(
   { term: { call, clock }, attemptId }: ReadEndsOptions,
   shards: readonly LedPartition[],
-  read: (isOver: () => boolean) => Promise<T>
+  read: (held: Held) => Promise<T>
 ): Promise<T> {
   const byLeader = [...Map.groupBy(shards, ({ leader }) => leader)]
-  const hold = async ([leader, led]: (typeof byLeader)[number]): Promise<void> => {
-    const loaded = await call(leader, 'holdForCut', attemptId)
+  const hold = async ([leader, led]: (typeof byLeader)[number]): Promise<readonly PendingCommit[]> => {
+    const { shards: loaded, pendingCommits } = await call(leader, 'holdForCut', attemptId)
     const held = new Map(loaded.map(({ partitionIndex, leaderEpoch }) => [partitionIndex, leaderEpoch]))
     const missing = led.find(({ index, leaderEpoch }) => held.get(index) !== leaderEpoch)
     if (missing !== undefined) throw new Error(`the coordinator of ${nameOf(missing)} is not loaded`)
+    return pendingCommits
   }
   let isOver = false
   const release = (): Promise<boolean[]> => {
@@ -129,7 +143,10 @@ async function whileHeld<T>(
   }
   const expired = new Error(`the leaders did not report their end offsets within ${CUT_HOLD.holdMsMax} ms`)
   try {
-    const reading = Promise.all(byLeader.map(hold)).then(() => (isOver ? null : read(() => isOver)))
+    const reading = Promise.all(byLeader.map(hold)).then(pending => {
+      const pendingCommits = Map.groupBy(pending.flat(), ({ topic, index }) => `${topic}-${index}`)
+      return isOver ? null : read({ pendingCommits, isOver: () => isOver })
+    })
     const result = await orNullAfter(clock, CUT_HOLD.holdMsMax, reading)
     if (result === null || (await release()).includes(false)) throw expired
     return result

@@ -1,16 +1,25 @@
 // The shapes of the continuous backup's RPCs. `backup/backup-source.ts` documents their fields.
-import { boolean, nullable, number, string, struct } from './shape.ts'
+import { array, boolean, nullable, number, string, struct } from './shape.ts'
 
 const partition = { topicId: string, index: number, leaderEpoch: number }
 
-export const shard = struct({ partitionIndex: number, leaderEpoch: number })
+export const hold = struct({
+  shards: array(struct({ partitionIndex: number, leaderEpoch: number })),
+  pendingCommits: array(struct({ topic: string, index: number, producerId: number }))
+})
 
-export const endQuery = struct({ ...partition, keptOffset: number, lastEpoch: number })
+export const endQuery = struct({
+  ...partition,
+  keptOffset: number,
+  lastEpoch: number,
+  committingProducerIds: array(number)
+})
 
 export const partitionEnd = struct({
   clientStartOffset: number,
   startOffset: number,
   endOffset: number,
+  committedOffset: number,
   lastEpochEndOffset: number,
   purgedOffset: number,
   lostOffset: number,

@@ -392,7 +392,7 @@ export const RPCS = {
   ),
 
   // Served by any broker with an object store, for a cut of the continuous backup.
-  holdForCut: rpc('holdForCut', [string], array(backup.shard), { since: 3 }),
+  holdForCut: rpc('holdForCut', [string], backup.hold, { since: 3 }),
   releaseForCut: rpc('releaseForCut', [string], boolean, { since: 3 }),
   pinEnds: rpc('pinEnds', [string, array(backup.endQuery)], array(backup.partitionEnd), { since: 3 }),
   startPacking: rpc(

@@ -6,6 +6,7 @@ const NO_PACKS = { vanished: new Set<string>(), sparse: new Map<string, number>(
 const LOG: LogState = {
   startOffset: 0,
   endOffset: 0,
+  committedOffset: Infinity,
   lastEpochEndOffset: -1,
   purgedOffset: 0,
   lostOffset: 0,
@@ -90,6 +91,16 @@ test("the purged offset of one leader does not excuse the next leader's purges",
   backup.plan({ ...LOG, ...log, purgedOffset: 0, leaderEpoch: 4 }, NO_PACKS)
   upload(30, 60)
   expect(cut(backup, { ...log, leaderEpoch: 5 })).toBe('0-100')
+})
+
+test.each<[string, Partial<LogState>, string]>([
+  ['is kept under the same leader', { endOffset: 190 }, '180-190'],
+  ['is replaced under another leader, whatever its epochs say', { endOffset: 190, leaderEpoch: 4 }, '170-190'],
+  ['is dropped alone when the next cut ends at the high watermark', { endOffset: 175 }, '170-175']
+])('an uncommitted tail %s', (_, log, ranges) => {
+  const backup = threeExtents()
+  cut(backup, { startOffset: 10, endOffset: 180, committedOffset: 172 })
+  expect(cut(new PartitionBackup(backup.save()), { startOffset: 10, ...log })).toBe(ranges)
 })
 
 test('an extent that overlaps its predecessor is rejected', () => {

@@ -182,15 +182,19 @@ export const RPC_SAMPLES: { [Name in RpcName]: [request: RpcRequest<Name>, respo
   abortTransaction: [['x', producer], true],
   loadShareState: [[{ ...shareOwner, leaderEpoch: 3, fromSlot: 1 }], { ...shareState, nextSlot: 5 }],
   writeShareStates: [[[{ ...shareOwner, sequence: 7, ...shareState }]], ['NONE']],
-  holdForCut: [['A'], [{ partitionIndex: 1, leaderEpoch: 2 }]],
+  holdForCut: [
+    ['A'],
+    { shards: [{ partitionIndex: 1, leaderEpoch: 2 }], pendingCommits: [{ topic: 't', index: 1, producerId: 5 }] }
+  ],
   releaseForCut: [['A'], true],
   pinEnds: [
-    ['A', [{ topicId: 'T', index: 1, leaderEpoch: 3, keptOffset: 7, lastEpoch: 2 }]],
+    ['A', [{ topicId: 'T', index: 1, leaderEpoch: 3, keptOffset: 7, lastEpoch: 2, committingProducerIds: [5] }]],
     [
       {
         clientStartOffset: 1,
         startOffset: 2,
         endOffset: 9,
+        committedOffset: 6,
         lastEpochEndOffset: 8,
         purgedOffset: 4,
         lostOffset: 3,

@@ -10,6 +10,8 @@ export const DRAIN_MS_MAX = 2_000
 export interface HoldKind {
   readonly holdMsMax: number
   readonly drainMsMax: number
+  /** After `drainMsMax` it is enough that all earlier commits have begun: the holder checks their markers itself. */
+  readonly allowsPendingMarkers?: boolean
 }
 
 const OPERATOR_BACKUP: HoldKind = { holdMsMax: HOLD_MS_MAX, drainMsMax: DRAIN_MS_MAX }
@@ -60,15 +62,20 @@ export class CommitHold {
     return this.#delayed.findLast(each => each.transactionalId === transactionalId)?.freed.promise ?? null
   }
 
-  /** `held`: every commit decided before the call has all its markers, and no later one has any. */
+  /** `held`: every commit decided before the call has all its markers (but see HoldKind), and no later one has any. */
   async begin(id: string, kind = OPERATOR_BACKUP): Promise<'held' | 'busy' | 'not-drained'> {
     if (this.#holds.some(hold => hold.kind === kind)) return 'busy'
     const { promise, resolve: drained } = Promise.withResolvers<boolean>()
     const expiry = this.#clock.after(kind.holdMsMax, () => this.release(id))
     const undrainedCount = this.#unfinishedCount
-    this.#holds = [...this.#holds, { id, kind, expiry, firstDelayed: this.#nextNumber, undrainedCount, drained }]
+    const firstDelayed = this.#nextNumber
+    this.#holds = [...this.#holds, { id, kind, expiry, firstDelayed, undrainedCount, drained }]
     if (undrainedCount === 0) return 'held'
-    const timeout = this.#clock.after(kind.drainMsMax, () => this.release(id))
+    const timeout = this.#clock.after(kind.drainMsMax, () => {
+      const haveAllBegun = this.#delayed.every(({ number }) => number >= firstDelayed)
+      if (kind.allowsPendingMarkers === true && haveAllBegun) drained(true)
+      else this.release(id)
+    })
     const isDrained = await promise
     timeout.cancel()
     return isDrained ? 'held' : 'not-drained'

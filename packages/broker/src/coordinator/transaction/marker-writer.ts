@@ -34,10 +34,15 @@ interface Place {
   readonly index: number
 }
 
+export interface PendingCommit extends Place {
+  readonly producerId: number
+}
+
 /** Ends transactions in their partitions, again and again until it is done: an open one holds back its readers. */
 export class MarkerWriter {
   readonly #options: MarkerWriterOptions
   readonly #retries = new Set<Timer>()
+  readonly #pendingCommits = new Set<PendingCommit>()
   #pendingCount = 0
   #isClosed = false
 
@@ -48,6 +53,11 @@ export class MarkerWriter {
   /** Markers that are not committed yet. */
   get pendingCount(): number {
     return this.#pendingCount
+  }
+
+  /** The commit markers that have begun and are not replicated yet. */
+  get pendingCommits(): PendingCommit[] {
+    return [...this.#pendingCommits]
   }
 
   /** Resolves when every partition that still exists knows the end. Never rejects; after `close` it may not resolve. */
@@ -62,7 +72,14 @@ export class MarkerWriter {
     for (const [topic, indexes] of transaction.partitions) for (const index of indexes) places.push({ topic, index })
     this.#pendingCount += places.length
     const isCurrent = (): boolean => this.#options.isCurrent(transaction.transactionalId, coordinatorEpoch)
-    await Promise.all(places.map(place => this.#writeTo(place, marker, isCurrent)))
+    await Promise.all(
+      places.map(async place => {
+        const pending = { ...place, producerId }
+        if (isCommit) this.#pendingCommits.add(pending)
+        await this.#writeTo(place, marker, isCurrent)
+        this.#pendingCommits.delete(pending)
+      })
+    )
     this.#pendingCount -= places.length
     probe.phaseEnded('markers', clock.monotonicMs() - beganMs)
   }
