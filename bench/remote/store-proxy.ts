@@ -25,7 +25,7 @@ function serve({ target, delayMs, isDiscarding }: ProxyOptions): void {
   const server = http.createServer((request, response) => {
     const { method, url, headers } = request
     const isLarge = method === 'PUT' && Number(headers['content-length']) >= DISCARDED_BYTES_MIN
-    if (isDiscarding && isLarge) return void request.on('end', () => response.end()).resume()
+    if (isDiscarding && isLarge) return void request.on('end', () => response.setHeader('etag', '"0"').end()).resume()
     setTimeout(() => {
       const forwarded = http.request(`${target}${url}`, { method, headers, agent }, upstream => {
         upstream.pipe(response.writeHead(upstream.statusCode ?? 502, upstream.headers))

@@ -22,7 +22,7 @@ import { identified } from './startup/identity.ts'
 import { revisionIn } from './startup/revision.ts'
 import { StartCancelled } from './startup/start-cancelled.ts'
 import { startFailure } from './startup/start-failure.ts'
-import { collectYoungGarbage } from './startup/young-garbage.ts'
+import { collectDownloadGarbage, collectYoungGarbage } from './startup/young-garbage.ts'
 import { stopSignals } from './stop-signals.ts'
 
 /** How the process of a broker ends. Service managers go by it. */
@@ -75,6 +75,7 @@ export async function runBroker(options: RunOptions): Promise<number> {
       cancelled: stopRequested
     }).catch((error: unknown) => notStarted(error, given, errors))
     if (typeof config === 'number') return config
+    if (config.values['remote.storage.url'] !== '') collectDownloadGarbage()
     const created = createBroker(config, errors, options.createBroker ?? (given => new Broker(given)))
     log = created.log
     return await serve(created, { ...options, stopRequested, output, errors })

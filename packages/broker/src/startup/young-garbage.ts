@@ -18,6 +18,14 @@ export function collectYoungGarbage(nodeOptions: string): void {
   if (!/heap[-_]growing/.test(nodeOptions)) setFlagsFromString(`--heap-growing-percent=${HEAP_GROWTH_PERCENT}`)
 }
 
+/**
+ * For a broker with an object store. node:http allocates a buffer for each read, and V8 13 would run a major GC for
+ * every 10 MB of a download. The flag is only measured on that version.
+ */
+export function collectDownloadGarbage(): void {
+  if (process.versions.v8.startsWith('13.')) setFlagsFromString('--external-memory-accounted-in-global-limit')
+}
+
 /** V8 reads the maximum size only at startup, but reads the growth factor on every collection. */
 function limitYoungBytes(): void {
   const observer = new PerformanceObserver(() => {
