@@ -41,6 +41,8 @@ type OpenChunk = { -readonly [Field in keyof SegmentChunk]: SegmentChunk[Field] 
 export class SegmentObjectBuilder {
   sizeBytes = 0
   endOffset: number
+  /** The offsets of the batches that were added despite a CRC mismatch. */
+  readonly corruptOffsets: number[] = []
   readonly #partition: PartitionId
   readonly #baseOffset: number
   readonly #parts: Buffer[] = []
@@ -54,8 +56,11 @@ export class SegmentObjectBuilder {
     this.endOffset = baseOffset
   }
 
-  /** Keeps the buffer. Throws a `corrupt` StoreError for an invalid batch; the builder is unusable afterwards. */
-  add(batches: Buffer): void {
+  /**
+   * Keeps the buffer. Throws a `corrupt` StoreError for an invalid batch; the builder is unusable afterwards.
+   * `keepsCorrupt`: a CRC mismatch alone does not make a batch invalid.
+   */
+  add(batches: Buffer, keepsCorrupt = false): void {
     let chunk = this.#chunks.at(-1)
     let summedTo = 0
     const sum = (until: number): void => {
@@ -63,10 +68,13 @@ export class SegmentObjectBuilder {
       summedTo = until
     }
     const end = walkBatches(batches, (at, sizeBytes) => {
-      this.#check(batches, at, sizeBytes)
+      const isIntact = readCrc(batches, at) === computeCrc(batches, at, at + sizeBytes)
+      if (!isIntact && !keepsCorrupt) throw this.#invalid('has a CRC mismatch')
+      this.#checkOrder(batches, at)
+      if (!isIntact) this.corruptOffsets.push(this.endOffset)
       if (chunk === undefined || chunk.sizeBytes + sizeBytes > CHUNK_BYTES) {
         sum(at)
-        chunk = this.#openChunk(readBaseTimestamp(batches, at))
+        chunk = this.#openChunk(isIntact ? readBaseTimestamp(batches, at) : -1)
       }
       const epoch = readLeaderEpoch(batches, at)
       if (epoch !== this.#epochs.at(-1)?.epoch) this.#epochs.push({ epoch, startOffset: this.endOffset })
@@ -74,7 +82,8 @@ export class SegmentObjectBuilder {
       this.sizeBytes += sizeBytes
       chunk.endOffset = this.endOffset
       chunk.sizeBytes += sizeBytes
-      chunk.maxTimestampMs = Math.max(chunk.maxTimestampMs, readMaxTimestamp(batches, at))
+      // A corrupt timestamp could block retention for ever.
+      if (isIntact) chunk.maxTimestampMs = Math.max(chunk.maxTimestampMs, readMaxTimestamp(batches, at))
       if (!isControl(batches, at)) chunk.records += readRecordCount(batches, at)
     })
     if (end !== batches.length) throw this.#invalid('is incomplete')
@@ -97,8 +106,7 @@ export class SegmentObjectBuilder {
     }
   }
 
-  #check(batches: Buffer, at: number, sizeBytes: number): void {
-    if (readCrc(batches, at) !== computeCrc(batches, at, at + sizeBytes)) throw this.#invalid('has a CRC mismatch')
+  #checkOrder(batches: Buffer, at: number): void {
     const overlaps = this.sizeBytes > 0 && readBaseOffset(batches, at) < this.endOffset
     if (overlaps || readLastOffset(batches, at) < this.endOffset) throw this.#invalid('is out of order')
   }

@@ -148,3 +148,44 @@ test('a lost local segment does not hide its uploaded copy', () =>
     await cluster.healed()
     expect(await orders.readLetters()).toBe('abcdefg')
   }))
+
+/** Offsets 0 to 5 are only remote. The batch at offset 6 has a flipped bit at `position`, and its segment is closed. */
+async function corruptBatch(cluster: SimCluster, position: number): Promise<TieredPartition> {
+  const orders = await TieredPartition.create(cluster, [1])
+  await orders.write('abcdefg')
+  await orders.until(() => orders.localStarts(1), '6')
+  failUploads(cluster)
+  await orders.write('hijk')
+  await cluster.stop('graceful', 1)
+  cluster.damage(1, { kind: 'flip', path: segment(6), position, bit: 2 })
+  cluster.store.faultOf = () => null
+  cluster.start(1)
+  return orders
+}
+
+test.for([
+  { field: 'value', position: 200, letters: 'abcdefhij' },
+  { field: 'maximum timestamp', position: 37, letters: 'abcdefghij' }
+])('a batch of the only replica with a corrupt $field is uploaded unchanged', ({ position, letters }) =>
+  withTiering(
+    async cluster => {
+      const orders = await corruptBatch(cluster, position)
+      await orders.uploaded('0-2 2-4 4-6 6-8 8-10')
+      expect([orders.storedLetters(), isLogged(cluster, 'offset 6 has a CRC mismatch')]).toEqual([letters, true])
+      expect(orders.remote?.segments[3]?.maxTimestampMs).toBeLessThan(cluster.newProcess().wallMs())
+      await nextCut(cluster)
+    },
+    { 'remote.backup.interval.ms': '2000' }
+  )
+)
+
+test('the remedy for a corrupt batch header of the only replica loses only its segment', () =>
+  withTiering(async cluster => {
+    const orders = await corruptBatch(cluster, 26)
+    await logged(cluster, 'which loses only offsets 6 to 7')
+    await cluster.stop('graceful', 1)
+    cluster.damage(1, { kind: 'delete', path: segment(6) })
+    cluster.start(1)
+    await orders.uploaded('0-2 2-4 4-6 6-8 8-10')
+    expect(await orders.readLetters()).toBe('abcdefijk')
+  }))

@@ -213,20 +213,6 @@ test('a corrupt batch is not uploaded, and another replica provides it', () =>
     expect(orders.leader).not.toBe(1)
   }))
 
-test('a corrupt batch of the only replica stalls the uploads until it is deleted', () =>
-  withTiering(async cluster => {
-    const orders = await TieredPartition.create(cluster, [1], { 'remote.storage.enable': 'false' })
-    await orders.write('abcdefg')
-    await cluster.stop('graceful', 1)
-    cluster.damage(1, { kind: 'flip', path: segment(2), position: 200, bit: 0 })
-    cluster.start(1)
-    await orders.set('remote.storage.enable', 'true')
-    await cluster.sleep(10_000)
-    expect([orders.ranges, orders.localStarts(1)]).toEqual(['0-2', '2'])
-    await cluster.admin.deleteRecords(orders, 4)
-    await orders.uploaded('4-6')
-  }))
-
 test('a partition with a backlog does not starve another under the rate limit', () =>
   withTiering(
     async cluster => {

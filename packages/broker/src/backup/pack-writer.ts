@@ -12,7 +12,7 @@ import {
 import { fillerFor, isUnreadable } from '@streambus/storage-log'
 import type { Extent, ObjectStore } from '@streambus/tiered-storage'
 import type { PartitionSet } from '../partition/partition-set.ts'
-import type { Replica } from '../partition/replica.ts'
+import { deletionRemedy, type Replica } from '../partition/replica.ts'
 import { turnKeeper } from '../scheduling/time-slices.ts'
 import { Pin } from './pin.ts'
 
@@ -119,7 +119,7 @@ function pinnedReplica({ partitions, attemptId }: PackOptions, range: PackRange)
   if (replica.purgedOffset > range.purgeLimit) throw new Error('compaction has removed tombstones before the upload')
   const lost = replica.log.lostRanges.find(each => each.untilOffset > range.fromOffset)
   if (lost === undefined || lost.fromOffset >= range.untilOffset) return replica
-  const remedy = `restart another replica, or accept the loss by deleting the records before offset ${lost.untilOffset}`
+  const remedy = `restart another replica, or ${deletionRemedy(lost.untilOffset)}`
   throw new Error(`offsets ${lost.fromOffset} to ${lost.untilOffset - 1} are missing from its files: ${remedy}`)
 }
 
@@ -147,7 +147,7 @@ function readBatches(replica: Replica, fromOffset: number, untilOffset: number) 
 
 /** Starts the repair from another replica, if there is one. */
 function corruptBatch(replica: Replica, baseOffset: number, endOffset: number): CorruptBatch {
-  const remedy = replica.isAlone ? `: to accept its loss, delete the records before offset ${endOffset}` : ''
+  const remedy = replica.isAlone ? `: wait until a tiered topic has uploaded it, or ${deletionRemedy(endOffset)}` : ''
   const error = new CorruptBatch(`the batch at offset ${baseOffset} has a CRC mismatch${remedy}`)
   if (!replica.isAlone) replica.damaged(error, endOffset)
   return error

@@ -110,6 +110,12 @@ export class RemoteMonitor implements RemoteProbe {
     this.#log.error(message, { event: 'remote_gap_committed', topic, partition, offset })
   }
 
+  corruptUploaded({ topic, index: partition }: ProbedPartition, offset: number): void {
+    const message = `the only replica's batch at offset ${offset} has a CRC mismatch, and was uploaded unchanged`
+    const fields = { event: 'remote_corrupt_batch_uploaded', topic, partition, offset }
+    this.#remind(`${topic}-${partition}`, 'error', `${message}; consumers must seek past it`, fields)
+  }
+
   cacheRead(isHit: boolean): void {
     this.#cacheReads[isHit ? 'hit' : 'miss'].add(1)
   }

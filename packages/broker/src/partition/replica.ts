@@ -54,6 +54,11 @@ export interface ReplicaOptions {
   readonly tier?: RemoteTier | undefined
 }
 
+/** The last resort for unreadable records, for error messages. */
+export function deletionRemedy(offset: number): string {
+  return `accept the loss by deleting the records before offset ${offset}, which includes all intact earlier ones, local and remote`
+}
+
 /** `committed` is Kafka's read_committed: no aborted records, and none beyond the last stable offset. */
 export type Isolation = 'uncommitted' | 'committed'
 
@@ -288,7 +293,7 @@ export class Replica {
       position: 0,
       reason: `offsets ${lost.fromOffset} to ${lost.untilOffset - 1} are missing from its files`,
       quarantined: null,
-      way: `Restart another replica, or accept the loss by deleting the records before offset ${lost.untilOffset + 1}`
+      way: `Restart another replica, or ${deletionRemedy(lost.untilOffset + 1)}`
     })
   }
 

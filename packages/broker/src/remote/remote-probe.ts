@@ -15,6 +15,8 @@ export interface RemoteProbe {
   uploadFailed(partition: ProbedPartition, error: Error): void
   /** The remote log now skips [fromOffset, untilOffset), which the local log had lost before the upload. */
   gapCommitted(partition: ProbedPartition, fromOffset: number, untilOffset: number): void
+  /** The only replica has uploaded the batch at `offset` despite its CRC mismatch. */
+  corruptUploaded(partition: ProbedPartition, offset: number): void
   /** A read needed a chunk of a remote segment. */
   cacheRead(isHit: boolean): void
   /** A download failed. A `corrupt` or `not-found` error means that the object is damaged. */

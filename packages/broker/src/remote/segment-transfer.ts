@@ -1,11 +1,12 @@
 // Puts one segment object into the cluster's store: from the local log, or from the store that it was restored from.
 import type { BufferPool, Clock, Prng } from '@streambus/base'
-import { fillerFor, type LostRange } from '@streambus/storage-log'
-import { SegmentObjectBuilder, segmentKey, verifySegmentObject } from '@streambus/tiered-storage'
+import { fillerFor, LogCorrupt, type LostRange } from '@streambus/storage-log'
+import { SegmentObjectBuilder, StoreError, segmentKey, verifySegmentObject } from '@streambus/tiered-storage'
 import type { RemoteLog, RemoteSegment } from '../metadata/remote-table.ts'
 import type { Leadership } from '../partition/leadership.ts'
 import type { Replica } from '../partition/replica.ts'
 import { slicedResult } from '../scheduling/time-slices.ts'
+import type { RemoteProbe } from './remote-probe.ts'
 import type { OwnStore, Stores } from './stores.ts'
 import { bytesToUpload, type DueSegment, uploadOffsetOf } from './upload-lag.ts'
 
@@ -21,6 +22,11 @@ export interface TransferHost {
   readonly stores: Pick<Stores, 'own' | 'holding'>
 }
 
+interface UploadHost extends Omit<TransferHost, 'stores'> {
+  readonly buffers: BufferPool
+  readonly probe: Pick<RemoteProbe, 'corruptUploaded'>
+}
+
 /** The size of the next object from `due`, or slightly more. */
 export function objectBytesOf(replica: Replica, due: DueSegment): number {
   return Math.min(bytesToUpload(replica, due.segment), OBJECT_BYTES_MAX)
@@ -31,7 +37,7 @@ export function objectBytesOf(replica: Replica, due: DueSegment): number {
  * Rejects with StoreError, or with the error of a local read.
  */
 export async function uploadSegment(
-  { clock, prng, buffers }: Omit<TransferHost, 'stores'> & { readonly buffers: BufferPool },
+  { clock, prng, buffers, probe }: UploadHost,
   { store }: OwnStore,
   leadership: Leadership,
   due: DueSegment
@@ -41,13 +47,14 @@ export async function uploadSegment(
   const buffer = buffers.take(objectBytesOf(replica, due))
   const object = await slicedResult(clock, readObject(leadership, due, buffer), TURN_MS)
   if (object === null) return null
-  const { parts, summary } = object
+  const { parts, summary, corruptOffsets } = object
   const maxTimestampMs = summary.maxTimestampMs >= 0 ? summary.maxTimestampMs : due.segment.writtenMs
   // Each attempt has a key of its own, so a late PUT of an earlier one cannot replace the committed object.
   const segment = { ...summary, maxTimestampMs, sequence, nonce: prng.u32() >>> 1 }
   await store.put(segmentKey(replica, segment), parts)
   // Not after a failure, when a socket may still be sending it.
   buffers.give(buffer)
+  for (const offset of corruptOffsets) probe.corruptUploaded(replica, offset)
   return segment
 }
 
@@ -85,10 +92,11 @@ export async function copySegment(
 /** Reads one slice per step, directly into `buffer`: fresh buffers would cost more than the reads and CRCs. */
 function* readObject(
   leadership: Leadership,
-  { segment: { endOffset: untilOffset } }: DueSegment,
+  { segment }: DueSegment,
   buffer: Buffer
-): Generator<void, ReturnType<SegmentObjectBuilder['finish']> | null> {
+): Generator<void, (ReturnType<SegmentObjectBuilder['finish']> & Pick<SegmentObjectBuilder, 'corruptOffsets'>) | null> {
   const { replica } = leadership
+  const untilOffset = segment.endOffset
   const { remote, truncationCount, log } = replica
   const startOffset = uploadOffsetOf(replica)
   // Segments are contiguous, also where a compaction gap lies between them.
@@ -100,25 +108,33 @@ function* readObject(
   const pool = { take, give() {} }
   for (let fromOffset = startOffset; fromOffset < untilOffset; fromOffset = builder.endOffset) {
     const bytesMax = Math.min(SLICE_BYTES, room())
-    const { buffer: batches } = replica.read({ fromOffset, untilOffset, bytesMax, minOneBatch: true, pool })
-    if (batches === null || (builder.sizeBytes > 0 && batches.length > room())) break
-    addChecked(builder, batches, replica, untilOffset)
+    try {
+      const { buffer: batches } = replica.read({ fromOffset, untilOffset, bytesMax, minOneBatch: true, pool })
+      if (batches === null || (builder.sizeBytes > 0 && batches.length > room())) break
+      // As in local reads, a sole replica passes a corrupt batch on, and consumers detect it by its CRC.
+      builder.add(batches, replica.isAlone)
+      if (builder.endOffset > untilOffset) throw new StoreError('corrupt', 'a local batch ends after its segment')
+    } catch (error) {
+      throw withRemedy(error, replica, segment)
+    }
     yield
     const isChanged = replica.truncationCount !== truncationCount || replica.sharedLogStart > startOffset
     if (isChanged || leadership.endedBy !== null) return null
   }
-  if (builder.sizeBytes === 0) throw new Error(`no local batch can be read at offset ${startOffset}`)
-  return builder.finish(log.abortedTransactions(startOffset, builder.endOffset))
+  if (builder.sizeBytes === 0)
+    throw withRemedy(new StoreError('corrupt', `no local batch can be read at offset ${startOffset}`), replica, segment)
+  const { corruptOffsets } = builder
+  return { ...builder.finish(log.abortedTransactions(startOffset, builder.endOffset)), corruptOffsets }
 }
 
 /** A corrupt batch makes a replicated log resync from another replica, which then uploads the range. */
-function addChecked(builder: SegmentObjectBuilder, batches: Buffer, replica: Replica, untilOffset: number): void {
-  try {
-    builder.add(batches)
-  } catch (cause) {
-    const remedy = replica.isAlone ? `. To accept the loss, delete the records before offset ${untilOffset}` : ''
-    const error = new Error(`${(cause as Error).message}${remedy}`, { cause })
-    if (!replica.isAlone) replica.damaged(error, untilOffset)
-    throw error
+function withRemedy(cause: unknown, replica: Replica, { baseOffset, endOffset }: DueSegment['segment']): unknown {
+  if (!replica.isAlone) {
+    if (cause instanceof StoreError) replica.damaged(cause, endOffset)
+    return cause
   }
+  if (!(cause instanceof StoreError || cause instanceof LogCorrupt)) return cause
+  const remedy = `stop the broker and move the segment file with base offset ${baseOffset} out of ${replica.log.directory}`
+  const loss = `which loses only offsets ${baseOffset} to ${endOffset - 1}`
+  return new Error(`${cause.message}. To continue the uploads, ${remedy}, ${loss}`, { cause })
 }

@@ -25,7 +25,7 @@ const IDLE_BYTES_MAX = 128 * 1024 * 1024
 export interface UploaderOptions extends TransferHost {
   readonly controller: Pick<Commands, 'image' | 'execute' | 'applied'>
   readonly partitions: Pick<PartitionSet, 'leaderships'>
-  readonly probe: Pick<RemoteProbe, 'uploaded' | 'uploadFailed' | 'gapCommitted'>
+  readonly probe: Pick<RemoteProbe, 'uploaded' | 'uploadFailed' | 'gapCommitted' | 'corruptUploaded'>
   readonly settings: () => ConfigValues
   readonly retentionNowMs: () => number
 }

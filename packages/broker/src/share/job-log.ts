@@ -15,7 +15,7 @@ import {
 } from '@streambus/protocol/records'
 import { LogCorrupt } from '@streambus/storage-log'
 import { localOffset, readRemote } from '../partition/across-tiers.ts'
-import type { Replica } from '../partition/replica.ts'
+import { deletionRemedy, type Replica } from '../partition/replica.ts'
 import { firstWhere } from './sorted.ts'
 import type { Window, WindowCache } from './window-cache.ts'
 
@@ -102,7 +102,12 @@ export class JobLog {
 
   #readRemote(fromOffset: number): WindowRead | null {
     const read = readRemote(this.#replica, fromOffset, READ_LIMITS)
-    return read && { ...read, batches: split(Buffer.from(read.batches)), bytes: read.batches.length }
+    if (read === null) return null
+    const all = split(Buffer.from(read.batches))
+    // A sole replica uploads a corrupt batch unchanged.
+    const batches = this.#trustedBatches(all)
+    const nextOffset = batches.length < all.length ? readLastOffset(batches.at(-1) as Buffer, 0) + 1 : read.nextOffset
+    return { ...read, batches, nextOffset, bytes: read.batches.length }
   }
 
   /** Reads up to the log end: a new leader's high watermark can be below jobs that its predecessor has listed. */
@@ -161,7 +166,7 @@ export class JobLog {
       position: 0,
       reason: `the batch that ends before offset ${endOffset} is invalid: ${problem}`,
       quarantined: null,
-      way: `Unless another replica has it, accept the loss by deleting the records before offset ${endOffset}`
+      way: `Unless another replica has it, ${deletionRemedy(endOffset)}`
     })
     // A resync does not replace a remote segment.
     if (!replica.isAlone && endOffset > replica.log.logStartOffset) replica.damaged(error, replica.log.logEndOffset)

@@ -23,7 +23,12 @@ function leaderWith(count: number, valueBytes = 1_000_000) {
   const turns: (() => void)[] = []
   let nowMs = 0
   const slow = { monotonicMs: () => nowMs++, after: (_ms: number, run: () => void) => turns.push(run) }
-  const host = { clock: slow as never, prng: new SeededPrng(1), buffers: new BufferPool(0) }
+  const host = {
+    clock: slow as never,
+    prng: new SeededPrng(1),
+    buffers: new BufferPool(0),
+    probe: { corruptUploaded() {} }
+  }
   /** `between` runs before each later turn of the event loop. */
   const upload = (between = (): void => {}) => {
     const [due] = dueSegments(replica, clock.wallMs())
