@@ -20,7 +20,7 @@ import type { LostRange } from './lost-ranges.ts'
 import type { ProducerEntry } from './producer/producer-state.ts'
 import type { DamageListener } from './read-check.ts'
 import { recoverLog } from './recovery/recovery.ts'
-import { countExpired, type RetentionLimits } from './retention.ts'
+import { countExpired, isWorthUploading, type RetentionLimits } from './retention.ts'
 import { OpenFiles } from './segment/open-files.ts'
 import { emptyRead } from './segment/read.ts'
 import type { Segment } from './segment/segment.ts'
@@ -423,9 +423,14 @@ export class Log {
     return true
   }
 
-  /** Rolls the active segment if all of it exceeds `limits`. For a tiered log, which uploads only closed segments. */
-  rollIfExpired(nowMs: number, highWatermark: number, limits: RetentionLimits): void {
-    if (!this.#tail.isOpen || this.#countExpired([this.activeSegment], nowMs, highWatermark, limits) === 0) return
+  /**
+   * For a tiered log, which uploads only closed segments: rolls the active one if all of it exceeds the total retention,
+   * or the `local` one and it is worth an upload.
+   */
+  rollIfExpired(nowMs: number, highWatermark: number, local: RetentionLimits): void {
+    if (!this.#tail.isOpen) return
+    const limits = isWorthUploading(this.activeSegment, nowMs, this.#clock.skips) ? local : this.config
+    if (this.#countExpired([this.activeSegment], nowMs, highWatermark, limits) === 0) return
     this.#tail.withRoom(() => this.#tail.roll(nowMs))
   }
 

@@ -12,6 +12,8 @@ const SEGMENT_BYTES_MIN = 1024 * 1024
 const DELETED_BYTES_MIN = 1024 * 1024
 /** How old a segment is may have to be read from the disk: not of thousands in one go. */
 const EXPIRED_MAX = 100
+/** Each segment of a tiered log costs a PUT and an entry in the metadata, so local retention waits this long for 1 MiB. */
+const SMALL_SEGMENT_MS = 6 * 3_600_000
 
 export type RetentionLimits = Pick<LogConfig, 'retentionBytes' | 'retentionMs'>
 
@@ -28,7 +30,7 @@ export interface KeepSettings {
   readonly retentionMs: number
   /** −1: no limit. */
   readonly retentionBytes: number
-  /** The local retention of a tiered topic, which then decides when segments roll. */
+  /** The local retention of a tiered topic, which rolls segments too. */
   readonly local?: RetentionLimits
   readonly segmentMs: number
   readonly segmentBytes: number
@@ -42,18 +44,31 @@ export interface KeepSettings {
  * When segments of a topic end at the latest: after a quarter of `retention.ms` and at a quarter of `retention.bytes`,
  * unless the topic sets `segment.ms` or `segment.bytes` itself.
  */
-export function segmentLimits(settings: KeepSettings): { readonly segmentMs: number; readonly segmentBytes: number } {
-  const { local, segmentMs, segmentBytes, maxMessageBytes } = settings
-  const { retentionMs, retentionBytes } = local ?? settings
-  const deletes = settings.deletes || local !== undefined
-  const shareMs = Math.max(SEGMENT_MS_MIN, Math.floor(retentionMs * SEGMENT_SHARE))
+export function segmentLimits(
+  settings: KeepSettings
+): Pick<LogConfig, 'segmentMs' | 'segmentBytes' | 'localSegmentMs'> {
+  const { local, deletes, segmentMs, segmentBytes, maxMessageBytes } = settings
+  const msFor = (retentionMs: number): number =>
+    retentionMs < 0 || settings.hasOwnSegmentMs === true
+      ? segmentMs
+      : Math.min(segmentMs, Math.max(SEGMENT_MS_MIN, Math.floor(retentionMs * SEGMENT_SHARE)))
+  const retentionBytes = local?.retentionBytes ?? (deletes ? settings.retentionBytes : -1)
   const shareBytes = Math.max(SEGMENT_BYTES_MIN, maxMessageBytes, Math.floor(retentionBytes * SEGMENT_SHARE))
-  const isMsFixed = !deletes || retentionMs < 0 || settings.hasOwnSegmentMs === true
-  const isBytesFixed = !deletes || retentionBytes < 0 || settings.hasOwnSegmentBytes === true
+  const isBytesFixed = retentionBytes < 0 || settings.hasOwnSegmentBytes === true
   return {
-    segmentMs: isMsFixed ? segmentMs : Math.min(segmentMs, shareMs),
-    segmentBytes: isBytesFixed ? segmentBytes : Math.min(segmentBytes, shareBytes)
+    segmentMs: msFor(deletes ? settings.retentionMs : -1),
+    segmentBytes: isBytesFixed ? segmentBytes : Math.min(segmentBytes, shareBytes),
+    ...(local !== undefined && { localSegmentMs: msFor(local.retentionMs) })
   }
+}
+
+/** Whether the local retention of a tiered log may close its active segment. Record timestamps do not count. */
+export function isWorthUploading(active: RetainedSegment, nowMs: number, skips: TimeSkips): boolean {
+  const { sizeBytes, createdMs } = active
+  return (
+    sizeBytes >= SEGMENT_BYTES_MIN ||
+    nowMs - createdMs + skippedSinceAppend(skips, active.firstAppendMs, createdMs) >= SMALL_SEGMENT_MS
+  )
 }
 
 /**
@@ -62,9 +77,10 @@ export function segmentLimits(settings: KeepSettings): { readonly segmentMs: num
  */
 export function keptAtMost(settings: KeepSettings): { readonly ms: number | null; readonly bytes: number | null } {
   const { deletes, retentionMs, retentionBytes } = settings
-  const { segmentMs, segmentBytes } = segmentLimits(settings)
+  const { segmentMs, segmentBytes, localSegmentMs = segmentMs } = segmentLimits(settings)
+  const spanMs = Math.min(segmentMs, Math.max(localSegmentMs, SMALL_SEGMENT_MS))
   return {
-    ms: deletes && retentionMs >= 0 ? retentionMs + segmentMs : null,
+    ms: deletes && retentionMs >= 0 ? retentionMs + spanMs : null,
     bytes: deletes && retentionBytes >= 0 ? retentionBytes + segmentBytes : null
   }
 }

@@ -1,6 +1,7 @@
 // Decides when a log starts a new segment: by size, by age, or when its indexes are full.
 import type { TimeSkips } from '@streambus/base'
 import { type LogConfig, segmentMsOf } from './config.ts'
+import { isWorthUploading } from './retention.ts'
 import type { Segment } from './segment/segment.ts'
 import { skippedSinceAppend } from './segment/skipped-age.ts'
 
@@ -50,6 +51,8 @@ export class RollPolicy {
       firstAppendMs,
       firstTimestampMs >= 0 ? firstTimestampMs : createdMs
     )
-    return ageMs + skippedMs > segmentMsOf(this.#config, this.#jitterShare)
+    if (ageMs + skippedMs > segmentMsOf(this.#config, this.#jitterShare)) return true
+    const { localSegmentMs = Number.POSITIVE_INFINITY } = this.#config
+    return ageMs + skippedMs > localSegmentMs && isWorthUploading(active, nowMs, this.#skips)
   }
 }

@@ -235,7 +235,7 @@ test('a time skip moves the records of a tiered topic to the store, and then exp
   const { send, range } = await clientOf(target)
   await send('tiered', { value: 'old' })
   await expect.poll(() => target.broker.parts?.remote?.stores.own(), LONG).toBeDefined()
-  await target.advanceTime('2h')
+  await target.advanceTime('7h')
   expect([await range('tiered'), countIn(target, 'tiered')]).toEqual(['0..1', 0])
   await send('tiered', { value: 'never uploaded before the skip' })
   await target.advanceTime('25h')

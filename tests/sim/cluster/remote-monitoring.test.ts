@@ -5,7 +5,7 @@ import type { SimCluster } from './sim-cluster.ts'
 
 const URL = 's3://bucket/a'
 const SETTINGS = { 'remote.storage.url': URL, 'metrics.enabled': 'true' }
-const TIERED = { 'remote.storage.enable': 'true', 'local.retention.ms': '1000' }
+const TIERED = { 'remote.storage.enable': 'true', 'local.retention.ms': '1000', 'segment.ms': '1000' }
 const ASSIGNMENT = [
   [1, 2, 3],
   [2, 3, 4]

@@ -19,7 +19,12 @@ test('a new leader counts bytes that are in both tiers once (KAFKA-20732)', () =
 
 test('an idle active segment leaves the disks by the local retention, and the store by the total one', () =>
   withTiering(async cluster => {
-    const limits = { 'retention.ms': '15000', 'local.retention.ms': '4000', 'local.retention.bytes': '-2' }
+    const limits = {
+      'retention.ms': '15000',
+      'local.retention.ms': '4000',
+      'local.retention.bytes': '-2',
+      'segment.ms': '4000'
+    }
     const orders = await TieredPartition.create(cluster, [4, 5], limits)
     await orders.write('abc')
     await cluster.sleep(3_000)
@@ -29,6 +34,18 @@ test('an idle active segment leaves the disks by the local retention, and the st
     await orders.uploaded('')
     await orders.until(() => orders.replica(5)?.clientLogStart, 3)
   }))
+
+test('a committed upload does not roll the next segment, although its records have expired', () =>
+  withTiering(
+    async cluster => {
+      const orders = await TieredPartition.create(cluster, [1], { 'retention.ms': '1' })
+      cluster.store.latencyMs = () => 1_000
+      await orders.write('abc')
+      await cluster.sleep(10_000)
+      expect([orders.remote?.endOffset, orders.replica()?.log.activeSegment.baseOffset]).toEqual([2, 2])
+    },
+    { 'log.retention.check.interval.ms': '300000' }
+  ))
 
 test('DeleteRecords commits the remote start during a store outage, before any object goes (KAFKA-15352)', () =>
   withTiering(async cluster => {

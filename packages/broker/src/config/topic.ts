@@ -135,6 +135,7 @@ export function topicSettings(configs: ReadonlyMap<string, string>, broker: Conf
     log: {
       segmentBytes: limits.segmentBytes,
       segmentMs,
+      ...(limits.localSegmentMs !== undefined && { localSegmentMs: limits.localSegmentMs }),
       segmentJitterMs: Math.min(values['segment.jitter.ms'], segmentMs),
       indexIntervalBytes: values['index.interval.bytes'],
       indexBytesMax: values['segment.index.bytes'],

@@ -129,6 +129,8 @@ export class Replica {
   #abandonedFrom = Number.POSITIVE_INFINITY
   #settings: TopicSettings
   #sawTransactions = false
+  /** The next `retain` follows a change of the remote log. If it rolled, each upload would cause another one. */
+  #isRollPostponed = false
   /** Null until the first count. */
   #counts: RecordCounts | null = null
   #countsWithAborted: RecordCounts | null = null
@@ -331,6 +333,7 @@ export class Replica {
     if (remote === this.remote) return
     const { clientLogStart } = this
     this.remote = remote
+    this.#isRollPostponed = true
     if (this.clientLogStart !== clientLogStart) this.#logStartMoved()
     this.#onDeletable()
   }
@@ -344,7 +347,9 @@ export class Replica {
     const isShorter = keepsLess(localRetention(settings), localRetention(this.#settings))
     this.#settings = settings
     this.log.updateConfig(settings.log)
-    if (isShorter) this.#onDeletable()
+    if (!isShorter) return
+    this.#isRollPostponed = false
+    this.#onDeletable()
   }
 
   /** Appends what the leader of `leaderEpoch` has sent. Throws AppendRefused; see Log. */
@@ -432,10 +437,15 @@ export class Replica {
     if (this.remote !== null) yield* this.#followRemoteStart(this.remote)
     while (!this.directory.isStalled && this.#retainStep(nowMs)) yield
     if (this.directory.isStalled) return
+    if (!this.#isRollPostponed) this.#rollIfDue(nowMs)
+    this.#isRollPostponed = false
+    this.log.expireProducers(nowMs)
+  }
+
+  #rollIfDue(nowMs: number): void {
     const { tiering } = this.#settings
     if (tiering !== null) whereReadable(() => this.log.rollIfExpired(nowMs, this.highWatermark, tiering.local))
     this.log.maybeRoll(nowMs)
-    this.log.expireProducers(nowMs)
   }
 
   *#followRemoteStart({ startOffset }: RemoteLog): Generator<void, void> {

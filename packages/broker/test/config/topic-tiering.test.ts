@@ -57,7 +57,7 @@ test('remote.log.storage.system.enable without a store is rejected at startup an
 test('segments roll by the local retention, which the total one bounds', () => {
   const broker = { ...BROKER, 'log.local.retention.ms': 4 * HOUR_MS, 'log.local.retention.bytes': 2 ** 30 }
   expect(topicSettings(tiered({ 'retention.bytes': 2 ** 28 }), broker)).toMatchObject({
-    log: { segmentMs: HOUR_MS, segmentBytes: 2 ** 26, retentionMs: 168 * HOUR_MS },
+    log: { segmentMs: 42 * HOUR_MS, localSegmentMs: HOUR_MS, segmentBytes: 2 ** 26, retentionMs: 168 * HOUR_MS },
     tiering: { local: { retentionMs: 4 * HOUR_MS, retentionBytes: 2 ** 28 }, copyLagMs: 0, copyLagBytes: 2 ** 28 }
   })
   expect(topicSettings(new Map(), broker)).toMatchObject({ log: { segmentMs: 42 * HOUR_MS }, tiering: null })

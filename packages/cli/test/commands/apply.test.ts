@@ -115,7 +115,7 @@ test('disabling tiering is a change that loses data, and a tiered topic rolls by
   const file = (config: string) => `topics: { a: { config: { local.retention.ms: 4h, ${config} } } }`
   expect(await apply(file('remote.storage.enable: true'))).toMatchObject({ exitCode: 0 })
   const [described] = JSON.parse((await cli(['topic', 'describe', 'a', '--json'])).stdout)
-  expect(described.keptAtMost.ms).toBe((7 * 24 + 1) * 3_600_000)
+  expect(described.keptAtMost.ms).toBe((7 * 24 + 6) * 3_600_000)
   const disabled = await apply(file('remote.storage.enable: false, remote.log.delete.on.disable: true'), '--dry-run')
   expect(disabled.stdout).toContain('warning: disabling remote.storage.enable deletes the records')
 })

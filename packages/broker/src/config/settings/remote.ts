@@ -38,7 +38,7 @@ export const REMOTE_SETTINGS = {
     default: -2,
     min: -2,
     dynamic,
-    doc: 'How long a tiered topic keeps uploaded records on the disks. -1: no limit. -2: as retention.ms.'
+    doc: 'How long a tiered topic keeps uploaded records on the disks. It closes a segment only once that has 1 MiB or is 6 hours old. -1: no limit. -2: as retention.ms.'
   }),
   'log.local.retention.bytes': long({
     default: -2,
