@@ -5,7 +5,7 @@ export interface LogConfig {
   readonly segmentBytes: number
   /** Roll when the active segment's first record is older than this [segment.ms]. */
   readonly segmentMs: number
-  /** A shorter `segmentMs` from a tiered log's local retention, for segments that are worth an upload. Default: none. */
+  /** A shorter `segmentMs` from local retention, for segments that are worth an upload. Default: none. */
   readonly localSegmentMs?: number
   /** Up to this much is taken off segmentMs, so that partitions do not roll together [segment.jitter.ms]. Default 0. */
   readonly segmentJitterMs?: number

@@ -424,8 +424,8 @@ export class Log {
   }
 
   /**
-   * For a tiered log, which uploads only closed segments: rolls the active one if all of it exceeds the total retention,
-   * or the `local` one and it is worth an upload.
+   * For a tiered log, which uploads only closed segments: rolls the active one if all of it exceeds the total
+   * retention, or the `local` one and it is worth an upload.
    */
   rollIfExpired(nowMs: number, highWatermark: number, local: RetentionLimits): void {
     if (!this.#tail.isOpen) return

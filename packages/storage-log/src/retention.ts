@@ -12,7 +12,7 @@ const SEGMENT_BYTES_MIN = 1024 * 1024
 const DELETED_BYTES_MIN = 1024 * 1024
 /** How old a segment is may have to be read from the disk: not of thousands in one go. */
 const EXPIRED_MAX = 100
-/** Each segment of a tiered log costs a PUT and an entry in the metadata, so local retention waits this long for 1 MiB. */
+/** Each segment of a tiered log costs a PUT and metadata, so local retention waits this long for 1 MiB. */
 const SMALL_SEGMENT_MS = 6 * 3_600_000
 
 export type RetentionLimits = Pick<LogConfig, 'retentionBytes' | 'retentionMs'>

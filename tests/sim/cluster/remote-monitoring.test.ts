@@ -94,3 +94,18 @@ test('the upload lag is unknown, not zero, while a leader is missing or has no r
     expect(topics[0]?.partitions[0]?.log?.remote).toMatchObject({ segments: offline?.segments, uploadLag: null })
   })
 })
+
+test('a failed upload triggers a store check, and a restart does not reset the age of the upload lag', () =>
+  withSimCluster({ brokers: 5, settings: { ...SETTINGS, 'remote.backup.interval.ms': '0' } }, async cluster => {
+    const topic = await cluster.admin.createTopic({ name: 'single', assignment: [[1]], configs: TIERED })
+    await cluster.sleep(20_000)
+    // The owner check only reads, so it would never fail.
+    cluster.store.faultOf = ({ operation }) => (operation === 'put' ? 'denied' : null)
+    for (let batch = 0; batch < 3; batch++) await cluster.produce({ topic, index: 0 }, ['x'.repeat(9_000)])
+    await cluster.sleep(15_000)
+    expect.soft((await statusOf(cluster)).brokers[0]?.state).toBe('denied')
+    await cluster.stop('graceful', 1)
+    cluster.start(1)
+    await cluster.healed()
+    expect((await statusOf(cluster)).uploadLag?.ms).toBeGreaterThan(15_000)
+  }))

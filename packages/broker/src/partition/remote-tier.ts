@@ -21,7 +21,7 @@ export interface RemoteRead {
 }
 
 export interface RemoteBatches {
-  /** Whole batches, verified to be as they were uploaded. A view of the cache: do not change it, and copy it to keep it. */
+  /** Whole batches, exactly as uploaded. A view of the cache: do not change it, and copy it to keep it. */
   readonly batches: Buffer
   readonly nextOffset: number
   /** The aborted transactions that overlap the batches. */

@@ -58,7 +58,7 @@ export async function uploadSegment(
   return segment
 }
 
-/** Uploads an empty batch for the replica's `remoteGap`, which keeps the remote log contiguous. Rejects with StoreError. */
+/** Uploads an empty batch for `remoteGap`, which keeps the remote log contiguous. Rejects with StoreError. */
 export async function uploadGap(
   { prng }: TransferHost,
   { store }: OwnStore,

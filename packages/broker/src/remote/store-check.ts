@@ -1,6 +1,6 @@
 // Checks the store at startup and then periodically: that it is the cluster's, and that it permits every request.
 import type { Clock } from '@streambus/base'
-import { probeStore, type StoreError } from '@streambus/tiered-storage'
+import { probeStore, type StoreError, type StoreRequest } from '@streambus/tiered-storage'
 import { ConfigErrors } from '../config/errors.ts'
 import { Sleeper } from '../scheduling/sleep.ts'
 import { ForeignStore, type Stores, UnclaimedStore } from './stores.ts'
@@ -13,6 +13,9 @@ const CLAIM_GRACE_MS = 15_000
 const CLAIM_INTERVAL_MS = 1_000
 const PROBE_INTERVAL_MS = 10 * 60_000
 const FAILED_PROBE_INTERVAL_MS = 30_000
+/** After a failed request. Bounds the probes of a store that fails now and then. */
+const SUSPECT_PROBE_INTERVAL_MS = 15_000
+const FAILURES: ReadonlySet<StoreRequest['outcome']> = new Set(['unavailable', 'denied', 'misconfigured'])
 
 export interface StoreCheckOptions {
   readonly stores: Pick<Stores, 'open' | 'own'>
@@ -26,6 +29,8 @@ export class StoreCheck {
   readonly #options: StoreCheckOptions
   readonly #sleeper: Sleeper
   #nextProbeMs = Number.NEGATIVE_INFINITY
+  /** When the last probe passed; Infinity: the last check failed. */
+  #passedMs = Number.POSITIVE_INFINITY
 
   constructor(options: StoreCheckOptions) {
     this.#options = options
@@ -51,6 +56,12 @@ export class StoreCheck {
     this.#sleeper.stop()
   }
 
+  /** A failed request advances the next probe, so that an outdated success is not reported. */
+  requested({ outcome }: StoreRequest): void {
+    if (FAILURES.has(outcome))
+      this.#nextProbeMs = Math.min(this.#nextProbeMs, this.#passedMs + SUSPECT_PROBE_INTERVAL_MS)
+  }
+
   async #run(): Promise<void> {
     const { clock, report } = this.#options
     const graceEndMs = clock.monotonicMs() + CLAIM_GRACE_MS
@@ -71,9 +82,11 @@ export class StoreCheck {
       if (clock.monotonicMs() < this.#nextProbeMs) return undefined
       delayMs = FAILED_PROBE_INTERVAL_MS
       await probeStore(store, `broker-${nodeId}`)
-      this.#nextProbeMs = clock.monotonicMs() + PROBE_INTERVAL_MS
+      this.#passedMs = clock.monotonicMs()
+      this.#nextProbeMs = this.#passedMs + PROBE_INTERVAL_MS
       return null
     } catch (error) {
+      this.#passedMs = Number.POSITIVE_INFINITY
       this.#nextProbeMs = clock.monotonicMs() + delayMs
       return error as StoreError
     }

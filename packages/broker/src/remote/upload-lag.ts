@@ -37,7 +37,7 @@ export function* dueSegments(replica: Replica, nowMs: number): Generator<DueSegm
     if (segment.endOffset <= fromOffset || bytesToUpload(replica, segment) === 0) continue
     const dueMs = copyLagMs === 0 || followingBytes >= copyLagBytes ? 0 : newestMs(replica, segment, next) + copyLagMs
     if (dueMs > nowMs) return
-    yield { segment, sinceMs: Math.max(dueMs, next.createdMs) }
+    yield { segment, sinceMs: Math.max(dueMs, closedMs(replica, segment, next)) }
   }
 }
 
@@ -58,6 +58,12 @@ export function bytesToUpload(replica: Replica, { baseOffset, endOffset, sizeByt
   const fromOffset = uploadOffsetOf(replica)
   if (fromOffset <= baseOffset) return sizeBytes
   return orElse(() => replica.log.bytesBetween(fromOffset, endOffset), sizeBytes)
+}
+
+/** The segments that a restart has opened all have its time as `createdMs`, so their newest record stands in for it. */
+function closedMs(replica: Replica, segment: RetainedSegment, next: RetainedSegment): number {
+  const wasReopened = segment.createdMs === next.createdMs && (segment.lastAppendMs ?? -1) < 0
+  return wasReopened ? newestMs(replica, segment, next) : next.createdMs
 }
 
 /** Records with future timestamps do not postpone the upload beyond the lag since the segment was closed. */

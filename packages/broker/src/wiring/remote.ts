@@ -2,7 +2,7 @@
 
 import type { Clock, Prng } from '@streambus/base'
 import type { BrokerMetrics } from '@streambus/metrics'
-import type { OpenStore } from '@streambus/tiered-storage'
+import type { OpenStore, StoreRequest } from '@streambus/tiered-storage'
 import { openStore } from '@streambus/tiered-storage/open'
 import { ContinuousBackup } from '../backup/continuous-backup.ts'
 import type { Peers } from '../cluster/peers.ts'
@@ -64,7 +64,7 @@ export class RemoteStorage {
     this.stores = new Stores({
       ...options,
       url: config.values['remote.storage.url'],
-      openStore: url => open(url, { onRequest: request => this.#probe.requested(request) }),
+      openStore: url => open(url, { onRequest: request => this.#requested(request) }),
       versionProblem: () => versionProblem(options.controller.image.protocolVersion)
     })
     this.reader = new RemoteReader({
@@ -104,6 +104,11 @@ export class RemoteStorage {
     this.#backup.stop()
     this.reader.stop()
     this.stores.close()
+  }
+
+  #requested(request: StoreRequest): void {
+    this.#probe.requested(request)
+    this.#check.requested(request)
   }
 }
 

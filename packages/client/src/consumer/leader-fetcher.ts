@@ -33,7 +33,8 @@ const ERROR_DETAILS: ReadonlyMap<number, string> = new Map([
   [Errors.OFFSET_OUT_OF_RANGE.code, 'is no longer in the log; retention may have deleted it'],
   [
     Errors.KAFKA_STORAGE_ERROR.code,
-    'the broker cannot read this range from its disk; its log names the next readable offset'
+    'the broker cannot read this range from its disk or the object store. A retry may succeed; ' +
+      "the broker's log has the cause, and for a corrupt disk the next readable offset"
   ]
 ])
 const RESPONSE_BYTES_MAX = 16 * 1024 * 1024
