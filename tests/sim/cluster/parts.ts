@@ -11,6 +11,7 @@ export { RemoteTable } from '../../../packages/broker/src/metadata/remote-table.
 export { localOffset } from '../../../packages/broker/src/partition/across-tiers.ts'
 export { NO_REMOTE_TIER } from '../../../packages/broker/src/partition/remote-tier.ts'
 export type { Replica } from '../../../packages/broker/src/partition/replica.ts'
+export { remoteViewOf } from '../../../packages/broker/src/view/remote-view.ts'
 export { ConsoleLogs } from '../../../packages/broker/src/wiring/console-logs.ts'
 export { commitOffsets, committedOffsets } from '../../../packages/broker/src/wiring/console-offsets.ts'
 export { abortTransaction } from '../../../packages/broker/src/wiring/console-transactions.ts'

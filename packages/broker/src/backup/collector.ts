@@ -24,8 +24,11 @@ export class Collector {
   readonly #segments: UnlistedSegments
   readonly #packListings: ListingSchedule
   readonly #graceUntilMs: number
+  readonly #recordExpiry: () => Promise<void>
 
-  constructor(term: ControllerTerm, catalog: CutCatalog, cutter: Cutter) {
+  /** `recordExpiry` commits that the latest cut is no longer restorable, and rejects if that fails. */
+  constructor(term: ControllerTerm, catalog: CutCatalog, cutter: Cutter, recordExpiry: () => Promise<void>) {
+    this.#recordExpiry = recordExpiry
     this.#term = term
     this.#catalog = catalog
     this.#cutter = cutter
@@ -45,7 +48,7 @@ export class Collector {
     const late = await catalog.refresh()
     const corrupt = await catalog.readAll()
     if (!mayDelete) return
-    const expired = [...late, ...this.#expiredKeys(corrupt)]
+    const expired = [...late, ...((await this.#expireAll()) ?? this.#expiredKeys(corrupt))]
     await this.#delete(new Map(expired.map(key => [key, 0])), key => catalog.remove([key]))
     const unknown = corrupt.find(key => !expired.includes(key))
     if (unknown !== undefined)
@@ -57,6 +60,16 @@ export class Collector {
     await this.#delete(segments, key => this.#segments.deleted(key))
     const packs = await slicedResult(clock, this.#garbagePacks(), SLICE_MS)
     await this.#delete(packs, key => catalog.packDeleted(key))
+  }
+
+  /** Resolves with the keys of all cuts if the backup is off and the newest has expired, and otherwise with null. */
+  async #expireAll(): Promise<string[] | null> {
+    const { keys, newestAgeMs } = this.#catalog
+    const settings = this.#term.settings()
+    const isOver = settings['remote.backup.interval.ms'] === 0 && newestAgeMs > settings['remote.backup.retention.ms']
+    if (!isOver || !this.#cutter.reset()) return null
+    await this.#recordExpiry()
+    return keys
   }
 
   #expiredKeys(corrupt: readonly string[]): string[] {
@@ -72,7 +85,7 @@ export class Collector {
   /** Finds orphans, and the packs that the next cut needs and the store has lost. */
   async #listPacks(): Promise<void> {
     const { clock, store, probe } = this.#term
-    const unseen = await slicedResult(clock, this.#cutter.liveBytes(), SLICE_MS)
+    const unseen = await slicedResult(clock, this.#cutter.packUses(), SLICE_MS)
     let count = 0
     for await (const { key, sizeBytes } of store.list(PACKS_PREFIX)) {
       count++
@@ -106,7 +119,7 @@ export class Collector {
   *#garbagePacks(): Generator<void, Map<string, number>> {
     const garbage = new Map(this.#catalog.packSizes)
     for (const key of this.#cutter.uploading) garbage.delete(key)
-    for (const key of (yield* this.#cutter.liveBytes()).keys()) garbage.delete(key)
+    for (const key of (yield* this.#cutter.packUses()).keys()) garbage.delete(key)
     for (const key of garbage.keys()) {
       if (this.#catalog.needsPack(key)) garbage.delete(key)
       yield

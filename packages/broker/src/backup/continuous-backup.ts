@@ -4,7 +4,7 @@ import { listCuts } from '@streambus/tiered-storage'
 import type { ConfigValues } from '../config/schema.ts'
 import type { Commands } from '../controller/controller.ts'
 import type { MetadataQuorum } from '../controller/metadata-quorum.ts'
-import { recordCut } from '../controller/remote-commands.ts'
+import { recordCut, recordCutExpiry } from '../controller/remote-commands.ts'
 import { CoordinatorError } from '../inter-broker/coordinator-error.ts'
 import { type OtherBrokers, type Services, servicesOf } from '../inter-broker/other-brokers.ts'
 import type { RemoteProbe } from '../remote/remote-probe.ts'
@@ -79,10 +79,16 @@ export class ContinuousBackup {
       const refusal = await recordCut(controller, term.storeId, atMs)
       if (refusal !== null) throw new Error(`the cut was not recorded: ${refusal.errorMessage}`)
     }
+    const recordExpiry = async (): Promise<void> => {
+      const { lastCutMs, isCutExpired = false } = term.image.remote.store ?? {}
+      if (lastCutMs === undefined || isCutExpired) return
+      const refusal = await recordCutExpiry(controller, term.storeId, lastCutMs)
+      if (refusal !== null) throw new Error(`the expiry of the last cut was not recorded: ${refusal.errorMessage}`)
+    }
     const catalog = new CutCatalog(term, await listCuts(term.store))
     const cutter = new Cutter({ term, catalog, settingsOf, record })
     void this.#takeCuts(term, cutter)
-    void this.#collect(term, new Collector(term, catalog, cutter))
+    void this.#collect(term, new Collector(term, catalog, cutter, recordExpiry))
     await this.#waitUntil(term, () => false)
   }
 

@@ -59,6 +59,11 @@ export class CutCatalog {
     return [...this.#entries.values()].filter(({ isStored }) => isStored).sort((a, b) => (a.key < b.key ? -1 : 1))
   }
 
+  /** Including a cut whose PUT has failed, and may have taken effect. */
+  get keys(): string[] {
+    return [...this.#entries.keys()]
+  }
+
   /** Called before the PUT of a cut, which protects its objects from then on. */
   *add(listed: ListedCut, cut: Cut): Generator<void, void> {
     yield* this.#notePacks(listed, cut)

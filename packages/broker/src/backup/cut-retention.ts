@@ -10,7 +10,7 @@ export interface CutRetention {
 }
 
 /**
- * `cuts`: oldest first. The newest never expires. A cut's age is the sum of the gaps up to the newest, and a long gap
+ * `cuts`: oldest first. The newest is always kept. A cut's age is the sum of the gaps up to the newest, and a long gap
  * counts only in part, so neither a jump of the wall clock nor a long outage expires the history at once.
  */
 export function expiredCuts<T extends { readonly atMs: number }>(cuts: readonly T[], retention: CutRetention): T[] {

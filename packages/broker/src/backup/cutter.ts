@@ -14,6 +14,7 @@ import { randomUuid } from '../metadata/uuid.ts'
 import { slicedResult } from '../scheduling/time-slices.ts'
 import { allSettled, type ControllerTerm } from './controller-term.ts'
 import type { CutCatalog } from './cut-catalog.ts'
+import { PackRecycler, type PackUse } from './pack-recycler.ts'
 import type { PackedRange, PackRange } from './pack-writer.ts'
 import { type LogState, PartitionBackup } from './partition-backup.ts'
 import { PIN_MS } from './pin.ts'
@@ -25,9 +26,6 @@ const PACKING_MS = PIN_MS / 2
 /** Bounds a leader's memory, and is the number of its concurrent PUTs. */
 const PACKS_PER_ROUND = 4
 const RANGES_PER_ROUND = 10_000
-/** The extents in a pack are moved when they are less than this share of it, and the rest is worth the work. */
-const SPARSE_SHARE = 1 / 4
-const SPARSE_BYTES_MIN = 256 * 1024
 const SLICE_MS = 5
 
 export interface CutterOptions {
@@ -48,6 +46,7 @@ interface Unstored extends ListedCut {
 
 export class Cutter {
   readonly #options: CutterOptions
+  readonly #recycler: PackRecycler
   /** By topic id and partition index. Null until the previous cut is read. */
   #backups: Map<string, PartitionBackup[]> | null = null
   /** A failed PUT may still take effect, so the same object is written until one succeeds. */
@@ -56,9 +55,11 @@ export class Cutter {
   readonly #uploading = new Set<string>()
   readonly #vanished = new Set<string>()
   #uploadedBytes = 0
+  #isTaking = false
 
   constructor(options: CutterOptions) {
     this.#options = options
+    this.#recycler = new PackRecycler(options.term, options.catalog)
   }
 
   /** The remote segments that the cut in progress lists. */
@@ -71,14 +72,27 @@ export class Cutter {
     return this.#uploading
   }
 
-  /** How many bytes of each stored pack the next cut would need. */
-  *liveBytes(): Generator<void, Map<string, number>> {
-    const bytes = new Map<string, number>()
-    for (const backup of [...(this.#backups?.values() ?? [])].flat()) {
-      for (const { key, length } of backup.extents) bytes.set(key, (bytes.get(key) ?? 0) + length)
+  /** The stored packs that the next cut would need. */
+  *packUses(): Generator<void, Map<string, PackUse>> {
+    const uses = new Map<string, PackUse>()
+    for (const { extents, startOffset } of [...(this.#backups?.values() ?? [])].flat()) {
+      for (const { key, length, baseOffset } of extents) {
+        const use = uses.get(key) ?? { liveBytes: 0, hasDeletedRecords: false }
+        use.liveBytes += length
+        use.hasDeletedRecords ||= baseOffset < startOffset
+        uses.set(key, use)
+      }
       yield
     }
-    return bytes
+    return uses
+  }
+
+  /** Lets the next cut upload everything again, so that it needs no stored pack. False: an attempt is running. */
+  reset(): boolean {
+    if (this.#isTaking) return false
+    this.#backups = new Map()
+    this.#unstored = null
+    return true
   }
 
   /** The next attempt uploads the ranges in this pack again. */
@@ -87,7 +101,14 @@ export class Cutter {
   }
 
   /** One attempt. Resolves with the monotonic time of the cut, once it is stored and recorded. */
-  async take(): Promise<number> {
+  take(): Promise<number> {
+    this.#isTaking = true
+    return this.#take().finally(() => {
+      this.#isTaking = false
+    })
+  }
+
+  async #take(): Promise<number> {
     const { term, catalog, record } = this.#options
     this.#backups ??= backupsOf(await catalog.readNewest())
     this.#unstored ??= await this.#prepare().finally(() => {
@@ -139,16 +160,12 @@ export class Cutter {
   }
 
   *#plan(partitions: readonly EndedPartition[]): Generator<void, void> {
-    const { catalog, settingsOf } = this.#options
+    const { settingsOf } = this.#options
     const topics = new Set(partitions.map(({ topic }) => topic))
     const compacted = new Set([...topics].filter(topic => settingsOf(topic).isCompacted))
     const topicIds = new Set(Array.from(topics, ({ id }) => id))
     for (const id of this.#backups?.keys() ?? []) if (!topicIds.has(id)) this.#backups?.delete(id)
-    const packs = { vanished: this.#vanished, sparse: new Map<string, number>() }
-    for (const [key, liveBytes] of yield* this.liveBytes()) {
-      const sizeBytes = catalog.packSizes.get(key) ?? 0
-      if (sizeBytes >= SPARSE_BYTES_MIN && liveBytes < sizeBytes * SPARSE_SHARE) packs.sparse.set(key, sizeBytes)
-    }
+    const packs = { vanished: this.#vanished, sparse: this.#recycler.choose(yield* this.packUses()) }
     for (const partition of partitions) {
       this.#backupOf(partition).plan(logStateOf(partition, compacted.has(partition.topic)), packs)
       yield
@@ -172,7 +189,11 @@ export class Cutter {
   async #packRound(behind: readonly LedPartition[], attemptId: string, problems: Map<LedPartition, string>) {
     const { term, catalog } = this.#options
     const { leader } = behind[0] as LedPartition
-    const wanted = behind.flatMap(partition => this.#rangesOf(partition)).slice(0, RANGES_PER_ROUND)
+    // Lasting extents share their packs, because a merge leaves dead bytes, for which a pack is rewritten.
+    const wanted = behind
+      .flatMap(partition => this.#rangesOf(partition))
+      .sort((a, b) => Number(b.isLasting) - Number(a.isLasting))
+      .slice(0, RANGES_PER_ROUND)
     const name = { sequence: catalog.nextSequence, term: term.number }
     const keys = Array.from({ length: PACKS_PER_ROUND }, () =>
       packKey(name, Buffer.from(term.prng.bytes(8)).toString('hex'))
@@ -220,7 +241,7 @@ export class Cutter {
     return backup.missing.map(missing => {
       const purgeLimit = backup.purgeLimitAt(missing.fromOffset)
       const range = { topicId: topic.id, index, leaderEpoch, ...missing, purgeLimit }
-      return { partition, range, nextOffset: missing.fromOffset }
+      return { partition, range, isLasting: backup.isLasting(missing), nextOffset: missing.fromOffset }
     })
   }
 
@@ -250,6 +271,7 @@ export class Cutter {
 interface Wanted {
   readonly partition: LedPartition
   readonly range: PackRange
+  readonly isLasting: boolean
   /** Where the next extent of the range begins. */
   nextOffset: number
 }

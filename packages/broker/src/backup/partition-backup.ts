@@ -27,7 +27,7 @@ export interface LogState extends Omit<PartitionEnd, 'clientStartOffset'> {
 export interface PackStates {
   /** Packs that have vanished from the store. */
   readonly vanished: ReadonlySet<string>
-  /** The sizes of packs of which the next cut needs little. */
+  /** The packs to release, each with the number of uploaded bytes that this is worth. */
   readonly sparse: ReadonlyMap<string, number>
 }
 
@@ -64,6 +64,10 @@ export class PartitionBackup {
     return this.#missing
   }
 
+  get startOffset(): number {
+    return this.#startOffset
+  }
+
   get leaderEpoch(): number {
     return this.#leaderEpoch
   }
@@ -94,6 +98,11 @@ export class PartitionBackup {
     if (this.#saved !== null && fromOffset < this.#saved.endOffset) this.#load(this.#saved)
   }
 
+  /** Whether the extents of this missing range are unlikely to be merged soon. */
+  isLasting({ fromOffset, untilOffset }: OffsetRange): boolean {
+    return untilOffset < this.#endOffset || bytesFrom(this.#saved?.extents ?? [], fromOffset) >= SMALL_BYTES
+  }
+
   /** The highest purged offset at which the log from `fromOffset` on still continues the extents below. */
   purgeLimitAt(fromOffset: number): number {
     return Math.max(fromOffset, this.#purgedOffset)
@@ -117,7 +126,9 @@ export class PartitionBackup {
     const isCompacted = log.isCompacted || this.#isPurged
     const isWorthMoving = (extent: Extent): boolean => {
       const releasedBytes = packs.sparse.get(extent.key)
-      return releasedBytes !== undefined && (!isCompacted || this.#bytesFrom(extent.baseOffset) <= releasedBytes)
+      return (
+        releasedBytes !== undefined && (!isCompacted || bytesFrom(this.#extents, extent.baseOffset) <= releasedBytes)
+      )
     }
     this.#drop(
       extent => (merged.has(extent) || isWorthMoving(extent)) && this.#canRead(log, extent.baseOffset, log.lostOffset)
@@ -172,11 +183,7 @@ export class PartitionBackup {
     if (log.lostOffset > log.startOffset) return false
     const isStuck = ({ key, baseOffset }: Extent): boolean =>
       (sparse.get(key) ?? 0) > log.sizeBytes && !this.#canRead(log, baseOffset, 0)
-    return this.#bytesFrom(0) > 2 * log.sizeBytes + REWRITE_SLACK_BYTES || this.#extents.some(isStuck)
-  }
-
-  #bytesFrom(offset: number): number {
-    return this.#extents.reduce((sum, { endOffset, length }) => sum + (endOffset > offset ? length : 0), 0)
+    return bytesFrom(this.#extents, 0) > 2 * log.sizeBytes + REWRITE_SLACK_BYTES || this.#extents.some(isStuck)
   }
 
   #restart({ startOffset, endOffset, purgedOffset }: LogState): void {
@@ -234,6 +241,10 @@ export class PartitionBackup {
     }
     this.#missing = joined
   }
+}
+
+function bytesFrom(extents: readonly Extent[], offset: number): number {
+  return extents.reduce((sum, { endOffset, length }) => sum + (endOffset > offset ? length : 0), 0)
 }
 
 /** The last extents that are due to be merged with each other and with the new records. */

@@ -74,6 +74,16 @@ export function recordCut(controller: Controller, storeId: string, lastCutMs: nu
   return controller.execute<Refusal | null>('change_remote_store', decide, refusal => refusal)
 }
 
+/** Tells all brokers that the cut of this time is about to be deleted, unless a later one was recorded. */
+export function recordCutExpiry(controller: Controller, storeId: string, lastCutMs: number): Promise<Refusal | null> {
+  const decide = () => {
+    const { store } = controller.image.remote
+    const record = { type: 'remote-store', storeId, lastCutMs, isCutExpired: true } as const
+    return { records: store?.storeId === storeId && store.lastCutMs === lastCutMs ? [record] : [], respond: () => null }
+  }
+  return controller.execute<Refusal | null>('change_remote_store', decide, refusal => refusal)
+}
+
 function recordOf(image: MetadataImage, change: RemoteChange): RemoteLogRecord | ErrorName {
   const { topicId, index, leaderEpoch } = change
   const partition = image.topicById(topicId)?.partitions[index]

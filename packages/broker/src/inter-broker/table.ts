@@ -126,7 +126,10 @@ export const RECORDS = {
   'scram-user': { since: 0, shape: struct({ user: string, mechanism: string, credential: nullable(credential) }) },
   quota: { since: 0, shape: struct({ entity: quotaEntity, key: string, limit: nullable(number) }) },
   'producer-ids': { since: 0, shape: struct({ next: number }) },
-  'remote-store': { since: 3, shape: struct({ storeId: string, lastCutMs: optional(number) }) },
+  'remote-store': {
+    since: 3,
+    shape: struct({ storeId: string, lastCutMs: optional(number), isCutExpired: optional(boolean) })
+  },
   'remote-log': { since: 3, shape: remoteLog }
 } as const
 

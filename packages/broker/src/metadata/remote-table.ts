@@ -51,6 +51,8 @@ export interface RemoteStoreRecord {
   readonly storeId: string
   /** The time of the latest complete cut in this store. */
   readonly lastCutMs?: number
+  /** That cut has expired while the backup was off. Its time stays, for `remote/stale-copy.ts`. */
+  readonly isCutExpired?: boolean
 }
 
 /** Keeps a snapshot's records small. */

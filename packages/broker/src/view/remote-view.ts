@@ -106,7 +106,8 @@ export function remoteViewOf({ image, source, ledReplicas, wallMs }: RemoteViewO
         return log === null ? [] : [{ ...log, topic: replica.topic }]
       }) ?? null,
     backup(intervalMs, startedWallMs) {
-      const lastCutMs = image.remote.store?.lastCutMs ?? null
+      const { store } = image.remote
+      const lastCutMs = store?.isCutExpired === true ? null : (store?.lastCutMs ?? null)
       const waitedMs = Math.max(0, wallMs() - (lastCutMs ?? startedWallMs))
       const isOverdue = intervalMs !== null && intervalMs > 0 && waitedMs > 2 * intervalMs + CUT_GRACE_MS
       return { intervalMs, lastCutMs, ageMs: lastCutMs === null ? null : waitedMs, isOverdue }

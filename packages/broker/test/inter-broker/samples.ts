@@ -56,7 +56,7 @@ export const RECORD_SAMPLES: { [Type in MetadataRecord['type']]: MetadataRecord 
   'scram-user': { type: 'scram-user', user: 'u', mechanism: 'SCRAM-SHA-256', credential },
   quota: { type: 'quota', entity: { user: 'u', clientId: null }, key: 'producer_byte_rate', limit: 0.5 },
   'producer-ids': { type: 'producer-ids', next: 2 ** 40 },
-  'remote-store': { type: 'remote-store', storeId: 'S', lastCutMs: 2 ** 41 },
+  'remote-store': { type: 'remote-store', storeId: 'S', lastCutMs: 2 ** 41, isCutExpired: true },
   'remote-log': {
     type: 'remote-log',
     topicId: 'ID',

@@ -1,6 +1,7 @@
 // The collector deletes what nothing needs, and never what a retained cut needs.
 import { packKey, segmentKey } from '@streambus/tiered-storage'
 import { expect, test } from 'vitest'
+import { remoteViewOf } from '../parts.ts'
 import { withSimCluster } from '../scripted.ts'
 import type { SimCluster } from '../sim-cluster.ts'
 import { STORE_URL, TieredPartition } from '../tiered-topic.ts'
@@ -135,6 +136,57 @@ test('a quiet partition does not keep a large, mostly dead pack', () =>
       await cluster.admin.deleteTopic(busy.topic)
       await gone(cluster, shared)
       expect((await nextCut(cluster)).values(quiet)).toEqual(['a'])
+    },
+    {},
+    1
+  ))
+
+test.each(['topic', 'records'])('deleted %s: no small or mostly live pack keeps the data', what =>
+  withCollector(
+    async cluster => {
+      await nextCut(cluster)
+      const secret = await createPartition(cluster, 'secret', [1])
+      const kept = await createPartition(cluster, 'kept', [1])
+      for (const value of ['SECRET', 'public']) await cluster.produce(secret, [value])
+      await cluster.produce(kept, ['a'])
+      await nextCut(cluster)
+      const shared = keysOf(cluster, 'packs/')
+      await (what === 'topic' ? cluster.admin.deleteTopic(secret.topic) : cluster.admin.deleteRecords(secret, 1))
+      await gone(cluster, shared, 125_000)
+      const packs = keysOf(cluster, 'packs/')
+      expect([...cluster.store.objects.values()].filter(bytes => bytes.includes('SECRET'))).toEqual([])
+      // A pack without dead bytes is never rewritten.
+      await cluster.sleep(2 * MINUTE_MS)
+      expect([keysOf(cluster, 'packs/'), (await nextCut(cluster)).values(kept)]).toEqual([packs, ['a']])
+    },
+    {},
+    1
+  )
+)
+
+test('with the backup off, the last cut expires with its objects, and is no longer reported', () =>
+  withCollector(
+    async cluster => {
+      const kept = await createPartition(cluster, 'kept', [1])
+      await cluster.produce(kept, ['a'])
+      const doomed = await TieredPartition.create(cluster, [1])
+      await doomed.write('abcde')
+      await doomed.uploaded('0-2 2-4')
+      const { key, cut } = await nextCut(cluster)
+      await cluster.admin.setConfig(null, 'remote.backup.interval.ms', '0')
+      await cluster.admin.deleteTopic(doomed.topic)
+      const view = remoteViewOf({ image: cluster.image, source: null, ledReplicas: () => null, wallMs: () => 0 })
+      const reportedMs = () => view?.backup(0, 0).lastCutMs
+      await cluster.sleep(30_000)
+      expect([keysOf(cluster, 'cuts/').at(-1), reportedMs()]).toEqual([key, cut.atMs])
+      await gone(
+        cluster,
+        keysOf(cluster, '').filter(each => each !== 'cluster.json')
+      )
+      expect(reportedMs()).toBeNull()
+      await cluster.admin.setConfig(null, 'remote.backup.interval.ms', '5000')
+      const next = await nextCut(cluster)
+      expect([next.values(kept), reportedMs()]).toEqual([['a'], next.cut.atMs])
     },
     {},
     1

@@ -27,7 +27,7 @@ export const REMOTE_SETTINGS = {
     default: 86_400_000,
     min: 0,
     dynamic,
-    doc: 'How long cuts stay restorable, and deleted data in the object store: all of the last 15 minutes, then one per 15 minutes. The newest cut is always kept.'
+    doc: 'How long cuts stay restorable: all of the last 15 minutes, then one per 15 minutes. The newest expires only while the backup is off. Deleted data stays in the object store for up to 2.25 times as long.'
   }),
   'remote.log.storage.system.enable': boolean({
     default: false,
