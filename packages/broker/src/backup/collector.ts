@@ -82,14 +82,14 @@ export class Collector {
     return expired.filter(cut => cut !== newestReadable).map(({ key }) => key)
   }
 
-  /** Finds orphans, and the packs that the next cut needs and the store has lost. */
+  /** Finds orphans, and the packs that the next cut needs and the store has lost or truncated. */
   async #listPacks(): Promise<void> {
     const { clock, store, probe } = this.#term
     const unseen = await slicedResult(clock, this.#cutter.packUses(), SLICE_MS)
     let count = 0
     for await (const { key, sizeBytes } of store.list(PACKS_PREFIX)) {
       count++
-      unseen.delete(key)
+      if (sizeBytes >= (unseen.get(key)?.endPosition ?? 0)) unseen.delete(key)
       if (isPackKey(key)) this.#catalog.packSizes.set(key, sizeBytes)
     }
     this.#packListings.listed(count)
@@ -97,7 +97,7 @@ export class Collector {
     const [first] = unseen.keys()
     if (first === undefined) return
     const effect = 'cuts that need them cannot be restored, and the next cut uploads their records again'
-    const what = `${unseen.size} packs, such as ${first}, have vanished from ${store.url}`
+    const what = `${unseen.size} packs, such as ${first}, are missing or truncated in ${store.url}`
     probe.collectFailed(new StoreError('not-found', `${what}: ${effect}. Check the bucket's lifecycle rules`))
   }
 

@@ -143,6 +143,7 @@ export class CutCatalog {
     for (let count = 0; count < READS_MAX; count++) {
       try {
         const cut = await slicedResult(clock, decodeCutInSteps(await store.get(entry.key)), SLICE_MS)
+        if (Math.floor(cut.atMs) !== entry.atMs) throw new StoreError('corrupt', `${entry.key} contains another cut`)
         await slicedResult(clock, this.#notePacks(entry, cut), SLICE_MS)
         entry.segments = packedRunsOf(cut)
         return cut

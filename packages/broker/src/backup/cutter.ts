@@ -76,9 +76,10 @@ export class Cutter {
   *packUses(): Generator<void, Map<string, PackUse>> {
     const uses = new Map<string, PackUse>()
     for (const { extents, startOffset } of [...(this.#backups?.values() ?? [])].flat()) {
-      for (const { key, length, baseOffset } of extents) {
-        const use = uses.get(key) ?? { liveBytes: 0, hasDeletedRecords: false }
+      for (const { key, position, length, baseOffset } of extents) {
+        const use = uses.get(key) ?? { liveBytes: 0, endPosition: 0, hasDeletedRecords: false }
         use.liveBytes += length
+        use.endPosition = Math.max(use.endPosition, position + length)
         use.hasDeletedRecords ||= baseOffset < startOffset
         uses.set(key, use)
       }

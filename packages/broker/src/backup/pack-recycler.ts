@@ -14,6 +14,8 @@ const SWEEP_BYTES_PER_CUT = 256 * 1024 * 1024
 /** What the next cut needs of a pack. */
 export interface PackUse {
   liveBytes: number
+  /** Where its last live extent ends. */
+  endPosition: number
   /** An extent begins below the start of its partition. */
   hasDeletedRecords: boolean
 }

@@ -108,19 +108,23 @@ test('a large prefix is listed rarely, and its trimmed segments are deleted rega
     1
   ))
 
-test('a pack that has vanished from the store is uploaded again', () =>
+test.each(['deleted', 'truncated'])('a pack that was %s in the store is uploaded again', fault =>
   withCollector(
     async cluster => {
       const orders = await createPartition(cluster, 'orders', [1])
       for (const value of 'abc') await Promise.all([cluster.produce(orders, [value]), cluster.sleep(6_000)])
       const [, middle] = (await nextCut(cluster)).partition(orders)?.extents ?? []
-      cluster.store.objects.delete(`${STORE_URL}/${middle?.key}`)
-      await logged(cluster, 'have vanished')
+      const { objects } = cluster.store
+      const path = `${STORE_URL}/${middle?.key}`
+      if (fault === 'deleted') objects.delete(path)
+      else objects.set(path, objects.get(path)!.subarray(0, -1))
+      await logged(cluster, 'are missing or truncated')
       expect((await nextCut(cluster)).values(orders)).toEqual(['a', 'b', 'c'])
     },
     {},
     1
-  ))
+  )
+)
 
 test('a quiet partition does not keep a large, mostly dead pack', () =>
   withCollector(
@@ -207,6 +211,24 @@ test('nothing that a corrupt cut may need is deleted, and the next controller up
       expect((await nextCut(cluster)).values(orders)).toEqual(['a'])
     },
     { 'remote.backup.retention.ms': '60000' },
+    1
+  ))
+
+test('a cut that is stored under the key of another is corrupt, and nothing that the other needs is deleted', () =>
+  withCollector(
+    async cluster => {
+      const orders = await createPartition(cluster, 'orders', [1])
+      const older = await nextCut(cluster)
+      await cluster.produce(orders, ['a'])
+      const { key } = await nextCut(cluster)
+      await cluster.stop('graceful', 1)
+      const packs = keysOf(cluster, 'packs/')
+      plant(cluster, key, cluster.store.objects.get(`${STORE_URL}/${older.key}`))
+      cluster.start(1)
+      await logged(cluster, `${key} in ${STORE_URL} is corrupt`)
+      expect(keysOf(cluster, 'packs/')).toEqual(expect.arrayContaining(packs))
+    },
+    {},
     1
   ))
 
