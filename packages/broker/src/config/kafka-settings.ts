@@ -73,8 +73,7 @@ const NAMES = {
     log.initial.task.delay.ms log.message.timestamp.difference.max.ms
     metadata.log.max.record.bytes.between.snapshots metadata.log.max.snapshot.interval.ms metadata.log.segment.ms
     metadata.max.retention.bytes metadata.max.retention.ms metrics.sample.window.ms
-    remote.log.index.file.cache.total.size.bytes
-    remote.log.index.file.cache.ttl.ms
+    remote.log.index.file.cache.total.size.bytes remote.log.index.file.cache.ttl.ms
     remote.log.manager.task.retry.backoff.max.ms remote.log.manager.task.retry.backoff.ms
     replica.high.watermark.checkpoint.interval.ms server.max.startup.time.ms
     socket.connection.setup.timeout.max.ms socket.connection.setup.timeout.ms unclean.leader.election.interval.ms`,
