@@ -67,6 +67,8 @@ export class Campaign {
   async begin(): Promise<void> {
     await this.#start()
     await this.#withClient(createTopics)
+    // The cut at the startup has no topics to check.
+    await this.#untilCut(Date.now())
   }
 
   async run(): Promise<Figures> {
@@ -76,8 +78,7 @@ export class Campaign {
     await sleep(this.#random.between(LOAD_MS.min, LOAD_MS.max))
     const hasCopied = (): boolean => pipeline.acknowledged.some(({ topic }) => topic === PLAIN)
     await until(hasCopied, 'the group has committed', WAIT_MS_MAX)
-    // Fails until the cluster has its first cut.
-    await eventually(async () => void (await printed(['restore', url, '--list'])), WAIT_MS_MAX)
+    await this.#untilCut(0)
     this.#cluster?.checkRunning()
     const killMs = Date.now()
     await Promise.all([this.kill(), pipeline.stop()])
@@ -121,6 +122,14 @@ export class Campaign {
 
   async kill(): Promise<void> {
     await this.#cluster?.kill()
+  }
+
+  #untilCut(afterMs: number): Promise<void> {
+    return eventually(async () => {
+      const listed = await printed(['restore', this.#options.urlOf(this.#generation), '--list', '--json'])
+      const { createdAt = '' } = (JSON.parse(listed) as { createdAt: string }[]).at(-1) ?? {}
+      holds(Date.parse(createdAt) > afterMs, 'TOO_OLD', () => `the last cut is of ${createdAt}`)
+    }, WAIT_MS_MAX)
   }
 
   async #restore(url: string): Promise<Restored> {
