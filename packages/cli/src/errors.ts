@@ -58,7 +58,7 @@ const HINTS: readonly (readonly [RegExp, string])[] = [
     "use a smaller --batch-bytes, or raise the topic's max.message.bytes"
   ],
   [/\(MESSAGE_TOO_LARGE\)/, "raise the topic's max.message.bytes"],
-  [/ at offset \d+: .*\(KAFKA_STORAGE_ERROR\)/, 'resume there with --offset'],
+  [/ at offset \d+: .*\(KAFKA_STORAGE_ERROR\)/, 'run the command again, or skip corrupt records with --offset'],
   [/\(INCONSISTENT_GROUP_PROTOCOL\)/, 'use another --group, or none']
 ]
 

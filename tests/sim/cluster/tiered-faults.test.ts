@@ -1,9 +1,15 @@
 // No fault of a local log deletes or hides intact remote segments.
+import { ShareConsumer } from '@streambus/client'
+import { incrementalAlterConfigsApi } from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import { localOffset, type Replica } from './parts.ts'
+import { clientOf } from './queues/workers.ts'
 import { logged, nextCut } from './remote/backup-script.ts'
 import type { SimCluster } from './sim-cluster.ts'
 import { TieredPartition, withTiering } from './tiered-topic.ts'
+
+const GROUP_RESOURCE = 32
+const ONE_COORDINATOR = { 'offsets.topic.num.partitions': '1' }
 
 const segment = (offset: number) => `/data/orders-0/${String(offset).padStart(20, '0')}.log`
 const failUploads = (cluster: SimCluster) => {
@@ -189,3 +195,44 @@ test('the remedy for a corrupt batch header of the only replica loses only its s
     await orders.uploaded('0-2 2-4 4-6 6-8 8-10')
     expect(await orders.readLetters()).toBe('abcdefijk')
   }))
+
+/** The letters of the jobs that a new share group receives within 20 s. */
+async function deliveredLetters(cluster: SimCluster): Promise<string> {
+  const session = cluster.session()
+  const configs = [{ name: 'share.auto.offset.reset', value: 'earliest', configOperation: 0 }]
+  const resources = [{ resourceType: GROUP_RESOURCE, resourceName: 'workers', configs }]
+  await session.client.sendToAny(incrementalAlterConfigsApi, { resources, validateOnly: false })
+  await cluster.healed()
+  let letters = ''
+  const consumer = new ShareConsumer({
+    cluster: clientOf(session, cluster.ids),
+    prng: session.random,
+    groupId: 'workers',
+    topic: 'orders',
+    capacity: () => 100,
+    onDelivery(delivery) {
+      letters += String(delivery.value)[0]
+      void delivery.acknowledge('accept')
+    },
+    onFatal: error => expect.fail(String(error))
+  })
+  await cluster.sleep(20_000)
+  await consumer.close()
+  return letters
+}
+
+test.for([false, true])('a share group receives the jobs on both sides of a gap; committed: %s', isCommitted =>
+  withTiering(async cluster => {
+    const orders = await loseSegment(cluster)
+    if (isCommitted) cluster.store.faultOf = () => null
+    await orders.uploaded(isCommitted ? '0-2 2-4 4-6 6-8' : '0-2 2-4 4-6')
+    expect(await deliveredLetters(cluster)).toBe('abcdefi')
+  }, ONE_COORDINATOR)
+)
+
+test('a share group does not receive a corrupt job from the store', () =>
+  withTiering(async cluster => {
+    const orders = await corruptBatch(cluster, 200)
+    await orders.until(() => orders.localStarts(1), '10')
+    expect(await deliveredLetters(cluster)).toBe('abcdef')
+  }, ONE_COORDINATOR))

@@ -81,7 +81,6 @@ export class RemoteSearch {
     return this.#cache.open(range, segment).epochs.findLast(({ startOffset }) => startOffset <= offset)?.epoch ?? -1
   }
 
-  /** The `lastEpoch` of a truncated segment can be too high, so the search continues after such a candidate. */
   epochEnd(range: RemoteRange, epoch: number): EpochEnd | null {
     const { segments } = range
     let low = 0
@@ -93,10 +92,6 @@ export class RemoteSearch {
     let previous = segments[low - 1]?.lastEpoch ?? epoch
     const fromOffset = Math.max(range.startOffset, segments[low]?.baseOffset ?? range.endOffset)
     for (const segment of segmentsOf({ ...range, startOffset: fromOffset })) {
-      if (segment.lastEpoch <= epoch) {
-        previous = segment.lastEpoch
-        continue
-      }
       const open = this.#cache.open(range, segment)
       for (const each of open.epochs.filter(({ startOffset }) => startOffset < open.endOffset)) {
         if (each.epoch > epoch) return { epoch: previous, endOffset: Math.max(each.startOffset, range.startOffset) }

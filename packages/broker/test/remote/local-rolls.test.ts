@@ -40,11 +40,11 @@ test.for([
   { bytes: 100, ageMs: 0, configs: { 'segment.ms': HOUR_MS }, rolls: 12 },
   { bytes: 100, ageMs: 0, configs: { 'retention.ms': 8 * HOUR_MS }, rolls: 6 },
   { bytes: 300_000, ageMs: 0, configs: {}, rolls: 39 }
-])('13 hours of $bytes bytes per 5 minutes, $ageMs ms old, with $configs: $rolls rolls', async each => {
+])('13 hours of $bytes bytes per 5 minutes, $ageMs ms old, with $configs: $rolls rolls', each => {
   const { clock, replica, write } = leaderWith(each.configs)
   for (let at = 0; at <= 13 * 12; at++) {
     write(each.bytes, each.ageMs)
-    await clock.advance(5 * MINUTE_MS)
+    clock.advance(5 * MINUTE_MS)
   }
   expect(replica.log.segmentCount - 1).toBe(each.rolls)
 })

@@ -201,13 +201,12 @@ test('searches ignore deleted and truncated offsets, and download only their can
   expect(reader.read({ ...range, startOffset: 95 }, LIMITS).nextOffset).toBe(97)
 })
 
-test('an epoch that only the truncated part of an object has does not end the one before it', async () => {
+test('an epoch ends where the next one that has records begins', async () => {
   const bench = new Bench()
   const epochOf = (offset: number): number => (offset >= 35 ? 6 : offset >= 12 ? 2 : 1)
   const value = Buffer.alloc(1)
   const whole = bench.partition({ segments: 4, batches: 10, value, epochOf })
-  const segments = whole.segments.map((segment, at) => (at === 2 ? { ...segment, lastEpoch: 5 } : segment))
-  const endOf = (epoch: number) => bench.loaded(() => bench.reader.epochEnd({ ...whole, segments }, epoch))
+  const endOf = (epoch: number) => bench.loaded(() => bench.reader.epochEnd(whole, epoch))
   expect([await endOf(0), await endOf(1), await endOf(3), await endOf(6)]).toEqual([
     { epoch: 0, endOffset: 0 },
     { epoch: 1, endOffset: 12 },
