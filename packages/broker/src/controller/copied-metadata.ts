@@ -183,7 +183,7 @@ function alone(
     replicas: [nodeId],
     isr: [nodeId],
     directories: [ids.get(directory) ?? directory],
-    // The remote log may still have to be truncated for that election.
+    // The leader may still have to compare its log with the remote one after that election.
     ...(uncleanEpoch !== undefined && { uncleanEpoch })
   }
 }
