@@ -1,7 +1,10 @@
 // Cuts continue while a partition is below its minimum ISR, and stay consistent.
+import { coordinatorOf } from '@streambus/client'
+import { txnOffsetCommitApi } from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import { PartitionLedger } from '../../../safety/ledger.ts'
 import { TransactionalProducer } from '../../../safety/producers.ts'
+import { retrying } from '../../../safety/session.ts'
 import { withSimCluster } from '../scripted.ts'
 import type { SimCluster } from '../sim-cluster.ts'
 import { STORE_URL } from '../tiered-topic.ts'
@@ -14,6 +17,7 @@ function withPair(script: (cluster: SimCluster, a: number, b: number) => Promise
   const settings = {
     'remote.storage.url': STORE_URL,
     'remote.backup.interval.ms': '1000',
+    'offsets.topic.num.partitions': '1',
     'transaction.state.log.num.partitions': '5'
   }
   return withSimCluster({ brokers: 5, seed, settings, delayMsMax: 5, diskMsMax: 10 }, async cluster => {
@@ -51,6 +55,32 @@ test('a commit whose marker cannot be replicated is in the cut as a whole', () =
     await producer.end('commit')
     const cut = await nextCut(cluster)
     expect([short, healthy].map(ledger => cut.values(ledger).length)).toEqual([1, 1])
+  }))
+
+test('the offsets of a commit are in the cut while __consumer_offsets is below its minimum ISR', () =>
+  withPair(async (cluster, a, b) => {
+    const session = cluster.session()
+    const groupCoordinator = () => coordinatorOf(session.client, 'g')
+    await retrying(session, groupCoordinator)
+    const offsets = (await nextCut(cluster)).partitions.find(({ topic }) => topic.name === '__consumer_offsets')!
+    await cluster.admin.reassign(offsets, [a, b])
+    await cluster.until(() => (cluster.partition(offsets)?.replicas.length === 2 ? null : 'it is not reassigned'))
+    await cluster.admin.setConfig(null, 'min.insync.replicas', '2')
+    const output = new PartitionLedger(await createPartition(cluster, 'output', [a]), false)
+    const producer = new TransactionalProducer(session, 'a')
+    await producer.write(output, 1)
+    const [id] = cluster.ids.flatMap(each => [...cluster.machine(each).running!.coordinators.transactions.all()])
+    const partitions = [{ partitionIndex: 0, committedOffset: 1, committedMetadata: 'PROGRESS' }]
+    const request = { ...id!, groupId: 'g', topics: [{ name: 'output', partitions }] }
+    await retrying(session, async () => {
+      const { topics } = await (await groupCoordinator()).send(txnOffsetCommitApi, request, { version: 5 })
+      if (topics[0]?.partitions[0]?.errorCode !== 0) throw new Error('the offset is not committed')
+    })
+    await cluster.stop('graceful', b)
+    await producer.end('commit')
+    const cut = await nextCut(cluster)
+    expect(cut.partition(offsets)?.committedOffset).toBeDefined()
+    expect([cut.values(output).length, cut.values(offsets).join()]).toEqual([1, expect.stringContaining('PROGRESS')])
   }))
 
 test('a commit whose marker has not reached the leader stops the cuts, and the error names the partition', () =>
