@@ -19,8 +19,8 @@ const SETTINGS = {
   'offsets.topic.num.partitions': 3,
   'transaction.state.log.num.partitions': 3
 }
-/** The range is longer than the default interval between cuts, so a kill can hit every phase of one. */
-const LOAD_MS = { min: 5_000, max: 27_000 }
+/** Longer than the default interval between cuts, so a kill can hit every phase of one. */
+const KILL_MS_MAX = 22_000
 const WAIT_MS_MAX = 90_000
 const VALUES_PER_RUN = 1_000_000
 const RETRY = { totalMs: 20_000, pauseMs: 20, pauseMsMax: 200 }
@@ -67,18 +67,17 @@ export class Campaign {
   async begin(): Promise<void> {
     await this.#start()
     await this.#withClient(createTopics)
-    // The cut at the startup has no topics to check.
-    await this.#untilCut(Date.now())
   }
 
   async run(): Promise<Figures> {
     const url = this.#options.urlOf(this.#generation)
     const pipeline = this.#load()
     const beganMs = Date.now()
-    await sleep(this.#random.between(LOAD_MS.min, LOAD_MS.max))
     const hasCopied = (): boolean => pipeline.acknowledged.some(({ topic }) => topic === PLAIN)
     await until(hasCopied, 'the group has committed', WAIT_MS_MAX)
-    await this.#untilCut(0)
+    // The cut at the startup has nothing of this run.
+    await this.#untilCut(Date.now() + 1_000)
+    await sleep(this.#random.between(0, KILL_MS_MAX))
     this.#cluster?.checkRunning()
     const killMs = Date.now()
     await Promise.all([this.kill(), pipeline.stop()])
@@ -95,9 +94,10 @@ export class Campaign {
     checkWhole(contents)
     checkOffsets(contents, pipeline.received)
     checkKept(contents, this.#restored)
+    const [records, before] = [countOf(contents), countOf(this.#restored)]
+    holds(records > before, 'NO_PROGRESS', () => 'the restored cluster has no record of this run')
     this.#restored = contents
     const loss = checkLoss(contents, acknowledged, { cutMs: Date.parse(createdAt), killMs })
-    const records = [...contents.logs.values()].reduce((sum, { length }) => sum + length, 0)
     return { ...loss, ...times, transactions: acknowledged.length, aborts, records, remoteSegments }
   }
 
@@ -173,4 +173,8 @@ export class Campaign {
       await client.destroy()
     }
   }
+}
+
+function countOf({ logs }: Contents): number {
+  return [...logs.values()].reduce((sum, { length }) => sum + length, 0)
 }

@@ -82,10 +82,10 @@ function stateOf({ records }: RestorePlan): MetadataState {
   return state
 }
 
-test('remote segments get an origin unless they have one, and neither the claim nor a divergence is restored', () => {
+test('remote segments get an origin before any they have, and neither the claim nor a divergence is restored', () => {
   const state = stateOf(planRestore({ records: tieredBackup(2), brokerIds: [1], seed: 'a', origin: 's3://second' }))
   const log = state.remote.logOf('id', 0) as RemoteLog
-  expect(log.segments.map(({ origin }) => origin)).toEqual(['s3://first', 's3://second'])
+  expect(log.segments.map(({ origin }) => origin)).toEqual(['s3://second s3://first', 's3://second'])
   expect(state.remote.store).toBeNull()
   expect(mayHaveDiverged(log, state.topicById('id')?.partitions[0]?.uncleanEpoch)).toBe(false)
   expect(state.configsOf('topic', 'orders').size).toBe(1)
