@@ -13,6 +13,8 @@ const HOLD_MS = 5_000
 const USED_HOLD_MS = 1_000
 /** A queued download that nobody has asked for in this time is dropped. */
 const QUEUED_MS_MAX = 10_000
+/** Each read refreshes the reader's whole window, so older data belongs to a reader that has stopped or is slow. */
+const ABANDONED_MS = 1_000
 const IDLE_MS_MAX = 30_000
 const BACKOFF_MS_MIN = 100
 const BACKOFF_MS_MAX = 5_000
@@ -108,17 +110,16 @@ export class DownloadCache<T extends object> {
   /** The reader is done with it, so it is among the first to be evicted. */
   release(id: string): void {
     const entry = this.#byId.get(id)
-    if (entry === undefined || !this.#unread.delete(entry)) return
-    this.#released.add(entry)
-    this.#releasedBytes += entry.download.sizeBytes
+    if (entry === undefined || !this.#unread.has(entry)) return
+    this.#release(entry)
     if (this.#queued.size > 0) this.#startQueued()
   }
 
   /** Starts a download that nobody waits for yet. False: there is no room without evicting unread data. */
   readAhead(download: Download<T>, onFailed: () => void): boolean {
     const isBusy = this.#queued.size > 0 || this.#loading.size >= AHEAD_DOWNLOADS_MAX || this.#isThrottled
-    const fits = this.sizeBytes - this.#releasedBytes + download.sizeBytes <= this.#options.bytesMax * AHEAD_SHARE
-    if (this.#isStopped || isBusy || !fits || !this.#makeRoom(download.sizeBytes)) return false
+    if (this.#isStopped || isBusy || !this.#fitsAhead(download.sizeBytes)) return false
+    if (!this.#makeRoom(download.sizeBytes)) return false
     void this.#load(this.#add(download, onFailed))
     return true
   }
@@ -139,6 +140,24 @@ export class DownloadCache<T extends object> {
     const entry = { download, watchers: new Set<FetchWatcher>(), onFailed, ...state }
     for (const id of download.ids) this.#byId.set(id, entry)
     return entry
+  }
+
+  #release(entry: Entry<T>): void {
+    this.#unread.delete(entry)
+    this.#released.add(entry)
+    this.#releasedBytes += entry.download.sizeBytes
+  }
+
+  /** Gives up what was read ahead for readers that have stopped, if the room is needed. */
+  #fitsAhead(sizeBytes: number): boolean {
+    const { bytesMax, clock } = this.#options
+    const fits = (): boolean => this.sizeBytes - this.#releasedBytes + sizeBytes <= bytesMax * AHEAD_SHARE
+    const nowMs = clock.monotonicMs()
+    for (const entry of this.#unread) {
+      if (fits()) return true
+      if (entry.untilMs <= nowMs && nowMs - entry.usedMs > ABANDONED_MS) this.#release(entry)
+    }
+    return fits()
   }
 
   #touch(entry: Entry<T>): void {

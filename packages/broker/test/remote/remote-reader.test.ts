@@ -226,3 +226,12 @@ test('stop wakes the waiting readers and leaves no timer', async () => {
   expect([wakes, bench.clock.timerCount, bench.reader.cachedBytes]).toEqual([1, 0, 0])
   expect(() => bench.reader.prepare(range)).toThrow('stopping')
 })
+
+test('what was read ahead for a reader that has stopped does not keep the next one from reading ahead', async () => {
+  const bench = new Bench(16 * MIB)
+  const [stopped, next] = [0, 1].map(index => bench.partition({ segments: 1, batches: 128 }, index)) as RemoteRange[]
+  for (let startOffset = 0; startOffset < 16; startOffset += 4)
+    await bench.loaded(() => bench.reader.read({ ...(stopped as RemoteRange), startOffset }, LIMITS))
+  await bench.pass(2_000)
+  expect((await bench.readAll([next as RemoteRange])) / LATENCY_MS).toBeLessThan(16)
+})
