@@ -22,6 +22,8 @@ export interface MarkerWriterOptions {
   readonly probe: Pick<TransactionProbe, 'markerFailed' | 'phaseEnded'>
   /** Whether the epoch is still that of the id's coordinator. */
   readonly isCurrent: (transactionalId: string, coordinatorEpoch: number) => boolean
+  /** Whether that coordinator has committed the log that it has loaded. */
+  readonly isLoadCommitted: (transactionalId: string, coordinatorEpoch: number) => boolean
   /** Null: this broker is alone. */
   readonly others?: OtherBrokers
 }
@@ -60,7 +62,7 @@ export class MarkerWriter {
     return [...this.#pendingCommits]
   }
 
-  /** Resolves when every partition that still exists knows the end. Never rejects; after `close` it may not resolve. */
+  /** Resolves when all markers are written, or the epoch has ended. Never rejects; after `close` it may not resolve. */
   async write(transaction: Transaction, coordinatorEpoch: number): Promise<void> {
     const { clock, probe } = this.#options
     const { producerId, producerEpoch, state, version } = transaction
@@ -72,12 +74,16 @@ export class MarkerWriter {
     for (const [topic, indexes] of transaction.partitions) for (const index of indexes) places.push({ topic, index })
     this.#pendingCount += places.length
     const isCurrent = (): boolean => this.#options.isCurrent(transaction.transactionalId, coordinatorEpoch)
+    const pending = places.map(place => ({ ...place, producerId }))
+    if (isCommit) for (const each of pending) this.#pendingCommits.add(each)
+    // A loaded decision may be on too few replicas. The next coordinator could lack it, and decide the opposite.
+    const isFinal = (): boolean => this.#options.isLoadCommitted(transaction.transactionalId, coordinatorEpoch)
+    while (!isFinal() && isCurrent()) await this.pause()
+    const mayWrite = isFinal()
     await Promise.all(
-      places.map(async place => {
-        const pending = { ...place, producerId }
-        if (isCommit) this.#pendingCommits.add(pending)
-        await this.#writeTo(place, marker, isCurrent)
-        this.#pendingCommits.delete(pending)
+      pending.map(async each => {
+        if (mayWrite) await this.#writeTo({ topic: each.topic, index: each.index }, marker, isCurrent)
+        this.#pendingCommits.delete(each)
       })
     )
     this.#pendingCount -= places.length

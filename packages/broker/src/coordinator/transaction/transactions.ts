@@ -8,6 +8,7 @@ import { CoordinatorError } from '../../inter-broker/coordinator-error.ts'
 import { NO_OTHER_BROKERS, type OtherBrokers, type Services } from '../../inter-broker/other-brokers.ts'
 import type { RpcName } from '../../inter-broker/table.ts'
 import { TRANSACTIONS_TOPIC } from '../../metadata/topic-names.ts'
+import type { Leadership } from '../../partition/leadership.ts'
 import type { PartitionSet } from '../../partition/partition-set.ts'
 import type { Groups } from '../group/groups.ts'
 import { CoordinatorRuntime, type PendingLeadership } from '../runtime/coordinator-runtime.ts'
@@ -62,11 +63,15 @@ export class Transactions {
       replicationFactor: settings()['transaction.state.log.replication.factor'],
       segmentBytes: settings()['transaction.state.log.segment.bytes']
     }))
-    const isCurrent = (transactionalId: string, coordinatorEpoch: number): boolean => {
-      const leader = partitions.leader(TRANSACTIONS_TOPIC, this.runtime.partitionOf(transactionalId))
-      return typeof leader !== 'string' && leader.epoch === coordinatorEpoch
-    }
-    this.markers = new MarkerWriter({ clock, partitions, offsets: groups.runtime, probe, isCurrent, others })
+    this.markers = new MarkerWriter({
+      clock,
+      partitions,
+      offsets: groups.runtime,
+      probe,
+      others,
+      isCurrent: (id, epoch) => this.#leadershipOf(id, epoch) !== null,
+      isLoadCommitted: (id, epoch) => this.#leadershipOf(id, epoch)?.isEndKnown === true
+    })
     this.runtime = new CoordinatorRuntime<TransactionShard, TransactionChange>({
       topic: TRANSACTIONS_TOPIC,
       partitionCount: () => this.topic.partitionCount,
@@ -209,7 +214,15 @@ export class Transactions {
   async #finish(transaction: Transaction, coordinatorEpoch: number): Promise<void> {
     const write = (): Promise<void> => this.markers.write(transaction, coordinatorEpoch)
     await (transaction.state === 'PrepareCommit' ? this.hold.run(transaction.transactionalId, write) : write())
-    while (!(await this.#isComplete(transaction))) await this.markers.pause()
+    // A later epoch, also on this broker, completes the transaction after its own markers.
+    const isCurrent = (): boolean => this.#leadershipOf(transaction.transactionalId, coordinatorEpoch) !== null
+    while (isCurrent() && !(await this.#isComplete(transaction))) await this.markers.pause()
+  }
+
+  /** Null: this broker is not the id's coordinator in that epoch. */
+  #leadershipOf(transactionalId: string, coordinatorEpoch: number): Leadership | null {
+    const leader = this.#partitions.leader(TRANSACTIONS_TOPIC, this.runtime.partitionOf(transactionalId))
+    return typeof leader !== 'string' && leader.epoch === coordinatorEpoch ? leader : null
   }
 
   async #isComplete(transaction: Transaction): Promise<boolean> {
