@@ -19,7 +19,7 @@ export function collectYoungGarbage(nodeOptions: string): void {
 }
 
 /**
- * For a broker with an object store. node:http allocates a buffer for each read, and V8 13 would run a major GC for
+ * For a broker with an object store. node:http allocates a buffer for each chunk, and V8 13 would run a major GC for
  * every 10 MB of a download. The flag is only measured on that version.
  */
 export function collectDownloadGarbage(): void {

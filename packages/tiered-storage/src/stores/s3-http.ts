@@ -52,6 +52,8 @@ export class S3Http {
     this.#transport = isTls ? https : http
     this.#pool = new this.#transport.Agent({ ...shared, keepAlive: true, timeout: IDLE_CONNECTION_MS })
     this.#unpooled = new this.#transport.Agent(shared)
+    // The handshake with a proxy reads the socket as a stream.
+    if (!('proxyEnv' in shared)) readIntoOneBuffer(this.#pool)
   }
 
   /** Rejects with Node's error. `what` begins the message of a timeout. */
@@ -101,6 +103,20 @@ export class S3Http {
     }
     const signed = aws4.sign({ service: 's3', host: endpoint.host, region, method, path, headers }, credentials)
     return { path: signed.path, headers: signed.headers }
+  }
+}
+
+/**
+ * Node would allocate 64 KiB for each read, whose garbage collection takes a fifth of a download's CPU time. The buffer
+ * can be reused at once, because the HTTP parser runs synchronously and copies the body.
+ */
+function readIntoOneBuffer(agent: http.Agent): void {
+  const buffer = Buffer.allocUnsafeSlow(SLICE_BYTES)
+  const connect = agent.createConnection.bind(agent)
+  agent.createConnection = (options, onCreated) => {
+    const callback = (length: number): void => void socket?.emit('data', buffer.subarray(0, length))
+    const socket = connect({ ...options, onread: { buffer, callback } } as typeof options, onCreated)
+    return socket
   }
 }
 

@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { MOCK_KEYS, type MockResponse, MockS3, s3Error } from '../../../../tests/sim/kit/mock-s3.ts'
 import { listAll } from '../../../../tests/sim/kit/sim-store.ts'
@@ -128,6 +129,19 @@ test('a large PUT without a response is retried after seconds, whatever its size
   await put
   expect(outcomes).toEqual(['unavailable', 'ok'])
   expect((await store.get('a', { start: (5 << 20) - 1, length: 2 })).join()).toBe('1,2')
+})
+
+test('concurrent large responses stay intact, with and without a length, through one read buffer', async () => {
+  const { store, mock } = await opened()
+  const bodies = Array.from({ length: 4 }, () => randomBytes(3 << 20))
+  mock.intercept = (_, raw) => {
+    const at = Number(raw.req.url?.at(-1))
+    const body = bodies[at] as Buffer
+    raw.writeHead(200, at % 2 === 0 ? { 'content-length': body.length } : {}).end(body)
+    return null
+  }
+  const received = await Promise.all(bodies.map((_, at) => store.get(`key${at}`)))
+  expect(received.map((bytes, at) => bytes.equals(bodies[at] as Buffer))).toEqual([true, true, true, true])
 })
 
 test.each(['a lost response', 'a 409', 'a 501'])('a conditional put succeeds after %s', async fault => {
