@@ -124,6 +124,16 @@ test.each([0, 1, 2])('--skip-damaged leaves out only the records of pack %i, and
   for (const id of [1, 2]) expect(restoredLog(`${root}/${id}`)).toMatchObject({ start: 0, end: 3, values })
 })
 
+test('a restore commits the open transactions that the cut names, and aborts the others', async () => {
+  const { store, root, restore } = await setup()
+  const open = (offset: number, producerId: number) =>
+    batchAt(offset, { producerId, producerEpoch: 0, baseSequence: 0, isTransactional: true })
+  const partition = partitionOf(await putPack(store, 1, [open(0, 7), open(1, 8)]))
+  await putCut(store, { sequence: 1, partitions: [{ ...partition, unmarkedProducerIds: [8] }] })
+  await restore('--log-dirs', root, '--brokers', '1')
+  expect(restoredLog(root)).toMatchObject({ end: 4, values: [1] })
+})
+
 test('a cut under the key of another is damage', async () => {
   const { store, restore } = await setup()
   const [first = '', , last = ''] = (await threeCuts(store)).cuts
@@ -131,16 +141,20 @@ test('a cut under the key of another is damage', async () => {
   expect(await restore('--verify')).toEqual({ exitCode: 4, text: expect.stringContaining('holds another cut') })
 })
 
-test('a cut does not need an earlier prefix for the segments that were copied after it', async () => {
+test('a segment that was copied after the cut is read from whichever prefix has it intact', async () => {
   const { store, root, restore } = await setup()
-  const segments = [{ ...(await putSegment(store, 0)), origin: (await emptyStore()).url }]
-  await putCut(store, { sequence: 1, partitions: [partitionOf([], 1)], segments })
+  const earlier = await emptyStore()
+  const [copied, corrupt] = [await putSegment(store, 0), await putSegment(store, 1)]
+  await putSegment(earlier, 1)
+  await flipBit(store, corrupt.key)
+  const segments = [copied, corrupt].map(segment => ({ ...segment, origin: earlier.url }))
+  await putCut(store, { sequence: 1, partitions: [partitionOf([], 2)], segments })
   expect((await restore('--verify')).exitCode).toBe(0)
   await restore('--log-dirs', root, '--brokers', '1')
   const config = { 'remote.storage.url': (await emptyStore()).url, 'log.retention.ms': '-1', 'node.id': '1' }
   const broker = await startBroker({ dataDir: root, config })
   onTestFinished(() => broker.stop())
-  expect((await run(['consume', 'orders', '-b', broker.bootstrap])).stdout.toString()).toBe('0\n')
+  expect((await run(['consume', 'orders', '-b', broker.bootstrap])).stdout.toString()).toBe('0\n1\n')
 })
 
 test('the directory of a store, given as a path, is an error that names its URL', async () => {

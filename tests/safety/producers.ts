@@ -1,6 +1,6 @@
 // An idempotent and a transactional producer. Both write with acks=all and record everything in the ledgers.
 import { coordinatorOf, initProducerId as requestProducerId } from '@streambus/client'
-import { type ErrorName, endTxnApi, produceApi } from '@streambus/protocol'
+import { addPartitionsToTxnApi, type ErrorName, endTxnApi, produceApi } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { holds } from '../sim/kit/violation.ts'
 import type { PartitionLedger, Transaction } from './ledger.ts'
@@ -31,6 +31,7 @@ interface Batch extends ProducerId {
   readonly baseSequence: number
   readonly transactionalId: string | null
   readonly transaction: Transaction | null
+  readonly isVersion1?: boolean
 }
 
 /** Writes to one partition, one batch at a time. */
@@ -56,7 +57,7 @@ export class IdempotentProducer {
   }
 }
 
-/** Uses transaction version 2 (KIP-890): partitions are added by Produce, and each transaction has its own epoch. */
+/** In transaction version 2 (KIP-890), Produce adds the partitions, and each transaction has its own epoch. */
 export class TransactionalProducer {
   readonly #session: ProducerSession
   readonly #transactionalId: string
@@ -64,8 +65,10 @@ export class TransactionalProducer {
   #id: ProducerId | null = null
   #transaction: Transaction = { outcome: 'open' }
   #hasFailed = false
+  readonly #isVersion1: boolean
 
-  constructor(session: ProducerSession, transactionalId: string) {
+  constructor(session: ProducerSession, transactionalId: string, version: 1 | 2 = 2) {
+    this.#isVersion1 = version === 1
     this.#session = session
     this.#transactionalId = transactionalId
   }
@@ -77,7 +80,10 @@ export class TransactionalProducer {
     this.#id ??= await initProducerId(this.#session, transactionalId)
     const baseSequence = this.#sequences.get(ledger) ?? 0
     this.#sequences.set(ledger, baseSequence + count)
-    const error = await send(this.#session, { ...this.#id, ledger, count, baseSequence, transactionalId, transaction })
+    const isVersion1 = this.#isVersion1
+    if (isVersion1) await this.#add(this.#id, ledger)
+    const batch = { ...this.#id, ledger, count, baseSequence, transactionalId, transaction, isVersion1 }
+    const error = await send(this.#session, batch)
     if (error !== 'NONE') this.#hasFailed = true
   }
 
@@ -92,8 +98,23 @@ export class TransactionalProducer {
     if (next !== null && committed) transaction.outcome = 'committed'
     this.#id = next ?? (await initProducerId(this.#session, this.#transactionalId))
     this.#transaction = { outcome: 'open' }
-    this.#sequences.clear()
+    if (!this.#isVersion1 || next === null) this.#sequences.clear()
     this.#hasFailed = false
+  }
+
+  #add({ producerId, producerEpoch }: ProducerId, { topic, index }: PartitionRef): Promise<void> {
+    const request = {
+      v3AndBelowTransactionalId: this.#transactionalId,
+      v3AndBelowProducerId: producerId,
+      v3AndBelowProducerEpoch: producerEpoch,
+      v3AndBelowTopics: [{ name: topic.name, partitions: [index] }]
+    }
+    return retrying(this.#session, async () => {
+      const connection = await coordinatorOf(this.#session.client, this.#transactionalId, 'transaction')
+      const response = await connection.send(addPartitionsToTxnApi, request, { version: 3 })
+      const error = errorName(response.resultsByTopicV3AndBelow[0]?.resultsByPartition[0]?.partitionErrorCode)
+      if (error !== 'NONE') throw new Error(`the partition was not added: ${error}`)
+    })
   }
 
   /** Null: the coordinator has rejected it. */
@@ -101,8 +122,10 @@ export class TransactionalProducer {
     const transactionalId = this.#transactionalId
     return retrying(this.#session, async () => {
       const connection = await coordinatorOf(this.#session.client, transactionalId, 'transaction')
-      const response = await connection.send(endTxnApi, { transactionalId, ...id, committed }, { version: 5 })
-      const { errorCode, producerId, producerEpoch } = response
+      const version = this.#isVersion1 ? 3 : 5
+      const response = await connection.send(endTxnApi, { transactionalId, ...id, committed }, { version })
+      const { errorCode } = response
+      const { producerId, producerEpoch } = this.#isVersion1 ? id : response
       if (errorName(errorCode) === 'CONCURRENT_TRANSACTIONS') throw new Error('markers are pending')
       return finalError(errorCode) === 'NONE' ? { producerId, producerEpoch } : null
     })
@@ -115,7 +138,7 @@ export function initProducerId(session: Session, transactionalId: string | null)
 
 async function send(session: ProducerSession, batch: Batch): Promise<ErrorName> {
   const { clock, random, onAcknowledged } = session
-  const { ledger, count, transaction, transactionalId, ...producer } = batch
+  const { ledger, count, transaction, transactionalId, isVersion1 = false, ...producer } = batch
   const entries = Array.from({ length: count }, () => ledger.newEntry(random, transaction))
   const builder = new RecordBatchBuilder()
   for (const { id, key, value } of entries) {
@@ -126,7 +149,7 @@ async function send(session: ProducerSession, batch: Batch): Promise<ErrorName> 
   const records = builder.build({ ...producer, isTransactional: transaction !== null })
   const sentMs = clock.monotonicMs()
   const { error, baseOffset } = await retrying(session, async () =>
-    ledger.isAbandoned ? ABANDONED : produce(session, ledger, { records, transactionalId })
+    ledger.isAbandoned ? ABANDONED : produce(session, ledger, { records, transactionalId, isVersion1 })
   )
   if (error !== 'NONE' || ledger.isAbandoned) return error
   ledger.acknowledged(entries, baseOffset)
@@ -136,17 +159,17 @@ async function send(session: ProducerSession, batch: Batch): Promise<ErrorName> 
 
 const ABANDONED = { error: 'UNKNOWN_TOPIC_ID', baseOffset: -1 } as const
 
-/** One attempt, by topic id. Throws a retriable error. */
+/** One attempt, by topic id unless `isVersion1`. Throws a retriable error. */
 export async function produce(
   { client, onError }: ProducerSession,
   to: PartitionRef,
-  { records, transactionalId }: { readonly records: Buffer; readonly transactionalId: string | null }
+  { records, transactionalId, isVersion1 }: Pick<Batch, 'transactionalId' | 'isVersion1'> & { readonly records: Buffer }
 ): Promise<{ readonly error: ErrorName; readonly baseOffset: number }> {
   const { topic, index } = to
   const { connection } = await client.leader(topic.name, index)
-  const topicData = [{ topicId: topic.id, partitionData: [{ index, records }] }]
+  const topicData = [{ name: topic.name, topicId: topic.id, partitionData: [{ index, records }] }]
   const request = { transactionalId, acks: -1, timeoutMs: TIMEOUT_MS, topicData }
-  const { responses } = await connection.send(produceApi, request, { version: 13 })
+  const { responses } = await connection.send(produceApi, request, { version: isVersion1 === true ? 11 : 13 })
   const { errorCode, baseOffset = -1 } = responses[0]?.partitionResponses[0] ?? {}
   if (errorCode !== 0) onError?.(to, errorName(errorCode))
   if (errorName(errorCode) === 'CONCURRENT_TRANSACTIONS') throw new Error('markers are pending')

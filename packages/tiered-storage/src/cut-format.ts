@@ -36,6 +36,8 @@ export interface CutPartition {
   readonly isPurged?: boolean
   /** The high watermark, if it was below `endOffset`. Another leader may have other records from here on. */
   readonly committedOffset?: number
+  /** The producers whose open transaction is committed. A restore writes their markers, and aborts the others. */
+  readonly unmarkedProducerIds?: readonly number[]
 }
 
 export interface CutTopic {
@@ -76,7 +78,7 @@ interface Head extends Omit<Cut, 'metadata' | 'topics'> {
 }
 
 type ExtentRow = [key: string, position: number, length: number, baseOffset: number, endOffset: number, crc: number]
-type RareFields = Pick<CutPartition, 'isPurged' | 'committedOffset'>
+type RareFields = Pick<CutPartition, 'isPurged' | 'committedOffset' | 'unmarkedProducerIds'>
 /** The extents are followed by the segment runs, and then by a map if any rare field is set. */
 type PartitionRow = [start: number, end: number, leaderEpoch: number, extents: ExtentRow[], ...(number | RareFields)[]]
 

@@ -28,7 +28,7 @@ export interface EndQuery {
   readonly keptOffset: number
   /** The leader epoch in which the extents in the store last matched the log; −1: there are none. */
   readonly lastEpoch: number
-  /** The producers whose commit markers are not replicated here yet, and must be below the end nevertheless. */
+  /** The producers whose commit markers are not replicated here yet. */
   readonly committingProducerIds: readonly number[]
 }
 
@@ -46,6 +46,8 @@ export interface PartitionEnd {
   /** The end of the last lost range; 0: there is none. */
   readonly lostOffset: number
   readonly sizeBytes: number
+  /** Those of `committingProducerIds` whose marker is not in the log. Undefined: none. */
+  readonly unmarkedProducerIds?: readonly number[] | undefined
 }
 
 export interface BackupSourceOptions {
@@ -69,6 +71,10 @@ export class BackupSource implements BackupRpcs {
     const transactions = this.#options.transactions()
     const shards = transactions.loadedShards()
     const result = await transactions.hold.begin(attemptId, CUT_HOLD)
+    if (result === 'held' && transactions.loadedShards().length !== shards.length) {
+      transactions.hold.release(attemptId)
+      throw retriable('a transaction coordinator was loaded or unloaded')
+    }
     if (result === 'held') return { shards, pendingCommits: transactions.markers.pendingCommits }
     throw retriable(result === 'busy' ? 'an earlier attempt still holds commits' : '`streambus backup` holds commits')
   }
@@ -127,9 +133,8 @@ export class BackupSource implements BackupRpcs {
     if (!isEndKnown && inSyncCount >= minInSync) return 'has a new leader whose high watermark has not caught up'
     const { log } = replica
     try {
-      // A committed transaction's records are in this log, so a marker follows them unless a transaction is open.
-      const unmarked = committingProducerIds.find(producerId => log.transactionOf(producerId).firstOffset >= 0)
-      if (unmarked !== undefined) return `lacks the commit marker of producer ${unmarked}`
+      // The hold keeps these producers from opening another transaction, so an open one is the committed one.
+      const unmarked = committingProducerIds.filter(producerId => log.transactionOf(producerId).firstOffset >= 0)
       const { purgedOffset } = replica
       replica.pin = new Pin(attemptId, replica, keptOffset)
       return {
@@ -140,7 +145,8 @@ export class BackupSource implements BackupRpcs {
         lastEpochEndOffset: log.endOffsetForEpoch(lastEpoch).endOffset,
         purgedOffset,
         lostOffset: log.lostRanges.at(-1)?.untilOffset ?? 0,
-        sizeBytes: log.sizeBytes
+        sizeBytes: log.sizeBytes,
+        ...(unmarked.length > 0 && { unmarkedProducerIds: unmarked })
       }
     } catch (error) {
       if (!isUnreadable(error)) throw error

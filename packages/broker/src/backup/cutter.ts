@@ -262,10 +262,11 @@ export class Cutter {
     return { clusterId: term.image.clusterId, storeId: term.storeId, atMs, brokerIds, metadata, topics }
   }
 
-  #savedOf(partition: LedPartition): CutPartition {
+  #savedOf(partition: EndedPartition): CutPartition {
     const saved = this.#backupOf(partition).save()
     const segmentRuns = this.#segments?.get(partition.topic.id)?.get(partition.index)
-    return segmentRuns === undefined ? saved : { ...saved, segmentRuns }
+    const { unmarkedProducerIds } = partition.end
+    return { ...saved, ...(segmentRuns && { segmentRuns }), ...(unmarkedProducerIds && { unmarkedProducerIds }) }
   }
 }
 

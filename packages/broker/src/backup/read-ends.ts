@@ -134,6 +134,8 @@ async function whileHeld<T>(
     const held = new Map(loaded.map(({ partitionIndex, leaderEpoch }) => [partitionIndex, leaderEpoch]))
     const missing = led.find(({ index, leaderEpoch }) => held.get(index) !== leaderEpoch)
     if (missing !== undefined) throw new Error(`the coordinator of ${nameOf(missing)} is not loaded`)
+    // A deposed coordinator's pending commits may have been completed, and followed by other transactions.
+    if (held.size > led.length) throw new Error(`broker ${leader} still has a transaction coordinator that has moved`)
     return pendingCommits
   }
   let isOver = false

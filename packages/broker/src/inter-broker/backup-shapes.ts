@@ -1,5 +1,5 @@
 // The shapes of the continuous backup's RPCs. `backup/backup-source.ts` documents their fields.
-import { array, boolean, nullable, number, string, struct } from './shape.ts'
+import { array, boolean, nullable, number, optional, string, struct } from './shape.ts'
 
 const partition = { topicId: string, index: number, leaderEpoch: number }
 
@@ -23,7 +23,8 @@ export const partitionEnd = struct({
   lastEpochEndOffset: number,
   purgedOffset: number,
   lostOffset: number,
-  sizeBytes: number
+  sizeBytes: number,
+  unmarkedProducerIds: optional(array(number))
 })
 
 export const packRange = struct({ ...partition, fromOffset: number, untilOffset: number, purgeLimit: number })

@@ -21,7 +21,7 @@ const INDEX_GROWTH = 2
 const ENTRY_BYTES = 1024
 
 export interface SegmentCacheOptions {
-  readonly stores: Pick<Stores, 'holding'>
+  readonly stores: Pick<Stores, 'readFrom'>
   readonly probe: Pick<RemoteProbe, 'cacheRead' | 'downloadFailed'>
   readonly clock: Clock
   readonly bytesMax: number
@@ -144,8 +144,7 @@ export class SegmentCache {
   async #get<T>({ topic, index, key, origin, start, length }: Source, check: (bytes: Buffer) => T): Promise<T> {
     const { stores, probe } = this.#options
     try {
-      const store = await stores.holding(origin)
-      return check(await store.get(key, { start, length }))
+      return await stores.readFrom(origin, store => store.get(key, { start, length }).then(check))
     } catch (error) {
       if (error instanceof StoreError) probe.downloadFailed({ topic, index }, key, error)
       throw error

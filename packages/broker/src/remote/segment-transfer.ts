@@ -19,7 +19,7 @@ const TURN_MS = 2
 export interface TransferHost {
   readonly clock: Clock
   readonly prng: Prng
-  readonly stores: Pick<Stores, 'own' | 'holding'>
+  readonly stores: Pick<Stores, 'own' | 'readFrom'>
 }
 
 interface UploadHost extends Omit<TransferHost, 'stores'> {
@@ -84,8 +84,11 @@ export async function copySegment(
   segment: RemoteSegment
 ): Promise<void> {
   const key = segmentKey(replica, segment)
-  const bytes = await (await stores.holding(segment.origin)).get(key)
-  verifySegmentObject(bytes, replica, segment)
+  const bytes = await stores.readFrom(segment.origin, async origin => {
+    const object = await origin.get(key)
+    verifySegmentObject(object, replica, segment)
+    return object
+  })
   await store.put(key, [bytes])
 }
 

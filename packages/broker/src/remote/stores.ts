@@ -106,14 +106,19 @@ export class Stores {
     return check.result
   }
 
-  /** The store that holds a segment with this `origin`. Rejects with StoreError. */
-  async holding(origin: string | undefined): Promise<Pick<ObjectStore, 'get'>> {
-    if (origin === undefined) return (await this.#checked()).store
-    const [first, ...others] = await Promise.all(urlsOf(origin).map(url => this.open(url)))
-    return {
-      get: (key, range) =>
-        others.reduce((read, store) => read.catch(() => store.get(key, range)), (first as ObjectStore).get(key, range))
+  /** Runs `read` on the stores that may hold a segment with this `origin`, until it succeeds. Rejects with StoreError. */
+  async readFrom<T>(origin: string | undefined, read: (store: ObjectStore) => Promise<T>): Promise<T> {
+    if (origin === undefined) return read((await this.#checked()).store)
+    const errors: StoreError[] = []
+    for (const url of urlsOf(origin)) {
+      try {
+        return await read(await this.open(url))
+      } catch (error) {
+        errors.push(error as StoreError)
+      }
     }
+    // Only one of the stores needs to have the segment.
+    throw errors.find(({ kind }) => kind !== 'not-found') ?? errors[0]
   }
 
   close(): void {

@@ -37,7 +37,7 @@ class Bench {
       return (this.objects.get(key) as Buffer).subarray(range.start, range.start + range.length)
     }
     this.reader = new RemoteReader({
-      stores: { holding: async () => ({ get }) as never },
+      stores: { readFrom: (_origin, read) => read({ get } as never) },
       probe: { cacheRead() {}, downloadFailed: (_partition, _key, error) => void this.failures.push(error) },
       clock: this.clock,
       bytesMax,

@@ -1,4 +1,4 @@
-// Opens a partition's log without a broker, and aborts the transactions that are open in it.
+// Opens a partition's log without a broker, and ends the transactions that are open in it.
 import type { Clock, Disk } from '@streambus/base'
 import { buildEndMarker, summaryOfBuilt } from '@streambus/protocol/records'
 import { LOG_CONFIG_DEFAULTS, Log, SILENT_LOG_PROBE } from '@streambus/storage-log'
@@ -33,10 +33,14 @@ export function appendOwn(log: Log, batch: Buffer): void {
   log.append(batch, 0, batch.length, summaryOfBuilt(batch), options)
 }
 
-/** No coordinator of the restored cluster knows them, so they would hold back read_committed consumers forever. */
-export function abortOpenTransactions(log: Log, timestamp: number): void {
+/**
+ * Aborts all but those of the producers `committed`. No coordinator of the restored cluster knows them, so they would
+ * hold back read_committed consumers forever.
+ */
+export function endOpenTransactions(log: Log, timestamp: number, committed: readonly number[] = []): void {
   for (const { producerId, epoch: producerEpoch, coordinatorEpoch: last } of Array.from(log.openTransactions())) {
     const coordinatorEpoch = Math.max(last, 0)
-    appendOwn(log, buildEndMarker({ producerId, producerEpoch, coordinatorEpoch, timestamp, isCommit: false }))
+    const isCommit = committed.includes(producerId)
+    appendOwn(log, buildEndMarker({ producerId, producerEpoch, coordinatorEpoch, timestamp, isCommit }))
   }
 }

@@ -21,7 +21,7 @@ import { LogCorrupt, RECOVERY_POINT_CHECKPOINT, readOffsetCheckpoint } from '@st
 import { sleep } from '@streambus/wire-client'
 import type { CopiedPartition, LogsCopy } from './copy-logs.ts'
 import { modeOf, restrictTree } from './files.ts'
-import { abortOpenTransactions, appendOwn, openOfflineLog } from './offline-log.ts'
+import { appendOwn, endOpenTransactions, openOfflineLog } from './offline-log.ts'
 import type { Change, MirroredBatch } from './partition-mirror.ts'
 import { TRANSACTIONS_TOPIC } from './topic-names.ts'
 import { TransactionStates } from './transaction-states.ts'
@@ -156,7 +156,7 @@ function settle(copy: LogsCopy, of: { states: TransactionStates; clock: Clock; o
         directory,
         recoveryPoint: recoveryPoints.get(directory) ?? 0
       })
-      abortOpenTransactions(log, timestamp)
+      endOpenTransactions(log, timestamp)
       for (const transactionalId of states.idsIn(partition)) {
         const tombstone = { ...encodeTransactionRecord({ transactionalId, value: null }), headers: [], timestamp }
         appendOwn(log, new RecordBatchBuilder().append(tombstone).build())

@@ -8,7 +8,7 @@ import { retrying } from '../../../safety/session.ts'
 import { withSimCluster } from '../scripted.ts'
 import type { SimCluster } from '../sim-cluster.ts'
 import { STORE_URL } from '../tiered-topic.ts'
-import { activeController, createPartition, keysOf, logged, nextCut } from './backup-script.ts'
+import { activeController, createPartition, nextCut } from './backup-script.ts'
 
 const TWO_IN_SYNC = { 'min.insync.replicas': '2' }
 
@@ -83,7 +83,7 @@ test('the offsets of a commit are in the cut while __consumer_offsets is below i
     expect([cut.values(output).length, cut.values(offsets).join()]).toEqual([1, expect.stringContaining('PROGRESS')])
   }))
 
-test('a commit whose marker has not reached the leader stops the cuts, and the error names the partition', () =>
+test('a commit whose marker has not reached the leader is committed by the cut', () =>
   withPair(async (cluster, a, b) => {
     const ledgers = [
       new PartitionLedger(await createPartition(cluster, 'stuck', [a]), false),
@@ -96,15 +96,30 @@ test('a commit whose marker has not reached the leader stops the cuts, and the e
     markers.attempt = async () => 'failed'
     await producer.end('commit')
     await cluster.sleep(500)
-    const keys = keysOf(cluster, 'cuts/')
-    await logged(cluster, 'stuck-0 lacks the commit marker')
-    expect(keysOf(cluster, 'cuts/')).toEqual(keys)
-    markers.attempt = attempt
-    const cut = await nextCut(cluster)
-    expect(ledgers.map(ledger => cut.values(ledger).length)).toEqual([1, 1])
+    for (const unmarkedCount of [1, undefined]) {
+      const cut = await nextCut(cluster)
+      expect(ledgers.map(ledger => cut.values(ledger).length)).toEqual([1, 1])
+      expect(cut.partition(ledgers[0]!)?.unmarkedProducerIds?.length).toBe(unmarkedCount)
+      markers.attempt = attempt
+      await cluster.sleep(500)
+    }
   }))
 
-test.each([1, 2, 3])('cuts have whole transactions after two of five brokers fail under load, seed %i', seed =>
+test('a commit that a hold has reported as pending does not end before the release', () =>
+  withPair(async (cluster, a) => {
+    const { hold } = cluster.machine(a).running!.coordinators.transactions
+    const kind = { holdMsMax: 5_000, drainMsMax: 100, allowsPendingMarkers: true }
+    let isEnded = false
+    void hold.run('a', () => cluster.sleep(200)).then(() => (isEnded = true))
+    expect(await hold.begin('h', kind)).toBe('held')
+    await cluster.sleep(500)
+    expect(isEnded).toBe(false)
+    hold.release('h')
+    await cluster.until(() => (isEnded ? null : 'the commit has not ended'))
+  }))
+
+// In seed 6 a new coordinator cannot commit the decision that it has loaded.
+test.each([1, 2, 6])('cuts have whole transactions after two of five brokers fail under load, seed %i', seed =>
   withPair(async cluster => {
     const ledgers: PartitionLedger[] = []
     for (const [at, replicas] of ['123', '451', '543'].entries())
@@ -126,5 +141,44 @@ test.each([1, 2, 3])('cuts have whole transactions after two of five brokers fai
     const counts = ledgers.map(ledger => cut.values(ledger).length)
     expect(new Set(counts).size, counts.join()).toBe(1)
     expect(counts[0]).toBeGreaterThanOrEqual(required)
+  }, seed)
+)
+
+// The epoch does not tell one transaction of a producer from its next.
+test.each([1, 2])('cuts have whole transactions of version 1, with slow markers and a changing ISR, seed %i', seed =>
+  withPair(async (cluster, a, b) => {
+    const ledgers = [
+      new PartitionLedger(await createPartition(cluster, 'short', [a, b], TWO_IN_SYNC), false),
+      new PartitionLedger(await createPartition(cluster, 'healthy', [a]), false)
+    ]
+    const random = cluster.random.fork('markers')
+    for (const id of cluster.ids) {
+      const { markers } = cluster.machine(id).running!.coordinators.transactions
+      const attempt = markers.attempt.bind(markers)
+      markers.attempt = (...args) => cluster.sleep(random.pick([0, 0, 0, 520, 700])).then(() => attempt(...args))
+    }
+    let commitCount = 0
+    const transact = async (id: string) => {
+      const producer = new TransactionalProducer(cluster.session(), id, 1)
+      for (;;) {
+        for (const ledger of ledgers) await producer.write(ledger, 1)
+        const how = random.pick(['commit', 'commit', 'abort'] as const)
+        await producer.end(how)
+        if (how === 'commit') commitCount++
+      }
+    }
+    for (const id of ['a', 'b', 'c']) void transact(id)
+    let unmarkedCount = 0
+    for (let round = 0; round < 12; round++) {
+      if (round % 4 === 1) await cluster.stop('graceful', b)
+      if (round % 4 === 3) cluster.start(b)
+      const acknowledged = commitCount
+      const cut = await nextCut(cluster)
+      const [short, healthy] = ledgers.map(ledger => cut.values(ledger).length)
+      expect(short).toBe(healthy)
+      expect(short).toBeGreaterThanOrEqual(acknowledged)
+      if (ledgers.some(ledger => cut.partition(ledger)?.unmarkedProducerIds !== undefined)) unmarkedCount++
+    }
+    expect(unmarkedCount).toBeGreaterThan(0)
   }, seed)
 )

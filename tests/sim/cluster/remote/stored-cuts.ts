@@ -54,7 +54,7 @@ export class StoredCut {
     for (const partition of this.partitions) this.read(partition)
   }
 
-  /** What a read_committed consumer receives from both tiers after a restore; open transactions are aborted. */
+  /** What a read_committed consumer receives from both tiers after a restore. */
   read(of: PartitionRef): ReplicaView {
     const { startOffset: localStart = 0, endOffset = 0 } = this.partition(of) ?? {}
     const log = this.remote.logOf(of.topic.id, of.index)
@@ -63,7 +63,9 @@ export class StoredCut {
     const remoteEnd = remote.length === 0 ? localStart : (log?.endOffset ?? 0)
     holds(remoteEnd === localStart, 'LOST', () => `${this.key}: the tiers of ${labelOf(of)} do not meet`)
     const local = this.#localBatches(of).filter(batch => readLastOffset(batch, 0) >= localStart)
-    const records = committedIn([...remote, ...local]).filter(({ offset }) => offset >= startOffset)
+    const records = committedIn([...remote, ...local], this.partition(of)?.unmarkedProducerIds).filter(
+      ({ offset }) => offset >= startOffset
+    )
     return { records, startOffset, endOffset, problem: null }
   }
 
@@ -111,7 +113,7 @@ function batchesIn(bytes: Buffer): Buffer[] {
   return batches
 }
 
-function committedIn(batches: readonly Buffer[]): ReadRecord[] {
+function committedIn(batches: readonly Buffer[], unmarkedProducerIds: readonly number[] = []): ReadRecord[] {
   const committed: ReadRecord[] = []
   const open = new Map<number, ReadRecord[]>()
   const textOf = (bytes: Buffer | null = null): string | null => bytes?.toString('latin1') ?? null
@@ -128,5 +130,6 @@ function committedIn(batches: readonly Buffer[]): ReadRecord[] {
     } else if (isTransactional(batch, 0)) open.set(producerId, [...earlier, ...records])
     else committed.push(...records)
   }
+  committed.push(...unmarkedProducerIds.flatMap(producerId => open.get(producerId) ?? []))
   return committed.sort((a, b) => a.offset - b.offset)
 }

@@ -10,7 +10,10 @@ export const DRAIN_MS_MAX = 2_000
 export interface HoldKind {
   readonly holdMsMax: number
   readonly drainMsMax: number
-  /** After `drainMsMax` it is enough that all earlier commits have begun: the holder checks their markers itself. */
+  /**
+   * After `drainMsMax` it is enough that all earlier commits have begun, because the holder completes them in its copy.
+   * They then do not end during the hold, so their producers cannot open another transaction.
+   */
   readonly allowsPendingMarkers?: boolean
 }
 
@@ -25,6 +28,8 @@ interface Hold {
   /** How many earlier commits lack markers, including those that another hold delays. */
   undrainedCount: number
   readonly drained: (isDrained: boolean) => void
+  /** Set once the hold has stopped waiting for earlier commits; resolves at its end. */
+  ended?: PromiseWithResolvers<void>
 }
 
 interface Delayed {
@@ -69,12 +74,14 @@ export class CommitHold {
     const expiry = this.#clock.after(kind.holdMsMax, () => this.release(id))
     const undrainedCount = this.#unfinishedCount
     const firstDelayed = this.#nextNumber
-    this.#holds = [...this.#holds, { id, kind, expiry, firstDelayed, undrainedCount, drained }]
+    const hold: Hold = { id, kind, expiry, firstDelayed, undrainedCount, drained }
+    this.#holds = [...this.#holds, hold]
     if (undrainedCount === 0) return 'held'
     const timeout = this.#clock.after(kind.drainMsMax, () => {
       const haveAllBegun = this.#delayed.every(({ number }) => number >= firstDelayed)
-      if (kind.allowsPendingMarkers === true && haveAllBegun) drained(true)
-      else this.release(id)
+      if (kind.allowsPendingMarkers !== true || !haveAllBegun) return void this.release(id)
+      hold.ended = Promise.withResolvers()
+      drained(true)
     })
     const isDrained = await promise
     timeout.cancel()
@@ -107,6 +114,7 @@ export class CommitHold {
     this.#holds = this.#holds.filter(each => each !== hold)
     hold.expiry.cancel()
     hold.drained(false)
+    hold.ended?.resolve()
   }
 
   async #write(number: number, write: () => Promise<void>): Promise<void> {
@@ -116,5 +124,6 @@ export class CommitHold {
       this.#unfinishedCount--
       for (const hold of this.#holds) if (number < hold.firstDelayed && --hold.undrainedCount === 0) hold.drained(true)
     }
+    for (const { ended } of this.#holds) if (ended !== undefined) await ended.promise
   }
 }

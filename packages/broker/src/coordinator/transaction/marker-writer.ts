@@ -44,7 +44,7 @@ export interface PendingCommit extends Place {
 export class MarkerWriter {
   readonly #options: MarkerWriterOptions
   readonly #retries = new Set<Timer>()
-  readonly #pendingCommits = new Set<PendingCommit>()
+  readonly #pendingCommits = new Map<PendingCommit, () => boolean>()
   #pendingCount = 0
   #isClosed = false
 
@@ -57,9 +57,9 @@ export class MarkerWriter {
     return this.#pendingCount
   }
 
-  /** The commit markers that have begun and are not replicated yet. */
+  /** The commit markers that are not replicated yet. Those of an ended epoch are the next coordinator's concern. */
   get pendingCommits(): PendingCommit[] {
-    return [...this.#pendingCommits]
+    return [...this.#pendingCommits].flatMap(([pending, isCurrent]) => (isCurrent() ? [pending] : []))
   }
 
   /** Resolves when all markers are written, or the epoch has ended. Never rejects; after `close` it may not resolve. */
@@ -75,7 +75,7 @@ export class MarkerWriter {
     this.#pendingCount += places.length
     const isCurrent = (): boolean => this.#options.isCurrent(transaction.transactionalId, coordinatorEpoch)
     const pending = places.map(place => ({ ...place, producerId }))
-    if (isCommit) for (const each of pending) this.#pendingCommits.add(each)
+    if (isCommit) for (const each of pending) this.#pendingCommits.set(each, isCurrent)
     // A loaded decision may be on too few replicas. The next coordinator could lack it, and decide the opposite.
     const isFinal = (): boolean => this.#options.isLoadCommitted(transaction.transactionalId, coordinatorEpoch)
     while (!isFinal() && isCurrent()) await this.pause()

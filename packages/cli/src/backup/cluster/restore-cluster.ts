@@ -149,9 +149,8 @@ function print({ io, options }: Call<RestoreOptions>, restored: Restored): void 
 function printSkipped(io: Io, skipped: readonly string[]): void {
   if (skipped.length === 0) return
   printDamage(io, skipped)
-  io.stdout.line(
-    'these records are left out: in their partitions, transactions may be torn and deleted keys may return'
-  )
+  io.stdout.line('these records are left out. In their partitions, transactions may be torn, and aborted records and')
+  io.stdout.line('deleted keys may return; in _schemas, the ids of lost schemas may be assigned again')
 }
 
 function printStart({ stdout }: Io, { saved, plan, layout }: Restored): void {

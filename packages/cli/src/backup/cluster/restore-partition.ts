@@ -3,7 +3,7 @@ import type { Clock, Disk } from '@streambus/base'
 import { readBaseOffset, readLastOffset, walkBatches } from '@streambus/protocol/records'
 import { AppendRefused, fillerFor, type Log } from '@streambus/storage-log'
 import { DamagedError } from '../../damaged-error.ts'
-import { abortOpenTransactions, openOfflineLog } from '../offline-log.ts'
+import { endOpenTransactions, openOfflineLog } from '../offline-log.ts'
 import { nameOfLog, type ReadLog, type SavedLog } from './saved-cluster.ts'
 
 export interface RestorePartitionOptions {
@@ -13,7 +13,7 @@ export interface RestorePartitionOptions {
   readonly read: ReadLog
   /** One for each replica. */
   readonly directories: readonly string[]
-  /** Timestamp of the abort markers; the same for all replicas. */
+  /** Timestamp of the markers; the same for all replicas. */
   readonly cutMs: number
   /** Called after each piece; throws to end the work. */
   readonly onBytes: (bytes: number) => void
@@ -56,7 +56,7 @@ export async function restorePartition(options: RestorePartitionOptions): Promis
         log.appendFollowed(fillerFor(endOffset - 1, endOffset, leaderEpoch), leaderEpoch, () => {})
       if (log.logEndOffset !== endOffset) throw new DamagedError(`${name} does not end at offset ${endOffset}`)
       log.deleteRecordsBefore(startOffset)
-      abortOpenTransactions(log, cutMs)
+      endOpenTransactions(log, cutMs, saved.unmarkedProducerIds)
       log.closeClean()
     }
     return logs[0]?.logEndOffset ?? endOffset

@@ -8,6 +8,8 @@ export interface SavedLog extends Omit<SavedPartition, 'checksum'> {
   readonly topicId: string
   readonly index: number
   readonly segmentBytes: number
+  /** The producers whose open transaction is committed. */
+  readonly unmarkedProducerIds?: readonly number[]
 }
 
 export interface BatchVisitor {
