@@ -38,12 +38,14 @@ export class Following {
   requestedIn = Number.POSITIVE_INFINITY
   /** The backoff after the last error. */
   pauseMs = 0
-  /** The log is corrupt, so the follower reports an empty log until it is reset. */
-  readonly isWithdrawn: boolean
+  /** The log is corrupt, so the follower reports an empty log until it is reset or the corrupt records expire. */
+  isWithdrawn: boolean
   readonly #events: FollowingEvents
   readonly #onDurable: () => void
   /** The log was empty in this leader epoch, so the leader has kept every tombstone and marker that it needs. */
   #isCopiedFromStart = false
+  /** The fetch offset of a withdrawn follower whose own log start is out of the leader's range. */
+  #withdrawnOffset: number | null = null
 
   /** `onDurable` is called when a `sync` step has finished. */
   constructor(
@@ -107,7 +109,7 @@ export class Following {
     return {
       partition: index,
       currentLeaderEpoch: this.leaderEpoch,
-      fetchOffset: log.logStartOffset,
+      fetchOffset: this.#withdrawnOffset ?? log.logStartOffset,
       lastFetchedEpoch: -1,
       logStartOffset: log.logStartOffset,
       partitionMaxBytes: 1,
@@ -168,11 +170,19 @@ export class Following {
   }
 
   /** A response without an error shows that the leader has registered the withdrawal. */
-  #withdrawn({ errorCode, logStartOffset }: LeaderResponse): FollowStep {
+  #withdrawn({ errorCode, logStartOffset, highWatermark }: LeaderResponse): FollowStep {
     const { replica } = this
     if (errorCode === Errors.NONE.code && replica.standing === 'withdrawing') replica.standing = 'withdrawn'
+    if (errorCode === Errors.OFFSET_OUT_OF_RANGE.code && logStartOffset >= 0) {
+      // An offset at the high watermark would make the leader count this replica as caught up.
+      if (logStartOffset < highWatermark) this.#withdrawnOffset = logStartOffset
+      else if (logStartOffset >= replica.log.logEndOffset) replica.restartAt(logStartOffset)
+    }
     this.#moveLogStart(logStartOffset)
-    return 'later'
+    if (replica.isDamaged) return 'later'
+    replica.standing = 'counted'
+    this.isWithdrawn = false
+    return 'fetch'
   }
 
   #append(records: Buffer): FollowStep {

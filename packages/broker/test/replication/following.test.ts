@@ -67,3 +67,42 @@ test('what lies below the log is refused', () => {
   expect(following.accept({ ...NO_NEWS, records, highWatermark: 5, logStartOffset: 3 })).toBe('later')
   expect([log.logStartOffset, log.logEndOffset]).toEqual([3, 3])
 })
+
+/** Has the offsets 0 to 3, of which 0 and 1 are committed. The records below `damagedUntil` are corrupt. */
+function withdrawnFollower(damagedUntil: number): Following {
+  const { replica } = newReplica(undefined, { flushPolicy: 'os' })
+  replica.appendFollowed(Buffer.concat([batchAt(0, 'a', 'b'), batchAt(2, 'c', 'd')]), 1)
+  replica.commitFollowed(2)
+  replica.damaged(new Error('bad CRC'), damagedUntil)
+  replica.standing = 'withdrawing'
+  return new Following(replica, { leader: 1, leaderEpoch: 1, events: NO_EVENTS, onDurable() {} })
+}
+
+const outOfRange = (logStartOffset: number, highWatermark: number) => ({
+  ...NO_NEWS,
+  errorCode: Errors.OFFSET_OUT_OF_RANGE.code,
+  logStartOffset,
+  highWatermark
+})
+
+test('a withdrawn follower replicates again once retention has deleted its corrupt records', () => {
+  const following = withdrawnFollower(2)
+  expect(following.accept(outOfRange(2, 4))).toBe('fetch')
+  expect([following.replica.standing, following.request(1000).fetchOffset]).toEqual(['counted', 4])
+})
+
+test("a follower withdraws at the leader's log start when its own is out of range, unless that is caught up", () => {
+  const following = withdrawnFollower(4)
+  following.accept(outOfRange(3, 3))
+  expect(following.request(1000).fetchOffset).toBe(0)
+  following.accept(outOfRange(3, 4))
+  expect(following.request(1000).fetchOffset).toBe(3)
+  following.accept({ ...NO_NEWS, logStartOffset: 3, highWatermark: 4 })
+  expect(following.replica.standing).toBe('withdrawn')
+})
+
+test("a withdrawn follower restarts at the end of a leader's empty log", () => {
+  const following = withdrawnFollower(4)
+  expect(following.accept(outOfRange(9, 9))).toBe('fetch')
+  expect([following.replica.standing, following.request(1000).fetchOffset]).toEqual(['counted', 9])
+})
