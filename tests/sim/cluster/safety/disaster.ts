@@ -111,7 +111,7 @@ export class Disaster {
   async #checkRecords(cutMs: number): Promise<void> {
     const { model } = this.#context
     const views = new Map<PartitionLedger, readonly Entry[]>()
-    for (const ledger of model.partitions) views.set(ledger, await this.#read(ledger))
+    for (const ledger of model.partitions) views.set(ledger, await this.#readSettled(ledger))
     const transactions = new Set([...views.values()].flat().map(({ transaction }) => transaction))
     for (const [ledger, served] of views) {
       for (const entry of ledger.committed().filter(each => !isReflected(ledger, served, each))) {
@@ -121,6 +121,14 @@ export class Disaster {
         holds(!isTorn, 'TORN', () => `${what}, and has other records of its transaction`)
       }
     }
+  }
+
+  /** A read that races the cleaner may see a value and miss its tombstone, so two reads in a row must agree. */
+  async #readSettled(ledger: PartitionLedger): Promise<readonly Entry[]> {
+    let served = await this.#read(ledger)
+    for (let count = -1; ledger.isCompacted && count !== served.length; served = await this.#read(ledger))
+      count = served.length
+    return served
   }
 
   async #read(ledger: PartitionLedger): Promise<readonly Entry[]> {
