@@ -106,7 +106,7 @@ export class Stores {
     return check.result
   }
 
-  /** Runs `read` on the stores that may hold a segment with this `origin`, until it succeeds. Rejects with StoreError. */
+  /** Runs `read` on the stores that may hold a segment of `origin`, until it succeeds. Rejects with StoreError. */
   async readFrom<T>(origin: string | undefined, read: (store: ObjectStore) => Promise<T>): Promise<T> {
     if (origin === undefined) return read((await this.#checked()).store)
     const errors: StoreError[] = []
