@@ -11,7 +11,7 @@ export const AHEAD_SHARE = 0.5
 const HOLD_MS = 5_000
 /** The first use shortens the hold to this. */
 const USED_HOLD_MS = 1_000
-/** A queued download that nobody has asked for in this time is dropped. */
+/** A queued download expires this long after its last request. */
 const QUEUED_MS_MAX = 10_000
 /** Each read refreshes the reader's whole window, so older data belongs to a reader that has stopped or is slow. */
 const ABANDONED_MS = 1_000
@@ -55,7 +55,7 @@ interface Entry<T> {
 }
 
 export class DownloadCache<T extends object> {
-  /** Of the entries that are loading or loaded. */
+  /** The total size of the loading and loaded entries. */
   sizeBytes = 0
   readonly #options: DownloadCacheOptions
   readonly #byId = new Map<string, Entry<T>>()
@@ -115,7 +115,7 @@ export class DownloadCache<T extends object> {
     if (this.#queued.size > 0) this.#startQueued()
   }
 
-  /** Starts a download that nobody waits for yet. False: there is no room without evicting unread data. */
+  /** Starts a read-ahead download. False: there is no room without evicting unread data. */
   readAhead(download: Download<T>, onFailed: () => void): boolean {
     const isBusy = this.#queued.size > 0 || this.#loading.size >= AHEAD_DOWNLOADS_MAX || this.#isThrottled
     if (this.#isStopped || isBusy || !this.#fitsAhead(download.sizeBytes)) return false
