@@ -72,6 +72,10 @@ const UNWANTED: readonly { readonly pattern: RegExp; readonly message: string }[
     pattern: /(oxlint|eslint)-disable(?!.* -- \S)/,
     message: "a disabled lint rule needs ' -- ' and a reason"
   },
+  {
+    pattern: /expect\(.*(cpuUsage|(performance|Date)\.now\(\) -).*toBeLessThan/,
+    message: 'speed depends on the load of the machine: count the work, or measure it in bench/'
+  },
   { pattern: /biome-ignore/, message: 'biome-ignore is not allowed' },
   {
     pattern: /\/[/*].*\b(TODO|FIXME|XXX|HACK)\b/,

@@ -6,11 +6,13 @@ import { bigAnnouncements, type Outcome, scarceDescriptors } from './scenarios.t
 
 const USAGE = `usage: npm run test:long chaos
 
-Takes no options. Runs three scenarios for 10 s each; the broker must stay alive and respond within 2 s.`
+Takes no options. Runs three scenarios for 10 s each; the broker must stay alive and respond within 2 s,
+with a median under 200 ms.`
 
 parseOptions(USAGE, {})
 
 const SLOWEST_MS_MAX = 2000
+const MEDIAN_MS_MAX = 200
 
 const RUNS: Readonly<Record<string, () => Promise<Outcome>>> = {
   '200 × 90 MB announced, 64 KB sent': () =>
@@ -23,8 +25,8 @@ let failures = 0
 for (const [name, run] of Object.entries(RUNS)) {
   const outcome = await run()
   const { latenciesMs, residentGrowthBytes, keptConnections, isAlive, servesNewcomers } = outcome
-  const slowestMs = quantile(latenciesMs, 1)
-  const isFine = isAlive && servesNewcomers && slowestMs < SLOWEST_MS_MAX
+  const isResponsive = quantile(latenciesMs, 1) < SLOWEST_MS_MAX && quantile(latenciesMs, 0.5) < MEDIAN_MS_MAX
+  const isFine = isAlive && servesNewcomers && isResponsive
   if (!isFine) failures++
   const memoryMib = (residentGrowthBytes / 2 ** 20).toFixed(0)
   const state = `${isAlive ? 'alive' : 'DEAD'}, newcomers ${servesNewcomers ? '' : 'not '}served`

@@ -128,6 +128,7 @@ describe('each rule can fail', () => {
       '// @ts-ignore',
       '// oxlint-disable-next-line no-console',
       '// biome-ignore format: mine',
+      'expect(performance.now() - startMs).toBeLessThan(50)',
       '/** TODO */'
     ]) {
       expect(unwantedText(source(line)), line).toHaveLength(1)

@@ -96,6 +96,10 @@ export class FakeKafka {
     return `127.0.0.1:${this.#port}`
   }
 
+  get produceRequestCount(): number {
+    return this.#produced
+  }
+
   /** The batches of partition 0, in order. */
   get log(): readonly Buffer[] {
     return this.#partition.batches

@@ -1,4 +1,3 @@
-import { setTimeout } from 'node:timers/promises'
 import { holdCommitsApi, listOffsetsApi } from '@streambus/protocol'
 import { type Address, Connection, parseBootstrap } from '@streambus/wire-client'
 import { expect, onTestFinished, test } from 'vitest'
@@ -10,8 +9,8 @@ test('a commit during HoldCommits gets its markers and its response at the relea
   onTestFinished(() => broker.stop())
   const connection = await Connection.open({ address: parseBootstrap(broker.bootstrap)[0] as Address, clientId: 'c' })
   onTestFinished(() => connection.destroy())
-  const lastStableOffset = async (): Promise<number | undefined> => {
-    const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, timestamp: -1 }] }]
+  const lastStableOffset = async (name: string): Promise<number | undefined> => {
+    const topics = [{ name, partitions: [{ partitionIndex: 0, timestamp: -1 }] }]
     const response = await connection.send(listOffsetsApi, { replicaId: -1, isolationLevel: 1, topics })
     return response.topics[0]?.partitions[0]?.offset
   }
@@ -22,10 +21,12 @@ test('a commit during HoldCommits gets its markers and its response at the relea
   })
   const held = await connection.send(holdCommitsApi, { holdId: 'h', release: false })
   expect(held).toMatchObject({ errorCode: 0, shards: [{ partitionIndex: 0 }] })
-  const committed = transaction.end(true)
-  const response = Promise.race([committed.then(() => 'acknowledged'), setTimeout(100, 'held')])
-  expect([await response, await lastStableOffset()]).toEqual(['held', 0])
+  const beforeDecision = await lastStableOffset('__transaction_state')
+  let isAcknowledged = false
+  const committed = transaction.end(true).then(() => (isAcknowledged = true))
+  await expect.poll(() => lastStableOffset('__transaction_state')).not.toBe(beforeDecision)
+  expect([await lastStableOffset('orders'), isAcknowledged]).toEqual([0, false])
   expect(await connection.send(holdCommitsApi, { holdId: 'h', release: true })).toMatchObject({ errorCode: 0 })
   await committed
-  await expect.poll(lastStableOffset).toBe(2)
+  await expect.poll(() => lastStableOffset('orders')).toBe(2)
 })

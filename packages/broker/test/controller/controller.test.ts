@@ -182,14 +182,11 @@ describe('creating topics', () => {
     expect(controller.image.topicByName('t')?.partitions.map(({ replicas }) => replicas.length)).toEqual([3, 2, 2])
   })
 
-  test('a topic of ten thousand partitions takes its time once, not squared', async () => {
+  // A quadratic algorithm takes minutes and exceeds the timeout.
+  test('creates a topic of ten thousand partitions', { timeout: 30_000 }, async () => {
     const { controller } = await openController()
-    const before = process.cpuUsage()
     const topic = wish('t', { partitionCount: PARTITIONS_PER_REQUEST_MAX })
     expect(codes(await controller.createTopics([topic], { validateOnly: false }))).toEqual([0])
-    // A square of ten thousand would take minutes. Processor time, because others may use the machine.
-    const { user } = process.cpuUsage(before)
-    expect(user / 1_000).toBeLessThan(10_000)
   })
 })
 

@@ -73,16 +73,15 @@ describe('a stop', () => {
     if (make === null) await new Promise(resolve => probe.close(resolve))
     const { sink, counted, lines } = await open(make === null ? free : await listening(make()))
     sink.emit([SPAN, SPAN], IDS)
-    const startMs = performance.now()
     await sink.close(100)
-    // The exporter itself would try for ten seconds.
-    expect(performance.now() - startMs).toBeLessThan(9_000)
     expect(counted()).toEqual([0, 2, 0, 0])
     expect(sink.emit([SPAN], IDS)).toBe(false)
     expect(counted()).toEqual([0, 2, 1, 0])
     const told = lines.filter(({ fields }) => fields['event'] === 'spans_not_exported')
     expect(told).toHaveLength(1)
     expect(told[0]?.fields).toMatchObject({ count: 2, collector: expect.stringMatching(/^http:\/\/127/) })
+    // The exporter itself would retry for ten seconds, and then report its own error.
+    expect(told[0]?.fields['reason']).toContain('within 100 ms of the shutdown')
   })
 
   test('after the collector refused says so once', async () => {

@@ -57,11 +57,10 @@ describe('a broker that refuses', () => {
 
   it('is given up after --timeout, with what is not confirmed', async () => {
     kafka = await FakeKafka.start(['take', ...FULL])
-    const started = performance.now()
     const given = ['--timeout', '300', ...SMALL, '-b', kafka.bootstrap]
     const { exitCode, stderr } = await run(['produce', 't', ...given], { stdin: TEXT })
-    // Without the option it would take 30 seconds.
-    expect(performance.now() - started).toBeLessThan(20_000)
+    // Without the option the producer would retry for two minutes, at least once a second.
+    expect(kafka.produceRequestCount).toBeLessThan(60)
     expect(exitCode).toBe(1)
     const unsent = (2000 - values().length).toLocaleString('en')
     expect(said(stderr).at(-1)).toMatch(

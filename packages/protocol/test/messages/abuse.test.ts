@@ -91,11 +91,11 @@ describe.each(shapes)('%s v%i', (_name, version, table) => {
   })
 })
 
-/** Milliseconds that refusing takes; it must be far below what walking the claim would take. */
-function refusalMs(run: () => unknown): number {
-  const start = performance.now()
-  expect(run).toThrow(DecodeError)
-  return performance.now() - start
+/** The bytes that `decode` reads before it rejects the frame. */
+function bytesUntilRejection(frame: Buffer, decode: (reader: WireReader) => unknown): number {
+  const reader = new WireReader(frame)
+  expect(() => decode(reader)).toThrow(DecodeError)
+  return reader.offset
 }
 
 function unsignedVarint(value: number): Buffer {
@@ -108,14 +108,14 @@ test('20 million tagged fields in a header are refused at the count (CVE-2026-11
   const fields = Buffer.alloc(40_000_000)
   const header = Buffer.from('0003000900000001ffff', 'hex')
   const frame = Buffer.concat([header, unsignedVarint(20_000_000), fields])
-  expect(refusalMs(() => decodeRequestHeader(new WireReader(frame)))).toBeLessThan(50)
+  expect(bytesUntilRejection(frame, decodeRequestHeader)).toBe(frame.length - fields.length)
 })
 
 test('a count that the bytes allow is refused beyond the object budget (CVE-2026-111108)', () => {
   const count = OBJECTS_MAX + 1
   const frame = Buffer.alloc(4 + count * 2)
   frame.writeInt32BE(count)
-  expect(refusalMs(() => apis.metadata.request.decode(new WireReader(frame), 1))).toBeLessThan(50)
+  expect(bytesUntilRejection(frame, reader => apis.metadata.request.decode(reader, 1))).toBe(4)
   frame.writeInt32BE(OBJECTS_MAX)
   expect(apis.metadata.request.decode(new WireReader(frame), 1).topics).toHaveLength(OBJECTS_MAX)
 })
