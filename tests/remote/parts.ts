@@ -1,6 +1,7 @@
 // What the tests of the restore use of the inside of the broker and the CLI.
 export { type MetadataRecord, RecordCodec } from '../../packages/broker/src/metadata/records.ts'
 export type { RemoteSegment } from '../../packages/broker/src/metadata/remote-table.ts'
+export { adoptRemoteLogs } from '../../packages/cli/src/backup/bucket/adopt-remote-logs.ts'
 export { readExtents } from '../../packages/cli/src/backup/bucket/extent-reader.ts'
 export { savedCut } from '../../packages/cli/src/backup/bucket/saved-cut.ts'
 export { verifyLogs } from '../../packages/cli/src/backup/cluster/verify-logs.ts'

@@ -5,7 +5,7 @@ import { openStore } from '@streambus/tiered-storage/open'
 import { UsageError } from '../../usage-error.ts'
 import { nameOfLog } from '../cluster/saved-cluster.ts'
 import { requireOwner } from './choose-cut.ts'
-import { damagedSegments, segmentsByOrigin } from './remote-segments.ts'
+import { damagedSegments, readLastEpoch, segmentsByOrigin } from './remote-segments.ts'
 import { withStore } from './with-store.ts'
 
 export interface AdoptOptions {
@@ -35,11 +35,11 @@ export function requireStoreOf(url: string, clusterId: string): Promise<string> 
 /** Only reads the stores. Rejects with StoreError. */
 export async function adoptRemoteLogs(all: readonly PartitionRemoteLog[], options: AdoptOptions): Promise<Adopted> {
   const { directories, url, onBytes } = options
-  const copied = all.flatMap(each => {
+  const logs: PartitionRemoteLog[] = []
+  for (const each of url === undefined ? all : withOrigin(all, url)) {
     const directory = directories.map(path => `${path}/${nameOfLog(each)}`).find(path => fs.existsSync(path))
-    return directory === undefined ? [] : [truncated(each, activeSegmentOffset(directory))]
-  })
-  const logs = url === undefined ? copied : withOrigin(copied, url)
+    if (directory !== undefined) logs.push(await truncated(each, activeSegmentOffset(directory)))
+  }
   const starts = new Map<PartitionRemoteLog, number>()
   for (const [origin, segments] of segmentsByOrigin(logs)) {
     for (const { partition, segment } of await damagedSegments(origin, segments, { openStore, isDeep: false, onBytes }))
@@ -52,12 +52,16 @@ export async function adoptRemoteLogs(all: readonly PartitionRemoteLog[], option
 }
 
 /** The metadata is copied last, so it may list segments with records from after the backup. */
-function truncated(partition: PartitionRemoteLog, offset: number): PartitionRemoteLog {
+async function truncated(partition: PartitionRemoteLog, offset: number): Promise<PartitionRemoteLog> {
   const { log } = partition
   const endOffset = Math.max(Math.min(log.endOffset, offset), log.startOffset)
-  const segments = log.segments
-    .filter(({ baseOffset }) => endOffset > Math.max(baseOffset, log.startOffset))
-    .map(segment => ({ ...segment, endOffset: Math.min(segment.endOffset, endOffset) }))
+  const segments = log.segments.filter(({ baseOffset }) => endOffset > Math.max(baseOffset, log.startOffset))
+  const last = segments.at(-1)
+  if (last !== undefined && last.endOffset > endOffset) {
+    // After an unclean election, a leader discards its log if this epoch differs from its own.
+    const segment = { ...last, endOffset }
+    segments[segments.length - 1] = { ...segment, lastEpoch: await readLastEpoch({ partition, segment }, openStore) }
+  }
   return { ...partition, log: { ...log, endOffset, segments } }
 }
 

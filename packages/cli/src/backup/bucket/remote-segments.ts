@@ -1,7 +1,14 @@
 // Checks that the remote segments of a restored cluster are in the stores that their origins name.
 import type { PartitionRemoteLog } from '@streambus/broker/restored-metadata'
 import { urlsOf } from '@streambus/broker/restored-metadata'
-import { type OpenStore, SEGMENTS_PREFIX, StoreError, segmentKey, verifySegmentObject } from '@streambus/tiered-storage'
+import {
+  type OpenStore,
+  parseSegmentIndex,
+  SEGMENTS_PREFIX,
+  StoreError,
+  segmentKey,
+  verifySegmentObject
+} from '@streambus/tiered-storage'
 import { nameOfLog, type RemoteCheck } from '../cluster/saved-cluster.ts'
 import { damageOf, forEachParallel } from './downloads.ts'
 
@@ -51,6 +58,23 @@ export async function damagedSegments(
   let damage = await damagedIn(first, segments, check)
   for (const url of others) if (damage.length > 0) damage = await damagedIn(url, damage, check)
   return damage
+}
+
+/** The leader epoch just below `endOffset`, from the object's index; `lastEpoch` if no store has an intact index. */
+export async function readLastEpoch({ partition, segment }: LocatedSegment, openStore: OpenStore): Promise<number> {
+  for (const url of urlsOf(segment.origin as string)) {
+    const store = await openStore(url)
+    try {
+      const range = { start: segment.sizeBytes, length: segment.indexBytes }
+      const { epochs } = parseSegmentIndex(await store.get(segmentKey(partition, segment), range), partition, segment)
+      return epochs.findLast(({ startOffset }) => startOffset < segment.endOffset)?.epoch ?? segment.lastEpoch
+    } catch (error) {
+      damageOf(error)
+    } finally {
+      store.close()
+    }
+  }
+  return segment.lastEpoch
 }
 
 /** In the order of `segments`. */
