@@ -1,9 +1,9 @@
 // `npm run test:long disaster`: loses all brokers and disks under load, and restores them. See campaign.ts.
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { tempDir } from '@streambus/testkit'
 import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
-import { Cleanup } from '../durability/cleanup.ts'
+import type { Cleanup } from '../durability/cleanup.ts'
+import { runCampaign } from '../durability/run-campaign.ts'
 import { startMinio } from '../remote/minio.ts'
 import { Campaign, type Figures } from './campaign.ts'
 
@@ -27,20 +27,10 @@ const { values } = parseOptions(USAGE, {
 const [runs, seed] = [Number(values.runs), Number(values.seed)]
 if (![runs, seed].every(Number.isSafeInteger) || runs < 1) exitWithUsage(USAGE)
 
-const directory = tempDir('disaster')
-const cleanup = new Cleanup()
-cleanup.onSignals()
-const failure = await new Promise<Error | null>(resolve => {
-  process.on('unhandledRejection', resolve)
-  run().then(() => resolve(null), resolve)
-})
-await cleanup.run()
-if (failure === null) directory.remove()
-else console.log(`FAILED with --seed ${seed}: ${failure.message}\nthe data and logs are in ${directory.path}`)
-process.exit(failure === null ? 0 : 1)
+await runCampaign('disaster', seed, run)
 
-async function run(): Promise<void> {
-  const campaign = new Campaign({ directory: directory.path, urlOf: await openStores(), seed })
+async function run(directory: string, cleanup: Cleanup): Promise<void> {
+  const campaign = new Campaign({ directory, urlOf: await openStores(directory, cleanup), seed })
   cleanup.add('brokers', () => campaign.kill())
   await campaign.begin()
   const all: Figures[] = []
@@ -60,8 +50,8 @@ async function run(): Promise<void> {
   }
 }
 
-async function openStores(): Promise<(generation: number) => string> {
-  if (!values.minio) return generation => pathToFileURL(path.join(directory.path, `store-${generation}`)).href
+async function openStores(directory: string, cleanup: Cleanup): Promise<(generation: number) => string> {
+  if (!values.minio) return generation => pathToFileURL(path.join(directory, `store-${generation}`)).href
   const minio = await startMinio()
   cleanup.add('MinIO', () => minio.stop())
   Object.assign(process.env, minio.env)

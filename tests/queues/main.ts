@@ -1,9 +1,9 @@
 // `npm run test:long queues`: job queues on five real brokers, while brokers and workers are killed. See campaign.ts.
 import fs from 'node:fs'
 import path from 'node:path'
-import { tempDir } from '@streambus/testkit'
 import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
-import { Cleanup } from '../durability/cleanup.ts'
+import type { Cleanup } from '../durability/cleanup.ts'
+import { runCampaign } from '../durability/run-campaign.ts'
 import { RealCluster } from '../safety/real-cluster.ts'
 import { BROKER_IDS, Campaign } from './campaign.ts'
 import { BROKER_SETTINGS } from './groups.ts'
@@ -24,23 +24,13 @@ const { values } = parseOptions(USAGE, {
 const [kills, rate, seed] = [Number(values.kills), Number(values.rate), Number(values.seed)]
 if (![kills, rate, seed].every(Number.isSafeInteger) || kills < 1 || rate < 1) exitWithUsage(USAGE)
 
-const directory = tempDir('queues')
-const cleanup = new Cleanup()
-cleanup.onSignals()
-const failure = await new Promise<Error | null>(resolve => {
-  process.on('unhandledRejection', resolve)
-  run().then(() => resolve(null), resolve)
-})
-await cleanup.run()
-if (failure === null) directory.remove()
-else console.log(`FAILED with --seed ${seed}: ${failure.message}\nthe data, logs and events are in ${directory.path}`)
-process.exit(failure === null ? 0 : 1)
+await runCampaign('queues', seed, run)
 
-async function run(): Promise<void> {
-  const output = (id: number, text: string): void => fs.appendFileSync(path.join(directory.path, `${id}.log`), text)
-  const cluster = await RealCluster.start(directory.path, output, { ids: BROKER_IDS, settings: BROKER_SETTINGS })
+async function run(directory: string, cleanup: Cleanup): Promise<void> {
+  const output = (id: number, text: string): void => fs.appendFileSync(path.join(directory, `${id}.log`), text)
+  const cluster = await RealCluster.start(directory, output, { ids: BROKER_IDS, settings: BROKER_SETTINGS })
   cleanup.add('brokers', () => cluster.kill())
   const log = (line: string): void => console.log(`${new Date().toISOString()} ${line}`)
-  const counts = await new Campaign({ cluster, directory: directory.path, seed, rate, cleanup, log }).run(kills)
+  const counts = await new Campaign({ cluster, directory, seed, rate, cleanup, log }).run(kills)
   console.log(`${kills} kills passed with --seed ${seed}: ${[...counts].map(([name, n]) => `${n} ${name}`).join(', ')}`)
 }

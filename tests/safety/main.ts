@@ -1,9 +1,9 @@
 // `npm run test:long safety`: full stops of a real cluster with damage to the files of one broker. See campaign.ts.
 import fs from 'node:fs'
 import path from 'node:path'
-import { tempDir } from '@streambus/testkit'
 import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
-import { Cleanup } from '../durability/cleanup.ts'
+import type { Cleanup } from '../durability/cleanup.ts'
+import { runCampaign } from '../durability/run-campaign.ts'
 import { Campaign } from './campaign.ts'
 import { FILE_CLASSES, type FileClass } from './damage.ts'
 import { RealCluster } from './real-cluster.ts'
@@ -26,21 +26,11 @@ const spared = (values.spare?.split(',') ?? []) as FileClass[]
 if (![rounds, seed].every(Number.isSafeInteger) || rounds < 1 || !spared.every(each => FILE_CLASSES.includes(each)))
   exitWithUsage(USAGE)
 
-const directory = tempDir('safety')
-const cleanup = new Cleanup()
-cleanup.onSignals()
-const failure = await new Promise<Error | null>(resolve => {
-  process.on('unhandledRejection', resolve)
-  run().then(() => resolve(null), resolve)
-})
-await cleanup.run()
-if (failure === null) directory.remove()
-else console.log(`FAILED with --seed ${seed}: ${failure.message}\nthe brokers' data and logs are in ${directory.path}`)
-process.exit(failure === null ? 0 : 1)
+await runCampaign('safety', seed, run)
 
-async function run(): Promise<void> {
-  const log = (id: number, text: string): void => fs.appendFileSync(path.join(directory.path, `${id}.log`), text)
-  const cluster = await RealCluster.start(directory.path, log)
+async function run(directory: string, cleanup: Cleanup): Promise<void> {
+  const log = (id: number, text: string): void => fs.appendFileSync(path.join(directory, `${id}.log`), text)
+  const cluster = await RealCluster.start(directory, log)
   cleanup.add('brokers', () => cluster.kill())
   const campaign = new Campaign(cluster, { seed, spared })
   cleanup.add('clients', () => campaign.close())
@@ -48,7 +38,7 @@ async function run(): Promise<void> {
   for (let number = 1; number <= rounds; number++) {
     await campaign.round(number, what => {
       const time = new Date().toISOString()
-      console.log(`${time} round ${number}: ${what.replace(`${directory.path}/`, 'broker ')}`)
+      console.log(`${time} round ${number}: ${what.replace(`${directory}/`, 'broker ')}`)
     })
   }
   const pace = `${((performance.now() - startedMs) / 1_000 / rounds).toFixed(1)} s a round`

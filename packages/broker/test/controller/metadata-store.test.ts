@@ -4,6 +4,7 @@ import { MetadataStore } from '../../src/controller/metadata-store.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { letRun } from '../completed.ts'
+import { RECORD_SAMPLES } from '../inter-broker/samples.ts'
 import { dump } from './harness.ts'
 
 const replica = { leader: 2, leaderEpoch: 3, partitionEpoch: 4, replicas: [2, 1], isr: [2], directories: ['a', ''] }
@@ -41,28 +42,7 @@ const SAMPLES: Record<Exclude<MetadataRecord['type'], 'topic-removed' | 'acl-rem
   quota: { type: 'quota', entity: { user: 'a' }, key: 'producer_byte_rate', limit: 5 },
   'producer-ids': { type: 'producer-ids', next: 7 },
   'remote-store': { type: 'remote-store', storeId: 'S', lastCutMs: 2 ** 41 },
-  'remote-log': {
-    type: 'remote-log',
-    topicId: 'ID',
-    index: 0,
-    startOffset: 6,
-    endOffset: 9,
-    sequence: 2,
-    leaderEpoch: 3,
-    added: [
-      {
-        baseOffset: 5,
-        endOffset: 9,
-        sequence: 1,
-        nonce: 7,
-        sizeBytes: 80,
-        indexBytes: 60,
-        maxTimestampMs: 2 ** 41,
-        lastEpoch: 2,
-        origin: 's3://b/p'
-      }
-    ]
-  }
+  'remote-log': RECORD_SAMPLES['remote-log']
 }
 
 function storeOf(records: readonly MetadataRecord[]): MetadataStore {

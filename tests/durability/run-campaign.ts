@@ -1,0 +1,22 @@
+// Runs a seeded campaign with real processes as a command, and keeps its directory if it fails.
+import { tempDir } from '@streambus/testkit'
+import { Cleanup } from './cleanup.ts'
+
+/** Exits the process after the cleanup. An unhandled rejection also fails the campaign. */
+export async function runCampaign(
+  name: string,
+  seed: number,
+  run: (directory: string, cleanup: Cleanup) => Promise<void>
+): Promise<never> {
+  const directory = tempDir(name)
+  const cleanup = new Cleanup()
+  cleanup.onSignals()
+  const failure = await new Promise<Error | null>(resolve => {
+    process.on('unhandledRejection', resolve)
+    run(directory.path, cleanup).then(() => resolve(null), resolve)
+  })
+  await cleanup.run()
+  if (failure === null) directory.remove()
+  else console.log(`FAILED with --seed ${seed}: ${failure.message}\nthe data and logs are in ${directory.path}`)
+  process.exit(failure === null ? 0 : 1)
+}
