@@ -26,8 +26,8 @@ async function tieredPartition(activeOffset: number) {
   const key = segmentKey(PARTITION, segment)
   await store.put(key, parts)
   const bounds = { startOffset: 0, endOffset: EPOCHS.length, sequence: 1, leaderEpoch: 5 }
-  const adopt = async (ownUrl = url, origin?: string) => {
-    const log = { ...bounds, segments: [{ ...segment, origin }], sizeBytes: segment.sizeBytes }
+  const adopt = async (ownUrl = url, earlier: { origin?: string } = {}) => {
+    const log = { ...bounds, segments: [{ ...segment, ...earlier }], sizeBytes: segment.sizeBytes }
     const options = { directories: [directory], url: ownUrl, onBytes() {} }
     return (await adoptRemoteLogs([{ ...PARTITION, log }], options)).logs[0]?.log.segments
   }
@@ -41,7 +41,7 @@ test.each([1, 2, 3, 4])('a segment that ends at offset %i has the epoch of its l
 
 test('the epoch is read from an earlier store if the broker had not copied the segment', async () => {
   const { adopt, url } = await tieredPartition(2)
-  expect(await adopt((await testStore()).url, url)).toMatchObject([{ lastEpoch: 1 }])
+  expect(await adopt((await testStore()).url, { origin: url })).toMatchObject([{ lastEpoch: 1 }])
 })
 
 test('a corrupt index does not fail the restore', async () => {
