@@ -34,5 +34,19 @@ export const ELECTION_BUGS: readonly Bug[] = [
     file: 'packages/broker/src/controller/broker-changes.ts',
     test: SIMULATION,
     edits: [['next = withUnverified(elected, nodeId)', 'next = elected']]
+  },
+  {
+    id: 'e5',
+    name: 'a corrupt follower joins the ISR while its log is reset',
+    file: 'packages/broker/src/replication/following.ts',
+    test: 'packages/broker/test/replication/withdrawal.test.ts',
+    edits: [['logStartOffset: WITHDRAWN_LOG_START', 'logStartOffset: log.logStartOffset']]
+  },
+  {
+    id: 'e6',
+    name: 'an empty follower skips the offsets that an unclean leader has reused',
+    file: 'packages/broker/src/replication/follower-session.ts',
+    test: 'tests/sim/cluster/log-start-repair.test.ts',
+    edits: [["if (this.#skipsReusedOffsets(leader, requested)) return 'OFFSET_OUT_OF_RANGE'", '']]
   }
 ]

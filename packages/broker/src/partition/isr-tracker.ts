@@ -89,6 +89,9 @@ export interface LeaderEnd {
   readonly highWatermark: number
 }
 
+/** The log start that a corrupt follower reports. Its log is about to be reset, so it must not join the ISR. */
+export const WITHDRAWN_LOG_START = -1
+
 /** The backoff after a failed or rejected proposal. */
 const RETRY_MS = 200
 
@@ -255,6 +258,12 @@ export class IsrTracker {
     return this.#roles.adding?.includes(brokerId) === true
   }
 
+  /** The follower cannot be elected, and this leader has not accepted a fetch offset from it yet. */
+  isUnconfirmed(brokerId: number): boolean {
+    if (this.#roles.isr.includes(brokerId) || this.#maybeEligible.includes(brokerId)) return false
+    return this.#followers.some(follower => follower.brokerId === brokerId && follower.endOffset < 0)
+  }
+
   /** The log end offset of an in-sync follower, or −1. Used to select a preferred read replica. */
   endOf(brokerId: number): number {
     if (!this.#roles.isr.includes(brokerId)) return -1
@@ -292,6 +301,7 @@ export class IsrTracker {
       contact !== null &&
       !this.#roles.isr.includes(brokerId) &&
       follower.endOffset >= this.#options.startOffset &&
+      follower.logStartOffset !== WITHDRAWN_LOG_START &&
       !this.#isLost(follower, nowMs) &&
       this.#host.isEligible(brokerId, contact.brokerEpoch)
   }

@@ -151,7 +151,7 @@ export class PartitionSet {
       const entry = this.#byId.get(topicId)
       const held = entry?.partitions[index]
       const image = entry?.image.partitions[index]
-      const isOver = held === undefined || held?.replica.isDamaged === false
+      const isOver = held === undefined || held?.replica.needsResync === false
       if (entry === undefined || image === undefined || isOver) this.#damaged.delete(key)
       else if (image.replicas.length > 1) {
         yield { topicId, image, replica: held?.replica ?? null, step: this.#stepFor(entry.image, image, held) }

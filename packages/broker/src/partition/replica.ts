@@ -227,6 +227,11 @@ export class Replica {
     return this.log.logStartOffset < this.#damagedUntil
   }
 
+  /** A withdrawal is final, even if retention deletes the corrupt records afterwards. */
+  get needsResync(): boolean {
+    return this.isDamaged || (this.standing !== 'silent' && this.standing !== 'counted')
+  }
+
   /** Applies the partition's metadata to this replica on broker `nodeId`. */
   updateRoles(roles: PartitionImage, nodeId: number): void {
     this.isAlone = roles.replicas.length === 1

@@ -359,12 +359,23 @@ class SentPartition implements TailWatcher {
     if (this.#divergence() !== null) return 'NONE'
     const { sharedLogStart, log } = leader.replica
     if (fetchOffset < sharedLogStart || fetchOffset > log.logEndOffset) return 'OFFSET_OUT_OF_RANGE'
+    if (this.#skipsReusedOffsets(leader, requested)) return 'OFFSET_OUT_OF_RANGE'
     if (!leader.fetched(this.#session, fetchOffset, requested.logStartOffset)) return 'UNKNOWN_TOPIC_OR_PARTITION'
     if (this.#grownMs >= 0 && fetchOffset >= this.#grownOffset) {
       this.#session.replicated(this.#grownMs)
       this.#grownMs = -1
     }
     return 'NONE'
+  }
+
+  /**
+   * An empty log has no epoch that could show a divergence. After an unclean election, the offsets that it has deleted
+   * may hold new records, so it must restart at the leader's log start.
+   */
+  #skipsReusedOffsets({ replica, inSync }: Leadership, { fetchOffset, lastFetchedEpoch }: FollowedPartition): boolean {
+    const { log, uncleanEpoch, sharedLogStart } = replica
+    if (lastFetchedEpoch >= 0 || uncleanEpoch < 0 || fetchOffset <= sharedLogStart) return false
+    return log.epochOf(fetchOffset - 1) >= uncleanEpoch && inSync?.isUnconfirmed(this.#session.brokerId) === true
   }
 
   /**

@@ -2,6 +2,7 @@
 import { assert, DiskError } from '@streambus/base'
 import { Errors, type FetchRequest, type FetchResponse, ZERO_UUID } from '@streambus/protocol'
 import { AppendRefused } from '@streambus/storage-log'
+import { WITHDRAWN_LOG_START } from '../partition/isr-tracker.ts'
 import { gapEnd } from '../partition/log-gaps.ts'
 import type { Replica } from '../partition/replica.ts'
 
@@ -38,8 +39,8 @@ export class Following {
   requestedIn = Number.POSITIVE_INFINITY
   /** The backoff after the last error. */
   pauseMs = 0
-  /** The log is corrupt, so the follower reports an empty log until it is reset or the corrupt records expire. */
-  isWithdrawn: boolean
+  /** The log is corrupt, so the follower reports an empty log until it is reset. */
+  readonly isWithdrawn: boolean
   readonly #events: FollowingEvents
   readonly #onDurable: () => void
   /** The log was empty in this leader epoch, so the leader has kept every tombstone and marker that it needs. */
@@ -111,7 +112,7 @@ export class Following {
       currentLeaderEpoch: this.leaderEpoch,
       fetchOffset: this.#withdrawnOffset ?? log.logStartOffset,
       lastFetchedEpoch: -1,
-      logStartOffset: log.logStartOffset,
+      logStartOffset: WITHDRAWN_LOG_START,
       partitionMaxBytes: 1,
       replicaDirectoryId: ZERO_UUID,
       highWatermark
@@ -136,8 +137,8 @@ export class Following {
   }
 
   /**
-   * The leader has deleted everything that this log holds; or this log is empty and begins above the leader's end.
-   * Neither reset discards a record that is still valid.
+   * The leader has deleted everything that this log holds; or this log is empty and begins at an offset that the
+   * leader lacks or has reused. Neither reset discards a record that is still valid.
    */
   #outOfRange({ logStartOffset: leaderStart }: LeaderResponse): FollowStep {
     const { logStartOffset, logEndOffset } = this.replica.log
@@ -170,19 +171,11 @@ export class Following {
   }
 
   /** A response without an error shows that the leader has registered the withdrawal. */
-  #withdrawn({ errorCode, logStartOffset, highWatermark }: LeaderResponse): FollowStep {
+  #withdrawn({ errorCode, logStartOffset }: LeaderResponse): FollowStep {
     const { replica } = this
     if (errorCode === Errors.NONE.code && replica.standing === 'withdrawing') replica.standing = 'withdrawn'
-    if (errorCode === Errors.OFFSET_OUT_OF_RANGE.code && logStartOffset >= 0) {
-      // An offset at the high watermark would make the leader count this replica as caught up.
-      if (logStartOffset < highWatermark) this.#withdrawnOffset = logStartOffset
-      else if (logStartOffset >= replica.log.logEndOffset) replica.restartAt(logStartOffset)
-    }
-    this.#moveLogStart(logStartOffset)
-    if (replica.isDamaged) return 'later'
-    replica.standing = 'counted'
-    this.isWithdrawn = false
-    return 'fetch'
+    if (errorCode === Errors.OFFSET_OUT_OF_RANGE.code && logStartOffset >= 0) this.#withdrawnOffset = logStartOffset
+    return 'later'
   }
 
   #append(records: Buffer): FollowStep {

@@ -58,11 +58,13 @@ export class ReplicaRepair {
     if (nowMs < (this.#retryAtMs.get(key) ?? 0)) return
     this.#retryAtMs.set(key, nowMs + RETRY_MS)
     const others = isr.filter(id => id !== nodeId).map(brokerId => ({ brokerId, brokerEpoch: -1 }))
+    // A resignation that precedes the withdrawal does not invalidate the leader's proposals between the two.
+    const wasWithdrawn = replica?.standing === 'withdrawn'
     alterIsr({ topicId, index, leaderEpoch, partitionEpoch, isr: others }).then(
       ({ kind }) => {
         if (kind !== 'accepted') return
         this.#retryAtMs.delete(key)
-        if (replica?.standing === 'withdrawn') replica.standing = 'resigned'
+        if (wasWithdrawn && replica.standing === 'withdrawn') replica.standing = 'resigned'
       },
       // There is no active controller; the next tick retries.
       () => {}
