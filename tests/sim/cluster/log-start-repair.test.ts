@@ -92,7 +92,9 @@ test('a withdrawn follower rejoins the ISR after retention has deleted its corru
     await cluster.sleep(1_000)
     expect(replicaOn(cluster, 4)?.standing).toBe('withdrawing')
     cluster.reconnect()
+    await write(cluster, orders, 'g')
     await cluster.healed()
+    expect(replicaOn(cluster, 4)?.log.logEndOffset).toBe(7)
   }))
 
 test('planted: an empty follower skips the offsets that an unclean leader has reused', () =>
