@@ -193,6 +193,8 @@ export class LogLayout {
     this.segments.reset(createSegment(this.#context, offset, nowMs))
     this.#start.reset(offset)
     if (isUpwards) this.lost.truncateFromStart(offset)
+    // The records that come next may be of an earlier epoch than those that were dropped.
+    this.epochs.truncateFromEnd(0)
     this.#truncated(nowMs)
   }
 
