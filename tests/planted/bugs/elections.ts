@@ -46,7 +46,14 @@ export const ELECTION_BUGS: readonly Bug[] = [
     id: 'e6',
     name: 'an empty follower skips the offsets that an unclean leader has reused',
     file: 'packages/broker/src/replication/follower-session.ts',
-    test: 'tests/sim/cluster/log-start-repair.test.ts',
+    test: 'tests/sim/cluster/emptied-replicas.test.ts',
     edits: [["if (this.#skipsReusedOffsets(leader, requested)) return 'OFFSET_OUT_OF_RANGE'", '']]
+  },
+  {
+    id: 'e7',
+    name: 'a replica that is removed and added again joins the ISR with its old offset',
+    file: 'packages/broker/src/controller/cluster-commands.ts',
+    test: 'tests/sim/cluster/emptied-replicas.test.ts',
+    edits: [['fenceRemovedReplicas(partition, next)', 'next']]
   }
 ]

@@ -20,7 +20,7 @@ import type { ControllerEvent } from './controller-probe.ts'
 import { type Electorate, elect, preferLeader } from './election.ts'
 import type { ElectionWatch } from './election-watch.ts'
 import { electByLogs } from './log-election.ts'
-import { cancelReassignment, finishReassignment, isMoving, reassign } from './reassignment.ts'
+import { cancelReassignment, fenceRemovedReplicas, finishReassignment, isMoving, reassign } from './reassignment.ts'
 
 export interface PartitionName {
   readonly topicId: string
@@ -300,7 +300,7 @@ export class ClusterCommands {
     if (partition === undefined) return 'UNKNOWN_TOPIC_OR_PARTITION'
     const next = change(partition, this.#electorateOf(topic))
     if (typeof next === 'string') return next
-    return next === partition ? null : partitionRecord(topic, next)
+    return next === partition ? null : partitionRecord(topic, fenceRemovedReplicas(partition, next))
   }
 
   #electorateOf(topic: TopicImage): Electorate & ElectionRule {

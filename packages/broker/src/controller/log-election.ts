@@ -90,7 +90,11 @@ function findSurvivor(
   election: LogElection
 ): Candidate | undefined {
   const eligible = candidates.filter(({ isEligible }) => isEligible)
-  const consistent = candidates.filter(each => each.isEligible || !eligible.some(other => hasDiverged(each, other)))
+  // An empty log has no epoch to show whether its end offset is from before an unclean election.
+  const mayBeStale = ({ lastEpoch }: Candidate): boolean => lastEpoch === -1 && partition.uncleanEpoch !== undefined
+  const conflicts = (log: Candidate, other: Candidate): boolean =>
+    hasDiverged(log, other) || (mayBeStale(log) && other.condition === 'damaged')
+  const consistent = candidates.filter(each => each.isEligible || !eligible.some(other => conflicts(each, other)))
   const [furthest] = consistent
   const isKnown = (nodeId: number): boolean => (election.reports.get(nodeId)?.condition ?? 'offline') !== 'offline'
   const isAllKnown = haveAllReported(partition, election) && (partition.eligible ?? []).every(isKnown)

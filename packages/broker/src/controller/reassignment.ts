@@ -45,6 +45,19 @@ export function finishReassignment(partition: PartitionImage, electorate: Electo
   return withReplicas(partition, { replicas: target, adding: [], removing: [] }, electorate)
 }
 
+/**
+ * Starts a new leader epoch when a replica is removed, as Kafka does. The broker deletes its log, so if it is added
+ * again, neither the leader's state nor a delayed fetch may still count for it.
+ */
+export function fenceRemovedReplicas(before: PartitionImage, after: PartitionImage): PartitionImage {
+  const isFenced = after.leader === -1 || after.leaderEpoch > before.leaderEpoch
+  if (isFenced || before.replicas.every(nodeId => after.replicas.includes(nodeId))) return after
+  const leaderEpoch = after.leaderEpoch + 1
+  // The leader may not have applied the log start of its election yet.
+  const logStart = after.logStart?.leaderEpoch === after.leaderEpoch && { logStart: { ...after.logStart, leaderEpoch } }
+  return { ...after, leaderEpoch, ...logStart }
+}
+
 export function isMoving({ adding = [], removing = [] }: PartitionImage): boolean {
   return adding.length + removing.length > 0
 }

@@ -89,7 +89,7 @@ export interface LeaderEnd {
   readonly highWatermark: number
 }
 
-/** The log start that a corrupt follower reports. Its log is about to be reset, so it must not join the ISR. */
+/** The log start that a follower reports when its log is about to be reset, so that it does not join the ISR. */
 export const WITHDRAWN_LOG_START = -1
 
 /** The backoff after a failed or rejected proposal. */

@@ -197,6 +197,11 @@ export class Replica {
     return this.log.purgedOffset ?? this.highWatermark
   }
 
+  /** The log is an unfinished copy of a compacted one. Also true while the purged offset cannot be read. */
+  get isBelowPurgedOffset(): boolean {
+    return whereReadable(() => this.log.logEndOffset < this.purgedOffset) ?? true
+  }
+
   /**
    * Whether compacted segments that lack the tombstones and markers below `offset` may replace the old ones; a new
    * replica can lower the limit during a round. Throws DiskError.

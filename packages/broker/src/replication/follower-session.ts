@@ -30,6 +30,8 @@ export interface SessionHost {
 
 /** The part of the request context that building a response needs. */
 export interface ResponseContext {
+  /** Connections are numbered in the order in which they were accepted. */
+  readonly session?: { readonly connectionId: number }
   /** How many bytes of records may be read into memory now. */
   readonly bytesAtOnce: number
   /** `run` is called when the response has been written to the socket. */
@@ -53,6 +55,8 @@ export class FollowerSession implements FollowerContact {
   readonly id: number
   readonly brokerId: number
   readonly brokerEpoch: number
+  /** The connection that started the session. */
+  readonly connectionId: number
   lastContactMs: number
   /** The session epoch of the next request. */
   nextEpoch = 1
@@ -66,14 +70,12 @@ export class FollowerSession implements FollowerContact {
   readonly #behind = new Set<SentPartition>()
   #behindTimer: Timer | null = null
 
-  constructor(
-    host: SessionHost,
-    who: { readonly id: number; readonly brokerId: number; readonly brokerEpoch: number }
-  ) {
+  constructor(host: SessionHost, who: Pick<FollowerSession, 'id' | 'brokerId' | 'brokerEpoch' | 'connectionId'>) {
     this.#host = host
     this.id = who.id
     this.brokerId = who.brokerId
     this.brokerEpoch = who.brokerEpoch
+    this.connectionId = who.connectionId
     this.lastContactMs = host.clock.monotonicMs()
   }
 
@@ -373,9 +375,8 @@ class SentPartition implements TailWatcher {
    * may hold new records, so it must restart at the leader's log start.
    */
   #skipsReusedOffsets({ replica, inSync }: Leadership, { fetchOffset, lastFetchedEpoch }: FollowedPartition): boolean {
-    const { log, uncleanEpoch, sharedLogStart } = replica
-    if (lastFetchedEpoch >= 0 || uncleanEpoch < 0 || fetchOffset <= sharedLogStart) return false
-    return log.epochOf(fetchOffset - 1) >= uncleanEpoch && inSync?.isUnconfirmed(this.#session.brokerId) === true
+    if (lastFetchedEpoch >= 0 || replica.uncleanEpoch < 0 || fetchOffset <= replica.sharedLogStart) return false
+    return inSync?.isUnconfirmed(this.#session.brokerId) === true
   }
 
   /**

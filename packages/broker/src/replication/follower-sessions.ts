@@ -20,7 +20,11 @@ export class FollowerSessions {
     const { replicaId: brokerId, replicaEpoch: brokerEpoch } = request.replicaState
     const present = this.#byBroker.get(brokerId)
     if (present !== undefined && brokerEpoch < present.brokerEpoch) return refused('STALE_BROKER_EPOCH')
-    if (request.sessionId === 0) return this.#begin(brokerId, brokerEpoch).request(request, context)
+    const connectionId = context.session?.connectionId ?? 0
+    // A delayed request on a connection that the follower has abandoned may report records that it no longer has.
+    if (brokerEpoch === present?.brokerEpoch && connectionId < present.connectionId)
+      return refused('FETCH_SESSION_ID_NOT_FOUND')
+    if (request.sessionId === 0) return this.#begin(brokerId, brokerEpoch, connectionId).request(request, context)
     if (present?.id !== request.sessionId) return refused('FETCH_SESSION_ID_NOT_FOUND')
     // The follower has registered again, and needs a session with its new broker epoch.
     if (brokerEpoch !== present.brokerEpoch) return refused('FETCH_SESSION_ID_NOT_FOUND')
@@ -35,11 +39,11 @@ export class FollowerSessions {
     this.#byBroker.clear()
   }
 
-  #begin(brokerId: number, brokerEpoch: number): FollowerSession {
+  #begin(brokerId: number, brokerEpoch: number, connectionId: number): FollowerSession {
     this.#byBroker.get(brokerId)?.close()
     const id = this.#nextId
     this.#nextId = (id % SESSION_ID_MAX) + 1
-    const session = new FollowerSession(this.#host, { id, brokerId, brokerEpoch })
+    const session = new FollowerSession(this.#host, { id, brokerId, brokerEpoch, connectionId })
     this.#byBroker.set(brokerId, session)
     return session
   }

@@ -93,12 +93,14 @@ export class Following {
     if (lastEpoch > this.leaderEpoch) {
       this.replica.damaged(new Error(`its log ends in future leader epoch ${lastEpoch}`), logEndOffset)
     }
+    // See `#canContinue`. After an unclean election such a log may be caught up, and must not join the ISR.
+    const willResync = lastEpoch >= 0 && !this.#isCopiedFromStart && this.replica.isBelowPurgedOffset
     return {
       partition: index,
       currentLeaderEpoch: this.leaderEpoch,
       fetchOffset: logEndOffset,
       lastFetchedEpoch: lastEpoch,
-      logStartOffset,
+      logStartOffset: willResync ? WITHDRAWN_LOG_START : logStartOffset,
       partitionMaxBytes,
       replicaDirectoryId: ZERO_UUID,
       highWatermark

@@ -60,3 +60,15 @@ test('a reassignment waits for the minimum ISR, and completes when the minimum i
   await cluster.finishReassignments()
   expect(partition()).toMatchObject({ replicas: [1, 2, 4], removing: [] })
 })
+
+test('removing a replica starts a new leader epoch, and adding one does not', async () => {
+  const { partition, catchUp, reassign } = await openTopic([4])
+  await reassign([4, 5])
+  await catchUp(5)
+  expect(partition()).toMatchObject({ leader: 4, leaderEpoch: 0, replicas: [4, 5] })
+  await reassign([4])
+  expect(partition()).toMatchObject({ leader: 4, leaderEpoch: 1 })
+  await reassign([2])
+  await catchUp(2)
+  expect(partition()).toMatchObject({ leader: 2, leaderEpoch: 2, replicas: [2] })
+})

@@ -95,6 +95,7 @@ export function served(clock: ManualClock, ...leaderships: readonly Leadership[]
 export interface Asking {
   readonly brokerId?: number
   readonly brokerEpoch?: number
+  readonly connectionId?: number
   readonly sessionId?: number
   readonly sessionEpoch?: number
   readonly maxWaitMs?: number
@@ -109,7 +110,7 @@ export async function ask(
   asking: Asking = {}
 ): Promise<Input<FetchResponse>> {
   const { brokerId = 2, brokerEpoch = 1, sessionId = 0, sessionEpoch = 0, maxWaitMs = 0, maxBytes = 1 << 20 } = asking
-  const { unpark = () => {} } = asking
+  const { unpark = () => {}, connectionId = 1 } = asking
   const released: (() => void)[] = []
   const answer = await sessions.fetch(
     {
@@ -126,7 +127,12 @@ export async function ask(
       forgottenTopicsData: [],
       rackId: ''
     },
-    { bytesAtOnce: Number.POSITIVE_INFINITY, afterWrite: run => void released.push(run), unpark }
+    {
+      bytesAtOnce: Number.POSITIVE_INFINITY,
+      afterWrite: run => void released.push(run),
+      unpark,
+      session: { connectionId }
+    }
   )
   for (const run of released) run()
   return answer

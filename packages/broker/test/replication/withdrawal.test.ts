@@ -32,20 +32,28 @@ function replicaWith(startOffset: number, highWatermark: number, endOffset: numb
   return replica
 }
 
-/** Broker 2 sends three fetches to broker 1. Resolves with the leader's ISR proposals. */
-async function follow(leader: Replica, follower: Replica, roles: ReplicaRoles = rolesOf([1, 3])) {
+/** Makes broker 1 the leader, and collects its ISR proposals. */
+function lead(replica: Replica, roles: ReplicaRoles = rolesOf([1, 3])) {
   const clock = new ManualClock()
   const proposals: IsrProposal[] = []
-  const leadership = new Leadership(leader, 1)
+  const leadership = new Leadership(replica, 1)
   const alterIsr = (proposal: IsrProposal) => new Promise<IsrResponse>(() => void proposals.push(proposal))
   leadership.update(roles, hostOf(clock, { alterIsr }))
-  const sessions = served(clock, leadership)
-  const following = new Following(follower, { leader: 1, leaderEpoch: 1, events: NO_EVENTS, onDurable() {} })
+  return { proposals, leadership, sessions: served(clock, leadership) }
+}
+
+const followingOf = (replica: Replica) =>
+  new Following(replica, { leader: 1, leaderEpoch: 1, events: NO_EVENTS, onDurable() {} })
+
+/** Broker 2 sends three fetches to broker 1. */
+async function follow(leader: Replica, follower: Replica, roles?: ReplicaRoles) {
+  const led = lead(leader, roles)
+  const following = followingOf(follower)
   for (let count = 0; count < 3; count++) {
-    const response = answerIn(await ask(sessions, [following.request(1000)]))
+    const response = answerIn(await ask(led.sessions, [following.request(1000)]))
     if (response !== undefined) following.accept(response)
   }
-  return { proposals, leadership }
+  return led
 }
 
 function withdraw(replica: Replica): Replica {
@@ -78,6 +86,31 @@ test('DeleteRecords does not wait for a withdrawn follower outside the ISR', asy
   expect(leadership.inSync?.lowWatermark).toBe(Number.POSITIVE_INFINITY)
 })
 
+test('a delayed fetch from an abandoned connection does not undo a withdrawal', async () => {
+  const { proposals, sessions } = lead(replicaWith(0, 3, 3))
+  const follower = replicaWith(0, 3, 3)
+  const delayed = followingOf(follower).request(1000)
+  await ask(sessions, [followingOf(withdraw(follower)).request(1000)], { connectionId: 8 })
+  expect((await ask(sessions, [delayed], { connectionId: 7 })).responses).toEqual([])
+  expect(proposals).toEqual([])
+  await ask(sessions, [delayed], { connectionId: 7, brokerEpoch: 2 })
+  expect(proposals).toHaveLength(1)
+})
+
+test('a follower whose unfinished copy will be dropped joins the ISR only after the new copy', async () => {
+  const { proposals, sessions } = lead(replicaWith(0, 3, 3))
+  const follower = replicaWith(0, 2, 3)
+  follower.log.setPurgedOffset(10)
+  const following = followingOf(follower)
+  const seen: number[][] = []
+  for (let count = 0; count < 3; count++) {
+    const response = answerIn(await ask(sessions, [following.request(1000)]))
+    if (response !== undefined) following.accept(response)
+    seen.push([follower.log.logEndOffset, proposals.length])
+  }
+  expect(seen.map(String)).toEqual(['0,0', '3,0', '3,1'])
+})
+
 test('a withdrawal is final, even if the corrupt records are deleted', () => {
   const replica = withdraw(replicaWith(0, 2, 2))
   replica.moveLogStart(2)
@@ -107,7 +140,7 @@ test.each([
 test.each([
   ['restarts at the log start after an unclean election', 1, rolesOf([1, 3]), 0],
   ['keeps its log start without an unclean election', -1, rolesOf([1, 3]), 2],
-  ['keeps its log start if the records are older than the unclean election', 2, rolesOf([1, 3]), 2],
+  ['restarts there too if the records are older than the latest unclean election', 2, rolesOf([1, 3]), 0],
   ['keeps its log start in the ISR, where it can be elected', 1, rolesOf([1, 2]), 2],
   ['keeps its log start in the ELR, where it can be elected', 1, { ...rolesOf([1]), eligible: [2] }, 2]
 ])('an empty follower %s', async (_, uncleanEpoch, roles, logStartOffset) => {

@@ -1,4 +1,4 @@
-// Followers that are corrupt or empty after DeleteRecords or retention has moved a log start.
+// Replicas whose log is empty or about to be reset: after corruption, DeleteRecords, retention or a reassignment.
 import { produceApi } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
@@ -16,6 +16,18 @@ async function createOrders(cluster: SimCluster, replicas: number[], configs: Co
 
 async function write(cluster: SimCluster, orders: PartitionRef, letters: string): Promise<void> {
   for (const letter of letters) await cluster.produce(orders, [letter.repeat(400)])
+}
+
+async function lettersOn(cluster: SimCluster, orders: PartitionRef, id?: number): Promise<string> {
+  return (await cluster.read(orders, id)).records.map(({ value }) => value?.[0]).join('')
+}
+
+/** Replaces the running replica `from` with the stale replica `to`. */
+async function electUnclean(cluster: SimCluster, orders: PartitionRef, from: number, to: number): Promise<void> {
+  await cluster.stop('graceful', from)
+  cluster.start(to)
+  await cluster.sleep(10_000)
+  expect(await cluster.admin.elect(orders, 'unclean')).toBe('NONE')
 }
 
 /** Connects to broker 3, and resolves with a function that writes one record with `acks=1`. */
@@ -97,21 +109,94 @@ test('a withdrawn follower rejoins the ISR after retention has deleted its corru
     expect(replicaOn(cluster, 4)?.log.logEndOffset).toBe(7)
   }))
 
+/** Broker 3 is stopped with an empty log at offset 10. Broker 4 leads, and has six other records from offset 0. */
+async function reuseDeletedOffsets(cluster: SimCluster, replicas: number[]): Promise<PartitionRef> {
+  const orders = await createOrders(cluster, replicas, { 'min.insync.replicas': '1', 'segment.bytes': '1024' })
+  await cluster.healed()
+  for (const id of replicas.slice(1)) await cluster.stop('graceful', id)
+  await write(cluster, orders, 'abcdefghij')
+  await cluster.admin.deleteRecords(orders, -1)
+  await electUnclean(cluster, orders, 3, 4)
+  await write(cluster, orders, 'klmnop')
+  return orders
+}
+
 test('planted: an empty follower skips the offsets that an unclean leader has reused', () =>
   withSimCluster({ brokers: 5 }, async cluster => {
-    const orders = await createOrders(cluster, [3, 4], { 'min.insync.replicas': '1' })
-    await cluster.healed()
-    await cluster.stop('graceful', 4)
-    await write(cluster, orders, 'abcd')
-    await cluster.admin.deleteRecords(orders, -1)
-    await cluster.stop('graceful', 3)
-    cluster.start(4)
-    await cluster.sleep(10_000)
-    expect(await cluster.admin.elect(orders, 'unclean')).toBe('NONE')
-    await write(cluster, orders, 'klmnop')
+    const orders = await reuseDeletedOffsets(cluster, [3, 4])
+    await write(cluster, orders, 'qrstuv')
     cluster.start(3)
     await cluster.healed()
     await cluster.stop('graceful', 4)
     await cluster.sleep(3_000)
-    expect((await cluster.read(orders, 3)).records.map(({ value }) => value?.[0]).join('')).toBe('klmnop')
+    expect(await lettersOn(cluster, orders, 3)).toBe('klmnopqrstuv')
+  }))
+
+test('an empty follower copies reused offsets after a second unclean election too', () =>
+  withSimCluster({ brokers: 5 }, async cluster => {
+    const orders = await reuseDeletedOffsets(cluster, [3, 4, 5])
+    await write(cluster, orders, 'qrstuv')
+    cluster.start(5)
+    await cluster.until(() => (cluster.partition(orders)?.isr.includes(5) ? null : 'broker 5 is not in the ISR'))
+    await cluster.stop('graceful', 5)
+    await cluster.sleep(3_000)
+    await electUnclean(cluster, orders, 4, 5)
+    cluster.start(3, 4)
+    await cluster.healed()
+    await cluster.admin.elect(orders)
+    await cluster.sleep(3_000)
+    expect(await lettersOn(cluster, orders, 3)).toBe('klmnopqrstuv')
+  }))
+
+test('an empty replica from before an unclean election is not elected instead of a corrupt eligible one', () =>
+  withSimCluster({ brokers: 5 }, async cluster => {
+    const orders = await reuseDeletedOffsets(cluster, [3, 4])
+    await cluster.stop('graceful', 4)
+    cluster.damage(4, { kind: 'delete', path: `/data/orders-0/${'2'.padStart(20, '0')}.log` })
+    cluster.start(3)
+    await cluster.sleep(10_000)
+    cluster.start(4)
+    await cluster.healed()
+    expect(await lettersOn(cluster, orders)).toBe('klop')
+  }))
+
+test('a follower that resyncs at a higher offset accepts the earlier epochs of an unclean leader', () =>
+  withSimCluster({ brokers: 5 }, async cluster => {
+    const orders = await createOrders(cluster, [4, 5], {
+      'min.insync.replicas': '1',
+      'cleanup.policy': 'compact,delete'
+    })
+    await cluster.healed()
+    await cluster.stop('graceful', 5)
+    for (const key of 'abcd') await cluster.produce(orders, [{ key, value: key }])
+    await cluster.admin.deleteRecords(orders, 3)
+    await electUnclean(cluster, orders, 4, 5)
+    await cluster.produce(orders, [{ key: 'k', value: 'k' }])
+    await electUnclean(cluster, orders, 5, 4)
+    cluster.start(5)
+    await cluster.healed()
+    expect(await lettersOn(cluster, orders, 5)).toBe('d')
+  }))
+
+test('planted: a replica that is removed and added again joins the ISR with its old offset', () =>
+  withSimCluster({ brokers: 5 }, async cluster => {
+    const orders = await createOrders(cluster, [4, 5])
+    await write(cluster, orders, 'abcd')
+    await cluster.healed()
+    // The leader then applies both changes at once, and does not hear from the new, empty replica.
+    cluster.isolate(4)
+    for (const replicas of [[4], [4, 5]]) {
+      await cluster.admin.reassign(orders, replicas)
+      await cluster.sleep(100)
+    }
+    expect(replicaOn(cluster, 5)?.log.logEndOffset).toBe(0)
+    cluster.reconnect()
+    cluster.network.cuts.add('n4>n5').add('n5>n4')
+    for (let ms = 0; ms < 4_000; ms += 5) {
+      expect(cluster.partition(orders)?.isr).toEqual([4])
+      await cluster.sleep(5)
+    }
+    cluster.reconnect()
+    await cluster.healed()
+    expect(await lettersOn(cluster, orders, 5)).toBe('abcd')
   }))
