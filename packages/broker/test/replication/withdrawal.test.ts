@@ -76,7 +76,12 @@ test('planted: a corrupt follower joins the ISR while its log is reset', async (
       const { proposals } = await follow(replicaWith(...leaderLog), follower)
       const { logStartOffset, logEndOffset } = follower.log
       const found = [follower.standing, proposals, logStartOffset, logEndOffset]
-      expect(found, `${leaderLog} and ${followerLog}`).toEqual(['withdrawn', [], followerLog[0], followerLog[2]])
+      expect(found, JSON.stringify({ leaderLog, followerLog })).toEqual([
+        'withdrawn',
+        [],
+        followerLog[0],
+        followerLog[2]
+      ])
     }
   }
 })
