@@ -10,31 +10,37 @@ const settings = {
 }
 
 // The replica that lacks the decision could be elected next, and would abort the transaction in the other partitions.
-test('a new transaction coordinator writes no marker until the decision that it has loaded is committed', () =>
-  withSimCluster({ brokers: 5, settings }, async cluster => {
-    await initProducerId(cluster.session(), 'setup')
-    const { replicas = [] } = cluster.image.topicByName('__transaction_state')?.partitions[0] ?? {}
-    const [first = 0, second = 0, third = 0] = replicas
-    const other = cluster.ids.find(id => !replicas.includes(id)) ?? 0
-    const orders = { topic: await cluster.admin.createTopic({ name: 'orders', assignment: [[other]] }), index: 0 }
-    await new TransactionalProducer(cluster.session(), 'a').write(new PartitionLedger(orders, false), 1)
-    const transactionsOn = (id: number) => cluster.machine(id).running?.coordinators.transactions
-    const endOffset = () => cluster.machine(other).running?.partitions.find('orders', 0)?.log.logEndOffset
+test.each(['failover', 'reassignment'])(
+  'after a %s, the coordinator writes no marker for an uncommitted decision',
+  cause =>
+    withSimCluster({ brokers: 5, settings }, async cluster => {
+      await initProducerId(cluster.session(), 'setup')
+      const stateTopic = cluster.image.topicByName('__transaction_state')
+      const { replicas = [] } = stateTopic?.partitions[0] ?? {}
+      const [first = 0, second = 0, third = 0] = replicas
+      const other = cluster.ids.find(id => !replicas.includes(id)) ?? 0
+      const orders = { topic: await cluster.admin.createTopic({ name: 'orders', assignment: [[other]] }), index: 0 }
+      await new TransactionalProducer(cluster.session(), 'a').write(new PartitionLedger(orders, false), 1)
+      const transactionsOn = (id: number) => cluster.machine(id).running?.coordinators.transactions
+      const endOffset = () => cluster.machine(other).running?.partitions.find('orders', 0)?.log.logEndOffset
 
-    const producer = await transactionsOn(first)?.coordinator.describe('a')
-    for (const id of [first, second]) cluster.network.cuts.add(`n${id}>n${third}`)
-    if (producer)
-      transactionsOn(first)
-        ?.coordinator.endWithEpoch('a', producer, true)
-        .catch(() => {})
-    await cluster.sleep(100)
-    await cluster.stop('kill', first)
-    const stateOn = (id: number) => transactionsOn(id)?.runtime.shardOf('a')?.find('a')?.state
-    await cluster.until(() => (stateOn(second) === undefined ? 'the next coordinator has not loaded' : null))
-    await cluster.sleep(500)
-    expect([stateOn(second), endOffset()]).toEqual(['PrepareCommit', 1])
+      const producer = await transactionsOn(first)?.coordinator.describe('a')
+      for (const id of [first, second]) cluster.network.cuts.add(`n${id}>n${third}`)
+      if (producer)
+        transactionsOn(first)
+          ?.coordinator.endWithEpoch('a', producer, true)
+          .catch(() => {})
+      await cluster.sleep(100)
+      if (cause === 'failover') await cluster.stop('kill', first)
+      else await cluster.admin.reassign({ topic: stateTopic!, index: 0 }, [first, third])
+      const next = cause === 'failover' ? second : first
+      const stateOn = (id: number) => transactionsOn(id)?.runtime.shardOf('a')?.find('a')?.state
+      await cluster.until(() => (stateOn(next) === undefined ? 'the next coordinator has not loaded' : null))
+      await cluster.sleep(500)
+      expect([stateOn(next), endOffset()]).toEqual(['PrepareCommit', 1])
 
-    cluster.reconnect()
-    await cluster.until(() => (stateOn(second) === 'CompleteCommit' ? null : 'the commit is not complete'))
-    expect(endOffset()).toBe(2)
-  }))
+      cluster.reconnect()
+      await cluster.until(() => (stateOn(next) === 'CompleteCommit' ? null : 'the commit is not complete'))
+      expect(endOffset()).toBe(2)
+    })
+)

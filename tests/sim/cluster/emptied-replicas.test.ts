@@ -1,5 +1,5 @@
 // Replicas whose log is empty or about to be reset: after corruption, DeleteRecords, retention or a reassignment.
-import { produceApi } from '@streambus/protocol'
+import { listOffsetsApi, produceApi } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
 import type { Configs } from '../../safety/admin.ts'
@@ -199,4 +199,52 @@ test('planted: a replica that is removed and added again joins the ISR with its 
     cluster.reconnect()
     await cluster.healed()
     expect(await lettersOn(cluster, orders, 5)).toBe('abcd')
+  }))
+
+test('a follower whose abandoned connection is accepted after its new one keeps replicating', () =>
+  withSimCluster({ brokers: 5 }, async cluster => {
+    const orders = { topic: await cluster.admin.createTopic({ name: 'orders', assignment: [[4]] }), index: 0 }
+    await write(cluster, orders, 'ab')
+    await cluster.healed()
+    cluster.network.cuts.add('n5>n4')
+    for (const replicas of [[4, 5], null]) {
+      await cluster.admin.reassign(orders, replicas)
+      await cluster.sleep(30)
+    }
+    cluster.reconnect()
+    await cluster.admin.reassign(orders, [4, 5])
+    await cluster.sleep(2_000)
+    await write(cluster, orders, 'cd')
+    await cluster.healed()
+    expect(await lettersOn(cluster, orders, 5)).toBe('abcd')
+  }))
+
+/** Broker 3 leads alone, below the minimum ISR, with one uncommitted record after two committed ones. */
+async function withUncommittedTail(cluster: SimCluster): Promise<PartitionRef> {
+  const orders = await createOrders(cluster, [3, 4], { 'min.insync.replicas': '2' })
+  await write(cluster, orders, 'ab')
+  await cluster.stop('graceful', 4)
+  await (await unreplicatedWriter(cluster))()
+  return orders
+}
+
+test('removing a replica below the minimum ISR keeps the end offset available', () =>
+  withSimCluster({ brokers: 5 }, async cluster => {
+    const orders = await withUncommittedTail(cluster)
+    cluster.network.cuts.add('n5>n3')
+    for (const replicas of [[3, 4, 5], null]) await cluster.admin.reassign(orders, replicas)
+    await cluster.sleep(1_000)
+    const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, timestamp: -1 }] }]
+    const leader = await cluster.session().client.node(3)
+    const response = await leader.send(listOffsetsApi, { replicaId: -1, isolationLevel: 0, topics })
+    expect(response.topics[0]?.partitions[0]).toMatchObject({ errorCode: 0, offset: 2 })
+  }))
+
+test('a leader that becomes the only replica commits its tail', () =>
+  withSimCluster({ brokers: 5 }, async cluster => {
+    const orders = await withUncommittedTail(cluster)
+    await cluster.sleep(1_000)
+    await cluster.admin.reassign(orders, [3])
+    await cluster.sleep(1_000)
+    expect(await lettersOn(cluster, orders)).toBe('abu')
   }))

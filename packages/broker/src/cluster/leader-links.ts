@@ -6,6 +6,7 @@ import type { Connection } from '@streambus/wire-client'
 import type { LeaderLink } from '../replication/fetcher.ts'
 import { FetchResponseReader } from './fetch-response-reader.ts'
 
+const CLOSED = 'the link to the leader is closed'
 const CONNECT_TIMEOUT_MS = 1_000
 /** A response may exceed the requested size by one batch. */
 const RESPONSE_BYTES_MAX = 128 * 1024 * 1024
@@ -32,7 +33,10 @@ export class TcpLeaderLink implements LeaderLink {
     this.#connection ??= this.#connect()
     const own = this.#connection
     try {
-      return await (await own).send(fetchApi, request)
+      const connection = await own
+      // The request would replace the session of the link that has taken over.
+      if (this.#isClosed) throw new Error(CLOSED)
+      return await connection.send(fetchApi, request)
     } catch (error) {
       // The next fetch opens a new connection, and with it a new fetch session.
       if (this.#connection === own) this.#connection = null
@@ -49,7 +53,7 @@ export class TcpLeaderLink implements LeaderLink {
 
   async #connect(): Promise<Connection> {
     const { clock } = this.#options
-    if (this.#isClosed) throw new Error('the link to the leader is closed')
+    if (this.#isClosed) throw new Error(CLOSED)
     const address = { host: 'leader', port: 0 }
     // Loaded by the first fetch, because a single broker needs no client.
     const client = await import('@streambus/wire-client')

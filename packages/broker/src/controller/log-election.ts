@@ -56,7 +56,17 @@ function candidatesOf(partition: PartitionImage, reports: LogElection['reports']
     const isDoubtful = report.condition === 'verified' && unverified.includes(nodeId)
     return [isDoubtful ? { ...candidate, condition: 'intact' } : candidate]
   })
-  return candidates.toSorted((a, b) => compareLogs(b, a))
+  return withoutStale(candidates, partition).toSorted((a, b) => compareLogs(b, a))
+}
+
+/**
+ * An empty log has no epoch to show that its end offset is from before an unclean election. Unless it is eligible, it
+ * is ignored when another replica has records that it may lack.
+ */
+function withoutStale(candidates: readonly Candidate[], { uncleanEpoch = -1 }: PartitionImage): readonly Candidate[] {
+  const isCurrent = (log: Candidate): boolean => isReadable(log) && (log.isEligible || log.lastEpoch >= uncleanEpoch)
+  if (uncleanEpoch < 0 || !candidates.some(isCurrent)) return candidates
+  return candidates.filter(({ isEligible, lastEpoch }) => isEligible || lastEpoch >= 0)
 }
 
 /**
@@ -90,11 +100,7 @@ function findSurvivor(
   election: LogElection
 ): Candidate | undefined {
   const eligible = candidates.filter(({ isEligible }) => isEligible)
-  // An empty log has no epoch to show whether its end offset is from before an unclean election.
-  const mayBeStale = ({ lastEpoch }: Candidate): boolean => lastEpoch === -1 && partition.uncleanEpoch !== undefined
-  const conflicts = (log: Candidate, other: Candidate): boolean =>
-    hasDiverged(log, other) || (mayBeStale(log) && other.condition === 'damaged')
-  const consistent = candidates.filter(each => each.isEligible || !eligible.some(other => conflicts(each, other)))
+  const consistent = candidates.filter(each => each.isEligible || !eligible.some(other => hasDiverged(each, other)))
   const [furthest] = consistent
   const isKnown = (nodeId: number): boolean => (election.reports.get(nodeId)?.condition ?? 'offline') !== 'offline'
   const isAllKnown = haveAllReported(partition, election) && (partition.eligible ?? []).every(isKnown)
@@ -113,7 +119,7 @@ function findBestEffort(
   candidates: readonly Candidate[],
   election: LogElection
 ): Candidate | undefined {
-  const readable = candidates.filter(each => isIntact(each) || each.condition === 'damaged')
+  const readable = candidates.filter(isReadable)
   const tied = readable.filter(each => compareLogs(each, readable[0] as Candidate) === 0)
   if (tied.length > 0) return tied.find(isIntact) ?? tied[0]
   const mayStartEmpty = election.isForced === true || haveAllReported(partition, election)
@@ -148,6 +154,10 @@ function hasDiverged(log: LogReport, other: LogReport): boolean {
 
 function isIntact({ condition }: LogReport): boolean {
   return condition === 'verified' || condition === 'intact'
+}
+
+function isReadable(log: LogReport): boolean {
+  return isIntact(log) || log.condition === 'damaged'
 }
 
 /** A log that retention has emptied has no epoch, and is compared by its end alone. */

@@ -46,12 +46,14 @@ export function applyRole(held: Held, roles: PartitionImage, host: RoleHost, awa
   replica.updateRoles(roles, nodeId)
   if (isLed) replica.standing = 'silent'
   if (!isLed || held.leadership?.epoch !== leaderEpoch) {
-    held.leadership?.end('NOT_LEADER_OR_FOLLOWER')
+    const previous = held.leadership
+    previous?.end('NOT_LEADER_OR_FOLLOWER')
     if (isLed || leader < 0) replication?.unfollow(replica)
     if (isLed && roles.logStart?.leaderEpoch === leaderEpoch) catchUpLogStart(replica, roles.logStart.offset)
     if (isLed) catchUpRemoteEnd(replica, host)
     if (isLed) dropUploadedLoss(replica)
     held.leadership = isLed ? new Leadership(replica, leaderEpoch, awaited) : null
+    if (previous !== null) held.leadership?.continueFrom(previous)
   }
   // A fetch would put a damaged replica into the ISR. It waits for its resync instead.
   const isFollower = !isLed && leader >= 0 && !(replica.isDamaged && replica.standing === 'silent')

@@ -66,6 +66,8 @@ export class Leadership {
   readonly #onLatency: (latencyMs: number) => void
   /** The log end offset when this epoch began. */
   readonly #startOffset: number
+  /** The log end offset when this broker took over. No earlier leader has acknowledged more. */
+  #takeoverOffset: number
   /** Null as long as there is no other replica. */
   #inSync: IsrTracker | null = null
   #tailWatchers: readonly TailWatcher[] = []
@@ -78,6 +80,7 @@ export class Leadership {
     this.replica = replica
     this.epoch = epoch
     this.#startOffset = replica.log.logEndOffset
+    this.#takeoverOffset = this.#startOffset
     this.#onLatency = latencyMs => replica.probe.committed(latencyMs)
     replica.log.announceEpoch(epoch)
     replica.onDurable = () => this.#acknowledge()
@@ -119,12 +122,22 @@ export class Leadership {
 
   /** The high watermark covers all that an earlier leader acknowledged, so the end offset may be reported (KIP-207). */
   get isEndKnown(): boolean {
+    return this.replica.highWatermark >= this.#takeoverOffset
+  }
+
+  /** All records from before this epoch are committed, including unacknowledged ones. */
+  get isStartCommitted(): boolean {
     return this.replica.highWatermark >= this.#startOffset
   }
 
   /** The ISR is below its minimum, so nothing more is committed, and the high watermark is final until it expands. */
   get isShortOfReplicas(): boolean {
     return this.inSyncCount < this.minInSync && this.isEndKnown
+  }
+
+  /** `previous` is this broker's last leadership. If no epoch lies between the two, no other broker has led. */
+  continueFrom(previous: Leadership): void {
+    if (previous.epoch === this.epoch - 1) this.#takeoverOffset = previous.#takeoverOffset
   }
 
   /** Called for each change of the partition's metadata, in order. */
@@ -137,7 +150,7 @@ export class Leadership {
       // An earlier leader wrote the tail, so no request would trigger its fsync.
       log.requestSync()
       this.replica.limitPurgedOffset(Math.max(this.#startOffset, this.replica.highWatermark))
-    } else if (this.isEndKnown) return
+    } else if (this.isStartCommitted) return
     // A follower that has become the only replica commits the records that it had not seen committed.
     else this.replica.log.requestSync()
     this.#inSyncChanged()

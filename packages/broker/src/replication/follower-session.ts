@@ -38,6 +38,8 @@ export interface ResponseContext {
   afterWrite(run: () => void): void
   /** A delayed request resumes. */
   unpark(): void
+  /** Closes the connection after the response. */
+  endConnection?(detail: string): void
 }
 
 interface Parked {

@@ -22,8 +22,11 @@ export class FollowerSessions {
     if (present !== undefined && brokerEpoch < present.brokerEpoch) return refused('STALE_BROKER_EPOCH')
     const connectionId = context.session?.connectionId ?? 0
     // A delayed request on a connection that the follower has abandoned may report records that it no longer has.
-    if (brokerEpoch === present?.brokerEpoch && connectionId < present.connectionId)
+    if (brokerEpoch === present?.brokerEpoch && connectionId < present.connectionId) {
+      // If the follower still uses this connection, it opens a newer one.
+      context.endConnection?.('the follower has a fetch session on a newer connection')
       return refused('FETCH_SESSION_ID_NOT_FOUND')
+    }
     if (request.sessionId === 0) return this.#begin(brokerId, brokerEpoch, connectionId).request(request, context)
     if (present?.id !== request.sessionId) return refused('FETCH_SESSION_ID_NOT_FOUND')
     // The follower has registered again, and needs a session with its new broker epoch.

@@ -188,3 +188,23 @@ test('planted: the first replica that restarts is elected', () => {
     { numRuns: 2_000 }
   )
 })
+
+describe('an empty log outside the ELR', () => {
+  const EMPTY = { ...reportOf([]), logStartOffset: 10, endOffset: 10, highWatermark: 10 }
+  const WIPED = reportOf([], 'unreadable')
+  const CURRENT = reportOf([2, 2])
+
+  test('wins by its end offset if there was no unclean election', () => {
+    expect(run({ eligible: [1] }, { 1: WIPED, 2: CURRENT, 3: EMPTY }).leader).toBe(3)
+  })
+
+  test('loses to records since an unclean election, but not to older ones', () => {
+    const reports = { 1: WIPED, 2: CURRENT, 3: EMPTY }
+    expect(run({ eligible: [1], uncleanEpoch: 2 }, reports).leader).toBe(2)
+    expect(run({ eligible: [1], uncleanEpoch: 3 }, reports).leader).toBe(3)
+  })
+
+  test('loses to them in the next unclean election too', () => {
+    expect(run({ eligible: [1], uncleanEpoch: 2 }, { 2: CURRENT, 3: EMPTY }, { isUncleanAllowed: true }).leader).toBe(2)
+  })
+})

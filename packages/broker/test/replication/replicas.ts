@@ -101,6 +101,7 @@ export interface Asking {
   readonly maxWaitMs?: number
   readonly maxBytes?: number
   readonly unpark?: () => void
+  readonly endConnection?: () => void
 }
 
 /** One request that names `partitions`. The buffers of its answer are copies. */
@@ -110,7 +111,7 @@ export async function ask(
   asking: Asking = {}
 ): Promise<Input<FetchResponse>> {
   const { brokerId = 2, brokerEpoch = 1, sessionId = 0, sessionEpoch = 0, maxWaitMs = 0, maxBytes = 1 << 20 } = asking
-  const { unpark = () => {}, connectionId = 1 } = asking
+  const { unpark = () => {}, endConnection = () => {}, connectionId = 1 } = asking
   const released: (() => void)[] = []
   const answer = await sessions.fetch(
     {
@@ -131,6 +132,7 @@ export async function ask(
       bytesAtOnce: Number.POSITIVE_INFINITY,
       afterWrite: run => void released.push(run),
       unpark,
+      endConnection,
       session: { connectionId }
     }
   )

@@ -1,6 +1,6 @@
 // The fetches and the resignation of a corrupt follower, and of an empty one after an unclean election.
 import { stampOffsetAndEpoch } from '@streambus/protocol/records'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import type { IsrProposal, IsrResponse, ReplicaRoles } from '../../src/partition/isr-tracker.ts'
 import type { Replica } from '../../src/partition/replica.ts'
 import { Following } from '../../src/replication/following.ts'
@@ -96,8 +96,10 @@ test('a delayed fetch from an abandoned connection does not undo a withdrawal', 
   const follower = replicaWith(0, 3, 3)
   const delayed = followingOf(follower).request(1000)
   await ask(sessions, [followingOf(withdraw(follower)).request(1000)], { connectionId: 8 })
-  expect((await ask(sessions, [delayed], { connectionId: 7 })).responses).toEqual([])
+  const endConnection = vi.fn()
+  expect((await ask(sessions, [delayed], { connectionId: 7, endConnection })).responses).toEqual([])
   expect(proposals).toEqual([])
+  expect(endConnection).toHaveBeenCalledOnce()
   await ask(sessions, [delayed], { connectionId: 7, brokerEpoch: 2 })
   expect(proposals).toHaveLength(1)
 })

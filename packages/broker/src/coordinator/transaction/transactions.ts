@@ -70,7 +70,7 @@ export class Transactions {
       probe,
       others,
       isCurrent: (id, epoch) => this.#leadershipOf(id, epoch) !== null,
-      isLoadCommitted: (id, epoch) => this.#leadershipOf(id, epoch)?.isEndKnown === true
+      isLoadCommitted: (id, epoch) => this.#leadershipOf(id, epoch)?.isStartCommitted === true
     })
     this.runtime = new CoordinatorRuntime<TransactionShard, TransactionChange>({
       topic: TRANSACTIONS_TOPIC,
