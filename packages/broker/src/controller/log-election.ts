@@ -64,7 +64,7 @@ function candidatesOf(partition: PartitionImage, reports: LogElection['reports']
  * is ignored when another replica has records that it may lack.
  */
 function withoutStale(candidates: readonly Candidate[], { uncleanEpoch = -1 }: PartitionImage): readonly Candidate[] {
-  const isCurrent = (log: Candidate): boolean => isReadable(log) && (log.isEligible || log.lastEpoch >= uncleanEpoch)
+  const isCurrent = (log: Candidate): boolean => isReadable(log) && log.lastEpoch >= (log.isEligible ? 0 : uncleanEpoch)
   if (uncleanEpoch < 0 || !candidates.some(isCurrent)) return candidates
   return candidates.filter(({ isEligible, lastEpoch }) => isEligible || lastEpoch >= 0)
 }

@@ -204,7 +204,12 @@ describe('an empty log outside the ELR', () => {
     expect(run({ eligible: [1], uncleanEpoch: 3 }, reports).leader).toBe(3)
   })
 
-  test('loses to them in the next unclean election too', () => {
+  test('wins against an eligible log that is empty too', () => {
+    const reports = { 1: reportOf([], 'damaged'), 2: WIPED, 3: EMPTY }
+    expect(run({ eligible: [1], uncleanEpoch: 2 }, reports).leader).toBe(3)
+  })
+
+  test('loses to later records in the next unclean election too', () => {
     expect(run({ eligible: [1], uncleanEpoch: 2 }, { 2: CURRENT, 3: EMPTY }, { isUncleanAllowed: true }).leader).toBe(2)
   })
 })

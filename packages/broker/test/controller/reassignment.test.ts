@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { fenceRemovedReplicas } from '../../src/controller/reassignment.ts'
 import { openTopic } from './one-topic.ts'
 
 test('a new target keeps the only in-sync replica until the new replicas have caught up', async () => {
@@ -71,4 +72,10 @@ test('removing a replica starts a new leader epoch, and adding one does not', as
   await reassign([2])
   await catchUp(2)
   expect(partition()).toMatchObject({ leader: 2, leaderEpoch: 2, replicas: [2] })
+})
+
+test("the log start of the leader's election is carried into that epoch", () => {
+  const roles = { index: 0, leader: 4, leaderEpoch: 2, partitionEpoch: 5, replicas: [4, 5], isr: [4] }
+  const before = { ...roles, logStart: { leaderEpoch: 2, offset: 7 } }
+  expect(fenceRemovedReplicas(before, { ...before, replicas: [4] }).logStart).toEqual({ leaderEpoch: 3, offset: 7 })
 })
