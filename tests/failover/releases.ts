@@ -12,7 +12,7 @@ import type { Fault, Struck } from './fault.ts'
 
 const REPOSITORY = path.join(import.meta.dirname, '../..')
 /** The highest metadata.version of today's release. */
-const LEVEL = 27
+const LEVEL = 28
 /** Of the broker, within a release. */
 const MAIN = 'packages/cli/bin/streambus.js'
 /** Becomes the program of the release that the file names, instead of today's. */
