@@ -3,6 +3,7 @@ import {
   type ApiSchema,
   alterConfigsApi,
   alterPartitionReassignmentsApi,
+  alterReplicaLogDirsApi,
   createPartitionsApi,
   createTopicsApi,
   deleteRecordsApi,
@@ -12,7 +13,8 @@ import {
   electLeadersApi,
   type Input,
   incrementalAlterConfigsApi,
-  unregisterBrokerApi
+  unregisterBrokerApi,
+  updateFeaturesApi
 } from '@streambus/protocol'
 import { errorName, finalError, type PartitionRef, retrying, type Session, type TopicRef } from './session.ts'
 
@@ -133,6 +135,23 @@ export class Admin {
     } catch {
       return false
     }
+  }
+
+  /** One attempt to move the replica on broker `id` to its log directory `path`. */
+  async moveReplica({ topic, index }: PartitionRef, id: number, path: string): Promise<void> {
+    const request = { dirs: [{ path, topics: [{ name: topic.name, partitions: [index] }] }] }
+    try {
+      await (await this.#session.client.node(id)).send(alterReplicaLogDirsApi, request)
+    } catch {
+      this.#session.client.forget()
+    }
+  }
+
+  raiseMetadataVersion(maxVersionLevel: number): Promise<ErrorName> {
+    const featureUpdates = [{ feature: 'metadata.version', maxVersionLevel, upgradeType: 1 }]
+    return retrying(this.#session, async () => {
+      return finalError((await this.#send(updateFeaturesApi, { featureUpdates, timeoutMs: TIMEOUT_MS })).errorCode)
+    })
   }
 
   unregister(brokerId: number): Promise<ErrorName> {

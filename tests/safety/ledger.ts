@@ -39,6 +39,8 @@ export class PartitionLedger implements PartitionRef {
   endOffset = 0
   /** Its topic is being deleted, or its only copy was damaged: clients leave it alone, and nothing is checked. */
   isAbandoned = false
+  /** An unclean election may have lost records and reused their offsets. Clients continue, but nothing is checked here. */
+  isUnchecked = false
 
   constructor({ topic, index }: PartitionRef, isCompacted: boolean) {
     this.topic = topic
@@ -47,12 +49,12 @@ export class PartitionLedger implements PartitionRef {
   }
 
   /** Makes up the next record. */
-  newEntry(random: Random, transaction: Transaction | null): Entry {
+  newEntry(random: Random, transaction: Transaction | null, valueBytes = random.between(20, 170)): Entry {
     const count = this.#entries.size
     const id = `<${this.topic.id}/${this.index}/${count}>`
     const key = `k${Math.floor(count / KEYS.recordsPerStep) + random.below(KEYS.window)}`
     const isTombstone = this.isCompacted && random.chance(0.3)
-    const value = isTombstone ? null : `v${count}`.padEnd(random.between(20, 170), '.')
+    const value = isTombstone ? null : `v${count}`.padEnd(valueBytes, '.')
     const entry = { id, key, value, transaction, offset: -1 }
     this.#entries.set(id, entry)
     this.#byKey.set(key, [...(this.#byKey.get(key) ?? []), entry])
@@ -60,7 +62,7 @@ export class PartitionLedger implements PartitionRef {
   }
 
   acknowledged(entries: readonly Entry[], baseOffset: number): void {
-    if (this.isAbandoned) return
+    if (this.isAbandoned || this.isUnchecked) return
     for (const [i, entry] of entries.entries()) this.#place(entry, baseOffset + i, 'its leader')
     this.endOffset = Math.max(this.endOffset, baseOffset + entries.length)
   }
@@ -84,7 +86,7 @@ export class PartitionLedger implements PartitionRef {
 
   /** Holds at any time for any replica: the view has only committed records, at their offsets, and skips none. */
   checkView({ records, endOffset }: ReplicaView, replica: string, fromOffset = 0): void {
-    if (this.isAbandoned) return
+    if (this.isAbandoned || this.isUnchecked) return
     for (const record of records) this.checkRecord(record, replica)
     const served = new Set(records.map(({ offset }) => offset))
     const lost = this.required().filter(

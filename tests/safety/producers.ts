@@ -3,7 +3,7 @@ import { coordinatorOf, initProducerId as requestProducerId } from '@streambus/c
 import { addPartitionsToTxnApi, type ErrorName, endTxnApi, produceApi } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { holds } from '../sim/kit/violation.ts'
-import type { PartitionLedger, Transaction } from './ledger.ts'
+import type { Entry, PartitionLedger, Transaction } from './ledger.ts'
 import { errorName, finalError, labelOf, type PartitionRef, retrying, type Session } from './session.ts'
 
 const TIMEOUT_MS = 1_500
@@ -53,6 +53,11 @@ export class IdempotentProducer {
     const batch = { ...this.#id, ledger, count, baseSequence: this.#sequence, transactionalId: null, transaction: null }
     const error = await send(this.#session, batch)
     this.#sequence += count
+    if (error === 'OUT_OF_ORDER_SEQUENCE_NUMBER' && ledger.isUnchecked) {
+      this.#id = null
+      this.#sequence = 0
+      return
+    }
     holds(error === 'NONE' || ledger.isAbandoned, 'REJECTED', () => `${labelOf(ledger)} rejects a batch with ${error}`)
   }
 }
@@ -102,7 +107,8 @@ export class TransactionalProducer {
     this.#hasFailed = false
   }
 
-  #add({ producerId, producerEpoch }: ProducerId, { topic, index }: PartitionRef): Promise<void> {
+  #add({ producerId, producerEpoch }: ProducerId, ledger: PartitionLedger): Promise<void> {
+    const { topic, index } = ledger
     const request = {
       v3AndBelowTransactionalId: this.#transactionalId,
       v3AndBelowProducerId: producerId,
@@ -113,7 +119,9 @@ export class TransactionalProducer {
       const connection = await coordinatorOf(this.#session.client, this.#transactionalId, 'transaction')
       const response = await connection.send(addPartitionsToTxnApi, request, { version: 3 })
       const error = errorName(response.resultsByTopicV3AndBelow[0]?.resultsByPartition[0]?.partitionErrorCode)
-      if (error !== 'NONE') throw new Error(`the partition was not added: ${error}`)
+      // The batch then fails, too.
+      const isFinal = ledger.isAbandoned || error === 'PRODUCER_FENCED' || error === 'INVALID_PRODUCER_EPOCH'
+      if (error !== 'NONE' && !isFinal) throw new Error(`the partition was not added: ${error}`)
     })
   }
 
@@ -140,13 +148,7 @@ async function send(session: ProducerSession, batch: Batch): Promise<ErrorName> 
   const { clock, random, onAcknowledged } = session
   const { ledger, count, transaction, transactionalId, isVersion1 = false, ...producer } = batch
   const entries = Array.from({ length: count }, () => ledger.newEntry(random, transaction))
-  const builder = new RecordBatchBuilder()
-  for (const { id, key, value } of entries) {
-    const headers = [{ key: 'id', value: Buffer.from(id) }]
-    const bytes = value === null ? null : Buffer.from(value)
-    builder.append({ key: Buffer.from(key), value: bytes, headers, timestamp: clock.wallMs() })
-  }
-  const records = builder.build({ ...producer, isTransactional: transaction !== null })
+  const records = builderOf(entries, clock.wallMs()).build({ ...producer, isTransactional: transaction !== null })
   const sentMs = clock.monotonicMs()
   const { error, baseOffset } = await retrying(session, async () =>
     ledger.isAbandoned ? ABANDONED : produce(session, ledger, { records, transactionalId, isVersion1 })
@@ -155,6 +157,15 @@ async function send(session: ProducerSession, batch: Batch): Promise<ErrorName> 
   ledger.acknowledged(entries, baseOffset)
   onAcknowledged?.({ ledger, lastOffset: baseOffset + count - 1, sentMs })
   return error
+}
+
+export function builderOf(entries: readonly Entry[], timestamp: number): RecordBatchBuilder {
+  const builder = new RecordBatchBuilder()
+  for (const { id, key, value } of entries) {
+    const headers = [{ key: 'id', value: Buffer.from(id) }]
+    builder.append({ key: Buffer.from(key), value: value === null ? null : Buffer.from(value), headers, timestamp })
+  }
+  return builder
 }
 
 const ABANDONED = { error: 'UNKNOWN_TOPIC_ID', baseOffset: -1 } as const

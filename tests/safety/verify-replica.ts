@@ -40,7 +40,7 @@ export async function probeLeader({ client }: Session, ledger: PartitionLedger):
     // A deposed leader may serve what it has until it learns of its successor.
     if (isUndone && leaderEpoch >= deletedInEpoch) throw deletedRecordsReturn(ledger, view, `leader ${nodeId}`)
   } catch (error) {
-    if (error instanceof Violation && !ledger.isAbandoned) throw error
+    if (error instanceof Violation && !ledger.isAbandoned && !ledger.isUnchecked) throw error
   }
 }
 

@@ -6,7 +6,9 @@ import { errorByCode, offsetCommitApi, offsetFetchApi } from '@streambus/protoco
 import type { ClusterClient } from '@streambus/wire-client'
 import type { Random } from '../kit/random.ts'
 import { holds, Violation } from '../kit/violation.ts'
-import { TOPIC } from './producer.ts'
+
+/** The topic whose offsets are committed. */
+export const TOPIC = 'events'
 
 export interface CommitterOptions {
   readonly clock: Clock

@@ -8,6 +8,8 @@ export interface HealthOptions {
   readonly isExempt?: (topic: TopicImage, index: number) => boolean
   /** Producers may be writing, so log ends are not compared. */
   readonly isBusy?: boolean
+  /** An unclean election may have lost a marker, so that a transaction stays open. */
+  readonly mayHang?: boolean
 }
 
 /** What keeps the cluster of `machines` from being healthy; null if nothing does. */
@@ -56,7 +58,7 @@ function replicaProblem(
   brokers: ReadonlyMap<number, Running>,
   { name }: TopicImage,
   { index, leader, replicas }: PartitionImage,
-  { isBusy = false }: HealthOptions
+  { isBusy = false, mayHang = false }: HealthOptions
 ): string | null {
   const endOffset = brokers.get(leader)?.partitions.find(name, index)?.log.logEndOffset
   for (const id of replicas) {
@@ -64,7 +66,8 @@ function replicaProblem(
     if (replica === undefined) return `is offline on ${nameOf(id)}`
     if (replica.isDamaged) return `is corrupt on ${nameOf(id)}`
     const { lastStableOffset, highWatermark, log } = replica
-    if (isBusy || (lastStableOffset === endOffset && log.logEndOffset === endOffset)) continue
+    if (isBusy || ((mayHang ? highWatermark : lastStableOffset) === endOffset && log.logEndOffset === endOffset))
+      continue
     const has = `LSO ${lastStableOffset}, high watermark ${highWatermark} and log end ${log.logEndOffset}`
     return `has ${has} on ${nameOf(id)}, and log end ${endOffset} on its leader`
   }

@@ -1,6 +1,8 @@
 // A simulated machine: a disk that can lose what was not synced, and on it one life of a broker after the other.
+import { makeDurableDirectory, readWhole, replaceWhole } from '@streambus/base'
 import { Broker, type Config, identified, type Log, loadConfig } from '@streambus/broker'
 import { inlineRunner } from '@streambus/broker/inline-compaction'
+import { targetsIn } from '../../safety/damage.ts'
 import { TimedDisk } from '../kit/disk.ts'
 import { ProcessClock } from '../kit/process-clock.ts'
 import type { Random } from '../kit/random.ts'
@@ -11,6 +13,7 @@ import type { Trace } from '../trace.ts'
 import type { Running } from './parts.ts'
 
 const PORT = 9_000
+const RESTART_MS = 2_000
 export const LOG_DIR = '/data'
 
 const SETTINGS = {
@@ -40,6 +43,9 @@ export interface MachineOptions {
   readonly onAlarm: (what: string) => void
 }
 
+/** The contents of a disk by path; null for a directory. */
+export type DiskCopy = ReadonlyMap<string, Buffer | null>
+
 export function nameOf(id: number): string {
   return `n${id}`
 }
@@ -63,6 +69,12 @@ export class Machine {
   exitedMs = -1
   /** Its last process ended with a power loss. */
   hasLostPower = false
+  /** The highest inter-broker protocol version with which its next process registers; null: the latest. */
+  maxVersion: number | null = null
+  /** Its disk has returned errors to the current process, which may exit for them. */
+  #mayExit = false
+  #isDiskFailing = false
+  #registering: Running | null = null
 
   constructor(options: MachineOptions) {
     this.id = options.id
@@ -76,6 +88,10 @@ export class Machine {
 
   get disk(): TimedDisk {
     return this.#disk
+  }
+
+  get logDirs(): string[] {
+    return (this.#options.settings?.['log.dirs'] ?? LOG_DIR).split(',')
   }
 
   get broker(): Broker | null {
@@ -93,6 +109,7 @@ export class Machine {
     tcp.powered(nameOf(this.id))
     this.#say('starts')
     this.#life = life
+    this.#mayExit = this.#isDiskFailing
     void this.#run(life, random.fork(`life ${++this.#starts}`))
   }
 
@@ -111,7 +128,7 @@ export class Machine {
         version: '0.0.0-sim',
         compaction: inlineRunner(this.#disk, life),
         openStore: async (url, options) => this.#options.store.open(url, options, life),
-        onFatal: error => onAlarm(`${name} ended by itself: ${error.message}`),
+        onFatal: error => this.#exit(life, `exits: ${error.message}`),
         onLeft: () => {
           if (!this.isLeaving) onAlarm(`${name} left the cluster unasked`)
           timeline.after(0, () => this.end('kill'))
@@ -123,7 +140,44 @@ export class Machine {
       this.isServing = true
       this.#say('serves clients')
     } catch (error) {
-      if (!life.isOver) onAlarm(`${name} cannot start: ${(error as Error).message}`)
+      this.#exit(life, `cannot start: ${(error as Error).message}`)
+    }
+  }
+
+  /** A service manager restarts a broker that has exited for a disk error. */
+  #exit(life: ProcessClock, why: string): void {
+    const { timeline, onAlarm } = this.#options
+    if (life.isOver) return
+    if (!this.#mayExit) return onAlarm(`${nameOf(this.id)} ${why}`)
+    this.#say(why)
+    life.isOver = true
+    timeline.after(0, () => this.#life === life && this.end('kill'))
+    const starts = this.#starts
+    timeline.after(RESTART_MS, () => this.#starts === starts && this.start())
+  }
+
+  /** Opening the files whose path contains `path` fails, until the returned function is called. */
+  failOpen(fault: { readonly code: string; readonly path: string }): () => void {
+    const end = this.#disk.failAlways('open', fault)
+    this.#isDiskFailing = this.#mayExit = true
+    return () => {
+      this.#isDiskFailing = false
+      end()
+    }
+  }
+
+  copyDisk(): DiskCopy {
+    const targets = this.logDirs.flatMap(path => targetsIn(this.#disk, path))
+    return new Map(targets.map(({ path, isDirectory }) => [path, isDirectory ? null : readWhole(this.#disk, path)]))
+  }
+
+  restoreDisk(copy: DiskCopy): void {
+    this.wipe()
+    this.#say('gets an earlier copy of its disk')
+    for (const path of this.logDirs) makeDurableDirectory(this.#disk, path)
+    for (const [path, bytes] of copy) {
+      if (bytes === null) makeDurableDirectory(this.#disk, path)
+      else replaceWhole(this.#disk, path, bytes)
     }
   }
 
@@ -158,7 +212,7 @@ export class Machine {
         this.exitedMs = this.#options.timeline.nowMs
         this.#options.timeline.after(0, () => this.#life === life && this.end('kill'))
       },
-      (error: Error) => this.#options.onAlarm(`${nameOf(this.id)} does not stop: ${error.message}`)
+      (error: Error) => this.#exit(life, `does not stop: ${error.message}`)
     )
   }
 
@@ -170,8 +224,16 @@ export class Machine {
   }
 
   /** Called after each event. */
-  planSyncs(): void {
+  afterEvent(): void {
     this.#disk.scheduleSyncs(this.#life ?? undefined)
+    const { running, maxVersion } = this
+    if (running === null || running === this.#registering) return
+    this.#registering = running
+    if (maxVersion === null) return
+    const register = running.cluster.register.bind(running.cluster)
+    Object.assign(running.cluster, {
+      register: (own: Parameters<typeof register>[0]) => register({ ...own, maxVersion })
+    })
   }
 
   #newDisk(): TimedDisk {

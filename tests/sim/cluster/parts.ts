@@ -6,6 +6,7 @@ import '@streambus/schema-registry'
 
 export { type ClusterBootstrapOptions, findCluster } from '../../../packages/broker/src/cluster/cluster-bootstrap.ts'
 export { parseNodeIdRequest } from '../../../packages/broker/src/cluster/node-ids.ts'
+export { LATEST_VERSION, metadataLevelOf } from '../../../packages/broker/src/inter-broker/table.ts'
 export { RecordCodec } from '../../../packages/broker/src/metadata/records.ts'
 export { RemoteTable } from '../../../packages/broker/src/metadata/remote-table.ts'
 export { localOffset } from '../../../packages/broker/src/partition/across-tiers.ts'

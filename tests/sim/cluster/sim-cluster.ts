@@ -18,8 +18,8 @@ import { holds, Violation } from '../kit/violation.ts'
 import { Trace } from '../trace.ts'
 import { dialerOf, openClient } from './client.ts'
 import { type HealthOptions, healthProblem } from './health.ts'
-import { addressOf, LOG_DIR, Machine, type MachineOptions, nameOf } from './machine.ts'
-import { clusterLeave, Sink } from './parts.ts'
+import { addressOf, Machine, type MachineOptions, nameOf } from './machine.ts'
+import { clusterLeave, type Running, Sink } from './parts.ts'
 
 /** Longer than `replica.lag.time.max.ms`. */
 export const HEAL_MS_MAX = 45_000
@@ -56,6 +56,7 @@ export class SimCluster {
   readonly random: Random
   readonly loop: EventLoop
   readonly admin: Admin
+  readonly tcp: SimTcp
   /** What `remote.storage.url` names. */
   readonly store: SimStore
   /** The members of the cluster, running or not, by id. */
@@ -64,11 +65,10 @@ export class SimCluster {
   diskMsMax: number
   readonly #options: SimClusterOptions
   readonly #timeline: Timeline
-  readonly #tcp: SimTcp
   readonly #session: Session
   #clientCount = 0
   #lastId = 0
-  #latest: { readonly index: number; readonly image: MetadataImage } | null = null
+  #latest: { readonly index: number; readonly image: MetadataImage; readonly quorum: Running['quorum'] } | null = null
 
   constructor(options: SimClusterOptions) {
     const { seed = 1, delayMsMax = 1, diskMsMax = 1, linesMax = 80 } = options
@@ -78,7 +78,7 @@ export class SimCluster {
     const timeline = new Timeline(this.random.fork('ties'))
     this.#timeline = timeline
     this.trace = new Trace(timeline, linesMax)
-    this.#tcp = new SimTcp(
+    this.tcp = new SimTcp(
       new SimNetwork({ timeline, random: this.random.fork('network'), faults: uniformLatency(delayMsMax) })
     )
     this.store = new SimStore(new ProcessClock(timeline))
@@ -94,7 +94,7 @@ export class SimCluster {
   }
 
   get network(): SimNetwork {
-    return this.#tcp.network
+    return this.tcp.network
   }
 
   get ids(): number[] {
@@ -110,6 +110,31 @@ export class SimCluster {
   /** The index in the metadata log that `image` has reached. */
   get metadataIndex(): number {
     return this.#latest?.index ?? -1
+  }
+
+  /** The running broker that is the active controller in the highest term. */
+  get controllerId(): number | null {
+    const active = [...this.machines.values()].filter(({ running }) => running?.isActiveController() === true)
+    const termOf = ({ running }: Machine): number => running?.quorum.status.term ?? -1
+    const [latest] = active.toSorted((a, b) => termOf(b) - termOf(a))
+    return latest?.life?.isPaused === false ? latest.id : null
+  }
+
+  /** The voters of the metadata quorum, according to the broker with the most recent metadata. */
+  get voterIds(): number[] {
+    return this.#latest?.quorum.status.voters.map(({ nodeId }) => nodeId) ?? []
+  }
+
+  /** Every broker runs, and has the whole metadata log in the same term. */
+  get isQuorumSettled(): boolean {
+    const states = [...this.machines.values()].map(({ running }) => running?.quorum.status)
+    const [first] = states
+    return states.every(
+      each =>
+        each?.leader != null &&
+        each.term === first?.term &&
+        each.commitIndex === Math.max(...states.map(other => other?.lastIndex ?? 0))
+    )
   }
 
   /** Starts all brokers, waits until they form a cluster, and runs `script`. Rejects with the first violation. */
@@ -144,7 +169,7 @@ export class SimCluster {
       timeline: this.#timeline,
       trace: this.trace,
       random: this.random.fork(`machine ${id}`),
-      tcp: this.#tcp,
+      tcp: this.tcp,
       store: this.store,
       platform: this.#options.platform,
       diskMsMax: () => this.diskMsMax,
@@ -186,18 +211,37 @@ export class SimCluster {
   /** Partitions the network between this broker and the others. Clients still reach it. */
   isolate(id: number): void {
     this.trace.add(`${nameOf(id)} is isolated`)
-    for (const other of this.ids) this.#tcp.network.cuts.add(`n${id}>n${other}`).add(`n${other}>n${id}`)
-    this.#tcp.network.cuts.delete(`n${id}>n${id}`)
+    for (const other of this.ids) this.tcp.network.cuts.add(`n${id}>n${other}`).add(`n${other}>n${id}`)
+    this.tcp.network.cuts.delete(`n${id}>n${id}`)
   }
 
-  reconnect(): void {
-    if (this.#tcp.network.cuts.size > 0) this.trace.add('the network partition ends')
-    this.#tcp.network.cuts.clear()
+  /** Ends all network partitions, firewall rules and stalls; or only the first two, between the brokers `among`. */
+  reconnect(among?: readonly number[]): void {
+    const { network, blocked } = this.tcp
+    if (among === undefined) {
+      if (network.cuts.size + blocked.size > 0) this.trace.add('the network partition ends')
+      network.cuts.clear()
+      return this.tcp.unblock()
+    }
+    for (const way of among.flatMap(from => among.map(to => `n${from}>n${to}`))) {
+      network.cuts.delete(way)
+      blocked.delete(way)
+    }
+  }
+
+  /** Each of the two brokers can open a connection to the other. */
+  isConnected(one: number, other: number): boolean {
+    const ways = [`n${one}>n${other}`, `n${other}>n${one}`]
+    return !ways.some(way => this.network.cuts.has(way) || this.tcp.blocked.has(way))
+  }
+
+  isDisconnected(id: number): boolean {
+    return this.ids.some(other => !this.isConnected(id, other))
   }
 
   /** All files and directories of a broker. */
   files(id: number): Target[] {
-    return targetsIn(this.machine(id).disk, LOG_DIR)
+    return this.machine(id).logDirs.flatMap(path => targetsIn(this.machine(id).disk, path))
   }
 
   damage(id: number, damage: Damage): void {
@@ -238,14 +282,14 @@ export class SimCluster {
     const id = this.#clientCount++
     const clock = this.newProcess()
     const name = `client ${id}`
-    const sockets = this.#tcp.socketsOf(name, clock)
+    const sockets = this.tcp.socketsOf(name, clock)
     const { ids } = this
     // The next brokers to join come last: the present ones may all leave.
     const future = [1, 2, 3].map(count => this.#lastId + count)
     const brokers = [...ids.map((_, i) => ids[(i + id) % ids.length] as number), ...future]
     const end: ClientProcess['end'] = how => {
       clock.isOver = true
-      this.#tcp.ended(name, clock, how)
+      this.tcp.ended(name, clock, how)
     }
     const client = openClient({ id, clock, sockets, brokers })
     return { name, client, clock, random: this.random.fork(name), dial: dialerOf(id, sockets), end }
@@ -280,7 +324,7 @@ export class SimCluster {
       done()
     }
     const output = new Sink(new Writable({ write }))
-    const dial = dialerOf(client, this.#tcp.socketsOf(`client ${client}`, clock))
+    const dial = dialerOf(client, this.tcp.socketsOf(`client ${client}`, clock))
     const streams = { stdin: new Readable(), stdout: output, stderr: output }
     const io = { ...streams, env: {}, clock, dial, onInterrupt: () => () => {} }
     const bootstrap = this.ids.filter(other => other !== id).map(addressOf)
@@ -308,10 +352,10 @@ export class SimCluster {
 
   #afterEvent(): void {
     for (const machine of this.machines.values()) {
-      machine.planSyncs()
-      const metadata = machine.running?.metadata
-      if (metadata !== undefined && metadata.knownIndex > this.metadataIndex)
-        this.#latest = { index: metadata.knownIndex, image: metadata.image }
+      machine.afterEvent()
+      const { metadata, quorum } = machine.running ?? {}
+      if (metadata !== undefined && quorum !== undefined && metadata.knownIndex > this.metadataIndex)
+        this.#latest = { index: metadata.knownIndex, image: metadata.image, quorum }
     }
   }
 }

@@ -36,6 +36,15 @@ export interface SimRequest<Response> {
   readonly onLost?: (what: 'request' | 'response') => void
 }
 
+export interface StreamOptions<T> {
+  /** Combines two items that arrive together, or returns null to keep them apart. */
+  readonly merge?: (a: T, b: T) => T | null
+  /** Nothing passes for now, although the machines can reach each other. */
+  readonly isStalled?: () => boolean
+  /** How long the item occupies the link. Default: 0. */
+  readonly transferMs?: (item: T) => number
+}
+
 interface InFlight<T> {
   readonly atMs: number
   readonly item: T
@@ -116,9 +125,10 @@ export class SimNetwork {
 
   /**
    * One direction of a connection: items arrive in order, and are retransmitted during a partition. Returns the
-   * function that writes. `merge` combines two items that arrive together, or returns null to keep them apart.
+   * function that writes.
    */
-  stream<T>(from: string, to: string, deliver: (item: T) => void, merge?: (a: T, b: T) => T | null): (item: T) => void {
+  stream<T>(from: string, to: string, deliver: (item: T) => void, options: StreamOptions<T> = {}): (item: T) => void {
+    const { merge, isStalled, transferMs } = options
     const { timeline, random, retransmitMs = { first: 200, max: 60_000 } } = this.#options
     const queue: InFlight<T>[] = []
     let isScheduled = false
@@ -129,7 +139,7 @@ export class SimNetwork {
     }
     const transmit = (): void => {
       isScheduled = false
-      if (!this.reaches(from, to)) {
+      if (!this.reaches(from, to) || isStalled?.() === true) {
         schedule(backoffMs)
         backoffMs = Math.min(2 * backoffMs, retransmitMs.max)
         return
@@ -140,7 +150,7 @@ export class SimNetwork {
     }
     return item => {
       const atMs = Math.max(timeline.nowMs + this.faults.latencyMs(random), queue.at(-1)?.atMs ?? 0)
-      queue.push({ atMs, item })
+      queue.push({ atMs: atMs + (transferMs?.(item) ?? 0), item })
       if (!isScheduled) schedule((queue[0] as InFlight<T>).atMs - timeline.nowMs)
     }
   }

@@ -139,5 +139,6 @@ export class SimSocket extends Duplex {
 }
 
 function failure(code: string): Error {
-  return Object.assign(new Error(code), { code })
+  // Not an Error: its stack trace would be a noticeable part of a simulation's time.
+  return Object.assign(Object.create(Error.prototype) as Error, { code, message: code })
 }

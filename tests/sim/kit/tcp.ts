@@ -9,10 +9,32 @@ interface Port {
   readonly accept: (socket: Socket) => void
 }
 
+/** An established connection between two machines. */
+export interface SimConnection {
+  /** Nothing passes in either direction until `unblock`, as when a firewall forgets it. New connections work. */
+  stall(): void
+  reset(): void
+}
+
+interface Connection extends SimConnection {
+  readonly from: string
+  readonly to: string
+  readonly client: SimSocket
+  isStalled: boolean
+}
+
+/** On a slow link, large writes arrive in pieces of this size. */
+const PACKET_BYTES = 4_096
+
 export class SimTcp {
   readonly network: SimNetwork
   readonly #ports = new Map<string, Port>()
   readonly #sockets = new Set<SimSocket>()
+  readonly #connections = new Set<Connection>()
+  /** Firewall rules, as `from>to`. */
+  readonly blocked = new Set<string>()
+  /** Bytes per second of each connection between these machines and other brokers. */
+  readonly slowLinks = new Map<string, number>()
   #clientPort = 40_000
 
   constructor(network: SimNetwork) {
@@ -53,6 +75,23 @@ export class SimTcp {
     this.network.unpowered.delete(machine)
   }
 
+  /** Drops all packets of the connections that `from` opens to `to`. Those in the other direction work. */
+  block(from: string, to: string): void {
+    if (from !== to) this.blocked.add(`${from}>${to}`)
+  }
+
+  /** Ends all firewall rules and stalls. */
+  unblock(): void {
+    this.blocked.clear()
+    for (const connection of this.#connections) connection.isStalled = false
+  }
+
+  between(one: string, other: string): SimConnection[] {
+    const isOpen = ({ client }: Connection): boolean => this.#sockets.has(client)
+    const connects = ({ from, to }: Connection): boolean => [from, to].includes(one) && [from, to].includes(other)
+    return [...this.#connections].filter(connection => isOpen(connection) && connects(connection))
+  }
+
   isKnown(socket: SimSocket): boolean {
     return this.#sockets.has(socket)
   }
@@ -66,18 +105,42 @@ export class SimTcp {
     const host = address.slice(0, address.lastIndexOf(':'))
     const client = new SimSocket({ life, system: this, remote: host, port: this.#clientPort })
     this.#sockets.add(client)
-    const toClient = network.stream<Segment>(host, machine, segment => client.arrived(segment), coalesce)
-    const sendSyn = network.stream<void>(machine, host, () => {
+    let connection: Connection | null = null
+    const isStalled = (): boolean =>
+      connection?.isStalled === true || (this.blocked.size > 0 && this.blocked.has(`${machine}>${host}`))
+    const toClient = this.#stream({ from: host, to: machine, isStalled }, client)
+    const onSyn = (): void => {
       const port = this.#ports.get(address)
       if (port === undefined) return toClient('reset')
       const server = new SimSocket({ life: port.life, system: this, remote: machine, port: this.#clientPort++ })
       this.#sockets.add(server)
       server.connect(toClient)
       port.life.turn(() => port.accept(server as unknown as Socket))
-      client.connect(network.stream<Segment>(machine, host, segment => server.arrived(segment), coalesce))
-    })
-    sendSyn()
+      client.connect(this.#stream({ from: machine, to: host, isStalled }, server))
+      const stall = (): void => void (own.isStalled = true)
+      const reset = (): void => [client, server].forEach(end => end.arrived('reset'))
+      const own: Connection = { from: machine, to: host, client, isStalled: false, stall, reset }
+      connection = own
+      this.#connections.add(own)
+    }
+    network.stream<void>(machine, host, onSyn, { isStalled })()
     return client
+  }
+
+  #stream(
+    { from, to, isStalled }: { readonly from: string; readonly to: string; readonly isStalled: () => boolean },
+    receiver: SimSocket
+  ): (segment: Segment) => void {
+    const rate = (): number | undefined => this.slowLinks.get(from) ?? this.slowLinks.get(to)
+    const isClient = from.startsWith('client') || to.startsWith('client')
+    const transferMs = (segment: Segment): number =>
+      isClient || this.slowLinks.size === 0 ? 0 : (1_000 * segment.length) / (rate() ?? Number.POSITIVE_INFINITY)
+    const deliver = (segment: Segment): void => receiver.arrived(segment)
+    const write = this.network.stream(from, to, deliver, { merge: coalesce, isStalled, transferMs })
+    return segment => {
+      if (typeof segment === 'string' || transferMs(segment) === 0) return write(segment)
+      for (let at = 0; at < segment.length; at += PACKET_BYTES) write(segment.subarray(at, at + PACKET_BYTES))
+    }
   }
 }
 

@@ -1,5 +1,5 @@
 // Batches the ISR changes of many partitions into AlterPartition requests.
-import type { Clock, Timer } from '@streambus/base'
+import { type Clock, delayMsAt, type Timer } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
 import type { IsrChange } from '../controller/cluster-commands.ts'
 
@@ -33,8 +33,13 @@ export class AlterPartitionBatcher {
   /** Rejects if the request fails. */
   ask(change: IsrChange): Promise<ErrorName> {
     return new Promise((resolve, reject) => {
-      this.#waiting.push({ change, resolve, reject })
-      if (this.#timeout === null) this.#send()
+      const enqueue = (): void => {
+        this.#waiting.push({ change, resolve, reject })
+        if (this.#timeout === null) this.#send()
+      }
+      const delayMs = delayMsAt('an ISR proposal is delayed')
+      if (delayMs > 0) this.#clock.after(delayMs, enqueue)
+      else enqueue()
     })
   }
 

@@ -1,5 +1,5 @@
 // Routes commands to the active controller, which may be this broker.
-import type { Clock } from '@streambus/base'
+import { type Clock, delayMsAt, isFaultAt } from '@streambus/base'
 import { ProposalRefused } from '../controller/metadata-stream.ts'
 import { RPCS, type RpcHandlers, type RpcName } from '../inter-broker/table.ts'
 import { backoffMs, Sleeper } from '../scheduling/sleep.ts'
@@ -61,7 +61,10 @@ export class CommandRoute {
       if (leftMs <= 0) throw new ProposalRefused('NOT_CONTROLLER', 'there is no active controller')
       if (to !== null) {
         try {
+          const delayMs = delayMsAt('a command to the controller is delayed')
+          if (delayMs > 0) await this.#sleeper.sleep(delayMs)
           const { answer, index } = await call(to, name, args, leftMs)
+          if (isFaultAt('the response of the controller is lost')) throw new PeerCallFailed('unknown', 'no response')
           await reached(index)
           return answer
         } catch (error) {

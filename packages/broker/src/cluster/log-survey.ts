@@ -1,4 +1,5 @@
 // Collects the replicas' log reports for elections, with one RPC per broker.
+import { isFaultAt } from '@streambus/base'
 import { isAvailable, type LogReports, type PartitionName } from '../controller/cluster-commands.ts'
 import type { LogReport } from '../inter-broker/log-report.ts'
 import type { MetadataImage } from '../metadata/image.ts'
@@ -28,6 +29,7 @@ export async function surveyLogs(
   const requests = [...Map.groupBy(wanted, ({ nodeId }) => nodeId)].map(async ([nodeId, own]) => {
     const names = own.map(({ topicId, index }) => ({ topicId, index }))
     const { brokerEpoch = -1, reports = [] } = (await describe(nodeId, names)) ?? {}
+    if (isFaultAt('a log report is lost')) return
     for (const [at, replica] of own.entries()) {
       const report = reports[at] ?? null
       if (report !== null) found.set(keyOf(replica), { brokerEpoch, report })

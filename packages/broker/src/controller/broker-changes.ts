@@ -1,4 +1,5 @@
 // Derives the partition changes that follow when a broker registers, is fenced or unfenced, or shuts down.
+import { mark } from '@streambus/base'
 import { LOG_COMPARISON_VERSION } from '../inter-broker/table.ts'
 import type { BrokerInfo, BrokerState, MetadataImage, PartitionImage, TopicImage } from '../metadata/image.ts'
 import type { MetadataRecord } from '../metadata/records.ts'
@@ -96,6 +97,7 @@ function withoutLostDisk(partition: PartitionImage, nodeId: number, directoryIds
   const isr = partition.isr.filter(other => other !== nodeId)
   const eligible = partition.eligible?.filter(other => other !== nodeId) ?? []
   if (isr.length + eligible.length === 0) return partition
+  mark('a replica has lost its log directory')
   const rest = changed(partition, { isr, eligible, leader: leader === nodeId ? -1 : leader })
   return { ...rest, directories: replicas.map((_, i) => (i === at ? '' : (directories[i] ?? ''))) }
 }

@@ -1,4 +1,5 @@
 // Elects partition leaders and maintains the ISR and ELR as brokers fail and return (KIP-497, 841, 966).
+import { mark } from '@streambus/base'
 import type { PartitionImage } from '../metadata/image.ts'
 import { effectiveMinInSync, type MinInSyncSetting } from '../metadata/min-in-sync.ts'
 
@@ -43,6 +44,7 @@ export function elect(partition: PartitionImage, electorate: Electorate): Partit
   }
   const anyone = electorate.isUncleanAllowed === true ? replicas.find(isAvailable) : undefined
   if (anyone === undefined) return changed(partition, { leader: -1, isr, eligible })
+  mark('an unclean election without a comparison of logs')
   const unclean = changed(partition, { leader: anyone, isr: [anyone], eligible: [] })
   return { ...unclean, uncleanEpoch: unclean.leaderEpoch }
 }

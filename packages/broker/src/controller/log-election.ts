@@ -1,5 +1,6 @@
 // Elects a leader for a partition without a running ISR member, by comparing the logs of its replicas (after KIP-966).
 
+import { mark } from '@streambus/base'
 import type { LogReport } from '../inter-broker/log-report.ts'
 import type { PartitionImage } from '../metadata/image.ts'
 import { changed } from './election.ts'
@@ -66,6 +67,7 @@ function candidatesOf(partition: PartitionImage, reports: LogElection['reports']
 function withoutStale(candidates: readonly Candidate[], { uncleanEpoch = -1 }: PartitionImage): readonly Candidate[] {
   const isCurrent = (log: Candidate): boolean => isReadable(log) && log.lastEpoch >= (log.isEligible ? 0 : uncleanEpoch)
   if (uncleanEpoch < 0 || !candidates.some(isCurrent)) return candidates
+  mark('logs are compared after an unclean election')
   return candidates.filter(({ isEligible, lastEpoch }) => isEligible || lastEpoch >= 0)
 }
 
@@ -83,9 +85,11 @@ function findComplete(
   const [best] = intact
   if (best === undefined) return undefined
   if (intact.some(({ condition }) => condition === 'verified')) return best
+  mark('no eligible log is verified')
   const needed = election.mayForget ? (partition.eligible?.length ?? 0) : 2
   if (eligible.length < needed && !haveAllReported(partition, election)) return undefined
   if (intact.length > 1) return best
+  mark('an eligible log is compared with the others')
   // Without a second eligible log to compare with, a replica that had left the ISR may show that `best` is short.
   return candidates.find(other => isIntact(other) && extendsLog(other, best, partition)) ?? best
 }
@@ -105,6 +109,7 @@ function findSurvivor(
   const isKnown = (nodeId: number): boolean => (election.reports.get(nodeId)?.condition ?? 'offline') !== 'offline'
   const isAllKnown = haveAllReported(partition, election) && (partition.eligible ?? []).every(isKnown)
   if (furthest === undefined || !isAllKnown) return undefined
+  mark('every eligible replica is damaged')
   const tied = consistent.filter(each => compareLogs(each, furthest) === 0)
   const isEmpty = ({ condition, endOffset }: Candidate): boolean => condition === 'unreadable' && endOffset === 0
   return tied.find(isIntact) ?? tied.find(({ condition }) => condition === 'damaged') ?? tied.find(isEmpty)
@@ -119,6 +124,7 @@ function findBestEffort(
   candidates: readonly Candidate[],
   election: LogElection
 ): Candidate | undefined {
+  mark('an unclean election compares logs')
   const readable = candidates.filter(isReadable)
   const tied = readable.filter(each => compareLogs(each, readable[0] as Candidate) === 0)
   if (tied.length > 0) return tied.find(isIntact) ?? tied[0]

@@ -1,7 +1,8 @@
 // Holds this broker's metadata image and notifies the listeners when it changes.
-import type { Clock } from '@streambus/base'
+import { type Clock, delayMsAt } from '@streambus/base'
 import { type MetadataImage, MetadataState, type TopicImage } from '../metadata/image.ts'
 import type { MetadataRecord } from '../metadata/records.ts'
+import { sleep } from '../scheduling/sleep.ts'
 import type { MetadataBatch, MetadataFollower } from './metadata-stream.ts'
 
 /**
@@ -12,7 +13,7 @@ export type ImageListener = (changedTopics: ReadonlySet<string>, image: Metadata
 
 /** Follows the metadata log on every broker. The image changes synchronously; listeners apply the changes later. */
 export class MetadataStore implements MetadataFollower {
-  readonly #clock: Pick<Clock, 'monotonicMs'>
+  readonly #clock: Pick<Clock, 'monotonicMs' | 'after'>
   readonly #state = new MetadataState()
   readonly #listeners: ImageListener[] = []
   #changed = new Set<string>()
@@ -22,7 +23,7 @@ export class MetadataStore implements MetadataFollower {
   #awaiting: (() => void)[] = []
   #applying: Promise<void> = Promise.resolve()
 
-  constructor(clock: Pick<Clock, 'monotonicMs'>) {
+  constructor(clock: Pick<Clock, 'monotonicMs' | 'after'>) {
     this.#clock = clock
   }
 
@@ -107,6 +108,8 @@ export class MetadataStore implements MetadataFollower {
   async #execute(): Promise<void> {
     try {
       while (this.#appliedIndex < this.#knownIndex || this.#changed.size > 0) {
+        const delayMs = delayMsAt('a broker applies metadata late')
+        if (delayMs > 0) await sleep(this.#clock, delayMs)
         const index = this.#knownIndex
         const changed = this.#changed
         this.#changed = new Set()

@@ -1,4 +1,5 @@
 // Reassigns a partition to other brokers: the new replicas catch up first, then the old ones are removed (KIP-455).
+import { mark } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
 import type { PartitionImage } from '../metadata/image.ts'
 import { effectiveMinInSync } from '../metadata/min-in-sync.ts'
@@ -52,6 +53,7 @@ export function finishReassignment(partition: PartitionImage, electorate: Electo
 export function fenceRemovedReplicas(before: PartitionImage, after: PartitionImage): PartitionImage {
   const isFenced = after.leader === -1 || after.leaderEpoch > before.leaderEpoch
   if (isFenced || before.replicas.every(nodeId => after.replicas.includes(nodeId))) return after
+  mark('a removed replica starts a leader epoch')
   const leaderEpoch = after.leaderEpoch + 1
   // The leader may not have applied the log start of its election yet.
   const logStart = after.logStart?.leaderEpoch === after.leaderEpoch && { logStart: { ...after.logStart, leaderEpoch } }

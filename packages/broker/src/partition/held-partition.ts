@@ -1,5 +1,5 @@
 // An open replica with its current role on this broker: leader, follower or neither.
-import { assert, DiskError } from '@streambus/base'
+import { assert, DiskError, mark } from '@streambus/base'
 import type { PartitionImage } from '../metadata/image.ts'
 import { mayHaveDiverged, type RemoteLog } from '../metadata/remote-table.ts'
 import type { NotLed } from './commit-queue.ts'
@@ -68,6 +68,7 @@ export function applyRole(held: Held, roles: PartitionImage, host: RoleHost, awa
 /** Another replica has deleted the records below `offset`, so they were committed. */
 function catchUpLogStart(replica: Replica, offset: number): void {
   if (offset > replica.log.logEndOffset) return
+  mark('a new leader applies a log start that it had missed')
   replica.commitFollowed(offset)
   try {
     replica.moveLogStart(offset)
@@ -85,6 +86,7 @@ function catchUpRemoteEnd(replica: Replica, host: RoleHost): void {
   const { remote, log } = replica
   const { logEndOffset } = log
   if (remote === null || (remote.endOffset <= logEndOffset && !hasDiverged(replica, remote))) return
+  mark('a new leader continues after the remote segments')
   // Otherwise a crash during the restart could keep the diverged records after the remote end.
   replica.truncateTo(remote.endOffset)
   replica.restartAt(remote.endOffset)

@@ -1,5 +1,5 @@
 // Tracks a partition's ISR on its leader, and the offset up to which all its members have fsynced.
-import { assert, type Clock } from '@streambus/base'
+import { assert, type Clock, mark } from '@streambus/base'
 import { effectiveMinInSync, type MinInSyncSetting } from '../metadata/min-in-sync.ts'
 import type { ReplicationProbe } from './replication-probe.ts'
 
@@ -345,6 +345,7 @@ export class IsrTracker {
       response => this.#onResponse(proposal, response),
       () => {
         this.#host.probe.isrUpdateFailed()
+        mark('the outcome of an ISR proposal is unknown')
         // The proposal may have been applied, so both ISRs count until the outcome is known.
         if (this.#proposed === proposal) this.#nextMs = this.#host.clock.monotonicMs() + RETRY_MS
       }
@@ -357,6 +358,7 @@ export class IsrTracker {
     if (this.#proposed !== proposal || response.kind === 'superseded') return
     // An unchanged epoch: by the controller's settings the ISR is too small to release the eligible replicas.
     if (response.kind === 'refused' || response.partitionEpoch === proposal.partitionEpoch) {
+      mark('an ISR proposal is rejected')
       this.#proposed = null
       this.#nextMs = this.#host.clock.monotonicMs() + RETRY_MS
     } else {

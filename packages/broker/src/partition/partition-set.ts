@@ -1,5 +1,5 @@
 // All replicas on this broker: looks them up, and opens, reconfigures and closes them as the metadata changes.
-import { DiskError } from '@streambus/base'
+import { DiskError, mark } from '@streambus/base'
 import { findLastBatch, LOG_CONFIG_DEFAULTS, LogCorrupt, type LogDirectory } from '@streambus/storage-log'
 import type { TopicSettings } from '../config/topic.ts'
 import type { LogReport } from '../inter-broker/log-report.ts'
@@ -349,6 +349,7 @@ export class PartitionSet {
       if (!(error instanceof LogCorrupt || error instanceof PartitionMissing || error instanceof DiskError)) throw error
       if (error instanceof DiskError) this.#waiting.add(entry.id)
       if (error instanceof LogCorrupt || error instanceof ReplicaLost) markDamaged()
+      mark('a replica cannot be opened')
       this.#options.onOffline(entry.name, index, error)
       return null
     }
@@ -397,6 +398,7 @@ export class PartitionSet {
   /** Quarantines a corrupt log and opens an empty one, which resyncs from the leader. */
   #replace(entry: TopicEntry, partition: PartitionImage): void {
     const { index } = partition
+    mark('a corrupt replica is reset')
     this.#remover.quarantine(entry, index, this.#detach(entry, index, null))
     this.#damaged.delete(keyOf(entry, partition))
     entry.partitions[index] = this.#open(entry, partition, this.#options.settingsOf(entry.image))

@@ -1,6 +1,6 @@
 // One partition's log on this broker, with its settings and high watermark, as leader or follower.
 
-import type { Clock, DiskWork } from '@streambus/base'
+import { type Clock, type DiskWork, mark } from '@streambus/base'
 import {
   HEADER_BYTES,
   readBaseOffset,
@@ -164,6 +164,7 @@ export class Replica {
 
   /** Switches to the reopened log after a move. Roles, the high watermark and waiting requests are not affected. */
   continueIn(log: Log, directory: DirectoryState): void {
+    mark('a replica moves to another log directory')
     this.log = log
     this.directory = directory
     this.truncationCount++
@@ -300,6 +301,7 @@ export class Replica {
     if (fromOffset < lost.fromOffset && gapEnd(log, fromOffset) < lost.fromOffset) {
       return log.read({ ...options, untilOffset: lost.fromOffset })
     }
+    mark('a read stops at a lost range')
     throw new LogCorrupt({
       path: log.directory,
       position: 0,

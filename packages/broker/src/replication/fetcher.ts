@@ -1,5 +1,5 @@
 // Fetches from one leader broker for all partitions that follow it.
-import { type Clock, microtask, type Timer } from '@streambus/base'
+import { type Clock, mark, microtask, type Timer } from '@streambus/base'
 import { Errors, errorByCode, type FetchRequest, type FetchResponse, type Input } from '@streambus/protocol'
 import { isUnreadable } from '@streambus/storage-log'
 import type { Following, FollowStep, LeaderResponse } from './following.ts'
@@ -128,8 +128,9 @@ export class Fetcher {
   /** Includes the partition in the next request, or later if its reassignment is throttled. */
   #enqueue(following: Following): void {
     const waitMs = following.replica.isMoving ? this.#options.throttle.waitMs : 0
-    if (waitMs > 0) this.#nameAfter(following, Math.min(waitMs, THROTTLE_CHECK_MS))
-    else this.#due.add(following)
+    if (waitMs <= 0) return void this.#due.add(following)
+    mark('a reassignment is throttled')
+    this.#nameAfter(following, Math.min(waitMs, THROTTLE_CHECK_MS))
   }
 
   #pump(): void {
@@ -172,6 +173,7 @@ export class Fetcher {
       this.#watchdog = clock.after(Math.max(leftMs, RECHECK_MS), () => this.#watch(leftMs <= 0))
       return
     }
+    mark('a fetch times out')
     this.#link.close()
     this.#link = link()
     this.#failed('TIMED_OUT')

@@ -1,5 +1,5 @@
 // The leader's side of one follower broker's fetch session.
-import type { ByteSource, Clock, Timer } from '@streambus/base'
+import { type ByteSource, type Clock, isFaultAt, mark, type Timer } from '@streambus/base'
 import { type ErrorName, Errors, type FetchRequest, type FetchResponse, type Input } from '@streambus/protocol'
 import { isUnreadable, type ReadResult } from '@streambus/storage-log'
 import type { FollowerContact } from '../partition/isr-tracker.ts'
@@ -303,6 +303,7 @@ class SentPartition implements TailWatcher {
     const logStartOffset = this.leadership?.replica.sharedLogStart ?? 0
     if (!this.#isAwaited || this.#error !== 'NONE' || this.#sentLogStart < logStartOffset) return
     if (this.#requested === null || this.#requested.logStartOffset >= logStartOffset) return
+    mark('a leader asks a follower for its log start again')
     this.#error = 'OFFSET_NOT_AVAILABLE'
     this.#session.ready(this)
   }
@@ -339,7 +340,7 @@ class SentPartition implements TailWatcher {
     const read = replica.read({
       fromOffset: requested.fetchOffset,
       untilOffset: replica.log.logEndOffset,
-      bytesMax: Math.min(limits.bytesMax, requested.partitionMaxBytes),
+      bytesMax: isFaultAt('a leader sends one batch') ? 1 : Math.min(limits.bytesMax, requested.partitionMaxBytes),
       minOneBatch: limits.minOneBatch,
       bytesAtOnce: limits.bytesAtOnce
     })

@@ -1,4 +1,5 @@
 // Dispatches the Fetch requests of follower brokers to their sessions.
+import { isFaultAt, mark } from '@streambus/base'
 import { Errors, type FetchRequest, type FetchResponse, type Input } from '@streambus/protocol'
 import { FollowerSession, type ResponseContext, type SessionHost } from './follower-session.ts'
 
@@ -23,12 +24,14 @@ export class FollowerSessions {
     const connectionId = context.session?.connectionId ?? 0
     // A delayed request on a connection that the follower has abandoned may report records that it no longer has.
     if (brokerEpoch === present?.brokerEpoch && connectionId < present.connectionId) {
+      mark('a fetch arrives on an abandoned connection')
       // If the follower still uses this connection, it opens a newer one.
       context.endConnection?.('the follower has a fetch session on a newer connection')
       return refused('FETCH_SESSION_ID_NOT_FOUND')
     }
     if (request.sessionId === 0) return this.#begin(brokerId, brokerEpoch, connectionId).request(request, context)
     if (present?.id !== request.sessionId) return refused('FETCH_SESSION_ID_NOT_FOUND')
+    if (isFaultAt('a follower loses its fetch session')) return refused('FETCH_SESSION_ID_NOT_FOUND')
     // The follower has registered again, and needs a session with its new broker epoch.
     if (brokerEpoch !== present.brokerEpoch) return refused('FETCH_SESSION_ID_NOT_FOUND')
     if (present.nextEpoch !== request.sessionEpoch) return refused('INVALID_FETCH_SESSION_EPOCH')

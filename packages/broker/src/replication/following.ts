@@ -1,5 +1,5 @@
 // The follower state of one replica: builds its fetch requests and applies the responses.
-import { assert, DiskError } from '@streambus/base'
+import { assert, DiskError, isFaultAt, mark } from '@streambus/base'
 import { Errors, type FetchRequest, type FetchResponse, ZERO_UUID } from '@streambus/protocol'
 import { AppendRefused } from '@streambus/storage-log'
 import { WITHDRAWN_LOG_START } from '../partition/isr-tracker.ts'
@@ -131,6 +131,7 @@ export class Following {
     if (!this.#canContinue(response.compaction.purgedOffset)) return this.#resync(response)
     const { records } = response
     if (records !== null && replica.truncateInsideBatch(records)) return 'fetch'
+    if (isFaultAt('a follower cannot apply a response')) return 'later'
     const step = records === null || records.length === 0 ? 'wait' : this.#append(records)
     replica.commitFollowed(response.highWatermark)
     replica.replicatedOffset = response.compaction.purgeLimit
@@ -146,6 +147,8 @@ export class Following {
     const { logStartOffset, logEndOffset } = this.replica.log
     const isEmpty = logStartOffset === logEndOffset
     if (leaderStart < 0 || leaderStart === logEndOffset || (leaderStart < logEndOffset && !isEmpty)) return 'later'
+    if (leaderStart < logEndOffset) mark('an empty follower restarts at a lower offset')
+    else mark('a follower restarts at a higher offset')
     if (!isEmpty) this.#events.truncated(this.replica, logEndOffset, logStartOffset)
     this.replica.restartAt(leaderStart)
     return 'fetch'
@@ -167,6 +170,7 @@ export class Following {
   }
 
   #resync({ logStartOffset }: LeaderResponse): FollowStep {
+    mark('a follower resyncs')
     this.#events.resynced?.(this.replica, this.replica.log.logEndOffset)
     this.replica.restartAt(logStartOffset)
     return 'fetch'
@@ -176,7 +180,10 @@ export class Following {
   #withdrawn({ errorCode, logStartOffset }: LeaderResponse): FollowStep {
     const { replica } = this
     if (errorCode === Errors.NONE.code && replica.standing === 'withdrawing') replica.standing = 'withdrawn'
-    if (errorCode === Errors.OFFSET_OUT_OF_RANGE.code && logStartOffset >= 0) this.#withdrawnOffset = logStartOffset
+    if (errorCode === Errors.OFFSET_OUT_OF_RANGE.code && logStartOffset >= 0) {
+      mark('a withdrawn follower is out of range')
+      this.#withdrawnOffset = logStartOffset
+    }
     return 'later'
   }
 
@@ -218,6 +225,7 @@ export class Following {
         return 'stop'
       }
     }
+    mark('a follower truncates')
     this.#events.truncated(replica, log.logEndOffset, target)
     replica.truncateTo(target)
     return 'fetch'
@@ -244,6 +252,7 @@ export class Following {
   #moveLogStart(offset: number): boolean {
     const { log, highWatermark } = this.replica
     if (offset <= log.logStartOffset || offset > highWatermark) return false
+    if (isFaultAt('a follower cannot move its log start')) return false
     try {
       this.replica.moveLogStart(offset)
       return true

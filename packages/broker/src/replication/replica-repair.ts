@@ -1,5 +1,5 @@
 // Removes corrupt replicas from the ISR and resyncs them from intact ones.
-import type { Clock } from '@streambus/base'
+import { type Clock, mark } from '@streambus/base'
 import type { IsrProposal, IsrResponse } from '../partition/isr-tracker.ts'
 import type { DamagedPartition, PartitionSet } from '../partition/partition-set.ts'
 import type { Replica } from '../partition/replica.ts'
@@ -38,6 +38,7 @@ export class ReplicaRepair {
       if (replica !== null) this.#report(replica)
       if (step === 'resign') this.#resign(damaged)
       if (step !== 'withdraw' || replica === null) continue
+      mark('a corrupt follower withdraws')
       replica.standing = 'withdrawing'
       follow(replica, image.leader, image.leaderEpoch)
     }
@@ -63,6 +64,7 @@ export class ReplicaRepair {
     alterIsr({ topicId, index, leaderEpoch, partitionEpoch, isr: others }).then(
       ({ kind }) => {
         if (kind !== 'accepted') return
+        mark('a corrupt replica resigns')
         this.#retryAtMs.delete(key)
         if (wasWithdrawn && replica.standing === 'withdrawn') replica.standing = 'resigned'
       },

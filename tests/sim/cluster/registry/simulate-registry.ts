@@ -1,8 +1,8 @@
 // Registers and deletes schemas concurrently while the leader of `_schemas` changes. No id may name two schemas, and no
 // broker may deny an acknowledged registration.
 import { holds, Violation } from '../../kit/violation.ts'
+import type { ClusterOutcome } from '../outcome.ts'
 import { SimCluster } from '../sim-cluster.ts'
-import type { ClusterOutcome } from '../simulate-cluster.ts'
 import { ask, schemaNamed, schemasLeader } from './client.ts'
 
 const FAULTS = ['graceful', 'kill', 'power', 'pause', 'isolate', 'pause followers', 'power all'] as const

@@ -4,14 +4,14 @@ import { listCuts } from '@streambus/tiered-storage'
 import type { Entry, PartitionLedger } from '../../../safety/ledger.ts'
 import { labelOf } from '../../../safety/session.ts'
 import { holds } from '../../kit/violation.ts'
-import { LOG_DIR } from '../machine.ts'
 import { planOf, restoreBrokers, savedCut, verifyLogs } from '../parts.ts'
 import type { Context } from './context.ts'
 import { STORE_URL } from './store-faults.ts'
 
 const POLL_MS = 50
 const COPY_CHANCE = 0.03
-const COPIES_MAX = 3
+const COPIES_MAX = 2
+const LATE_START_MS = 3_000
 
 type Bucket = ReadonlyMap<string, Buffer>
 type Saved = Awaited<ReturnType<typeof savedCut>>
@@ -45,20 +45,23 @@ export class Disaster {
 
   /** Called on a healed cluster without clients. `settings` are those that the brokers start with. */
   async play(settings: Record<string, string>): Promise<void> {
-    const { cluster, checks, count } = this.#context
+    const { cluster, checks, oracle, count } = this.#context
     const healedMs = this.#clock.wallMs()
     await cluster.until(() => ((cluster.image.remote.store?.lastCutMs ?? 0) > healedMs ? null : 'no cut is taken'))
     this.#isWatching = false
-    checks.isStopped = true
+    checks.isStopped = oracle.isStopped = true
     await cluster.stop('power', ...cluster.ids)
     const copies = [...this.#copies, new Map(cluster.store.objects)]
     for (const { operation } of cluster.store.requests) count(`store requests (${operation})`)
     for (const copy of copies) await this.#verify(copy)
     const saved = await this.#open(this.#random.pick(copies))
-    await this.#restore(saved)
+    const missing = await this.#restore(saved)
     settings['remote.storage.url'] = `${STORE_URL}-restored`
+    // The other replicas of the broker that was not restored may start much later.
+    cluster.start(...cluster.ids.filter((id, at) => at === 0 || id === missing || this.#random.chance(0.5)))
+    await cluster.sleep(missing < 0 ? 0 : LATE_START_MS)
     cluster.start(...cluster.ids)
-    await cluster.healed()
+    await cluster.healed({ mayHang: oracle.hasUncleanElection })
     await this.#checkRecords(Date.parse(saved.createdAt))
     const isCopied = (): boolean =>
       [...cluster.image.remote.all()].every(({ log }) => log.segments.every(({ origin }) => origin === undefined))
@@ -87,14 +90,20 @@ export class Disaster {
     }
   }
 
-  async #restore(saved: Saved): Promise<void> {
+  /** Resolves with the broker whose restore has failed, which leaves its disk empty; −1: none. */
+  async #restore(saved: Saved): Promise<number> {
     const { cluster, count } = this.#context
     cluster.trace.add(`RESTORE from ${saved.cut?.name}`)
     const plan = planOf(saved, { brokerIds: cluster.ids, restoreId: 'sim' })
     for (const { log } of plan.remoteLogs) for (const _ of log.segments) count('restored remote segments')
+    const replicaSets = saved.logs.map(({ topicId, index }) => plan.replicasOf(topicId, index))
+    const spare = cluster.ids.slice(1).filter(id => !replicaSets.some(replicas => replicas.join() === String(id)))
+    const missing = spare.length > 0 && this.#random.chance(0.6) ? this.#random.pick(spare) : -1
+    if (missing >= 0) count('restore with a missing directory')
     for (const [id, machine] of cluster.machines) {
       machine.wipe()
-      const logDirs = new Map([[id, [LOG_DIR]]])
+      if (id === missing) continue
+      const logDirs = new Map([[id, machine.logDirs]])
       await restoreBrokers({
         saved,
         plan,
@@ -106,12 +115,14 @@ export class Disaster {
       })
     }
     cluster.forgetImage()
+    return missing
   }
 
   async #checkRecords(cutMs: number): Promise<void> {
     const { model } = this.#context
     const views = new Map<PartitionLedger, readonly Entry[]>()
-    for (const ledger of model.partitions) views.set(ledger, await this.#readSettled(ledger))
+    for (const ledger of model.partitions.filter(each => !each.isUnchecked))
+      views.set(ledger, await this.#readSettled(ledger))
     const transactions = new Set([...views.values()].flat().map(({ transaction }) => transaction))
     for (const [ledger, served] of views) {
       for (const entry of ledger.committed().filter(each => !isReflected(ledger, served, each))) {

@@ -1,144 +1,209 @@
-// Damages the files of one stopped broker, and works out which records had no other copy.
-import { readWhole } from '@streambus/base'
-import { readLeaderEpoch, walkBatches } from '@streambus/protocol/records'
-import { drawDamage, drawTarget, type Target } from '../../../safety/damage.ts'
-import type { Entry, PartitionLedger } from '../../../safety/ledger.ts'
-import { labelOf } from '../../../safety/session.ts'
-import type { PartitionImage, TopicImage } from '../../broker-parts.ts'
-import { holds } from '../../kit/violation.ts'
-import { LOG_DIR } from '../machine.ts'
-import type { Context } from './context.ts'
-import { completeReplicas } from './model.ts'
-
-/** A partition whose only complete replica was damaged. It may stay offline, but `survivors` have an intact copy. */
-export interface Forfeit {
-  readonly ledger: PartitionLedger
-  readonly survivors: readonly Entry[]
-}
+// The events of the features `damage`, `metadata-damage`, `rollback` and `open-errors`. One disk per episode is bad.
+import { applyDamage, describeDamage, drawDamage, drawTarget, type Target } from '../../../safety/damage.ts'
+import type { PartitionRef } from '../../../safety/session.ts'
+import { type DiskCopy, LOG_DIR, nameOf } from '../machine.ts'
+import { drawVictim, type Scene, type Step } from './context.ts'
+import { isOnlyCopy } from './forfeits.ts'
+import type { Records } from './replica-state.ts'
 
 const WHOLE_DISK: Target = { path: LOG_DIR, class: 'identity', isDirectory: true, directory: null }
 
-/** `voters`: of the metadata quorum. */
-export function damageBroker(context: Context, id: number, voters: readonly number[]): Forfeit[] {
-  const { cluster, random, model, has, count } = context
-  const sole = [...cluster.image.topics()].flatMap(topic =>
-    topic.partitions
-      .filter(partition => isOnlyCopy(context, topic, partition, id))
-      .map(partition => ({
-        directory: `${topic.name}-${partition.index}`,
-        ledger: model.topics.get(topic.id)?.partitions[partition.index],
-        complete: completeReplicas(partition)
-      }))
-  )
-  const isOnlyVoter = voters.length === 1 && voters[0] === id
-  const isAllowed = (target: Target): boolean => {
-    // Without the only copy of the metadata or of an internal topic, nothing could be checked.
-    if (sole.some(({ directory, ledger }) => ledger === undefined && destroys(target, directory))) return false
-    if (target.class !== 'metadata' && target.class !== 'identity') return has('damage')
-    // The second copy of a single voter's log is not synced.
-    const hasOneCopy = target.isDirectory || (target.path.endsWith('.log') && cluster.machine(id).hasLostPower)
-    return has('metadata-damage') && !(isOnlyVoter && hasOneCopy)
+export class DiskFaults {
+  readonly #scene: Scene
+  /** By broker, what ends its errors. */
+  readonly #openErrors = new Map<number, () => void>()
+  #copy: { readonly id: number; readonly disk: DiskCopy; readonly records: ReadonlyMap<object, Records> } | null = null
+
+  constructor(scene: Scene) {
+    this.#scene = scene
   }
-  // A lagging replica or a quarantined directory may itself hold an attempt that was never committed.
-  const isCommittedLog: FileFilter = (target, broker) =>
-    target.class === 'segment' &&
-    sole.some(({ directory, complete }) => directory === target.directory && complete.includes(broker))
-  const committedEpochs = leaderEpochs(context, isCommittedLog)
-  const forfeited = new Set<PartitionLedger>()
-  const targets: Target[] = []
-  // A single voter survives damage to one of its two copies only.
-  for (let left = isOnlyVoter ? 1 : random.pick([1, 1, 2, 4]); left > 0; left--) {
-    const target = drawTarget(random, [...cluster.files(id), WHOLE_DISK].filter(isAllowed), targets)
-    if (target === null) break
-    count(`damage (${target === WHOLE_DISK ? 'disk' : target.class})`)
-    if (target === WHOLE_DISK) cluster.machine(id).wipe()
-    else cluster.damage(id, drawDamage(random, cluster.machine(id).disk, target))
-    targets.push(target)
-    for (const { directory, ledger } of sole) {
-      if (ledger !== undefined && destroys(target, directory)) forfeited.add(ledger)
-      // The log start offset had no other copy either.
-      if (ledger !== undefined && /start/.test(target.path)) ledger.deletedBefore = 0
+
+  /** The brokers on which no progress may depend. */
+  get troubled(): number[] {
+    return [this.#scene.oracle.faultyId, ...this.#openErrors.keys()]
+  }
+
+  steps(): Step[] {
+    return [
+      [3, 'damage', () => this.#damageStopped(({ class: kind }) => kind !== 'metadata' && kind !== 'identity')],
+      [3, 'damage', () => this.#damageRunning()],
+      [
+        4,
+        'metadata-damage',
+        () => this.#damageStopped(({ class: kind }) => kind === 'metadata' || kind === 'identity')
+      ],
+      [6, 'rollback', () => (this.#copy === null ? this.#takeCopy() : this.#rollBack())],
+      [4, 'open-errors', () => this.#failOpen()],
+      [1, 'open-errors', () => this.endOpenErrors()]
+    ]
+  }
+
+  endOpenErrors(): void {
+    for (const end of this.#openErrors.values()) end()
+    this.#openErrors.clear()
+  }
+
+  /** The broker may exit for it, and a log that it opens meanwhile is offline. */
+  async #failOpen(): Promise<void> {
+    const { cluster, random, processes, ledger, count } = this.#scene
+    const id = drawVictim(this.#scene)
+    const machine = cluster.machine(id)
+    if (this.#openErrors.has(id) || machine.isLeaving) return
+    const fault = { code: random.pick(['EMFILE', 'EMFILE', 'EIO']), path: `${ledger.topic.name}-${ledger.index}/` }
+    count('failing open')
+    cluster.trace.add(`FAULT: on ${nameOf(id)}, opening ${fault.path} fails with ${fault.code}`)
+    this.#openErrors.set(id, machine.failOpen(fault))
+    if (random.chance(0.5)) return
+    await processes.stop([id], 'kill')
+    await processes.startAndWait(id)
+  }
+
+  /** Not while brokers join or leave, which decides where the copies of the metadata are. */
+  get #isPossible(): boolean {
+    const { oracle, operator } = this.#scene
+    return oracle.faultyId < 0 && !operator.isChangingMembers && this.#openErrors.size === 0
+  }
+
+  async #damageStopped(isChosen: (target: Target) => boolean): Promise<void> {
+    const { cluster, random, count } = this.#scene
+    if (!this.#isPossible) return
+    const id = drawVictim(this.#scene)
+    const isOnlyVoter = cluster.voterIds.join() === String(id)
+    await this.#stop(id)
+    const machine = cluster.machine(id)
+    const isAllowed = (target: Target): boolean => {
+      // The second copy of a single voter's log is not synced.
+      const hasOneCopy = target.isDirectory || (target.path.endsWith('.log') && machine.hasLostPower)
+      const isMetadata = target.class === 'metadata' || target.class === 'identity'
+      return isChosen(target) && !(isMetadata && isOnlyVoter && hasOneCopy) && this.#sparesInternalTopics(id, target)
     }
+    const targets: Target[] = []
+    // A single voter survives damage to one of its two copies only.
+    for (let left = isOnlyVoter ? 1 : random.pick([1, 1, 2, 4]); left > 0; left--) {
+      const target = drawTarget(random, [...cluster.files(id), WHOLE_DISK].filter(isAllowed), targets)
+      if (target === null) break
+      count(`damage (${target === WHOLE_DISK ? 'disk' : target.class})`)
+      if (target === WHOLE_DISK) machine.wipe()
+      else cluster.damage(id, drawDamage(random, machine.disk, target))
+      targets.push(target)
+    }
+    if (isChosen({ ...WHOLE_DISK, class: 'segment' }) && random.chance(0.3)) targets.push(...this.#loseTail(id))
+    await this.#afterStoppedFault(id, targets)
   }
-  const damaged = new Set(targets.map(({ path }) => path))
-  // A known gap: until the next checkpoint, these two files are a replica's only record of a DeleteRecords request.
-  for (const ledger of model.partitions) {
-    const path = `${LOG_DIR}/${ledger.topic.name}-${ledger.index}/log-start-offset`
-    if (damaged.has(path) && damaged.has(`${path}.copy`)) ledger.deletedBefore = 0
+
+  /** The loss that recovery cannot see: the last segment ends early, and so does every record of where it ended. */
+  #loseTail(id: number): Target[] {
+    const { cluster, random, ledger, count } = this.#scene
+    const files = cluster.files(id).filter(({ isDirectory }) => !isDirectory)
+    const last = files.findLast(each => each.class === 'segment' && each.directory === directoryOf(ledger))
+    const evidence = files.filter(({ path }) => /recovery-point|replication-offset|\.journal/.test(path))
+    if (last === undefined || !evidence.every(target => this.#sparesInternalTopics(id, target))) return []
+    count('lost tail')
+    const sizeBytes = random.below((cluster.machine(id).disk.sizeOf(last.path) ?? 0) + 1)
+    cluster.damage(id, { kind: 'truncate', path: last.path, sizeBytes: random.pick([0, sizeBytes]) })
+    for (const { path } of evidence) cluster.damage(id, { kind: 'delete', path })
+    return [last, ...evidence]
   }
-  return [...forfeited].map(ledger => {
-    const isIntact = ({ path, class: kind, directory }: Target, broker: number): boolean =>
-      kind === 'segment' &&
-      directory === `${ledger.topic.name}-${ledger.index}` &&
-      !(broker === id && damaged.has(path))
-    // A former replica may still have files, which it deletes when it starts.
+
+  /** Bit rot in the records of a running broker, which the scrubber, a read or a follower has to find. */
+  #damageRunning(): void {
+    const { cluster, random, oracle, ledger, count } = this.#scene
+    const id = drawVictim(this.#scene)
+    const { disk } = cluster.machine(id)
+    const isSegment = (target: Target): boolean =>
+      target.class === 'segment' && target.directory === directoryOf(ledger)
+    const segments = cluster.files(id).filter(target => isSegment(target) && (disk.sizeOf(target.path) ?? 0) > 0)
+    if (!this.#isPossible || segments.length === 0) return
+    const target = random.pick(segments)
+    const position = random.below(disk.sizeOf(target.path) ?? 0)
+    const damage = { kind: 'flip', path: target.path, position, bit: random.below(8) } as const
+    count('damage (running)')
+    cluster.trace.add(`DAMAGE on ${nameOf(id)}, which is running: ${describeDamage(damage)}`)
+    applyDamage(disk, damage)
+    oracle.diskFailed(id, { isDamaged: ({ path }) => path === target.path, destroys: of => destroys(target, of) })
+  }
+
+  /** As an operator's snapshot of the volume, taken after a graceful shutdown or from under the running broker. */
+  async #takeCopy(): Promise<void> {
+    const { cluster, random, oracle, processes, workload, ledger } = this.#scene
+    const id = drawVictim(this.#scene)
+    if (!this.#isPossible) return
+    if (random.chance(0.7)) await processes.stop([id], 'graceful')
+    oracle.observe()
+    cluster.trace.add(`the disk of ${nameOf(id)} is copied`)
+    const records = new Map(oracle.histories.map(history => [history, history.stateOf(id).records.slice()]))
+    this.#copy = { id, disk: cluster.machine(id).copyDisk(), records }
+    await processes.startAndWait(id)
+    await cluster.sleep(300)
+    workload.append(ledger, 2)
+  }
+
+  /**
+   * Raft cannot detect a voter that goes back in time, so all others must have what it forgets: see "Durability" in
+   * docs/CLUSTER.md.
+   */
+  async #rollBack(): Promise<void> {
+    const { cluster, random, oracle, processes, count } = this.#scene
+    const { id = -1, disk, records } = this.#copy ?? {}
+    if (!this.#isPossible || disk === undefined || cluster.voterIds.length < 3) return
+    if (!cluster.isQuorumSettled || !this.#sparesInternalTopics(id, WHOLE_DISK)) return
+    await processes.stop(random.chance(0.6) ? cluster.ids : [id], random.pick(['kill', 'power']))
+    oracle.observe()
+    count('rollback')
+    cluster.machine(id).restoreDisk(disk)
+    for (const history of oracle.histories) history.stateOf(id).rollBack(records?.get(history) ?? [])
+    await this.#afterStoppedFault(id, [WHOLE_DISK])
+  }
+
+  async #stop(id: number): Promise<void> {
+    const { random, oracle, processes } = this.#scene
+    await (random.chance(0.5) ? processes.stopAll() : processes.stop([id]))
+    oracle.observe()
+  }
+
+  /** Often the bad broker returns before the other replicas, and restarts once more before they do. */
+  async #afterStoppedFault(id: number, targets: readonly Target[]): Promise<void> {
+    const { cluster, random, oracle, processes, ledger } = this.#scene
+    const isWhole = targets.includes(WHOLE_DISK)
+    oracle.suspect(id)
+    oracle.diskFailed(id, {
+      isDamaged: ({ path }) => isWhole || targets.some(target => target.path === path),
+      destroys: of => targets.some(target => destroys(target, of))
+    })
+    if (isWhole || targets.some(({ path }) => /start/.test(path))) this.#forgetDeletions(id, targets)
+    if (random.chance(0.3)) return
     const { replicas = [] } = cluster.partition(ledger) ?? {}
-    const isCopy = (target: Target, broker: number): boolean => replicas.includes(broker) && isIntact(target, broker)
-    const bytes = Buffer.concat(contentsOf(context, isCopy))
-    const epochs = leaderEpochs(context, isCopy)
-    // A deposed leader may have an attempt that was never committed, whose retry was. Truncating it is correct.
-    const isDivergent = ({ id: record }: Entry): boolean => {
-      const [committed, copied] = [committedEpochs.get(record), epochs.get(record)]
-      return committed !== undefined && copied !== undefined && !copied.some(epoch => committed.includes(epoch))
+    processes.start(...cluster.ids.filter(each => !replicas.includes(each) || random.chance(0.25)))
+    await processes.startAndWait(id)
+    if (random.chance(0.5)) return
+    await processes.stop([id], 'graceful')
+    await processes.startAndWait(id)
+  }
+
+  /** Until the next checkpoint, two files are a replica's only record of a DeleteRecords request. */
+  #forgetDeletions(id: number, targets: readonly Target[]): void {
+    const { model, oracle } = this.#scene
+    for (const ledger of model.partitions) {
+      const history = oracle.historyOf(ledger)
+      const files = targets.filter(({ path }) => path.includes(`/${directoryOf(ledger)}/log-start-offset`))
+      if (files.length < 2 && !isOnlyCopy(this.#scene, history, id)) continue
+      ledger.deletedBefore = history.deletedBefore = 0
     }
-    ledger.isAbandoned = true
-    count('only copy damaged')
-    cluster.trace.add(`${labelOf(ledger)} had no other complete replica`)
-    return { ledger, survivors: ledger.required().filter(entry => bytes.includes(entry.id) && !isDivergent(entry)) }
-  })
+  }
+
+  /** Without the only copy of an internal topic, nothing could be checked. */
+  #sparesInternalTopics(id: number, target: Target): boolean {
+    const internal = this.#scene.oracle.histories.filter(({ topic }) => !this.#scene.model.topics.has(topic.id))
+    return !internal.some(each => !each.isAbandoned && isOnlyCopy(this.#scene, each, id) && destroys(target, each))
+  }
 }
 
-/** Records with an intact copy may be set aside, but not deleted. */
-export function checkSurvivors(context: Context, { ledger, survivors }: Forfeit): void {
-  const { objects } = context.cluster.store
-  const remote = [...objects].flatMap(([path, object]) => (path.includes('/segments/') ? [object] : []))
-  const bytes = Buffer.concat([...contentsOf(context, ({ isDirectory }) => !isDirectory), ...remote])
-  // A transaction that was open at the time of the damage may since have committed a newer value of the key.
-  // That value must be on a disk, unless it is a tombstone, which expires.
-  const isCompactedAway = (entry: Entry): boolean =>
-    ledger.replacementsOf(entry).some(({ id, value }) => value === null || bytes.includes(id))
-  const gone = survivors
-    .filter(entry => !bytes.includes(entry.id) && !isCompactedAway(entry))
-    .map(({ offset }) => offset)
-  holds(
-    gone.length === 0,
-    'DESTROYED',
-    () => `the last intact copy of offsets ${gone.join()} of ${labelOf(ledger)} is deleted`
-  )
-}
-
-/** With a minimum ISR above 1 there is always another copy, whatever the metadata says. */
-function isOnlyCopy({ model }: Context, topic: TopicImage, partition: PartitionImage, id: number): boolean {
-  const { replicas, removing = [] } = partition
-  const target = replicas.filter(each => !removing.includes(each))
-  const isOnly = (ids: readonly number[]): boolean => ids.length > 0 && ids.every(each => each === id)
-  return model.minIsr(topic.id, partition) === 1 && (isOnly(completeReplicas(partition)) || isOnly(target))
+function directoryOf({ topic, index }: PartitionRef): string {
+  return `${topic.name}-${index}`
 }
 
 /** Indexes, checkpoints and producer snapshots can be rebuilt from the segments. */
-function destroys(target: Target, directory: string): boolean {
+function destroys(target: Target, partition: PartitionRef): boolean {
   if (target.class === 'journal' || target === WHOLE_DISK) return true
-  return target.directory === directory && target.class !== 'other'
-}
-
-type FileFilter = (target: Target, broker: number) => boolean
-
-/** By record id, the leader epochs of the batches that contain it. */
-function leaderEpochs(context: Context, isSegment: FileFilter): Map<string, number[]> {
-  const epochs = new Map<string, number[]>()
-  for (const segment of contentsOf(context, isSegment)) {
-    walkBatches(segment, (at, sizeBytes) => {
-      for (const [id] of segment.toString('latin1', at, at + sizeBytes).matchAll(/<[\w-]+\/\d+\/\d+>/g)) {
-        epochs.set(id, [...(epochs.get(id) ?? []), readLeaderEpoch(segment, at)])
-      }
-    })
-  }
-  return epochs
-}
-
-function contentsOf({ cluster }: Context, isChosen: FileFilter): Buffer[] {
-  return cluster.ids.flatMap(id => {
-    const files = cluster.files(id).filter(target => isChosen(target, id))
-    return files.map(({ path }) => readWhole(cluster.machine(id).disk, path))
-  })
+  return target.directory === directoryOf(partition) && target.class !== 'other'
 }

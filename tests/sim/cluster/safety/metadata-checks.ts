@@ -32,7 +32,7 @@ export class MetadataChecks {
   acknowledged({ ledger, lastOffset, sentMs }: Acknowledgement): void {
     const { topic, index } = ledger
     const seen = this.#seen.get(`${topic.id}/${index}`)
-    if (seen === undefined || seen.reassignedMs >= sentMs || this.isRepairing) return
+    if (seen === undefined || seen.reassignedMs >= sentMs || this.isRepairing || ledger.isUnchecked) return
     const holders = seen.partition.replicas.filter(id => {
       const { exitedMs = sentMs, running } = this.#cluster.machines.get(id) ?? {}
       return exitedMs >= sentMs || (running?.partitions.find(topic.name, index)?.log.logEndOffset ?? 0) > lastOffset

@@ -29,6 +29,10 @@ export class Setting {
     return Math.min(...this.#possible.map(value => value ?? fallback))
   }
 
+  highest(fallback: number): number {
+    return Math.max(...this.#possible.map(value => value ?? fallback))
+  }
+
   settle(): void {
     this.#possible = [this.#latest]
   }
@@ -37,13 +41,15 @@ export class Setting {
 export interface TopicModel {
   readonly ref: TopicRef
   /** Without `min.insync.replicas`. */
-  readonly configs: Configs
+  configs: Configs
   readonly minIsr: Setting
   readonly partitions: PartitionLedger[]
   /** The lowest replication factor of any of its partitions since the cluster was last quiescent. */
   fewestReplicas: number
-  /** The operator runs one operation at a time on a topic. */
-  isBusy: boolean
+  /** The operations in flight. They may overlap, except for a deletion and for changes of the settings. */
+  readonly running: Set<{ readonly isExclusive: boolean }>
+  /** Its deletion was requested. */
+  isDeleted: boolean
 }
 
 export class Model {
@@ -67,6 +73,13 @@ export class Model {
     const fewest = Math.min(topic?.fewestReplicas ?? replicationFactor, replicationFactor)
     const inherited = this.clusterMinIsr.lowest(this.#staticMinIsr ?? (fewest >= 3 ? 2 : 1))
     return Math.min(topic?.minIsr.lowest(inherited) ?? inherited, replicationFactor)
+  }
+
+  /** The most that a broker may require now. */
+  highestMinIsr(topicId: string, { replicas, adding = [] }: PartitionImage): number {
+    const replicationFactor = replicas.length - adding.length
+    const inherited = this.clusterMinIsr.highest(this.#staticMinIsr ?? (replicationFactor >= 3 ? 2 : 1))
+    return Math.min(this.topics.get(topicId)?.minIsr.highest(inherited) ?? inherited, replicationFactor)
   }
 
   /** All brokers have applied all changes. */

@@ -3,6 +3,7 @@ import { Admin, type Configs } from '../../../safety/admin.ts'
 import { PartitionLedger } from '../../../safety/ledger.ts'
 import { labelOf } from '../../../safety/session.ts'
 import { holds } from '../../kit/violation.ts'
+import { LATEST_VERSION, metadataLevelOf } from '../parts.ts'
 import { type Context, shuffled } from './context.ts'
 import { replicationFactorOf, Setting, type TopicModel } from './model.ts'
 import { drawTiering } from './store-faults.ts'
@@ -12,6 +13,7 @@ const MIN_ISR = 'min.insync.replicas'
 const BROKERS_MAX = 5
 const PARTITIONS_MAX = 6
 const NAME_LENGTH_MAX = 249
+const OVERLAPPING_MAX = 3
 
 export class Operator {
   readonly #context: Context
@@ -40,9 +42,11 @@ export class Operator {
   /** `isRecreated`: a topic of the same name follows at once. */
   deleteTopic(topic: TopicModel, isRecreated: boolean): void {
     const { ref } = topic
-    if (this.isChangingMembers) return
-    this.#startOn(topic, isRecreated ? 're-create topic' : 'delete topic', '', async () => {
-      for (const ledger of topic.partitions) ledger.isAbandoned = true
+    if (this.isChangingMembers || topic.running.size > 0) return
+    this.#startAlone(topic, isRecreated ? 're-create topic' : 'delete topic', '', async () => {
+      topic.isDeleted = true
+      for (const ledger of topic.partitions)
+        ledger.isAbandoned = this.#context.oracle.historyOf(ledger).isAbandoned = true
       const error = await this.#admin.deleteTopic(ref)
       holds(error === 'NONE', 'REJECTED', () => `the deletion of ${ref.name} is rejected with ${error}`)
       this.#context.model.topics.delete(ref.id)
@@ -58,21 +62,22 @@ export class Operator {
     if (first === undefined || image === undefined) return
     if (this.isChangingMembers || model.partitions.length >= PARTITIONS_MAX) return
     const replicas = this.#drawReplicas(replicationFactorOf(image))
-    this.#startOn(topic, 'add partition', `on ${replicas.join()}`, async () => {
+    this.#startAlone(topic, 'add partition', `on ${replicas.join()}`, async () => {
       const index = topic.partitions.length
       if ((await this.#admin.addPartition(topic.ref, index + 1, replicas)) !== 'NONE') return
-      topic.partitions.push(new PartitionLedger({ topic: topic.ref, index }, first.isCompacted))
+      const ledger = new PartitionLedger({ topic: topic.ref, index }, first.isCompacted)
+      if ('retention.bytes' in topic.configs) ledger.deletableBefore = Number.POSITIVE_INFINITY
+      topic.partitions.push(ledger)
     })
   }
 
   /** A move, growth or shrink; for a partition that is being reassigned, a new target or a cancellation. */
   reassign(topic: TopicModel, ledger: PartitionLedger, wanted?: readonly number[]): void {
-    const { cluster, random, model, has } = this.#context
+    const { cluster, random } = this.#context
     const { replicas = [], adding = [], removing = [] } = cluster.partition(ledger) ?? {}
     if (replicas.length === 0 || this.isChangingMembers) return
     const isMoving = adding.length + removing.length > 0
-    const fewest = has('min-isr-above-rf') ? 1 : (topic.minIsr.latest ?? model.clusterMinIsr.latest ?? 1)
-    const size = Math.max(fewest, replicas.length - adding.length + random.pick([-1, -1, 0, 0, 0, 1]))
+    const size = Math.max(1, replicas.length - adding.length + random.pick([-1, -1, 0, 0, 0, 1]))
     const isShrink = size < replicas.length && random.chance(0.5)
     const target = wanted ?? (isShrink ? shuffled(random, replicas).slice(0, size) : this.#drawReplicas(size))
     const isCancel = isMoving && random.chance(0.3)
@@ -82,9 +87,63 @@ export class Operator {
     })
   }
 
-  electPreferred(topic: TopicModel, ledger: PartitionLedger): void {
-    this.#startOn(topic, 'preferred election', `partition ${ledger.index}`, async () => {
-      await this.#admin.elect(ledger)
+  /** The broker may apply both changes at once, or delete its log in between. */
+  removeAndAdd(topic: TopicModel, ledger: PartitionLedger, id: number): void {
+    const { cluster, random } = this.#context
+    const { replicas = [] } = cluster.partition(ledger) ?? {}
+    const others = replicas.filter(each => each !== id)
+    if (others.length === 0 || this.isChangingMembers) return
+    const pauseMs = random.pick([0, 0, 100])
+    this.#startOn(topic, 'remove and add a replica', `partition ${ledger.index} on ${id}`, async () => {
+      await this.#admin.reassign(ledger, others)
+      await cluster.sleep(pauseMs)
+      await this.#admin.reassign(ledger, replicas)
+    })
+  }
+
+  moveReplica(topic: TopicModel, ledger: PartitionLedger, id: number): void {
+    const { cluster } = this.#context
+    const machine = cluster.machine(id)
+    const { path } = machine.running?.partitions.find(topic.ref.name, ledger.index)?.directory ?? {}
+    const other = machine.logDirs.find(each => each !== path) as string
+    const details = `partition ${ledger.index} on ${id} to ${other}`
+    this.#startOn(topic, 'move to another log directory', details, () => this.#admin.moveReplica(ledger, id, other))
+  }
+
+  elect(topic: TopicModel, ledger: PartitionLedger, type: 'preferred' | 'unclean'): void {
+    const { cluster, oracle } = this.#context
+    this.#startOn(topic, `${type} election`, `partition ${ledger.index}`, async () => {
+      oracle.historyOf(ledger).isUncleanAllowed ||= type === 'unclean'
+      cluster.trace.add(`${type} election: ${await this.#admin.elect(ledger, type)}`)
+    })
+  }
+
+  raiseVersion(): void {
+    const { cluster } = this.#context
+    if (cluster.image.protocolVersion === LATEST_VERSION) return
+    this.#start('raise metadata.version', '', async () => {
+      cluster.trace.add(`metadata.version: ${await this.#admin.raiseMetadataVersion(metadataLevelOf(LATEST_VERSION))}`)
+    })
+  }
+
+  /** From now on, retention deletes whatever is committed. */
+  setRetention(topic: TopicModel): void {
+    if (topic.configs['cleanup.policy'] === 'compact') return
+    this.#setConfig(topic, 'retention.bytes', '1', () => {
+      for (const ledger of topic.partitions) ledger.deletableBefore = Number.POSITIVE_INFINITY
+    })
+  }
+
+  setFlushPolicy(topic: TopicModel): void {
+    if (this.#context.plan.mayForget)
+      this.#setConfig(topic, 'flush.policy', topic.configs['flush.policy'] === 'os' ? 'synced' : 'os')
+  }
+
+  #setConfig(topic: TopicModel, name: string, value: string, onSent = (): void => {}): void {
+    this.#startAlone(topic, `set ${name}`, value, async () => {
+      topic.configs = { ...topic.configs, [name]: value }
+      onSent()
+      await this.#admin.setConfig(topic.ref, name, value)
     })
   }
 
@@ -93,24 +152,23 @@ export class Operator {
     const { latest } = topic.minIsr
     const retention = String(this.#context.random.between(1, 9) * 86_400_000)
     const configs = { ...topic.configs, 'retention.ms': retention, ...(latest !== null && { [MIN_ISR]: `${latest}` }) }
-    this.#startOn(topic, 'AlterConfigs', 'retention.ms', async () => {
+    this.#startAlone(topic, 'AlterConfigs', 'retention.ms', async () => {
       await this.#admin.replaceConfigs(topic.ref, configs)
     })
   }
 
   setMinIsr(topic: TopicModel): void {
-    const value = this.#drawMinIsr(topic.fewestReplicas)
+    const value = this.#drawMinIsr()
     const send = async (): Promise<boolean> =>
       (await this.#admin.setConfig(topic.ref, MIN_ISR, value?.toString() ?? null)) === 'NONE'
-    this.#startOn(topic, 'IncrementalAlterConfigs', `${MIN_ISR}=${value}`, () => topic.minIsr.change(value, send))
+    this.#startAlone(topic, 'IncrementalAlterConfigs', `${MIN_ISR}=${value}`, () => topic.minIsr.change(value, send))
   }
 
   setClusterMinIsr(): void {
-    const { model, cluster } = this.#context
+    const { model } = this.#context
     if (this.#isChangingDefault) return
     this.#isChangingDefault = true
-    const sizes = [...cluster.image.topics()].flatMap(({ partitions }) => partitions.map(replicationFactorOf))
-    const value = this.#drawMinIsr(Math.min(cluster.ids.length, ...sizes))
+    const value = this.#drawMinIsr()
     const send = async (): Promise<boolean> =>
       (await this.#admin.setConfig(null, MIN_ISR, value?.toString() ?? null)) === 'NONE'
     this.#start('cluster-wide config', `${MIN_ISR}=${value}`, async () => {
@@ -119,18 +177,22 @@ export class Operator {
     })
   }
 
-  /** `onAcknowledged` runs at once, for a fault that follows. */
-  deleteRecords(topic: TopicModel, ledger: PartitionLedger, onAcknowledged: () => void): void {
-    const { cluster, random } = this.#context
-    if (topic.configs['cleanup.policy'] === 'compact' || ledger.endOffset <= ledger.deletedBefore) return
-    const offset = random.between(ledger.deletedBefore + 1, ledger.endOffset)
+  /** Mostly of everything, because an empty log has no leader epoch. */
+  deleteRecords(topic: TopicModel, ledger: PartitionLedger): void {
+    const { cluster, random, oracle } = this.#context
+    const history = oracle.historyOf(ledger)
+    const { endOffset, uncleanEpoch } = history
+    if (topic.configs['cleanup.policy'] === 'compact' || endOffset === 0) return
+    const offset = random.chance(0.7) ? endOffset : random.between(1, endOffset)
     this.#startOn(topic, 'DeleteRecords', `partition ${ledger.index} before ${offset}`, async () => {
       ledger.deletableBefore = Math.max(ledger.deletableBefore, offset)
+      history.allowDeletion(offset)
       if (!(await this.#admin.deleteRecords(ledger, offset))) return
       cluster.trace.add(`DeleteRecords of ${labelOf(ledger)} is acknowledged`)
-      ledger.deletedBefore = offset
-      ledger.deletedInEpoch = cluster.partition(ledger)?.leaderEpoch ?? 0
-      onAcknowledged()
+      if (history.uncleanEpoch !== uncleanEpoch || offset <= history.deletedBefore) return
+      ledger.deletedBefore = history.deletedBefore = offset
+      ledger.deletedInEpoch = history.image.leaderEpoch
+      history.check()
     })
   }
 
@@ -162,26 +224,29 @@ export class Operator {
 
   async #create(name: string): Promise<void> {
     const { cluster, random, model, plan, has } = this.#context
-    const size = Math.min(cluster.ids.length, random.pick([1, 2, 2, 3, 3, 3, 3, 3, 4]))
-    const assignment = Array.from({ length: random.pick([1, 1, 2]) }, () => this.#drawReplicas(size))
-    const isCompacted = has('compaction') && random.chance(plan.hasStore ? 0.4 : 0.7)
-    const minIsr = random.chance(0.3) ? this.#drawMinIsr(size) : null
+    const size = Math.min(cluster.ids.length, random.pick([1, 2, 2, 2, 3, 3, 3, 3, 3, 3, 4]))
+    const assignment = Array.from({ length: random.pick([1, 1, 1, 2]) }, () => this.#drawReplicas(size))
+    const isCompacted = has('compaction')
+    const minIsr = random.chance(0.3) ? this.#drawMinIsr() : null
+    // A segment holds all bulk data on a slow link, and one batch of it under a throttle.
+    const segmentBytes = has('bandwidth') ? '65536' : has('throttle') ? '9000' : random.pick(['1024', '1024', '4096'])
     const configs: Configs = {
-      'segment.bytes': random.pick(['1024', '1024', '4096']),
+      'segment.bytes': segmentBytes,
+      ...(has('unclean') && random.chance(0.25) && { 'unclean.leader.election.enable': 'true' }),
       ...(isCompacted && {
         'cleanup.policy': random.pick(['compact', 'compact,delete']),
         'delete.retention.ms': random.pick(['100', '400']),
         'min.cleanable.dirty.ratio': '0.01',
         'segment.ms': '400'
       }),
-      ...(plan.hasStore && !isCompacted && random.chance(0.8) && drawTiering(random))
+      ...(has('restore') && plan.version === null && !isCompacted && random.chance(0.8) && drawTiering(random))
     }
     const all = { ...configs, ...(minIsr !== null && { [MIN_ISR]: String(minIsr) }) }
     cluster.trace.add(`new topic ${name}: ${JSON.stringify({ assignment, ...all })}`)
     const ref = await this.#admin.createTopic({ name, assignment, configs: all }, this.#deletedIds).catch(ifNoLeader)
     if (ref === null) return
     const partitions = assignment.map((_, index) => new PartitionLedger({ topic: ref, index }, isCompacted))
-    const state = { minIsr: new Setting(minIsr), fewestReplicas: size, isBusy: false }
+    const state = { minIsr: new Setting(minIsr), fewestReplicas: size, running: new Set<never>(), isDeleted: false }
     model.topics.set(ref.id, { ref, configs, partitions, ...state })
   }
 
@@ -191,18 +256,29 @@ export class Operator {
     return shuffled(random, cluster.ids).slice(0, size)
   }
 
-  #drawMinIsr(replicationFactor: number): number | null {
-    const { random, has } = this.#context
-    const value = random.pick([null, 1, 2, 2, 3])
-    return value === null || has('min-isr-above-rf') ? value : Math.min(value, replicationFactor)
+  #drawMinIsr(): number | null {
+    return this.#context.random.pick([null, 1, 1, 2, 2, 3])
   }
 
   #startOn(topic: TopicModel, kind: string, details: string, run: () => Promise<void>): void {
-    if (topic.isBusy) return
-    topic.isBusy = true
-    this.#start(kind, `${topic.ref.name.slice(0, 20)} ${details}`, async () => {
+    this.#run(topic, { kind, details, isExclusive: false }, run)
+  }
+
+  #startAlone(topic: TopicModel, kind: string, details: string, run: () => Promise<void>): void {
+    if (![...topic.running].some(({ isExclusive }) => isExclusive))
+      this.#run(topic, { kind, details, isExclusive: true }, run)
+  }
+
+  #run(
+    topic: TopicModel,
+    operation: { kind: string; details: string; isExclusive: boolean },
+    run: () => Promise<void>
+  ): void {
+    if (topic.isDeleted || topic.running.size >= OVERLAPPING_MAX) return
+    topic.running.add(operation)
+    this.#start(operation.kind, `${topic.ref.name.slice(0, 20)} ${operation.details}`, async () => {
       await run()
-      topic.isBusy = !this.#context.model.topics.has(topic.ref.id)
+      topic.running.delete(operation)
     })
   }
 

@@ -1,63 +1,103 @@
-// Draws the cluster of a seed and the kinds of faults and operations in it. Each seed leaves some out (swarm testing).
-import type { Random } from '../../kit/random.ts'
+// Draws the cluster of a seed and its features: the kinds of faults and operations that the seed may use. Short runs
+// with few features find what long runs with all of them miss, so consecutive seeds enumerate all triples.
+import { Random } from '../../kit/random.ts'
+import { shuffled } from './context.ts'
 
 export const FEATURES = [
   'crashes',
-  'network',
+  'blackouts',
+  'pauses',
+  'partitions',
+  'connections',
+  'bandwidth',
   'damage',
   'metadata-damage',
+  'rollback',
+  'open-errors',
+  'unclean',
+  'delete-records',
+  'tails',
+  'reassign',
+  'throttle',
+  'log-dirs',
   'compaction',
   'transactions',
-  'groups',
+  'consumers',
   'topics',
-  'reassign',
   'configs',
-  'delete-records',
   'membership',
-  'wide-fetch',
-  'min-isr-above-rf'
+  'old-version',
+  'restore'
 ] as const
 export type Feature = (typeof FEATURES)[number]
 
-/** The share of seeds that have a feature, where it is not the usual one. */
-const SHARES: Partial<Record<Feature, number>> = { crashes: 0.9, damage: 0.8, groups: 0.2, membership: 0.3 }
-const USUAL_SHARE = 0.6
+/** In a fixed random order, so that any range of seeds has every feature about equally often. */
+export const TRIPLES: readonly (readonly Feature[])[] = shuffled(
+  new Random(1),
+  FEATURES.flatMap((a, i) => FEATURES.slice(i + 1).flatMap((b, j) => FEATURES.slice(i + j + 2).map(c => [a, b, c])))
+)
+
+/** Most faults need a failover or a deletion to show, so these shares of the seeds add them to their triple. */
+const COMPANIONS: Partial<Record<Feature, number>> = {
+  crashes: 0.5,
+  'delete-records': 0.25,
+  tails: 0.2,
+  damage: 0.15,
+  unclean: 0.1,
+  reassign: 0.1
+}
+const DISK_FAULTS: readonly Feature[] = ['damage', 'metadata-damage', 'rollback']
 
 export interface Plan {
+  readonly features: readonly Feature[]
   readonly brokers: number
   readonly episodes: number
   readonly delayMsMax: number
   readonly diskMsMax: number
-  /** Between two batches to a partition, outside bursts. */
-  readonly pauseMsMax: number
+  readonly hasFaultSites: boolean
   /** `min.insync.replicas` in the brokers' configuration; null: not set. */
   readonly staticMinIsr: number | null
+  /** `replica.lag.time.max.ms` */
+  readonly lagMsMax: number
   /** How often recovery points are written. */
   readonly checkpointMs: number
-  readonly features: readonly Feature[]
-  /** Most topics are tiered, and the seed ends with a restore from the continuous backup. */
-  readonly hasStore: boolean
+  /** The highest inter-broker protocol version of the brokers until they are upgraded; null: the latest. */
+  readonly version: number | null
+  /** Topics may get `flush.policy=os`, which promises nothing after a power loss, so the seed has none. */
+  readonly mayForget: boolean
 }
 
-export function drawPlan(random: Random, without: readonly Feature[], hasStore: boolean): Plan {
-  const brokers = random.pick([1, 2, 3, 3, 3, 3, 3, 4, 4, 5])
-  const drawn = FEATURES.filter(feature => random.chance(SHARES[feature] ?? USUAL_SHARE))
-  const features = drawn.filter(feature => !without.includes(feature))
-  const minIsr = random.pick([null, null, null, null, 1, 2])
+export interface FeatureChoice {
+  /** Replaces the seed's own features. */
+  readonly only?: readonly Feature[] | undefined
+  readonly with?: readonly Feature[] | undefined
+  readonly without?: readonly Feature[] | undefined
+}
+
+export function drawPlan(seed: number, choice: FeatureChoice): Plan {
+  const random = new Random(seed).fork('plan')
+  const companions = FEATURES.filter(feature => random.chance(COMPANIONS[feature] ?? 0))
+  const drawn = [...(choice.only ?? [...(TRIPLES[seed % TRIPLES.length] ?? []), ...companions]), ...(choice.with ?? [])]
+  const features = FEATURES.filter(feature => drawn.includes(feature) && choice.without?.includes(feature) !== true)
+  const has = (...any: readonly Feature[]): boolean => any.some(feature => features.includes(feature))
   return {
-    brokers,
-    episodes: random.between(2, 3),
-    delayMsMax: random.pick([1, 1, 3, 10]),
-    diskMsMax: random.pick([1, 5, 20]),
-    pauseMsMax: random.pick([400, 1_500, 4_000]),
-    staticMinIsr: features.includes('min-isr-above-rf') || minIsr === 1 ? minIsr : null,
-    checkpointMs: random.pick([700, 60_000]),
     features,
-    hasStore
+    // Several replicas can be down only while other brokers keep the metadata quorum.
+    brokers: random.pick(has('unclean', 'rollback') ? [4, 5, 5, 5] : [1, 2, 3, 3, 3, 3, 3, 4, 4, 5, 5, 5]),
+    episodes: random.pick([1, 2]),
+    delayMsMax: random.pick([1, 1, 3, 10, 20]),
+    diskMsMax: random.pick([1, 5, 30]),
+    hasFaultSites: random.chance(0.6),
+    staticMinIsr: has('configs') ? random.pick([null, null, 1, 2]) : null,
+    lagMsMax: has('throttle', 'bandwidth') ? 30_000 : random.pick([1_000, 3_000]),
+    checkpointMs: random.pick([700, 60_000]),
+    // Version 0 does not compare logs, and so does not promise to survive a bad disk. A store needs the latest.
+    version: has('old-version') ? random.pick(has(...DISK_FAULTS) ? [1, 2] : [0, 0, 1, 2]) : null,
+    mayForget: has('configs') && !has('restore') && random.chance(0.3)
   }
 }
 
-export function settingsOf({ staticMinIsr, checkpointMs }: Plan): Record<string, string> {
+export function settingsOf({ features, staticMinIsr, checkpointMs, lagMsMax }: Plan): Record<string, string> {
   return {
     'auto.create.topics.enable': 'false',
     'log.cleaner.backoff.ms': '300',
@@ -66,6 +106,9 @@ export function settingsOf({ staticMinIsr, checkpointMs }: Plan): Record<string,
     'log.flush.offset.checkpoint.interval.ms': String(checkpointMs),
     'offsets.topic.num.partitions': '1',
     'transaction.state.log.num.partitions': '1',
-    ...(staticMinIsr !== null && { 'min.insync.replicas': String(staticMinIsr) })
+    'replica.lag.time.max.ms': String(lagMsMax),
+    ...(staticMinIsr !== null && { 'min.insync.replicas': String(staticMinIsr) }),
+    ...(features.includes('throttle') && { 'follower.replication.throttled.rate': '3000' }),
+    ...(features.includes('log-dirs') && { 'log.dirs': '/data,/second' })
   }
 }

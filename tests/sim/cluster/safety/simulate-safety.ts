@@ -1,21 +1,26 @@
-// Runs one seed of the safety scenario: episodes of faults, each followed by healing and a check of every replica.
+// Runs one seed of the cluster simulator: episodes of faults, with the invariants checked after every event. Each
+// episode ends with healing, and a comparison of what every replica serves with what the clients have sent.
+import type { PartitionLedger } from '../../../safety/ledger.ts'
 import { initProducerId } from '../../../safety/producers.ts'
 import { labelOf, type Session } from '../../../safety/session.ts'
 import { verifyReplica } from '../../../safety/verify-replica.ts'
+import { collectMarks, enableFaultSites } from '../../kit/points.ts'
 import { Random } from '../../kit/random.ts'
 import { holds, Violation } from '../../kit/violation.ts'
-import { Committer } from '../committer.ts'
-import { TOPIC } from '../producer.ts'
+import { Committer, TOPIC } from '../committer.ts'
+import type { ClusterOutcome } from '../outcome.ts'
 import { SimCluster } from '../sim-cluster.ts'
-import type { ClusterOutcome } from '../simulate-cluster.ts'
 import type { Context } from './context.ts'
 import { Disaster } from './disaster.ts'
-import { checkSurvivors, type Forfeit } from './disk-fault.ts'
-import { Episode } from './episode.ts'
+import { playEpisode } from './episode.ts'
+import { checkSurvivors, type Forfeit, forfeit, isOnlyCopy } from './forfeits.ts'
+import type { PartitionHistory } from './history.ts'
 import { MetadataChecks } from './metadata-checks.ts'
-import { Model } from './model.ts'
+import { Model, type TopicModel } from './model.ts'
 import { Operator } from './operator.ts'
-import { drawPlan, type Feature, settingsOf } from './plan.ts'
+import { Oracle } from './oracle.ts'
+import { drawPlan, type FeatureChoice, settingsOf } from './plan.ts'
+import { Processes } from './processes.ts'
 import { STORE_SETTINGS } from './store-faults.ts'
 import { Workload } from './workload.ts'
 
@@ -23,20 +28,23 @@ import { Workload } from './workload.ts'
 const VERIFY = { attempts: 20, pauseMs: 250 }
 /** How long a partition whose only copy was damaged gets to harm the other replicas before its topic is deleted. */
 const FORFEIT_MS = 1_000
+/** The scrubber verifies all logs of a seed within this time. */
+const SCRUB_MS = 4_000
 
-export interface SafetyOptions {
+export interface SafetyOptions extends FeatureChoice {
   readonly seed: number
   readonly linesMax?: number
-  readonly without?: readonly Feature[]
-  readonly hasStore?: boolean
 }
 
+/** `loadPoints` must have been called before this module is imported, or the seed has no marks and fault sites. */
 export async function simulateSafety(options: SafetyOptions): Promise<ClusterOutcome> {
-  const { seed, linesMax = 0, without = [], hasStore = false } = options
-  const random = new Random(seed)
-  const plan = drawPlan(random.fork('plan'), without, hasStore)
+  const { seed, linesMax = 0 } = options
+  const plan = drawPlan(seed, options)
+  // A store needs the latest version.
+  const hasStore = plan.features.includes('restore') && plan.version === null
   const settings = { ...settingsOf(plan), ...(hasStore && STORE_SETTINGS) }
   const cluster = new SimCluster({ ...plan, seed, linesMax, settings })
+  for (const machine of cluster.machines.values()) machine.maxVersion = plan.version
   const { trace, loop } = cluster
   const counts = new Map<string, number>()
   const model = new Model(plan.staticMinIsr)
@@ -45,29 +53,27 @@ export async function simulateSafety(options: SafetyOptions): Promise<ClusterOut
     plan,
     model,
     checks: new MetadataChecks(cluster, model),
-    random: random.fork('episodes'),
+    oracle: new Oracle(cluster),
+    random: new Random(seed).fork('episodes'),
     has: feature => plan.features.includes(feature),
     count: what => void counts.set(what, (counts.get(what) ?? 0) + 1)
   }
   trace.add(JSON.stringify(plan))
+  const marks = collectMarks()
   let violation: Violation | null = null
   try {
     await cluster.run(async () => {
       const disaster = hasStore ? new Disaster(context) : null
       void disaster?.watch()
-      await new SafetyRun(context).play()
-      await disaster?.play(settings)
+      if (await new SafetyRun(context).play()) await disaster?.play(settings)
     })
   } catch (error) {
     violation = error instanceof Violation ? error : new Violation('CRASH', String((error as Error).stack))
     for (const line of replicaStates(cluster)) trace.add(line)
     trace.add(`VIOLATION ${violation.message}`)
   }
-  return { seed, hash: trace.digest(), events: loop.eventCount, violation, lines: trace.lines(), counts }
-}
-
-export function simulateRemote(options: SafetyOptions): Promise<ClusterOutcome> {
-  return simulateSafety({ ...options, hasStore: true })
+  enableFaultSites(null)
+  return { seed, hash: trace.digest(), events: loop.eventCount, violation, lines: trace.lines(), counts, marks }
 }
 
 /** For the trace of a seed that fails. */
@@ -85,39 +91,88 @@ class SafetyRun {
   readonly #context: Context
   readonly #workload: Workload
   readonly #operator: Operator
+  readonly #processes: Processes
   readonly #verifier: Session
+  readonly #forfeits: Forfeit[] = []
 
   constructor(context: Context) {
     this.#context = context
     this.#workload = new Workload(context)
     this.#operator = new Operator(context)
+    this.#processes = new Processes(context)
     this.#verifier = context.cluster.session()
+    context.oracle.onChange = (history, isNewFault) => this.#onChange(history, isNewFault === true)
   }
 
-  async play(): Promise<void> {
+  /** False: an internal topic has lost its only copy, so the seed ends early. */
+  async play(): Promise<boolean> {
     const { cluster, plan, model, random, has } = this.#context
     // Internal topics are created now, so that they have all the replicas that they should.
     if (has('transactions')) await initProducerId(this.#verifier, 'setup')
-    const committer = has('groups') ? await this.#startCommitter() : null
-    for (let left = random.between(1, 2); left > 0; left--) this.#operator.createTopic()
-    await this.#quiesce()
+    const committer = has('consumers') && random.chance(0.5) ? await this.#startCommitter() : null
     for (let number = 1; number <= plan.episodes; number++) {
       if (model.partitions.length === 0) this.#operator.createTopic()
-      await cluster.until(() => this.#operator.tasks.problem())
+      await this.#quiesce()
       cluster.trace.add(`EPISODE ${number}`)
-      void this.#workload.resume()
-      const forfeits = await new Episode(this.#context, this.#workload, this.#operator).play()
-      cluster.trace.add('HEALING')
-      this.#workload.pause()
-      if (forfeits.length > 0) await this.#giveUp(forfeits)
-      await this.#verify()
-      // Every partition accepts writes again.
-      for (const ledger of model.partitions) this.#workload.write(ledger, 1)
+      if (!(await this.#playEpisode(random.pick(model.partitions), number))) return false
     }
-    await this.#verify()
-    if (committer === null) return
+    // Every partition accepts writes again.
+    for (const ledger of model.partitions) this.#workload.write(ledger, 1)
+    await this.#quiesce()
+    if (committer === null) return true
     committer.isStopped = true
     await cluster.until(() => (committer.isIdle ? null : 'committed offsets cannot be fetched'))
+    return true
+  }
+
+  async #playEpisode(ledger: PartitionLedger, number: number): Promise<boolean> {
+    const { cluster, plan, model, oracle, has } = this.#context
+    const parts = { workload: this.#workload, operator: this.#operator, processes: this.#processes }
+    const topic = model.topics.get(ledger.topic.id) as TopicModel
+    if (has('consumers')) this.#workload.consume(ledger)
+    if (plan.hasFaultSites) enableFaultSites(cluster.random.fork(`fault sites ${number}`))
+    await playEpisode({ ...this.#context, ...parts, ledger, topic }, this.#forfeits)
+    this.#workload.endTransaction()
+    await cluster.sleep(0)
+    // Until the scrubber has seen the bad disk, its corruption can still reach a partition's only copy.
+    if (oracle.fault !== null) {
+      await cluster.until(() => (this.#hasLostInternal ? null : this.#healthProblem(true)))
+      await cluster.sleep(SCRUB_MS)
+    }
+    await cluster.until(() => (this.#hasLostInternal ? null : this.#healthProblem(true)))
+    enableFaultSites(null)
+    if (this.#hasLostInternal) return false
+    if (this.#forfeits.length > 0) await this.#giveUp()
+    await this.#verify()
+    cluster.tcp.slowLinks.clear()
+    return true
+  }
+
+  get #hasLostInternal(): boolean {
+    return this.#forfeits.some(({ ledger }) => ledger === null)
+  }
+
+  #healthProblem(isBusy: boolean): string | null {
+    const { cluster, oracle } = this.#context
+    const isExempt = ({ id }: { readonly id: string }, index: number): boolean =>
+      this.#forfeits.some(each => each.topic.id === id && each.index === index)
+    return cluster.healthProblem({ isExempt, isBusy, mayHang: oracle.hasUncleanElection })
+  }
+
+  #onChange(history: PartitionHistory, isNewFault: boolean): void {
+    const { model, oracle, checks } = this.#context
+    const { fault } = oracle
+    const ledger = model.topics.get(history.topic.id)?.partitions[history.index]
+    if (ledger !== undefined) ledger.isUnchecked ||= history.uncleanEpoch >= 0
+    checks.isRepairing = fault !== null
+    if (fault === null || history.isAbandoned || !fault.destroys(history)) return
+    // An election of the bad replica is judged first, when its broker takes over.
+    const { leader, leaderEpoch } = history.image
+    const isElecting = !isNewFault && leader >= 0 && history.stateOf(leader).leaderEpoch !== leaderEpoch
+    if (isElecting || !isOnlyCopy(this.#context, history, fault.id)) return
+    const lost = forfeit(this.#context, history, (target, id) => id === fault.id && fault.isDamaged(target))
+    // An operation in flight may remove the other copies.
+    this.#forfeits.push(this.#operator.tasks.problem() === null && isNewFault ? lost : { ...lost, survivors: [] })
   }
 
   async #startCommitter(): Promise<Committer> {
@@ -135,48 +190,49 @@ class SafetyRun {
   }
 
   /** The one thing that needs an operator: topics with a partition that has lost its only copy are deleted. */
-  async #giveUp(forfeits: readonly Forfeit[]): Promise<void> {
+  async #giveUp(): Promise<void> {
     const { cluster, model } = this.#context
-    const isExempt = ({ id }: { readonly id: string }, index: number): boolean =>
-      forfeits.some(({ ledger }) => ledger.topic.id === id && ledger.index === index)
-    await cluster.healed({ isExempt, isBusy: true })
-    for (const ledger of model.partitions) this.#workload.probe(ledger)
     await cluster.sleep(FORFEIT_MS)
-    for (const forfeit of forfeits) checkSurvivors(this.#context, forfeit)
-    for (const { ledger } of forfeits) {
-      const topic = model.topics.get(ledger.topic.id)
+    await cluster.until(() => this.#operator.tasks.problem())
+    this.#operator.isChangingMembers = false
+    for (const each of this.#forfeits) checkSurvivors(this.#context, each)
+    for (const { topic: ref } of this.#forfeits.splice(0)) {
+      const topic = model.topics.get(ref.id)
       if (topic !== undefined) this.#operator.deleteTopic(topic, false)
     }
   }
 
   async #quiesce(): Promise<void> {
     const { cluster, model } = this.#context
-    const [operations, requests] = [this.#operator.tasks, this.#workload.tasks]
-    await cluster.until(() => cluster.healthProblem({ isBusy: true }) ?? operations.problem() ?? requests.problem())
-    await cluster.healed()
+    const [operations, workload] = [this.#operator.tasks, this.#workload]
+    await cluster.until(() => this.#healthProblem(true) ?? operations.problem() ?? workload.tasks.problem())
+    await cluster.until(() => this.#healthProblem(false) ?? workload.consumerProblem())
     model.settle(cluster.image)
     this.#operator.isChangingMembers = false
   }
 
   async #verify(): Promise<void> {
-    const { cluster, checks } = this.#context
+    const { cluster, checks, oracle } = this.#context
     for (let attempt = 1; ; attempt++) {
       await this.#quiesce()
       const violation = (await this.#replicaViolation()) ?? (await this.#configViolation())
-      if (violation === null && cluster.healthProblem({ isBusy: true }) === null) break
+      if (violation === null && this.#healthProblem(true) === null) break
       if (attempt === VERIFY.attempts) throw violation ?? new Violation('NOT_HEALED', 'the cluster is not stable')
       await cluster.sleep(VERIFY.pauseMs)
     }
     checks.isRepairing = false
+    oracle.fault = null
   }
 
   async #replicaViolation(): Promise<Violation | null> {
     const { cluster, model } = this.#context
-    const reads = model.partitions.flatMap(ledger => {
-      const replicas = cluster.partition(ledger)?.replicas
-      holds(replicas !== undefined, 'LOST', () => `${labelOf(ledger)} is gone from the metadata`)
-      return replicas.map(id => verifyReplica(this.#verifier, ledger, id))
-    })
+    const reads = model.partitions
+      .filter(({ isUnchecked }) => !isUnchecked)
+      .flatMap(ledger => {
+        const replicas = cluster.partition(ledger)?.replicas
+        holds(replicas !== undefined, 'LOST', () => `${labelOf(ledger)} is gone from the metadata`)
+        return replicas.map(id => verifyReplica(this.#verifier, ledger, id))
+      })
     return (await Promise.all(reads)).find(violation => violation !== null) ?? null
   }
 

@@ -1,15 +1,26 @@
 // The clients of a seed: a producer for each partition, a transactional producer, a group, and consumers that probe.
 import { fetchApi } from '@streambus/protocol'
+import { AppendRefused } from '@streambus/storage-log'
 import type { PartitionLedger } from '../../../safety/ledger.ts'
-import { IdempotentProducer, type ProducerSession, TransactionalProducer } from '../../../safety/producers.ts'
+import {
+  builderOf,
+  IdempotentProducer,
+  type ProducerSession,
+  TransactionalProducer
+} from '../../../safety/producers.ts'
 import { errorName, labelOf, type Session } from '../../../safety/session.ts'
 import { probeLeader } from '../../../safety/verify-replica.ts'
-import { holds } from '../../kit/violation.ts'
+import { holds, type Violation } from '../../kit/violation.ts'
 import type { Context } from './context.ts'
+import { SessionConsumer } from './session-consumer.ts'
 import { Tasks } from './tasks.ts'
 
 /** More partitions than a broker reads without yielding. */
 const WIDE_FETCH_PARTITIONS = 100
+const PRODUCE_VERSION = 13
+const COMMIT_TIMEOUT_MS = 60_000
+/** The data that a slow or throttled follower has to copy. */
+const BULK = { batches: 6, valueBytes: 8_000 }
 
 export class Workload {
   readonly #context: Context
@@ -18,11 +29,13 @@ export class Workload {
   readonly #transactional: TransactionalProducer
   readonly #producers = new Map<PartitionLedger, { readonly producer: IdempotentProducer; backlog: number }>()
   readonly tasks = new Tasks()
-  #isInTransaction = false
-  #generation = 0
+  readonly #consumers = new Map<PartitionLedger, SessionConsumer>()
+  readonly #bulky = new Set<PartitionLedger>()
+  /** Lets the open transaction end; null: none is open. */
+  #endTransaction: (() => void) | null = null
 
   constructor(context: Context) {
-    const { cluster, checks, count } = context
+    const { cluster, checks, random, count } = context
     this.#context = context
     let lastError = ''
     this.#session = {
@@ -38,29 +51,60 @@ export class Workload {
       }
     }
     this.#reader = cluster.session()
-    this.#transactional = new TransactionalProducer({ ...this.#session, ...cluster.session() }, 'transfers')
+    this.#transactional = new TransactionalProducer(
+      { ...this.#session, ...cluster.session() },
+      'transfers',
+      random.pick([1, 2])
+    )
   }
 
-  /** Writes to random partitions until `pause`. */
-  async resume(): Promise<void> {
-    const { cluster, model, plan, has } = this.#context
+  /** Null once every consumer has read all that is committed. */
+  consumerProblem(): string | null {
+    return [...this.#consumers.values()].map(consumer => consumer.problem()).find(problem => problem !== null) ?? null
+  }
+
+  consume(ledger: PartitionLedger): void {
+    if (!this.#consumers.has(ledger)) this.#consumers.set(ledger, new SessionConsumer(this.#context, ledger))
+  }
+
+  /**
+   * Appends to each broker that considers itself the leader, also a deposed one. Unlike a client, this does not wait
+   * for the previous batch, and so leaves long uncommitted tails.
+   */
+  append(ledger: PartitionLedger, batches: number, onCommitted = (): void => {}, valueBytes?: number): void {
+    const { cluster, count } = this.#context
     const { random } = this.#session
-    for (const generation = ++this.#generation; generation === this.#generation; ) {
-      const { partitions } = model
-      if (partitions.length > 0) {
-        const ledger = random.pick(partitions)
-        if (has('transactions') && random.chance(0.25)) this.transact(ledger)
-        else this.write(ledger, 1)
+    for (const { isServing, life, running } of cluster.machines.values()) {
+      const leadership = running?.partitions.leaderById(ledger.topic.id, ledger.index)
+      if (!isServing || life?.isPaused !== false || life.isOver || typeof leadership !== 'object') continue
+      for (let left = batches; left > 0 && !ledger.isAbandoned; left--) {
+        const length = valueBytes === undefined ? random.between(1, 3) : 1
+        const entries = Array.from({ length }, () => ledger.newEntry(random, null, valueBytes))
+        try {
+          const appended = leadership.appendFromClient(builderOf(entries, life.wallMs()).build(), PRODUCE_VERSION)
+          const committed = (): void => {
+            count('acknowledged')
+            ledger.acknowledged(entries, appended.baseOffset)
+            onCommitted()
+          }
+          leadership.whenCommitted(appended, COMMIT_TIMEOUT_MS, { committed, failed() {} })
+        } catch (error) {
+          if (!(error instanceof AppendRefused)) throw error
+        }
       }
-      await cluster.sleep(random.between(1, plan.pauseMsMax / 4))
     }
   }
 
-  /** What has been sent is still retried; `tasks` has it. */
-  pause(): void {
-    this.#generation++
+  /** Once per partition. */
+  async writeBulk(ledger: PartitionLedger): Promise<void> {
+    if (this.#bulky.has(ledger)) return
+    this.#bulky.add(ledger)
+    await this.#context.cluster.sleep(100)
+    this.append(ledger, BULK.batches, undefined, BULK.valueBytes)
+    await this.#context.cluster.sleep(300)
   }
 
+  /** With an idempotent producer, which retries until its batches are acknowledged. */
   write(ledger: PartitionLedger, batches: number): void {
     const state = this.#producers.get(ledger) ?? { producer: new IdempotentProducer(this.#session, ledger), backlog: 0 }
     this.#producers.set(ledger, state)
@@ -72,26 +116,38 @@ export class Workload {
     })
   }
 
-  /** Runs a transaction that includes `ledger`, unless one is open. It stays open for a while. */
+  /** Ends the open transaction, or begins one that includes `ledger` and stays open until the next call. */
   transact(ledger: PartitionLedger): void {
-    const { cluster, model, count } = this.#context
+    const { model, count } = this.#context
     const { random } = this.#session
-    if (this.#isInTransaction) return
-    this.#isInTransaction = true
+    if (this.#endTransaction !== null) return this.endTransaction()
+    const { promise, resolve } = Promise.withResolvers<void>()
+    this.#endTransaction = resolve
     this.tasks.start('a transaction', async () => {
       await this.#transactional.write(ledger, random.between(1, 3))
-      await cluster.sleep(random.pick([0, 100, 800]))
+      await promise
       const { partitions } = model
-      if (partitions.length > 0) await this.#transactional.write(random.pick(partitions), random.between(1, 3))
+      if (partitions.length > 0 && random.chance(0.5))
+        await this.#transactional.write(random.pick(partitions), random.between(1, 3))
       const how = random.pick(['commit', 'commit', 'commit', 'abort', 'abort', 'fence'] as const)
       await this.#transactional.end(how)
       count(`transactions (${how})`)
-      this.#isInTransaction = false
+      this.#endTransaction = null
     })
   }
 
+  endTransaction(): void {
+    this.#endTransaction?.()
+  }
+
   probe(ledger: PartitionLedger): void {
-    this.tasks.start('a consumer', () => probeLeader(this.#reader, ledger))
+    const { oracle } = this.#context
+    this.tasks.start('a consumer', () =>
+      probeLeader(this.#reader, ledger).catch((error: Violation) => {
+        // Consumers verify checksums themselves, and can get recent bit rot before the scrubber has found it.
+        if (error.invariant !== 'CORRUPT' || oracle.faultyId < 0) throw error
+      })
+    )
   }
 
   /** Fetches the last acknowledged offset from a busy broker, among many partitions. It must not be out of range. */
@@ -99,7 +155,7 @@ export class Workload {
     this.tasks.start('a wide fetch', async () => {
       const fetchOffset = ledger.endOffset
       const error = await this.#fetchAmongMany(ledger, id, fetchOffset).catch(() => null)
-      const isExcused = ledger.isAbandoned || fetchOffset < ledger.deletableBefore
+      const isExcused = ledger.isAbandoned || ledger.isUnchecked || fetchOffset < ledger.deletableBefore
       const what = `broker ${id} returns OFFSET_OUT_OF_RANGE for ${fetchOffset} of ${labelOf(ledger)}`
       holds(error !== 'OFFSET_OUT_OF_RANGE' || isExcused, 'OUT_OF_RANGE', () => what)
     })

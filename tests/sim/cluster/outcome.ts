@@ -1,0 +1,16 @@
+// The result of one seed of a cluster simulation.
+import type { Violation } from '../kit/violation.ts'
+
+export interface ClusterOutcome {
+  readonly seed: number
+  /** Of the whole trace. */
+  readonly hash: string
+  readonly events: number
+  readonly violation: Violation | null
+  /** The last lines of the trace. */
+  readonly lines: readonly string[]
+  /** How often each fault and operation has happened. */
+  readonly counts: ReadonlyMap<string, number>
+  /** The marks that the brokers have reached, and the fault sites that have fired. */
+  readonly marks?: ReadonlySet<string>
+}

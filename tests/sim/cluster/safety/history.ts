@@ -1,0 +1,192 @@
+// The committed records of one partition, and the invariants that its replicas must keep after every event.
+import { labelOf, type PartitionRef, type TopicRef } from '../../../safety/session.ts'
+import type { PartitionImage } from '../../broker-parts.ts'
+import { holds } from '../../kit/violation.ts'
+import { nameOf } from '../machine.ts'
+import { completeReplicas } from './model.ts'
+import { checkProducers } from './producer-checks.ts'
+import { type Records, ReplicaState, type StoredRecord } from './replica-state.ts'
+
+export interface HistoryOptions {
+  readonly topic: TopicRef
+  readonly image: PartitionImage
+  /** Whether some file of that broker contains the bytes. */
+  readonly isOnDisk: (id: number, bytes: Buffer) => boolean
+}
+
+export class PartitionHistory implements PartitionRef {
+  readonly topic: TopicRef
+  readonly index: number
+  readonly label: string
+  readonly #isOnDisk: HistoryOptions['isOnDisk']
+  readonly #known = new Map<string, StoredRecord>()
+  readonly #states = new Map<number, ReplicaState>()
+  #committed: Records = []
+  /** The highest leader epoch that has committed records. */
+  #commitEpoch = -1
+  /** No leader has shown yet what the last unclean election has left. */
+  #isUnknown = false
+  /** The latest that any broker has applied. */
+  image: PartitionImage
+  /** The offset of the last acknowledged DeleteRecords. */
+  deletedBefore = 0
+  /** An operator or the topic's setting has allowed an unclean election. */
+  isUncleanAllowed = false
+  /** The topic has had a retention limit or remote segments, so each replica deletes committed records by itself. */
+  isExpiring = false
+  /** The topic has had `flush.policy=os`. */
+  mayForget = false
+  /** The topic is being deleted, or a disk fault has hit the only complete replica. Nothing is checked any more. */
+  isAbandoned = false
+
+  constructor({ topic, image, isOnDisk }: HistoryOptions) {
+    this.topic = topic
+    this.index = image.index
+    this.label = labelOf(this)
+    this.image = image
+    this.#isOnDisk = isOnDisk
+  }
+
+  /** One more than the highest committed offset. */
+  get endOffset(): number {
+    return this.#committed.length
+  }
+
+  get uncleanEpoch(): number {
+    return this.image.uncleanEpoch ?? -1
+  }
+
+  stateOf(id: number): ReplicaState {
+    const state = this.#states.get(id) ?? new ReplicaState(id, this.#known)
+    this.#states.set(id, state)
+    return state
+  }
+
+  committedAt(offset: number): StoredRecord | undefined {
+    return this.#committed[offset]
+  }
+
+  /** Called before a DeleteRecords request is sent. */
+  allowDeletion(offset: number): void {
+    for (const record of this.#committed.slice(0, offset)) if (record !== undefined) record.isDeletable = true
+  }
+
+  update(image: PartitionImage): void {
+    const before = this.image
+    this.image = image
+    for (const id of image.isr.filter(each => !before.isr.includes(each))) {
+      const state = this.stateOf(id)
+      if (state.replica !== null) state.isSuspect = false
+    }
+    if (this.isAbandoned || this.uncleanEpoch <= (before.uncleanEpoch ?? -1)) return
+    const what = `${this.label} has an unclean election in epoch ${this.uncleanEpoch}, which was not allowed`
+    holds(this.isUncleanAllowed, 'UNCLEAN_ELECTION', () => what)
+    this.#isUnknown = true
+    this.deletedBefore = 0
+  }
+
+  /** `formerEpoch`: its `leaderEpoch` before the event. It may have committed or deleted records as that ended. */
+  replicaChanged(state: ReplicaState, formerEpoch: number): void {
+    if (this.isAbandoned) return
+    const epoch = Math.max(state.leaderEpoch, formerEpoch)
+    if (epoch >= 0 || this.isExpiring) for (const record of state.deleted) record.isDeletable ||= record.wasCommitted
+    this.#checkDiscarded(state)
+    if (epoch < 0) return
+    if (epoch < this.uncleanEpoch) {
+      // A deposed leader that is its own ISR commits until it learns of the election.
+      for (const record of state.records.slice(0, state.highWatermark)) if (record) record.wasCommitted = true
+      return
+    }
+    if (this.#isUnknown) this.#adopt(state)
+    if (state.leaderEpoch > Math.max(formerEpoch, this.#commitEpoch)) this.#checkComplete(state, 'is elected')
+    this.#commit(state, epoch)
+    this.#compare(state, Math.min(state.highWatermark, this.endOffset))
+  }
+
+  /** Called after each change of the metadata or of a replica. */
+  check(): void {
+    if (this.isAbandoned || this.#isUnknown) return
+    for (const id of completeReplicas(this.image)) {
+      const state = this.stateOf(id)
+      if (state.isSuspect) continue
+      this.#checkComplete(state, 'can be elected')
+      const { replica, durableEndOffset, endOffset } = state
+      const name = `${nameOf(id)} can be elected for ${this.label}`
+      const what = `${name}, and has fsynced ${durableEndOffset} of ${this.endOffset} committed offsets`
+      holds(this.mayForget || durableEndOffset >= this.endOffset, 'NOT_DURABLE', () => what)
+      this.#checkDeleted(state)
+      if (replica === null) continue
+      const records = this.#committed.concat(state.records.slice(this.endOffset, endOffset))
+      checkProducers(replica, records, `${this.label} on ${nameOf(id)}`)
+    }
+  }
+
+  /** An unclean election may lose whatever its winner lacks. */
+  #adopt(winner: ReplicaState): void {
+    let endOffset = winner.highWatermark
+    const isShared = (offset: number): boolean => winner.records[offset] === this.#committed[offset]
+    while (endOffset < Math.min(winner.endOffset, this.endOffset) && isShared(endOffset)) endOffset++
+    this.#committed = Array.from({ length: endOffset }, (_, offset) => winner.records[offset])
+    this.allowDeletion(winner.startOffset)
+    this.#isUnknown = false
+    for (const state of this.#states.values()) state.comparedOffset = 0
+  }
+
+  #commit(leader: ReplicaState, epoch: number): void {
+    if (leader.highWatermark > this.endOffset) this.#commitEpoch = Math.max(this.#commitEpoch, epoch)
+    while (this.endOffset < leader.highWatermark) {
+      const record = leader.records[this.endOffset]
+      this.#committed.push(record)
+      if (record !== undefined) record.wasCommitted = true
+    }
+  }
+
+  #checkComplete(state: ReplicaState, role: string): void {
+    const { id, startOffset, endOffset } = state
+    const name = `${nameOf(id)} ${role} for ${this.label}`
+    holds(
+      endOffset >= this.endOffset,
+      'LOST',
+      () => `${name}, and ends at ${endOffset}; ${this.endOffset} are committed`
+    )
+    const lost = this.isExpiring
+      ? undefined
+      : this.#committed.slice(0, startOffset).find(each => each && !each.isDeletable)
+    holds(lost === undefined, 'LOST', () => `${name}, and starts at ${startOffset}; ${lost?.offset} was not deleted`)
+    this.#compare(state, this.endOffset)
+  }
+
+  /** No offset is committed twice, on any replica. */
+  #compare(state: ReplicaState, untilOffset: number): void {
+    const isCompacted = state.replica?.settings.isCompacted ?? true
+    for (let offset = Math.max(state.comparedOffset, state.startOffset); offset < untilOffset; offset++) {
+      const [own, committed] = [state.records[offset], this.#committed[offset]]
+      if (own === committed || committed === undefined || (own === undefined && isCompacted)) continue
+      const has = `${nameOf(state.id)} has ${own === undefined ? 'nothing' : `a record of epoch ${own.epoch}`}`
+      holds(
+        false,
+        'DIVERGED',
+        () => `${has} at ${offset} of ${this.label}, where epoch ${committed.epoch} committed one`
+      )
+    }
+    state.comparedOffset = Math.max(state.comparedOffset, untilOffset)
+  }
+
+  /** An election that compares logs gives its winner the log start, which the winner applies when it takes over. */
+  #checkDeleted({ id, startOffset, leaderEpoch }: ReplicaState): void {
+    const promised = leaderEpoch < 0 ? (this.image.logStart?.offset ?? 0) : 0
+    const what = `${nameOf(id)} can be elected for ${this.label}, and starts at ${startOffset}`
+    const isDeleted = Math.max(startOffset, promised) >= this.deletedBefore
+    holds(isDeleted, 'UNDELETED', () => `${what}; DeleteRecords up to ${this.deletedBefore} was acknowledged`)
+  }
+
+  /** A replica keeps a copy of the committed records that an unclean election makes it truncate. */
+  #checkDiscarded({ id, discarded, replica, isSuspect }: ReplicaState): void {
+    if (isSuspect || this.isExpiring || replica?.settings.isCompacted !== false) return
+    const isGivenUp = (record: StoredRecord): boolean =>
+      record.wasCommitted && !record.isDeletable && this.#committed[record.offset] !== record
+    const gone = discarded.find(record => isGivenUp(record) && !this.#isOnDisk(id, record.header))
+    const what = `${nameOf(id)} has discarded offset ${gone?.offset} of ${this.label} without a copy; it was committed`
+    holds(gone === undefined, 'DESTROYED', () => what)
+  }
+}

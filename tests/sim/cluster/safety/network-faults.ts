@@ -1,0 +1,73 @@
+// The events of the features `partitions`, `connections` and `bandwidth`.
+import { nameOf } from '../machine.ts'
+import { drawVictim, type Scene, type Step } from './context.ts'
+
+/** Per connection. A response with one segment of the bulk data takes three seconds. */
+const SLOW_BYTES_PER_SECOND = 16_000
+
+export function networkSteps(scene: Scene): Step[] {
+  const { cluster, random, count } = scene
+  const { tcp, network, trace } = cluster
+  const fault = (kind: string, run: (victim: string, other: string) => void): (() => void) => {
+    return () => {
+      const id = drawVictim(scene)
+      const others = cluster.ids.filter(each => each !== id)
+      if (others.length === 0) return
+      const near = [drawVictim(scene), cluster.controllerId].filter(each => others.includes(each ?? id)) as number[]
+      const [victim, other] = [nameOf(id), nameOf(random.pick([random.pick(others), ...near, ...near]))]
+      count(kind)
+      trace.add(`FAULT: ${kind}: ${victim}, ${other}`)
+      run(victim, other)
+    }
+  }
+  const cut = (victim: string, other: string): void => {
+    network.cut(victim, other)
+    network.cut(other, victim)
+  }
+  const firewall = (victim: string): void => {
+    const isInbound = random.chance(0.6)
+    for (const other of cluster.ids.map(nameOf)) tcp.block(isInbound ? other : victim, isInbound ? victim : other)
+  }
+  const onConnection = (act: 'stall' | 'reset'): ((victim: string, other: string) => void) => {
+    return (victim, other) => {
+      for (const connection of tcp.between(victim, other)) if (random.chance(0.6)) connection[act]()
+    }
+  }
+  return [
+    [2, 'partitions', () => cluster.isolate(drawVictim(scene))],
+    [2, 'partitions', fault('cut link', cut)],
+    [1, 'partitions', fault('cut direction', (a, b) => (random.chance(0.5) ? network.cut(a, b) : network.cut(b, a)))],
+    [1, 'partitions', () => cutFromReplicas(scene)],
+    [2, 'partitions', () => cluster.reconnect()],
+    [3, 'connections', fault('stalled connections', onConnection('stall'))],
+    [2, 'connections', fault('reset connections', onConnection('reset'))],
+    [2, 'connections', fault('firewall', firewall)],
+    [2, 'connections', () => cluster.reconnect()],
+    [4, 'bandwidth', () => fallBehindOnSlowLink(scene)]
+  ]
+}
+
+/** The leader may still reach the controller. */
+export function cutFromReplicas({ cluster, ledger, count }: Scene): void {
+  const { leader = -1, replicas = [] } = cluster.partition(ledger) ?? {}
+  if (leader < 0) return
+  count('leader cut from its followers')
+  cluster.trace.add(`FAULT: ${nameOf(leader)} is cut from the other replicas`)
+  for (const id of replicas.filter(each => each !== leader)) {
+    cluster.network.cut(nameOf(leader), nameOf(id))
+    cluster.network.cut(nameOf(id), nameOf(leader))
+  }
+}
+
+/** The link stays slow while the cluster heals, so the follower has to catch up over it. */
+async function fallBehindOnSlowLink(scene: Scene): Promise<void> {
+  const { cluster, processes, workload, ledger, count } = scene
+  if (cluster.tcp.slowLinks.size > 0) return
+  const id = drawVictim(scene)
+  await processes.stop([id], 'graceful')
+  await workload.writeBulk(ledger)
+  count('slow link')
+  cluster.trace.add(`FAULT: ${nameOf(id)} has a slow link`)
+  cluster.tcp.slowLinks.set(nameOf(id), SLOW_BYTES_PER_SECOND)
+  processes.start(id)
+}

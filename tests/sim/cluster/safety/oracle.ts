@@ -1,0 +1,143 @@
+// Watches every replica of every partition after each event, and passes the changes to the partitions' histories.
+import { readWhole } from '@streambus/base'
+import type { Target } from '../../../safety/damage.ts'
+import { labelOf, type PartitionRef } from '../../../safety/session.ts'
+import type { PartitionImage, TopicImage } from '../../broker-parts.ts'
+import type { Replica, Running } from '../parts.ts'
+import type { SimCluster } from '../sim-cluster.ts'
+import { PartitionHistory } from './history.ts'
+
+interface Watched {
+  readonly id: number
+  readonly running: Running
+  readonly history: PartitionHistory
+}
+
+export interface DiskFault {
+  readonly id: number
+  /** The fault has changed this file. */
+  readonly isDamaged: (target: Target) => boolean
+  /** The fault may have removed records of this partition. */
+  readonly destroys: (partition: PartitionRef) => boolean
+}
+
+export class Oracle {
+  readonly #cluster: SimCluster
+  readonly #histories = new Map<string, PartitionHistory>()
+  readonly #watched = new Map<Replica, Watched>()
+  /** The process that last opened a replica, by broker. */
+  readonly #processes = new Map<number, Running>()
+  readonly #changed = new Set<PartitionHistory>()
+  #metadataIndex = -1
+  /** The one bad disk since the cluster last healed. */
+  fault: DiskFault | null = null
+  /** Called after a history's metadata or replicas have changed, before its electable replicas are checked. */
+  onChange: (history: PartitionHistory, isNewFault?: boolean) => void = () => {}
+  /** The cluster is being replaced by a restored one. */
+  isStopped = false
+
+  constructor(cluster: SimCluster) {
+    this.#cluster = cluster
+    cluster.loop.afterEach(() => this.observe())
+  }
+
+  get histories(): PartitionHistory[] {
+    return [...this.#histories.values()]
+  }
+
+  /** The broker with the bad disk; −1: none. */
+  get faultyId(): number {
+    return this.fault?.id ?? -1
+  }
+
+  get hasUncleanElection(): boolean {
+    return this.histories.some(({ uncleanEpoch }) => uncleanEpoch >= 0)
+  }
+
+  diskFailed(id: number, fault: Omit<DiskFault, 'id'>): void {
+    this.fault = { id, ...fault }
+    for (const history of this.#histories.values()) this.onChange(history, true)
+  }
+
+  historyOf({ topic, index }: PartitionRef): PartitionHistory {
+    const history = this.#histories.get(`${topic.id}/${index}`)
+    if (history === undefined) throw new Error(`${labelOf({ topic, index })} was never in the metadata`)
+    return history
+  }
+
+  /** Until they join the ISR again, the broker's replicas may lack records although the metadata says otherwise. */
+  suspect(id: number): void {
+    for (const history of this.#histories.values()) history.stateOf(id).isSuspect = true
+  }
+
+  observe(): void {
+    if (this.isStopped) return
+    const { metadataIndex, machines } = this.#cluster
+    if (metadataIndex !== this.#metadataIndex) this.#observeMetadata()
+    this.#metadataIndex = metadataIndex
+    for (const [replica, watched] of this.#watched) this.#observeReplica(replica, watched)
+    for (const { id, running } of machines.values()) {
+      for (const replica of running?.partitions.all() ?? [])
+        if (!this.#watched.has(replica)) this.#watch(replica, id, running as Running)
+    }
+    for (const history of this.#changed) {
+      this.onChange(history)
+      history.check()
+    }
+    this.#changed.clear()
+  }
+
+  #observeMetadata(): void {
+    const { image } = this.#cluster
+    for (const history of this.#histories.values()) history.isAbandoned ||= !image.topicById(history.topic.id)
+    for (const topic of image.topics()) {
+      for (const partition of topic.partitions) {
+        const history = this.#histories.get(`${topic.id}/${partition.index}`) ?? this.#create(topic, partition)
+        const { configs } = topic
+        history.isUncleanAllowed ||= configs.get('unclean.leader.election.enable') === 'true'
+        history.isExpiring ||= configs.has('retention.bytes') || configs.has('remote.storage.enable')
+        history.mayForget ||= configs.has('flush.policy')
+        if (history.image === partition) continue
+        history.update(partition)
+        this.#changed.add(history)
+      }
+    }
+  }
+
+  #create({ id, name }: TopicImage, image: PartitionImage): PartitionHistory {
+    const cluster = this.#cluster
+    const isOnDisk = (broker: number, bytes: Buffer): boolean =>
+      cluster
+        .files(broker)
+        .some(file => !file.isDirectory && readWhole(cluster.machine(broker).disk, file.path).includes(bytes))
+    const history = new PartitionHistory({ topic: { id, name }, image, isOnDisk })
+    this.#histories.set(`${id}/${image.index}`, history)
+    return history
+  }
+
+  #watch(replica: Replica, id: number, running: Running): void {
+    const history = this.#histories.get(`${replica.topicId}/${replica.index}`)
+    // The topic was created and deleted within one event.
+    if (history === undefined) return
+    // Recovery may only now find what the fault has done.
+    if (id === this.faultyId && this.#processes.get(id) !== running) this.suspect(id)
+    this.#processes.set(id, running)
+    const watched = { id, running, history }
+    this.#watched.set(replica, watched)
+    this.#observeReplica(replica, watched)
+  }
+
+  #observeReplica(replica: Replica, { id, running, history }: Watched): void {
+    const state = history.stateOf(id)
+    const isClosed = replica.isGone || this.#cluster.machines.get(id)?.running !== running
+    const leadership = replica.isLeader && !isClosed && running.partitions.leaderById(replica.topicId, replica.index)
+    const formerEpoch = state.leaderEpoch
+    if (state.refresh(replica, typeof leadership === 'object' ? leadership.epoch : -1)) {
+      history.replicaChanged(state, formerEpoch)
+      this.#changed.add(history)
+    }
+    if (!isClosed) return
+    this.#watched.delete(replica)
+    state.replica = null
+  }
+}

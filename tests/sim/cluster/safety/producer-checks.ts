@@ -1,0 +1,40 @@
+// Checks a replica's producer state and last stable offset against the records that it should have seen.
+import { holds } from '../../kit/violation.ts'
+import type { Replica } from '../parts.ts'
+import type { Records, StoredRecord } from './replica-state.ts'
+
+/** `records`: the partition's records up to the replica's log end, including those that it has deleted or never had. */
+export function checkProducers(replica: Replica, records: Records, name: string): void {
+  const { log, highWatermark, lastStableOffset, settings } = replica
+  const { logStartOffset } = log
+  const open = openTransactions(records)
+  for (const { producerId, txnFirstOffset } of log.openTransactions()) {
+    const what = `${name} has the transaction of producer ${producerId} open since offset ${txnFirstOffset}`
+    holds(open.has(producerId), 'PRODUCER_STATE', () => `${what}, and it has ended`)
+  }
+  for (const written of openTransactions(records.slice(0, highWatermark)).values()) {
+    const undecided = written.find(({ offset }) => offset >= logStartOffset)?.offset ?? highWatermark
+    const what = `${name} has the last stable offset ${lastStableOffset}, and offset ${undecided} is undecided`
+    holds(lastStableOffset <= undecided, 'LAST_STABLE_OFFSET', () => what)
+  }
+  // A copy of a compacted log lacks some batches.
+  if (settings.isCompacted) return
+  const latest = new Map(records.slice(logStartOffset).flatMap(each => (each ? [[each.producerId, each]] : [])))
+  const entries = new Map(Array.from(log.activeProducers(), entry => [entry.producerId, entry]))
+  for (const { producerId, producerEpoch, lastSequence, kind, offset } of latest.values()) {
+    const entry = entries.get(producerId)
+    const isKnown = entry?.epoch === producerEpoch && (kind === 'marker' || entry.lastSequence === lastSequence)
+    const what = `${name} does not know that producer ${producerId} wrote offset ${offset} last`
+    holds(isKnown || producerId < 0, 'PRODUCER_STATE', () => what)
+  }
+}
+
+/** By producer id, the records of each transaction without a marker. */
+function openTransactions(records: Records): Map<number, StoredRecord[]> {
+  const open = new Map<number, StoredRecord[]>()
+  for (const record of records) {
+    if (record?.kind === 'marker') open.delete(record.producerId)
+    if (record?.kind === 'transactional') open.set(record.producerId, [...(open.get(record.producerId) ?? []), record])
+  }
+  return open
+}

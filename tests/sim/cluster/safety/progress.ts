@@ -1,0 +1,95 @@
+// Checks progress while faults last: a core of brokers is repaired, the others stay as they are, and writes must commit.
+import { holds } from '../../kit/violation.ts'
+import { nameOf } from '../machine.ts'
+import { type Scene, shuffled } from './context.ts'
+import { completeReplicas } from './model.ts'
+
+/** The longest chain of timeouts: a silent connection, a Raft election, a broker's session, and a fetch. */
+const COMMIT_MS_MAX = 10_000
+const POLL_MS = 50
+/** A new leader needs a write of its own. */
+const RETRY_MS = 500
+
+/** `troubled`: brokers whose disk has a fault. */
+export async function checkProgress(scene: Scene, troubled: readonly number[]): Promise<void> {
+  const { cluster, random, plan, processes, operator, count } = scene
+  if (operator.isChangingMembers || scene.ledger.isAbandoned) return
+  const core = drawCore(scene, troubled)
+  if (core === null) return
+  cluster.trace.add(`PROGRESS with ${core.map(nameOf).join(' ')}`)
+  count(core.length < cluster.ids.length ? 'progress during a fault' : 'progress')
+  cluster.diskMsMax = plan.diskMsMax
+  cluster.reconnect(core)
+  processes.start(...core)
+  await commitWrite(scene, core)
+  if (random.chance(0.6)) return
+  // The other brokers may have been harmless only for a moment.
+  await cluster.sleep(random.pick([500, 3_500]))
+  await commitWrite(scene, core)
+}
+
+/** Leaves out as many faulty brokers as the promise allows. Null: even all brokers are not enough. */
+function drawCore(scene: Scene, troubled: readonly number[]): number[] | null {
+  const { cluster, random } = scene
+  let core = cluster.ids.filter(id => !troubled.includes(id))
+  for (const id of shuffled(random, core)) {
+    const rest = core.filter(each => each !== id)
+    const isFaulty = cluster.machine(id).life?.isPaused !== false || cluster.isDisconnected(id)
+    if (isFaulty && isPromised(scene, rest)) core = rest
+  }
+  return isPromised(scene, core) ? core : null
+}
+
+/** The core has a quorum, a minimum ISR, and replicas among which an election is safe. */
+function isPromised({ cluster, model, oracle, ledger, plan }: Scene, core: readonly number[]): boolean {
+  const partition = cluster.partition(ledger)
+  const voters = cluster.voterIds
+  if (partition === undefined || ledger.isAbandoned) return false
+  if (voters.filter(id => core.includes(id)).length <= voters.length / 2) return false
+  // A controller that keeps a quorum outside the core fences the brokers that it cannot reach.
+  const controller = cluster.controllerId
+  const isReachable = (id: number): boolean => core.includes(id) && cluster.isConnected(controller ?? id, id)
+  const { replicas, adding = [], isr } = partition
+  const able = replicas.filter(id => isReachable(id) && !cluster.tcp.slowLinks.has(nameOf(id)))
+  const isIntact = (id: number): boolean => !oracle.historyOf(ledger).stateOf(id).isSuspect
+  // A throttled or slow copy takes as long as it takes, and the core's replicas may have to fetch from any leader.
+  const isQuick = cluster.tcp.slowLinks.size === 0 || able.every(id => isr.includes(id))
+  const present = able.filter(id => !adding.includes(id) || isr.includes(id))
+  if (!isQuick || present.length < model.highestMinIsr(ledger.topic.id, partition)) return false
+  const complete = completeReplicas(partition).filter(id => present.includes(id) && isIntact(id))
+  const isRunning = (id: number): boolean => isr.includes(id) && cluster.machine(id).isServing
+  const needed = plan.mayForget ? completeReplicas(partition).length : 2
+  return (
+    complete.some(isRunning) || complete.length >= needed || (complete.length > 0 && able.length === replicas.length)
+  )
+}
+
+async function commitWrite(scene: Scene, core: readonly number[]): Promise<void> {
+  const { cluster, plan, workload, ledger } = scene
+  const { isr = [] } = cluster.partition(ledger) ?? {}
+  // An ISR member that still fetches, but slowly, may hold up commits for `replica.lag.time.max.ms`.
+  const isSlow = (id: number): boolean => cluster.tcp.slowLinks.has(nameOf(id))
+  const mayLag = isr.some(id => isSlow(id) || (!core.includes(id) && cluster.machines.get(id)?.isServing === true))
+  const limitMs = COMMIT_MS_MAX + (mayLag ? plan.lagMsMax : 0)
+  let isCommitted = false
+  for (let waitedMs = 0; !isCommitted; waitedMs += POLL_MS) {
+    // An operation that was in flight, or a change of the ISR before the failover, can end the promise.
+    if (!isPromised(scene, core)) return
+    const what = `no write to ${scene.oracle.historyOf(ledger).label} commits within ${limitMs} ms`
+    holds(waitedMs < limitMs, 'NO_PROGRESS', () => `${what}, although ${core.map(nameOf).join(' ')} are healthy`)
+    if (waitedMs % RETRY_MS === 0) workload.append(ledger, 1, () => (isCommitted = true))
+    await cluster.sleep(POLL_MS)
+  }
+  await checkDirectories(scene, core)
+}
+
+/** Without the record, a replica whose directory is lost would count as a new one. */
+function checkDirectories({ cluster, ledger }: Scene, core: readonly number[]): Promise<void> {
+  return cluster.until(() => {
+    const { replicas = [], isr = [], directories = [] } = cluster.partition(ledger) ?? {}
+    const controller = cluster.controllerId
+    const isReporting = (id: number): boolean => core.includes(id) && cluster.isConnected(controller ?? id, id)
+    const unknown = replicas.find((id, at) => isr.includes(id) && isReporting(id) && directories[at] === '')
+    return unknown === undefined ? null : `the directory of the replica on ${nameOf(unknown)} is not recorded`
+  }, COMMIT_MS_MAX)
+}

@@ -1,0 +1,136 @@
+// The events that work on a partition's records and replicas: writes, tails, deletions, elections and reassignments.
+import { drawVictim, type Scene, type Step, shuffled } from './context.ts'
+import { completeReplicas } from './model.ts'
+import { cutFromReplicas } from './network-faults.ts'
+
+/** Several rounds of the cleaner, and more than `delete.retention.ms`. */
+const COMPACTION_MS = 1_600
+/** More than `broker.session.timeout.ms`. */
+const FENCING_MS = 2_200
+
+export function replicationSteps(scene: Scene): Step[] {
+  const { random, workload, operator, topic, ledger } = scene
+  return [
+    [2, null, () => workload.write(ledger, random.between(1, 4))],
+    [3, null, () => workload.append(ledger, random.between(1, 3))],
+    [1, null, () => operator.elect(topic, ledger, 'preferred')],
+    [4, 'tails', () => leaveTail(scene)],
+    [4, 'delete-records', () => operator.deleteRecords(topic, ledger)],
+    [1, 'delete-records', () => deleteBeforeFailover(scene)],
+    [random.chance(0.2) ? 1 : 0, 'delete-records', () => operator.setRetention(topic)],
+    [4, 'unclean', () => electUnclean(scene)],
+    [4, 'reassign', () => operator.reassign(topic, ledger)],
+    [2, 'reassign', () => operator.removeAndAdd(topic, ledger, drawVictim(scene))],
+    [1, 'reassign', () => reassignToStoppedBroker(scene)],
+    [4, 'throttle', () => addThrottledReplica(scene)],
+    [4, 'log-dirs', () => operator.moveReplica(topic, ledger, drawVictim(scene))],
+    [5, 'transactions', () => workload.transact(ledger)],
+    [4, 'compaction', () => compact(scene)],
+    [2, 'consumers', () => workload.probe(ledger)],
+    [1, 'consumers', () => fetchFromStaleLeader(scene)]
+  ]
+}
+
+/** The leader appends records that some or all followers do not get. Often it then fails. */
+async function leaveTail(scene: Scene): Promise<void> {
+  const { cluster, random, processes, workload, ledger, count } = scene
+  const { leader = -1, replicas = [] } = cluster.partition(ledger) ?? {}
+  if (!cluster.machines.has(leader)) return
+  count('uncommitted tail')
+  const isCut = random.chance(0.3)
+  const held = replicas.filter(id => id !== leader && cluster.machines.has(id) && !isCut && random.chance(0.8))
+  if (isCut) cutFromReplicas(scene)
+  for (const id of held) cluster.pause(id)
+  // The first record completes the waiting fetches, whose responses a paused follower reads when it resumes.
+  workload.append(ledger, 1)
+  await cluster.sleep(5)
+  workload.append(ledger, random.pick([1, 3, 12]))
+  await cluster.sleep(random.pick([0, 40, 40]))
+  if (random.chance(0.7)) await processes.stop([leader], random.pick(['kill', 'kill', 'power']))
+  if (random.chance(0.9)) processes.start(...held)
+  await cluster.sleep(random.pick([0, 300]))
+}
+
+/** The followers hang during the request, and the leader fails after its response. */
+async function deleteBeforeFailover({ cluster, processes, operator, topic, ledger }: Scene): Promise<void> {
+  const { leader = -1, replicas = [] } = cluster.partition(ledger) ?? {}
+  if (!cluster.machines.has(leader)) return
+  const followers = replicas.filter(id => id !== leader && cluster.machines.has(id))
+  for (const id of followers) cluster.pause(id)
+  operator.deleteRecords(topic, ledger)
+  await cluster.sleep(150)
+  await processes.stop([leader])
+  processes.start(...followers)
+}
+
+/** A replica misses some records, and is then the only one that runs. */
+async function electUnclean(scene: Scene): Promise<void> {
+  const { cluster, random, processes, workload, operator, topic, ledger } = scene
+  const partition = cluster.partition(ledger)
+  const replicas = partition?.replicas.filter(id => cluster.machines.has(id)) ?? []
+  if (partition === undefined || replicas.length < 2) return
+  const stale = replicas.filter(id => !completeReplicas(partition).includes(id))
+  const id = random.pick(stale.length > 0 && random.chance(0.8) ? stale : replicas)
+  if (!stale.includes(id)) {
+    await processes.stop([id], random.pick(['graceful', 'kill']))
+    await cluster.sleep(300)
+    workload.append(ledger, random.between(1, 4))
+    await cluster.sleep(200)
+    if (scene.has('delete-records') && random.chance(0.5)) operator.deleteRecords(topic, ledger)
+    await cluster.sleep(200)
+  }
+  const others = replicas.filter(each => each !== id)
+  await processes.stop(others, random.pick(['graceful', 'kill']))
+  await processes.startAndWait(id)
+  await cluster.sleep(random.pick([100, 100, FENCING_MS]))
+  operator.elect(topic, ledger, 'unclean')
+  await cluster.sleep(300)
+}
+
+/** Such a reassignment cannot complete. Often the old leader then fails, and the operator picks another target. */
+async function reassignToStoppedBroker(scene: Scene): Promise<void> {
+  const { cluster, random, processes, workload, operator, topic, ledger } = scene
+  const { leader = -1 } = cluster.partition(ledger) ?? {}
+  const [stopped, live] = shuffled(random, cluster.ids).filter(id => id !== leader)
+  if (stopped === undefined || live === undefined || !cluster.machines.has(leader)) return
+  await processes.stop([stopped], 'kill')
+  await cluster.sleep(200)
+  operator.reassign(topic, ledger, [live, stopped])
+  await cluster.sleep(300)
+  if (random.chance(0.4)) return
+  await processes.stop([leader], 'kill')
+  await cluster.sleep(300)
+  workload.append(ledger, 2)
+  await cluster.sleep(200)
+  operator.reassign(topic, ledger)
+}
+
+/** The copy of the bulk data takes longer than a write may wait. */
+async function addThrottledReplica({ cluster, random, workload, operator, topic, ledger }: Scene): Promise<void> {
+  const { replicas = [], adding = [] } = cluster.partition(ledger) ?? {}
+  const [id] = shuffled(random, cluster.ids).filter(each => !replicas.includes(each))
+  if (id === undefined || adding.length > 0) return
+  await workload.writeBulk(ledger)
+  operator.reassign(topic, ledger, [...replicas.slice(random.below(2)), id])
+}
+
+/** Lets the cleaner run, often while a replica is down. */
+async function compact(scene: Scene): Promise<void> {
+  const { cluster, random, processes, workload, ledger } = scene
+  if (random.chance(0.4)) await processes.stop([drawVictim(scene)])
+  for (let left = 3; left > 0; left--) {
+    workload.append(ledger, 3)
+    await cluster.sleep(COMPACTION_MS / 3)
+  }
+}
+
+async function fetchFromStaleLeader({ cluster, workload, ledger }: Scene): Promise<void> {
+  const { leader = -1 } = cluster.partition(ledger) ?? {}
+  if (!cluster.machines.has(leader)) return
+  cluster.isolate(leader)
+  await cluster.sleep(FENCING_MS)
+  workload.write(ledger, 1)
+  await cluster.sleep(300)
+  workload.wideFetch(ledger, leader)
+  await cluster.sleep(100)
+}

@@ -1,0 +1,46 @@
+// The simulator's replacement for `simulation-points.ts` of the base package: counts marks and fires fault sites.
+import type { Random } from './random.ts'
+
+/** A seed with fault sites enables each with this probability, and an enabled one fires with the next. */
+const ENABLED_CHANCE = 0.3
+const FIRE_CHANCE = 0.25
+const DELAYS_MS = [5, 50, 300, 700]
+
+let reached = new Set<string>()
+let sites: { readonly random: Random; readonly byName: Map<string, Random | null> } | null = null
+
+export function mark(name: string): void {
+  reached.add(name)
+}
+
+export function isFaultAt(name: string): boolean {
+  return fire(name) !== null
+}
+
+export function delayMsAt(name: string): number {
+  return fire(name)?.pick(DELAYS_MS) ?? 0
+}
+
+/** Begins a seed. The returned set fills with the marks that it reaches and the sites that fire. */
+export function collectMarks(): ReadonlySet<string> {
+  reached = new Set()
+  return reached
+}
+
+/** Null disables all sites. */
+export function enableFaultSites(random: Random | null): void {
+  sites = random === null ? null : { random, byName: new Map() }
+}
+
+/** Each site has its own generator, so that adding one does not change when the others fire. */
+function fire(name: string): Random | null {
+  if (sites === null) return null
+  if (!sites.byName.has(name)) {
+    const random = sites.random.fork(name)
+    sites.byName.set(name, random.chance(ENABLED_CHANCE) ? random : null)
+  }
+  const random = sites.byName.get(name)
+  if (random?.chance(FIRE_CHANCE) !== true) return null
+  reached.add(name)
+  return random
+}
