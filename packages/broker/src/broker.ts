@@ -6,6 +6,7 @@ import { EffectiveSettings } from './config/effective-settings.ts'
 import { addressText } from './config/listeners.ts'
 import type { HistoryRecorder } from './history/history-recorder.ts'
 import { LifecycleLines } from './observability/lifecycle-lines.ts'
+import { isCleanRestart, provenEpoch } from './startup/clean-restart.ts'
 import { MetadataPublisher } from './startup/metadata-publisher.ts'
 import { claimLogDirs, markAsLeft } from './startup/open-directories.ts'
 import { announcePorts } from './startup/open-ports.ts'
@@ -180,7 +181,6 @@ export class Broker {
     const directories = this.#directories
     const claimed = await claimLogDirs({ ...context, ...config, opened: directories })
     this.#clusterId = claimed.clusterId
-    const isClean = directories.every(({ cleanStart }) => cleanStart)
     const onLeft = (): void => this.#onRemoved()
     const running = await createSubsystems({ ...context, claimed, directories, schemas: this.schemas, onLeft })
     this.#running = withReleasedNames(running)
@@ -192,7 +192,7 @@ export class Broker {
     const directoryIds = [...claimed.directoryIds.values(), ...claimed.formerIds]
     await cluster.register({
       ...registrationOf(config, peers.address),
-      isClean,
+      isClean: isCleanRestart(directories, controller.image, view.brokerId),
       directoryIds,
       clusterId: claimed.clusterId
     })
@@ -242,12 +242,13 @@ export class Broker {
     this.#context.diskProbe.close()
     if (isClean) for (const { ballast } of directories) ballast.drop()
     peers.stop()
+    const brokerEpoch = provenEpoch(partitions, controller.image, this.#context.view.brokerId)
     const failure = partitions.close(isClean)
     await quorum.close(isClean)
     if (isClean && failure === null) {
       maintenance.housekeeping.saveCheckpoints()
       for (const { ballast } of directories) ballast.takeOn()
-      for (const directory of directories) directory.markClean(quorum.status.term)
+      for (const directory of directories) directory.markClean(brokerEpoch)
     }
     return failure
   }

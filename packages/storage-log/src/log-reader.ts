@@ -45,6 +45,10 @@ export class LogReader implements ReadHost {
     this.#check ??= { of: new ReadCheck(this.#segments, { pool: this.pool, clock: this.#clock }), onDamage }
   }
 
+  distrust(): void {
+    this.#check?.of.distrust()
+  }
+
   /** Checks all batches, in steps; see ReadCheck. The listener of `watch` hears of the first that is damaged. */
   *checkAll(stepBytes: number): Generator<number, void> {
     if (this.#check === null) return

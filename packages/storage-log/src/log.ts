@@ -263,6 +263,11 @@ export class Log {
     this.#reader.watch(onDamage)
   }
 
+  /** The next read of each batch compares its checksum, however recently it was written or checked. */
+  distrust(): void {
+    this.#reader.distrust()
+  }
+
   /** Checks everything as `watchDamage` does, in steps of `stepBytes` or a batch. Yields how much each has read. */
   checkAll(stepBytes: number): Generator<number, void> {
     return this.#reader.checkAll(stepBytes)

@@ -50,6 +50,11 @@ export class ReadCheck {
     this.#renew()
   }
 
+  /** Everything counts as not checked. */
+  distrust(): void {
+    this.#sinceMs = Number.NEGATIVE_INFINITY
+  }
+
   #renew(): void {
     const nowMs = this.#clock.monotonicMs()
     if (nowMs - this.#sinceMs <= TRUSTED_MS) return

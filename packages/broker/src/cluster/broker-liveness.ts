@@ -1,12 +1,13 @@
 // Derives from the quorum's connections which brokers are alive, and when each was last in contact.
 
-import type { Clock } from '@streambus/base'
+import { type Clock, mark } from '@streambus/base'
 import type { QuorumMember } from '../controller/metadata-quorum.ts'
 import { PauseDetector } from '../scheduling/pause-detector.ts'
-import type { PeerId } from './peer-calls.ts'
+import { PeerCallFailed, type PeerId } from './peer-calls.ts'
 import { peerIdOf } from './peer-id.ts'
 import type { LocalMetadata } from './peers.ts'
 import type { QuorumNetwork } from './quorum-network.ts'
+import { sendRpc } from './rpc.ts'
 
 /** An election takes less than this, and a connection may close while both brokers are alive. */
 const FAILOVER_WAIT_MS = 500
@@ -21,9 +22,17 @@ export interface MemberContext extends LocalMetadata {
   readonly sessionTimeoutMs: () => number
 }
 
+/** The controller's round trips to one unfenced broker. */
+interface Probes {
+  nextMs: number
+  /** When the first probe since the last response was sent, and how many have failed since; null: none is open. */
+  unanswered: { readonly sinceMs: number; failedCount: number } | null
+}
+
 export class BrokerLiveness {
   readonly pauses: PauseDetector
   readonly #context: MemberContext
+  readonly #probes = new Map<number, Probes>()
   #controllerSinceMs = 0
 
   constructor(context: MemberContext) {
@@ -34,6 +43,40 @@ export class BrokerLiveness {
   /** Called while this broker is not the controller: a new controller gives each broker a full session timeout. */
   resetSessions(nowMs: number): void {
     this.#controllerSinceMs = nowMs
+    this.#probes.clear()
+  }
+
+  /**
+   * Called on each tick of the active controller. Requests and responses use different connections, so a broker can
+   * send signs of life although it gets no metadata, or cannot propose an ISR change. Only a round trip shows both.
+   */
+  probe(nowMs: number): void {
+    const { store, nodeId: ownId, network, sessionTimeoutMs } = this.#context
+    for (const nodeId of this.#probes.keys())
+      if (store.image.brokers.get(nodeId)?.isFenced !== false) this.#probes.delete(nodeId)
+    for (const { nodeId, isFenced } of store.image.brokers.values()) {
+      const probes = this.#probes.get(nodeId) ?? { nextMs: 0, unanswered: null }
+      if (isFenced || nodeId === ownId || nowMs < probes.nextMs) continue
+      this.#probes.set(nodeId, probes)
+      probes.nextMs = nowMs + sessionTimeoutMs() / 2
+      const unanswered = (probes.unanswered ??= { sinceMs: nowMs, failedCount: 0 })
+      sendRpc(network.calls, this.memberOf(nodeId) ?? '', { name: 'wallClock', args: [] }, sessionTimeoutMs()).then(
+        () => (probes.unanswered = null),
+        (error: unknown) => {
+          if (!(error instanceof PeerCallFailed)) throw error
+          unanswered.failedCount++
+        }
+      )
+    }
+  }
+
+  /** Twice the session timeout, because a busy broker responds later than its connections show life. */
+  #isUnreachable(nodeId: number, nowMs: number): boolean {
+    const { sinceMs = nowMs, failedCount = 0 } = this.#probes.get(nodeId)?.unanswered ?? {}
+    const silentMs = nowMs - Math.max(sinceMs, this.pauses.sinceMs)
+    if (failedCount < 2 || silentMs <= 2 * this.#context.sessionTimeoutMs()) return false
+    mark('a broker sends signs of life but no responses')
+    return true
   }
 
   /** A broker's id in the quorum; null if it is not a member. */
@@ -72,7 +115,10 @@ export class BrokerLiveness {
     if (member === undefined) return true
     const contact = network.lastContactOf(peerIdOf(member))
     if (contact === 'gone') return true
-    return nowMs - Math.max(contact ?? this.#controllerSinceMs, this.pauses.sinceMs) > sessionTimeoutMs()
+    return (
+      nowMs - Math.max(contact ?? this.#controllerSinceMs, this.pauses.sinceMs) > sessionTimeoutMs() ||
+      this.#isUnreachable(nodeId, nowMs)
+    )
   }
 
   /** Whether all unfenced brokers except `failedId` are alive. */

@@ -1,5 +1,5 @@
 // Routes commands to the active controller, which may be this broker.
-import { type Clock, delayMsAt, isFaultAt } from '@streambus/base'
+import { type Clock, delayMsAt, isFaultAt, mark } from '@streambus/base'
 import { ProposalRefused } from '../controller/metadata-stream.ts'
 import { RPCS, type RpcHandlers, type RpcName } from '../inter-broker/table.ts'
 import { backoffMs, Sleeper } from '../scheduling/sleep.ts'
@@ -8,6 +8,10 @@ import type { RpcResponse } from './rpc.ts'
 
 /** An election usually takes a fraction of a second. */
 const RETRY_MS_MAX = 50
+/** A connection can lose a request or its response. An idempotent command is repeated after this, then twice this. */
+const FIRST_ATTEMPT_MS = 2_000
+/** How often a pending command checks that its controller is still the active one. */
+const FAILOVER_POLL_MS = 250
 
 export interface CommandRouteOptions {
   readonly clock: Clock
@@ -52,8 +56,9 @@ export class CommandRoute {
    * executed, so only idempotent commands are retried.
    */
   async #execute(name: RpcName, args: readonly unknown[], here: () => Promise<unknown>): Promise<unknown> {
-    const { clock, isHere, leader, call, reached, timeoutMs } = this.#options
+    const { clock, isHere, leader, reached, timeoutMs } = this.#options
     const untilMs = clock.monotonicMs() + timeoutMs()
+    let attemptMs = RPCS[name].isIdempotent ? FIRST_ATTEMPT_MS : Number.POSITIVE_INFINITY
     for (let attempt = 0; ; attempt++) {
       if (isHere()) return here()
       const to = leader()
@@ -63,13 +68,14 @@ export class CommandRoute {
         try {
           const delayMs = delayMsAt('a command to the controller is delayed')
           if (delayMs > 0) await this.#sleeper.sleep(delayMs)
-          const { answer, index } = await call(to, name, args, leftMs)
+          const { answer, index } = await this.#call(to, name, args, Math.min(leftMs, attemptMs))
           if (isFaultAt('the response of the controller is lost')) throw new PeerCallFailed('unknown', 'no response')
           await reached(index)
           return answer
         } catch (error) {
           if (!(error instanceof PeerCallFailed)) throw error
           const { reason, message } = error
+          if (reason === 'unknown' && leader() === to) attemptMs *= 2
           const isOver = !RPCS[name].isIdempotent || clock.monotonicMs() >= untilMs
           if (reason === 'unknown' && isOver) throw new ProposalRefused('NOT_CONTROLLER', message)
           if (reason === 'KAFKA_STORAGE_ERROR' || reason === 'UNSUPPORTED_VERSION')
@@ -79,6 +85,23 @@ export class CommandRoute {
       }
       await this.#sleeper.sleep(backoffMs(attempt, RETRY_MS_MAX))
       if (this.#sleeper.isStopped) throw new ProposalRefused('NOT_CONTROLLER', 'this broker is stopping')
+    }
+  }
+
+  /** Fails as soon as another broker is the controller: one that hangs would keep the command until its timeout. */
+  async #call(to: PeerId, name: RpcName, args: readonly unknown[], timeoutMs: number): Promise<RpcResponse> {
+    const { clock, isHere, leader, call } = this.#options
+    const deposed = Promise.withResolvers<never>()
+    const check = (): void => {
+      if (!isHere() && (leader() ?? to) === to) return void (timer = clock.after(FAILOVER_POLL_MS, check))
+      mark('a command outlives its controller')
+      deposed.reject(new PeerCallFailed('unknown', `broker ${to} is no longer the active controller`))
+    }
+    let timer = clock.after(FAILOVER_POLL_MS, check)
+    try {
+      return await Promise.race([call(to, name, args, timeoutMs), deposed.promise])
+    } finally {
+      timer.cancel()
     }
   }
 }

@@ -14,6 +14,8 @@ import { sendRpc } from './rpc.ts'
 const COMMAND_TIMEOUT_MS = 30_000
 /** Read-only requests do not wait for an election. */
 const READ_TIMEOUT_MS = 1_500
+/** A leader's ISR cannot change while its proposal has no response, and it may repeat the proposal. */
+const ALTER_PARTITION_TIMEOUT_MS = 2_000
 const RETRY_BACKOFF_MS = 250
 
 export interface ControllerClientOptions extends MemberContext {
@@ -49,10 +51,14 @@ export class ControllerClient {
       })
     const commands = routeFor(COMMAND_TIMEOUT_MS)
     const reads = routeFor(READ_TIMEOUT_MS)
-    this.#routes = [commands, reads]
+    const proposals = routeFor(ALTER_PARTITION_TIMEOUT_MS)
+    this.#routes = [commands, reads, proposals]
     this.#sleeper = new Sleeper(clock)
     this.#reads = reads.through(apis, ['catchUp'])
-    this.cluster = commands.through(options.cluster, CLUSTER_COMMANDS)
+    this.cluster = {
+      ...commands.through(options.cluster, CLUSTER_COMMANDS),
+      ...proposals.through(options.cluster, ['alterInSync'])
+    }
     this.member = commands.through(apis, MEMBER_COMMANDS)
     const { describeQuorum } = reads.through(quorumAdmin, ['describeQuorum'])
     const { changeVoter } = commands.through(quorumAdmin, ['changeVoter'])
@@ -80,8 +86,10 @@ export class ControllerClient {
 
   /** See Peers.isUpToDate. */
   async isUpToDate(): Promise<boolean> {
+    const { store } = this.#options
+    // The controller may know more than it has applied, and the route waits only for the latter.
     const confirmed = this.#reads.catchUp().then(
-      () => true,
+      index => store.reached(index).then(() => true),
       onRejected(() => false)
     )
     // A local controller waits for its quorum without a time limit.

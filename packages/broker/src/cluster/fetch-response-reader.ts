@@ -12,13 +12,15 @@ const READ_BYTES_MIN = 64 * 1024
 export class FetchResponseReader implements ReadInto, AnswerSource {
   readonly #pool: BufferPool
   readonly #frameBytesMax: number
+  readonly #onBytes: () => void
   #onResponse: (frame: Buffer) => void = () => {}
   #onError: (error: Error) => void = () => {}
   #own: Buffer | null = null
   #ownBytes = 0
   #used: Buffer | null = null
 
-  constructor(pool: BufferPool, frameBytesMax: number) {
+  constructor(pool: BufferPool, frameBytesMax: number, onBytes: () => void = () => {}) {
+    this.#onBytes = onBytes
     this.#pool = pool
     this.#frameBytesMax = frameBytesMax
   }
@@ -34,6 +36,7 @@ export class FetchResponseReader implements ReadInto, AnswerSource {
   }
 
   callback(count: number): boolean {
+    this.#onBytes()
     this.#giveBack()
     this.#ownBytes += count
     try {

@@ -24,6 +24,7 @@ export class TcpLeaderLink implements LeaderLink {
   readonly #options: LeaderLinkOptions
   #connection: Promise<Connection> | null = null
   #isClosed = false
+  lastReceivedMs = 0
 
   constructor(options: LeaderLinkOptions) {
     this.#options = options
@@ -57,7 +58,9 @@ export class TcpLeaderLink implements LeaderLink {
     const address = { host: 'leader', port: 0 }
     // Loaded by the first fetch, because a single broker needs no client.
     const client = await import('@streambus/wire-client')
-    const answers = new FetchResponseReader(this.#options.pool, RESPONSE_BYTES_MAX)
+    const answers = new FetchResponseReader(this.#options.pool, RESPONSE_BYTES_MAX, () => {
+      this.lastReceivedMs = clock.monotonicMs()
+    })
     const dial = (): Promise<Socket> => this.#dial(answers)
     const connectTimeoutMs = CONNECT_TIMEOUT_MS
     return client.Connection.open({ address, clientId: 'replica', connectTimeoutMs, clock, dial, answers })

@@ -99,6 +99,7 @@ export class Membership {
       this.#reconciler.reset()
       return
     }
+    liveness.probe(nowMs)
     try {
       for (const broker of store.image.brokers.values()) {
         if (broker.nodeId === nodeId || broker.isFenced || !liveness.isSessionExpired(broker.nodeId, nowMs)) continue

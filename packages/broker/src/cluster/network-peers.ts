@@ -2,7 +2,7 @@
 
 import type { BufferPool, Clock, Prng, ReadInto } from '@streambus/base'
 import type { Socket, Sockets } from '@streambus/raft/network'
-import type { LogReports, PartitionName, ReplicaSurvey } from '../controller/cluster-commands.ts'
+import { isAvailable, type LogReports, type PartitionName, type ReplicaSurvey } from '../controller/cluster-commands.ts'
 import type { QuorumMember } from '../controller/metadata-quorum.ts'
 import { ProposalRefused } from '../controller/metadata-stream.ts'
 import { QuorumAdmin } from '../controller/quorum-admin.ts'
@@ -137,6 +137,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
           const { epoch, isFenced = true, isStopping = true } = broker(brokerId) ?? {}
           return epoch === brokerEpoch && !isFenced && !isStopping
         },
+        isLive: brokerId => this.#parts !== null && isAvailable(this.#parts.store.image, brokerId),
         alterIsr: proposal => this.#alterIsr(proposal),
         isUpToDate: async () => (await this.#components?.client.isUpToDate()) ?? false,
         room: {
@@ -363,9 +364,9 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   }
 
   isRemoved(nodeId: number): boolean {
-    return (
-      this.#components?.liveness.memberOf(nodeId) === null || this.#parts?.store.image.brokers.has(nodeId) === false
-    )
+    const broker = this.#parts?.store.image.brokers.get(nodeId)
+    // A restored broker has no address, and is not a quorum member, until its first start.
+    return broker === undefined || (this.#components?.liveness.memberOf(nodeId) === null && broker.host !== '')
   }
 
   /** `metadataIndex`: an index at which the partitions were leaderless. */

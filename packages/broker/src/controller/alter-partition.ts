@@ -1,4 +1,5 @@
 // Decides a leader's request to change its ISR (AlterPartition, KIP-497 and KIP-903).
+import { mark } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
 import type { PartitionImage } from '../metadata/image.ts'
 import { changed, type Electorate, elect, eligibleAfter, firstReachable, relieve } from './election.ts'
@@ -11,6 +12,12 @@ export interface IsrChangeRequest {
   /** The epoch of the state that the proposal is based on. */
   readonly partitionEpoch: number
   readonly isr: readonly number[]
+  /** An earlier attempt got no response, and may still arrive. */
+  readonly isRetry?: boolean
+  /** The leader cannot serve the partition, and asks for another one. It stays eligible. */
+  readonly isYielding?: boolean
+  /** The leader's effective `min.insync.replicas`. Its configuration file may differ from the controller's. */
+  readonly minInSync?: number
 }
 
 /** The partition with the new ISR, or the error that rejects the proposal. */
@@ -28,10 +35,22 @@ export function alterInSync(
   if (nodeId !== partition.leader) return 'INVALID_REQUEST'
   if (partitionEpoch < partition.partitionEpoch) return 'INVALID_UPDATE_VERSION'
   if (!isr.every(id => partition.replicas.includes(id))) return 'INVALID_REQUEST'
-  if (!isr.every(id => electorate.isAvailable(id))) return 'INELIGIBLE_REPLICA'
+  if (proposal.isYielding === true) return withoutLeader(partition, electorate)
+  if (!isr.every(id => electorate.isAvailable(id))) {
+    if (proposal.isRetry !== true) return 'INELIGIBLE_REPLICA'
+    // The leader stops counting the proposed members, so the earlier attempt must never be applied.
+    mark('a rejected retry fences its earlier attempt')
+    return { ...partition, partitionEpoch: partition.partitionEpoch + 1 }
+  }
   const left = partition.isr.filter(id => !isr.includes(id))
-  const eligible = eligibleAfter(partition, { isr, left, minInSync: electorate.minInSync })
+  const eligible = eligibleAfter(partition, { isr, left, minInSync: proposal.minInSync ?? electorate.minInSync })
   return finishReassignment(relieve(changed(partition, { isr, eligible }), electorate), electorate)
+}
+
+/** As if the leader's broker had failed. */
+function withoutLeader(partition: PartitionImage, electorate: Electorate): PartitionImage {
+  const isAvailable = (id: number): boolean => id !== partition.leader && electorate.isAvailable(id)
+  return elect(partition, { ...electorate, isAvailable, isUncleanAllowed: false })
 }
 
 /**

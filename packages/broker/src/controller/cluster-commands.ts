@@ -66,6 +66,8 @@ type Change = (partition: PartitionImage, electorate: Electorate & ElectionRule)
 /** Commands for several partitions return one error name per partition, in order; NONE means success. */
 export class ClusterCommands {
   readonly #options: ClusterCommandsOptions
+  /** By partition, the leader that has yielded and left it leaderless. The next election prefers any other replica. */
+  readonly #yielded = new Map<string, number>()
 
   constructor(options: ClusterCommandsOptions) {
     this.#options = options
@@ -176,7 +178,13 @@ export class ClusterCommands {
         const epoch = epochs.get(nodeId) ?? -1
         return electorate.isAvailable(nodeId) && (epoch === -1 || image.brokers.get(nodeId)?.epoch === epoch)
       }
-      return alterInSync(partition, { ...proposal, isr: [...epochs.keys()] }, { ...electorate, isAvailable: isCurrent })
+      const next = alterInSync(
+        partition,
+        { ...proposal, isr: [...epochs.keys()] },
+        { ...electorate, isAvailable: isCurrent }
+      )
+      if (typeof next !== 'string' && next.leader === -1) this.#yielded.set(keyOf(proposal), proposal.nodeId)
+      return next
     })
   }
 
@@ -237,10 +245,13 @@ export class ClusterCommands {
       (partition, electorate, { topicId }) => {
         if (partition.leader !== -1) return 'ELECTION_NOT_NEEDED'
         const rule = { ...electorate, isUncleanAllowed: isForced || electorate.isUncleanAllowed === true }
+        const key = keyOf({ topicId, index: partition.index })
+        const avoided = this.#yielded.get(key)
         const next =
           reportsOf === undefined || partition.replicas.length === 1
             ? elect(partition, rule)
-            : electByLogs(partition, { ...rule, isForced, isRemoved, reports: reportsOf(topicId, partition) })
+            : electByLogs(partition, { ...rule, isRemoved, avoided, reports: reportsOf(topicId, partition) })
+        if (next !== partition) this.#yielded.delete(key)
         // A replica that a reassignment has added may be all that is left.
         return next === partition ? 'ELIGIBLE_LEADERS_NOT_AVAILABLE' : finishReassignment(next, electorate)
       }
@@ -274,7 +285,7 @@ export class ClusterCommands {
       () => {
         const records = new Map<string, MetadataRecord>()
         const results = items.map((item): ErrorName => {
-          const key = `${item.topicId}/${item.index}`
+          const key = keyOf(item)
           if (records.has(key)) return 'INVALID_REQUEST'
           const next = this.#next(item, (partition, electorate) => decide(partition, electorate, item))
           if (typeof next === 'string') return next
@@ -319,6 +330,10 @@ export class ClusterCommands {
 export function isAvailable(image: MetadataImage, nodeId: number): boolean {
   const broker = image.brokers.get(nodeId)
   return broker !== undefined && !broker.isFenced && !broker.isStopping
+}
+
+function keyOf({ topicId, index }: PartitionName): string {
+  return `${topicId}/${index}`
 }
 
 function replicaCount(image: MetadataImage, nodeId: number): number {

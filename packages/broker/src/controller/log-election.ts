@@ -13,8 +13,8 @@ export interface LogElection {
   /** `flush.policy=os`: after a power loss, every replica may lack records that it has confirmed. */
   readonly mayForget: boolean
   readonly isUncleanAllowed: boolean
-  /** An operator has requested this unclean election. Default: only the topic's setting allows one. */
-  readonly isForced?: boolean
+  /** This replica could not serve as the leader, so it wins only if no other one is known to be complete. */
+  readonly avoided?: number | undefined
 }
 
 interface Candidate extends LogReport {
@@ -25,7 +25,10 @@ interface Candidate extends LogReport {
 /** The partition with its new leader; the same object while no election is safe. */
 export function electByLogs(partition: PartitionImage, election: LogElection): PartitionImage {
   const candidates = candidatesOf(partition, election.reports)
-  const complete = findComplete(partition, candidates, election)
+  const preferred = candidates.filter(({ nodeId, isEligible }) => isEligible && nodeId !== election.avoided)
+  const successor =
+    election.avoided === undefined ? undefined : preferred.find(({ condition }) => condition === 'verified')
+  const complete = successor ?? findComplete(partition, candidates, election)
   const survivor = complete ?? findSurvivor(partition, candidates, election)
   const winner = survivor ?? (election.isUncleanAllowed ? findBestEffort(partition, candidates, election) : undefined)
   if (winner === undefined) return partition
@@ -116,8 +119,8 @@ function findSurvivor(
 }
 
 /**
- * For an unclean election: the readable log that reaches furthest. An unreadable replica starts empty and would
- * truncate all others, so the setting alone does not elect one while another replica is down.
+ * For an unclean election: the readable log that reaches furthest. A replica that is unreadable, or has never had a
+ * record, would truncate all others to nothing, so it is not elected while another replica is down.
  */
 function findBestEffort(
   partition: PartitionImage,
@@ -127,9 +130,8 @@ function findBestEffort(
   mark('an unclean election compares logs')
   const readable = candidates.filter(isReadable)
   const tied = readable.filter(each => compareLogs(each, readable[0] as Candidate) === 0)
-  if (tied.length > 0) return tied.find(isIntact) ?? tied[0]
-  const mayStartEmpty = election.isForced === true || haveAllReported(partition, election)
-  return mayStartEmpty ? candidates.find(({ condition }) => condition === 'unreadable') : undefined
+  if ((tied[0]?.endOffset ?? 0) === 0 && !haveAllReported(partition, election)) return undefined
+  return tied.find(isIntact) ?? tied[0] ?? candidates.find(({ condition }) => condition === 'unreadable')
 }
 
 /** A replica that a reassignment adds has nothing of its own until it has joined the ISR. */

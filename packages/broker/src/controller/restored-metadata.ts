@@ -43,6 +43,8 @@ export interface RestorePlan {
   readonly clusterId: string
   /** The only voter at first. The others join it. */
   readonly founder: { readonly nodeId: number; readonly directoryId: string }
+  /** The id of a broker's first log directory. A broker that starts with another one has lost its replicas. */
+  directoryIdOf(nodeId: number): string
   readonly brokerEpoch: number
   readonly records: readonly MetadataRecord[]
   /** Partitions with fewer replicas than they had. */
@@ -67,6 +69,8 @@ export function planRestore(request: RestoreRequest): RestorePlan {
   const isSame = state.brokers.size === brokerIds.length && brokerIds.every(id => state.brokers.has(id))
   const derive = (purpose: string): string => uuidOf([purpose, seed, state.clusterId, brokerIds])
   const clusterId = derive('cluster')
+  const directoryIdOf = (nodeId: number): string =>
+    derive(nodeId === brokerIds[0] ? 'directory' : `directory ${nodeId}`)
   const brokerEpoch = state.lastBrokerEpoch + 1
   const brokers = brokerIds.map(nodeId => ({ nodeId, rack: null }))
   const placed = new Map<string, readonly number[]>()
@@ -92,7 +96,8 @@ export function planRestore(request: RestoreRequest): RestorePlan {
         : placeReplicas({ brokers, start: placed.size, count: 1, replicationFactor })
     if (replicas.length < had.length) reducedCount++
     placed.set(`${record.topicId}/${record.index}`, replicas)
-    return [{ type, topicId: record.topicId, ...restored(record, replicas, brokerIds.length === 1) }]
+    const directories = replicas.map(directoryIdOf)
+    return [{ type, topicId: record.topicId, ...restored(record, replicas, brokerIds.length === 1), directories }]
   })
   const remoteLogs = origin === undefined ? [] : withOrigin(remoteLogsOf(state), origin)
   const records: MetadataRecord[] = [
@@ -105,6 +110,7 @@ export function planRestore(request: RestoreRequest): RestorePlan {
   return {
     clusterId,
     founder: { nodeId: brokerIds[0] as number, directoryId: derive('directory') },
+    directoryIdOf,
     brokerEpoch,
     records,
     reducedCount,
@@ -126,7 +132,7 @@ export function planRestore(request: RestoreRequest): RestorePlan {
 function restored(was: PartitionImage, replicas: readonly number[], isAlone: boolean): PartitionImage {
   const roles = isAlone ? { leader: replicas[0] as number, isr: replicas } : { leader: -1, isr: [], eligible: replicas }
   const epochs = { leaderEpoch: was.leaderEpoch + 1, partitionEpoch: was.partitionEpoch + 1 }
-  return { index: was.index, replicas, directories: replicas.map(() => ''), ...epochs, ...roles }
+  return { index: was.index, replicas, ...epochs, ...roles }
 }
 
 /** Each broker registers its address when it starts, and is fenced until then. */
@@ -162,9 +168,7 @@ export interface RestoredBroker {
 export async function writeRestoredMetadata(options: RestoredBroker): Promise<void> {
   const { disk, clock, prng, plan, nodeId, directories } = options
   const { clusterId, founder } = plan
-  const ids = directories.map((_, at) =>
-    at === 0 && nodeId === founder.nodeId ? founder.directoryId : randomUuid(prng)
-  )
+  const ids = directories.map((_, at) => (at === 0 ? plan.directoryIdOf(nodeId) : randomUuid(prng)))
   for (const [at, path] of directories.entries())
     writeMetaProperties(disk, path, { clusterId, nodeId, directoryId: ids[at] as string })
   const home = directories[0] as string

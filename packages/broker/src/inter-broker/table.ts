@@ -200,7 +200,10 @@ const isrProposal = struct({
   nodeId: number,
   leaderEpoch: number,
   partitionEpoch: number,
-  isr: array(struct({ brokerId: number, brokerEpoch: number }))
+  isr: array(struct({ brokerId: number, brokerEpoch: number })),
+  isRetry: optional(boolean),
+  isYielding: optional(boolean),
+  minInSync: optional(number)
 })
 const member = { nodeId: number, directoryId: string }
 const members = array(struct({ ...member, lastIndex: number, heardMs: number, caughtUpMs: number }))

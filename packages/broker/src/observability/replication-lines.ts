@@ -51,6 +51,23 @@ export function replicationLines(log: Log, repeated: RepeatedLines): Replication
         'the follower cannot resume from its log after compaction or an unclean election, and resyncs from the leader'
       repeated.write('resynced', { log, level: 'warn', message, fields })
     },
+    saved(replica, fromOffset, directory) {
+      const fields = { event: 'records_quarantined', ...about(replica), from_offset: fromOffset, directory }
+      const message =
+        'after an unclean election the follower truncates records that may have been acknowledged, and has saved a copy: delete the directory when you no longer need it'
+      log.warn(message, fields)
+    },
+    notSaved(replica, error) {
+      const fields = { event: 'records_not_quarantined', ...about(replica), err: error }
+      const message =
+        'after an unclean election the follower cannot save the records that it must truncate, and does not catch up: check its disk and free space'
+      repeated.remind(`not saved ${replica.topic}-${replica.index}`, { log, level: 'error', message, fields })
+    },
+    yielded(replica, reason) {
+      const fields = { event: 'leadership_yielded', ...about(replica), reason }
+      const message = 'the leader cannot serve a partition, and asks the controller to elect another replica'
+      repeated.write('yielded', { log, level: 'warn', message, fields })
+    },
     contradicted(replica, offset) {
       const fields = { event: 'replica_contradicted', ...about(replica), offset, high_watermark: replica.highWatermark }
       log.error('the leader lacks committed records: this follower keeps them and stops fetching', fields)

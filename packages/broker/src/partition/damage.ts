@@ -10,7 +10,7 @@ import { effectiveMinInSync, type MinInSyncSetting } from '../metadata/min-in-sy
 export type Standing = 'silent' | 'counted' | 'withdrawing' | 'withdrawn' | 'resigned'
 
 /** `replace`: the replica can no longer be elected, so it may be reset and resynced. `keep`: no action for now. */
-export type DamageStep = 'keep' | 'withdraw' | 'resign' | 'replace'
+export type DamageStep = 'keep' | 'withdraw' | 'resign' | 'yield' | 'replace'
 
 export interface DamagedReplica {
   readonly nodeId: number
@@ -29,7 +29,8 @@ export function damageStep(partition: PartitionImage, replica: DamagedReplica): 
   if (leader === nodeId && others.length === 0 && isUnreadable) {
     // The election has given up its records, and no available replica has any.
     if (partition.uncleanEpoch === partition.leaderEpoch) return 'replace'
-    if (eligible.length > 0) return 'resign'
+    // Without a leader, the partition can have another election, also an unclean one.
+    return eligible.length > 0 ? 'resign' : 'yield'
   }
   if (leader < 0 || others.length === 0) return 'keep'
   if (leader === nodeId || standing === 'withdrawn') return 'resign'

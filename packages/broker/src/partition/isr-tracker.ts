@@ -36,6 +36,10 @@ export interface IsrProposal {
   readonly partitionEpoch: number
   /** `brokerEpoch` −1: the leader does not know it. */
   readonly isr: readonly { readonly brokerId: number; readonly brokerEpoch: number }[]
+  /** The options below are ignored by controllers of earlier releases. See IsrChangeRequest. */
+  readonly isRetry?: boolean
+  readonly isYielding?: boolean
+  readonly minInSync?: number
 }
 
 /**
@@ -94,6 +98,8 @@ export const WITHDRAWN_LOG_START = -1
 
 /** The backoff after a failed or rejected proposal. */
 const RETRY_MS = 200
+/** How long the high watermark waits for a follower outside the ISR that is one quick fetch behind. */
+const JOIN_WAIT_MS = 1_000
 
 class Follower {
   readonly brokerId: number
@@ -110,11 +116,18 @@ class Follower {
   seenMs = 0
   /** About to join the ISR. The high watermark already waits for it, or it might never catch up. */
   isJoining = false
+  /** Until when it counts as one quick fetch behind. */
+  closeUntilMs = Number.NEGATIVE_INFINITY
 
   constructor(brokerId: number, nowMs: number) {
     this.brokerId = brokerId
     this.caughtUpMs = nowMs
   }
+}
+
+/** Without the leader's log start, it would serve records again that DeleteRecords has deleted. */
+function hasCommitted(follower: Follower, { highWatermark, logStartOffset = 0 }: LeaderEnd): boolean {
+  return follower.endOffset >= highWatermark && follower.logStartOffset >= logStartOffset
 }
 
 /**
@@ -203,7 +216,24 @@ export class IsrTracker {
   /** Proposes the current ISR if it has its minimum size: the controller then releases the eligible replicas. */
   releaseEligible(minInsync: MinInSyncSetting): void {
     if (!this.#hasEligible || this.size < this.minInSync(minInsync)) return
-    if (this.#proposed === null && this.#host.clock.monotonicMs() >= this.#nextMs) this.#proposeIsr(this.#roles.isr)
+    if (this.#proposed !== null || this.#host.clock.monotonicMs() < this.#nextMs) return
+    this.#proposeIsr(this.#roles.isr, { minInSync: this.minInSync(minInsync) })
+  }
+
+  /** Asks the controller to elect another replica. The caller repeats this while it is still the leader. */
+  yieldLeadership(): void {
+    this.#host.alterIsr({ ...this.#proposalOf(this.#roles.isr), isYielding: true }).catch(() => {})
+  }
+
+  /** The other replicas, without those that a reassignment is adding. */
+  get followerIds(): readonly number[] {
+    return this.#followers.map(({ brokerId }) => brokerId).filter(id => !this.isAdding(id))
+  }
+
+  /** The other members of the ISR and the ELR. */
+  get electableFollowers(): readonly number[] {
+    const { isr, eligible = [] } = this.#roles
+    return [...isr, ...eligible].filter(id => id !== this.#host.nodeId)
   }
 
   get #hasEligible(): boolean {
@@ -217,6 +247,8 @@ export class IsrTracker {
     // A request from before the follower's restart.
     if (contact.brokerEpoch < (follower.contact?.brokerEpoch ?? -1)) return true
     const nowMs = this.#host.clock.monotonicMs()
+    const isClose = offset >= follower.seenEndOffset && nowMs - follower.seenMs <= JOIN_WAIT_MS
+    follower.closeUntilMs = isClose || offset >= leader.logEndOffset ? nowMs + JOIN_WAIT_MS : Number.NEGATIVE_INFINITY
     if (offset >= leader.logEndOffset) follower.caughtUpMs = nowMs
     else if (offset >= follower.seenEndOffset) follower.caughtUpMs = Math.max(follower.caughtUpMs, follower.seenMs)
     follower.contact = contact
@@ -224,7 +256,7 @@ export class IsrTracker {
     follower.logStartOffset = logStartOffset
     follower.seenEndOffset = leader.logEndOffset
     follower.seenMs = nowMs
-    this.#evaluate(follower, nowMs)
+    this.#evaluate(follower, leader, nowMs)
     this.#propose(leader, nowMs)
     return true
   }
@@ -237,9 +269,9 @@ export class IsrTracker {
       if (follower.contact !== null && follower.endOffset >= leader.logEndOffset) {
         follower.caughtUpMs = Math.max(follower.caughtUpMs, follower.contact.lastContactMs)
       }
-      this.#evaluate(follower, nowMs)
+      this.#evaluate(follower, leader, nowMs)
     }
-    if (this.#proposed !== null && nowMs >= this.#nextMs) this.#send(this.#proposed)
+    if (this.#proposed !== null && nowMs >= this.#nextMs) this.#send(this.#proposed, true)
     this.#propose(leader, nowMs)
     this.#options.onChange()
   }
@@ -295,13 +327,14 @@ export class IsrTracker {
     return this.#proposed?.isr.some(member => member.brokerId === brokerId) ?? false
   }
 
-  #evaluate(follower: Follower, nowMs: number): void {
+  #evaluate(follower: Follower, leader: LeaderEnd, nowMs: number): void {
     const { brokerId, contact } = follower
     follower.isJoining =
       contact !== null &&
       !this.#roles.isr.includes(brokerId) &&
       follower.endOffset >= this.#options.startOffset &&
       follower.logStartOffset !== WITHDRAWN_LOG_START &&
+      (hasCommitted(follower, leader) || nowMs < follower.closeUntilMs) &&
       !this.#isLost(follower, nowMs) &&
       this.#host.isEligible(brokerId, contact.brokerEpoch)
   }
@@ -311,17 +344,15 @@ export class IsrTracker {
     return nowMs - caughtUpMs > this.#host.lagMsMax(brokerId) || nowMs - lastContactMs > this.#host.sessionTimeoutMs()
   }
 
-  #propose({ logStartOffset = 0, highWatermark }: LeaderEnd, nowMs: number): void {
+  #propose(leader: LeaderEnd, nowMs: number): void {
     if (this.#proposed !== null || nowMs < this.#nextMs) return
+    const { highWatermark } = leader
     const { isr } = this.#roles
     // A member below the high watermark has lost committed records and must not be elected.
     const isOut = (follower: Follower): boolean =>
       this.#isLost(follower, nowMs) || (follower.endOffset >= 0 && follower.endOffset < highWatermark)
     const leaving = this.#followers.filter(follower => isr.includes(follower.brokerId) && isOut(follower))
-    const joining = this.#followers
-      .filter(follower => follower.isJoining && follower.endOffset >= highWatermark)
-      // As leader it would otherwise serve records again that DeleteRecords has deleted.
-      .filter(follower => follower.logStartOffset >= logStartOffset)
+    const joining = this.#followers.filter(follower => follower.isJoining && hasCommitted(follower, leader))
     if (leaving.length === 0 && joining.length === 0) return
     this.#proposeIsr([
       ...isr.filter(brokerId => !leaving.some(follower => follower.brokerId === brokerId)),
@@ -329,19 +360,23 @@ export class IsrTracker {
     ])
   }
 
-  #proposeIsr(members: readonly number[]): void {
+  #proposeIsr(members: readonly number[], more?: Pick<IsrProposal, 'minInSync'>): void {
+    this.#proposed = { ...this.#proposalOf(members), ...more }
+    this.#send(this.#proposed, false)
+  }
+
+  #proposalOf(members: readonly number[]): IsrProposal {
     const { leaderEpoch, partitionEpoch } = this.#roles
     const { topicId, index } = this.#options
     const epochOf = (id: number): number =>
       this.#followers.find(({ brokerId }) => brokerId === id)?.contact?.brokerEpoch ?? -1
     const wanted = members.map(brokerId => ({ brokerId, brokerEpoch: epochOf(brokerId) }))
-    this.#proposed = { topicId, index, leaderEpoch, partitionEpoch, isr: wanted }
-    this.#send(this.#proposed)
+    return { topicId, index, leaderEpoch, partitionEpoch, isr: wanted }
   }
 
-  #send(proposal: IsrProposal): void {
+  #send(proposal: IsrProposal, isRetry: boolean): void {
     this.#nextMs = Number.POSITIVE_INFINITY
-    this.#host.alterIsr(proposal).then(
+    this.#host.alterIsr(isRetry ? { ...proposal, isRetry } : proposal).then(
       response => this.#onResponse(proposal, response),
       () => {
         this.#host.probe.isrUpdateFailed()
@@ -356,7 +391,7 @@ export class IsrTracker {
     if (response.kind !== 'accepted') this.#host.probe.isrUpdateFailed()
     // The metadata update arrived first.
     if (this.#proposed !== proposal || response.kind === 'superseded') return
-    // An unchanged epoch: by the controller's settings the ISR is too small to release the eligible replicas.
+    // An unchanged epoch: by an older controller's settings the ISR is too small to release the eligible replicas.
     if (response.kind === 'refused' || response.partitionEpoch === proposal.partitionEpoch) {
       mark('an ISR proposal is rejected')
       this.#proposed = null

@@ -72,6 +72,7 @@ export class Leadership {
   #inSync: IsrTracker | null = null
   #tailWatchers: readonly TailWatcher[] = []
   #endedBy: NotLed | null = null
+  #isAppendFailing = false
   readonly #awaited: Set<Leadership>
 
   /** This leadership adds itself to `awaited` when it has waiters, so that timeouts need not scan all partitions. */
@@ -103,6 +104,11 @@ export class Leadership {
   async confirmLeadership(): Promise<NotLed | null> {
     const isKnown = this.#inSync === null || (await this.#inSync.isUpToDate())
     return this.#endedBy ?? (isKnown ? null : 'NOT_LEADER_OR_FOLLOWER')
+  }
+
+  /** The last append has failed for a disk error. A full disk does not count: it is reported for the whole broker. */
+  get isAppendFailing(): boolean {
+    return this.#isAppendFailing
   }
 
   /** The ISR size, including the leader. */
@@ -258,9 +264,16 @@ export class Leadership {
   #append(bytes: Buffer, summary: BatchSummary, admission: number): AppendResult {
     const { log, directory } = this.replica
     try {
-      return log.append(bytes, 0, bytes.length, summary, { leaderEpoch: this.epoch, origin: 'client', admission })
+      const result = log.append(bytes, 0, bytes.length, summary, {
+        leaderEpoch: this.epoch,
+        origin: 'client',
+        admission
+      })
+      this.#isAppendFailing = false
+      return result
     } catch (error) {
       if (error instanceof AppendRefused && isDiskFull(error.cause)) directory.writeFailed()
+      else if (error instanceof AppendRefused && error.errorName === 'KAFKA_STORAGE_ERROR') this.#isAppendFailing = true
       throw error
     }
   }

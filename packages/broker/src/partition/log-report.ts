@@ -22,9 +22,14 @@ export function reportUnreadable(last: LastBatch | null): LogReport {
   return { condition: 'unreadable', ...end, highWatermark: 0, epochs: [] }
 }
 
-function conditionOf({ log, isDamaged, wasInIsr }: Replica): LogCondition {
-  if (isDamaged) return 'damaged'
-  return wasInIsr || log.isEndVerified ? 'verified' : 'intact'
+/** The log has every record that it has confirmed, provided that the broker's last shutdown was clean. */
+export function isVerified({ log, wasInIsr }: Replica): boolean {
+  return wasInIsr || log.isEndVerified
+}
+
+function conditionOf(replica: Replica): LogCondition {
+  if (replica.isDamaged) return 'damaged'
+  return isVerified(replica) ? 'verified' : 'intact'
 }
 
 function latestEpochs(log: Log): LogReport['epochs'] {

@@ -46,7 +46,7 @@ function withSuffix(directory: string, suffix: string): string {
 }
 
 /** The first quarantine name that is free. */
-function strayPath(disk: Disk, directory: string, topicId: string): string {
+export function strayPath(disk: Disk, directory: string, topicId: string): string {
   for (let count = 1; ; count++) {
     const path = withSuffix(directory, `.${topicId}${count === 1 ? '' : `.${count}`}${STRAY_SUFFIX}`)
     if (!disk.exists(path)) return path

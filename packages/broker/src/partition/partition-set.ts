@@ -303,6 +303,7 @@ export class PartitionSet {
       this.#byName.set(topic.name, entry)
       this.#byId.set(topic.id, entry)
     }
+    const before = entry.image
     entry.image = topic
     entry.partitionCount = topic.partitions.length
     if (settings.log.flushMs < LOG_CONFIG_DEFAULTS.flushMs) this.#flushedInTime.add(entry)
@@ -318,13 +319,29 @@ export class PartitionSet {
         entry.partitions[index] = this.#open(entry, partition, settings)
       } else if (this.#isDamaged(topic, partition) && this.#stepFor(topic, partition, present) === 'replace') {
         this.#replace(entry, partition)
-      } else if (present !== null) {
+      } else if (present === null) {
+        entry.partitions[index] = this.#reopenElsewhere(entry, partition, settings)
+      } else {
+        const isUnrecorded = partition.directories?.[partition.replicas.indexOf(this.#options.nodeId)] === ''
+        if (isUnrecorded && partition.leaderEpoch !== before.partitions[index]?.leaderEpoch)
+          this.#opener.reportHome(present.replica)
         present.replica.updateSettings(settings)
         present.replica.updateRemote(this.#remoteOf(present.replica))
         entry.partitions[index] = this.#withRole(entry, present, partition)
       }
       yield
     }
+  }
+
+  /**
+   * The last complete replica stays offline without its log directory, which may come back. Once another replica leads
+   * and has given it up, it resyncs into a directory that is present.
+   */
+  #reopenElsewhere(entry: TopicEntry, partition: PartitionImage, settings: TopicSettings): Held | null {
+    const { leader, replicas, isr, eligible = [] } = partition
+    const isGivenUp = leader >= 0 && ![...isr, ...eligible].includes(this.#options.nodeId)
+    if (!isGivenUp || !this.#opener.isHomeMissing(partition)) return null
+    return this.#open(entry, { ...partition, directories: replicas.map(() => '') }, settings)
   }
 
   #remoteOf({ topicId, index }: Replica): Replica['remote'] {

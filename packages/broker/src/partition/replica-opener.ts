@@ -106,6 +106,7 @@ export class ReplicaOpener {
       index,
       log,
       settings,
+      disk,
       clock,
       probe,
       directory: this.#options.stateOf(home),
@@ -151,6 +152,20 @@ export class ReplicaOpener {
 
   in(directory: LogDirectory): Iterable<Replica> {
     return this.#byDirectory.get(directory) ?? []
+  }
+
+  /** Reports the directory of an open replica again. The metadata forgets it when the replica is removed and added. */
+  reportHome(replica: Replica): void {
+    const home = this.homeOf(replica)
+    const { topicId, index } = replica
+    if (home !== undefined) this.#assignments.push({ topicId, index, directoryId: this.#options.idOf(home) })
+  }
+
+  /** The metadata places the replica in a log directory that this broker does not have. */
+  isHomeMissing({ replicas, directories }: PartitionImage): boolean {
+    const { nodeId, idOf } = this.#options
+    const known = directories?.[replicas.indexOf(nodeId)] ?? ''
+    return known !== '' && !this.#options.directories.some(directory => idOf(directory) === known)
   }
 
   /** The replicas, since the last call, that are not in the directory that the metadata assigns to them. */

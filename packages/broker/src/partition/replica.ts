@@ -1,6 +1,6 @@
 // One partition's log on this broker, with its settings and high watermark, as leader or follower.
 
-import { type Clock, type DiskWork, mark } from '@streambus/base'
+import { type Clock, type Disk, type DiskWork, mark } from '@streambus/base'
 import {
   HEADER_BYTES,
   readBaseOffset,
@@ -29,6 +29,7 @@ import type { DirectoryState } from '../log-dirs/directory-state.ts'
 import type { PartitionImage } from '../metadata/image.ts'
 import type { RemoteLog } from '../metadata/remote-table.ts'
 import type { Standing } from './damage.ts'
+import { DiscardedRecords } from './discarded-records.ts'
 import { gapEnd } from './log-gaps.ts'
 import type { TopicProbe } from './partition-probe.ts'
 import { NO_REMOTE_TIER, type RemoteTier } from './remote-tier.ts'
@@ -52,6 +53,8 @@ export interface ReplicaOptions {
   readonly onDamaged?: () => void
   /** Default: reads of remote segments fail. */
   readonly tier?: RemoteTier | undefined
+  /** The log's disk. Default: records that an unclean election gives up are not saved. */
+  readonly disk?: Disk
 }
 
 /** The last resort for unreadable records, for error messages. */
@@ -97,6 +100,7 @@ export class Replica {
   /** No other broker has a replica. */
   isAlone = true
   isLeader = true
+  isInIsr = true
   /** A reassignment is adding this replica. */
   isMoving = false
   /** Another replica is in the ISR, so a corrupt log can resync from it. */
@@ -121,6 +125,7 @@ export class Replica {
   onCommitted: (() => void) | null = null
   /** For the Leadership: the log start has moved. */
   onLogStart: (() => void) | null = null
+  readonly #disk: Disk | null
   readonly #onDeletable: () => void
   readonly #onDamaged: () => void
   /** The corruption is gone once the log start reaches this offset. */
@@ -145,6 +150,7 @@ export class Replica {
     this.tier = options.tier ?? NO_REMOTE_TIER
     this.directory = options.directory
     this.#settings = options.settings
+    this.#disk = options.disk ?? null
     this.#onDeletable = options.onDeletable ?? (() => {})
     this.#onDamaged = options.onDamaged ?? (() => {})
     this.watermark = watermarkOf(options)
@@ -245,7 +251,8 @@ export class Replica {
     this.isMoving = roles.adding?.includes(nodeId) === true
     this.isBackedUp = roles.leader >= 0 && roles.isr.some(id => id !== nodeId)
     this.uncleanEpoch = roles.uncleanEpoch ?? -1
-    this.wasInIsr ||= roles.isr.includes(nodeId)
+    this.isInIsr = roles.isr.includes(nodeId)
+    this.wasInIsr ||= this.isInIsr
     if (this.isAlone) return
     this.watchDamage()
     const lost = this.log.lostRanges.at(-1)
@@ -401,6 +408,11 @@ export class Replica {
   commitFollowed(offset: number): void {
     const { logEndOffset } = this.log
     if (this.watermark.advance(Math.min(offset, logEndOffset), logEndOffset)) this.onCommitted?.()
+  }
+
+  /** A place for a copy of the records from `offset` on; null if this replica has none. */
+  discardFrom(offset: number): DiscardedRecords | null {
+    return this.#disk === null ? null : new DiscardedRecords(this.#disk, this, offset)
   }
 
   /** Truncates the log. Durable when it returns. Throws DiskError. */

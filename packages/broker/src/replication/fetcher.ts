@@ -14,7 +14,7 @@ const IN_FLIGHT_MAX = 2
 const THROTTLE_CHECK_MS = 1_000
 /** A slower fsync must not delay the fetches of other partitions. */
 const SYNC_MS = 5
-/** A leader whose response is this much overdue counts as failed: its machine may be down. */
+/** A leader that is silent for this much longer counts as failed: its machine may be down. */
 const RESPONSE_TIMEOUT_MS = 1_500
 /** After a process pause, the watchdog fires before pending responses are read, so it checks once more. */
 const RECHECK_MS = 20
@@ -29,6 +29,8 @@ export interface LeaderLink {
    * connection fails; the next call reconnects.
    */
   fetch(request: Input<FetchRequest>): Promise<FetchResponse>
+  /** The monotonic time at which bytes last arrived. Default: only whole responses count. */
+  readonly lastReceivedMs?: number
   close(): void
 }
 
@@ -127,7 +129,9 @@ export class Fetcher {
 
   /** Includes the partition in the next request, or later if its reassignment is throttled. */
   #enqueue(following: Following): void {
-    const waitMs = following.replica.isMoving ? this.#options.throttle.waitMs : 0
+    // An ISR member would delay every write.
+    const { isMoving, isInIsr } = following.replica
+    const waitMs = isMoving && !isInIsr ? this.#options.throttle.waitMs : 0
     if (waitMs <= 0) return void this.#due.add(following)
     mark('a reassignment is throttled')
     this.#nameAfter(following, Math.min(waitMs, THROTTLE_CHECK_MS))
@@ -168,7 +172,9 @@ export class Fetcher {
     this.#watchdog = null
     if (this.#inFlight === 0) return
     const { clock, link } = this.#options
-    const leftMs = this.#lastContactMs + WAIT_MS_MAX + RESPONSE_TIMEOUT_MS - clock.monotonicMs()
+    // A large response on a slow link is still arriving.
+    const lastContactMs = Math.max(this.#lastContactMs, this.#link.lastReceivedMs ?? 0)
+    const leftMs = lastContactMs + WAIT_MS_MAX + RESPONSE_TIMEOUT_MS - clock.monotonicMs()
     if (leftMs > 0 || !hasRechecked) {
       this.#watchdog = clock.after(Math.max(leftMs, RECHECK_MS), () => this.#watch(leftMs <= 0))
       return
@@ -183,6 +189,12 @@ export class Fetcher {
     const { nodeId, brokerEpoch, bytesMax, partitionBytesMax } = this.#options
     const topics = new Map<string, ReturnType<Following['request']>[]>()
     for (const following of this.#due) {
+      // Its topic had `flush.policy=os` when it became due.
+      if (!following.isDurable) {
+        this.#syncing.add(following)
+        following.replica.log.requestSync()
+        continue
+      }
       const { topicId } = following.replica
       const partitions = topics.get(topicId) ?? []
       topics.set(topicId, partitions)

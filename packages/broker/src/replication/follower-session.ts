@@ -252,6 +252,8 @@ class SentPartition implements TailWatcher {
   #error: ErrorName = 'NONE'
   /** The follower has requested this partition and has not received records since. */
   #isAwaited = false
+  /** The fetch offset of the last response, if that had records; otherwise −1. */
+  #sentOffset = -1
   #sentHighWatermark = -1
   #sentLogStart = -1
   /** When the log grew beyond the follower's offset, and where that batch ended; −1: the follower is caught up. */
@@ -268,6 +270,9 @@ class SentPartition implements TailWatcher {
   onRequest(requested: FollowedPartition, leader: Leadership | ErrorName): boolean {
     this.#requested = requested
     this.#isAwaited = true
+    // The follower has not appended the records that it got, perhaps because their checksum was wrong.
+    if (requested.fetchOffset === this.#sentOffset) this.leadership?.replica.log.distrust()
+    this.#sentOffset = -1
     this.#sentHighWatermark = requested.highWatermark
     this.#sentLogStart = requested.logStartOffset
     const leadership = typeof leader === 'string' ? null : leader
@@ -345,6 +350,7 @@ class SentPartition implements TailWatcher {
       bytesAtOnce: limits.bytesAtOnce
     })
     if (read.buffer === null) return null
+    this.#sentOffset = requested.fetchOffset
     this.#isAwaited = false
     return { response: Object.assign(this.#respond('NONE', read.late ?? read.buffer), purge), read }
   }

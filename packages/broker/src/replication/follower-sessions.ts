@@ -39,6 +39,11 @@ export class FollowerSessions {
     return present.request(request, context)
   }
 
+  /** The monotonic time of the broker's last request; null: it has no session. */
+  lastContactMs(brokerId: number): number | null {
+    return this.#byBroker.get(brokerId)?.lastContactMs ?? null
+  }
+
   /** Completes all delayed requests. */
   close(): void {
     for (const session of this.#byBroker.values()) session.close()

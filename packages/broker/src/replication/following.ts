@@ -1,7 +1,8 @@
 // The follower state of one replica: builds its fetch requests and applies the responses.
 import { assert, DiskError, isFaultAt, mark } from '@streambus/base'
 import { Errors, type FetchRequest, type FetchResponse, ZERO_UUID } from '@streambus/protocol'
-import { AppendRefused } from '@streambus/storage-log'
+import { AppendRefused, isUnreadable } from '@streambus/storage-log'
+import type { DiscardedRecords } from '../partition/discarded-records.ts'
 import { WITHDRAWN_LOG_START } from '../partition/isr-tracker.ts'
 import { gapEnd } from '../partition/log-gaps.ts'
 import type { Replica } from '../partition/replica.ts'
@@ -21,6 +22,10 @@ export interface FollowingEvents {
   truncated(replica: Replica, fromOffset: number, toOffset: number): void
   /** The log was dropped and is copied again, because compaction made it impossible to continue. Default: ignored. */
   resynced?(replica: Replica, logEndOffset: number): void
+  /** The records from `fromOffset` on, which an unclean election has given up, were saved in `path`. */
+  saved?(replica: Replica, fromOffset: number, path: string): void
+  /** Such records cannot be saved now, so the follower keeps them and does not catch up. */
+  notSaved?(replica: Replica, error: Error): void
   /** The leader's log contradicts committed records. The follower keeps them and stops fetching. */
   contradicted(replica: Replica, offset: number): void
   /** The leader has sent an invalid record batch, so its disk may be corrupt. */
@@ -47,6 +52,9 @@ export class Following {
   #isCopiedFromStart = false
   /** The fetch offset of a withdrawn follower whose own log start is out of the leader's range. */
   #withdrawnOffset: number | null = null
+  /** No leader epoch has shown yet that this log is a prefix of the leader's. An ISR member's committed part is one. */
+  #isUnmatched: boolean
+  #discarded: DiscardedRecords | null = null
 
   /** `onDurable` is called when a `sync` step has finished. */
   constructor(
@@ -67,7 +75,12 @@ export class Following {
     this.#onDurable = () => {
       if (this.isDurable) options.onDurable(this)
     }
+    this.#isUnmatched = !replica.isInIsr
     replica.log.retractEpoch()
+    // An empty log can join the ISR with its first fetch, and its transactions may be those of records that were lost.
+    const { logStartOffset, logEndOffset, firstUndecidedOffset } = replica.log
+    const mayBeStale = this.#isUnmatched && replica.uncleanEpoch >= 0 && firstUndecidedOffset >= 0
+    if (mayBeStale && logStartOffset === logEndOffset) replica.restartAt(logEndOffset)
     replica.onDurable = this.#onDurable
     if (!this.isDurable) replica.log.requestSync()
   }
@@ -128,6 +141,8 @@ export class Following {
     if (response.errorCode === Errors.OFFSET_OUT_OF_RANGE.code) return this.#outOfRange(response)
     if (response.errorCode !== Errors.NONE.code) return 'later'
     if (response.divergingEpoch.epoch >= 0) return this.#converge(response)
+    if (this.#isUnmatched && this.#endsAtLeaderStart(response)) return this.#restart(response.logStartOffset)
+    this.#isUnmatched = false
     if (!this.#canContinue(response.compaction.purgedOffset)) return this.#resync(response)
     const { records } = response
     if (records !== null && replica.truncateInsideBatch(records)) return 'fetch'
@@ -149,9 +164,56 @@ export class Following {
     if (leaderStart < 0 || leaderStart === logEndOffset || (leaderStart < logEndOffset && !isEmpty)) return 'later'
     if (leaderStart < logEndOffset) mark('an empty follower restarts at a lower offset')
     else mark('a follower restarts at a higher offset')
-    if (!isEmpty) this.#events.truncated(this.replica, logEndOffset, logStartOffset)
-    this.replica.restartAt(leaderStart)
+    return this.#restart(leaderStart)
+  }
+
+  /**
+   * The leader has deleted the records that could show a divergence. This log may hold other ones at those offsets, and
+   * its producer state would keep a transaction open whose marker it never gets.
+   */
+  #endsAtLeaderStart({ logStartOffset: leaderStart }: LeaderResponse): boolean {
+    const { logStartOffset, logEndOffset } = this.replica.log
+    if (logEndOffset !== leaderStart || logStartOffset === logEndOffset) return false
+    mark('a follower ends at the log start of its leader')
+    return true
+  }
+
+  #restart(offset: number): FollowStep {
+    const { logStartOffset, logEndOffset } = this.replica.log
+    const unfinished = this.#saveGivenUp(logStartOffset)
+    if (unfinished !== null) return unfinished
+    if (logStartOffset < logEndOffset) this.#events.truncated(this.replica, logEndOffset, logStartOffset)
+    this.replica.restartAt(offset)
     return 'fetch'
+  }
+
+  /** A log with records of the unclean epoch or a later one has already given up what that election lost. */
+  get #isGivenUp(): boolean {
+    const { log, uncleanEpoch } = this.replica
+    return log.epochOf(log.logEndOffset - 1) < uncleanEpoch
+  }
+
+  /**
+   * Saves the records from `offset` on if an unclean election may have given them up, one part for each response.
+   * Null: they may be discarded now.
+   */
+  #saveGivenUp(offset: number): FollowStep | null {
+    const { replica } = this
+    if (!this.#isGivenUp || offset >= replica.log.logEndOffset) return null
+    if (this.#discarded?.fromOffset !== offset) this.#discarded = replica.discardFrom(offset)
+    const discarded = this.#discarded
+    try {
+      if (discarded === null) return null
+      if (!discarded.step()) return 'fetch'
+    } catch (error) {
+      if (!isUnreadable(error) && !(error instanceof DiskError)) throw error
+      this.#events.notSaved?.(replica, error)
+      return 'later'
+    }
+    mark('a follower saves records that an unclean election has given up')
+    this.#events.saved?.(replica, offset, discarded.path)
+    this.#discarded = null
+    return null
   }
 
   /**
@@ -213,10 +275,13 @@ export class Following {
     const own = log.endOffsetForEpoch(epoch)
     const agreedOffset = Math.min(endOffset, own.endOffset < 0 ? log.logEndOffset : own.endOffset)
     const target = Math.max(agreedOffset, log.logStartOffset)
-    // A log with records of the unclean epoch or a later one has already given up what that election lost.
-    const isGivenUp = log.epochOf(log.logEndOffset - 1) < replica.uncleanEpoch
+    const isGivenUp = this.#isGivenUp
+    // The logs may have diverged anywhere below the leader's log start.
+    const unfinished = this.#saveGivenUp(target <= response.logStartOffset ? log.logStartOffset : target)
+    if (unfinished !== null) return unfinished
     // Records that are given up may have superseded or deleted earlier ones here, which the leader still has.
-    if (isGivenUp && (settings.isCompacted || agreedOffset < target)) return this.#resync(response)
+    if (isGivenUp && (settings.isCompacted || agreedOffset < target || target <= response.logStartOffset))
+      return this.#resync(response)
     if (!isGivenUp && target < replica.highWatermark) {
       const isHarmless = this.#isExplainedByGaps(target, response)
       if (isHarmless === null) return 'later'

@@ -36,7 +36,7 @@ export class ReplicaRepair {
     for (const damaged of partitions.damaged()) {
       const { replica, image, step } = damaged
       if (replica !== null) this.#report(replica)
-      if (step === 'resign') this.#resign(damaged)
+      if (step === 'resign' || step === 'yield') this.#resign(damaged)
       if (step !== 'withdraw' || replica === null) continue
       mark('a corrupt follower withdraws')
       replica.standing = 'withdrawing'
@@ -51,17 +51,18 @@ export class ReplicaRepair {
     this.#options.onFound(replica, replica.isBackedUp)
   }
 
-  #resign({ topicId, image, replica }: DamagedPartition): void {
+  #resign({ topicId, image, replica, step }: DamagedPartition): void {
     const { clock, nodeId, alterIsr } = this.#options
     const { index, leaderEpoch, partitionEpoch, isr } = image
     const key = `${topicId}/${index}`
     const nowMs = clock.monotonicMs()
     if (nowMs < (this.#retryAtMs.get(key) ?? 0)) return
     this.#retryAtMs.set(key, nowMs + RETRY_MS)
-    const others = isr.filter(id => id !== nodeId).map(brokerId => ({ brokerId, brokerEpoch: -1 }))
+    const isYielding = step === 'yield'
+    const members = isr.filter(id => isYielding || id !== nodeId).map(brokerId => ({ brokerId, brokerEpoch: -1 }))
     // A resignation that precedes the withdrawal does not invalidate the leader's proposals between the two.
     const wasWithdrawn = replica?.standing === 'withdrawn'
-    alterIsr({ topicId, index, leaderEpoch, partitionEpoch, isr: others }).then(
+    alterIsr({ topicId, index, leaderEpoch, partitionEpoch, isr: members, ...(isYielding && { isYielding }) }).then(
       ({ kind }) => {
         if (kind !== 'accepted') return
         mark('a corrupt replica resigns')

@@ -15,6 +15,7 @@ import { Following, type FollowingEvents } from './following.ts'
 import { ReassignmentThrottle } from './reassignment-throttle.ts'
 import { ReplicaRepair } from './replica-repair.ts'
 import { Scrub } from './scrub.ts'
+import { StuckLeaders } from './stuck-leaders.ts'
 
 /** The resolution of follower timeouts. */
 const TICK_MS = 250
@@ -30,6 +31,8 @@ export interface ClusterPort {
   link(brokerId: number): LeaderLink
   /** See IsrHost. */
   isEligible(brokerId: number, brokerEpoch: number): boolean
+  /** Registered, not fenced, and not shutting down. Default: unknown, so a leader never yields to another replica. */
+  isLive?(brokerId: number): boolean
   alterIsr(proposal: IsrProposal): Promise<IsrResponse>
   isUpToDate(): Promise<boolean>
   /** Default: no disk is ever full. */
@@ -41,6 +44,8 @@ export interface ReplicationEvents extends FollowingEvents {
   unreadable(replica: Replica, error: Error): void
   /** The replica is corrupt. `isBackedUp`: it resyncs automatically from another replica. */
   damaged(replica: Replica, isBackedUp: boolean): void
+  /** A leader has asked the controller for a successor. */
+  yielded?(replica: Replica, reason: string): void
 }
 
 export interface ReplicationOptions {
@@ -117,9 +122,21 @@ export class Replication implements ReplicationHost {
     const scrub = new Scrub(partitions)
     const room =
       cluster.room === undefined ? null : new DiskFullReporter({ clock, nodeId, partitions, cluster: cluster.room })
+    const stuck = new StuckLeaders({
+      clock,
+      isLive: brokerId => cluster.isLive?.(brokerId) === true,
+      isFetching: brokerId => {
+        const lastContactMs = Math.max(this.#sessions?.lastContactMs(brokerId) ?? -Infinity, this.#pauses.sinceMs)
+        return clock.monotonicMs() - lastContactMs <= this.sessionTimeoutMs()
+      },
+      onYield: ({ replica }, reason) => this.#events.yielded?.(replica, reason)
+    })
     const review = (): void => {
       this.#pauses.tick()
-      for (const leadership of partitions.leaderships()) leadership.reviewFollowers()
+      for (const leadership of partitions.leaderships()) {
+        leadership.reviewFollowers()
+        stuck.review(leadership)
+      }
       damage.review()
       room?.review()
       scrub.step()

@@ -129,8 +129,12 @@ export class Oracle {
 
   #observeReplica(replica: Replica, { id, running, history }: Watched): void {
     const state = history.stateOf(id)
-    const isClosed = replica.isGone || this.#cluster.machines.get(id)?.running !== running
-    const leadership = replica.isLeader && !isClosed && running.partitions.leaderById(replica.topicId, replica.index)
+    const machine = this.#cluster.machines.get(id)
+    const isClosed = replica.isGone || machine?.running !== running
+    // The only replica of a partition has recovered its log, and serves it once that is fsynced.
+    const isRecovering = replica.isAlone && machine?.isServing !== true && state.leaderEpoch < 0
+    const leadership =
+      replica.isLeader && !isClosed && !isRecovering && running.partitions.leaderById(replica.topicId, replica.index)
     const formerEpoch = state.leaderEpoch
     if (state.refresh(replica, typeof leadership === 'object' ? leadership.epoch : -1)) {
       history.replicaChanged(state, formerEpoch)

@@ -1,0 +1,49 @@
+// Saves the records that a follower must truncate after an unclean election. They may have been acknowledged.
+import { type Disk, makeDurableDirectory, replaceWhole } from '@streambus/base'
+import { readBaseOffset } from '@streambus/protocol/records'
+import type { Log } from '@streambus/storage-log'
+import { strayPath } from './partition-files.ts'
+
+/** What one step reads, writes and fsyncs on the event loop. */
+const STEP_BYTES = 4 * 1024 * 1024
+
+/** Its log is replaced when it moves to another log directory. */
+interface Replica {
+  readonly topicId: string
+  readonly log: Log
+}
+
+/** A quarantine directory beside the partition's own, with one segment file for each step. */
+export class DiscardedRecords {
+  readonly path: string
+  readonly fromOffset: number
+  readonly #disk: Disk
+  readonly #replica: Replica
+  #nextOffset: number
+
+  constructor(disk: Disk, replica: Replica, fromOffset: number) {
+    this.path = strayPath(disk, replica.log.directory, replica.topicId)
+    this.fromOffset = fromOffset
+    this.#disk = disk
+    this.#replica = replica
+    this.#nextOffset = fromOffset
+  }
+
+  /** Saves the next batches. True once all up to the log end are durable. Throws LogCorrupt or DiskError. */
+  step(): boolean {
+    const { log } = this.#replica
+    const untilOffset = log.logEndOffset
+    const fromOffset = Math.max(this.#nextOffset, log.logStartOffset)
+    const read = log.read({ fromOffset, untilOffset, bytesMax: STEP_BYTES, minOneBatch: true })
+    if (read.buffer === null) return true
+    try {
+      makeDurableDirectory(this.#disk, this.path)
+      const name = String(readBaseOffset(read.buffer, 0)).padStart(20, '0')
+      replaceWhole(this.#disk, `${this.path}/${name}.log`, read.buffer)
+    } finally {
+      read.release()
+    }
+    this.#nextOffset = read.nextOffset
+    return read.nextOffset >= untilOffset
+  }
+}
