@@ -115,6 +115,18 @@ export class Housekeeping {
     const { disk, partitions, retentionClock } = this.#options
     directory.saveCheckpoints(Array.from(partitions.in(directory), ({ checkpoint }) => checkpoint))
     directory.ballast.withRoom(() => writeTrustedTime(disk, directory.path, retentionClock.nowMs()))
+    this.#saveSoleReplicas(directory)
+  }
+
+  /** An offline partition stays listed, or the next start would recreate a missing one empty. */
+  #saveSoleReplicas(directory: LogDirectory): void {
+    const { partitions } = this.#options
+    const { soleReplicas, ballast } = directory
+    const open = Array.from(partitions.in(directory)).filter(({ isAlone }) => isAlone)
+    const offline = soleReplicas
+      .all()
+      .filter(({ topicId, index }) => partitions.isOffline(partitions.nameOf(topicId) ?? '', index))
+    ballast.withRoom(() => soleReplicas.save([...open, ...offline]))
   }
 
   /** Includes the replicas that are added during the iteration. */

@@ -103,8 +103,22 @@ export class PartitionHomes {
       const nowhere = `no log directory holds ${topic.name}-${index}`
       throw new PartitionMissing(`${nowhere}: restore that log directory and restart, or delete the topic`)
     }
-    // The partition was assigned, but the broker crashed before creating it.
+    if (named !== undefined || !lostIds.has(directoryId)) this.#refuseIfDeleted(topic, index, named)
+    // The partition is new, or the broker crashed before creating it.
     return named === undefined ? null : { directory: named, exists: false, hasTopicId: false }
+  }
+
+  /** A sole replica has no peer to resync from, so an empty log would reuse its offsets and hide the loss. */
+  #refuseIfDeleted({ id: topicId, name, partitions }: TopicImage, index: number, named?: LogDirectory): void {
+    if (partitions[index]?.replicas.length !== 1) return
+    const listing = this.#options.directories.filter(({ soleReplicas }) => soleReplicas.has({ topicId, index }))
+    const home = listing.find(directory => directory === named) ?? listing[0]
+    if (home === undefined) return
+    const path = home.partitionPath(name, index)
+    // A move between log directories has its own message and remedy.
+    if (this.#options.disk.exists(markerPath(path, topicId, 'moved'))) return
+    const remedy = "to accept the loss of its records, create it as an empty directory of the broker's user and restart"
+    throw new PartitionMissing(`${path} is missing, and there is no other replica: restore it and restart; ${remedy}`)
   }
 
   #holders(topic: TopicImage, index: number): PartitionHome[] {

@@ -80,6 +80,9 @@ export class ReplicaRemover {
   /** Keeps the files of a closed, corrupt replica under another name, for the operator. */
   quarantine(entry: TopicEntry, index: number, paths: readonly string[]): void {
     this.#forgetCleanerOffset(entry, index)
+    for (const { soleReplicas, ballast } of this.#options.directories) {
+      ballast.withRoom(() => soleReplicas.remove({ topicId: entry.id, index }))
+    }
     for (const path of paths) this.#options.onStray(this.#rename(path, entry.id, 'stray'))
   }
 

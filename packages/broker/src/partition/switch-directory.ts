@@ -36,6 +36,7 @@ export function switchDirectory(move: DirectorySwitch, host: SwitchHost): Error 
   const aside = source.ballast.withRoom(() => setAside(disk, oldPath, replica.topicId, 'deleted'))
   disk.syncDirectory(source.path)
   opener.adopt(replica, target, moved)
+  if (replica.isAlone) target.soleReplicas.add(replica)
   remover.deleteLater(aside, replica.topicId)
   return null
 }

@@ -16,6 +16,7 @@ import {
   writeOffsetCheckpoint
 } from './checkpoints.ts'
 import { CleanShutdownMarker } from './clean-shutdown.ts'
+import { SoleReplicas } from './sole-replicas.ts'
 
 type Checkpointed = Pick<LogOptions, 'recoveryPoint' | 'logStartOffset' | 'firstDirtyOffset'>
 
@@ -52,6 +53,7 @@ export class LogDirectory {
   readonly ballast: Ballast
   /** The journal shared by the directory's partitions. */
   readonly journal: Journal
+  readonly soleReplicas: SoleReplicas
   /** The last process has left one. */
   readonly hadJournal: boolean
   /** Files of this directory that were damaged and count as missing; to be said aloud. */
@@ -114,6 +116,7 @@ export class LogDirectory {
     this.#firstDirty = load(CLEANER_CHECKPOINT)
     this.#logStarts = load(LOG_START_CHECKPOINT)
     this.#highWatermarks = load(HIGH_WATERMARK_CHECKPOINT)
+    this.soleReplicas = new SoleReplicas(disk, path)
     this.ignored = ignored
   }
 

@@ -2,6 +2,7 @@
 import { CLEANER_CHECKPOINT } from '../compaction/cleaner-checkpoint.ts'
 import { PURGED_OFFSET_FILE } from '../compaction/purged-offset.ts'
 import { HIGH_WATERMARK_CHECKPOINT, LOG_START_CHECKPOINT, RECOVERY_POINT_CHECKPOINT } from '../directory/checkpoints.ts'
+import { SOLE_REPLICAS_FILE } from '../directory/sole-replicas.ts'
 import {
   COMPACTED_EPOCHS_FILE,
   COMPACTION_GAPS_FILE,
@@ -68,6 +69,9 @@ const NAMED: ReadonlyMap<string, StoredFileKind> = new Map([
   ['.journal-0', 'other'],
   ['.journal-1', 'other'],
   ['.health', 'other'],
+  [SOLE_REPLICAS_FILE, 'other'],
+  // The ids of a broker's log directories: broker/src/log-dirs/mount-check.ts.
+  ['.log-dirs', 'other'],
   // The time that retention trusted last: broker/src/partition/trusted-time-file.ts.
   ['retention-clock-checkpoint', 'other']
 ])

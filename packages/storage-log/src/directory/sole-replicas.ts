@@ -1,0 +1,79 @@
+// Records which unreplicated partitions a log directory has had, so that a missing one is not taken for a new one.
+import { type Disk, DiskError, readWhole, replaceWhole } from '@streambus/base'
+import { isShortage } from '../errors.ts'
+
+/** One line per partition, "index topicId". A torn or corrupt line names no topic, so there is no checksum. */
+export const SOLE_REPLICAS_FILE = '.sole-replicas'
+
+export interface PartitionId {
+  readonly topicId: string
+  readonly index: number
+}
+
+/**
+ * A partition is listed only after its directory is durable, so a listed partition without a directory was lost. One
+ * that is not listed may be new: the broker can crash between the creation of a topic and that of its directories.
+ */
+export class SoleReplicas {
+  readonly #disk: Disk
+  readonly #path: string
+  #listed = new Map<string, PartitionId>()
+  /** The file lacks a partition, or has one that is not fsynced. */
+  #isUnsaved = false
+
+  /** Throws DiskError. */
+  constructor(disk: Disk, directory: string) {
+    this.#disk = disk
+    this.#path = `${directory}/${SOLE_REPLICAS_FILE}`
+    const text = disk.exists(this.#path) ? readWhole(disk, this.#path).toString('latin1') : ''
+    for (const [line, index, topicId = ''] of text.matchAll(/^(\d+) (\S+)$/gm)) {
+      this.#listed.set(line, { topicId, index: Number(index) })
+    }
+  }
+
+  has(partition: PartitionId): boolean {
+    return this.#listed.has(lineOf(partition))
+  }
+
+  all(): PartitionId[] {
+    return [...this.#listed.values()]
+  }
+
+  /** Appends without an fsync, which would slow topic creation; the next `save` makes it durable. Throws DiskError. */
+  add({ topicId, index }: PartitionId): void {
+    const line = lineOf({ topicId, index })
+    if (this.#listed.has(line)) return
+    this.#listed.set(line, { topicId, index })
+    this.#isUnsaved = true
+    try {
+      const file = this.#disk.open(this.#path, { create: true })
+      try {
+        // The leading newline ends a torn line.
+        file.write([Buffer.from(`\n${line}\n`)], file.sizeBytes())
+      } finally {
+        file.close()
+      }
+    } catch (error) {
+      if (!(error instanceof DiskError && isShortage(error))) throw error
+    }
+  }
+
+  /** For a directory that the broker removes on purpose. Durable when it returns. Throws DiskError. */
+  remove(partition: PartitionId): void {
+    if (this.has(partition)) this.save(this.all().filter(each => lineOf(each) !== lineOf(partition)))
+  }
+
+  /** Replaces the list, and writes only if it has changed. Durable when it returns. Throws DiskError. */
+  save(partitions: readonly PartitionId[]): void {
+    const listed = new Map(partitions.map(({ topicId, index }) => [lineOf({ topicId, index }), { topicId, index }]))
+    const lines = [...listed.keys()]
+    if (!this.#isUnsaved && listed.size === this.#listed.size && lines.every(line => this.#listed.has(line))) return
+    replaceWhole(this.#disk, this.#path, Buffer.from(lines.map(line => `${line}\n`).join('')))
+    this.#listed = listed
+    this.#isUnsaved = false
+  }
+}
+
+function lineOf({ topicId, index }: PartitionId): string {
+  return `${index} ${topicId}`
+}
