@@ -100,6 +100,7 @@ export class ReplicaOpener {
     this.#unclean.delete(directory)
     this.lateSyncs.add(log)
     if (!hasTopicId) writeTopicId(disk, directory, topic.id)
+    if (image.replicas.length === 1) home.soleReplicas.add({ topicId: topic.id, index })
     const replica: Replica = new Replica({
       topic: topic.name,
       topicId: topic.id,

@@ -1,0 +1,63 @@
+// A partition with one replica whose directory is missing: lost, or not created yet.
+import { expect, test } from 'vitest'
+import { withSimCluster } from './scripted.ts'
+import type { SimCluster, StopKind } from './sim-cluster.ts'
+
+const LIMIT = { timeout: 60_000 }
+const PATH = '/data/t-0'
+
+function remove(cluster: SimCluster, id: number): void {
+  const { disk } = cluster.machine(id)
+  disk.removeDirectory(PATH)
+  disk.syncDirectory('/data')
+}
+
+async function start(cluster: SimCluster, id: number): Promise<void> {
+  cluster.start(id)
+  await cluster.until(() => (cluster.machine(id).isServing ? null : 'the broker has not started'))
+}
+
+test.for<[StopKind, number, number]>([
+  ['graceful', 1, 0],
+  ['kill', 1, 0],
+  ['kill', 3, 0],
+  ['power', 1, 61_000]
+])('after a stop (%s, %i brokers) it stays offline until the operator recreates it', LIMIT, ([how, brokers, ageMs]) =>
+  withSimCluster({ brokers, linesMax: 10_000 }, async cluster => {
+    const id = brokers
+    const topic = await cluster.admin.createTopic({ name: 't', assignment: [[id], [id]] })
+    for (const index of [0, 1]) await cluster.produce({ topic, index }, ['a'])
+    await cluster.sleep(ageMs)
+    await cluster.stop(how, id)
+    remove(cluster, id)
+    for (let restarts = 0; restarts < 2; restarts++) {
+      await start(cluster, id)
+      expect(cluster.machine(id).disk.exists(PATH)).toBe(false)
+      expect((await cluster.read({ topic, index: 1 }, id)).records).toHaveLength(1)
+      await cluster.stop('graceful', id)
+    }
+    expect(cluster.trace.lines().join('\n')).toMatch(/t-0 is missing, and there is no other replica/)
+    cluster.machine(id).disk.makeDirectory(PATH)
+    await start(cluster, id)
+    expect(await cluster.produce({ topic, index: 0 }, ['b'])).toBe(0)
+  })
+)
+
+test('a crash at any moment of its creation, over a deleted topic of its name, leaves it usable', LIMIT, async () => {
+  let uncreatedCount = 0
+  for (let delayMs = 1; delayMs <= 12; delayMs++) {
+    await withSimCluster({ brokers: 1, seed: delayMs, diskMsMax: 3 }, async cluster => {
+      const deleted = await cluster.admin.createTopic({ name: 't', assignment: [[1]] })
+      await cluster.produce({ topic: deleted, index: 0 }, ['old'])
+      await cluster.admin.deleteTopic(deleted)
+      const creating = cluster.admin.createTopic({ name: 't', assignment: [[1]] }, [deleted.id])
+      await cluster.sleep(delayMs)
+      const isKnown = cluster.image.topicByName('t') !== undefined
+      await cluster.stop(delayMs % 2 === 0 ? 'power' : 'kill', 1)
+      if (isKnown && !cluster.machine(1).disk.exists(PATH)) uncreatedCount++
+      cluster.start(1)
+      expect(await cluster.produce({ topic: await creating, index: 0 }, ['new'])).toBe(0)
+    })
+  }
+  expect(uncreatedCount).toBeGreaterThan(0)
+})
