@@ -1,0 +1,107 @@
+// Tells the empty mount point of an unmounted disk from a new log directory.
+import { dirname, resolve } from 'node:path'
+import { type Disk, DiskError, readWhole, replaceWhole } from '@streambus/base'
+import { isDiskFull } from '@streambus/storage-log'
+
+/** In each log directory of a broker that has several: one line per directory, "id absolutePath". */
+const SIBLINGS_FILE = '.log-dirs'
+const FSTAB = '/etc/fstab'
+/** Their mount points are empty after every boot, or are not mount points at all. */
+const VOLATILE_TYPES: ReadonlySet<string> = new Set(['swap', 'tmpfs', 'ramfs'])
+
+export interface MountCheckOptions {
+  readonly disk: Disk
+  /** `log.dirs` */
+  readonly paths: readonly string[]
+  /** `log.dirs.lost`: directory ids, and paths. */
+  readonly lost: readonly string[]
+  /** The id in a directory's meta.properties; null if it has none. May throw DiskError. */
+  readonly idIn: (path: string) => string | null
+}
+
+export class MountCheck {
+  readonly #options: MountCheckOptions
+  /** Of the readable entries of `log.dirs`, by path; null: the directory is empty. */
+  readonly #ids = new Map<string, string | null>()
+  /** The ids that the directories had at the last start, by absolute path. */
+  readonly #earlierIds = new Map<string, string>()
+
+  constructor(options: MountCheckOptions) {
+    this.#options = options
+    for (const path of options.paths) {
+      try {
+        const id = options.idIn(path)
+        // Throws for a path that is unreadable or not a directory, which would look empty too.
+        if (id === null && options.disk.exists(path)) options.disk.list(path)
+        this.#ids.set(path, id)
+        const lines = readText(options.disk, `${path}/${SIBLINGS_FILE}`).matchAll(/^(\S+) (.+)$/gm)
+        for (const [, siblingId = '', sibling = ''] of lines) this.#earlierIds.set(sibling, siblingId)
+      } catch (error) {
+        // Opening the directory reports it.
+        if (!(error instanceof DiskError)) throw error
+      }
+    }
+  }
+
+  /** Why `path` must not be used as a new log directory, as a message for the operator; null if it may be used. */
+  problem(path: string): string | null {
+    const { disk, lost } = this.#options
+    if (this.#ids.get(path) !== null) return null
+    const id = this.#earlierIds.get(resolve(path))
+    if (id !== undefined && ![...this.#ids.values()].includes(id)) {
+      if (lost.includes(id)) return null
+      const remedy = `if its data is permanently lost, set log.dirs.lost=${id} to use it as a new directory`
+      return `log directory ${path} is empty, but had the id ${id} before: mount its disk and restart; ${remedy}`
+    }
+    const mountPoint = lost.some(each => resolve(each) === resolve(path)) ? null : unmountedAbove(disk, resolve(path))
+    if (mountPoint === null) return null
+    const remedy = `to create a new log directory there without that disk, start once with log.dirs.lost=${path}`
+    return `log directory ${path} is empty, and ${mountPoint} of ${FSTAB} is not mounted: mount it and restart; ${remedy}`
+  }
+
+  /** Tells each usable directory, given with its id, about the others. Throws DiskError. */
+  record(directoryIds: ReadonlyMap<string, string>): void {
+    const { disk, paths } = this.#options
+    const lines = paths.flatMap(path => {
+      const id = directoryIds.get(path) ?? this.#ids.get(path) ?? this.#earlierIds.get(resolve(path))
+      return id === undefined ? [] : [`${id} ${resolve(path)}\n`]
+    })
+    const text = paths.length > 1 ? lines.join('') : ''
+    for (const path of directoryIds.keys()) {
+      const file = `${path}/${SIBLINGS_FILE}`
+      try {
+        if (readText(disk, file) !== text) replaceWhole(disk, file, Buffer.from(text))
+      } catch (error) {
+        // A broker has to start on a full disk; the next start tries again.
+        if (!isDiskFull(error)) throw error
+      }
+    }
+  }
+}
+
+/** The mount point at or above `path` that fstab lists and that has no file system of its own; null if there is none. */
+function unmountedAbove(disk: Disk, path: string): string | null {
+  try {
+    const isMounted = (mountPoint: string): boolean =>
+      disk.exists(mountPoint) && disk.space(mountPoint).device !== disk.space(dirname(mountPoint)).device
+    const above = mountPointsIn(readText(disk, FSTAB)).filter(each => `${path}/`.startsWith(`${each}/`))
+    return above.find(mountPoint => !isMounted(mountPoint)) ?? null
+  } catch (error) {
+    if (error instanceof DiskError) return null
+    throw error
+  }
+}
+
+/** Without the root, and without bind mounts, which may have the device of their parent directory. */
+function mountPointsIn(fstab: string): string[] {
+  return fstab.split('\n').flatMap(line => {
+    const [source = '', target = '', type = '', options = ''] = line.trim().split(/\s+/)
+    const mountPoint = target.replaceAll('\\040', ' ').replace(/\/+$/, '')
+    const isDisk = !source.startsWith('#') && !VOLATILE_TYPES.has(type) && !/(^|,)r?bind(,|$)/.test(options)
+    return isDisk && mountPoint.startsWith('/') ? [mountPoint] : []
+  })
+}
+
+function readText(disk: Disk, path: string): string {
+  return disk.exists(path) ? readWhole(disk, path).toString('utf8') : ''
+}
