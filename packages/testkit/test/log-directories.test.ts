@@ -93,11 +93,12 @@ describe('a log directory that has not come back', () => {
   test('takes its partitions offline; the others are served, and all are when it is there again', async () => {
     const gone = await fill()
     fs.renameSync(at('h2'), at('h2.gone'))
+    fs.mkdirSync(at('h2'))
     await start(['h1', 'h2'])
     const expected = ALL.map(index => (gone.includes(index) ? -STORAGE_ERROR : 2))
     expect(await ends()).toEqual(expected)
     expect(await produce(ALL)).toEqual(ALL.map(index => (gone.includes(index) ? STORAGE_ERROR : 0)))
-    expect(held('h2')).toEqual([])
+    expect(fs.readdirSync(at('h2'))).toEqual([])
     const { topics } = await ask(connection => connection.send(metadataApi, { topics: [{ name: 'x' }] }))
     expect(topics[0]?.partitions.filter(({ leaderId }) => leaderId === -1).map(each => each.partitionIndex)).toEqual(
       gone
@@ -111,6 +112,30 @@ describe('a log directory that has not come back', () => {
     fs.renameSync(at('h2.gone'), at('h2'))
     await start(['h1', 'h2'])
     expect(await ends()).toEqual(ALL.map(index => (gone.includes(index) ? 2 : 3)))
+  })
+
+  test('is not replaced by its empty mount point, however often the broker restarts', async () => {
+    await fill()
+    const remedy = `mount its disk and restart; if its data is permanently lost, set log.dirs.lost=${idOf('h2')}`
+    fs.renameSync(at('h2'), at('h2.gone'))
+    fs.mkdirSync(at('h2'))
+    for (const name of ['y', 'z']) {
+      await start(['h1', 'h2'])
+      const topic = { name, numPartitions: PARTITIONS, replicationFactor: 1, assignments: [], configs: [] }
+      await ask(connection => connection.send(createTopicsApi, { topics: [topic] }))
+      expect(await adminText('/health')).toContain(remedy)
+      await stop()
+      expect(fs.readdirSync(at('h1')).filter(entry => entry.startsWith(`${name}-`))).toHaveLength(PARTITIONS)
+    }
+    expect(fs.readdirSync(at('h2'))).toEqual([])
+  })
+
+  test('fails the start, with the remedy, if it has the metadata', async () => {
+    await fill()
+    const remedy = `set log.dirs.lost=${idOf('h1')}`
+    fs.renameSync(at('h1'), at('h1.gone'))
+    await expect(start(['h1', 'h2'])).rejects.toThrow(remedy)
+    expect(fs.existsSync(at('h1'))).toBe(false)
   })
 
   test('is the same when it is taken out of log.dirs', async () => {

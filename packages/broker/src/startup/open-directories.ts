@@ -7,6 +7,7 @@ import type { ConfigValues } from '../config/schema.ts'
 import { claimDirectories, noteJournal, readMetaProperties, requireData } from '../controller/meta-properties.ts'
 import { holdsMetadata, type MetadataHome, metadataHome, refuseKafkaData } from '../controller/metadata-home.ts'
 import { repairLostVote } from '../controller/metadata-repair.ts'
+import { MountCheck } from '../log-dirs/mount-check.ts'
 import { randomUuid } from '../metadata/uuid.ts'
 import type { Log } from '../observability/log.ts'
 
@@ -60,7 +61,13 @@ function claim(options: ClaimOptions): Omit<ClaimedDirectories, 'formerIds'> {
   refuseKafkaData(disk, values['log.dirs'])
   refuseLeft(disk, values['log.dirs'])
   if (values['log.dirs.require.data']) requireData(disk, values['log.dirs'])
-  const failedDirectories = openDirectories(disk, values['log.dirs'], opened)
+  const mounts = new MountCheck({
+    disk,
+    paths: values['log.dirs'],
+    lost: values['log.dirs.lost'],
+    idIn: path => readMetaProperties(disk, path)?.directoryId ?? null
+  })
+  const failedDirectories = openDirectories(disk, values['log.dirs'], opened, mounts)
   const home = metadataHome(disk, opened, cluster.isJoining)
   const directories = opened.map(({ path }) => path)
   const { clusterId, directoryIds, begun, restored } = claimDirectories({
@@ -71,6 +78,7 @@ function claim(options: ClaimOptions): Omit<ClaimedDirectories, 'formerIds'> {
     joins: cluster.isJoining ? cluster.seeds.join(',') : undefined,
     newId: () => randomUuid(prng)
   })
+  mounts.record(directoryIds)
   for (const directory of opened) {
     directory.onJournal(exists => void noteJournal(disk, directory.path, exists))
     const isMissing = !directory.hadJournal && noteJournal(disk, directory.path, false)
@@ -116,14 +124,25 @@ export interface FailedDirectory {
 }
 
 /**
- * Locks and opens log directories into `opened`. The partitions of a read-only or broken directory are offline until
- * the next start. Throws DiskError if another process has locked a directory, or if one has failed and none of the
- * others holds the metadata.
+ * Locks and opens log directories into `opened`. The partitions of a read-only, broken or unmounted directory are
+ * offline until the next start. Throws DiskError if another process has locked a directory, or if one has failed and
+ * none of the others holds the metadata.
  */
-function openDirectories(disk: Disk, paths: readonly string[], opened: LogDirectory[]): readonly FailedDirectory[] {
+function openDirectories(
+  disk: Disk,
+  paths: readonly string[],
+  opened: LogDirectory[],
+  mounts: MountCheck
+): readonly FailedDirectory[] {
   const failed: FailedDirectory[] = []
   let firstError: DiskError | null = null
   for (const path of paths) {
+    const unmounted = mounts.problem(path)
+    if (unmounted !== null) {
+      failed.push({ path, error: unmounted })
+      firstError ??= new DiskError({ code: 'ENOENT', operation: 'open', path, message: unmounted })
+      continue
+    }
     try {
       const directory = LogDirectory.open(disk, path)
       opened.push(directory)
