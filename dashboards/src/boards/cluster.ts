@@ -200,6 +200,26 @@ const replication = section('Replication', [
     unit: 'cps',
     width: 12,
     height: 6
+  }),
+  timeseries('Scrub Progress', {
+    description: 'The scrubber verifies the checksums of all replicated logs once per log.scrub.interval.ms.',
+    queries: [{ expr: max(gauge(m.scrubProgress), ['instance']), legend: '{{instance}}' }],
+    unit: 'percentunit',
+    max: 1,
+    width: 8,
+    height: 6
+  }),
+  timeseries('Scrub Rate', {
+    queries: [{ expr: sum(rate(m.scrubBytes), ['instance']), legend: '{{instance}}' }],
+    width: 8,
+    height: 6
+  }),
+  timeseries('Scrub Overdue', {
+    description:
+      'Above zero, the disk is too slow for log.scrub.interval.ms, and corruption stays undetected for longer.',
+    queries: [{ expr: max(gauge(m.scrubOverdue), ['instance']), legend: '{{instance}}' }],
+    width: 8,
+    height: 6
   })
 ])
 

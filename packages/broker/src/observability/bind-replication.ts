@@ -23,6 +23,13 @@ export function bindReplication(metrics: BrokerMetrics, state: () => Replication
       if (isMoving) cells.reassignmentBytesOut.add(count)
     },
     truncated: () => cells.logTruncations.add(1),
+    scrub: {
+      verified: byteCount => cells.scrubBytes.add(byteCount),
+      progressed(share, overdueMs) {
+        cells.scrubProgress.set(share)
+        cells.scrubOverdue.set(overdueMs / 1000)
+      }
+    },
     quorum: bindTraffic(metrics)
   }
 }

@@ -9,6 +9,13 @@ export interface QuorumTrafficProbe {
   message(type: string, direction: 'in' | 'out'): void
 }
 
+/** Reports the background verification of this broker's replicas. */
+export interface ScrubProbe {
+  verified(byteCount: number): void
+  /** `share` of the current pass is done, 0 … 1. `overdueMs`: how long it has exceeded `log.scrub.interval.ms`. */
+  progressed(share: number, overdueMs: number): void
+}
+
 /** Reports the replication of both leaders and followers on this broker. */
 export interface ReplicationProbe {
   /** Leader append → the fetch position of a replica has passed the batch. */
@@ -24,6 +31,7 @@ export interface ReplicationProbe {
   bytesOut(count: number, isMoving: boolean): void
   /** A follower truncated its log to the point where it diverged from the leader's. */
   truncated(): void
+  readonly scrub: ScrubProbe
   readonly quorum: QuorumTrafficProbe
 }
 
@@ -61,6 +69,7 @@ export const SILENT_REPLICATION_PROBE: ReplicationProbe = {
   bytesIn: nothing,
   bytesOut: nothing,
   truncated: nothing,
+  scrub: { verified: nothing, progressed: nothing },
   quorum: {
     peerResponded: nothing,
     peerSilent: nothing,

@@ -77,6 +77,18 @@ export const replicationMetrics = {
       'streambus_log_truncations_total',
       "Times that a follower truncated a log that had diverged from the leader's."
     ),
+    scrubBytes: counter('streambus_scrub_bytes_total', 'Bytes of replicated logs that the scrubber has verified.', {
+      unit: 'bytes'
+    }),
+    scrubProgress: gauge(
+      'streambus_scrub_progress_ratio',
+      "Completed fraction of the scrubber's current pass, 0 to 1."
+    ),
+    scrubOverdue: gauge(
+      'streambus_scrub_overdue_seconds',
+      "Time by which the scrubber's current pass has exceeded log.scrub.interval.ms.",
+      { unit: 'seconds' }
+    ),
     reassigningPartitions: gauge(
       'streambus_reassigning_partitions',
       'Partitions led by this broker with a reassignment in progress.'

@@ -1,4 +1,4 @@
-// Definitions of the settings for slow, stuck and full disks, and for the clock that retention uses.
+// Definitions of the settings for slow, stuck and full disks, the scrubber, and for the clock that retention uses.
 import { int, long } from '../setting.ts'
 
 const GIB = 1024 * 1024 * 1024
@@ -36,6 +36,12 @@ export const DISK_SETTINGS = {
     min: 0,
     dynamic,
     doc: 'The broker rejects produce requests when a log directory has less free space than this, or than 5 % of its disk if that is less. 0: only when the disk is full.'
+  }),
+  'log.scrub.interval.ms': long({
+    default: 86_400_000,
+    min: 1_000,
+    dynamic,
+    doc: 'The time in which the scrubber verifies the checksums of all replicated logs on a broker once. It reads at least 1 MB/s, and uses at most 10 % of the event loop, so a pass over a slow disk can take longer.'
   }),
   'log.retention.clock.jump.ms': long({
     default: 600_000,
