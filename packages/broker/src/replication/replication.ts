@@ -70,6 +70,8 @@ export interface ReplicationLimits {
   readonly partitionBytesMax: number
   /** The rate limit for reassignments to this broker [follower.replication.throttled.rate]. Default: none. */
   readonly reassignmentBytesPerSecond?: number
+  /** [log.scrub.interval.ms] Default: no limit. */
+  readonly scrubPassMs?: number
 }
 
 /** Pass this to the PartitionSet's constructor, and then the PartitionSet to `start`. */
@@ -86,6 +88,7 @@ export class Replication implements ReplicationHost {
   readonly #throttle: ReassignmentThrottle
   readonly #pauses: PauseDetector
   #sessions: FollowerSessions | null = null
+  #scrub: Scrub | null = null
   #timer: Timer | null = null
 
   constructor(options: ReplicationOptions) {
@@ -119,7 +122,8 @@ export class Replication implements ReplicationHost {
       follow: (...of) => this.follow(...of),
       onFound: (...of) => this.#events.damaged(...of)
     })
-    const scrub = new Scrub(partitions)
+    const passMs = (): number | undefined => this.#options.limits().scrubPassMs
+    this.#scrub = new Scrub({ clock, partitions, tickMs: TICK_MS, passMs, probe: probe.scrub })
     const room =
       cluster.room === undefined ? null : new DiskFullReporter({ clock, nodeId, partitions, cluster: cluster.room })
     const stuck = new StuckLeaders({
@@ -139,7 +143,7 @@ export class Replication implements ReplicationHost {
       }
       damage.review()
       room?.review()
-      scrub.step()
+      this.#scrub?.tick()
       this.#timer = clock.after(TICK_MS, review)
     }
     this.#timer = clock.after(TICK_MS, review)
@@ -148,6 +152,7 @@ export class Replication implements ReplicationHost {
   /** Stops fetching and serving followers. */
   stop(): void {
     this.#timer?.cancel()
+    this.#scrub?.stop()
     this.#sessions?.close()
     this.#sessions = null
     for (const fetcher of this.#fetchers.values()) fetcher.close()
