@@ -140,6 +140,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
         isLive: brokerId => this.#parts !== null && isAvailable(this.#parts.store.image, brokerId),
         alterIsr: proposal => this.#alterIsr(proposal),
         isUpToDate: async () => (await this.#components?.client.isUpToDate()) ?? false,
+        protocolVersion: () => this.#parts?.store.image.protocolVersion ?? 0,
         room: {
           isFull: brokerId => broker(brokerId)?.isFull === true,
           tell: isFull => this.#reportDiskFull(isFull)

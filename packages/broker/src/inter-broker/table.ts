@@ -29,6 +29,8 @@ export const LOG_COMPARISON_VERSION = 1
 export const SUBJECT_ACL_VERSION = 1
 /** Version 2: share groups, whose records in `__consumer_offsets` an older broker cannot load. */
 export const SHARE_GROUP_VERSION = 2
+/** Version 2: every follower resyncs if it is behind its leader's purged offset. */
+export const PURGED_OFFSET_VERSION = 2
 /** Version 3: remote segments, the object store's id, and the RPCs of the continuous backup. */
 export const REMOTE_STORAGE_VERSION = 3
 /** The highest version that this release supports. Version 0 is what releases without a version send. */

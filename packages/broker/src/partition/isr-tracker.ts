@@ -65,6 +65,8 @@ export interface IsrHost {
   readonly lagMsMax: (brokerId: number) => number
   /** So is a follower that has not fetched for this long, even if it is caught up. */
   readonly sessionTimeoutMs: () => number
+  /** Compaction stops waiting for a follower that has not fetched for this long. Default: it waits forever. */
+  readonly purgeWaitMsMax?: () => number
   /** The end of this process's last pause. Missed fetches before it do not count. */
   readonly lastPauseEndMs: () => number
   /** Whether the controller would accept the broker into an ISR: registered with this epoch, unfenced, not stopping. */
@@ -91,6 +93,8 @@ export interface LeaderEnd {
   readonly logStartOffset?: number
   readonly logEndOffset: number
   readonly highWatermark: number
+  /** The leader's log is corrupt. Default: false. */
+  readonly isDamaged?: boolean
 }
 
 /** The log start that a follower reports when its log is about to be reset, so that it does not join the ISR. */
@@ -118,6 +122,10 @@ class Follower {
   isJoining = false
   /** Until when it counts as one quick fetch behind. */
   closeUntilMs = Number.NEGATIVE_INFINITY
+  /** At its last fetch it may have been below the purged offset, where it cannot notice a further purge. */
+  isCopying = false
+  /** It has not fetched for `purgeWaitMsMax`, and resyncs if it returns behind the purged offset. */
+  isGivenUp = false
 
   constructor(brokerId: number, nowMs: number) {
     this.brokerId = brokerId
@@ -192,11 +200,28 @@ export class IsrTracker {
     return ackedOffset
   }
 
-  /** Up to where every follower, in the ISR or not, is known to have the committed records. */
+  /** Up to where every follower that compaction waits for is known to have the committed records. */
   replicatedOffset(highWatermark: number): number {
     let offset = highWatermark
-    for (const { endOffset } of this.#followers) if (endOffset < offset) offset = endOffset
+    for (const each of this.#followers) if (each.endOffset < offset && this.#holdsPurge(each)) offset = each.endOffset
     return Math.max(0, offset)
+  }
+
+  /** The followers that keep `replicatedOffset` below the high watermark, and how long each has been behind. */
+  purgeHolds(highWatermark: number): { readonly brokerId: number; readonly ms: number }[] {
+    const nowMs = this.#host.clock.monotonicMs()
+    const holding = this.#followers.filter(
+      each => Math.max(0, each.endOffset) < highWatermark && this.#holdsPurge(each)
+    )
+    return holding.map(({ brokerId, caughtUpMs }) => ({ brokerId, ms: nowMs - caughtUpMs }))
+  }
+
+  #holdsPurge(follower: Follower): boolean {
+    return !follower.isGivenUp || this.#isElectable(follower)
+  }
+
+  #isElectable(follower: Follower): boolean {
+    return this.#counts(follower) || this.#maybeEligible.includes(follower.brokerId)
   }
 
   /** The highest log end of all followers; Infinity while one has not fetched from this leader. */
@@ -209,7 +234,7 @@ export class IsrTracker {
 
   /** The lowest log start of the followers that can be elected; Infinity: none can. */
   get lowWatermark(): number {
-    const electable = this.#followers.filter(each => this.#counts(each) || this.#maybeEligible.includes(each.brokerId))
+    const electable = this.#followers.filter(each => this.#isElectable(each))
     return Math.min(...electable.map(({ logStartOffset }) => logStartOffset))
   }
 
@@ -256,6 +281,8 @@ export class IsrTracker {
     follower.logStartOffset = logStartOffset
     follower.seenEndOffset = leader.logEndOffset
     follower.seenMs = nowMs
+    follower.isCopying = offset < Math.max(leader.highWatermark, this.#options.startOffset)
+    follower.isGivenUp = false
     this.#evaluate(follower, leader, nowMs)
     this.#propose(leader, nowMs)
     return true
@@ -270,6 +297,8 @@ export class IsrTracker {
         follower.caughtUpMs = Math.max(follower.caughtUpMs, follower.contact.lastContactMs)
       }
       this.#evaluate(follower, leader, nowMs)
+      // A corrupt leader may need the follower's log, which a resync would discard.
+      follower.isGivenUp = leader.isDamaged !== true && this.#isLongGone(follower, nowMs)
     }
     if (this.#proposed !== null && nowMs >= this.#nextMs) this.#send(this.#proposed, true)
     this.#propose(leader, nowMs)
@@ -342,6 +371,12 @@ export class IsrTracker {
   #isLost({ brokerId, contact, caughtUpMs }: Follower, nowMs: number): boolean {
     const lastContactMs = Math.max(contact?.lastContactMs ?? this.#sinceMs, this.#host.lastPauseEndMs())
     return nowMs - caughtUpMs > this.#host.lagMsMax(brokerId) || nowMs - lastContactMs > this.#host.sessionTimeoutMs()
+  }
+
+  #isLongGone(follower: Follower, nowMs: number): boolean {
+    if (follower.isCopying || this.#isElectable(follower)) return false
+    const silentMs = nowMs - Math.max(follower.caughtUpMs, follower.seenMs)
+    return silentMs > (this.#host.purgeWaitMsMax?.() ?? Number.POSITIVE_INFINITY)
   }
 
   #propose(leader: LeaderEnd, nowMs: number): void {

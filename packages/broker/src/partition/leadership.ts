@@ -183,8 +183,8 @@ export class Leadership {
   }
 
   get #end(): LeaderEnd {
-    const { log, highWatermark, sharedLogStart: logStartOffset } = this.replica
-    return { logStartOffset, logEndOffset: log.logEndOffset, highWatermark }
+    const { log, highWatermark, sharedLogStart: logStartOffset, isDamaged } = this.replica
+    return { logStartOffset, logEndOffset: log.logEndOffset, highWatermark, isDamaged }
   }
 
   /** Fails waiting producers immediately if the ISR has dropped below its minimum. */

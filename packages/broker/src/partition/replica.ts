@@ -114,7 +114,7 @@ export class Replica {
   uncleanEpoch = -1
   /** The committed segments in the object store; null: the partition was never tiered. */
   remote: RemoteLog | null = null
-  /** Every replica, in sync or not, has the committed records below. The leader computes it; 0: not known. */
+  /** Every replica that is not long gone has the committed records below. The leader computes it; 0: not known. */
   replicatedOffset = 0
   pin: ReplicaPin | null = null
   /** Lets a compaction round notice that the log was truncated, reset or moved. */

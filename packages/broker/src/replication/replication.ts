@@ -2,6 +2,7 @@
 import type { Clock, Timer } from '@streambus/base'
 import type { FetchRequest, FetchResponse, Input } from '@streambus/protocol'
 import type { LogReport } from '../inter-broker/log-report.ts'
+import { PURGED_OFFSET_VERSION } from '../inter-broker/table.ts'
 import type { IsrProposal, IsrResponse } from '../partition/isr-tracker.ts'
 import type { PartitionSet, ReplicationHost } from '../partition/partition-set.ts'
 import type { Replica } from '../partition/replica.ts'
@@ -35,6 +36,8 @@ export interface ClusterPort {
   isLive?(brokerId: number): boolean
   alterIsr(proposal: IsrProposal): Promise<IsrResponse>
   isUpToDate(): Promise<boolean>
+  /** The cluster's inter-broker protocol version. Default: 0. */
+  protocolVersion?(): number
   /** Default: no disk is ever full. */
   readonly room?: ClusterDisks
 }
@@ -70,6 +73,8 @@ export interface ReplicationLimits {
   readonly partitionBytesMax: number
   /** The rate limit for reassignments to this broker [follower.replication.throttled.rate]. Default: none. */
   readonly reassignmentBytesPerSecond?: number
+  /** [log.cleaner.replica.wait.max.ms] Default, or −1: no limit. */
+  readonly purgeWaitMsMax?: number
   /** [log.scrub.interval.ms] Default: no limit. */
   readonly scrubPassMs?: number
 }
@@ -202,6 +207,14 @@ export class Replication implements ReplicationHost {
   }
 
   sessionTimeoutMs = (): number => this.#options.limits().sessionTimeoutMs
+
+  /** No limit while a broker that is down may run a release that would not resync after a purge. */
+  purgeWaitMsMax = (): number => {
+    const { cluster, limits } = this.#options
+    const { purgeWaitMsMax = -1 } = limits()
+    const isResyncCertain = (cluster.protocolVersion?.() ?? 0) >= PURGED_OFFSET_VERSION
+    return isResyncCertain && purgeWaitMsMax >= 0 ? purgeWaitMsMax : Number.POSITIVE_INFINITY
+  }
 
   isEligible = (brokerId: number, brokerEpoch: number): boolean =>
     this.#options.cluster.isEligible(brokerId, brokerEpoch)

@@ -74,6 +74,7 @@ export async function createPeers(options: PeersOptions): Promise<Peers> {
       sessionTimeoutMs: Math.max(settings()['broker.session.timeout.ms'], FOLLOWER_SILENCE_MS_MIN),
       responseBytesMax: RESPONSE_BYTES_MAX,
       partitionBytesMax: PARTITION_BYTES_MAX,
+      purgeWaitMsMax: settings()['log.cleaner.replica.wait.max.ms'],
       scrubPassMs: settings()['log.scrub.interval.ms'],
       reassignmentBytesPerSecond: settings()['follower.replication.throttled.rate']
     }),

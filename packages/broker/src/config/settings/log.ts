@@ -163,6 +163,12 @@ export const LOG_SETTINGS = {
     dynamic,
     doc: 'How long compaction retains tombstones.'
   }),
+  'log.cleaner.replica.wait.max.ms': long({
+    default: 604_800_000,
+    min: -1,
+    dynamic,
+    doc: 'How long compaction keeps tombstones and transaction markers for a replica that is down and cannot be elected. A replica that returns later may have to copy the partition again. -1: no limit.'
+  }),
   'log.cleaner.min.compaction.lag.ms': long({
     default: 0,
     min: 0,
