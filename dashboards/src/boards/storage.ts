@@ -265,6 +265,12 @@ const compaction = section('Compaction', [
     limits: { bad: 1 },
     width: 4,
     height: 5
+  }),
+  timeseries('Tombstones Held for Replicas', {
+    description: 'How long each follower has kept compaction from removing tombstones and transaction markers.',
+    queries: [{ expr: max(gauge(m.compactionPurgeHeld), ['peer']), legend: 'broker {{peer}}' }],
+    width: 24,
+    height: 5
   })
 ])
 

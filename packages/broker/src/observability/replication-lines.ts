@@ -7,6 +7,12 @@ import type { Log } from './log.ts'
 import type { RepeatedLines } from './repeated-lines.ts'
 
 const SAME_AUTHORITY = 'give all brokers the same cluster.ssl.ca.location and cluster.ssl.ca.key.location'
+const RESYNCED =
+  'the follower cannot resume from its log after compaction or an unclean election, and resyncs from the leader'
+const COPY_RESTARTED =
+  'the follower starts its copy of a compacted partition again, because a restart or a new leader epoch interrupted it, and ' +
+  'the leader may lack tombstones for the records copied so far. Until the replica is in the ISR, avoid restarts, ' +
+  'reassignments and leader elections of the partition; a higher follower.replication.throttled.rate shortens the copy'
 
 /** Of connections between brokers that come to nothing: the metadata then have no leader, for no visible reason. */
 export function peerLines(log: Log, repeated: RepeatedLines) {
@@ -47,9 +53,8 @@ export function replicationLines(log: Log, repeated: RepeatedLines): Replication
     },
     resynced(replica, logEndOffset) {
       const fields = { event: 'replica_resynced', ...about(replica), log_end_offset: logEndOffset }
-      const message =
-        'the follower cannot resume from its log after compaction or an unclean election, and resyncs from the leader'
-      repeated.write('resynced', { log, level: 'warn', message, fields })
+      const [key, message] = replica.isBelowPurgedOffset ? ['copy restarted', COPY_RESTARTED] : ['resynced', RESYNCED]
+      repeated.write(key, { log, level: 'warn', message, fields })
     },
     saved(replica, fromOffset, directory) {
       const fields = { event: 'records_quarantined', ...about(replica), from_offset: fromOffset, directory }

@@ -9,6 +9,7 @@ import type { CompactionRunner } from '../log-dirs/cleaner/runner.ts'
 import { WorkerRunner } from '../log-dirs/cleaner/worker-runner.ts'
 import type { DiskWatch } from '../log-dirs/disk-watch.ts'
 import { bindCleaner } from '../observability/bind-cleaner.ts'
+import { bindPurgeHolds } from '../observability/bind-purge-holds.ts'
 import { bindRetentionClock } from '../observability/bind-retention-clock.ts'
 import type { Log } from '../observability/log.ts'
 import type { RepeatedLines } from '../observability/repeated-lines.ts'
@@ -54,6 +55,7 @@ export function createLogMaintenance(options: LogMaintenanceOptions): LogMainten
   const retentionClock = openRetentionClock(options)
   const housekeeping = openHousekeeping(options, retentionClock)
   const cleaner = openCleaner(options, retentionClock)
+  bindPurgeHolds(options.metrics, () => options.partitions.leaderships())
   return {
     retentionClock,
     housekeeping,

@@ -71,6 +71,10 @@ export class CompactedPartition {
   leaderId = 1
   replicas: readonly number[] = BROKERS
   leadership: Leadership
+  /** [log.cleaner.replica.wait.max.ms] */
+  purgeWaitMsMax = Number.POSITIVE_INFINITY
+  /** Called before a follower's log is dropped. */
+  onResync: NonNullable<FollowingEvents['resynced']> = () => {}
   readonly #nodes = BROKERS.map(() => new Node(this.clock))
   #partitionEpoch = 0
   #uncleanEpoch = -1
@@ -118,7 +122,10 @@ export class CompactedPartition {
     const node = this.node(id)
     const events: FollowingEvents = {
       truncated: () => void this.events.push(`truncated ${id}`),
-      resynced: () => void this.events.push(`resynced ${id}`),
+      resynced: (...of) => {
+        this.events.push(`resynced ${id}`)
+        this.onResync(...of)
+      },
       contradicted: () => void this.events.push(`contradicted ${id}`),
       refused: () => void this.events.push(`refused ${id}`)
     }
@@ -178,6 +185,12 @@ export class CompactedPartition {
       for (const follower of followers) await this.fetch(follower)
       await this.compact(id)
     }
+  }
+
+  /** Lets time pass without a fetch. */
+  wait(ms: number): void {
+    this.clock.advance(ms)
+    this.leadership.reviewFollowers()
   }
 
   /** The caller makes sure that `id` has every committed record, unless the election is unclean. */
@@ -257,7 +270,8 @@ export class CompactedPartition {
     const epochs = { leaderEpoch: leadership.epoch, partitionEpoch: ++this.#partitionEpoch }
     const roles = { index: 0, leader, replicas, isr: [leader], ...epochs, uncleanEpoch: this.#uncleanEpoch }
     for (const id of replicas) this.node(id).replica.updateRoles(roles, id)
-    leadership.update(roles, hostOf(this.clock, { nodeId: leader, isEligible: () => false }))
+    const purgeWaitMsMax = (): number => this.purgeWaitMsMax
+    leadership.update(roles, hostOf(this.clock, { nodeId: leader, isEligible: () => false, purgeWaitMsMax }))
   }
 }
 

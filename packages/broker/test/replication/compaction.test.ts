@@ -271,7 +271,13 @@ const STEP = fc.oneof(
   {
     weight: 5,
     arbitrary: fc.record({
-      kind: fc.constantFrom('elect' as const, 'restart' as const, 'wipe' as const, 'reassign' as const),
+      kind: fc.constantFrom(
+        'elect' as const,
+        'restart' as const,
+        'wipe' as const,
+        'reassign' as const,
+        'wait' as const
+      ),
       id: BROKER
     })
   }
@@ -295,6 +301,7 @@ async function take(partition: CompactedPartition, step: Step, model: Map<string
   if (step.kind === 'fetch') await partition.fetch(id, step.responses)
   else if (step.kind === 'compact') await partition.compact(id)
   else if (step.kind === 'purge') await partition.purge(id, id === leaderId ? [] : BROKERS)
+  else if (step.kind === 'wait') partition.wait(2)
   else if (step.kind === 'restart') partition.restart(id)
   else if (id === leaderId) return
   else if (step.kind === 'wipe') partition.wipe(id)
@@ -310,6 +317,7 @@ async function take(partition: CompactedPartition, step: Step, model: Map<string
 test('every replica ends with the same read_committed view, whatever happened to it', async () => {
   const property = fc.asyncProperty(fc.array(STEP, { maxLength: 40, size: 'max' }), async steps => {
     const partition = new CompactedPartition()
+    partition.purgeWaitMsMax = 1
     const model = new Map<string, string>()
     for (const step of steps) await take(partition, step, model)
     partition.assign(BROKERS)

@@ -34,6 +34,11 @@ export const compactionMetrics = ownedBy('cleaner', {
     'Dirty bytes in logs that are due for compaction; updated between rounds.',
     bytes
   ),
+  compactionPurgeHeld: gauge(
+    'streambus_compaction_purge_held_seconds',
+    'Longest time for which each follower (peer) has kept compaction from removing tombstones and transaction markers, over the compacted partitions led by this broker.',
+    { ...seconds, labels: ['peer'], whenEmpty: [''] }
+  ),
   compactionInProgress: gauge('streambus_compaction_in_progress', '1 while a log is being compacted.'),
   compactionLastSuccess: gauge(
     'streambus_compaction_last_success_timestamp_seconds',

@@ -122,6 +122,7 @@ const BY_TEST: Readonly<Record<string, readonly MetricKey[]>> = {
     'auditLastEvent'
   ],
   'broker/test/observability/bind-quotas.test.ts': ['quotas', 'quotaThrottled', 'quotaThrottle'],
+  'broker/test/replication/purge-wait.test.ts': ['compactionPurgeHeld'],
   'broker/test/observability/bind-cleaner.test.ts': [
     'compactionFailures',
     'compactionUncleanable',
