@@ -416,7 +416,7 @@ tests:
               component: storage
             exp_annotations:
               summary: "Partitions are uncleanable"
-              description: "Broker b1:8080 will not compact 1 partitions until it restarts. First step: search its log for compaction_failed."
+              description: "Broker b1:8080 keeps failing to compact 1 partitions. First step: search its log for compaction_failed."
               runbook_url: "http://localhost:8080/runbooks/CompactionFailing"
               dashboard_url: "http://localhost:3000/d/streambus-storage?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 

@@ -23,7 +23,7 @@ export interface HealthSources {
   readonly disk: Pick<DiskProbe, 'probe' | 'runningMs'>
   /** Heap in use, and the limit at which the process crashes. */
   readonly heap: () => { readonly usedBytes: number; readonly limitBytes: number }
-  /** Partitions that the log cleaner skips until the next restart. */
+  /** Partitions whose compaction keeps failing. */
   readonly uncleanablePartitions: () => number
   /** Users and ACLs of the cluster that this broker does not enforce. */
   readonly accessGaps: () => readonly string[]
@@ -154,9 +154,7 @@ function checkCoordinator(view: BrokerView): CheckResult {
 
 function checkCompaction(uncleanable: number): CheckResult {
   if (uncleanable === 0) return OK
-  return warn(
-    `compaction is disabled for ${uncleanable} uncleanable partitions until the next restart (see the broker log)`
-  )
+  return warn(`compaction has failed for ${uncleanable} uncleanable partitions, and is retried (see the broker log)`)
 }
 
 function checkMemory({ usedBytes, limitBytes }: ReturnType<HealthSources['heap']>): CheckResult {

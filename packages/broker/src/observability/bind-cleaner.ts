@@ -25,11 +25,10 @@ export function bindCleaner({ cells }: BrokerMetrics, log: Log, clock: Clock): C
       const fields = { event: 'log_compacted', topic, partition: index, reclaimed_bytes: reclaimedBytes, ...stats }
       log.info('log compacted', fields)
     },
-    failed({ topic, index }, error, isFinal) {
+    failed({ topic, index }, error, retryMs) {
       cells.compactionFailures.add(1)
       const fields = { event: 'compaction_failed', topic, partition: index, err: error }
-      const after = isFinal ? 'the partition is uncleanable until the next restart' : 'it will be retried'
-      log.error(`compaction failed and left the log unchanged; ${after}`, fields)
+      log.error(`compaction failed and left the log unchanged; it is retried in ${Math.ceil(retryMs / 1000)} s`, fields)
     },
     uncleanable: count => cells.compactionUncleanable.set(count),
     looked({ maxDirtyRatio, backlogBytes }) {

@@ -15,7 +15,7 @@ export interface HealthSources {
   readonly disk: DiskProbe
   /** The timeout of one check. */
   readonly timeLimitMs: () => number
-  /** Partitions that the log cleaner skips until the next start. */
+  /** Partitions whose compaction keeps failing. */
   readonly uncleanablePartitions: () => number
   /** ACLs and users that this broker does not enforce. */
   readonly accessGaps: () => readonly string[]

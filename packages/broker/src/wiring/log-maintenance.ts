@@ -8,6 +8,7 @@ import { LogCleaner } from '../log-dirs/cleaner/cleaner.ts'
 import type { CompactionRunner } from '../log-dirs/cleaner/runner.ts'
 import { WorkerRunner } from '../log-dirs/cleaner/worker-runner.ts'
 import type { DiskWatch } from '../log-dirs/disk-watch.ts'
+import { spareBytesIn } from '../log-dirs/free-space.ts'
 import { bindCleaner } from '../observability/bind-cleaner.ts'
 import { bindPurgeHolds } from '../observability/bind-purge-holds.ts'
 import { bindRetentionClock } from '../observability/bind-retention-clock.ts'
@@ -118,7 +119,8 @@ function openCleaner(options: LogMaintenanceOptions, retentionClock: RetentionCl
   return new LogCleaner({
     ...options,
     isStalled: directory => diskWatch.stateOf(directory).isStalled,
-    isFull: directory => diskWatch.stateOf(directory).isFull,
+    isOutOfSpace: directory => diskWatch.stateOf(directory).isOutOfSpace,
+    spareBytes: directory => spareBytesIn(options.disk, directory),
     runner: options.compaction ?? new WorkerRunner(),
     ageNowMs: () => retentionClock.nowMs(),
     settings: () => ({

@@ -51,7 +51,7 @@ test('failures count, and do not look like success; what is due is told between 
   const { cells, clock, lines, probe } = setup()
   const startedAt = cells.compactionLastSuccess.value
   clock.advance(1_000)
-  probe.failed({ topic: 't', index: 0 }, new Error('EIO'), true)
+  probe.failed({ topic: 't', index: 0 }, new Error('EIO'), 60_000)
   probe.uncleanable(1)
   probe.looked({ maxDirtyRatio: 0.75, backlogBytes: 4_096 })
   expect([cells.compactionFailures.value, cells.compactionUncleanable.value]).toEqual([1, 1])

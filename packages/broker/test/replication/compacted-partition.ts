@@ -156,7 +156,7 @@ export class CompactedPartition {
       partitions: { in: () => [node.replica] },
       directories: [home],
       isStalled: () => false,
-      isFull: () => false,
+      isOutOfSpace: () => false,
       runner: wrap(inlineRunner(node.disk, clock)),
       ageNowMs: () => this.clock.wallMs(),
       settings: () => ({ backoffMs: 1, dedupeBufferBytes: 4096, ioBufferBytes: 4096, bytesPerSecond: 1e9 }),

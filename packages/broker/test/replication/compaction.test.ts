@@ -332,3 +332,32 @@ test('every replica ends with the same read_committed view, whatever happened to
   })
   await fc.assert(property)
 })
+
+describe('a round that skips a segment for lack of space', () => {
+  /** Enough for the files of one cleaned segment with a small batch. */
+  const spareBytes = 5 * 4096 + 100
+  const short = (inner: CompactionRunner): CompactionRunner => ({
+    ...inner,
+    run: job => inner.run({ ...job, input: { ...job.input, spareBytes } })
+  })
+  const LARGE = 'x'.repeat(50)
+
+  test.each(['deleted', 'aborted'])('frees later ones, and a record in it that is %s stays so', async fate => {
+    const partition = new CompactedPartition()
+    partition.assign([1])
+    await partition.write('large', LARGE)
+    await partition.write('k', 'v', fate === 'aborted' ? PRODUCER : -1)
+    if (fate === 'aborted') await partition.endTransaction(PRODUCER, false)
+    else await partition.write('k', null)
+    for (let count = 0; count < 3; count++) await partition.pad()
+    const { log } = partition.node(1).replica
+    const { sizeBytes } = log
+    for (let round = 0; round < 4; round++) await partition.compact(1, short)
+    expect(log.sizeBytes).toBeLessThan(sizeBytes)
+    expect(partition.records(1)).toContain('k=v')
+    expect(partition.view(1)).toEqual({ large: LARGE })
+    await partition.purge(1, [])
+    expect(partition.records(1)).not.toContain('k=v')
+    expect(partition.view(1)).toEqual({ large: LARGE })
+  })
+})

@@ -23,7 +23,7 @@ export const compactionMetrics = ownedBy('cleaner', {
   compactionFailures: counter('streambus_compaction_failures_total', 'Failed compaction rounds.'),
   compactionUncleanable: gauge(
     'streambus_compaction_uncleanable_partitions',
-    'Uncleanable partitions, which the log cleaner skips until the next restart.'
+    'Uncleanable partitions, whose compaction has failed and is retried at growing intervals.'
   ),
   compactionMaxDirtyRatio: gauge(
     'streambus_compaction_max_dirty_ratio',

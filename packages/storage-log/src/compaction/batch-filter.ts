@@ -60,9 +60,15 @@ export class BatchFilter {
   purgedOffset = 0
   readonly #rules: FilterRules
   #hasTombstone = false
+  #isPurging = true
 
   constructor(rules: FilterRules) {
     this.#rules = rules
+  }
+
+  /** Keeps all further tombstones and markers, because records that they refer to may remain in an earlier segment. */
+  stopPurging(): void {
+    this.#isPurging = false
   }
 
   /** Throws LogCorrupt. */
@@ -145,7 +151,7 @@ export class BatchFilter {
 
   /** Whether the expired tombstone or marker at `offset` is removed. */
   #purge(offset: number): boolean {
-    if (offset >= this.#rules.purgeLimit) return false
+    if (!this.#isPurging || offset >= this.#rules.purgeLimit) return false
     this.purgedOffset = offset + 1
     return true
   }

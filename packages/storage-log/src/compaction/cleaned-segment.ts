@@ -18,6 +18,8 @@ export interface CleanedSegmentOptions {
   readonly directory: string
   readonly baseOffset: number
   readonly indexIntervalBytes: number
+  /** The limit of the data file and its indexes; see `isTooLarge`. */
+  readonly bytesMax: number
   /** Collects small writes; only one segment uses it at a time. */
   readonly buffer: Buffer
   readonly hooks: CompactionHooks
@@ -27,6 +29,8 @@ export interface CleanedSegmentOptions {
 export class CleanedSegment {
   sizeBytes = 0
   maxTimestampMs = -1
+  /** It has exceeded `bytesMax` and ignores further batches, so it must be abandoned. */
+  isTooLarge: boolean
   readonly #options: CleanedSegmentOptions
   readonly #file: DiskFile
   readonly #index = new OffsetIndex()
@@ -40,6 +44,7 @@ export class CleanedSegment {
   constructor(options: CleanedSegmentOptions) {
     this.#options = options
     this.#file = openEmpty(options, 'log')
+    this.isTooLarge = options.bytesMax < 0
   }
 
   get indexBytes(): number {
@@ -54,6 +59,8 @@ export class CleanedSegment {
     batch: { readonly lastOffset: number; readonly maxTimestamp: number }
   ): void {
     const batchBytes = to - from
+    this.isTooLarge ||= this.sizeBytes + batchBytes + 2 * this.indexBytes > this.#options.bytesMax
+    if (this.isTooLarge) return
     if (this.sizeBytes + batchBytes > SEGMENT_BYTES_MAX) throw this.#tooLarge()
     if (batchBytes > this.#options.buffer.length - this.#buffered) this.#flush()
     if (batchBytes > this.#options.buffer.length) this.#write(bytes.subarray(from, to), this.sizeBytes)

@@ -8,9 +8,10 @@ import type { HashSeed } from './key-hash.ts'
 import { KeyMap } from './key-map.ts'
 import { type CompactionConfig, groupSegments, type SegmentFacts } from './plan.ts'
 import { type CleanedGroup, rewriteGroup } from './rewrite.ts'
+import { SpaceBudget } from './space-budget.ts'
 import { type CompactionStats, newStats } from './stats.ts'
 import { dropCleaned } from './swap.ts'
-import { findAborted, TransactionWalk } from './transactions.ts'
+import { type AbortedRange, findAborted, TransactionWalk } from './transactions.ts'
 
 /** One cleaning round of one log. Plain data, so that it can be handed to a worker thread. */
 export interface CompactionInput {
@@ -31,6 +32,8 @@ export interface CompactionInput {
   readonly skips?: TimeSkips
   /** Tombstones and markers from here on stay, because another replica may still need them. Default: no limit. */
   readonly purgeLimit?: number
+  /** The disk space that the round may use. It then merges no segments, and skips those that do not fit. Default: any. */
+  readonly spareBytes?: number
   /** Memory for keys, 24 bytes each at 90 % [log.cleaner.dedupe.buffer.size / log.cleaner.threads]. */
   readonly keyMapBytes: number
   /** From a source of chance, new for every round. */
@@ -139,20 +142,22 @@ class Round {
       this.#stats.mapBytesRead = this.#reader.bytesRead
       this.#stats.keys = map.size
       this.#stats.isMapFull = endOffset < upToOffset
-      this.#rewrite({ map, endOffset, upToOffset, transactions: new TransactionWalk(aborted) }, take)
-      return endOffset
+      this.#rewrite({ map, endOffset, upToOffset, aborted }, take)
+      // A skipped segment still has superseded records, so the dirty section must stay dirty.
+      return this.#stats.segmentsSkipped > 0 ? firstDirtyOffset : endOffset
     } finally {
       map.release()
     }
   }
 
   #rewrite(
-    range: { map: KeyMap; endOffset: number; upToOffset: number; transactions: TransactionWalk },
+    range: { map: KeyMap; endOffset: number; upToOffset: number; aborted: readonly AbortedRange[] },
     take: (group: CleanedGroup) => void
   ): void {
     const { segments, config, directory, nowMs, lastRecords, purgeLimit = Number.POSITIVE_INFINITY } = this.#input
     const filter = new BatchFilter({
       ...range,
+      transactions: new TransactionWalk(range.aborted),
       nowMs,
       skips: this.#input.skips,
       purgeLimit,
@@ -170,12 +175,22 @@ class Round {
       hooks: this.#hooks
     }
     const cleanable = segments.filter(segment => segment.baseOffset < range.endOffset)
-    for (const group of groupSegments(cleanable, config)) {
-      const cleaned = rewriteGroup(group, options)
+    const { spareBytes } = this.#input
+    const budget = new SpaceBudget(spareBytes ?? Number.POSITIVE_INFINITY, range.aborted)
+    const groups = spareBytes === undefined ? groupSegments(cleanable, config) : cleanable.map(segment => [segment])
+    for (const group of groups) {
+      const last = group.at(-1) as SegmentFacts
+      const cleaned = rewriteGroup(group, { ...options, bytesMax: budget.bytesFor(last) })
       this.#stats.bytesRead = this.#reader.bytesRead - this.#stats.mapBytesRead
-      if (cleaned === null) continue
-      this.#stats.bytesWritten += cleaned.sizeBytes
-      take(cleaned)
+      if (cleaned === 'skipped') {
+        this.#stats.segmentsSkipped++
+        budget.skippedEndOffset = last.endOffset
+        filter.stopPurging()
+      } else if (cleaned !== null) {
+        this.#stats.bytesWritten += cleaned.sizeBytes
+        budget.spend(cleaned)
+        take(cleaned)
+      }
     }
   }
 }

@@ -19,6 +19,8 @@ export interface RewriteOptions {
   readonly filter: BatchFilter
   readonly writeBuffer: Buffer
   readonly hooks: CompactionHooks
+  /** The limit of the cleaned segment with its indexes. */
+  readonly bytesMax: number
 }
 
 /** A cleaned segment that waits for `swapIn`. Plain data: it crosses threads. */
@@ -39,11 +41,11 @@ export interface CleanedGroup {
 
 /**
  * Copies what the filter keeps of neighbouring segments into one `.cleaned` segment beside them, durable with its
- * indexes and its manifest. Null when nothing would change: then nothing is left behind. Groups have to come in the
- * order of the log, all with the same filter. Throws LogCorrupt, DiskError, CompactionStopped, and leaves nothing
- * behind either.
+ * indexes and its manifest. Null if nothing would change, and 'skipped' if the result exceeds `bytesMax`. Groups have
+ * to come in the order of the log, all with the same filter. Throws LogCorrupt, DiskError, CompactionStopped. Files
+ * remain only if it returns a group.
  */
-export function rewriteGroup(group: readonly SegmentFacts[], options: RewriteOptions): CleanedGroup | null {
+export function rewriteGroup(group: readonly SegmentFacts[], options: RewriteOptions): CleanedGroup | 'skipped' | null {
   const { disk, directory } = options
   const first = group[0] as SegmentFacts
   const last = group.at(-1) as SegmentFacts
@@ -51,9 +53,10 @@ export function rewriteGroup(group: readonly SegmentFacts[], options: RewriteOpt
   try {
     const cleaned = new CleanedSegment({ ...options, baseOffset: first.baseOffset, buffer: options.writeBuffer })
     const isChanged = copySegments(group, cleaned, options)
-    if (!isChanged && group.length === 1) {
+    const isSame = !isChanged && group.length === 1
+    if (isSame || cleaned.isTooLarge) {
       cleaned.abandon()
-      return null
+      return isSame ? null : 'skipped'
     }
     cleaned.finish(last.endOffset)
     const replaced = group.map(segment => segment.baseOffset)

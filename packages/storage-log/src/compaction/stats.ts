@@ -9,6 +9,8 @@ export interface CompactionStats {
   /** Read and written while rewriting. */
   bytesRead: number
   bytesWritten: number
+  /** Segments that stay as they are for lack of disk space. The counts of records include theirs. */
+  segmentsSkipped: number
   recordsRead: number
   recordsKept: number
   /** Dropped records that had no key, and so could never be superseded. */
@@ -29,6 +31,7 @@ export function newStats(): CompactionStats {
     isMapFull: false,
     bytesRead: 0,
     bytesWritten: 0,
+    segmentsSkipped: 0,
     recordsRead: 0,
     recordsKept: 0,
     keylessDropped: 0,

@@ -12,9 +12,9 @@ export interface CleanerProbe {
   started(): void
   ended(): void
   compacted(partition: CleanedPartition, stats: CompactionStats, reclaimedBytes: number): void
-  /** The round failed and the log is unchanged. `isFinal`: it is not retried before a restart. */
-  failed(partition: CleanedPartition, error: Error, isFinal: boolean): void
-  /** The number of partitions that are not retried before a restart. */
+  /** The round failed and the log is unchanged. It is retried after `retryMs`. */
+  failed(partition: CleanedPartition, error: Error, retryMs: number): void
+  /** The number of partitions whose compaction keeps failing. */
   uncleanable(count: number): void
   /** Between rounds: the highest dirty ratio of all compacted logs, 0 … 1; the dirty bytes of those that are due. */
   looked(at: { readonly maxDirtyRatio: number; readonly backlogBytes: number }): void

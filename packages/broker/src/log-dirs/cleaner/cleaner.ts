@@ -11,7 +11,8 @@ import {
   type LogDirectory
 } from '@streambus/storage-log'
 import type { CleanedPartition, CleanerProbe } from './cleaner-probe.ts'
-import type { CompactionRunner } from './runner.ts'
+import { CompactionFailed, type CompactionRunner } from './runner.ts'
+import { UncleanableLogs } from './uncleanable-logs.ts'
 
 /** The minimum size of a record without its batch header. Bounds the number of keys in the dirty section. */
 const RECORD_BYTES_MIN = 9
@@ -48,8 +49,10 @@ export interface LogCleanerOptions {
   readonly directories: readonly LogDirectory[]
   /** Swapping segments on a stalled disk would block the event loop. */
   readonly isStalled: (directory: LogDirectory) => boolean
-  /** On a full disk, a round would use the space that is reserved for deletions. */
-  readonly isFull: (directory: LogDirectory) => boolean
+  /** Producers are rejected for lack of space. Every dirty log is then due, and rounds keep within `spareBytes`. */
+  readonly isOutOfSpace: (directory: LogDirectory) => boolean
+  /** The disk space that a round may use now. */
+  readonly spareBytes: (directory: LogDirectory) => number
   readonly runner: CompactionRunner
   /** Wall time by which records and tombstones age. */
   readonly ageNowMs: () => number
@@ -70,9 +73,10 @@ interface Candidate {
  */
 export class LogCleaner {
   readonly #options: LogCleanerOptions
-  /** Not retried, because the same error would recur. */
-  readonly #uncleanable = new Set<CleanableReplica>()
-  /** Their last round could not advance, because a marker that it needs is not durable yet. Skipped until a backoff. */
+  readonly #uncleanable: UncleanableLogs<CleanableReplica>
+  /** A round has run out of disk space, so the next ones keep within `spareBytes`, until one is complete. */
+  readonly #shortOfSpace = new WeakSet<CleanableReplica>()
+  /** Their last round failed, or needs a marker that is not durable yet. Skipped until a backoff. */
   readonly #blocked = new Set<CleanableReplica>()
   /** The earliest delete horizon that a partition's last round left; −1: none. */
   readonly #nextHorizons = new WeakMap<CleanableReplica, number>()
@@ -82,9 +86,10 @@ export class LogCleaner {
 
   constructor(options: LogCleanerOptions) {
     this.#options = options
+    this.#uncleanable = new UncleanableLogs(options.clock, count => options.probe.uncleanable(count))
   }
 
-  /** The number of partitions that are not retried before a restart. */
+  /** The number of partitions whose compaction keeps failing. */
   get uncleanableCount(): number {
     return this.#uncleanable.size
   }
@@ -117,7 +122,7 @@ export class LogCleaner {
   }
 
   async #cleanAll(): Promise<void> {
-    this.#forgetGone()
+    this.#uncleanable.forgetGone()
     this.#blocked.clear()
     for (;;) {
       const candidate = this.#isStopped ? null : this.#dirtiest()
@@ -126,30 +131,17 @@ export class LogCleaner {
   }
 
   async #cleanFully(partition: CleanableReplica, home: LogDirectory): Promise<void> {
-    const { clock, ageNowMs, isStalled, isFull } = this.#options
+    const { clock, ageNowMs, isStalled } = this.#options
     this.#blocked.delete(partition)
     const horizonMs = this.#nextHorizons.get(partition)
     const time = { nowMs: ageNowMs(), skips: clock.skips, deleteRetentionMs: partition.log.config.deleteRetentionMs }
     // A round needs a dirty segment, so to remove tombstones the whole log counts as dirty.
     let isAllDirty = horizonMs === undefined || hasHorizonPassed(horizonMs, time)
-    while (
-      !this.#isStopped &&
-      !partition.isGone &&
-      !this.#blocked.has(partition) &&
-      !isStalled(home) &&
-      !isFull(home)
-    ) {
+    while (!this.#isStopped && !partition.isGone && !this.#blocked.has(partition) && !isStalled(home)) {
       const round = this.#roundOf(partition, home, isAllDirty)
       if (round === null || round.plan.dirtyBytes === 0 || !(await this.#clean({ partition, home, round }))) return
       isAllDirty = false
     }
-  }
-
-  /** Partitions of deleted topics no longer count as uncleanable. */
-  #forgetGone(): void {
-    const before = this.#uncleanable.size
-    for (const partition of this.#uncleanable) if (partition.isGone) this.#uncleanable.delete(partition)
-    if (this.#uncleanable.size !== before) this.#options.probe.uncleanable(this.#uncleanable.size)
   }
 
   #dirtiest(): Candidate | null {
@@ -157,14 +149,19 @@ export class LogCleaner {
     let maxDirtyRatio = 0
     let backlogBytes = 0
     for (const home of this.#options.directories) {
-      if (this.#options.isStalled(home) || this.#options.isFull(home)) continue
+      if (this.#options.isStalled(home)) continue
+      const isOutOfSpace = this.#options.isOutOfSpace(home)
       for (const partition of this.#options.partitions.in(home)) {
-        const round = this.#blocked.has(partition) ? null : this.#roundOf(partition, home)
+        if (this.#blocked.has(partition)) continue
+        const round = this.#roundOf(partition, home)
+        const isDue = round !== null && (round.plan.isDue || (isOutOfSpace && round.plan.dirtyBytes > 0))
+        // The part of the log that failed is gone, or the topic is no longer compacted.
+        if (!isDue && !this.#uncleanable.isWaiting(partition)) this.#uncleanable.delete(partition)
         if (round === null) continue
         maxDirtyRatio = Math.max(maxDirtyRatio, round.plan.dirtyRatio)
-        if (round.plan.isDue) backlogBytes += round.plan.dirtyBytes
+        if (isDue) backlogBytes += round.plan.dirtyBytes
         const isBetter = best === null || round.plan.dirtyRatio > best.round.plan.dirtyRatio
-        if (round.plan.isDue && isBetter) best = { partition, home, round }
+        if (isDue && isBetter) best = { partition, home, round }
       }
     }
     this.#options.probe.looked({ maxDirtyRatio, backlogBytes })
@@ -174,7 +171,7 @@ export class LogCleaner {
   /** Null when there is nothing to do. */
   #roundOf(partition: CleanableReplica, home: LogDirectory, isAllDirty = false): CompactionRound | null {
     const { log } = partition
-    if (!partition.settings.isCompacted || log.isFailed || this.#uncleanable.has(partition)) return null
+    if (!partition.settings.isCompacted || log.isFailed || this.#uncleanable.isWaiting(partition)) return null
     const checkpointed = isAllDirty ? -1 : home.firstDirtyOffsetOf(partition.topic, partition.index)
     // Only the active segment is dirty, and that one is never compacted.
     if (checkpointed >= log.activeSegment.baseOffset || log.segmentCount === 1) return null
@@ -197,7 +194,9 @@ export class LogCleaner {
     const { log } = partition
     const before = log.sizeBytes
     const { truncationCount } = partition
-    const input = { ...this.#inputOf(round), purgeLimit: partition.purgeLimit }
+    const isShort = this.#shortOfSpace.has(partition) || this.#options.isOutOfSpace(home)
+    const spareBytes = isShort ? this.#options.spareBytes(home) : undefined
+    const input = { ...this.#inputOf(round), purgeLimit: partition.purgeLimit, spareBytes }
     const isTruncated = (): boolean => partition.truncationCount !== truncationCount
     let isWhole = true
     const onGroup = (group: CleanedGroup): void => {
@@ -218,18 +217,29 @@ export class LogCleaner {
       const { bytesPerSecond } = settings()
       const result = await runner.run({ input, bytesPerSecond, onGroup })
       if (result.outcome !== 'done' || !isWhole || isTruncated() || partition.isGone || this.#isStopped) return false
+      if (result.stats.segmentsSkipped > 0) {
+        // The space that this round has freed lets the next one fit more.
+        if (log.sizeBytes < before) probe.compacted(partition, result.stats, before - log.sizeBytes)
+        else this.#giveUp(partition, noSpaceError(home, spareBytes ?? 0), true)
+        return true
+      }
       if (result.endOffset <= round.plan.firstDirtyOffset) {
         this.#blocked.add(partition)
         return true
       }
       home.saveFirstDirtyOffset(partition.topic, partition.index, result.endOffset)
+      this.#uncleanable.delete(partition)
+      this.#shortOfSpace.delete(partition)
       this.#nextHorizons.set(partition, result.stats.nextHorizonMs)
       probe.compacted(partition, result.stats, Math.max(0, before - log.sizeBytes))
       return true
     } catch (error) {
       const hasLostInput = isTruncated() || input.segments.some(({ endOffset }) => endOffset <= log.logStartOffset)
-      if (!hasLostInput || !isMissingInput(error)) this.#failed(partition, error as Error)
-      return false
+      if (hasLostInput && isMissingInput(error)) return false
+      this.#failed(partition, error as Error)
+      // Otherwise the dirtiest log would keep all others from being compacted.
+      this.#blocked.add(partition)
+      return true
     } finally {
       probe.ended()
     }
@@ -252,15 +262,21 @@ export class LogCleaner {
     if (partition.isGone || this.#isStopped) return
     if (!(error instanceof DiskError)) this.#giveUp(partition, error)
     else if (error.operation === 'read' || error.code === 'ENOENT') this.#giveUp(partition, error)
-    else if (isShortage(error)) this.#options.probe.failed(partition, error, false)
-    else this.#options.onFatal(error)
+    else if (!isShortage(error)) this.#options.onFatal(error)
+    else {
+      this.#shortOfSpace.add(partition)
+      this.#options.probe.failed(partition, error, this.#options.settings().backoffMs)
+    }
   }
 
-  #giveUp(partition: CleanableReplica, error: Error): void {
-    this.#uncleanable.add(partition)
-    this.#options.probe.failed(partition, error, true)
-    this.#options.probe.uncleanable(this.#uncleanable.size)
+  #giveUp(partition: CleanableReplica, error: Error, isUrgent = false): void {
+    this.#options.probe.failed(partition, error, this.#uncleanable.add(partition, isUrgent))
   }
+}
+
+function noSpaceError({ path }: LogDirectory, spareBytes: number): Error {
+  const why = `${path} has ${spareBytes} bytes to spare, too few for the remaining records of any segment that would shrink`
+  return new CompactionFailed(`${why}: free space, up to the topic's segment.bytes`)
 }
 
 /** Whether the error can result from truncation or retention of the segments that the round reads. */

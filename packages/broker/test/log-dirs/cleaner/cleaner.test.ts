@@ -1,14 +1,15 @@
 import { DiskError } from '@streambus/base'
 import { nodeClock, nodeDisk } from '@streambus/base/node'
 import { RecordBatchBuilder, readRecords, walkBatches } from '@streambus/protocol/records'
-import { LOG_CONFIG_DEFAULTS, type Log } from '@streambus/storage-log'
-import { SeededPrng, tempDir } from '@streambus/testkit'
+import { BALLAST_BYTES, LOG_CONFIG_DEFAULTS, type Log } from '@streambus/storage-log'
+import { MemoryDisk, SeededPrng, tempDir } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { LogCleaner, type LogCleanerOptions } from '../../../src/log-dirs/cleaner/cleaner.ts'
 import type { CleanerProbe } from '../../../src/log-dirs/cleaner/cleaner-probe.ts'
 import { inlineRunner } from '../../../src/log-dirs/cleaner/inline-runner.ts'
 import { CompactionFailed, type CompactionRunner } from '../../../src/log-dirs/cleaner/runner.ts'
 import { WorkerRunner } from '../../../src/log-dirs/cleaner/worker-runner.ts'
+import { spareBytesIn } from '../../../src/log-dirs/free-space.ts'
 import { TOPIC_DEFAULTS } from '../../bare-broker.ts'
 import { type DataPlane, openDataPlane } from '../../data-plane.ts'
 
@@ -63,7 +64,7 @@ function latest(log: Log): Map<string, string> {
 
 interface Seen {
   readonly compacted: string[]
-  readonly failed: [string, boolean][]
+  readonly failed: [string, number][]
   readonly fatal: DiskError[]
   uncleanable: number
 }
@@ -72,7 +73,7 @@ function cleanerOf(plane: DataPlane, options: Partial<LogCleanerOptions> = {}) {
   const seen: Seen = { compacted: [], failed: [], fatal: [], uncleanable: 0 }
   const probe: CleanerProbe = {
     compacted: ({ topic, index }) => seen.compacted.push(`${topic}-${index}`),
-    failed: (_partition, error, isFinal) => seen.failed.push([error.message, isFinal]),
+    failed: (_partition, error, retryMs) => seen.failed.push([error.message, retryMs]),
     uncleanable: count => void (seen.uncleanable = count),
     looked: () => {},
     started: () => {},
@@ -85,7 +86,8 @@ function cleanerOf(plane: DataPlane, options: Partial<LogCleanerOptions> = {}) {
     directories: [plane.directory],
     runner: inlineRunner(plane.disk, plane.clock),
     isStalled: () => false,
-    isFull: () => false,
+    isOutOfSpace: () => false,
+    spareBytes: () => 1 << 20,
     ageNowMs: () => plane.clock.wallMs(),
     settings: () => ({
       backoffMs: BACKOFF_MS,
@@ -126,18 +128,76 @@ test('a dirty log is compacted after the backoff, and again only when it is dirt
   await cleaner.stop()
 })
 
-test('on a full disk no round begins, and once there is room one does', async () => {
+test('on a full disk a log is compacted at any dirty ratio, in the space of the ballast', async () => {
+  const settings = { ...COMPACTED, log: { ...COMPACTED.log, segmentBytes: 100_000, minCleanableDirtyRatio: 1 } }
+  const plane = await openDataPlane({ settings, disk: new MemoryDisk({ capacityBytes: 8 << 20 }) })
+  await plane.createTopic('orders')
+  for (let i = 0; i < 2_000; i++) plane.leader('orders').appendFromClient(keyed(`${i % 900}`, `${i}`.padEnd(1_000)), 11)
+  const log = plane.partitions.find('orders', 0)?.log as Log
+  log.requestSync()
+  await plane.settle()
+  const before = latest(log)
+  expect(plane.directory.ballast.takeOn()).toBe(true)
+  plane.disk.open('/filler', { create: true }).write([Buffer.alloc(plane.disk.availableBytes())], 0)
+  const spareBytes: LogCleanerOptions['spareBytes'] = directory => spareBytesIn(plane.disk, directory)
+  const { cleaner, seen, pass } = cleanerOf(plane, { isOutOfSpace: () => true, spareBytes })
+  cleaner.start()
+  await pass()
+  expect([seen.failed, seen.fatal, latest(log)]).toEqual([[], [], before])
+  expect(plane.disk.availableBytes()).toBeGreaterThan(2 * BALLAST_BYTES)
+  expect(plane.directory.firstDirtyOffsetOf('orders', 0)).toBe(log.activeSegment.baseOffset)
+  await cleaner.stop()
+})
+
+test('without space for any segment the cleaner says so, and succeeds once there is some', async () => {
   const plane = await openCompacted()
   fill(plane)
   await plane.settle()
-  let isFull = true
-  const { cleaner, seen, pass } = cleanerOf(plane, { isFull: () => isFull })
+  let spareBytes = 0
+  const { cleaner, seen, pass } = cleanerOf(plane, { isOutOfSpace: () => true, spareBytes: () => spareBytes })
   cleaner.start()
   await pass()
-  expect(seen.compacted).toEqual([])
-  isFull = false
+  expect(seen).toMatchObject({ compacted: [], failed: [[expect.stringMatching(/0 bytes.*free space/), 60_000]] })
+  spareBytes = 1 << 20
+  for (let count = 0; count < 4; count++) await pass()
+  expect(seen).toMatchObject({ compacted: ['orders-0'], uncleanable: 0 })
+  await cleaner.stop()
+})
+
+test('a log whose round runs out of space lets the others go first, and then uses less', async () => {
+  const plane = await openCompacted()
+  await plane.createTopic('other')
+  fill(plane)
+  for (let i = 0; i < 60; i++) plane.leader('other').appendFromClient(keyed('a', '.'.repeat(60)), 11)
+  plane.partitions.find('other', 0)?.log.requestSync()
+  await plane.settle()
+  const inner = inlineRunner(plane.disk, plane.clock)
+  const run: CompactionRunner['run'] = job =>
+    job.input.directory.includes('orders') && job.input.spareBytes === undefined
+      ? Promise.reject(new DiskError({ code: 'ENOSPC', operation: 'write', path: '/x' }))
+      : inner.run(job)
+  const { cleaner, seen, pass } = cleanerOf(plane, { runner: { ...inner, run } })
+  cleaner.start()
   await pass()
-  expect(seen.compacted).toEqual(['orders-0'])
+  expect(seen.compacted).toEqual(['other-0'])
+  await pass()
+  expect(seen.compacted).toEqual(['other-0', 'orders-0'])
+  await cleaner.stop()
+})
+
+test('an unreadable log is retried at growing intervals, and is uncleanable until a round succeeds', async () => {
+  const plane = await openCompacted()
+  fill(plane)
+  await plane.settle()
+  const inner = inlineRunner(plane.disk, plane.clock)
+  const error = new DiskError({ code: 'EIO', operation: 'read', path: '/x' })
+  const run: CompactionRunner['run'] = job => (seen.failed.length < 3 ? Promise.reject(error) : inner.run(job))
+  const { cleaner, seen, pass } = cleanerOf(plane, { runner: { ...inner, run } })
+  cleaner.start()
+  for (let count = 0; count < 4 + 8 + 16; count++) await pass()
+  expect([seen.failed.map(([, retryMs]) => retryMs), seen.uncleanable]).toEqual([[60_000, 120_000, 240_000], 1])
+  await pass()
+  expect(seen).toMatchObject({ compacted: ['orders-0'], uncleanable: 0 })
   await cleaner.stop()
 })
 
@@ -240,12 +300,22 @@ test('when a round leaves one group out, none of the later ones comes in', async
 })
 
 test.each([
-  { error: new DiskError({ code: 'ENOSPC', operation: 'write', path: '/x' }), failed: 2, isFinal: false, fatal: 0 },
-  { error: new DiskError({ code: 'EIO', operation: 'read', path: '/x' }), failed: 1, isFinal: true, fatal: 0 },
-  { error: new DiskError({ code: 'EIO', operation: 'fdatasync', path: '/x' }), failed: 0, isFinal: false, fatal: 2 },
-  { error: new DiskError({ code: 'ENOENT', operation: 'open', path: '/x' }), failed: 1, isFinal: true, fatal: 0 },
-  { error: new CompactionFailed('out of memory'), failed: 1, isFinal: true, fatal: 0 }
-])('$error.message: tried again, given up or fatal', async ({ error, failed, isFinal, fatal }) => {
+  {
+    error: new DiskError({ code: 'ENOSPC', operation: 'write', path: '/x' }),
+    failed: 2,
+    isUncleanable: false,
+    fatal: 0
+  },
+  { error: new DiskError({ code: 'EIO', operation: 'read', path: '/x' }), failed: 1, isUncleanable: true, fatal: 0 },
+  {
+    error: new DiskError({ code: 'EIO', operation: 'fdatasync', path: '/x' }),
+    failed: 0,
+    isUncleanable: false,
+    fatal: 2
+  },
+  { error: new DiskError({ code: 'ENOENT', operation: 'open', path: '/x' }), failed: 1, isUncleanable: true, fatal: 0 },
+  { error: new CompactionFailed('out of memory'), failed: 1, isUncleanable: true, fatal: 0 }
+])('$error.message: tried again soon, later, or fatal', async ({ error, failed, isUncleanable, fatal }) => {
   const plane = await openCompacted()
   fill(plane)
   await plane.settle()
@@ -253,8 +323,10 @@ test.each([
   cleaner.start()
   await pass()
   await pass()
-  expect(seen.failed).toEqual(Array.from({ length: failed }, () => [error.message, isFinal]))
-  expect([seen.fatal.length, seen.uncleanable]).toEqual([fatal, isFinal ? 1 : 0])
+  expect(seen.failed).toEqual(
+    Array.from({ length: failed }, () => [error.message, isUncleanable ? 60_000 : BACKOFF_MS])
+  )
+  expect([seen.fatal.length, seen.uncleanable]).toEqual([fatal, isUncleanable ? 1 : 0])
   await cleaner.stop()
 })
 
