@@ -60,6 +60,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'controller',
     'coordinator',
     'inter-broker',
+    'log-dirs',
     'metadata',
     'net',
     'observability',

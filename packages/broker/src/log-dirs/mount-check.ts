@@ -79,7 +79,7 @@ export class MountCheck {
   }
 }
 
-/** The mount point at or above `path` that fstab lists and that has no file system of its own; null if there is none. */
+/** The mount point at or above `path` that fstab lists and that has no file system of its own, or null. */
 function unmountedAbove(disk: Disk, path: string): string | null {
   try {
     const isMounted = (mountPoint: string): boolean =>
