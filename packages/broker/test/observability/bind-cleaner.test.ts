@@ -10,6 +10,7 @@ const STATS = {
   isMapFull: false,
   bytesRead: 900,
   bytesWritten: 400,
+  segmentsSkipped: 0,
   recordsRead: 20,
   recordsKept: 8,
   keylessDropped: 1,

@@ -32,8 +32,8 @@ export interface CompactionInput {
   readonly skips?: TimeSkips
   /** Tombstones and markers from here on stay, because another replica may still need them. Default: no limit. */
   readonly purgeLimit?: number
-  /** The disk space that the round may use. It then merges no segments, and skips those that do not fit. Default: any. */
-  readonly spareBytes?: number
+  /** Disk space for the round, which then merges no segments and skips those that do not fit. Default: no limit. */
+  readonly spareBytes?: number | undefined
   /** Memory for keys, 24 bytes each at 90 % [log.cleaner.dedupe.buffer.size / log.cleaner.threads]. */
   readonly keyMapBytes: number
   /** From a source of chance, new for every round. */
