@@ -128,9 +128,9 @@ describe('the probes of a broker', () => {
       message: expect.stringMatching(/^\/data: .* (under way|running) for \d/)
     })
     expect(await probes()).toEqual(RUNNING)
-    await expect
-      .poll(storage)
-      .toMatchObject({ message: expect.stringMatching(/longer than log\.dir\.stall\.warn\.ms \(5000\)$/) })
+    await expect.poll(storage).toMatchObject({
+      message: expect.stringMatching(/longer than log\.dir\.stall\.warn\.ms \(5000\): check the disk$/)
+    })
     expect(await probes()).toEqual(RUNNING)
     await expect.poll(storage).toMatchObject({ status: 'error', message: expect.stringMatching(/writes are rejected/) })
     expect(await probes()).toEqual({ ...RUNNING, codes: [503, 200, 200, 200, 503] })
@@ -145,7 +145,7 @@ describe('the probes of a broker', () => {
     const end = disk.failAlways('write', { code: 'EROFS', path: '/.health' })
     expect(await storage()).toMatchObject({
       status: 'error',
-      message: '/data: a test write failed: write /data/.health: EROFS'
+      message: '/data: a test write failed: write /data/.health: EROFS; check its disk (dmesg)'
     })
     expect(await (await get('/health')).json()).toMatchObject({
       status: 'unhealthy',

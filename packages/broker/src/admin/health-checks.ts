@@ -27,6 +27,8 @@ export interface HealthSources {
   readonly uncleanablePartitions: () => number
   /** Users and ACLs of the cluster that this broker does not enforce. */
   readonly accessGaps: () => readonly string[]
+  /** Why `metadata.version` should be raised now, or null. */
+  readonly versionWarning: () => string | null
 }
 
 /**
@@ -38,7 +40,7 @@ export function brokerChecks(sources: HealthSources): readonly HealthCheck[] {
   return [
     { name: 'broker', partOf: 'broker', run: () => checkBroker(view) },
     { name: 'storage', partOf: 'storage', run: () => checkStorage(sources) },
-    { name: 'cluster', partOf: 'cluster', run: () => checkCluster(view) },
+    { name: 'cluster', partOf: 'cluster', run: () => checkCluster(sources) },
     { name: 'network', partOf: 'broker', run: () => checkNetwork(view) },
     { name: 'coordinator', partOf: 'broker', run: () => checkCoordinator(view) },
     { name: 'compaction', partOf: 'storage', run: () => checkCompaction(sources.uncleanablePartitions()) },
@@ -77,7 +79,10 @@ async function checkDirectory(
     return { state: 'lost', message: error.includes(path) ? error : `${path}: ${error}`, isGone: true }
   if (refusal !== null) return { state: 'error', message: refusal }
   if (space !== null && space.availableBytes < Math.min(FREE_BYTES_MIN, space.totalBytes / 100)) {
-    return { state: 'error', message: `${path}: the disk is full, writes are rejected` }
+    return {
+      state: 'error',
+      message: `${path}: the disk is full, writes are rejected; free space or shorten retention`
+    }
   }
   // The warning is about that; another write would block the event loop.
   if (isStalled) return warn(warning ?? `${path}: an fsync is stalled`)
@@ -97,7 +102,8 @@ async function testWrite(
   const ended = await Promise.race([disk.probe(path), slow.promise])
   timer.cancel()
   if (ended === null) return { state: 'ok', message: '' }
-  if (ended !== 'slow') return { state: 'lost', message: `${path}: a test write failed: ${ended.message}` }
+  if (ended !== 'slow')
+    return { state: 'lost', message: `${path}: a test write failed: ${ended.message}; check its disk (dmesg)` }
   const seconds = (disk.runningMs(path, clock.monotonicMs()) / 1000).toFixed(1)
   return { state: 'warning', message: `${path}: a test write has been running for ${seconds} s` }
 }
@@ -122,12 +128,15 @@ export function quorumProblem(view: Pick<BrokerView, 'cluster' | 'quorum'>): str
   return `no metadata quorum: ${votersReachable} of ${voters} voters reachable, ${majority} required`
 }
 
-function checkCluster(view: BrokerView): CheckResult {
+function checkCluster({ view, versionWarning }: HealthSources): CheckResult {
   const problem = quorumProblem(view)
   if (problem !== null) return { state: 'degraded', message: problem }
   const { brokers } = view.cluster()
-  if (brokers.some(({ id, isFenced }) => id === view.brokerId && !isFenced)) return OK
-  return { state: 'degraded', message: `broker ${view.brokerId} is fenced or not registered` }
+  if (!brokers.some(({ id, isFenced }) => id === view.brokerId && !isFenced)) {
+    return { state: 'degraded', message: `broker ${view.brokerId} is fenced or not registered` }
+  }
+  const warning = versionWarning()
+  return warning === null ? OK : warn(warning)
 }
 
 function checkNetwork(view: BrokerView): CheckResult {

@@ -1,5 +1,5 @@
-// Decides when the cluster's inter-broker protocol version may be raised.
-import { metadataLevelOf } from '../inter-broker/table.ts'
+// Decides when the cluster's inter-broker protocol version may be raised, and when it should be.
+import { LOG_COMPARISON_VERSION, metadataLevelOf } from '../inter-broker/table.ts'
 import type { MetadataImage } from './image.ts'
 
 /** Why the cluster cannot move to `version`; null if it can. Brokers that are down count: they could not restart. */
@@ -12,4 +12,14 @@ export function raiseProblem(image: MetadataImage, version: number): string | nu
   if (outdated.length === 0) return null
   const ids = outdated.map(({ nodeId }) => nodeId).join(', ')
   return `broker ${ids} does not support metadata.version ${level}: upgrade it, or remove it from the cluster`
+}
+
+/** A warning for the operator while the version allows data loss and every broker supports a safe one; else null. */
+export function unsafeVersionWarning({ protocolVersion, brokers }: MetadataImage): string | null {
+  if (protocolVersion >= LOG_COMPARISON_VERSION || brokers.size < 2) return null
+  const supported = Math.min(...Array.from(brokers.values(), ({ maxVersion = 0 }) => maxVersion))
+  if (supported < LOG_COMPARISON_VERSION) return null
+  const risk = `metadata.version is ${metadataLevelOf(protocolVersion)}, so an election after a crash can lose acknowledged records`
+  const command = `streambus feature set metadata.version=${metadataLevelOf(supported)}`
+  return `${risk}. All brokers are upgraded: run \`${command}\`, after which they cannot be rolled back`
 }

@@ -1,6 +1,7 @@
 // Logs what the committed metadata shows of failures and recoveries: fenced brokers, ISR changes, offline partitions.
 import type { Clock, Timer } from '@streambus/base'
 import type { MetadataImage, PartitionImage, RegisteredBroker, TopicImage } from '../metadata/image.ts'
+import { unsafeVersionWarning } from '../metadata/protocol-version.ts'
 import type { Log } from './log.ts'
 
 /** Partition changes are collected for this long. The window doubles while they continue. */
@@ -49,21 +50,24 @@ export class ClusterEventLog {
   #timer: Timer | null = null
   #windowMs = WINDOW_MS_MIN
   #flushedMs = Number.NEGATIVE_INFINITY
+  #versionWarning: string | null = null
   #isClosed = false
 
-  /** The state of `image` at this moment is not logged. */
+  /** The state of `image` at this moment is not logged, except for an unsafe metadata.version. */
   constructor(log: Log, clock: Clock, image: MetadataImage) {
     this.#log = log
     this.#clock = clock
     this.#image = image
     this.#brokers = new Map(image.brokers)
     for (const topic of image.topics()) this.#topics.set(topic.name, topic)
+    this.#checkVersion()
   }
 
   /** Called after each metadata change, with the names of the topics that it affected. */
   changed(topicNames: Iterable<string>): void {
     if (this.#isClosed) return
     this.#compareBrokers()
+    this.#checkVersion()
     for (const name of topicNames) this.#compareTopic(name)
     if (this.#pending.size === 0 || this.#timer !== null) return
     const isContinuing = this.#clock.monotonicMs() - this.#flushedMs < this.#windowMs
@@ -76,6 +80,13 @@ export class ClusterEventLog {
     this.#isClosed = true
     this.#timer?.cancel()
     this.#flush()
+  }
+
+  #checkVersion(): void {
+    const warning = unsafeVersionWarning(this.#image)
+    if (warning !== null && warning !== this.#versionWarning)
+      this.#log.warn(warning, { event: 'metadata_version_unsafe' })
+    this.#versionWarning = warning
   }
 
   #compareBrokers(): void {

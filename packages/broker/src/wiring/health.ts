@@ -19,11 +19,13 @@ export interface HealthSources {
   readonly uncleanablePartitions: () => number
   /** ACLs and users that this broker does not enforce. */
   readonly accessGaps: () => readonly string[]
+  /** Why `metadata.version` should be raised now, or null. */
+  readonly versionWarning: () => string | null
 }
 
 /** The health checks of a running broker, bound to its metrics: they run before each scrape, too. */
 export function createHealth(options: HealthSources): Health {
-  const { view, metrics, clock, disk, timeLimitMs, uncleanablePartitions, accessGaps } = options
+  const { view, metrics, clock, disk, timeLimitMs, uncleanablePartitions, accessGaps, versionWarning } = options
   const { onReport, runBeforeScrapes } = bindHealth(metrics, view)
   const checks = brokerChecks({
     view,
@@ -34,7 +36,8 @@ export function createHealth(options: HealthSources): Health {
       return { usedBytes, limitBytes }
     },
     uncleanablePartitions,
-    accessGaps
+    accessGaps,
+    versionWarning
   })
   const health = new Health({ checks, clock, timeLimitMs, onReport })
   runBeforeScrapes(() => health.run())

@@ -4,6 +4,7 @@ import { observeHost, RuntimeMonitor } from '@streambus/metrics'
 import { DiskProbe } from '../admin/disk-probe.ts'
 import type { Health } from '../admin/health.ts'
 import { SHARE_GROUP_VERSION } from '../inter-broker/table.ts'
+import { unsafeVersionWarning } from '../metadata/protocol-version.ts'
 import { countDescriptors } from '../net/descriptor-limit.ts'
 import { accessGaps } from '../startup/access-gaps.ts'
 import { LocalView } from '../view/local-view.ts'
@@ -46,6 +47,10 @@ export function createMonitoring(options: MonitoringOptions): Monitoring {
     accessGaps() {
       const image = parts()?.controller.image
       return image === undefined ? [] : accessGaps(config, image)
+    },
+    versionWarning() {
+      const image = parts()?.controller.image
+      return image === undefined ? null : unsafeVersionWarning(image)
     }
   })
   const pools = { input: options.pool, output: options.fetchPool }

@@ -12,6 +12,7 @@ class Fixture {
   answerOf: (path: string) => Promise<DiskError | null> = () => Promise.resolve(null)
   heapUsed = 50
   uncleanable = 0
+  versionWarning: string | null = null
   gaps: readonly string[] = []
 
   readonly sources: HealthSources = {
@@ -26,7 +27,8 @@ class Fixture {
     },
     heap: () => ({ usedBytes: this.heapUsed * 2 ** 20, limitBytes: 100 * 2 ** 20 }),
     uncleanablePartitions: () => this.uncleanable,
-    accessGaps: () => this.gaps
+    accessGaps: () => this.gaps,
+    versionWarning: () => this.versionWarning
   }
 
   async run(name: string): Promise<CheckResult | undefined> {
@@ -117,6 +119,7 @@ describe('brokerChecks', () => {
     expect(await states(fixture => (fixture.heapUsed = 89))).toEqual(ALL_OK)
     expect(await states(fixture => (fixture.heapUsed = 90))).toEqual({ ...ALL_OK, memory: 'warning' })
     expect(await states(fixture => (fixture.uncleanable = 1))).toEqual({ ...ALL_OK, compaction: 'warning' })
+    expect(await states(fixture => (fixture.versionWarning = 'raise it'))).toEqual({ ...ALL_OK, cluster: 'warning' })
   })
 })
 
@@ -165,7 +168,7 @@ describe('the storage check', () => {
     const failure = new DiskError({ code: 'EROFS', operation: 'write', path: '/b/.health' })
     fixture.answerOf = path => Promise.resolve(path === '/b' ? failure : null)
     const [a, b] = [directory({ path: '/a' }), directory({ path: '/b' })]
-    const message = '/b: a test write failed: write /b/.health: EROFS'
+    const message = '/b: a test write failed: write /b/.health: EROFS; check its disk (dmesg)'
     expect(await storage([a, b], fixture)).toEqual({ state: 'degraded', message })
     expect(fixture.probed).toEqual(['/a', '/b'])
     expect(await storage([b], fixture)).toEqual({ state: 'error', message })

@@ -55,6 +55,7 @@ export async function startServer(
     disk: new DiskProbe(disk, clock),
     timeLimitMs: () => 2_000,
     uncleanablePartitions: () => 0,
+    versionWarning: () => null,
     accessGaps: () => []
   })
   const identity = { clock, version: view.version, environment: view.environment, brokerId: 1, clusterId: () => null }

@@ -13,11 +13,13 @@ function setup(partitionCount: number) {
   const brokers = new Map<number, RegisteredBroker>([1, 2, 3].map(id => [id, { ...live, nodeId: id, epoch: id }]))
   const partitions = Array.from({ length: partitionCount }, (_, index) => ({ ...HEALTHY, index }))
   let topic: TopicImage = { name: 't', id: 'a', configs: new Map(), partitions }
-  const image: Partial<MetadataImage> = { brokers, topics: () => [topic], topicByName: () => topic }
+  const image: Partial<MetadataImage> = { protocolVersion: 0, brokers, topics: () => [topic], topicByName: () => topic }
   const events = new ClusterEventLog(log, clock, image as MetadataImage)
   return {
     clock,
     events,
+    image,
+    lines,
     take: () => lines.splice(0).map(({ level, fields }) => ({ level, ...fields })),
     changeBroker(id: number, change: Partial<RegisteredBroker> | null): void {
       if (change === null) brokers.delete(id)
@@ -81,4 +83,19 @@ test('a restart is logged as a failure even if the broker was never seen fenced'
       event: `broker_${name}`
     }))
   )
+})
+
+test('an unsafe metadata.version is logged once, with the command, when the last broker is upgraded', () => {
+  const { clock, image, lines, changeBroker } = setup(1)
+  for (const id of [1, 2]) changeBroker(id, { maxVersion: 3 })
+  expect(lines).toEqual([])
+  for (let count = 0; count < 2; count++) changeBroker(3, { maxVersion: 2 })
+  const message = expect.stringMatching(/is 25, .*lose acknowledged records.*streambus feature set metadata.version=27/)
+  expect(lines).toMatchObject([{ level: 'warn', message, fields: { event: 'metadata_version_unsafe' } }])
+  const eventsAtStart = (protocolVersion: number): number => {
+    const started = capturedLog()
+    new ClusterEventLog(started.log, clock, { ...image, protocolVersion } as MetadataImage).close()
+    return started.lines.length
+  }
+  expect([eventsAtStart(0), eventsAtStart(1)]).toEqual([1, 0])
 })

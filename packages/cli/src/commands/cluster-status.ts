@@ -14,7 +14,7 @@ import {
 import { counted, judgeCluster, topicsOnOneBroker } from '../brokers/judge-cluster.ts'
 import type { ClusterFinding } from '../brokers/missing-quorum.ts'
 import { shareCopied } from '../brokers/moves.ts'
-import { type PendingUpgrade, readPendingUpgrade } from '../brokers/pending-upgrade.ts'
+import { describePendingUpgrade, type PendingUpgrade, readPendingUpgrade } from '../brokers/pending-upgrade.ts'
 import {
   type RemoteStatus,
   type RemoteStatusReader,
@@ -150,13 +150,12 @@ function print(sink: Sink, status: Status): void {
   }
 }
 
-function printPendingUpgrade(sink: Sink, { pendingUpgrade }: Status): void {
+function printPendingUpgrade(sink: Sink, { pendingUpgrade, state }: Status): void {
   if (pendingUpgrade === null) return
-  const { level, supportedLevel } = pendingUpgrade
+  const { summary, remedy } = describePendingUpgrade(pendingUpgrade, state.brokers.length)
   sink.line('')
-  sink.line(bold(sink, `metadata.version is ${level}, and all brokers support ${supportedLevel}`))
-  const command = `streambus feature set metadata.version=${supportedLevel}`
-  printIndented(sink, `\`${command}\` finalizes the upgrade; after that, brokers cannot be rolled back`)
+  sink.line(bold(sink, summary))
+  printIndented(sink, remedy)
 }
 
 function printMoves(sink: Sink, { state, sizes }: Status): void {
