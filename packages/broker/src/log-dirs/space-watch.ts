@@ -68,7 +68,7 @@ export class SpaceWatch {
     const wasRefusing = this.#isRefusing
     this.#isLow = isBelow(space, warnBelow, wasLow)
     this.#isRefusing = isBelow(space, refuseBelow, wasRefusing)
-    const warning = this.#isLow ? `${free}, fewer than ${limitText('log.dir.free.warn.bytes', warnBelow)}` : null
+    const warning = this.#isLow ? `${free}, ${warningText(warnBelow)}` : null
     const refusal = this.#isRefusing ? `${free}, ${refusalText(refuseBelow)}` : null
     state.setSpace(warning, refusal)
     if (this.#isLow !== wasLow) probe.spaceLow(state.path, warning)
@@ -110,6 +110,10 @@ function hasSpace({ availableBytes, totalBytes }: DiskSpace): boolean {
 
 function isBelow({ availableBytes }: DiskSpace, limitBytes: number, wasBelow: boolean): boolean {
   return availableBytes < (wasBelow ? limitBytes * RECOVERY_FACTOR : limitBytes)
+}
+
+function warningText(limitBytes: number): string {
+  return `fewer than ${limitText('log.dir.free.warn.bytes', limitBytes)}: free space or shorten retention`
 }
 
 function refusalText(limitBytes: number): string {

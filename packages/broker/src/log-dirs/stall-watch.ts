@@ -57,7 +57,10 @@ export class StallWatch {
     const refusal = isOver(refuseMs)
       ? `${took}, longer than log.dir.stall.refuse.ms (${refuseMs}): writes are rejected until it completes; check the disk`
       : null
-    state.setStall(isOver(warnMs) ? `${took}, longer than log.dir.stall.warn.ms (${warnMs})` : null, refusal)
+    state.setStall(
+      isOver(warnMs) ? `${took}, longer than log.dir.stall.warn.ms (${warnMs}): check the disk` : null,
+      refusal
+    )
     this.#report(runningMs, refusal)
   }
 

@@ -1,0 +1,27 @@
+// Explains to the operator why a disk error exits the broker, and what to do about it.
+import { resolve, sep } from 'node:path'
+import { DiskError } from '@streambus/base'
+import { isShortage } from '@streambus/storage-log'
+
+export interface DiskFailure {
+  /** The absolute path of the entry of `log.dirs`. */
+  readonly logDir: string
+  readonly message: string
+}
+
+/** Null unless `error` comes from one of `logDirs`. */
+export function diskFailure(error: unknown, logDirs: readonly string[]): DiskFailure | null {
+  if (!(error instanceof DiskError)) return null
+  const containing = logDirs
+    .map(path => resolve(path))
+    .filter(path => (resolve(error.path) + sep).startsWith(path + sep))
+  const [logDir] = containing.toSorted((a, b) => b.length - a.length)
+  if (logDir === undefined) return null
+  const exiting = `the broker is exiting because log directory ${logDir} has failed (${error.code})`
+  if (isShortage(error)) {
+    return { logDir, message: `${exiting}: free space on its disk or raise the file descriptor limit, and restart` }
+  }
+  const others =
+    '. To serve the other log directories meanwhile, remove this one from log.dirs, unless it has the metadata'
+  return { logDir, message: `${exiting}: check its disk (dmesg) and restart${logDirs.length > 1 ? others : ''}` }
+}
