@@ -13,6 +13,7 @@ import type { Config } from './config/load.ts'
 import { startConfig } from './config/start-config.ts'
 import { endProcess } from './halt.ts'
 import { type LocalAdmin, localAdmin } from './local-admin.ts'
+import { diskFailure } from './log-dirs/disk-failure.ts'
 import { logDirPaths } from './log-dirs/paths.ts'
 import { CheckThreads } from './log-dirs/recovery/worker-threads.ts'
 import { bindLogLines } from './observability/bind-log-lines.ts'
@@ -143,8 +144,10 @@ function createBroker(config: Config, errors: LineOutput, create: (options: Brok
     onLine: level => lines.written(level)
   })
   const die = (code: number) => (error: unknown) => {
-    log.fatal('the broker is exiting because of a fatal error', {
+    const failure = diskFailure(error, values['log.dirs'])
+    log.fatal(failure?.message ?? 'the broker is exiting because of a fatal error', {
       event: 'fatal',
+      ...(failure !== null && { log_dir: failure.logDir }),
       err: error instanceof Error ? error : new Error(String(error))
     })
     try {

@@ -1,6 +1,6 @@
 // Determines a broker's node id and cluster id before startup, from its log directories or the cluster that it joins.
 import { hostname, networkInterfaces } from 'node:os'
-import type { Clock, Disk, Prng } from '@streambus/base'
+import { type Clock, type Disk, DiskError, type Prng } from '@streambus/base'
 import type { Sockets } from '@streambus/raft/network'
 import { METADATA_DIRECTORY } from '@streambus/storage-log'
 import { peerSockets } from '../cluster/peer-sockets.ts'
@@ -76,8 +76,9 @@ function identityIn(disk: Disk, directories: readonly string[]): MetaProperties 
     try {
       const found = readMetaProperties(disk, directory)
       if (found !== null) return found
-    } catch {
-      return null
+    } catch (error) {
+      // Startup continues without a directory whose disk has failed.
+      if (!(error instanceof DiskError)) return null
     }
   }
   return null

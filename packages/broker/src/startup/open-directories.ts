@@ -147,6 +147,8 @@ function openDirectories(
       const directory = LogDirectory.open(disk, path)
       opened.push(directory)
       directory.ballast.drop()
+      // An I/O error here would otherwise fail the whole start.
+      readMetaProperties(disk, path)
     } catch (error) {
       if (!(error instanceof DiskError) || error.code === 'ELOCKED') throw error
       if (opened.at(-1)?.path === path) opened.pop()?.release()
