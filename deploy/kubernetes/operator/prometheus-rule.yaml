@@ -466,7 +466,7 @@ spec:
             component: storage
           annotations:
             summary: "Partitions are uncleanable"
-            description: "Broker {{ $labels.instance }} will not compact {{ $value }} partitions until it restarts. First step: search its log for compaction_failed."
+            description: "Broker {{ $labels.instance }} keeps failing to compact {{ $value }} partitions. First step: search its log for compaction_failed."
             runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/CompactionFailing"
             dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-storage?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
