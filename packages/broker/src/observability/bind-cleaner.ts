@@ -3,6 +3,7 @@ import type { Clock } from '@streambus/base'
 import type { BrokerMetrics } from '@streambus/metrics'
 import type { CompactionStats } from '@streambus/storage-log'
 import type { CleanerProbe } from '../log-dirs/cleaner/cleaner-probe.ts'
+import type { Leadership } from '../partition/leadership.ts'
 import type { Log } from './log.ts'
 
 /** Connects the log cleaner to the metrics and to the operator's log. */
@@ -36,6 +37,22 @@ export function bindCleaner({ cells }: BrokerMetrics, log: Log, clock: Clock): C
       cells.compactionBacklog.set(backlogBytes)
     }
   }
+}
+
+/** Shows how long each follower has kept compaction from removing tombstones and transaction markers. */
+export function bindPurgeHolds(metrics: BrokerMetrics, leaderships: () => Iterable<Leadership>): void {
+  const { compactionPurgeHeld } = metrics.cells
+  metrics.beforeRender(() => {
+    const longestMs = new Map<number, number>()
+    for (const { replica, inSync } of leaderships()) {
+      if (inSync === null || !replica.settings.isCompacted) continue
+      for (const { brokerId, ms } of inSync.purgeHolds(replica.highWatermark)) {
+        longestMs.set(brokerId, Math.max(ms, longestMs.get(brokerId) ?? 0))
+      }
+    }
+    compactionPurgeHeld.clear()
+    for (const [peer, ms] of longestMs) compactionPurgeHeld.child(String(peer)).set(ms / 1000)
+  })
 }
 
 function removedCounter(family: BrokerMetrics['cells']['compactionRecordsRemoved']): (stats: CompactionStats) => void {

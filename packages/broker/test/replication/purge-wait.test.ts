@@ -2,7 +2,7 @@
 import { createBrokerMetrics } from '@streambus/metrics'
 import { expect, test } from 'vitest'
 import { PURGED_OFFSET_VERSION } from '../../src/inter-broker/table.ts'
-import { bindPurgeHolds } from '../../src/observability/bind-purge-holds.ts'
+import { bindPurgeHolds } from '../../src/observability/bind-cleaner.ts'
 import { RepeatedLines } from '../../src/observability/repeated-lines.ts'
 import { replicationLines } from '../../src/observability/replication-lines.ts'
 import { IsrTracker, type ReplicaRoles } from '../../src/partition/isr-tracker.ts'
