@@ -75,6 +75,7 @@ function expectAlone(expected: Expectations): void {
     .is('streambus_reassignment_bytes_in_total', 0)
     .is('streambus_reassignment_bytes_out_total', 0)
     .is('streambus_log_truncations_total', 0)
+    .is('streambus_scrub_bytes_total', 0)
     .sum('streambus_raft_leader_changes_total', 0)
     .sum('streambus_raft_heartbeat_failures_total', 0)
     .sum('streambus_raft_messages_total', 0)

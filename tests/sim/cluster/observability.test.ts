@@ -151,3 +151,33 @@ test('replication is not counted as client traffic, and a broker without a repli
     expect(size).toBeGreaterThan(0)
     expect(others).toEqual([size, 0])
   }))
+
+test('tombstones are held for a broker that is down until the limit, and it resyncs afterwards', () => {
+  const limits = { 'log.cleaner.replica.wait.max.ms': '20000', 'log.cleaner.backoff.ms': '500' }
+  return withSimCluster({ ...OPTIONS, brokers: 3, settings: { ...OPTIONS.settings, ...limits } }, async cluster => {
+    const eager = { 'segment.bytes': '1024', 'delete.retention.ms': '0', 'min.cleanable.dirty.ratio': '0' }
+    const configs = { 'cleanup.policy': 'compact', ...eager }
+    const to = { topic: await cluster.admin.createTopic({ name: 't', assignment: [[1, 2, 3]], configs }), index: 0 }
+    const compact = async (): Promise<void> => {
+      for (let count = 0; count < 8; count++) {
+        await cluster.produce(to, [{ key: 'padding', value: 'x'.repeat(600) }])
+        await cluster.sleep(1_000)
+      }
+    }
+    const hasKey = async (id: number): Promise<boolean> =>
+      (await cluster.read(to, id)).records.some(({ key }) => String(key) === 'deleted')
+    await cluster.produce(to, [{ key: 'deleted', value: 'old' }])
+    await cluster.stop('kill', 3)
+    await cluster.produce(to, [{ key: 'deleted', value: null }])
+    await compact()
+    expect(await hasKey(1)).toBe(true)
+    expect(sum(await scrape(cluster, 'compaction_purge_held_seconds'))).toBeGreaterThan(5)
+    await cluster.sleep(20_000)
+    await compact()
+    expect([await hasKey(1), sum(await scrape(cluster, 'compaction_purge_held_seconds'))]).toEqual([false, 0])
+    cluster.start(3)
+    await cluster.healed()
+    expect(await hasKey(3)).toBe(false)
+    expect(sum(await scrape(cluster, 'scrub_bytes_total'))).toBeGreaterThan(0)
+  })
+})
