@@ -183,6 +183,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'tests/compat/share': 'Share groups with every real client, and request by request',
   'tests/leaks': 'Memory and handles after many starts and stops',
   'tests/migration': 'The migration guide, with Apache Kafka and MirrorMaker 2',
+  'tests/mutants': 'Mutation testing: changed safety and liveness conditions that random seeds must find',
   'tests/disaster': 'Real brokers lose all disks under transactional load, and are restored from the object store',
   'tests/docs': 'Checks the manual against the product',
   'tests/durability': 'Real processes on a real file system, and a ledger outside of them',

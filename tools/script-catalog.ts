@@ -37,6 +37,7 @@ const LONG_TESTS: readonly Script[] = [
   script('crash', 'packages/storage-log/test/crash/main.ts', 'simulated power loss at every write and fsync of a log'),
   script('model', 'packages/storage-log/test/model/main.ts', 'a log against an in-memory model'),
   script('planted', 'tests/planted/main.ts', 'mutation testing: each planted bug must fail its test'),
+  script('mutants', 'tests/mutants/main.ts', 'mutation testing: random seeds must notice changed safety conditions'),
   script('durability', 'tests/durability/main.ts', 'a real broker under kill -9, full disks, fsync errors, power loss'),
   script('exactly-once', 'tests/exactly-once/main.ts', 'transactional clients while brokers are killed'),
   script('failover', 'tests/failover/main.ts', 'real producers during broker, network and disk faults, and upgrades'),

@@ -1,0 +1,17 @@
+// Importing this file instruments the broker's modules that are loaded afterwards. Nothing is written to disk.
+import { registerHooks } from 'node:module'
+import { MUTATED_FILES, mutantsOf, SOURCES } from './catalog.ts'
+import { instrument, MutantSwitch, SWITCH_NAME } from './instrument.ts'
+
+export const mutantSwitch = new MutantSwitch()
+Object.defineProperty(globalThis, SWITCH_NAME, { value: mutantSwitch })
+
+registerHooks({
+  load(url, context, nextLoad) {
+    const loaded = nextLoad(url, context)
+    const file = url.slice(SOURCES.href.length)
+    if (!url.startsWith(SOURCES.href) || !MUTATED_FILES.has(file)) return loaded
+    const source = typeof loaded.source === 'string' ? loaded.source : new TextDecoder().decode(loaded.source)
+    return { ...loaded, source: instrument(source, mutantsOf(file, source)) }
+  }
+})

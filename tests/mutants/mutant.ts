@@ -1,0 +1,37 @@
+// A mutant is one small change to a source file, which some test should notice.
+
+export type Change =
+  /** The condition is still evaluated, but its result is `value`. */
+  | { readonly kind: 'force'; readonly value: boolean }
+  /** `<` becomes `<=`, and so on. `at` is the position of the operator in the source. */
+  | { readonly kind: 'boundary'; readonly operator: Comparison; readonly at: number }
+  | { readonly kind: 'expression' | 'statement'; readonly replacement: string }
+
+export const MOVED_BOUNDARY = { '<': '<=', '<=': '<', '>': '>=', '>=': '>' } as const
+export type Comparison = keyof typeof MOVED_BOUNDARY
+
+export interface Mutant {
+  readonly id: string
+  /** Relative to packages/broker/src. */
+  readonly file: string
+  /** The enclosing method or top-level function. */
+  readonly within: string
+  /** The original code on one line, and its range in the source. */
+  readonly text: string
+  readonly start: number
+  readonly end: number
+  readonly change: Change
+  /** The fault that a named mutant introduces. Undefined: the mutant is generated. */
+  readonly name?: string
+  /** Why the mutant changes no behavior. */
+  readonly equivalent?: string
+}
+
+export function describeMutant({ file, within, text, change, name }: Omit<Mutant, 'id'>): string {
+  return `${file} ${within}: ${name ?? `\`${text}\` → ${resultOf(change)}`}`
+}
+
+function resultOf(change: Change): string {
+  if (change.kind === 'force') return String(change.value)
+  return change.kind === 'boundary' ? MOVED_BOUNDARY[change.operator] : change.replacement
+}

@@ -1,0 +1,165 @@
+// The named mutants: known faults that random seeds must find. r1 to r5 each revert a fix.
+import type { Mutant } from './mutant.ts'
+import { nodesOf, textOf } from './syntax.ts'
+
+export interface NamedMutant extends Pick<Mutant, 'id' | 'file' | 'within' | 'equivalent'> {
+  readonly name: string
+  /** One whole expression or statement, on one line, that occurs once in the function. */
+  readonly text: string
+  /**
+   * A baseline run evaluates a replacement expression to compare it with the original, so it must have no side effects.
+   * Replace a statement otherwise: that mutant is tried on every seed that reaches the statement.
+   */
+  readonly replacement: string
+}
+
+export const NAMED_MUTANTS: readonly NamedMutant[] = [
+  {
+    id: 'r1',
+    name: 'a withdrawn follower reports its own log start',
+    file: 'replication/following.ts',
+    within: '#nothing',
+    text: 'WITHDRAWN_LOG_START',
+    replacement: 'log.logStartOffset'
+  },
+  {
+    id: 'r2',
+    name: 'an empty follower skips reused offsets',
+    file: 'replication/follower-session.ts',
+    within: '#evaluate',
+    text: 'this.#skipsReusedOffsets(leader, requested)',
+    replacement: 'false'
+  },
+  {
+    id: 'r3',
+    name: 'no new leader epoch when a replica is removed',
+    file: 'controller/cluster-commands.ts',
+    within: '#next',
+    text: 'fenceRemovedReplicas(partition, next)',
+    replacement: 'next'
+  },
+  {
+    id: 'r4',
+    name: 'stale empty logs take part in elections',
+    file: 'controller/log-election.ts',
+    within: 'candidatesOf',
+    text: 'withoutStale(candidates, partition)',
+    replacement: 'candidates'
+  },
+  {
+    id: 'r5',
+    name: 'a fetch on an abandoned connection is accepted',
+    file: 'replication/follower-sessions.ts',
+    within: 'fetch',
+    text: 'connectionId < present.connectionId',
+    replacement: 'false'
+  },
+  {
+    id: 'm1',
+    name: 'the first replica that restarts is elected',
+    file: 'controller/log-election.ts',
+    within: 'findComplete',
+    text: 'eligible.length < needed && !haveAllReported(partition, election)',
+    replacement: 'false'
+  },
+  {
+    id: 'm2',
+    name: 'an election ignores that a replica is unverified',
+    file: 'controller/log-election.ts',
+    within: 'candidatesOf',
+    text: "isDoubtful ? { ...candidate, condition: 'intact' } : candidate",
+    replacement: 'candidate'
+  },
+  {
+    id: 'm3',
+    name: 'a longer log outside the ELR is ignored',
+    file: 'controller/log-election.ts',
+    within: 'findComplete',
+    text: 'candidates.find(other => isIntact(other) && extendsLog(other, best, partition)) ?? best',
+    replacement: 'best'
+  },
+  {
+    id: 'm4',
+    name: 'the leader commits while a replica is eligible',
+    file: 'partition/isr-tracker.ts',
+    within: 'ackedOffset',
+    text: 'this.#hasEligible',
+    replacement: 'false'
+  },
+  {
+    id: 'm5',
+    name: 'the proposed ISR does not count',
+    file: 'partition/isr-tracker.ts',
+    within: '#counts',
+    text: 'this.#proposed?.isr.some(member => member.brokerId === brokerId) ?? false',
+    replacement: 'false'
+  },
+  {
+    id: 'm6',
+    name: 'a follower joins the ISR below the start of the leader epoch',
+    file: 'partition/isr-tracker.ts',
+    within: '#evaluate',
+    text: 'follower.endOffset >= this.#options.startOffset',
+    replacement: 'true'
+  },
+  {
+    id: 'm7',
+    name: 'AlterPartition ignores the broker epoch',
+    file: 'controller/cluster-commands.ts',
+    within: 'alterInSync',
+    text: 'epoch === -1 || image.brokers.get(nodeId)?.epoch === epoch',
+    replacement: 'true'
+  },
+  {
+    id: 'm8',
+    name: 'AlterPartition ignores a stale partition epoch',
+    file: 'controller/alter-partition.ts',
+    within: 'alterInSync',
+    text: 'partitionEpoch < partition.partitionEpoch',
+    replacement: 'false'
+  },
+  {
+    id: 'm9',
+    name: 'a corrupt replica is reset while it is electable',
+    file: 'partition/damage.ts',
+    within: 'damageStep',
+    text: 'isr.includes(nodeId) || eligible.includes(nodeId)',
+    replacement: 'false'
+  },
+  {
+    id: 'm10',
+    name: 'a follower joins the ISR with an old log start',
+    file: 'partition/isr-tracker.ts',
+    within: '#propose',
+    text: 'follower.logStartOffset >= logStartOffset',
+    replacement: 'true'
+  },
+  {
+    id: 'm11',
+    name: 'a follower truncates below its high watermark',
+    file: 'replication/following.ts',
+    within: '#converge',
+    text: '!isGivenUp && target < replica.highWatermark',
+    replacement: 'false'
+  }
+]
+
+/** Finds the entry's code in its file. Throws unless it occurs exactly once. */
+export function locateMutant({ replacement, ...named }: NamedMutant, source: string): Mutant {
+  const { id, file, within, text } = named
+  const matches = nodesOf(file, source).filter(each => each.within === within && textOf(each.node, source) === text)
+  // Without a semicolon, a statement has the same range as its expression. The outermost node is the one meant.
+  const [match, ...others] = matches.filter(({ parent }) => parent === null || !matches.includes(parent))
+  if (match === undefined || others.length > 0) {
+    const problem = match === undefined ? 'does not occur' : 'occurs more than once'
+    throw new Error(`mutant ${id}: \`${text}\` ${problem} in ${within} of ${file}; update tests/mutants/named.ts`)
+  }
+  const { type, start, end } = match.node
+  if (type.endsWith('Declaration')) throw new Error(`mutant ${id}: replace the value, not the whole declaration`)
+  return {
+    ...named,
+    start,
+    end,
+    change: { kind: type.endsWith('Statement') ? 'statement' : 'expression', replacement }
+  }
+}

@@ -1,0 +1,90 @@
+// The files whose conditions decide safety and liveness. All their conditions are mutated, except those listed here.
+
+/** Code is excluded for what it decides, never because its mutants survive. */
+export const REASONS = {
+  reporting: 'it only feeds metrics or log lines',
+  balancing: 'it only chooses among equally safe replicas, to balance load',
+  narrowing: 'it only narrows a type: the value is always present',
+  tiering: 'it only applies to tiered storage, which remote-sim tests',
+  unrelated: 'it serves clients, retention or administration, and decides nothing about replication'
+} as const
+
+/** Each entry is a function, or `function: code` for the conditions within that code. */
+export type Exclusions = Partial<Record<keyof typeof REASONS, readonly string[]>>
+
+/** By path below packages/broker/src. */
+export const SCOPE: Readonly<Record<string, Exclusions>> = {
+  'controller/alter-partition.ts': {},
+  'controller/broker-changes.ts': {},
+  'controller/cluster-commands.ts': {
+    balancing: ['electLeaders: partition.leader === partition.replicas[0]'],
+    unrelated: ['register', 'raiseVersion']
+  },
+  'controller/election.ts': {
+    balancing: ['firstReachable: clientBackoffMs(nodeId) < clientBackoffMs(best)']
+  },
+  'controller/log-election.ts': {},
+  'controller/reassignment.ts': {},
+  'partition/damage.ts': {},
+  'partition/held-partition.ts': {
+    tiering: [
+      'catchUpRemoteEnd',
+      'dropUploadedLoss',
+      'hasDiverged',
+      'applyRole: if (isLed) catchUpRemoteEnd(replica, host)',
+      'applyRole: if (isLed) dropUploadedLoss(replica)'
+    ]
+  },
+  'partition/isr-tracker.ts': {
+    reporting: [
+      'lags',
+      'isAdding',
+      '#adopt: wasInSync && !isInSync',
+      '#adopt: isInSync && !wasInSync',
+      '#adopt: this.#roles.isr.includes(follower.brokerId)',
+      "#onResponse: response.kind !== 'accepted'"
+    ],
+    balancing: ['endOf']
+  },
+  'partition/leadership.ts': {
+    reporting: ['#onWritten', '#appendAs: bytes !== batch'],
+    tiering: ['deleteRecordsBefore: this.replica.remote === null'],
+    unrelated: [
+      "#appendAs: compressionType !== 'producer' && compressionType !== codec",
+      'appendOwn: admission !== undefined'
+    ]
+  },
+  'partition/log-report.ts': {},
+  'partition/replica.ts': {
+    reporting: ['findUnread', 'hasTransactions', 'countRecords'],
+    tiering: ['clientLogStart', 'remoteGap', 'updateRemote', '#rollIfDue', '#followRemoteStart', '#deletableEnd'],
+    unrelated: ['updateSettings', 'keepsLess', 'retain']
+  },
+  'partition/watermark.ts': {},
+  'replication/fetcher.ts': {
+    reporting: ['#onResponse: byteCount > 0']
+  },
+  'replication/follower-session.ts': {
+    reporting: [
+      'grown: this.#grownMs < 0',
+      '#evaluate: this.#grownMs >= 0 && fetchOffset >= this.#grownOffset',
+      '#respond: partition.leadership?.inSync?.isAdding(this.brokerId) === true'
+    ],
+    narrowing: [
+      'review: this.#requested === null',
+      'read: requested === null',
+      '#hasRecords: this.#requested !== null',
+      '#divergence: requested === null'
+    ]
+  },
+  'replication/follower-sessions.ts': {},
+  'replication/following.ts': {
+    reporting: [
+      "#append: error.errorName === 'CORRUPT_MESSAGE'",
+      '#outOfRange: if (!isEmpty) this.#events.truncated(this.replica, logEndOffset, logStartOffset)'
+    ]
+  },
+  'replication/replica-repair.ts': {
+    reporting: ['#report', 'review: replica !== null']
+  }
+}

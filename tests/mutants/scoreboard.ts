@@ -1,0 +1,80 @@
+// Records what became of each mutant, prints it at once, and decides whether the run passes.
+import { describeMutant, type Mutant } from './mutant.ts'
+
+/** The shares of generated mutants that must be killed. */
+const BY_SEEDS_PERCENT_MIN = 80
+const BY_ALL_PERCENT_MIN = 95
+
+export class Scoreboard {
+  readonly #mutants: readonly Mutant[]
+  readonly #print: (line: string) => void
+  readonly #killers = new Map<Mutant, 'seed' | 'test'>()
+  readonly #passed = new Map<Mutant, { seeds: number; files: number }>()
+
+  constructor(mutants: readonly Mutant[], print: (line: string) => void) {
+    this.#mutants = mutants
+    this.#print = print
+  }
+
+  get alive(): readonly Mutant[] {
+    return this.#mutants.filter(mutant => !this.#killers.has(mutant))
+  }
+
+  /** How many seeds and test files have passed with the mutant, although it changed a value in them. The stages count. */
+  passed(mutant: Mutant): { seeds: number; files: number } {
+    const counts = this.#passed.get(mutant) ?? { seeds: 0, files: 0 }
+    this.#passed.set(mutant, counts)
+    return counts
+  }
+
+  killedBySeed(mutant: Mutant, seed: number, invariant: string): void {
+    this.#killers.set(mutant, 'seed')
+    const replay = `npm run test:long mutants -- --only ${mutant.id} --seed ${seed} --trace`
+    this.#line('killed', mutant, `by seed ${seed} with ${invariant} (${replay})`)
+  }
+
+  killedByTest(mutant: Mutant, file: string): void {
+    this.#killers.set(mutant, 'test')
+    this.#line('killed', mutant, `by ${file}, after ${this.passed(mutant).seeds} seeds passed`)
+  }
+
+  /** Prints the survivors and the summary. False: the run has failed. */
+  finish(hasRunTests: boolean): boolean {
+    for (const mutant of this.alive) {
+      const { seeds, files } = this.passed(mutant)
+      const note = mutant.equivalent === undefined ? '' : `; equivalent: ${mutant.equivalent}`
+      if (seeds + files === 0) this.#line('never reached', mutant, `it changed no value in any run${note}`)
+      else this.#line('survived', mutant, `${seeds} seeds and ${files} test files passed${note}`)
+    }
+    return [this.#finishNamed(), this.#finishGenerated(hasRunTests)].every(Boolean)
+  }
+
+  #finishNamed(): boolean {
+    const named = this.#mutants.filter(({ name }) => name !== undefined)
+    if (named.length === 0) return true
+    const killed = named.filter(mutant => this.#killers.get(mutant) === 'seed')
+    const missed = named.filter(mutant => mutant.equivalent === undefined && !killed.includes(mutant))
+    const refuted = named.filter(mutant => mutant.equivalent !== undefined && this.#killers.has(mutant))
+    this.#print(`${named.length} named mutants: seeds kill ${killed.length}`)
+    if (missed.length > 0) this.#print(`FAIL: no seed kills ${missed.map(({ id }) => id).join()}`)
+    if (refuted.length > 0) this.#print(`FAIL: marked as equivalent, but killed: ${refuted.map(({ id }) => id).join()}`)
+    return missed.length + refuted.length === 0
+  }
+
+  #finishGenerated(hasRunTests: boolean): boolean {
+    const killers = this.#mutants.filter(({ name }) => name === undefined).map(mutant => this.#killers.get(mutant))
+    if (killers.length === 0) return true
+    const meets = (who: string, count: number, percentMin: number): boolean => {
+      const percent = (100 * count) / killers.length
+      const verdict = percent < percentMin ? `FAIL: below ${percentMin} %` : 'ok'
+      this.#print(`${killers.length} generated mutants: ${who} kill ${count} (${percent.toFixed(1)} %), ${verdict}`)
+      return percent >= percentMin
+    }
+    const bySeeds = meets('seeds', killers.filter(killer => killer === 'seed').length, BY_SEEDS_PERCENT_MIN)
+    return (!hasRunTests || meets('all tests', killers.filter(Boolean).length, BY_ALL_PERCENT_MIN)) && bySeeds
+  }
+
+  #line(verdict: string, mutant: Mutant, detail: string): void {
+    this.#print(`${verdict.padEnd(13)} ${mutant.id.padEnd(8)} ${describeMutant(mutant)} | ${detail}`)
+  }
+}

@@ -1,0 +1,123 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { expect, onTestFinished, test } from 'vitest'
+import type { Mutant } from './mutant.ts'
+import { Scoreboard } from './scoreboard.ts'
+import { runSeeds } from './seed-stage.ts'
+import { type SeedRequest, type SeedResult, SimulatorProcess } from './simulator.ts'
+
+function mutant(id: string, named: Pick<Mutant, 'name' | 'equivalent'> = {}): Mutant {
+  return {
+    id,
+    file: 'f.ts',
+    within: 'f',
+    text: 'a',
+    start: 0,
+    end: 1,
+    change: { kind: 'force', value: true },
+    ...named
+  }
+}
+
+async function measure(
+  ids: readonly string[],
+  respond: (request: SeedRequest) => Partial<SeedResult>,
+  stop = () => {}
+) {
+  const lines: string[] = []
+  const requests: SeedRequest[] = []
+  const board = new Scoreboard(
+    ids.map(id => mutant(id)),
+    line => lines.push(line)
+  )
+  const run = (request: SeedRequest): Promise<SeedResult> => {
+    requests.push(request)
+    return Promise.resolve({ failure: null, infected: [], lines: [], ...respond(request) })
+  }
+  await runSeeds(board, { simulators: [{ run, stop }], firstSeed: 1, seedCount: 20, triesMax: 4, onProgress() {} })
+  board.finish(false)
+  return { lines, seedsOf: (id: string) => requests.filter(({ mutantId }) => mutantId === id).map(({ seed }) => seed) }
+}
+
+test('a mutant runs only on the seeds that infect it, until one fails or its tries are used up', async () => {
+  const { lines, seedsOf } = await measure(['weak', 'strong', 'unreached'], ({ seed, mutantId }) => ({
+    infected: seed % 3 === 0 ? ['weak', 'strong'] : [],
+    failure: mutantId === 'weak' && seed === 6 ? 'LOST' : null
+  }))
+  expect(['weak', 'strong', 'unreached'].map(seedsOf)).toEqual([[3, 6], [3, 6, 9, 12], []])
+  expect(lines[0]).toMatch(/^killed +weak .*by seed 6 with LOST .*--only weak --seed 6 --trace/)
+  expect(lines[1]).toMatch(/^survived +strong .*4 seeds/)
+  expect(lines[2]).toMatch(/^never reached unreached/)
+})
+
+test('a seed that fails without a mutant ends the run', async () => {
+  await expect(measure(['a'], () => ({ failure: 'LOST' }))).rejects.toThrow('seed 1 fails with LOST without a mutant')
+})
+
+test('a mutant is not killed by the state that another one has left in the process', async () => {
+  let isCorrupt = false
+  const respond = ({ mutantId }: SeedRequest): Partial<SeedResult> => {
+    const failure = isCorrupt ? 'CRASH' : null
+    isCorrupt ||= mutantId === 'corrupting'
+    return { infected: ['corrupting', 'harmless'], failure }
+  }
+  const { lines } = await measure(['corrupting', 'harmless'], respond, () => (isCorrupt = false))
+  expect(lines.filter(line => line.startsWith('survived'))).toHaveLength(2)
+})
+
+test.each([
+  [80, 15, true],
+  [79, 21, false],
+  [80, 14, false]
+])('with %i % killed by seeds and %i % by tests, passing is %s', (bySeeds, byTests, hasPassed) => {
+  const mutants = Array.from({ length: 100 }, (_, index) => mutant(String(index)))
+  const board = new Scoreboard(mutants, () => {})
+  for (const each of mutants.slice(0, bySeeds)) board.killedBySeed(each, 1, 'LOST')
+  for (const each of mutants.slice(bySeeds, bySeeds + byTests)) board.killedByTest(each, 'a.test.ts')
+  expect(board.finish(true)).toBe(hasPassed)
+})
+
+test('a named mutant must be killed by a seed, or be equivalent and survive', () => {
+  const outcomes = (named: Mutant): boolean[] =>
+    ['seed', 'test', 'none'].map(killer => {
+      const board = new Scoreboard([named], () => {})
+      if (killer === 'seed') board.killedBySeed(named, 1, 'LOST')
+      if (killer === 'test') board.killedByTest(named, 'a.test.ts')
+      return board.finish(true)
+    })
+  expect(outcomes(mutant('a', { name: 'a fault' }))).toEqual([true, false, false])
+  expect(outcomes(mutant('a', { name: 'a fault', equivalent: 'a second guard' }))).toEqual([false, false, true])
+})
+
+function processOf(source: string, watchdogMs?: number): SimulatorProcess {
+  const directory = mkdtempSync(path.join(tmpdir(), 'streambus-mutant-'))
+  const script = path.join(directory, 'worker.mjs')
+  writeFileSync(script, source)
+  const simulator = new SimulatorProcess(pathToFileURL(script), watchdogMs)
+  onTestFinished(() => {
+    simulator.stop()
+    rmSync(directory, { recursive: true })
+  })
+  return simulator
+}
+
+const WORKER = `
+  process.on('message', ({ mutantId }) => {
+    if (mutantId === 'crash') throw new Error('crashed')
+    while (mutantId === 'hang');
+    process.send({ failure: null })
+  })
+  process.send('ready')`
+
+test('a crash or an endless loop fails the run, and the next run gets a new process', async () => {
+  const simulator = processOf(WORKER)
+  expect(await simulator.run({ seed: 1, mutantId: 'crash' })).toMatchObject({ failure: 'PROCESS_EXIT' })
+  expect(await simulator.run({ seed: 1, mutantId: null })).toEqual({ failure: null })
+  expect(await processOf(WORKER, 50).run({ seed: 1, mutantId: 'hang' })).toMatchObject({ failure: 'HANG' })
+})
+
+test('a simulator that does not load kills no mutant', async () => {
+  await expect(processOf("throw new Error('no module')").run({ seed: 1, mutantId: 'a' })).rejects.toThrow('no module')
+})

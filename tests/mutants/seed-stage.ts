@@ -1,0 +1,62 @@
+// The first stage: runs each mutant on the random seeds that infect it, until one of them fails.
+import type { Mutant } from './mutant.ts'
+import { distribute } from './parallel.ts'
+import type { Scoreboard } from './scoreboard.ts'
+import type { Simulator } from './simulator.ts'
+
+/** Each later round doubles the number of seeds, so a run that kills all its mutants early needs few baseline runs. */
+const FIRST_ROUND_SEEDS = 4
+
+export interface SeedStageOptions {
+  readonly simulators: readonly Simulator[]
+  readonly firstSeed: number
+  readonly seedCount: number
+  /** The most runs of one mutant. */
+  readonly triesMax: number
+  readonly onProgress: (line: string) => void
+}
+
+/** Throws if a seed fails without a mutant. */
+export async function runSeeds(board: Scoreboard, options: SeedStageOptions): Promise<void> {
+  const { simulators, firstSeed, seedCount, triesMax, onProgress } = options
+  const pending = (): Mutant[] => board.alive.filter(mutant => board.passed(mutant).seeds < triesMax)
+  for (let done = 0; done < seedCount && pending().length > 0; ) {
+    const length = Math.min(Math.max(done, FIRST_ROUND_SEEDS), seedCount - done)
+    const seeds = Array.from({ length }, (_, i) => firstSeed + done + i)
+    const infectedBy = new Map<number, ReadonlySet<string>>()
+    await distribute(simulators, seeds, async (seed, simulator) => {
+      infectedBy.set(seed, await runBaseline(simulator, seed))
+    })
+    await distribute(simulators, pending(), async (mutant, simulator) => {
+      const passed = board.passed(mutant)
+      for (const seed of seeds.filter(each => infectedBy.get(each)?.has(mutant.id)).slice(0, triesMax - passed.seeds)) {
+        const failure = await runMutant(simulator, seed, mutant.id)
+        if (failure !== null) return board.killedBySeed(mutant, seed, failure)
+        passed.seeds++
+      }
+    })
+    done += length
+    onProgress(`after ${done} seeds, ${board.alive.length} mutants are alive`)
+  }
+}
+
+async function runBaseline(simulator: Simulator, seed: number): Promise<ReadonlySet<string>> {
+  const { failure, infected, lines } = await simulator.run({ seed, mutantId: null })
+  if (failure === null) return new Set(infected)
+  const replay = `npm run test:long safety-sim -- --seed ${seed} --trace`
+  throw new Error(
+    [`seed ${seed} fails with ${failure} without a mutant; fix that first: ${replay}`, ...lines].join('\n')
+  )
+}
+
+/** An earlier mutant may have corrupted the process's global state, so a failure counts only if the baseline passes. */
+async function runMutant(simulator: Simulator, seed: number, mutantId: string): Promise<string | null> {
+  const { failure } = await simulator.run({ seed, mutantId })
+  if (failure === null) return null
+  const isProcessGone = failure === 'HANG' || failure === 'PROCESS_EXIT'
+  if (isProcessGone || (await simulator.run({ seed, mutantId: null })).failure === null) return failure
+  simulator.stop()
+  const repeated = await simulator.run({ seed, mutantId })
+  simulator.stop()
+  return repeated.failure
+}
