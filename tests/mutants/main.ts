@@ -6,12 +6,13 @@ import { describeMutant, type Mutant } from './mutant.ts'
 import { Scoreboard } from './scoreboard.ts'
 import { runSeeds } from './seed-stage.ts'
 import { type Simulator, SimulatorProcess } from './simulator.ts'
-import { runTests } from './test-stage.ts'
+import { runTests, TEST_GROUPS } from './test-stage.ts'
 
 const USAGE = `usage: npm run test:long mutants -- [options]
 
-A mutant is one changed condition in the broker. A seed of safety-sim or a test kills it by failing. The run fails unless
-seeds kill every named mutant and 80 % of the generated ones, and seeds and other tests together kill 95 % of those.
+A mutant is one changed condition in the broker. A seed of safety-sim or a test kills it by failing.
+The run fails unless seeds kill every named mutant and 80 % of the generated ones, and seeds and other tests
+together kill 95 % of the generated ones.
 
   --sample N   the named mutants and N generated ones, always the same (default 200)
   --all        the named mutants and all generated ones
@@ -21,6 +22,7 @@ seeds kill every named mutant and 80 % of the generated ones, and seeds and othe
   --seed S     the first seed (default 1)
   --seeds N    the most seeds to use (default 2000; 1 with --seed)
   --tries N    the most runs of one mutant; it runs only on seeds in which it changes a value (default 100)
+  --tests GLOB the test files for the mutants that no seed kills (default: unit tests, then scripted simulations)
   --no-tests   skips the other tests, and the 95 % criterion
   --jobs N     parallel processes (default: the number of cores)
   --trace      with --only ID and --seed S: prints every event of that run`
@@ -36,6 +38,7 @@ const { values } = parseOptions(USAGE, {
     seed: text,
     seeds: text,
     tries: text,
+    tests: text,
     'no-tests': flag,
     jobs: text,
     trace: flag
@@ -84,7 +87,8 @@ async function measure(mutants: readonly Mutant[], simulators: readonly Simulato
     onProgress: console.log
   })
   stopSimulators()
-  if (!values['no-tests']) await runTests(board, simulators.length, console.log)
+  const groups = values.tests === undefined ? TEST_GROUPS : [values.tests]
+  if (!values['no-tests']) await runTests(board, { groups, jobs: simulators.length, onProgress: console.log })
   return board.finish(!values['no-tests'])
 }
 

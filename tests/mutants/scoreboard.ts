@@ -20,7 +20,7 @@ export class Scoreboard {
     return this.#mutants.filter(mutant => !this.#killers.has(mutant))
   }
 
-  /** How many seeds and test files have passed with the mutant, although it changed a value in them. The stages count. */
+  /** Counters for the seeds and test files that have passed although the mutant changed a value in them. */
   passed(mutant: Mutant): { seeds: number; files: number } {
     const counts = this.#passed.get(mutant) ?? { seeds: 0, files: 0 }
     this.#passed.set(mutant, counts)

@@ -11,7 +11,7 @@ import type { LogEntry } from './test-preload.ts'
 const ROOT = path.resolve(import.meta.dirname, '../..')
 
 /** The cheapest first. A group is not run at all once every mutant is killed. */
-const TEST_GROUPS = [
+export const TEST_GROUPS: readonly string[] = [
   'packages/broker/test/{controller,partition,replication}/**/*.test.ts',
   'packages/broker/test/cluster/*.test.ts',
   'tests/sim/cluster/*.test.ts'
@@ -42,13 +42,21 @@ interface Baseline {
   readonly infected: ReadonlySet<string | undefined>
 }
 
+export interface TestStageOptions {
+  /** Glob patterns of test files, in the order in which they are tried. */
+  readonly groups: readonly string[]
+  readonly jobs: number
+  readonly onProgress: (line: string) => void
+}
+
 /** Throws if a test fails without a mutant. */
-export async function runTests(board: Scoreboard, jobs: number, onProgress: (line: string) => void): Promise<void> {
+export async function runTests(board: Scoreboard, { groups, jobs, onProgress }: TestStageOptions): Promise<void> {
   const workers = Array.from({ length: jobs }, (_, index) => index)
-  for (const pattern of TEST_GROUPS) {
+  for (const pattern of groups) {
     if (board.alive.length === 0) return
     onProgress(`running ${pattern} for ${board.alive.map(({ id }) => id).join()}`)
     const files = globSync(pattern, { cwd: ROOT }).map(relative).toSorted()
+    if (files.length === 0) throw new Error(`no test file matches ${pattern}; paths are relative to the repository`)
     const shares = workers.map(worker => files.filter((_, index) => index % jobs === worker))
     const baselines = (await Promise.all(shares.filter(share => share.length > 0).map(runBaselines))).flat()
     baselines.sort((a, b) => a.durationMs - b.durationMs)

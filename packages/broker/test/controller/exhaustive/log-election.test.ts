@@ -148,10 +148,11 @@ function keepsCommitted(each: Case): boolean {
 
 /**
  * The only eligible replica has a bad disk, but another replica has exactly the committed records. No log contradicts
- * them and there was no unclean election, because the reports could not show then which records were committed.
+ * them, and the last one is not older than an unclean election: otherwise no report shows which were committed.
  */
 function hasOnlyIneligibleCopy({ replicas, committed, before }: Case): boolean {
-  if (replicas.some(isGoodAndEligible) || before.uncleanEpoch !== undefined) return false
+  const isFromLatestHistory = Number(committed.at(-1) ?? -1) >= (before.uncleanEpoch ?? -1)
+  if (replicas.some(isGoodAndEligible) || !isFromLatestHistory) return false
   const hasCopy = replicas.some(({ disk, records }) => disk === 'good' && records === committed)
   return hasCopy && replicas.every(({ records }) => committed.startsWith(records))
 }
@@ -218,6 +219,14 @@ describe('electByLogs', () => {
     'one crashed replica is not elected by itself': {
       when: ({ mode, responders }) => !mode.mayForget && !mode.isGraceful && responders.length === 1,
       holds: each => !isElected(each)
+    },
+    'an empty log from before an unclean election does not win against an eligible replica with records': {
+      when: each =>
+        isElected(each) &&
+        each.before.uncleanEpoch !== undefined &&
+        eligibleAmong(each.responders).some(log => isReadable(log) && log.start < log.records.length),
+      holds: ({ winner, committed }) =>
+        winner !== undefined && (winner.start < winner.records.length || committed.startsWith(winner.records))
     },
     'a clean winner serves no record that every eligible replica has deleted': {
       when: isClean,
