@@ -75,8 +75,8 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     name: 'a longer log outside the ELR is ignored',
     file: 'controller/log-election.ts',
     within: 'findComplete',
-    text: 'candidates.find(other => isIntact(other) && extendsLog(other, best, partition)) ?? best',
-    replacement: 'best'
+    text: 'extendsLog(other, best, partition)',
+    replacement: 'false'
   },
   {
     id: 'm4',
@@ -130,7 +130,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     id: 'm10',
     name: 'a follower joins the ISR with an old log start',
     file: 'partition/isr-tracker.ts',
-    within: '#propose',
+    within: 'hasCommitted',
     text: 'follower.logStartOffset >= logStartOffset',
     replacement: 'true'
   },

@@ -38,6 +38,7 @@ export const SCOPE: Readonly<Record<string, Exclusions>> = {
   'partition/isr-tracker.ts': {
     reporting: [
       'lags',
+      'purgeHolds',
       'isAdding',
       '#adopt: wasInSync && !isInSync',
       '#adopt: isInSync && !wasInSync',
@@ -79,12 +80,10 @@ export const SCOPE: Readonly<Record<string, Exclusions>> = {
   },
   'replication/follower-sessions.ts': {},
   'replication/following.ts': {
-    reporting: [
-      "#append: error.errorName === 'CORRUPT_MESSAGE'",
-      '#outOfRange: if (!isEmpty) this.#events.truncated(this.replica, logEndOffset, logStartOffset)'
-    ]
+    reporting: ["#append: error.errorName === 'CORRUPT_MESSAGE'", '#restart: logStartOffset < logEndOffset']
   },
   'replication/replica-repair.ts': {
     reporting: ['#report', 'review: replica !== null']
-  }
+  },
+  'replication/stuck-leaders.ts': {}
 }

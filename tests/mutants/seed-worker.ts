@@ -1,8 +1,10 @@
 // A child process that simulates one seed per request, with the requested mutant.
 import { setImmediate } from 'node:timers/promises'
+import { loadPoints } from '../sim/cluster/load-points.ts'
 import { mutantSwitch } from './hook.ts'
 import type { SeedRequest, SeedResult } from './simulator.ts'
 
+loadPoints()
 // A static import would load the broker before the module hooks are registered.
 const { simulateSafety } = await import('../sim/cluster/safety/simulate-safety.ts')
 

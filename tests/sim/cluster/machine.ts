@@ -116,7 +116,7 @@ export class Machine {
   async #run(life: ProcessClock, prng: Random): Promise<void> {
     const { timeline, tcp, seeds, settings, onAlarm } = this.#options
     const name = nameOf(this.id)
-    const log = this.#log()
+    const log = this.#log(life)
     const common = { disk: this.#disk, clock: life, prng, sockets: tcp.socketsOf(name, life) }
     try {
       const config = await identified(await configOf(this.id, seeds(), settings), { ...common, log: () => log })
@@ -246,9 +246,12 @@ export class Machine {
   }
 
   /** What the product says goes into the transcript. */
-  #log(): Log {
+  #log(life: ProcessClock): Log {
     const write: Log['write'] = (level, message, fields = {}) => {
       if (level === 'debug') return
+      // The broker survives these, but each is a bug.
+      if (BUG_EVENTS.has(String(fields['event'])) && !life.isOver && !this.#mayExit)
+        this.#options.onAlarm(`${nameOf(this.id)} logs that ${message}: ${(fields['err'] as Error | undefined)?.stack}`)
       const said = Object.entries(fields)
         .filter(([name, value]) => !UNTOLD.has(name) && value !== undefined)
         .map(([name, value]) => `${name}=${value instanceof Error ? value.message : String(value)}`)
@@ -270,6 +273,8 @@ export class Machine {
 
 /** What differs from one process of the simulation to the next, or helps no reader. */
 const UNTOLD: ReadonlySet<string> = new Set(['event', 'pid', 'node_version', 'log_dir', 'log_dirs', 'admin', 'kafka'])
+
+const BUG_EVENTS: ReadonlySet<string> = new Set(['handler_failed', 'partition_change_rejected'])
 
 const LOG_CONTROL = {
   rootLevel: 'info',

@@ -25,6 +25,7 @@ export class SimSocket extends Duplex {
   readonly remoteAddress: string
   readonly remotePort: number
   readonly localAddress = ''
+  bytesRead = 0
   readonly #system: System
   /** Before there is a connection: what waits for it. */
   #early: Segment[] | null = []
@@ -59,6 +60,7 @@ export class SimSocket extends Duplex {
     this.life.turn(() => {
       if (this.destroyed) return
       this.#touch()
+      if (typeof segment !== 'string') this.bytesRead += segment.length
       if (segment === 'end') this.push(null)
       else if (segment === 'reset') this.destroy(failure(this.#send === null ? 'ECONNREFUSED' : 'ECONNRESET'))
       else this.push(segment)

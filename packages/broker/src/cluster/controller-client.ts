@@ -1,4 +1,5 @@
 // Sends commands to the active controller, which may be this broker, and turns failures into Kafka errors.
+import { type ErrorName, errorByCode } from '@streambus/protocol'
 import { type Decide, type Refusal, refuse } from '../controller/command-queue.ts'
 import type { Commands } from '../controller/controller.ts'
 import type { ControllerEvent } from '../controller/controller-probe.ts'
@@ -67,6 +68,10 @@ export class ControllerClient {
       cluster: {
         ...this.cluster,
         register: registration => this.#retry(() => this.cluster.register(registration)),
+        electLeaders: (partitions, isUnclean) =>
+          this.cluster.electLeaders(partitions, isUnclean).catch(onRejected(refusal => errorsFor(partitions, refusal))),
+        reassign: requested =>
+          this.cluster.reassign(requested).catch(onRejected(refusal => errorsFor(requested, refusal))),
         unregister: nodeId => this.cluster.unregister(nodeId).catch(onRejected(refusal => refusal)),
         raiseVersion: raise => this.cluster.raiseVersion(raise).catch(onRejected(refusal => refusal))
       },
@@ -166,6 +171,10 @@ export class ControllerClient {
       }
     }
   }
+}
+
+function errorsFor(partitions: readonly unknown[], { errorCode }: Refusal): ErrorName[] {
+  return partitions.map(() => errorByCode(errorCode).name as ErrorName)
 }
 
 /** A rejection handler that maps ProposalRefused to a result and rethrows other errors. */

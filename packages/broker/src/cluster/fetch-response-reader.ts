@@ -12,15 +12,13 @@ const READ_BYTES_MIN = 64 * 1024
 export class FetchResponseReader implements ReadInto, AnswerSource {
   readonly #pool: BufferPool
   readonly #frameBytesMax: number
-  readonly #onBytes: () => void
   #onResponse: (frame: Buffer) => void = () => {}
   #onError: (error: Error) => void = () => {}
   #own: Buffer | null = null
   #ownBytes = 0
   #used: Buffer | null = null
 
-  constructor(pool: BufferPool, frameBytesMax: number, onBytes: () => void = () => {}) {
-    this.#onBytes = onBytes
+  constructor(pool: BufferPool, frameBytesMax: number) {
     this.#pool = pool
     this.#frameBytesMax = frameBytesMax
   }
@@ -36,7 +34,6 @@ export class FetchResponseReader implements ReadInto, AnswerSource {
   }
 
   callback(count: number): boolean {
-    this.#onBytes()
     this.#giveBack()
     this.#ownBytes += count
     try {

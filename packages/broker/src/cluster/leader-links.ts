@@ -23,11 +23,15 @@ export interface LeaderLinkOptions {
 export class TcpLeaderLink implements LeaderLink {
   readonly #options: LeaderLinkOptions
   #connection: Promise<Connection> | null = null
+  #socket: Socket | null = null
   #isClosed = false
-  lastReceivedMs = 0
 
   constructor(options: LeaderLinkOptions) {
     this.#options = options
+  }
+
+  get receivedBytes(): number {
+    return this.#socket?.bytesRead ?? 0
   }
 
   async fetch(request: Input<FetchRequest>): Promise<FetchResponse> {
@@ -58,9 +62,7 @@ export class TcpLeaderLink implements LeaderLink {
     const address = { host: 'leader', port: 0 }
     // Loaded by the first fetch, because a single broker needs no client.
     const client = await import('@streambus/wire-client')
-    const answers = new FetchResponseReader(this.#options.pool, RESPONSE_BYTES_MAX, () => {
-      this.lastReceivedMs = clock.monotonicMs()
-    })
+    const answers = new FetchResponseReader(this.#options.pool, RESPONSE_BYTES_MAX)
     const dial = (): Promise<Socket> => this.#dial(answers)
     const connectTimeoutMs = CONNECT_TIMEOUT_MS
     return client.Connection.open({ address, clientId: 'replica', connectTimeoutMs, clock, dial, answers })
@@ -68,7 +70,9 @@ export class TcpLeaderLink implements LeaderLink {
 
   async #dial(answers: FetchResponseReader): Promise<Socket> {
     try {
-      return (await this.#options.dial(answers)).once('close', () => answers.close())
+      const socket = await this.#options.dial(answers)
+      this.#socket = socket
+      return socket.once('close', () => answers.close())
     } catch (error) {
       answers.close()
       throw error

@@ -47,7 +47,7 @@ export function electByLogs(partition: PartitionImage, election: LogElection): P
   return isBehind ? { ...next, logStart: { leaderEpoch: next.leaderEpoch, offset } } : next
 }
 
-/** The most complete log first; equal logs in the order of preferred leadership. */
+/** In the order of preferred leadership. */
 function candidatesOf(partition: PartitionImage, reports: LogElection['reports']): readonly Candidate[] {
   const { replicas, eligible = [], unverified = [], leaderEpoch } = partition
   const candidates = replicas.flatMap((nodeId): Candidate[] => {
@@ -60,7 +60,7 @@ function candidatesOf(partition: PartitionImage, reports: LogElection['reports']
     const isDoubtful = report.condition === 'verified' && unverified.includes(nodeId)
     return [isDoubtful ? { ...candidate, condition: 'intact' } : candidate]
   })
-  return withoutStale(candidates, partition).toSorted((a, b) => compareLogs(b, a))
+  return withoutStale(candidates, partition)
 }
 
 /**
@@ -85,16 +85,16 @@ function findComplete(
 ): Candidate | undefined {
   const eligible = candidates.filter(({ isEligible }) => isEligible)
   const intact = eligible.filter(isIntact)
-  const [best] = intact
+  const [best] = furthestOf(intact)
   if (best === undefined) return undefined
   if (intact.some(({ condition }) => condition === 'verified')) return best
   mark('no eligible log is verified')
-  const needed = election.mayForget ? (partition.eligible?.length ?? 0) : 2
+  const needed = Math.max(2, election.mayForget ? (partition.eligible?.length ?? 0) : 0)
   if (eligible.length < needed && !haveAllReported(partition, election)) return undefined
   if (intact.length > 1) return best
   mark('an eligible log is compared with the others')
   // Without a second eligible log to compare with, a replica that had left the ISR may show that `best` is short.
-  return candidates.find(other => isIntact(other) && extendsLog(other, best, partition)) ?? best
+  return furthestOf(candidates.filter(other => isIntact(other) && extendsLog(other, best, partition)))[0] ?? best
 }
 
 /**
@@ -108,12 +108,11 @@ function findSurvivor(
 ): Candidate | undefined {
   const eligible = candidates.filter(({ isEligible }) => isEligible)
   const consistent = candidates.filter(each => each.isEligible || !eligible.some(other => hasDiverged(each, other)))
-  const [furthest] = consistent
   const isKnown = (nodeId: number): boolean => (election.reports.get(nodeId)?.condition ?? 'offline') !== 'offline'
   const isAllKnown = haveAllReported(partition, election) && (partition.eligible ?? []).every(isKnown)
-  if (furthest === undefined || !isAllKnown) return undefined
+  if (!isAllKnown) return undefined
   mark('every eligible replica is damaged')
-  const tied = consistent.filter(each => compareLogs(each, furthest) === 0)
+  const tied = furthestOf(consistent)
   const isEmpty = ({ condition, endOffset }: Candidate): boolean => condition === 'unreadable' && endOffset === 0
   return tied.find(isIntact) ?? tied.find(({ condition }) => condition === 'damaged') ?? tied.find(isEmpty)
 }
@@ -128,8 +127,7 @@ function findBestEffort(
   election: LogElection
 ): Candidate | undefined {
   mark('an unclean election compares logs')
-  const readable = candidates.filter(isReadable)
-  const tied = readable.filter(each => compareLogs(each, readable[0] as Candidate) === 0)
+  const tied = furthestOf(candidates.filter(isReadable))
   if ((tied[0]?.endOffset ?? 0) === 0 && !haveAllReported(partition, election)) return undefined
   return tied.find(isIntact) ?? tied[0] ?? candidates.find(({ condition }) => condition === 'unreadable')
 }
@@ -148,7 +146,7 @@ function haveAllReported(partition: PartitionImage, { reports, isRemoved }: LogE
 function extendsLog(log: LogReport, other: LogReport, { uncleanEpoch = -1 }: PartitionImage): boolean {
   if (log.endOffset <= other.endOffset) return false
   if (log.lastEpoch < uncleanEpoch) return false
-  if (other.lastEpoch === -1 || log.highWatermark > other.endOffset) return true
+  if (log.highWatermark >= other.endOffset) return true
   return log.epochs.findLast(([, startOffset]) => startOffset < other.endOffset)?.[0] === other.lastEpoch
 }
 
@@ -168,8 +166,13 @@ function isReadable(log: LogReport): boolean {
   return isIntact(log) || log.condition === 'damaged'
 }
 
-/** A log that retention has emptied has no epoch, and is compared by its end alone. */
-function compareLogs(a: LogReport, b: LogReport): number {
-  const byEpoch = a.lastEpoch === -1 || b.lastEpoch === -1 ? 0 : a.lastEpoch - b.lastEpoch
-  return byEpoch || a.endOffset - b.endOffset
+/**
+ * The logs that reach furthest: by last epoch, then by end offset. A log that retention has emptied has no epoch, and
+ * is compared by its end alone with the furthest of the others, which is why this is not a sort order.
+ */
+function furthestOf(logs: readonly Candidate[]): readonly Candidate[] {
+  const lastEpoch = Math.max(...logs.map(log => log.lastEpoch))
+  const latest = logs.filter(log => log.lastEpoch === lastEpoch || log.lastEpoch === -1)
+  const endOffset = Math.max(...latest.map(log => log.endOffset))
+  return latest.filter(log => log.endOffset === endOffset)
 }

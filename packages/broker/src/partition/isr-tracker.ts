@@ -120,6 +120,8 @@ class Follower {
   seenMs = 0
   /** About to join the ISR. The high watermark already waits for it, or it might never catch up. */
   isJoining = false
+  /** Since when it has been unable to append, although its broker still fetches. */
+  stuckSinceMs = Number.POSITIVE_INFINITY
   /** Until when it counts as one quick fetch behind. */
   closeUntilMs = Number.NEGATIVE_INFINITY
   /** At its last fetch it may have been below the purged offset, where it cannot notice a further purge. */
@@ -276,6 +278,7 @@ export class IsrTracker {
     follower.closeUntilMs = isClose || offset >= leader.logEndOffset ? nowMs + JOIN_WAIT_MS : Number.NEGATIVE_INFINITY
     if (offset >= leader.logEndOffset) follower.caughtUpMs = nowMs
     else if (offset >= follower.seenEndOffset) follower.caughtUpMs = Math.max(follower.caughtUpMs, follower.seenMs)
+    if (offset !== follower.endOffset || offset >= leader.logEndOffset) follower.stuckSinceMs = Number.POSITIVE_INFINITY
     follower.contact = contact
     follower.endOffset = offset
     follower.logStartOffset = logStartOffset
@@ -286,6 +289,12 @@ export class IsrTracker {
     this.#evaluate(follower, leader, nowMs)
     this.#propose(leader, nowMs)
     return true
+  }
+
+  /** The follower has not appended the records that it was sent, or has stopped fetching this partition. */
+  stuck(brokerId: number): void {
+    const follower = this.#followers.find(each => each.brokerId === brokerId)
+    if (follower !== undefined) follower.stuckSinceMs = Math.min(follower.stuckSinceMs, this.#host.clock.monotonicMs())
   }
 
   /** Called a few times a second. Removes lagging and silent followers from the ISR. */
@@ -368,8 +377,9 @@ export class IsrTracker {
       this.#host.isEligible(brokerId, contact.brokerEpoch)
   }
 
-  #isLost({ brokerId, contact, caughtUpMs }: Follower, nowMs: number): boolean {
-    const lastContactMs = Math.max(contact?.lastContactMs ?? this.#sinceMs, this.#host.lastPauseEndMs())
+  #isLost({ brokerId, contact, caughtUpMs, stuckSinceMs }: Follower, nowMs: number): boolean {
+    const activeMs = Math.min(contact?.lastContactMs ?? this.#sinceMs, stuckSinceMs)
+    const lastContactMs = Math.max(activeMs, this.#host.lastPauseEndMs())
     return nowMs - caughtUpMs > this.#host.lagMsMax(brokerId) || nowMs - lastContactMs > this.#host.sessionTimeoutMs()
   }
 

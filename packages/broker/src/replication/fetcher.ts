@@ -29,8 +29,8 @@ export interface LeaderLink {
    * connection fails; the next call reconnects.
    */
   fetch(request: Input<FetchRequest>): Promise<FetchResponse>
-  /** The monotonic time at which bytes last arrived. Default: only whole responses count. */
-  readonly lastReceivedMs?: number
+  /** Changes whenever a part of a response arrives. Default: only whole responses count as contact. */
+  readonly receivedBytes?: number
   close(): void
 }
 
@@ -73,6 +73,7 @@ export class Fetcher {
   #timer: Timer | null = null
   #watchdog: Timer | null = null
   #lastContactMs = 0
+  #receivedBytes: number | undefined
   #isPumpScheduled = false
   #isPaused = false
   #isClosed = false
@@ -153,7 +154,7 @@ export class Fetcher {
   #send(): void {
     const session = this.#session
     const number = ++this.#requestCount
-    if (this.#inFlight === 0) this.#lastContactMs = this.#options.clock.monotonicMs()
+    if (this.#inFlight === 0) this.#noteContact()
     this.#watchdog ??= this.#options.clock.after(WAIT_MS_MAX + RESPONSE_TIMEOUT_MS, () => this.#watch())
     const request = this.#request(number)
     this.#inFlight++
@@ -167,14 +168,19 @@ export class Fetcher {
     )
   }
 
+  #noteContact(): void {
+    this.#lastContactMs = this.#options.clock.monotonicMs()
+    this.#receivedBytes = this.#link.receivedBytes
+  }
+
   /** One timer for many requests. */
   #watch(hasRechecked = false): void {
     this.#watchdog = null
     if (this.#inFlight === 0) return
     const { clock, link } = this.#options
     // A large response on a slow link is still arriving.
-    const lastContactMs = Math.max(this.#lastContactMs, this.#link.lastReceivedMs ?? 0)
-    const leftMs = lastContactMs + WAIT_MS_MAX + RESPONSE_TIMEOUT_MS - clock.monotonicMs()
+    if (this.#link.receivedBytes !== this.#receivedBytes) this.#noteContact()
+    const leftMs = this.#lastContactMs + WAIT_MS_MAX + RESPONSE_TIMEOUT_MS - clock.monotonicMs()
     if (leftMs > 0 || !hasRechecked) {
       this.#watchdog = clock.after(Math.max(leftMs, RECHECK_MS), () => this.#watch(leftMs <= 0))
       return
@@ -225,7 +231,7 @@ export class Fetcher {
   #onResponse(response: FetchResponse, number: number): void {
     if (response.errorCode !== Errors.NONE.code) return this.#failed(errorByCode(response.errorCode).name)
     this.#inFlight--
-    this.#lastContactMs = this.#options.clock.monotonicMs()
+    this.#noteContact()
     this.#sessionId = response.sessionId
     this.#pauseMs = 0
     for (const { topicId, partitions } of response.responses) {

@@ -161,6 +161,7 @@ export class FollowerSession implements FollowerContact {
   #forget(topicId: string, index: number): void {
     const partition = this.#partitions.get(topicId, index)
     if (partition === undefined) return
+    partition.leadership?.inSync?.stuck(this.brokerId)
     partition.end()
     this.#ready.delete(partition)
     this.#partitions.delete(topicId, index)
@@ -270,8 +271,12 @@ class SentPartition implements TailWatcher {
   onRequest(requested: FollowedPartition, leader: Leadership | ErrorName): boolean {
     this.#requested = requested
     this.#isAwaited = true
-    // The follower has not appended the records that it got, perhaps because their checksum was wrong.
-    if (requested.fetchOffset === this.#sentOffset) this.leadership?.replica.log.distrust()
+    if (requested.fetchOffset === this.#sentOffset) {
+      mark('a follower does not append what it was sent')
+      // Either its disk fails, or a checksum is wrong.
+      this.leadership?.inSync?.stuck(this.#session.brokerId)
+      this.leadership?.replica.log.distrust()
+    }
     this.#sentOffset = -1
     this.#sentHighWatermark = requested.highWatermark
     this.#sentLogStart = requested.logStartOffset
@@ -385,6 +390,7 @@ class SentPartition implements TailWatcher {
    */
   #skipsReusedOffsets({ replica, inSync }: Leadership, { fetchOffset, lastFetchedEpoch }: FollowedPartition): boolean {
     if (lastFetchedEpoch >= 0 || replica.uncleanEpoch < 0 || fetchOffset <= replica.sharedLogStart) return false
+    mark('an empty follower fetches after an unclean election')
     return inSync?.isUnconfirmed(this.#session.brokerId) === true
   }
 

@@ -162,8 +162,7 @@ export class Following {
     const { logStartOffset, logEndOffset } = this.replica.log
     const isEmpty = logStartOffset === logEndOffset
     if (leaderStart < 0 || leaderStart === logEndOffset || (leaderStart < logEndOffset && !isEmpty)) return 'later'
-    if (leaderStart < logEndOffset) mark('an empty follower restarts at a lower offset')
-    else mark('a follower restarts at a higher offset')
+    mark('a follower is out of range')
     return this.#restart(leaderStart)
   }
 

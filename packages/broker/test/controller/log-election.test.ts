@@ -87,10 +87,11 @@ describe('with one eligible replica', () => {
     expect(run(ONE, { 1: reportOf([0], 'damaged'), 2: reportOf([0, 1]), 3: SHORT }).leader).toBe(2)
   })
 
-  test('if it is lost and the others are down, only an operator can start it empty', () => {
+  test('if it is lost and the others are down, it starts empty only once they are removed', () => {
     const reports = { 1: reportOf([], 'unreadable') }
     expect(run(ONE, reports, { isUncleanAllowed: true }).leader).toBe(-1)
-    expect(run(ONE, reports, { isUncleanAllowed: true, isForced: true }).leader).toBe(1)
+    expect(run(ONE, reports, { isUncleanAllowed: true, isRemoved: () => true }).leader).toBe(1)
+    expect(run(ONE, { 2: reportOf([]) }, { isUncleanAllowed: true }).leader).toBe(-1)
   })
 
   test('records that only it has are not given up without permission', () => {

@@ -68,8 +68,7 @@ async function commitWrite(scene: Scene, core: readonly number[]): Promise<void>
   const { cluster, plan, workload, ledger } = scene
   const { isr = [] } = cluster.partition(ledger) ?? {}
   // An ISR member that still fetches, but slowly, may hold up commits for `replica.lag.time.max.ms`.
-  const isSlow = (id: number): boolean => cluster.tcp.slowLinks.has(nameOf(id))
-  const mayLag = isr.some(id => isSlow(id) || (!core.includes(id) && cluster.machines.get(id)?.isServing === true))
+  const mayLag = isr.some(id => cluster.tcp.slowLinks.has(nameOf(id)))
   const limitMs = COMMIT_MS_MAX + (mayLag ? plan.lagMsMax : 0)
   let isCommitted = false
   for (let waitedMs = 0; !isCommitted; waitedMs += POLL_MS) {

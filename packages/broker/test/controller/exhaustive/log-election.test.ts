@@ -161,8 +161,6 @@ const isCleanWithGoodCopy = (each: Case): boolean => isClean(each) && each.repli
 const isCleanWithIneligibleCopy = (each: Case): boolean => isClean(each) && hasOnlyIneligibleCopy(each)
 const hasCommittedHistory = ({ winner, committed }: Case): boolean => winner?.records.startsWith(committed) === true
 /** An empty log that ends above offset 0 has no leader epoch to compare. */
-const hasEmptiedLog = ({ responders }: Case): boolean =>
-  responders.some(({ records, start }) => start > 0 && start === records.length)
 
 describe('electByLogs', () => {
   testAll<Case>(cases, {
@@ -171,50 +169,25 @@ describe('electByLogs', () => {
       when: isElected,
       holds: ({ winner, responders }) => responders.some(each => each === winner && each.disk !== 'offline')
     },
-    // `compareLogs` is not transitive if one log is empty, so sorting can put a shortened log before a complete one.
     'if an eligible replica has a good disk, a clean winner has every committed record and none that contradicts one': {
       when: isCleanWithGoodCopy,
-      holds: keepsCommitted,
-      isViolated: true
-    },
-    'if an eligible replica has a good disk and no shortened log is empty, a clean winner has every committed record': {
-      when: each =>
-        isCleanWithGoodCopy(each) &&
-        !each.replicas.some(
-          ({ disk, records, start }) => disk === 'shortened' && start > 0 && start === records.length
-        ),
       holds: keepsCommitted
     },
-    // `extendsLog` accepts a deposed leader's uncommitted tail if the eligible log is empty.
     'if an eligible replica has a good disk, a clean winner has never diverged from the committed records': {
       when: isCleanWithGoodCopy,
-      holds: hasCommittedHistory,
-      isViolated: true
-    },
-    'if an eligible replica has a good disk and no log was emptied, a clean winner has never diverged': {
-      when: each => isCleanWithGoodCopy(each) && !hasEmptiedLog(each),
       holds: hasCommittedHistory
     },
     'if an eligible replica has a good disk, an election is unclean only if that is allowed': {
       when: each => isUnclean(each) && each.replicas.some(isGoodAndEligible),
       holds: ({ mode }) => mode.isUncleanAllowed
     },
-    // `extendsLog` rejects a log that starts exactly where the shortened one ends.
     'if only an ineligible replica has all committed records, a clean winner has them too': {
       when: each => isCleanWithIneligibleCopy(each) && !each.mode.mayForget,
-      holds: keepsCommitted,
-      isViolated: true
-    },
-    'if only an ineligible replica has all committed records and none was deleted, a clean winner has them too': {
-      when: each =>
-        isCleanWithIneligibleCopy(each) && !each.mode.mayForget && each.replicas.every(({ start }) => start === 0),
       holds: keepsCommitted
     },
-    // `findComplete` needs only as many reports as there are eligible replicas.
     'with flush.policy=os too, one crashed replica is not elected cleanly by itself': {
       when: each => each.mode.mayForget && each.responders.length === 1,
-      holds: each => !isClean(each),
-      isViolated: true
+      holds: each => !isClean(each)
     },
     'one crashed replica is not elected by itself': {
       when: ({ mode, responders }) => !mode.mayForget && !mode.isGraceful && responders.length === 1,
