@@ -1,19 +1,23 @@
 // Records the durable end of the log, so that corruption is not mistaken for a torn write after a power loss.
-import { crc32c, type Disk, type DiskFile } from '@streambus/base'
+import { type Clock, crc32c, type Disk, type DiskError, type DiskFile, type Timer } from '@streambus/base'
 
 const SLOTS = 2
 /** Slots share no sector: a torn write spoils one. */
 const SLOT_BYTES = 512
 const VALUE_BYTES = 8
+/** One fsync covers all writes of this period, and no commit waits for it. */
+const SYNC_DELAY_MS = 1_000
 
 /**
- * Two slots, written in turn and without a sync: after a kill the mark is exact, after a power cut it may be some
- * seconds old, which only makes it say less. It never says more than was durable.
+ * Two slots, written alternately. After a kill the mark is exact. After a power loss it may lack the writes since its
+ * last fsync, and is then too low. It is never above what was durable.
  */
 export class DurableMark {
   readonly #file: DiskFile
   readonly #bytes = Buffer.alloc(VALUE_BYTES + 4)
   #slot = 0
+  #syncTimer: Timer | null = null
+  #isClosed = false
   readonly offset: number
 
   constructor(disk: Disk, path: string) {
@@ -27,13 +31,25 @@ export class DurableMark {
     this.#writeSlot(this.#slot, offset)
   }
 
-  /** What was durable is about to be cut: no slot may promise more than `offset` when this returns. */
-  lowerTo(offset: number): void {
+  /** Schedules a background fsync, unless one is scheduled already. */
+  syncSoon(clock: Clock, onFatal: (error: DiskError) => void): void {
+    this.#syncTimer ??= clock.after(SYNC_DELAY_MS, () => {
+      this.#syncTimer = null
+      this.#file.sync(error => {
+        if (error !== null && !this.#isClosed) onFatal(error)
+      })
+    })
+  }
+
+  /** Sets both slots, so it can also lower the mark before a truncation. Durable when it returns. */
+  reset(offset: number): void {
     for (let slot = 0; slot < SLOTS; slot++) this.#writeSlot(slot, offset)
     this.#file.syncNow()
   }
 
   close(): void {
+    this.#isClosed = true
+    this.#syncTimer?.cancel()
     this.#file.close()
   }
 

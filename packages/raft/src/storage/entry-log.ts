@@ -3,6 +3,7 @@ import { assert, type Clock, type Disk, type DiskError, microtask } from '@strea
 import { summaryOfBuilt } from '@streambus/protocol/records'
 import {
   type IndexFiles,
+  type KeptTail,
   LOG_CONFIG_DEFAULTS,
   Log,
   type LogConfig,
@@ -11,6 +12,7 @@ import {
   SILENT_LOG_PROBE
 } from '@streambus/storage-log'
 import type { Entry, Position } from '../core/entry.ts'
+import { isCorruptTail } from './corrupt-tail.ts'
 import { DurableMark } from './durable-mark.ts'
 import { EntryBatches } from './entry-batches.ts'
 import type { LogCopy } from './log-copy.ts'
@@ -53,6 +55,8 @@ export class EntryLog {
   readonly #log: Log
   readonly #batches: EntryBatches
   #waiting: Waiting[] = []
+  /** How far the log must reach when it is opened. */
+  #expectedEndOffset: number
   #promisedBytes = 0
   #isClosed = false
 
@@ -63,18 +67,19 @@ export class EntryLog {
     const isNew = !options.disk.exists(options.directory)
     let isOpen = false
     this.#mark = new DurableMark(options.disk, markPath(options.directory))
+    this.#expectedEndOffset = this.#mark.offset
     try {
       this.#log = Log.open({
         ...options,
         config: CONFIG,
-        probe: withoutFalseAlarms(options.probe ?? SILENT_LOG_PROBE),
+        probe: withoutFalseAlarms(options.probe ?? SILENT_LOG_PROBE, tail => this.#markIfCorrupt(tail)),
         cleanStart: false,
         storesLostRanges: false,
         ...(isNew ? { logStartOffset: options.beginsAt } : {}),
         recoveryPoint: this.#mark.offset,
         lowerRecoveryPoint: offset => {
           // Not for a damaged segment that a start sets aside: whoever fills the log again must know how far it went.
-          if (isOpen) this.#mark.lowerTo(offset)
+          if (isOpen) this.#mark.reset(offset)
         }
       })
       isOpen = true
@@ -103,7 +108,7 @@ export class EntryLog {
   /** The log is not there any more, and nothing is expected of the next one. */
   static forget(disk: Disk, directory: string): void {
     const mark = new DurableMark(disk, markPath(directory))
-    mark.lowerTo(0)
+    mark.reset(0)
     mark.close()
   }
 
@@ -230,6 +235,8 @@ export class EntryLog {
     const { durableEndOffset } = this.#log
     // Before anybody is told: what was confirmed must not look like a torn tail after a crash.
     this.#mark.write(durableEndOffset)
+    // A single voter has the log's copy as a second record of its end.
+    if (!this.#options.copy.isActive) this.#mark.syncSoon(this.#options.clock, this.#options.onFatal)
     while (this.#waiting[0] !== undefined && this.#waiting[0].endOffset <= durableEndOffset) {
       this.#waiting.shift()?.durable()
     }
@@ -240,10 +247,17 @@ export class EntryLog {
     for (const waiting of this.#waiting) waiting.endOffset = Math.min(waiting.endOffset, logEndOffset)
   }
 
+  /** Runs before recovery truncates the tail, so that the evidence of a lost entry survives another crash. */
+  #markIfCorrupt(tail: KeptTail): void {
+    if (!isCorruptTail(this.#options.disk, tail)) return
+    this.#expectedEndOffset = tail.fromOffset + 1
+    this.#mark.reset(this.#expectedEndOffset)
+  }
+
   /** A log that ends before what was durable has lost something, however whole it looks. */
   #checkReach(): void {
-    if (this.#log.logEndOffset >= this.#mark.offset) return
-    const problem = `it ends at ${this.#log.logEndOffset}, but was durable up to ${this.#mark.offset}`
+    if (this.#log.logEndOffset >= this.#expectedEndOffset) return
+    const problem = `it ends at ${this.#log.logEndOffset}, but was durable up to ${this.#expectedEndOffset}`
     this.#log.closeUnclean()
     throw this.#corrupt(problem)
   }
@@ -257,12 +271,13 @@ export class EntryLog {
  * Zeros that were reserved are no torn end: only what was set aside is. And a log begins behind its first snapshot, not
  * at 0: whether it reaches back to the snapshot, its storage checks.
  */
-function withoutFalseAlarms(probe: LogProbe): LogProbe {
+function withoutFalseAlarms(probe: LogProbe, onTail: (tail: KeptTail) => void): LogProbe {
   let setAsideBytes = 0
   return {
     ...probe,
     tailSetAside(tail) {
       setAsideBytes = tail.bytes
+      onTail(tail)
       probe.tailSetAside(tail)
     },
     recovered: (scannedBytes, cutBytes) => probe.recovered(scannedBytes, Math.min(cutBytes, setAsideBytes)),

@@ -26,6 +26,11 @@ export class LogCopy {
     this.#batches = new EntryBatches(clock)
   }
 
+  /** Whether it is being written, which is so only for a single voter. */
+  get isActive(): boolean {
+    return this.#file !== null
+  }
+
   /** What `read` would return, without its cost. Null: nothing. Throws DiskError. */
   range(): CopiedRange | null {
     let first: Position | null = null

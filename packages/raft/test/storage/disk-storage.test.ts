@@ -304,3 +304,57 @@ test('pieces of a snapshot that is on its way survive a restart', async () => {
   const pieces = await new Promise(resolve => again.storage.completeReceived(snapshot, 3, resolve))
   expect(String(pieces)).toBe('a,b,c')
 })
+
+const SEGMENT = '/raft/log/00000000000000000002.log'
+
+/** A voter of three that has acknowledged entries 2 and 3. The last one spans three sectors. */
+async function acknowledged(
+  clock = new ManualClock()
+): Promise<Place & { readonly lastAt: number; readonly end: number }> {
+  const place = { ...newPlace(), clock }
+  const opened = await open(place)
+  await opened.storage.found(THREE, [])
+  await write(place, opened, [command(2, 1)])
+  const lastAt = place.disk.sizeOf(SEGMENT) as number
+  await write(place, opened, [{ ...command(3, 1), command: Buffer.alloc(1_000, 'x') } as Entry])
+  const end = place.disk.sizeOf(SEGMENT) as number
+  zero(place.disk, end, 4_096)
+  return { ...place, lastAt, end }
+}
+
+function zero(disk: MemoryDisk, position: number, count: number): void {
+  const file = disk.open(SEGMENT)
+  file.write([Buffer.alloc(count)], position)
+  file.syncNow()
+  file.close()
+}
+
+test('after a power loss, a flipped bit in the last entry is not taken for a torn write', async () => {
+  const { lastAt, end } = await acknowledged()
+  const header = Array.from({ length: 70 }, (_, i) => lastAt + i)
+  for (const at of [...header, 600, end - 1]) {
+    const place = await acknowledged()
+    place.disk.crash()
+    place.disk.flipBit(SEGMENT, at, at % 8)
+    expect([at, (await open(place)).stored.recoverTo?.index]).toEqual([at, 3])
+  }
+})
+
+test.for([0, 1, 2])('a last entry without its sector %i is torn, and the node still votes', async sector => {
+  const place = await acknowledged()
+  place.disk.crash()
+  const from = Math.max(place.lastAt, sector * 512)
+  zero(place.disk, from, (sector + 1) * 512 - from)
+  const opened = await open(place)
+  expect([opened.stored.recoverTo, positions(opened)]).toEqual([null, ['2@1']])
+})
+
+test('a second after a commit, its entry cannot vanish unnoticed in a power loss', async () => {
+  const clock = new ManualClock()
+  const place = await acknowledged(clock)
+  clock.advance(1_000)
+  place.disk.completeSyncs()
+  place.disk.crash()
+  zero(place.disk, place.lastAt, place.end - place.lastAt)
+  expect((await open(place)).stored.recoverTo?.index).toBe(3)
+})
