@@ -26,7 +26,10 @@ export interface ClusterBroker {
   stop(): Promise<void>
   /** Freezes the process and leaves its connections open, like a hung machine. Not with `memory` or on Windows. */
   pause(): Promise<void>
-  /** Restarts it on its data after `kill` or `stop`, or resumes it after `pause`. Resolves when it is ready. */
+  /**
+   * Restarts it on its data after `kill` or `stop`, or resumes it after `pause`. Resolves when it is ready, and rejects
+   * if it exits first.
+   */
   start(): Promise<void>
 }
 
@@ -60,16 +63,22 @@ export function clusterBroker(nodeId: number, node: BrokerNode, setup: Setup): C
     async start() {
       if (spawned?.isPaused !== true) return setup.restart(node)
       spawned.resume()
-      await untilUnfenced(setup, nodeId)
+      await untilUnfenced(setup, spawned, nodeId)
       if (node.agent !== null) await catchUpWithTime(setup.rig, node.agent)
     }
   }
 }
 
 /** Does not wait for a quorum, because the test may be about to resume the other brokers. */
-async function untilUnfenced({ rig }: Setup, nodeId: number): Promise<void> {
+async function untilUnfenced({ rig }: Setup, node: ProcessNode, nodeId: number): Promise<void> {
   await until(`broker ${nodeId} was not unfenced`, async () => {
+    // Without a response of its own, the broker may have exited while it was paused.
+    const isResponding = await node.agent?.nodeId().then(
+      () => true,
+      () => false
+    )
+    node.throwIfExited()
     const isFenced = await Promise.any(rig.agents.map(agent => agent.isFenced(nodeId))).catch(() => false)
-    return isFenced ? null : true
+    return isFenced || isResponding !== true ? null : true
   })
 }

@@ -71,3 +71,17 @@ test.skipIf(process.platform === 'win32')(
     expect(await cluster.records('t')).toMatchObject([{ value: 'a' }])
   }
 )
+
+test.skipIf(process.platform === 'win32')(
+  'start() reports that a paused broker has exited, and then restarts it',
+  async () => {
+    const cluster = await startCluster(1)
+    onTestFinished(() => cluster.stop())
+    const broker = cluster.brokers[0]!
+    await broker.pause()
+    process.kill(broker.pid!, 'SIGKILL')
+    await expect(broker.start()).rejects.toThrow('the broker has exited with SIGKILL: call start() again')
+    await broker.start()
+    expect(broker.isRunning).toBe(true)
+  }
+)

@@ -108,6 +108,14 @@ export class ProcessNode implements BrokerNode {
     this.#current.isPaused = false
   }
 
+  /** Throws with the exit status and the output if the process has exited. */
+  throwIfExited(): void {
+    if (this.isRunning) return
+    const { exitCode, signalCode } = this.#run?.child ?? {}
+    const remedy = 'call start() again to restart it'
+    throw new Error(`the broker has exited with ${exitCode ?? signalCode}: ${remedy}; its output:\n${this.output}`)
+  }
+
   async kill(): Promise<void> {
     if (this.isRunning) {
       this.#current.state = 'stopping'
