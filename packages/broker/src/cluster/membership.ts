@@ -147,7 +147,10 @@ export class Membership {
       member.nodeId === this.#options.nodeId || (liveness.lastContactMs(member) ?? Number.NEGATIVE_INFINITY) >= sinceMs
     const isRegistered = ({ nodeId }: QuorumMember): boolean => store.image.brokers.has(nodeId)
     const rackOf = ({ nodeId }: QuorumMember): string | null => store.image.brokers.get(nodeId)?.rack ?? null
-    return nextVoter({ voters, learners, isRegistered, isAlive, rackOf })
+    // A fenced learner has not completed its startup. If that fails, it must not cost the quorum its majority.
+    const isAble = (member: QuorumMember): boolean =>
+      isAlive(member) && (voters.includes(member) || store.image.brokers.get(member.nodeId)?.isFenced === false)
+    return nextVoter({ voters, learners, isRegistered, isAlive: isAble, rackOf })
   }
 }
 
