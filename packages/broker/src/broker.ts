@@ -4,8 +4,10 @@ import type { LogDirectory } from '@streambus/storage-log'
 import type { AdminServer, BoundHttp } from './admin/server.ts'
 import { EffectiveSettings } from './config/effective-settings.ts'
 import { addressText } from './config/listeners.ts'
+import { markAsSecondCluster } from './controller/second-cluster.ts'
 import type { HistoryRecorder } from './history/history-recorder.ts'
 import { LifecycleLines } from './observability/lifecycle-lines.ts'
+import { checkLatePorts } from './startup/check-ports.ts'
 import { isCleanRestart, provenEpoch } from './startup/clean-restart.ts'
 import { MetadataPublisher } from './startup/metadata-publisher.ts'
 import { claimLogDirs, markAsLeft } from './startup/open-directories.ts'
@@ -43,8 +45,9 @@ export interface Addresses {
 /**
  * Owns the order of startup and shutdown; `wiring/` builds the subsystems.
  *
- * Startup: lock and claim the log directories, remove the clean-shutdown marker, replay metadata, register, open logs,
- * listen. Shutdown: stop accepting requests, drain responses, fsync and close logs, write checkpoints, then the marker.
+ * Startup: check the ports, lock and claim the log directories, remove the clean-shutdown marker, replay metadata,
+ * register, open logs, listen. Shutdown: stop accepting requests, drain responses, fsync and close logs, write
+ * checkpoints, then the marker.
  */
 export class Broker {
   readonly metrics: BrokerMetrics
@@ -102,6 +105,7 @@ export class Broker {
     try {
       context.auditTrail.start()
       const admin = await this.#startAdmin()
+      await checkLatePorts(context.config, context.clock)
       const running = await this.#startStorage(cancelled)
       throwIfAborted(cancelled)
       const kafka = await this.#startListeners(running)
@@ -181,8 +185,11 @@ export class Broker {
     const directories = this.#directories
     const claimed = await claimLogDirs({ ...context, ...config, opened: directories })
     this.#clusterId = claimed.clusterId
-    const onLeft = (): void => this.#onRemoved()
-    const running = await createSubsystems({ ...context, claimed, directories, schemas: this.schemas, onLeft })
+    const events = {
+      onLeft: () => this.#onRemoved(),
+      onSecondCluster: (problem: string) => this.#onSecondCluster(claimed.home.logDirectory, problem)
+    }
+    const running = await createSubsystems({ ...context, ...events, claimed, directories, schemas: this.schemas })
     this.#running = withReleasedNames(running)
     const { controller, cluster, peers, diskWatch, logChecks, maintenance } = running
     view.attach({ ...running, ...claimed })
@@ -251,6 +258,15 @@ export class Broker {
       for (const directory of directories) directory.markClean(brokerEpoch)
     }
     return failure
+  }
+
+  #onSecondCluster(logDirectory: string, problem: string): void {
+    const { disk, log, view, onLeft } = this.#context
+    markAsSecondCluster(disk, logDirectory, problem)
+    if (view.status() !== 'running') return
+    log.error(`this broker is shutting down: ${problem}`, { event: 'second_cluster' })
+    for (const { listener } of this.#listeners) listener.disconnect()
+    onLeft?.()
   }
 
   #onRemoved(): void {

@@ -9,4 +9,4 @@ export {
   type TlsFiles,
   tlsSockets
 } from './transport/sockets.ts'
-export { TcpTransport } from './transport/tcp-transport.ts'
+export { type Caller, TcpTransport } from './transport/tcp-transport.ts'

@@ -37,17 +37,26 @@ export class BrokerLifecycle {
     this.#sleeper = new Sleeper(options.clock)
   }
 
-  /** Resolves when the quorum has added this broker, through one of `seeds`. */
-  async join(seeds: readonly string[]): Promise<void> {
-    const { clock, network } = this.#options
+  /**
+   * Resolves when the quorum has added this broker, through one of `configured` or a member that dials this broker.
+   * Without either, it resolves when a leader has sent the log. Also resolves at shutdown.
+   */
+  async join(configured: readonly string[]): Promise<void> {
+    const { network, quorum } = this.#options
     let rejectedMs = 0
-    for (let at = 0; ; at++) {
-      const seed = seeds[at % seeds.length] as string
+    for (let at = 0; !this.#sleeper.isStopped; at++) {
+      const seeds = [...configured, ...network.callers]
+      const seed = seeds[at % seeds.length]
+      if (seed === undefined) {
+        if (quorum.status.voters.length > 0) return
+        await this.#sleeper.sleep(RETRY_BACKOFF_MS)
+        continue
+      }
       try {
         const { id, isNew } = await network.meet(seed)
-        if (!isNew) {
+        if (!isNew && !this.#sleeper.isStopped) {
           network.follow([{ id, address: seed }])
-          await (at === 0 ? this.#untilLinked(id) : sleep(clock, RETRY_BACKOFF_MS))
+          await (at === 0 ? this.#untilLinked(id) : this.#sleeper.sleep(RETRY_BACKOFF_MS))
           await this.#sendJoin(id, JOIN_TIMEOUT_MS)
           this.#seed = id
           return
@@ -58,7 +67,7 @@ export class BrokerLifecycle {
         if (rejectedMs > DUPLICATE_REGISTRATION_RETRY_MS) throw error
       }
       // The seed is down, has no controller, or is itself joining.
-      await sleep(clock, RETRY_BACKOFF_MS)
+      await this.#sleeper.sleep(RETRY_BACKOFF_MS)
     }
   }
 
@@ -72,7 +81,7 @@ export class BrokerLifecycle {
       await this.#sleeper.sleep(REJOIN_INTERVAL_MS)
       if (this.#sleeper.isStopped || this.#hasLeft) return
       if (quorum.status.leader !== null) continue
-      for (const address of seeds) {
+      for (const address of new Set([...seeds, ...network.callers])) {
         network.meet(address).then(
           ({ id }) => id !== memberId && network.found({ id, address }),
           () => {}

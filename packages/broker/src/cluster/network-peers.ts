@@ -28,9 +28,10 @@ import { type DescribedLogs, surveyLogs } from './log-survey.ts'
 import { Membership } from './membership.ts'
 import { PeerCallFailed, type PeerId } from './peer-calls.ts'
 import { peerIdOf } from './peer-id.ts'
-import type { Connections, LocalMetadata, Peers, RoutedCommands } from './peers.ts'
+import type { Connections, LocalMetadata, Peers, RoutedCluster, RoutedCommands } from './peers.ts'
 import { QuorumNetwork } from './quorum-network.ts'
 import { type RpcCall, type RpcResponse, sendRpc, serveRpc } from './rpc.ts'
+import { StartupWaits } from './startup-waits.ts'
 
 export interface NetworkPeersOptions {
   readonly clock: Clock
@@ -46,6 +47,8 @@ export interface NetworkPeersOptions {
   readonly onPortTaken: (error: Error | null, isNeeded: boolean) => void
   /** Startup is waiting for a controller, which needs some of the voters in `others`. */
   readonly onWaiting: (others: readonly QuorumMember[]) => void
+  /** Another step of the startup is waiting for the cluster. */
+  readonly onSlowStep: (what: string) => void
   /** The address that other brokers connect to, if it differs from `listen`. */
   readonly advertised?: string | undefined
   /** Inter-broker addresses of cluster members. */
@@ -53,6 +56,8 @@ export interface NetworkPeersOptions {
   readonly isJoining: boolean
   /** See QuorumNetworkOptions. */
   readonly lostVoters: ReadonlySet<string>
+  /** Called at most once. A running broker must stop; a starting one fails by itself. */
+  readonly onSecondCluster: (problem: string) => void
   readonly sessionTimeoutMs: () => number
   readonly limits: () => ReplicationLimits
   readonly probe: ReplicationProbe
@@ -85,6 +90,8 @@ const FAILOVER_POLL_MS = 2
 /** The connections of a dead machine time out sooner than this, and an exited process has none. */
 const DUPLICATE_TIMEOUT_MS = 5_000
 const DUPLICATE_POLL_MS = 100
+/** How long startup waits for a member's first handshake, which tells whether this broker was declared lost. */
+const FIRST_HANDSHAKE_TIMEOUT_MS = 500
 
 export class NetworkPeers implements Peers, ReplicaSurvey {
   readonly network: QuorumNetwork
@@ -103,6 +110,10 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     ['describeLogs', this.#describeLogs.bind(this)]
   ])
   #beforeRetry = (): void => {}
+  /** Null before `start` and after `ready`. */
+  #waits: StartupWaits | null = null
+  #firstHandshakeUntilMs = 0
+  #secondCluster: Error | null = null
   #isStopped = false
   /** Follower connections are rejected until `ready`. */
   #connections: Connections = { take: socket => void socket.destroy(), dismiss() {} }
@@ -119,7 +130,8 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
         question === PORT_WANTED ? this.#releasePort() : (this.#components?.apis.handshake(question) ?? ''),
       answer: (name, args, _from, peerVersion) => serveRpc(name, args, call => this.#handle(call, peerVersion)),
       visited: (brokerId, socket) => this.#connections.take(socket, brokerId),
-      gone: () => void this.#components?.membership.reconcile()
+      gone: () => void this.#components?.membership.reconcile(),
+      onSecondCluster: problem => this.#onSecondCluster(problem)
     })
     this.clock = new ClusterClock({
       ...options,
@@ -185,7 +197,10 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     }
     const membership = new Membership({ ...context, liveness, quorumAdmin, onQuorumLost })
     this.#components = { liveness, apis, client, lifecycle, membership }
-    return client.routed
+    const { routed } = client
+    const register: RoutedCluster['register'] = registration =>
+      this.#during('the active controller has not registered this broker yet', routed.cluster.register(registration))
+    return { ...routed, cluster: { ...routed.cluster, register } }
   }
 
   async start(startLog: () => Promise<void>, checkCancelled: () => void): Promise<void> {
@@ -202,9 +217,11 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
       onPortTaken(taken, isNeeded)
     }
     membership.start()
-    // Without seeds, a member that has lost its log waits for the leader to connect.
-    if (quorum.status.voters.length === 0 && seeds.length > 0) {
-      await lifecycle.join(seeds)
+    this.#watchStartup(checkCancelled)
+    if (quorum.status.voters.length === 0) {
+      const through = seeds.length > 0 ? `through ${seeds.join(', ')}` : 'and cluster.join names no member'
+      const what = `no active controller has admitted this broker yet, ${through}; a majority of the voters must be running`
+      await this.#during(what, lifecycle.join(seeds))
       // The log may have arrived meanwhile, and `join` keeps a connection to one seed only.
       if (quorum.members.length > 0) this.network.follow(quorum.members)
     }
@@ -212,13 +229,46 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     let hasLogged = false
     this.#beforeRetry = () => {
       checkCancelled()
+      this.#throwIfSecondCluster()
       this.#throwIfDuplicate()
       if (!hasLogged) onWaiting(quorum.status.voters.filter(each => each.directoryId !== this.#options.directoryId))
       hasLogged = true
     }
-    await client.catchUp()
-    await this.clock.start()
-    if (quorum.hasRemovedLostVoters) await this.#fenceOthers()
+    await this.#during(null, client.catchUp())
+    await this.#during('the other brokers have not reported their clocks yet', this.clock.start())
+    if (quorum.hasRemovedLostVoters) await this.#during('the lost brokers are not fenced yet', this.#fenceOthers())
+  }
+
+  #watchStartup(checkCancelled: () => void): void {
+    const { clock, onSlowStep } = this.#options
+    this.#firstHandshakeUntilMs = clock.monotonicMs() + FIRST_HANDSHAKE_TIMEOUT_MS
+    this.#waits = new StartupWaits({
+      clock,
+      check: () => {
+        checkCancelled()
+        this.#throwIfSecondCluster()
+      },
+      onAborted: () => {
+        this.#connected.client.stop()
+        this.network.calls.close()
+      },
+      onWaiting: onSlowStep
+    })
+  }
+
+  /** See StartupWaits. */
+  #during<T>(what: string | null, work: Promise<T>): Promise<T> {
+    return this.#waits?.during(what, work) ?? work
+  }
+
+  #onSecondCluster(problem: string): void {
+    if (this.#secondCluster !== null || this.#isStopped) return
+    this.#secondCluster = new Error(problem)
+    this.#options.onSecondCluster(problem)
+  }
+
+  #throwIfSecondCluster(): void {
+    if (this.#secondCluster !== null) throw this.#secondCluster
   }
 
   /** Registering briefly removes this broker from each ISR, which would leave only lost brokers there. */
@@ -313,16 +363,26 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   }
 
   async ready(connections: Connections): Promise<void> {
-    // A single voter has started without its peers, so it has not checked for a duplicate yet.
-    while (this.network.duplicateDetectedMs() !== null) {
-      this.#throwIfDuplicate()
-      await sleep(this.#options.clock, DUPLICATE_POLL_MS)
-    }
+    await this.#during('a member is still connected to another process with this node id', this.#untilAccepted())
     this.#connections = connections
     this.#beforeRetry = () => {
       if (this.#isStopped) throw new ProposalRefused('NOT_CONTROLLER', 'this broker is stopping')
     }
-    await this.#connected.lifecycle.ready()
+    await this.#during('the active controller has not unfenced this broker yet', this.#connected.lifecycle.ready())
+    this.#throwIfSecondCluster()
+    this.#waits?.stop()
+    this.#waits = null
+  }
+
+  /** A quorum can start without some members, and those may know that this broker is a duplicate or was declared lost. */
+  async #untilAccepted(): Promise<void> {
+    const { clock } = this.#options
+    const isDialing = (): boolean => this.network.isDialing && clock.monotonicMs() < this.#firstHandshakeUntilMs
+    while (!this.#isStopped && (isDialing() || this.network.duplicateDetectedMs() !== null)) {
+      this.#throwIfDuplicate()
+      await sleep(clock, isDialing() ? FAILOVER_POLL_MS : DUPLICATE_POLL_MS)
+    }
+    this.#throwIfSecondCluster()
   }
 
   #throwIfDuplicate(): void {
@@ -404,6 +464,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
 
   stop(): void {
     this.#isStopped = true
+    this.#waits?.stop()
     this.clock.stop()
     this.#components?.lifecycle.stop()
     this.#components?.membership.stop()

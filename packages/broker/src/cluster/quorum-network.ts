@@ -1,14 +1,17 @@
 // The connections to the other members of the metadata quorum, for Raft messages and RPCs.
 import type { Clock, Prng } from '@streambus/base'
 import type { Member, NodeMessage } from '@streambus/raft/embedded'
-import { type Socket, type Sockets, TcpTransport, type Welcome } from '@streambus/raft/network'
+import { type Caller, type Socket, type Sockets, TcpTransport, type Welcome } from '@streambus/raft/network'
 import { isLost } from '../controller/lost-voters.ts'
 import type { QuorumTrafficProbe } from '../partition/replication-probe.ts'
+import { describeCaller, expectedNodeId } from './discovery.ts'
 import { PeerCalls, type PeerCallsOptions, type PeerId } from './peer-calls.ts'
 import { QuorumTraffic } from './quorum-traffic.ts'
 
 /** Longer than the reconnect backoff. */
 const REFUSED_MS = 2_000
+/** A few members suffice as seeds. */
+const CALLERS_MAX = 16
 
 export interface QuorumNetworkOptions extends Pick<PeerCallsOptions, 'answer'> {
   readonly clusterId: string
@@ -22,8 +25,10 @@ export interface QuorumNetworkOptions extends Pick<PeerCallsOptions, 'answer'> {
   readonly advertised?: string | undefined
   /** Responds to the handshake of a broker that is not a member yet. */
   readonly greeting: (question: string) => string
-  /** Directory ids of voters that were declared lost. Their messages are ignored. */
+  /** Directory ids of voters that were declared lost. Their messages are ignored, and once removed they are rejected. */
   readonly lostVoters: ReadonlySet<string>
+  /** This broker's quorum is a second one beside that of its cluster. `problem` has the evidence and the remedy. */
+  readonly onSecondCluster: (problem: string) => void
   /** Another broker has opened a connection for Kafka requests. */
   readonly visited: (brokerId: number, socket: Socket) => void
   /** The peer's process has exited. */
@@ -49,6 +54,8 @@ export class QuorumNetwork {
   readonly #refused = new Map<PeerId, { readonly sinceMs: number; readonly lastMs: number }>()
   /** Addresses at which members have responded. They override the addresses stored in the quorum. */
   readonly #found = new Map<PeerId, string>()
+  /** The addresses of members that dial this broker for a member id that it no longer has. */
+  readonly callers = new Set<string>()
   #members: readonly Member[] = []
   #listener: QuorumListener | null = null
   #isMember = false
@@ -64,7 +71,13 @@ export class QuorumNetwork {
       tell: (to, bytes) => this.#transport.tell(to, bytes),
       answer: options.answer
     })
-    this.#transport = new TcpTransport({
+    this.#transport = this.#createTransport()
+  }
+
+  #createTransport(): TcpTransport {
+    const options = this.#options
+    const { clock } = options
+    return new TcpTransport({
       cluster: options.clusterId,
       id: options.id,
       incarnation: Buffer.from(options.prng.bytes(8)).toString('hex'),
@@ -101,8 +114,30 @@ export class QuorumNetwork {
       refusedAsCopy: id => {
         const lastMs = clock.monotonicMs()
         this.#refused.set(id, { sinceMs: this.#refused.get(id)?.sinceMs ?? lastMs, lastMs })
-      }
+      },
+      isLost: id =>
+        isLost(options.lostVoters, id) && this.#members.length > 0 && !this.#members.some(each => each.id === id),
+      refusedAsLost: ({ address }) => {
+        const evidence = `this broker was named in cluster.voters.lost, and ${address} has continued without it`
+        options.onSecondCluster(`${evidence}: move its data away, and start it with cluster.join=${address}`)
+      },
+      misdialed: caller => this.#onMisdialed(caller)
     })
+  }
+
+  #onMisdialed(caller: Caller): void {
+    const { id, clusterId, onSecondCluster } = this.#options
+    if (expectedNodeId(caller) !== Number.parseInt(id, 10)) return
+    if (this.#isMember && this.#members.length === 1) {
+      const evidence = `${describeCaller(caller)}, but this broker has created a cluster of its own, as after a disk loss`
+      const rejoin = `to rejoin, move its data away and start it with cluster.join=${caller.address}`
+      onSecondCluster(`${evidence}: ${rejoin}; to keep it separate, change cluster.listener`)
+    } else if (caller.cluster === clusterId && this.callers.size < CALLERS_MAX) this.callers.add(caller.address)
+  }
+
+  /** Whether the first attempt to connect to some member is still in progress. */
+  get isDialing(): boolean {
+    return this.#transport.isDialing
   }
 
   /** The advertised address; '' before `listen`. */

@@ -16,6 +16,8 @@ export interface ClusterConfig {
   readonly seeds: readonly string[]
   /** The Kafka setting that the seeds come from. Undefined: cluster.join. */
   readonly seedSetting?: string
+  /** A single Kafka entry that may be this broker or one that all share. A new broker checks it with a handshake. */
+  readonly presumedSelf?: { readonly seeds: readonly [string]; readonly seedSetting: string }
   /** This broker's own entry among the seeds, if its port is not the listener's: that needs a port mapping. */
   readonly mappedAddress?: string
   /** Found out before the start: the others exist already and have to take this broker in. */
@@ -40,13 +42,15 @@ export interface ClusterInput {
 
 export const CLUSTER_PORT = 9093
 const PORT_MAX = 65_535
+const KAFKA_DEFAULT_NODE_ID = 1
 
 /** Every problem goes to `problems`. */
 export function clusterConfig(input: ClusterInput, problems: string[]): ClusterConfig {
   const { values, kafka } = input
   const quorum = quorumOfKafka(kafka, problems)
   const joined = values['cluster.join'].map(text => seedOf('cluster.join', text, problems))
-  const used = joined.length === 0 && quorum !== null && !namesOnlyItself(input, quorum) ? quorum : null
+  const self = joined.length === 0 && quorum !== null ? namesOnlyItself(input, quorum) : null
+  const used = self === 'no' ? quorum : null
   const seeds = used?.members.map(({ address }) => address) ?? joined
   const own = used?.members.find(({ id }) => id === values['node.id'])?.address
   const given = values['cluster.advertised.listener']
@@ -60,6 +64,7 @@ export function clusterConfig(input: ClusterInput, problems: string[]): ClusterC
     advertised,
     seeds,
     ...(used !== null && { seedSetting: used.setting }),
+    ...(self === 'perhaps' && quorum !== null && { presumedSelf: presumedSelfOf(quorum) }),
     ...(isMapped && { mappedAddress: own }),
     isJoining: false
   }
@@ -81,7 +86,7 @@ export function clusterNotes(cluster: ClusterConfig, given: Pick<ReadonlySet<Set
     notes.push(`${mismatch}: other brokers reach it only through a port mapping`)
   }
   if (seedSetting !== undefined && seeds.length === 1) {
-    notes.push(`${seedSetting} names one broker, which starts a new cluster if it loses its disk: list all brokers`)
+    notes.push(`${seedSetting} names one broker, so no other can join while that one is down: list all brokers`)
   }
   return notes
 }
@@ -90,23 +95,30 @@ const NEED_LISTENER = ['cluster.advertised.listener', 'cluster.voters.lost', 're
 const LOOPBACK = /^(localhost|127(\.\d+){3}|::1)$/i
 
 /**
- * Kafka's usual configuration of a single node, which starts without contacting any address. Any other single entry is
- * a seed, and the handshake shows whether it is this broker.
+ * `yes`: Kafka's usual configuration of a single node, which starts without contacting any address. `perhaps`: it looks
+ * like that, but would do so on several brokers that share it.
  */
-function namesOnlyItself(input: ClusterInput, { members }: Quorum): boolean {
+function namesOnlyItself(input: ClusterInput, { members }: Quorum): 'yes' | 'perhaps' | 'no' {
   const { values, kafka, controller, listeners, advertised } = input
   const [{ id, address }] = members as [QuorumMember]
-  if (members.length > 1 || isBrokerOnly(kafka)) return false
-  if (id !== null) return id === values['node.id']
+  if (members.length > 1 || isBrokerOnly(kafka)) return 'no'
+  if (id !== null) return id === values['node.id'] ? 'yes' : 'no'
   const { host = '', port = -1 } = parseAddress(address) ?? {}
   const own = parseAddress(values['cluster.listener']) ?? controller
   const bound = own ?? listeners[0]
-  if (areDistinctLoopbacks(host, bound?.host ?? '')) return false
-  const isOwnHost = LOOPBACK.test(host) || [own, ...listeners, ...advertised].some(each => each?.host === host)
-  if (own !== null) return isOwnHost && port === own.port
+  if (areDistinctLoopbacks(host, bound?.host ?? '')) return 'no'
+  const isOwnHost = LOOPBACK.test(host) || [own, ...listeners].some(each => each?.host === host)
+  // Several brokers may advertise one host, such as that of their containers or of a load balancer.
+  if (!isOwnHost && !advertised.some(each => each.host === host)) return 'no'
+  if (port === (own?.port ?? (bound?.port ?? 0) + 1)) return isOwnHost ? 'yes' : 'perhaps'
   // The command line may override the `listeners` of Kafka's default file, whose entry is then still this broker.
-  const isKafkaDefault = port === CLUSTER_PORT && kafka.has('controller.listener.names')
-  return isOwnHost && (isKafkaDefault || port === (bound?.port ?? 0) + 1)
+  if (own !== null || port !== CLUSTER_PORT || !kafka.has('controller.listener.names')) return 'no'
+  // Brokers that share the file have distinct ids, so at most one has kept that of the file.
+  return values['node.id'] === KAFKA_DEFAULT_NODE_ID ? 'yes' : 'perhaps'
+}
+
+function presumedSelfOf({ setting, members }: Quorum): NonNullable<ClusterConfig['presumedSelf']> {
+  return { seeds: [(members[0] as QuorumMember).address], seedSetting: setting }
 }
 
 /** Brokers on one machine may use the same port on 127.0.0.1, 127.0.0.2 and so on. */

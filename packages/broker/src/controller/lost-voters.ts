@@ -1,7 +1,14 @@
 // Lets one broker continue alone when all other voters are permanently lost.
+import { type Disk, readWhole, replaceWhole } from '@streambus/base'
 import type { DiskStorage, Membership, NodeId, OpenedStorage } from '@streambus/raft/embedded'
 
+/** The directory ids of the removed voters, one per line, so that they stay rejected without the setting. */
+const FILE = 'lost-voters'
+
 export interface LostVotersOptions {
+  readonly disk: Disk
+  /** The metadata directory. */
+  readonly directory: string
   readonly storage: Pick<DiskStorage, 'write'>
   readonly stored: OpenedStorage['stored']
   /** This broker's member id and advertised address. */
@@ -12,7 +19,17 @@ export interface LostVotersOptions {
 
 /** A member id includes the directory id, so a broker with a new disk is a different member. */
 export function isLost(lost: ReadonlySet<string>, id: NodeId): boolean {
-  return lost.has(id.slice(id.indexOf('-') + 1))
+  return lost.has(directoryIdOf(id))
+}
+
+function directoryIdOf(id: NodeId): string {
+  return id.slice(id.indexOf('-') + 1)
+}
+
+/** The directory ids of the voters that this broker has removed as lost. Throws DiskError. */
+export function removedVoters(disk: Disk, directory: string): readonly string[] {
+  const path = `${directory}/${FILE}`
+  return disk.exists(path) ? readWhole(disk, path).toString().split('\n') : []
 }
 
 /**
@@ -20,7 +37,7 @@ export function isLost(lost: ReadonlySet<string>, id: NodeId): boolean {
  * stored state unchanged.
  */
 export async function withoutLostVoters(options: LostVotersOptions): Promise<OpenedStorage['stored']> {
-  const { storage, stored, own, lost } = options
+  const { disk, directory, storage, stored, own, lost } = options
   const { entries, snapshot, vote } = stored
   const { voters }: Membership =
     entries.findLast(entry => entry.kind === 'membership')?.membership ?? snapshot.membership
@@ -39,5 +56,7 @@ export async function withoutLostVoters(options: LostVotersOptions): Promise<Ope
   await new Promise<void>(resolve => {
     storage.write({ sequence: 0, vote: next, restart: null, entries: [entry] }, resolve)
   })
+  const removed = [...removedVoters(disk, directory), ...others.map(({ id }) => directoryIdOf(id))]
+  replaceWhole(disk, `${directory}/${FILE}`, Buffer.from(removed.join('\n')))
   return { ...stored, vote: next, entries: [...entries, entry], recoverTo: null }
 }

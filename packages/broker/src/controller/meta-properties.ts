@@ -1,7 +1,8 @@
 // Reads and writes meta.properties, which identifies the broker that owns a log directory.
 import { resolve } from 'node:path'
 import { crc32c, type Disk, readWhole, replaceWhole } from '@streambus/base'
-import { isDiskFull } from '@streambus/storage-log'
+import { storedIdentity } from '@streambus/raft/embedded'
+import { isDiskFull, METADATA_DIRECTORY } from '@streambus/storage-log'
 
 const FILE = 'meta.properties'
 /** Always of version 1. A format that this release must not open has to remove or replace it. */
@@ -39,15 +40,46 @@ export function ignoresCase(disk: Disk, directory: string): boolean {
 }
 
 /**
- * Falls back to the copy if the file is corrupt or missing. Null for a new directory. Throws if the file exists and
- * neither it nor the copy is valid, because the data might be another broker's.
+ * Falls back to the copy if the file is corrupt or missing, and then to the Raft vote. Null for a new directory. Throws
+ * if the file exists and none of them is valid, because the data might be another broker's.
  */
 export function readMetaProperties(disk: Disk, directory: string): MetaProperties | null {
   const path = `${directory}/${FILE}`
   const text = readText(disk, path)
-  const properties = parse(text) ?? parse(readText(disk, `${directory}/${META_PROPERTIES_COPY}`))
+  const properties =
+    parse(text) ??
+    parse(readText(disk, `${directory}/${META_PROPERTIES_COPY}`)) ??
+    (hasUnknownVersion(text) ? null : fromVote(disk, directory))
   if (properties !== null || text === null) return properties
-  throw new Error(`${path} is corrupt or has an unknown version; restore it, or start on an empty log.dirs`)
+  const remedy = 'restore it, or start on an empty log.dirs; a member of a cluster then replicates its partitions again'
+  throw new Error(`${path} is corrupt or has an unknown version; ${remedy}`)
+}
+
+/** Null for new directories, and for those that startup will reject. */
+export function identityIn(disk: Disk, directories: readonly string[]): MetaProperties | null {
+  for (const directory of directories) {
+    try {
+      const found = readMetaProperties(disk, directory)
+      if (found !== null) return found
+    } catch {
+      return null
+    }
+  }
+  return null
+}
+
+/** A later release may have written a format that this one must not open. */
+function hasUnknownVersion(text: string | null): boolean {
+  const [, version = VERSION] = /^version=(\d+)$/m.exec(text ?? '') ?? []
+  return version !== VERSION && version !== JOURNAL_VERSION
+}
+
+/** The vote file has a checksum, the cluster id and the member id, which consists of the node and directory ids. */
+function fromVote(disk: Disk, directory: string): MetaProperties | null {
+  const identity = storedIdentity(disk, `${directory}/${METADATA_DIRECTORY}`)
+  const [, nodeId, directoryId] = /^(\d+)-(.+)$/.exec(identity?.id ?? '') ?? []
+  if (identity === null || directoryId === undefined) return null
+  return { clusterId: identity.cluster, nodeId: Number(nodeId), directoryId }
 }
 
 /** Durable when it returns. */
@@ -149,7 +181,7 @@ export function claimDirectories(options: {
   readonly clusterId: string
   readonly directoryIds: ReadonlyMap<string, string>
   readonly begun: readonly string[]
-  /** Those whose file was restored from its copy. */
+  /** Those whose file was restored. */
   readonly restored: readonly string[]
 } {
   const { disk, directories, nodeId, newId } = options

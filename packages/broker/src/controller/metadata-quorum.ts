@@ -146,11 +146,11 @@ export class MetadataQuorum implements MetadataStream {
    * messages. Rejects with LogCorrupt, naming the file and a remedy, if data is missing that no other member has.
    */
   async start({ follower, decider }: { follower: MetadataFollower; decider: MetadataDecider }): Promise<void> {
-    const { home, prng, quorumProbe, network = null, lostVoters: lost = new Set() } = this.#options
+    const { disk, home, prng, quorumProbe, network = null, lostVoters: lost = new Set() } = this.#options
     const opened = await this.#open()
     this.#refuseIfLost(opened)
     const own = { id: opened.identity.id, address: network?.address ?? '' }
-    const stored = await withoutLostVoters({ ...opened, own, lost })
+    const stored = await withoutLostVoters({ ...opened, disk, directory: home.directory, own, lost })
     this.#hasRemovedLostVoters = stored !== opened.stored
     const started = Promise.withResolvers<void>()
     let isStarted = false
@@ -343,7 +343,9 @@ export class MetadataQuorum implements MetadataStream {
   #refuseIfLost({ storage, stored, pieces }: OpenedStorage): void {
     const { home, network = null, isJoining = false } = this.#options
     const isRecovering = stored.recoverTo !== null
-    if (network !== null && (isJoining || isRecovering)) return
+    // Its vote shows that it is one of several members, or it would have created a quorum of its own.
+    const hasNoQuorum = stored.entries.length === 0 && stored.snapshot.membership.voters.length === 0
+    if (network !== null && (isJoining || isRecovering || hasNoQuorum)) return
     try {
       if (stored.entries.length === 0 && pieces.length === 0) home.refuseIfUsed()
       if (isRecovering)

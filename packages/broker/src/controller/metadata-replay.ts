@@ -39,7 +39,8 @@ export function withRemedy(directory: string, error: unknown): unknown {
   const way =
     'The broker does not start without knowing all of its topics, and nothing was deleted. ' +
     `Restore ${directory} from a copy of this log directory${kept}. If there is none, start on an empty log ` +
-    'directory: the records of the partitions stay here, and `streambus dump-log` reads them'
+    'directory: the records of the partitions stay here, and `streambus dump-log` reads them. If other brokers have ' +
+    'the metadata, name them in cluster.join instead'
   return new LogCorrupt({ path, position, reason, quarantined, way })
 }
 

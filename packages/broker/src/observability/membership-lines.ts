@@ -2,7 +2,10 @@
 import type { NetworkPeersOptions } from '../cluster/network-peers.ts'
 import type { Log } from './log.ts'
 
-type MembershipEvents = Pick<NetworkPeersOptions, 'onPortTaken' | 'onWaiting' | 'onQuorumLost' | 'onClockSkew'>
+type MembershipEvents = Pick<
+  NetworkPeersOptions,
+  'onPortTaken' | 'onWaiting' | 'onSlowStep' | 'onQuorumLost' | 'onClockSkew'
+>
 
 /** `listen`: the address of the inter-broker listener. */
 export function membershipLines(log: Log, listen: string): MembershipEvents {
@@ -20,6 +23,7 @@ export function membershipLines(log: Log, listen: string): MembershipEvents {
       const what = `${needed}${others.length === 0 ? '' : `. ${remedy}`}`
       log.info(`waiting for the cluster: the metadata quorum has no leader; ${what}`, { event: 'cluster_awaited' })
     },
+    onSlowStep: what => log.info(`waiting for the cluster: ${what}`, { event: 'cluster_awaited' }),
     onQuorumLost() {
       const message =
         'this broker has lost contact with the active controller: disconnecting its clients so that they use other brokers'

@@ -1,12 +1,16 @@
 // Determines a broker's node id and cluster id before startup, from its log directories or the cluster that it joins.
 import { hostname, networkInterfaces } from 'node:os'
-import { type Clock, type Disk, DiskError, type Prng } from '@streambus/base'
+import type { Clock, Disk, Prng } from '@streambus/base'
+import { hasVote } from '@streambus/raft/embedded'
 import type { Sockets } from '@streambus/raft/network'
 import { METADATA_DIRECTORY } from '@streambus/storage-log'
 import { peerSockets } from '../cluster/peer-sockets.ts'
+import { isLoopback } from '../config/listeners.ts'
 import type { Config } from '../config/load.ts'
-import { type MetaProperties, readMetaProperties } from '../controller/meta-properties.ts'
+import { identityIn, type MetaProperties } from '../controller/meta-properties.ts'
 import type { Log } from '../observability/log.ts'
+import { checkPorts } from './check-ports.ts'
+import { checkLogDirs } from './open-directories.ts'
 import { throwIfAborted } from './start-cancelled.ts'
 
 /** A broker with data checks that its seeds belong to its cluster, but does not wait longer for seeds that are down. */
@@ -28,25 +32,49 @@ export interface IdentityOptions {
  * join or create a cluster. Rejects with a message for the operator, or with StartCancelled.
  */
 export async function identified(config: Config, options: IdentityOptions): Promise<Config> {
-  const { disk, clock, prng, log, cancelled = null } = options
+  const { disk, clock } = options
   const { values, sources, cluster } = config
   const own = identityIn(disk, values['log.dirs'])
   const nodeId = sources.has('node.id') ? values['node.id'] : (own?.nodeId ?? null)
-  if (cluster.seeds.length === 0) return withIdentity(config, { nodeId, isJoining: false })
-  const { seedSetting = 'cluster.join' } = cluster
-  const { sockets = await peerSockets(config, options) } = options
-  if (own !== null && hasBegun(disk, values['log.dirs'])) {
-    await refuseOthers(own, { seeds: cluster.seeds, seedSetting }, { clock, sockets })
-    return withIdentity(config, { nodeId, isJoining: !hasFormerMetadata(disk, values['log.dirs']) })
+  const search = { ...options, own, nodeId }
+  if (cluster.seeds.length === 0) {
+    const { presumedSelf, listener } = cluster
+    if (presumedSelf !== undefined && listener !== null && (own === null || own.joins !== undefined)) {
+      return identified({ ...config, cluster: { ...cluster, ...presumedSelf } }, options)
+    }
+    if (own === null || !knowsItsQuorum(disk, values['log.dirs'])) return rejoinOrCreate(config, search)
+    return withIdentity(config, { nodeId, isJoining: false })
   }
+  if (own === null || !hasBegun(disk, values['log.dirs'])) return joinOrCreate(config, search)
+  const { seeds, seedSetting = 'cluster.join' } = cluster
+  const { sockets = await peerSockets(config, options) } = options
+  await refuseOthers(own, { seeds, seedSetting }, { clock, sockets })
+  return withIdentity(config, { nodeId, isJoining: !hasFormerMetadata(disk, values['log.dirs']) })
+}
+
+interface Search extends IdentityOptions {
+  /** The identity in the log directories. */
+  readonly own: MetaProperties | null
+  /** Null: neither configured nor stored. */
+  readonly nodeId: number | null
+}
+
+/** For a broker with seeds and without metadata. */
+async function joinOrCreate(config: Config, search: Search): Promise<Config> {
+  const { disk, clock, prng, log, nodeId, cancelled = null } = search
+  const { values, cluster } = config
+  const { seedSetting = 'cluster.join' } = cluster
+  // The other new brokers rely on this one's vote.
+  checkLogDirs(disk, values)
+  await checkPorts(config, clock)
+  const { sockets = await peerSockets(config, search) } = search
   const { findCluster } = await import('../cluster/cluster-bootstrap.ts')
-  const { listener } = cluster
   const found = await findCluster({
     clock,
     prng,
     sockets,
     ...cluster,
-    listen: listener === null || listener.port === 0 ? null : listenText(listener),
+    listen: fixedAddress(cluster),
     nodeId,
     onWaiting: what => log().info(`waiting for the cluster: ${what}`, { event: 'cluster_awaited' }),
     checkCancelled: () => throwIfAborted(cancelled)
@@ -55,7 +83,46 @@ export async function identified(config: Config, options: IdentityOptions): Prom
     const mismatch = `cluster.id is ${values['cluster.id']}, but ${seedSetting} names cluster ${found.clusterId}`
     throw new Error(`${mismatch}: correct one of them, or leave out cluster.id`)
   }
+  // A single seed that is this broker itself cannot show that there is no cluster.
+  if (found.clusterId === null && cluster.seeds.length === 1) return rejoinOrCreate(config, search)
   return withIdentity(config, { ...found, isJoining: found.clusterId !== null })
+}
+
+/** For a broker without metadata whose settings name no other broker. It rejoins a cluster that dials it. */
+async function rejoinOrCreate(config: Config, search: Search): Promise<Config> {
+  const { clock, log, own, nodeId, cancelled = null } = search
+  const { values, cluster } = config
+  const listen = fixedAddress(cluster)
+  const waitMs = own === null && isLocalDefault(config) ? 0 : values['cluster.discovery.ms']
+  const alone = withIdentity(config, { nodeId, isJoining: false })
+  if (listen === null || waitMs === 0) return alone
+  const { sockets = await peerSockets(config, search) } = search
+  const { awaitCaller, describeCaller, expectedNodeId } = await import('../cluster/discovery.ts')
+  const checkCancelled = (): void => throwIfAborted(cancelled)
+  const caller = await awaitCaller({ clock, sockets, listen, waitMs, nodeId, checkCancelled })
+  if (caller === null) return alone
+  const ownId = alone.values['node.id']
+  const clusterId = own?.clusterId ?? (values['cluster.id'] || caller.cluster)
+  if (expectedNodeId(caller) !== ownId || caller.cluster !== clusterId) {
+    const mismatch = `${describeCaller(caller)}, but this is broker ${ownId}${caller.cluster === clusterId ? '' : ` of cluster ${clusterId}`}`
+    const rejoin = `to replace that broker, start on an empty log.dirs with node.id=${expectedNodeId(caller)} and cluster.join=${caller.address}`
+    throw new Error(`${mismatch}: ${rejoin}; for a separate cluster, use another cluster.listener`)
+  }
+  const message = `${describeCaller(caller)}: this broker has lost its metadata, and rejoins that cluster`
+  log().warn(message, { event: 'cluster_rejoined' })
+  const seeded = { ...config, cluster: { ...cluster, seeds: [caller.address] } }
+  if (own !== null) return withIdentity(seeded, { nodeId, isJoining: true })
+  return joinOrCreate(seeded, { ...search, nodeId: ownId })
+}
+
+/** The default inter-broker port on the loopback interface, as with `npm start`, whose first start should not wait. */
+function isLocalDefault({ cluster: { listener }, sources }: Config): boolean {
+  return listener?.isPreset === true && isLoopback(listener.host) && !sources.has('cluster.discovery.ms')
+}
+
+/** Null: there is no inter-broker listener, or its port is not known yet. */
+function fixedAddress({ listener }: Config['cluster']): string | null {
+  return listener === null || listener.port === 0 ? null : listenText(listener)
 }
 
 interface Found {
@@ -70,26 +137,24 @@ function withIdentity(config: Config, { nodeId, clusterId = null, isJoining }: F
   return Object.freeze({ ...config, values: Object.freeze({ ...values, ...own }), cluster: { ...cluster, isJoining } })
 }
 
-/** Null for new directories, and for those that startup will reject. */
-function identityIn(disk: Disk, directories: readonly string[]): MetaProperties | null {
-  for (const directory of directories) {
-    try {
-      const found = readMetaProperties(disk, directory)
-      if (found !== null) return found
-    } catch (error) {
-      // Startup continues without a directory whose disk has failed.
-      if (!(error instanceof DiskError)) return null
-    }
-  }
-  return null
-}
-
 /** Whether the directories have a metadata log, or the copy from which it is restored. */
 function hasBegun(disk: Disk, directories: readonly string[]): boolean {
   const hasLog = directories.some(directory =>
     ['log', 'log.copy'].some(name => disk.exists(`${directory}/${METADATA_DIRECTORY}/${name}`))
   )
   return hasLog || hasFormerMetadata(disk, directories)
+}
+
+/** Whether the metadata shows if this broker is alone or one of several members. */
+function knowsItsQuorum(disk: Disk, directories: readonly string[]): boolean {
+  try {
+    return (
+      directories.some(path => hasVote(disk, `${path}/${METADATA_DIRECTORY}`)) || hasFormerMetadata(disk, directories)
+    )
+  } catch {
+    // Startup reports the disk error.
+    return true
+  }
 }
 
 function hasFormerMetadata(disk: Disk, directories: readonly string[]): boolean {

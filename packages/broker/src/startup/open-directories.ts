@@ -7,6 +7,7 @@ import type { ConfigValues } from '../config/schema.ts'
 import { claimDirectories, noteJournal, readMetaProperties, requireData } from '../controller/meta-properties.ts'
 import { holdsMetadata, type MetadataHome, metadataHome, refuseKafkaData } from '../controller/metadata-home.ts'
 import { repairLostVote } from '../controller/metadata-repair.ts'
+import { refuseSecondCluster } from '../controller/second-cluster.ts'
 import { MountCheck } from '../log-dirs/mount-check.ts'
 import { randomUuid } from '../metadata/uuid.ts'
 import type { Log } from '../observability/log.ts'
@@ -56,11 +57,17 @@ interface ClaimOptions {
   readonly onFatal: (error: DiskError) => void
 }
 
-function claim(options: ClaimOptions): Omit<ClaimedDirectories, 'formerIds'> {
-  const { disk, prng, log, values, cluster, opened } = options
+/** Throws a message for the operator if `log.dirs` must not be used. Writes nothing. */
+export function checkLogDirs(disk: Disk, values: ConfigValues): void {
   refuseKafkaData(disk, values['log.dirs'])
   refuseLeft(disk, values['log.dirs'])
+  refuseSecondCluster(disk, values['log.dirs'])
   if (values['log.dirs.require.data']) requireData(disk, values['log.dirs'])
+}
+
+function claim(options: ClaimOptions): Omit<ClaimedDirectories, 'formerIds'> {
+  const { disk, prng, log, values, cluster, opened } = options
+  checkLogDirs(disk, values)
   const mounts = new MountCheck({
     disk,
     paths: values['log.dirs'],
@@ -90,7 +97,7 @@ function claim(options: ClaimOptions): Omit<ClaimedDirectories, 'formerIds'> {
   }
   for (const { path, error } of failedDirectories) log.error(error, { event: 'log_dir_offline', log_dir: path })
   for (const path of restored) {
-    const message = 'meta.properties was corrupt or missing, and is restored from meta.properties.copy'
+    const message = 'meta.properties was corrupt or missing, and is restored from meta.properties.copy or the Raft vote'
     log.error(message, { event: 'metadata_damaged', log_dir: resolve(path) })
   }
   for (const path of begun) {

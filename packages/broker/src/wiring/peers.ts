@@ -8,6 +8,7 @@ import type { Peers } from '../cluster/peers.ts'
 import { singleBroker } from '../cluster/single-broker.ts'
 import type { Config } from '../config/load.ts'
 import type { ConfigValues } from '../config/schema.ts'
+import { removedVoters } from '../controller/lost-voters.ts'
 import type { MetadataHome } from '../controller/metadata-home.ts'
 import { readInto } from '../net/adopt.ts'
 import { bindReplication } from '../observability/bind-replication.ts'
@@ -41,6 +42,7 @@ export interface PeersOptions {
   readonly directoryIds: ReadonlyMap<string, string>
   readonly settings: () => ConfigValues
   readonly onLeft: () => void
+  readonly onSecondCluster: (problem: string) => void
   /** Default: according to the settings. */
   readonly sockets?: Sockets
   readonly testHooks?: TestHooks
@@ -67,7 +69,7 @@ export async function createPeers(options: PeersOptions): Promise<Peers> {
     seeds,
     isJoining,
     ...membershipLines(log, listen),
-    lostVoters: new Set(config.values['cluster.voters.lost']),
+    lostVoters: new Set([...config.values['cluster.voters.lost'], ...removedVoters(options.disk, home.directory)]),
     sessionTimeoutMs: () => settings()['broker.session.timeout.ms'],
     limits: () => ({
       lagMsMax: settings()['replica.lag.time.max.ms'],

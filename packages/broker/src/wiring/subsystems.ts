@@ -38,6 +38,7 @@ export interface SubsystemOptions extends BrokerContext, Monitoring {
   readonly directories: readonly LogDirectory[]
   readonly schemas: SchemaService
   readonly onLeft: () => void
+  readonly onSecondCluster: (problem: string) => void
 }
 
 export async function createSubsystems(options: SubsystemOptions): Promise<Running> {

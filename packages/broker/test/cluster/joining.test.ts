@@ -1,8 +1,10 @@
 // How brokers find together: with nothing but an address, with Kafka's list of voters, and what is refused.
+import { nodeClock, nodePrng } from '@streambus/base/node'
 import { describeQuorumApi } from '@streambus/protocol'
 import { freePort, MemoryDisk, startBroker, type TestBroker } from '@streambus/testkit'
 import { type Address, Connection, parseBootstrap } from '@streambus/wire-client'
 import { afterEach, expect, test, vi } from 'vitest'
+import { identified, loadConfig, SILENT_LOG } from '../../src/index.ts'
 
 const LIMIT_MS = 120_000
 const running = new Set<TestBroker>()
@@ -182,4 +184,15 @@ test('voters move to a rack that had none', { timeout: LIMIT_MS }, async () => {
   await votersBecome([0, 1, 2])
   await join('c')
   await votersBecome([0, 2, 3])
+})
+
+test('a broker joins its bootstrap server if that only looks like itself', { timeout: LIMIT_MS }, async () => {
+  const port = await freePort()
+  const shared = { 'controller.quorum.bootstrap.servers': `127.0.0.1:${port}` }
+  const given = await loadConfig({ flags: kafkaNode(2, await place(), {}) })
+  const first = await start(kafkaNode(1, `127.0.0.1:${port}`, shared))
+  const presumedSelf = { seeds: [`127.0.0.1:${port}`], seedSetting: 'controller.quorum.bootstrap.servers' } as const
+  const world = { disk: new MemoryDisk(), clock: nodeClock, prng: nodePrng, log: () => SILENT_LOG }
+  const { values, cluster } = await identified({ ...given, cluster: { ...given.cluster, presumedSelf } }, world)
+  expect([values['cluster.id'], cluster.isJoining]).toEqual([(await clusterOf(first)).id, true])
 })

@@ -93,6 +93,19 @@ test.each([
   expect(seeds).toEqual(isSeed ? [entry] : [])
 })
 
+test.each([
+  ['me:9099', { 'advertised.listeners': 'PLAINTEXT://me:9092' }, true],
+  ['localhost:9099', {}, false],
+  ['localhost:9093', { listeners: 'PLAINTEXT://127.0.0.1:9192', 'node.id': '2' }, true],
+  ['localhost:9093', { listeners: 'PLAINTEXT://127.0.0.1:9192', 'node.id': '1' }, false]
+])(
+  'bootstrap server %s needs a handshake if several brokers could take it for their own: %j',
+  async (entry, flags, needs) => {
+    const { presumedSelf } = await load({ ...OF_KAFKA, ...flags, 'controller.quorum.bootstrap.servers': entry })
+    expect(presumedSelf?.seeds).toEqual(needs ? [entry] : undefined)
+  }
+)
+
 const VOTERS = { ...OF_KAFKA, 'controller.quorum.voters': '1@a:9099,2@b:9099' }
 
 test.each([

@@ -1,3 +1,4 @@
+import { MemoryDisk } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { type LostVotersOptions, withoutLostVoters } from '../../src/controller/lost-voters.ts'
 
@@ -15,7 +16,16 @@ async function goOn(lost: string[], voters = ['1-a']) {
       queueMicrotask(durable)
     }
   }
-  const next = await withoutLostVoters({ storage, stored, own: member('2-b'), lost: new Set(lost) })
+  const disk = new MemoryDisk()
+  disk.makeDirectory('/metadata')
+  const next = await withoutLostVoters({
+    disk,
+    directory: '/metadata',
+    storage,
+    stored,
+    own: member('2-b'),
+    lost: new Set(lost)
+  })
   return { next, stored, written }
 }
 

@@ -20,6 +20,17 @@ export interface LostVoteOptions extends Pick<OpeningOptions, 'disk' | 'clock' |
  */
 export type VoteStatus = 'kept' | 'lost' | 'empty'
 
+/** Whether the node has a readable vote, or is a single voter, which needs none. Writes nothing. Throws DiskError. */
+export function hasVote(disk: LostVoteOptions['disk'], directory: string): boolean {
+  return storedIdentity(disk, directory) !== null || disk.exists(`${directory}/log.copy`)
+}
+
+/** The identity in the vote file; null if that is missing or corrupt. Throws DiskError. */
+export function storedIdentity(disk: LostVoteOptions['disk'], directory: string): Identity | null {
+  const found = new VoteFile(disk, `${directory}/vote`).tryRead()
+  return found === null || found instanceof VoteUnreadable ? null : { cluster: found.cluster, id: found.id }
+}
+
 /** For snapshots in files. Costs one small read unless the vote or the log is missing. Throws DiskError. */
 export async function voteStatus(options: LostVoteOptions): Promise<VoteStatus> {
   const { disk, directory, identity } = options

@@ -31,8 +31,11 @@ export interface Welcome {
   readonly incarnation: string
   /** It has never belonged to a cluster. */
   readonly isNew: boolean
-  /** Null: messages may follow. `another process`: who asks is a copy of a node that is connected here. */
-  readonly refusal: 'another cluster' | 'another node' | 'another version' | 'another process' | null
+  /**
+   * Null: messages may follow. `another process`: the caller is a copy of a node that is connected here. `another
+   * quorum`: the operator has declared the caller lost, and the cluster has continued without it.
+   */
+  readonly refusal: 'another cluster' | 'another node' | 'another version' | 'another process' | 'another quorum' | null
   /** What the program there says to newcomers, or answers to their question. */
   readonly greeting: string
 }

@@ -28,6 +28,8 @@ export interface LinkOptions {
   gone(): void
   /** The other end is connected to another process that is this node as well. */
   refusedAsCopy(): void
+  /** The other end has continued without this node, which the operator has declared lost. */
+  refusedAsLost(): void
 }
 
 export class Link {
@@ -36,6 +38,7 @@ export class Link {
   #isOpen = false
   #isLost = false
   #isClosed = false
+  #isFirstAttempt = true
   #redialMs = REDIAL_MS.first
   #redial: Timer | null = null
   #heardMs = 0
@@ -50,6 +53,11 @@ export class Link {
 
   get address(): string {
     return this.#options.address
+  }
+
+  /** The first connection attempt has neither succeeded nor failed yet. */
+  get isFirstAttempt(): boolean {
+    return this.#isFirstAttempt
   }
 
   /** There is a connection, and to another process than this one of the same node. */
@@ -133,10 +141,12 @@ export class Link {
   }
 
   #welcomed(socket: Socket, { id, incarnation, refusal }: Welcome): void {
+    this.#isFirstAttempt = false
     const isOther = this.#incarnation !== null && this.#incarnation !== incarnation
     // Another process has its place, perhaps with another disk: in both cases the one that was there has ended.
     if (isOther) this.#reportGone()
     if (refusal === 'another process') this.#options.refusedAsCopy()
+    if (refusal === 'another quorum') this.#options.refusedAsLost()
     if (refusal !== null || id !== this.#options.hello.to) {
       socket.destroy()
       return
@@ -150,6 +160,7 @@ export class Link {
 
   #ended(code: string | undefined): void {
     const wasOpen = this.#isOpen
+    this.#isFirstAttempt = false
     if (!this.#isClosed) this.#reportLost()
     this.#isOpen = false
     this.#socket = null

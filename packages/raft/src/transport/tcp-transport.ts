@@ -49,6 +49,21 @@ export interface TcpTransportOptions {
   gone(id: NodeId): void
   /** A node is connected to another process with this id: one of the two runs on a copy of the other's data. */
   refusedAsCopy?(id: NodeId): void
+  /** Whether the operator has declared a node lost. Its connections are rejected. */
+  isLost?(id: NodeId): boolean
+  /** A member has rejected this node as lost. */
+  refusedAsLost?(member: Member): void
+  /** A node has dialed this address for a member of its cluster, and this node is not that member. */
+  misdialed?(caller: Caller): void
+}
+
+/** A node that expects a member of its cluster at this address. */
+export interface Caller {
+  readonly cluster: string
+  /** Where the caller is reached. */
+  readonly address: string
+  /** The member that it expects. */
+  readonly to: NodeId
 }
 
 /** How often each node shows that it is there. */
@@ -94,6 +109,7 @@ export class TcpTransport {
   /** Keeps a link to each of them that has an address, and to whoever is connected here. */
   follow(members: readonly Member[]): void {
     this.#members = members
+    for (const [socket, { id }] of this.#guests) if (this.#options.isLost?.(id) === true) socket.destroy()
     // Who is connected here has said where he is reached now, which may be elsewhere than when he became a member.
     // One that does not listen yet has no address, and whatever else a guest says must not end this process.
     const reached = [...members, ...this.#guests.values()].filter(({ address }) => isRemote(address))
@@ -105,6 +121,11 @@ export class TcpTransport {
       this.#links.delete(id)
     }
     for (const [id, address] of wanted) if (!this.#links.has(id)) this.#links.set(id, this.#link(id, address))
+  }
+
+  /** Whether the first attempt to connect to some member is still in progress. */
+  get isDialing(): boolean {
+    return [...this.#links.values()].some(link => link.isFirstAttempt)
   }
 
   send(message: NodeMessage): void {
@@ -171,7 +192,8 @@ export class TcpTransport {
       alive: () => this.#options.alive?.(id),
       lost: () => this.#options.lost?.(id),
       gone: () => gone(id),
-      refusedAsCopy: () => this.#options.refusedAsCopy?.(id)
+      refusedAsCopy: () => this.#options.refusedAsCopy?.(id),
+      refusedAsLost: () => this.#options.refusedAsLost?.({ id, address })
     })
   }
 
@@ -225,7 +247,7 @@ export class TcpTransport {
     const hello = readHello(body)
     if (hello === null) throw new BadHello('the peer is not a cluster node')
     const { id, cluster, incarnation, greeting = () => '' } = this.#options
-    const refusal = refusalOf(hello, this.#options) ?? (this.#isCopy(hello) ? 'another process' : null)
+    const refusal = this.#refusalOf(hello)
     const welcome = {
       id,
       cluster,
@@ -237,6 +259,10 @@ export class TcpTransport {
     socket.write(frame(Buffer.from(JSON.stringify(welcome))))
     if (refusal !== null) {
       socket.end()
+      const { to, address } = hello
+      const isForOther = refusal === 'another cluster' || refusal === 'another node'
+      if (isForOther && to !== null && isRemote(address))
+        this.#options.misdialed?.({ cluster: hello.cluster, address, to })
       return null
     }
     // Who only wants to know who is here gives no address to answer to.
@@ -246,6 +272,11 @@ export class TcpTransport {
       this.#links.get(hello.from)?.wake()
     }
     return hello
+  }
+
+  #refusalOf(hello: Hello): Welcome['refusal'] {
+    if (hello.cluster === this.#options.cluster && this.#options.isLost?.(hello.from) === true) return 'another quorum'
+    return refusalOf(hello, this.#options) ?? (this.#isCopy(hello) ? 'another process' : null)
   }
 
   /** A process that has ended has lost its connections. One whose machine is gone keeps them until it was silent. */

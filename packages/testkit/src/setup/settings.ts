@@ -16,6 +16,8 @@ export function testDefaults(host: string): Settings {
     'schema.registry.listener': 'none',
     // Clusters enable this explicitly.
     'cluster.listener': 'none',
+    // No earlier cluster knows a test broker's new port.
+    'cluster.discovery.ms': '0',
     // Tests need fresh metrics on every scrape.
     'metrics.cache.ms': '0',
     'group.initial.rebalance.delay.ms': '0'

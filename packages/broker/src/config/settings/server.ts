@@ -61,9 +61,14 @@ export const SERVER_SETTINGS = {
     default: [],
     doc: 'Inter-broker addresses (cluster.listener) of the seed brokers that a new broker contacts to join their cluster, host:port. The list may include this broker, and its order may differ between brokers. If no listed broker belongs to a cluster, exactly one creates it, once all have responded.'
   }),
+  'cluster.discovery.ms': int({
+    default: 1_200,
+    min: 0,
+    doc: 'How long a broker without metadata and without other seeds listens before it creates a cluster. If a member of an existing cluster dials it meanwhile, which members do every second, it rejoins that cluster. Unless this is set, a new broker with the default inter-broker port on a loopback address does not wait.'
+  }),
   'cluster.voters.lost': list({
     default: [],
-    doc: 'Ids (directory.id in meta.properties) of the log directories of permanently lost metadata voters. If all other voters are listed, this broker becomes the only voter and continues from its own metadata log. The lost brokers must never restart with their old data.'
+    doc: 'Ids (directory.id in meta.properties) of the log directories of permanently lost metadata voters. If all other voters are listed, this broker becomes the only voter and continues from its own metadata log. From then on it rejects the lost voters, which do not start on their old data while they can reach it.'
   }),
   'broker.session.timeout.ms': int({
     default: 1_500,
