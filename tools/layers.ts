@@ -81,6 +81,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     // What is restored becomes a broker of its own before it starts.
     'broker/copied-metadata',
     // Shows where partitions would go before they do.
+    'broker/local-cluster',
     'broker/replica-plan',
     // A restore writes the metadata of a new cluster before it starts.
     'broker/restored-metadata',

@@ -107,8 +107,14 @@ function votes({ quorum, brokers, unreachable = [] }: ClusterState): readonly Cl
   const missing = quorum.voters.filter(({ id }) => away.has(id))
   const [only] = quorum.voters
   if (quorum.voters.length === 1 && only !== undefined && brokers.length > 1) {
-    const problem = `broker ${only.id} is the only voter in the metadata quorum, so the controller cannot fail over`
-    return [{ problem, wayOut: 'add a third broker: three voters tolerate one failure' }]
+    const problem = `broker ${only.id} is the only voter in the metadata quorum, so the controller cannot fail over, and losing its disk can lose acknowledged writes`
+    return [
+      {
+        problem,
+        wayOut:
+          'add a third broker: tolerating one failure takes three brokers, replication factor 3 and min.insync.replicas 2'
+      }
+    ]
   }
   const spare = Math.ceil(quorum.voters.length / 2) - 1 - missing.length
   if (missing.length === 0 || spare > 0) return []

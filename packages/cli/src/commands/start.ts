@@ -52,19 +52,31 @@ function stopWithParent(): void {
 
 async function startSeveral(count: number, given: SharedOptions, io: Io): Promise<number> {
   const { startConfig } = await import('@streambus/broker/config')
-  const [{ planBrokers }, { runBrokers }] = await Promise.all([
+  const [{ planBrokers }, { runBrokers }, { localClusterId, portProblem }, { nodeDisk, nodePrng }] = await Promise.all([
     import('../local-cluster/plan.ts'),
-    import('../local-cluster/run.ts')
+    import('../local-cluster/run.ts'),
+    import('@streambus/broker/local-cluster'),
+    import('@streambus/base/node')
   ])
-  const config = await startConfig({ ...given, environment: io.env, readFile: file => readFileSync(file) })
+  const input = { ...given, environment: io.env, readFile: (file: string) => readFileSync(file) }
+  const config = await startConfig(input)
   const plans = planBrokers(count, config)
+  const configs = await Promise.all(
+    plans.map(({ settings }) => startConfig({ ...input, flags: { ...given.flags, ...settings } }))
+  )
+  const problem = await portProblem(configs, io.clock)
+  if (problem !== null) {
+    io.stderr.line(problem)
+    return ExitCode.failure
+  }
   // A user who ran a single broker before would look for its topics.
   const own = config.values['log.dirs'].find(directory => existsSync(path.join(directory, 'meta.properties')))
   if (own !== undefined) {
     const wayOut = 'to grow that broker into a cluster, start the other brokers with --join'
     io.stderr.line(`the topics of the single broker in ${own} are not in this cluster: ${wayOut}`)
   }
-  return runBrokers(plans, given, io)
+  const flags = { ...given.flags, 'cluster.id': localClusterId(configs, nodeDisk, nodePrng) }
+  return runBrokers(plans, { ...given, flags }, io)
 }
 
 /** Converts the flags into settings. */

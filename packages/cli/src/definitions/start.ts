@@ -15,7 +15,10 @@ export function defineStart(definition: Definition): void {
     .option('--listeners <list>', 'client listeners, such as PLAINTEXT://127.0.0.1:9092')
     .option('--admin-listener <host:port>', 'listener for metrics, health checks, the admin API and the console')
     .option('--log-dirs <directories>', 'comma-separated log directories')
-    .option('--join <host:port,…>', 'join the cluster of these brokers; the default inter-broker port is 9093')
+    .option(
+      '--join <host:port,…>',
+      'seed brokers, best all of them, whose cluster this one joins; the default port is 9093'
+    )
     .option(
       '--brokers <number>',
       'run a local cluster of this many brokers; ports increase by 100 per broker',
@@ -41,6 +44,7 @@ export function defineStart(definition: Definition): void {
         ['streambus start --config broker.yaml', ''],
         ['streambus start --config server.properties', 'settings that have no effect are logged'],
         ['streambus start --log-dirs /var/lib/streambus --set num.partitions=4', ''],
+        ['streambus start --join broker-1,broker-2,broker-3', 'on each of the three: one cluster'],
         ['streambus start --join broker-1', 'adds a broker to the cluster of broker-1'],
         ['streambus start --brokers 3', 'a local cluster: 9092, 9192, 9292, data in ./data/1 …'],
         ['streambus start --secure', 'with TLS and SASL; prints the client settings'],

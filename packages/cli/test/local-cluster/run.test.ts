@@ -1,10 +1,11 @@
 // `streambus start --brokers 3` as a user runs it.
-import { spawn } from 'node:child_process'
+import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { writeFileSync } from 'node:fs'
+import { readdirSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { freePort, tempDir } from '@streambus/testkit'
-import { expect, test } from 'vitest'
+import { promisify } from 'node:util'
+import { freePort, startBroker, tempDir } from '@streambus/testkit'
+import { expect, onTestFinished, test } from 'vitest'
 
 const MAIN = fileURLToPath(new URL('../../bin/streambus.js', import.meta.url))
 
@@ -36,3 +37,16 @@ test.skipIf(process.platform === 'win32')(
     data.remove()
   }
 )
+
+test('starts no broker if a port of any of them is in use', { timeout: 120_000 }, async () => {
+  const data = tempDir('brokers')
+  onTestFinished(() => data.remove())
+  const port = await freePort([1, 100, 101, 200, 201])
+  const other = await startBroker({ memory: true, config: { 'cluster.listener': `127.0.0.1:${port + 101}` } })
+  onTestFinished(() => other.stop())
+  const ports = ['--listeners', `PLAINTEXT://127.0.0.1:${port}`, '--admin-listener', 'none']
+  const args = ['start', '--brokers', '3', ...ports, '--log-dirs', data.path, '--set', 'schema.registry.listener=none']
+  const run = promisify(execFile)(process.execPath, [MAIN, ...args])
+  await expect(run).rejects.toMatchObject({ code: 1, stderr: expect.stringContaining(`port ${port + 101} is in use`) })
+  expect([readdirSync(data.path), other.broker.parts?.quorum.members.length]).toEqual([[], 1])
+})
