@@ -83,7 +83,7 @@ export const CLUSTER_BUGS: readonly Bug[] = [
     'if (appended.lastOffset >= 0) return waiter.committed()'
   ]),
   bug('c17', 'new brokers never get a vote', 'broker/src/cluster/membership.ts', [
-    'return nextVoter({ voters, learners, isRegistered, isAlive, rackOf })',
+    'return nextVoter({ voters, learners, isRegistered, isAlive: isAble, rackOf })',
     'return null'
   ]),
   bug('c18', 'whoever asked hears the answer before he has what it rests on', 'broker/src/cluster/command-route.ts', [

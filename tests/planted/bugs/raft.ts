@@ -3,6 +3,7 @@ import type { Bug } from '../bug.ts'
 
 const SIMULATION = 'packages/raft/test/planted/simulation.test.ts'
 const TRANSCRIPTS = 'packages/raft/test/planted/transcripts.test.ts'
+const STORAGE = 'packages/raft/test/storage/disk-storage.test.ts'
 
 function bug(id: string, name: string, file: string, edit: Bug['edits'][number]): Bug {
   return { id, name, file: `packages/raft/src/${file}`, edits: [edit], test: SIMULATION }
@@ -96,5 +97,19 @@ export const RAFT_BUGS: readonly Bug[] = [
   bug('r22', 'whoever has lost entries is believed to have them', 'core/leader.ts', [
     'if (body.isRecovering) follower.forget(index)\n      else follower',
     'follower'
-  ])
+  ]),
+  {
+    ...bug('r23', 'a corrupt last entry is taken for a torn write', 'storage/entry-log.ts', [
+      '      onTail(tail)\n',
+      ''
+    ]),
+    test: STORAGE
+  },
+  {
+    ...bug('r24', 'the durable mark is never fsynced', 'storage/entry-log.ts', [
+      '!this.#options.copy.isActive',
+      'false'
+    ]),
+    test: STORAGE
+  }
 ]

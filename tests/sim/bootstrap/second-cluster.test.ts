@@ -121,6 +121,17 @@ test('a lost voter that was cut off stops when it reaches the survivor, and rejo
   })
 )
 
+test('a voter that was declared lost rejoins with its partitions once its metadata is removed', LIMIT, () =>
+  withRecords(3, async (cluster, settings) => {
+    const at = { topic: await cluster.admin.createTopic({ name: 'own', assignment: [[1]] }), index: 0 }
+    await cluster.produce(at, ['a', 'b'])
+    await declareOthersLost(cluster, settings, 3)
+    for (const id of [1, 2]) cluster.damage(id, { kind: 'delete', path: METADATA })
+    cluster.start(2)
+    await expectRejoined(cluster, at)
+  })
+)
+
 test('a broker becomes a voter only after it has completed its startup', LIMIT, () =>
   withSimCluster({ brokers: 1 }, async cluster => {
     const ids = [cluster.addMachine(), cluster.addMachine()]

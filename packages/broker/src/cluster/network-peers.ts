@@ -374,7 +374,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     this.#waits = null
   }
 
-  /** A quorum can start without some members, and those may know that this broker is a duplicate or was declared lost. */
+  /** A quorum can start without some members, which may know that this broker is a duplicate or was declared lost. */
   async #untilAccepted(): Promise<void> {
     const { clock } = this.#options
     const isDialing = (): boolean => this.network.isDialing && clock.monotonicMs() < this.#firstHandshakeUntilMs

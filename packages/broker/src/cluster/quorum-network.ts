@@ -27,7 +27,7 @@ export interface QuorumNetworkOptions extends Pick<PeerCallsOptions, 'answer'> {
   readonly greeting: (question: string) => string
   /** Directory ids of voters that were declared lost. Their messages are ignored, and once removed they are rejected. */
   readonly lostVoters: ReadonlySet<string>
-  /** This broker's quorum is a second one beside that of its cluster. `problem` has the evidence and the remedy. */
+  /** This broker forms a second cluster beside its original one. `problem` has the evidence and the remedy. */
   readonly onSecondCluster: (problem: string) => void
   /** Another broker has opened a connection for Kafka requests. */
   readonly visited: (brokerId: number, socket: Socket) => void

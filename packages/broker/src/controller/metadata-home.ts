@@ -1,5 +1,6 @@
 // Finds the log directory that holds the metadata log, or chooses one for a new broker.
 import type { Disk } from '@streambus/base'
+import { hasVote } from '@streambus/raft/embedded'
 import { type LogDirectory, METADATA_DIRECTORY } from '@streambus/storage-log'
 import type { FormerMetadataPlace } from './former-metadata.ts'
 import { hasChecksum, hasMetaProperties, META_PROPERTIES_COPY, readMetaProperties } from './meta-properties.ts'
@@ -24,6 +25,18 @@ export interface MetadataHome {
 
 export function holdsMetadata(disk: Disk, { path }: LogDirectory): boolean {
   return disk.exists(`${path}/${METADATA_DIRECTORY}`) || disk.exists(`${path}/${FORMER_DIRECTORY}`)
+}
+
+/** Whether the stored metadata shows if this broker is alone or one of several members. Writes nothing. */
+export function knowsItsQuorum(disk: Disk, paths: readonly string[]): boolean {
+  try {
+    return paths.some(
+      path => hasVote(disk, `${path}/${METADATA_DIRECTORY}`) || disk.exists(`${path}/${FORMER_DIRECTORY}`)
+    )
+  } catch {
+    // Startup reports the disk error.
+    return true
+  }
 }
 
 /**

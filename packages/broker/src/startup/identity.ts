@@ -1,13 +1,13 @@
 // Determines a broker's node id and cluster id before startup, from its log directories or the cluster that it joins.
 import { hostname, networkInterfaces } from 'node:os'
 import type { Clock, Disk, Prng } from '@streambus/base'
-import { hasVote } from '@streambus/raft/embedded'
 import type { Sockets } from '@streambus/raft/network'
 import { METADATA_DIRECTORY } from '@streambus/storage-log'
 import { peerSockets } from '../cluster/peer-sockets.ts'
 import { isLoopback } from '../config/listeners.ts'
 import type { Config } from '../config/load.ts'
 import { identityIn, type MetaProperties } from '../controller/meta-properties.ts'
+import { knowsItsQuorum } from '../controller/metadata-home.ts'
 import type { Log } from '../observability/log.ts'
 import { checkPorts } from './check-ports.ts'
 import { checkLogDirs } from './open-directories.ts'
@@ -143,18 +143,6 @@ function hasBegun(disk: Disk, directories: readonly string[]): boolean {
     ['log', 'log.copy'].some(name => disk.exists(`${directory}/${METADATA_DIRECTORY}/${name}`))
   )
   return hasLog || hasFormerMetadata(disk, directories)
-}
-
-/** Whether the metadata shows if this broker is alone or one of several members. */
-function knowsItsQuorum(disk: Disk, directories: readonly string[]): boolean {
-  try {
-    return (
-      directories.some(path => hasVote(disk, `${path}/${METADATA_DIRECTORY}`)) || hasFormerMetadata(disk, directories)
-    )
-  } catch {
-    // Startup reports the disk error.
-    return true
-  }
 }
 
 function hasFormerMetadata(disk: Disk, directories: readonly string[]): boolean {

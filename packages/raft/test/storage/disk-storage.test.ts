@@ -329,7 +329,7 @@ function zero(disk: MemoryDisk, position: number, count: number): void {
   file.close()
 }
 
-test('after a power loss, a flipped bit in the last entry is not taken for a torn write', async () => {
+test('planted: a corrupt last entry is taken for a torn write', async () => {
   const { lastAt, end } = await acknowledged()
   const header = Array.from({ length: 70 }, (_, i) => lastAt + i)
   for (const at of [...header, 600, end - 1]) {
@@ -349,7 +349,7 @@ test.for([0, 1, 2])('a last entry without its sector %i is torn, and the node st
   expect([opened.stored.recoverTo, positions(opened)]).toEqual([null, ['2@1']])
 })
 
-test('a second after a commit, its entry cannot vanish unnoticed in a power loss', async () => {
+test('planted: the durable mark is never fsynced', async () => {
   const clock = new ManualClock()
   const place = await acknowledged(clock)
   clock.advance(1_000)
