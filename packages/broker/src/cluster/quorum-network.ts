@@ -25,7 +25,7 @@ export interface QuorumNetworkOptions extends Pick<PeerCallsOptions, 'answer'> {
   readonly advertised?: string | undefined
   /** Responds to the handshake of a broker that is not a member yet. */
   readonly greeting: (question: string) => string
-  /** Directory ids of voters that were declared lost. Their messages are ignored, and once removed they are rejected. */
+  /** Directory ids of voters that were declared lost. They are ignored, and rejected once they are removed. */
   readonly lostVoters: ReadonlySet<string>
   /** This broker forms a second cluster beside its original one. `problem` has the evidence and the remedy. */
   readonly onSecondCluster: (problem: string) => void

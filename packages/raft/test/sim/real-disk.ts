@@ -69,8 +69,10 @@ export class RealDisk implements ProcessDisk {
 
   async #open(world: DiskWorld): Promise<Opened> {
     const { id, first, clock } = this.#options
+    const { boot } = this.#disk
     const found = await DiskStorage.open({
-      clock,
+      // The timers of a process end with it.
+      clock: { ...clock, after: (delayMs, run) => clock.after(delayMs, () => boot === this.#disk.boot && run()) },
       disk: this.#disk,
       directory: '/raft',
       identity: { cluster: 'simulated', id },
