@@ -23,6 +23,6 @@ export {
 export { microtask } from './microtask.ts'
 export type { Prng } from './prng.ts'
 export type { ReadInto } from './read-into.ts'
-export { delayMsAt, isFaultAt, mark } from './simulation-points.ts'
+export { delayMsAt, isFaultAt, mark, scaledBytes } from './simulation-points.ts'
 export { ageMs, skippedMs, type TimeSkip, type TimeSkips } from './time-skips.ts'
 export { decodeText, type TextDecoding, TextError, textDecoding } from './user-text.ts'

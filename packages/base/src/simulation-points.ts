@@ -13,3 +13,8 @@ export function isFaultAt(_name: string): boolean {
 export function delayMsAt(_name: string): number {
   return 0
 }
+
+/** The size of something that each start allocates. The simulator reduces it, because it starts thousands of brokers. */
+export function scaledBytes(bytes: number): number {
+  return bytes
+}

@@ -284,6 +284,10 @@ const LOG_CONTROL = {
   setLoggerLevel: () => true
 } as const
 
+/** Loading a configuration is a noticeable part of a short seed. */
+const CONFIGS = new Map<string, Config>()
+const CONFIGS_MAX = 1_000
+
 /** Clients come over the port between brokers, so that no real one is opened. */
 async function configOf(id: number, seeds: readonly number[], settings: MachineOptions['settings']): Promise<Config> {
   const flags = {
@@ -293,6 +297,9 @@ async function configOf(id: number, seeds: readonly number[], settings: MachineO
     'cluster.join': seeds.map(addressOf).join(','),
     ...settings
   }
-  const config = await loadConfig({ flags })
+  const key = JSON.stringify(flags)
+  const config = CONFIGS.get(key) ?? (await loadConfig({ flags }))
+  if (CONFIGS.size >= CONFIGS_MAX) CONFIGS.clear()
+  CONFIGS.set(key, config)
   return { ...config, listeners: [], protocols: [], advertised: [{ host: nameOf(id), port: PORT }] }
 }

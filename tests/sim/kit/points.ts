@@ -21,6 +21,10 @@ export function delayMsAt(name: string): number {
   return fire(name)?.pick(DELAYS_MS) ?? 0
 }
 
+export function scaledBytes(bytes: number): number {
+  return Math.min(bytes, 4_096)
+}
+
 /** Begins a seed. The returned set fills with the marks that it reaches and the sites that fire. */
 export function collectMarks(): ReadonlySet<string> {
   reached = new Set()

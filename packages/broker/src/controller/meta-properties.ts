@@ -1,6 +1,6 @@
 // Reads and writes meta.properties, which identifies the broker that owns a log directory.
 import { resolve } from 'node:path'
-import { crc32c, type Disk, readWhole, replaceWhole } from '@streambus/base'
+import { crc32c, type Disk, DiskError, readWhole, replaceWhole } from '@streambus/base'
 import { storedIdentity } from '@streambus/raft/embedded'
 import { isDiskFull, METADATA_DIRECTORY } from '@streambus/storage-log'
 
@@ -61,8 +61,9 @@ export function identityIn(disk: Disk, directories: readonly string[]): MetaProp
     try {
       const found = readMetaProperties(disk, directory)
       if (found !== null) return found
-    } catch {
-      return null
+    } catch (error) {
+      // Startup continues without a directory whose disk has failed.
+      if (!(error instanceof DiskError)) return null
     }
   }
   return null

@@ -1,6 +1,6 @@
 // A reserve file that is deleted when the disk is full, to leave space for deletions, startup and shutdown.
 import { createCipheriv } from 'node:crypto'
-import { type Disk, DiskError, type DiskFile } from '@streambus/base'
+import { type Disk, DiskError, type DiskFile, scaledBytes } from '@streambus/base'
 import { isDiskFull, isShortage } from '../errors.ts'
 
 const FILE = '.ballast'
@@ -74,7 +74,7 @@ export class Ballast {
     let file: DiskFile | null = null
     try {
       file = this.#disk.open(this.#path, { create: true })
-      file.write([incompressible(BALLAST_BYTES)], 0)
+      file.write([incompressible(scaledBytes(BALLAST_BYTES))], 0)
       return true
     } catch (error) {
       if (!(error instanceof DiskError) || !isShortage(error)) throw error

@@ -5,14 +5,12 @@ export interface Property<Case> {
   /** The cases that the property is about; there must be one. Default: all. */
   readonly when?: (each: Case) => boolean
   readonly holds: (each: Case) => boolean
-  /** The product violates the property. The test fails once it no longer does. */
-  readonly isViolated?: boolean
 }
 
 /** A failure shows the first counterexample, so `cases` should yield small ones first. */
 export function testAll<Case>(cases: () => Iterable<Case>, properties: Readonly<Record<string, Property<Case>>>): void {
-  const checks = Object.entries(properties).map(([name, { when = () => true, holds, isViolated = false }]) => {
-    return { name, when, holds, isViolated, count: 0, counterexample: '' }
+  const checks = Object.entries(properties).map(([name, { when = () => true, holds }]) => {
+    return { name, when, holds, count: 0, counterexample: '' }
   })
   let hasRun = false
   const run = (): void => {
@@ -27,8 +25,7 @@ export function testAll<Case>(cases: () => Iterable<Case>, properties: Readonly<
     hasRun = true
   }
   for (const check of checks) {
-    const define = check.isViolated ? test.fails : test
-    define(check.name, () => {
+    test(check.name, () => {
       run()
       expect(check.counterexample, check.counterexample).toBe('')
       expect(check.count, 'the number of cases that the property is about').toBeGreaterThan(0)
