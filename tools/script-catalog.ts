@@ -51,14 +51,9 @@ const LONG_TESTS: readonly Script[] = [
   script('raft', 'packages/raft/test/sim/main.ts', 'simulation: a Raft cluster'),
   script('groups-sim', 'tests/sim/main.ts', 'simulation: consumer groups'),
   script('transactions', 'tests/sim/transactions/main.ts', 'simulation: transactions'),
-  script('replication', 'tests/sim/replication/main.ts', 'simulation: replicated partitions'),
-  script('cluster-sim', 'tests/sim/cluster/main.ts', 'simulation: failover among three whole brokers'),
-  script(
-    'safety-sim',
-    'tests/sim/cluster/main.ts --scenario safety',
-    'simulation: crashes, corruption, admin operations'
-  ),
-  script('remote-sim', 'tests/sim/cluster/main.ts --scenario remote', 'simulation: safety-sim with an object store'),
+  script('cluster-sim', 'tests/sim/cluster/main.ts', 'simulation: whole brokers under faults and admin operations'),
+  script('safety-sim', 'tests/sim/cluster/main.ts', 'another name for cluster-sim'),
+  script('remote-sim', 'tests/sim/cluster/main.ts --scenario remote', 'simulation: cluster-sim with an object store'),
   script('registry-sim', 'tests/sim/cluster/main.ts --scenario registry', 'simulation: schema registry failover'),
   script('queues-sim', 'tests/sim/cluster/main.ts --scenario queues', 'simulation: job queues under faults'),
   script('observability', 'tests/observability/main.ts', 'metrics, dashboards and alerts in a real Prometheus'),

@@ -10,7 +10,7 @@ import { runTests, TEST_GROUPS } from './test-stage.ts'
 
 const USAGE = `usage: npm run test:long mutants -- [options]
 
-A mutant is one changed condition in the broker. A seed of safety-sim or a test kills it by failing.
+A mutant is one changed condition in the broker. A seed of cluster-sim or a test kills it by failing.
 The run fails unless seeds kill every named mutant and 80 % of the generated ones, and seeds and other tests
 together kill 95 % of the generated ones.
 

@@ -1,4 +1,4 @@
-// The named mutants: known faults that random seeds must find. r1 to r5 each revert a fix.
+// The named mutants: known faults that random seeds must find. Those named r and f each revert a fix.
 import type { Mutant } from './mutant.ts'
 import { nodesOf, textOf } from './syntax.ts'
 
@@ -140,6 +140,94 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     file: 'replication/following.ts',
     within: '#converge',
     text: '!isGivenUp && target < replica.highWatermark',
+    replacement: 'false'
+  },
+  {
+    id: 'f1',
+    name: 'a clean shutdown of an earlier registration counts',
+    file: 'startup/clean-restart.ts',
+    within: 'isCleanRestart',
+    text: 'each.previousBrokerEpoch === image.brokers.get(nodeId)?.epoch',
+    replacement: 'true'
+  },
+  {
+    id: 'f2',
+    name: 'a second restart verifies a shortened log',
+    file: 'startup/clean-restart.ts',
+    within: 'provenEpoch',
+    text: '!isVerified(replica)',
+    replacement: 'false'
+  },
+  {
+    id: 'f3',
+    name: 'a restore records no log directories',
+    file: 'controller/restored-metadata.ts',
+    within: 'planRestore',
+    text: 'replicas.map(directoryIdOf)',
+    replacement: "replicas.map(() => '')"
+  },
+  {
+    id: 'f4',
+    name: "a follower that ends at the leader's log start keeps its producer state",
+    file: 'replication/following.ts',
+    within: 'accept',
+    text: 'this.#isUnmatched && this.#endsAtLeaderStart(response)',
+    replacement: 'false'
+  },
+  {
+    id: 'f5',
+    name: 'the high watermark waits for a follower that is far behind',
+    file: 'partition/isr-tracker.ts',
+    within: '#evaluate',
+    text: 'nowMs < follower.closeUntilMs',
+    replacement: 'true'
+  },
+  {
+    id: 'f6',
+    name: 'a response that is still arriving is abandoned',
+    file: 'replication/fetcher.ts',
+    within: '#watch',
+    text: 'this.#link.receivedBytes !== this.#receivedBytes',
+    replacement: 'false'
+  },
+  {
+    id: 'f7',
+    name: 'a broker that sends no responses is not fenced',
+    file: 'cluster/broker-liveness.ts',
+    within: 'isSessionExpired',
+    text: 'this.#isUnreachable(nodeId, nowMs)',
+    replacement: 'false'
+  },
+  {
+    id: 'f8',
+    name: 'a leader that its followers cannot reach keeps its partition',
+    file: 'replication/stuck-leaders.ts',
+    within: '#reason',
+    text: 'live.filter(isFetching).length + 1 < minInSync',
+    replacement: 'false'
+  },
+  {
+    id: 'f9',
+    name: 'records that an unclean election gives up are not saved',
+    file: 'replication/following.ts',
+    within: '#saveGivenUp',
+    text: '!this.#isGivenUp',
+    replacement: 'true'
+  },
+  {
+    id: 'f10',
+    name: 'a follower that cannot append stays in the ISR',
+    file: 'partition/isr-tracker.ts',
+    within: 'stuck',
+    text: 'follower !== undefined',
+    replacement: 'false'
+  },
+  {
+    id: 'f11',
+    name: 'the directory of a replica that was removed and added is not recorded',
+    file: 'partition/partition-set.ts',
+    within: '#update',
+    text: 'isUnrecorded && partition.leaderEpoch !== before.partitions[index]?.leaderEpoch',
     replacement: 'false'
   }
 ]

@@ -43,7 +43,7 @@ export async function runSeeds(board: Scoreboard, options: SeedStageOptions): Pr
 async function runBaseline(simulator: Simulator, seed: number): Promise<ReadonlySet<string>> {
   const { failure, infected, lines } = await simulator.run({ seed, mutantId: null })
   if (failure === null) return new Set(infected)
-  const replay = `npm run test:long safety-sim -- --seed ${seed} --trace`
+  const replay = `npm run test:long cluster-sim -- --seed ${seed} --trace`
   throw new Error(
     [`seed ${seed} fails with ${failure} without a mutant; fix that first: ${replay}`, ...lines].join('\n')
   )

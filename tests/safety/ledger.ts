@@ -39,7 +39,7 @@ export class PartitionLedger implements PartitionRef {
   endOffset = 0
   /** Its topic is being deleted, or its only copy was damaged: clients leave it alone, and nothing is checked. */
   isAbandoned = false
-  /** An unclean election may have lost records and reused their offsets. Clients continue, but nothing is checked here. */
+  /** An unclean election may have reused offsets. Clients continue, but nothing is checked here. */
   isUnchecked = false
 
   constructor({ topic, index }: PartitionRef, isCompacted: boolean) {

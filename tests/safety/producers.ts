@@ -141,7 +141,7 @@ export class TransactionalProducer {
 }
 
 export function initProducerId(session: Session, transactionalId: string | null): Promise<ProducerId> {
-  return retrying(session, () => requestProducerId(session.client, transactionalId))
+  return retrying(session, () => requestProducerId(session.client, transactionalId, session.transactionTimeoutMs))
 }
 
 async function send(session: ProducerSession, batch: Batch): Promise<ErrorName> {

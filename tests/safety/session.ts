@@ -10,6 +10,8 @@ export interface Session {
   readonly client: ClusterClient
   readonly clock: Clock
   readonly random: Random
+  /** Default: the client's. */
+  readonly transactionTimeoutMs?: number
 }
 
 export interface TopicRef {

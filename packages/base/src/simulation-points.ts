@@ -14,7 +14,7 @@ export function delayMsAt(_name: string): number {
   return 0
 }
 
-/** The size of something that each start allocates. The simulator reduces it, because it starts thousands of brokers. */
+/** The size of something that each start allocates. The simulator, which starts thousands, reduces it. */
 export function scaledBytes(bytes: number): number {
   return bytes
 }

@@ -30,8 +30,8 @@ export const CLUSTER_BUGS: readonly Bug[] = [
     'partition.leaderEpoch'
   ]),
   bug('c5', 'a silent broker is waited for', 'broker/src/cluster/broker-liveness.ts', [
-    'return nowMs - Math.max(contact ?? this.#controllerSinceMs, this.pauses.sinceMs) > sessionTimeoutMs()',
-    'return nowMs - Math.max(contact ?? this.#controllerSinceMs, this.pauses.sinceMs) > 1_000 * sessionTimeoutMs()'
+    "if (contact === 'gone') return true",
+    "if (nowMs >= 0) return contact === 'gone'"
   ]),
   bug('c6', 'a caught-up follower stays out of the ISR', 'broker/src/partition/isr-tracker.ts', [
     'if (leaving.length === 0 && joining.length === 0) return',
@@ -63,8 +63,8 @@ export const CLUSTER_BUGS: readonly Bug[] = [
     ''
   ]),
   bug('c12', 'a broker joins the in-sync set before it has caught up', 'broker/src/partition/isr-tracker.ts', [
-    'follower.isJoining && follower.endOffset >= highWatermark',
-    'follower.isJoining'
+    'follower.endOffset >= highWatermark && follower.logStartOffset >= logStartOffset',
+    'follower.logStartOffset >= logStartOffset'
   ]),
   bug('c13', 'a leader does not look where the logs part', 'broker/src/replication/follower-session.ts', [
     'return epoch < requested.lastFetchedEpoch || endOffset < requested.fetchOffset ? { epoch, endOffset } : null',

@@ -4,7 +4,7 @@ import type { Bug } from '../bug.ts'
 const CONVERGENCE = 'packages/broker/test/replication/convergence.test.ts'
 const ISR_TRACKER = 'packages/broker/test/replication/isr-tracker.test.ts'
 const SESSIONS = 'packages/broker/test/replication/follower-session.test.ts'
-const SIMULATION = 'tests/sim/replication/planted.test.ts'
+const SIMULATION = 'tests/sim/cluster/planted.test.ts'
 
 function bug(id: string, name: string, file: string, edit: Bug['edits'][number]): Bug {
   return { id, name, file: `packages/broker/src/${file}`, edits: [edit], test: SIMULATION }
@@ -17,14 +17,6 @@ function rareBug(test: string, ...what: Parameters<typeof bug>): Bug {
 
 /** Records that count as replicated and are not, and logs that go apart. */
 export const REPLICATION_BUGS: readonly Bug[] = [
-  bug('p1', 'a follower asks for more before it has synced', 'replication/following.ts', [
-    "settings.flushPolicy === 'os' || log.durableEndOffset >= log.logEndOffset",
-    "settings.flushPolicy !== 'os' || log.durableEndOffset >= log.logEndOffset"
-  ]),
-  bug('p2', 'a follower begins at its high watermark', 'replication/following.ts', [
-    'replica.log.retractEpoch()',
-    'replica.log.retractEpoch()\n    replica.truncateTo(replica.highWatermark)'
-  ]),
   bug('p3', 'a smaller in-sync set counts before the controller has answered', 'partition/isr-tracker.ts', [
     'if (isJoining || this.#roles.isr.includes(brokerId)) return true',
     'if (isJoining || (this.#proposed === null && this.#roles.isr.includes(brokerId))) return true'
@@ -35,18 +27,6 @@ export const REPLICATION_BUGS: readonly Bug[] = [
   ]),
   bug('p6', 'a late answer of an earlier leader is appended', 'replication/fetcher.ts', [
     'this.#followed.delete(topicId, index)',
-    ''
-  ]),
-  bug('p7', 'a leader does not look whether the logs agree', 'replication/follower-session.ts', [
-    'return epoch < requested.lastFetchedEpoch || endOffset < requested.fetchOffset ? { epoch, endOffset } : null',
-    'return endOffset < 0 ? { epoch, endOffset } : null'
-  ]),
-  bug('p9', 'a replica joins the in-sync set with fewer records than are committed', 'partition/isr-tracker.ts', [
-    'follower.isJoining && follower.endOffset >= highWatermark',
-    'follower.isJoining'
-  ]),
-  bug('p10', 'records are committed by fewer replicas than the topic wants', 'partition/isr-tracker.ts', [
-    'if (this.size < this.minInSync(minInsync) || this.#hasEligible) return -1',
     ''
   ]),
   rareBug(

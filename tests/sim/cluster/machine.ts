@@ -43,6 +43,11 @@ export interface MachineOptions {
   readonly onAlarm: (what: string) => void
 }
 
+interface OpenFault {
+  readonly code: string
+  readonly path: string
+}
+
 /** The contents of a disk by path; null for a directory. */
 export type DiskCopy = ReadonlyMap<string, Buffer | null>
 
@@ -73,7 +78,7 @@ export class Machine {
   maxVersion: number | null = null
   /** Its disk has returned errors to the current process, which may exit for them. */
   #mayExit = false
-  #isDiskFailing = false
+  #openFault: { readonly fault: OpenFault; end: () => void } | null = null
   #registering: Running | null = null
 
   constructor(options: MachineOptions) {
@@ -109,7 +114,7 @@ export class Machine {
     tcp.powered(nameOf(this.id))
     this.#say('starts')
     this.#life = life
-    this.#mayExit = this.#isDiskFailing
+    this.#mayExit = this.#openFault !== null
     void this.#run(life, random.fork(`life ${++this.#starts}`))
   }
 
@@ -156,14 +161,20 @@ export class Machine {
     timeline.after(RESTART_MS, () => this.#starts === starts && this.start())
   }
 
-  /** Opening the files whose path contains `path` fails, until the returned function is called. */
-  failOpen(fault: { readonly code: string; readonly path: string }): () => void {
-    const end = this.#disk.failAlways('open', fault)
-    this.#isDiskFailing = this.#mayExit = true
-    return () => {
-      this.#isDiskFailing = false
-      end()
-    }
+  /** Opening the files whose path contains `fault.path` fails from now on. Null ends that. */
+  failOpen(fault: OpenFault | null): void {
+    this.#openFault?.end()
+    this.#openFault = fault && { fault, end: this.#disk.failAlways('open', fault) }
+    this.#mayExit ||= fault !== null
+  }
+
+  /** For the oracle, which an injected error must not stop. */
+  readFile(path: string): Buffer {
+    const { fault = null } = this.#openFault ?? {}
+    this.failOpen(null)
+    const bytes = readWhole(this.#disk, path)
+    this.failOpen(fault)
+    return bytes
   }
 
   copyDisk(): DiskCopy {

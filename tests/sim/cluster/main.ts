@@ -24,12 +24,13 @@ const SCENARIOS = {
   }
 }
 
-const USAGE = `usage: npm run test:long cluster-sim|remote-sim|registry-sim|queues-sim -- [options]
+const USAGE = `usage: npm run test:long cluster-sim|safety-sim|remote-sim|registry-sim|queues-sim -- [options]
 
   --seed S         the first seed (default 1); S,S,… runs only those
   --seeds N        the number of seeds (default: 100 to 20000, by scenario; 1 with --seed)
   --trace          prints every event; without it, only the last events of each failing seed
   --quiet          prints one line per failing seed
+  --bail           stops at the first failing seed
   --only A,B       for cluster-sim and remote-sim, replaces the features of each seed
   --with A,B       adds features to each seed
   --without A,B    removes features from each seed
@@ -47,7 +48,17 @@ const SEEDS_FOR_MARKS = 10_000
 
 const [text, flag] = [{ type: 'string' }, { type: 'boolean', default: false }] as const
 const { values } = parseOptions(USAGE, {
-  options: { scenario: text, seeds: text, seed: text, only: text, with: text, without: text, trace: flag, quiet: flag }
+  options: {
+    scenario: text,
+    seeds: text,
+    seed: text,
+    only: text,
+    with: text,
+    without: text,
+    trace: flag,
+    quiet: flag,
+    bail: flag
+  }
 })
 const scenario = Object.entries(SCENARIOS).find(([name]) => name === (values.scenario ?? 'safety'))?.[1]
 if (scenario === undefined) exitWithUsage(USAGE)
@@ -84,6 +95,7 @@ async function run(seeds: readonly number[]): Promise<number> {
     const kind = outcome.violation?.invariant
     if (kind !== undefined || values.trace) print(outcome)
     if (kind !== undefined) failed.set(kind, [...(failed.get(kind) ?? []), seed])
+    if (kind !== undefined && values.bail) return 1
   }
   const failedCount = [...failed.values()].flat().length
   const what = [...totals].toSorted(([a], [b]) => a.localeCompare(b)).map(([name, times]) => `${times} ${name}`)

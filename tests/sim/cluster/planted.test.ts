@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest'
 import { simulated } from './simulated.ts'
 
-// Each of these bugs violates something in one of these seeds. They take their time once, whatever the count of tests.
-const SEEDS = [...Array.from({ length: 16 }, (_, i) => i + 1), 20, 28]
+// About a minute of the cluster simulator, which runs once for all tests. Each planted bug fails one of these seeds.
+const SEEDS = 120
 let found: string | undefined
 
 function whatHappens(): string {
   try {
-    return simulated('--seed', SEEDS.join())
+    return simulated('--seeds', String(SEEDS), '--bail')
   } catch (error) {
     return (error as Error).message
   }
@@ -18,6 +18,10 @@ function nothingHappens(): void {
   expect(found).toContain(' 0 with a violation')
 }
 
+test('the first seeds violate nothing', nothingHappens)
+test('planted: a smaller in-sync set counts before the controller has answered', nothingHappens)
+test('planted: a larger in-sync set counts only after the controller has answered', nothingHappens)
+test('planted: a late answer of an earlier leader is appended', nothingHappens)
 test('planted: new replicas get no directory id', nothingHappens)
 test('planted: a replaced disk counts as the one before', nothingHappens)
 test('planted: a new leader has the epoch of the one before', nothingHappens)

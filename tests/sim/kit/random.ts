@@ -15,3 +15,8 @@ export class Random extends SeededPrng {
     return from + this.below(until - from + 1)
   }
 }
+
+export function shuffled<T>(random: Random, items: readonly T[]): T[] {
+  const left = [...items]
+  return items.map(() => left.splice(random.below(left.length), 1)[0] as T)
+}

@@ -118,8 +118,8 @@ function findSurvivor(
 }
 
 /**
- * For an unclean election: the readable log that reaches furthest. A replica that is unreadable, or has never had a
- * record, would truncate all others to nothing, so it is not elected while another replica is down.
+ * For an unclean election: the readable log that reaches furthest. A replica that is unreadable, or
+ * new and empty, would truncate all others to nothing, so it is not elected while another replica is down.
  */
 function findBestEffort(
   partition: PartitionImage,
@@ -128,7 +128,8 @@ function findBestEffort(
 ): Candidate | undefined {
   mark('an unclean election compares logs')
   const tied = furthestOf(candidates.filter(isReadable))
-  if ((tied[0]?.endOffset ?? 0) === 0 && !haveAllReported(partition, election)) return undefined
+  const isBlank = tied.every(({ endOffset, isEligible }) => endOffset === 0 && !isEligible)
+  if (isBlank && !haveAllReported(partition, election)) return undefined
   return tied.find(isIntact) ?? tied[0] ?? candidates.find(({ condition }) => condition === 'unreadable')
 }
 
@@ -147,7 +148,8 @@ function extendsLog(log: LogReport, other: LogReport, { uncleanEpoch = -1 }: Par
   if (log.endOffset <= other.endOffset) return false
   if (log.lastEpoch < uncleanEpoch) return false
   if (log.highWatermark >= other.endOffset) return true
-  return log.epochs.findLast(([, startOffset]) => startOffset < other.endOffset)?.[0] === other.lastEpoch
+  const sharedEpoch = other.deletedEpoch ?? other.lastEpoch
+  return log.epochs.findLast(([, startOffset]) => startOffset < other.endOffset)?.[0] === sharedEpoch
 }
 
 /** `log` has uncommitted records of a later epoch at offsets where `other` has records of its own. */

@@ -2,7 +2,6 @@
 import { type Clock, delayMsAt } from '@streambus/base'
 import { type MetadataImage, MetadataState, type TopicImage } from '../metadata/image.ts'
 import type { MetadataRecord } from '../metadata/records.ts'
-import { sleep } from '../scheduling/sleep.ts'
 import type { MetadataBatch, MetadataFollower } from './metadata-stream.ts'
 
 /**
@@ -109,7 +108,7 @@ export class MetadataStore implements MetadataFollower {
     try {
       while (this.#appliedIndex < this.#knownIndex || this.#changed.size > 0) {
         const delayMs = delayMsAt('a broker applies metadata late')
-        if (delayMs > 0) await sleep(this.#clock, delayMs)
+        if (delayMs > 0) await new Promise<void>(resolve => this.#clock.after(delayMs, resolve))
         const index = this.#knownIndex
         const changed = this.#changed
         this.#changed = new Set()

@@ -15,6 +15,8 @@ export interface LogReport {
   readonly condition: LogCondition
   /** The leader epoch of the last batch; −1: there is none. */
   readonly lastEpoch: number
+  /** For an empty log, the leader epoch of its last deleted batch, or a later one. Undefined: unknown. */
+  readonly deletedEpoch?: number
   /** Undefined: the broker's release does not report it, or the log is unreadable. */
   readonly logStartOffset?: number
   readonly endOffset: number

@@ -236,6 +236,7 @@ const rights = struct({ cluster: strings, literals: grants, prefixes: grants })
 const logReport = struct({
   condition: string,
   lastEpoch: number,
+  deletedEpoch: optional(number),
   logStartOffset: optional(number),
   endOffset: number,
   highWatermark: number,

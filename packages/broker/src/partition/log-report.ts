@@ -13,7 +13,8 @@ export function reportReplica(replica: Replica): LogReport {
   const epochs = latestEpochs(log)
   const lastEpoch = epochs.at(-1)?.[0] ?? -1
   const { logStartOffset, logEndOffset: endOffset } = log
-  return { condition: conditionOf(replica), lastEpoch, logStartOffset, endOffset, highWatermark, epochs }
+  const deleted = lastEpoch < 0 && log.latestEpoch >= 0 && { deletedEpoch: log.latestEpoch }
+  return { condition: conditionOf(replica), lastEpoch, ...deleted, logStartOffset, endOffset, highWatermark, epochs }
 }
 
 /** For a log that is missing or cannot be opened. */

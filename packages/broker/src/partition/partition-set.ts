@@ -264,8 +264,8 @@ export class PartitionSet {
       const { image: topic } = entry
       const settings = this.#options.settingsOf(topic)
       for (const partition of topic.partitions) {
-        if (entry.partitions[partition.index] === null)
-          entry.partitions[partition.index] = this.#open(entry, partition, settings)
+        if (entry.partitions[partition.index] !== null) continue
+        entry.partitions[partition.index] = this.#opener.syncingNow(() => this.#open(entry, partition, settings))
       }
     }
   }
@@ -424,7 +424,7 @@ export class PartitionSet {
   /** Closes a replica, marks it offline (null) or unassigned (undefined), and returns its directories. */
   #detach(entry: TopicEntry, index: number, state: null | undefined): readonly string[] {
     const held = entry.partitions[index]
-    const paths = this.#remover.pathsOf(entry, index)
+    const paths = this.#remover.removablePathsOf(entry, index)
     entry.partitions[index] = state
     if (held != null) this.#close(held, 'NOT_LEADER_OR_FOLLOWER')
     return paths

@@ -62,6 +62,7 @@ export class ReplicaOpener {
   readonly #assignments: DirectoryAssignment[] = []
   /** The directories of logs that this process has closed uncleanly, and opens again. */
   readonly #unclean = new Set<string>()
+  #isSyncingNow = false
 
   constructor(options: ReplicaOpenerOptions, deletions: Deletions) {
     const { directories, openFiles } = options
@@ -118,6 +119,16 @@ export class ReplicaOpener {
     })
     this.#byDirectory.get(home)?.add(replica)
     return replica
+  }
+
+  /** For an `open` after startup: no caller awaits `lateSyncs`, and a sole replica serves all that it has recovered. */
+  syncingNow<T>(open: () => T): T {
+    this.#isSyncingNow = true
+    try {
+      return open()
+    } finally {
+      this.#isSyncingNow = false
+    }
   }
 
   /** The next `open` of this closed replica recovers its log as after a crash. */
@@ -204,7 +215,7 @@ export class ReplicaOpener {
       probe: logProbe,
       buffers,
       jitterShare: this.#options.jitterShare(),
-      syncsLater: this.#options.syncsLater === true,
+      syncsLater: this.#options.syncsLater === true && !this.#isSyncingNow,
       openFiles,
       journal: home.journal,
       lowerRecoveryPoint: offset => home.lowerCheckpoints(topic, index, offset),

@@ -1,5 +1,5 @@
 // Removes the directories of replicas that were deleted, reassigned or corrupt, in an order that is safe in a crash.
-import { parentOf } from '@streambus/base'
+import { DiskError, parentOf } from '@streambus/base'
 import type { MetadataImage } from '../metadata/image.ts'
 import { DeletedPartitions } from './deleted-partitions.ts'
 import { setAsideLeftovers } from './leftover-directories.ts'
@@ -42,6 +42,16 @@ export class ReplicaRemover {
     return paths.filter(path => disk.exists(path) && isSameTopic(readTopicId(disk, path) ?? id, id))
   }
 
+  /** `pathsOf` for a removal. A directory whose topic id cannot be read now is left to the next start. */
+  removablePathsOf(entry: TopicEntry, index: number): string[] {
+    try {
+      return this.pathsOf(entry, index)
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+      return []
+    }
+  }
+
   /** Deletes an already renamed directory in the background. */
   deleteLater(path: string, topicId: string): void {
     this.#deleted.add(path, topicId)
@@ -53,7 +63,7 @@ export class ReplicaRemover {
     this.#renaming.set(entry.id, entry.partitions.filter(held => held !== undefined).length)
     for (const home of directories) home.forgetFirstDirtyOffsets(entry.name)
     const renamed: string[] = []
-    for (const path of entry.partitions.flatMap((_, index) => this.pathsOf(entry, index))) {
+    for (const path of entry.partitions.flatMap((_, index) => this.removablePathsOf(entry, index))) {
       if (this.#isStopped) return
       renamed.push(setAside(disk, path, entry.id, 'deleted'))
       yield

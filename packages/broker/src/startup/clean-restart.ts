@@ -18,8 +18,8 @@ export function isCleanRestart(directories: readonly LogDirectory[], image: Meta
 }
 
 /**
- * The broker epoch for the clean shutdown marker. −1: an eligible replica's log may be shorter than it was. The shutdown
- * checkpoints that log, so the next start could not tell any more.
+ * The broker epoch for the clean shutdown marker. −1: an eligible replica's log may be shorter than it was. The
+ * shutdown checkpoints that log, so the next start could not tell any more.
  */
 export function provenEpoch(partitions: Pick<PartitionSet, 'all'>, image: MetadataImage, nodeId: number): number {
   for (const replica of partitions.all()) {

@@ -51,7 +51,7 @@ test('planted: a change of the in-sync set without an answer counts as refused',
   }
   expect(inSync.ackedOffset(20, 1)).toBe(10)
   // The same question again: it may have been answered already.
-  expect(asked.slice(1).every(each => each.proposal === asked[0]?.proposal)).toBe(true)
+  expect(asked.slice(1).map(({ proposal }) => proposal)).toEqual([{ ...asked[0]?.proposal, isRetry: true }])
 })
 
 test('planted: a follower that has less than what is committed stays in sync', () => {

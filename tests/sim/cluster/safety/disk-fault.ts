@@ -2,16 +2,16 @@
 import { applyDamage, describeDamage, drawDamage, drawTarget, type Target } from '../../../safety/damage.ts'
 import type { PartitionRef } from '../../../safety/session.ts'
 import { type DiskCopy, LOG_DIR, nameOf } from '../machine.ts'
-import { drawVictim, type Scene, type Step } from './context.ts'
 import { isOnlyCopy } from './forfeits.ts'
 import type { Records } from './replica-state.ts'
+import { drawVictim, type Scene, type Step } from './scene.ts'
 
 const WHOLE_DISK: Target = { path: LOG_DIR, class: 'identity', isDirectory: true, directory: null }
 
 export class DiskFaults {
   readonly #scene: Scene
-  /** By broker, what ends its errors. */
-  readonly #openErrors = new Map<number, () => void>()
+  /** The brokers that cannot open the partition's files. */
+  readonly #openErrors = new Set<number>()
   #copy: { readonly id: number; readonly disk: DiskCopy; readonly records: ReadonlyMap<object, Records> } | null = null
 
   constructor(scene: Scene) {
@@ -20,7 +20,7 @@ export class DiskFaults {
 
   /** The brokers on which no progress may depend. */
   get troubled(): number[] {
-    return [this.#scene.oracle.faultyId, ...this.#openErrors.keys()]
+    return [this.#scene.oracle.faultyId, ...this.#openErrors]
   }
 
   steps(): Step[] {
@@ -39,7 +39,7 @@ export class DiskFaults {
   }
 
   endOpenErrors(): void {
-    for (const end of this.#openErrors.values()) end()
+    for (const id of this.#openErrors) this.#scene.cluster.machines.get(id)?.failOpen(null)
     this.#openErrors.clear()
   }
 
@@ -52,7 +52,8 @@ export class DiskFaults {
     const fault = { code: random.pick(['EMFILE', 'EMFILE', 'EIO']), path: `${ledger.topic.name}-${ledger.index}/` }
     count('failing open')
     cluster.trace.add(`FAULT: on ${nameOf(id)}, opening ${fault.path} fails with ${fault.code}`)
-    this.#openErrors.set(id, machine.failOpen(fault))
+    this.#openErrors.add(id)
+    machine.failOpen(fault)
     if (random.chance(0.5)) return
     await processes.stop([id], 'kill')
     await processes.startAndWait(id)

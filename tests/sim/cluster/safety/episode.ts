@@ -1,12 +1,14 @@
 // One episode: random events around one partition, with at most one bad disk. It ends by repairing every fault.
-import { type Scene, type Step, shuffled } from './context.ts'
+
+import { shuffled } from '../../kit/random.ts'
 import { DiskFaults } from './disk-fault.ts'
 import type { Forfeit } from './forfeits.ts'
-import { networkSteps } from './network-faults.ts'
-import { processSteps } from './processes.ts'
+import { networkSteps } from './network-steps.ts'
+import { processSteps } from './process-steps.ts'
 import { checkProgress } from './progress.ts'
 import { replicationSteps } from './replication-steps.ts'
-import { disturbStore, fillSegments, healStore } from './store-faults.ts'
+import type { Scene, Step } from './scene.ts'
+import { disturbStore, healStore } from './store-faults.ts'
 
 /** Between two events. The longest exceeds `broker.session.timeout.ms`. */
 const PAUSES_MS = [0, 0, 5, 30, 30, 100, 100, 300, 300, 2_200]
@@ -22,7 +24,6 @@ export async function playEpisode(scene: Scene, forfeits: readonly Forfeit[]): P
     ...operatorSteps(scene),
     ...disks.steps(),
     [2, 'restore', () => disturbStore(scene)],
-    [4, 'restore', () => fillSegments(scene)],
     [1, null, () => checkProgress(scene, disks.troubled)]
   ]
   const enabled = steps.filter(([, feature]) => feature === null || has(feature))

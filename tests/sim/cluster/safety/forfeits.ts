@@ -1,5 +1,4 @@
 // Recognizes the partitions whose only complete replica is on a bad disk, and checks what must survive even then.
-import { readWhole } from '@streambus/base'
 import { readLeaderEpoch, walkBatches } from '@streambus/protocol/records'
 import type { Target } from '../../../safety/damage.ts'
 import type { Entry, PartitionLedger } from '../../../safety/ledger.ts'
@@ -80,6 +79,6 @@ function committedBatches(segments: readonly Buffer[], history: PartitionHistory
 function contentsOf({ cluster }: Context, isChosen: FileFilter): Buffer[] {
   return cluster.ids.flatMap(id => {
     const files = cluster.files(id).filter(target => isChosen(target, id))
-    return files.map(({ path }) => readWhole(cluster.machine(id).disk, path))
+    return files.map(({ path }) => cluster.machine(id).readFile(path))
   })
 }

@@ -3,7 +3,7 @@
 import { HEADER_BYTES, walkBatches } from '@streambus/protocol/records'
 import { Log } from '@streambus/storage-log'
 
-/** `append`: the log ended at `fromOffset`, and the batches took it to `untilOffset`. `reset`: it dropped everything. */
+/** `append`: the log ended at `fromOffset`, and the batches took it to `untilOffset`. `reset`: it was emptied. */
 export type LogWrite =
   | { readonly kind: 'append'; readonly fromOffset: number; readonly untilOffset: number; readonly headers: Buffer[] }
   | { readonly kind: 'reset' }

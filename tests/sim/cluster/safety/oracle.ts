@@ -1,5 +1,4 @@
 // Watches every replica of every partition after each event, and passes the changes to the partitions' histories.
-import { readWhole } from '@streambus/base'
 import type { Target } from '../../../safety/damage.ts'
 import { labelOf, type PartitionRef } from '../../../safety/session.ts'
 import type { PartitionImage, TopicImage } from '../../broker-parts.ts'
@@ -109,7 +108,7 @@ export class Oracle {
     const isOnDisk = (broker: number, bytes: Buffer): boolean =>
       cluster
         .files(broker)
-        .some(file => !file.isDirectory && readWhole(cluster.machine(broker).disk, file.path).includes(bytes))
+        .some(file => !file.isDirectory && cluster.machine(broker).readFile(file.path).includes(bytes))
     const history = new PartitionHistory({ topic: { id, name }, image, isOnDisk })
     this.#histories.set(`${id}/${image.index}`, history)
     return history

@@ -1,7 +1,6 @@
 // Draws the cluster of a seed and its features: the kinds of faults and operations that the seed may use. Short runs
 // with few features find what long runs with all of them miss, so consecutive seeds enumerate all triples.
-import { Random } from '../../kit/random.ts'
-import { shuffled } from './context.ts'
+import { Random, shuffled } from '../../kit/random.ts'
 
 export const FEATURES = [
   'crashes',

@@ -1,9 +1,10 @@
-// Stops, pauses and starts brokers: the events of the features `crashes`, `blackouts`, `pauses` and `old-version`.
+// Stops and starts brokers for the events of an episode.
+
+import { shuffled } from '../../kit/random.ts'
 import type { StopKind } from '../sim-cluster.ts'
-import { type Context, drawVictim, type Scene, type Step, shuffled } from './context.ts'
+import type { Context } from './context.ts'
 
 const STOP_KINDS: readonly StopKind[] = ['graceful', 'kill', 'power']
-const SLOW_DISK_MS = 300
 
 export class Processes {
   readonly #context: Context
@@ -49,44 +50,4 @@ export class Processes {
   #isSpared(id: number): boolean {
     return this.#context.cluster.machines.get(id)?.isLeaving !== false
   }
-}
-
-export function processSteps(scene: Scene): Step[] {
-  const { cluster, random, processes, operator, count } = scene
-  const restart = async (id: number): Promise<void> => {
-    await processes.stop([id])
-    await processes.startAndWait(id)
-  }
-  const upgrade = async (): Promise<void> => {
-    const old = [...cluster.machines.values()].filter(({ maxVersion }) => maxVersion !== null)
-    if (old.length === 0) return operator.raiseVersion()
-    for (const machine of shuffled(random, old).slice(0, random.between(1, old.length))) {
-      count('upgrade')
-      machine.maxVersion = null
-      await restart(machine.id)
-    }
-  }
-  return [
-    [3, null, () => startOne(scene)],
-    [4, 'crashes', () => processes.stop([drawVictim(scene)])],
-    [2, 'crashes', () => restart(drawVictim(scene))],
-    [3, 'blackouts', () => blackout(scene)],
-    [4, 'pauses', () => cluster.pause(drawVictim(scene))],
-    [1, 'pauses', () => cluster.pause(cluster.controllerId ?? drawVictim(scene))],
-    [1, 'pauses', () => void (cluster.diskMsMax = SLOW_DISK_MS)],
-    [3, 'old-version', upgrade]
-  ]
-}
-
-function startOne({ cluster, random, processes }: Scene): void {
-  const down = [...cluster.machines.values()].filter(({ life }) => life?.isPaused !== false)
-  if (down.length > 0) processes.start(random.pick(down).id)
-}
-
-/** All brokers stop. The partition's replicas may return much later than the others. */
-export async function blackout({ cluster, random, processes, ledger }: Scene): Promise<void> {
-  await processes.stopAll()
-  const { replicas = [] } = cluster.partition(ledger) ?? {}
-  processes.start(...cluster.ids.filter(id => !replicas.includes(id) || random.chance(0.6)))
-  await cluster.sleep(random.pick([0, 1_500]))
 }

@@ -1,8 +1,10 @@
-// Checks progress while faults last: a core of brokers is repaired, the others stay as they are, and writes must commit.
+// Checks progress while faults last: a core of brokers is repaired, the others are not, and writes must commit.
+
+import { shuffled } from '../../kit/random.ts'
 import { holds } from '../../kit/violation.ts'
 import { nameOf } from '../machine.ts'
-import { type Scene, shuffled } from './context.ts'
 import { completeReplicas } from './model.ts'
+import type { Scene } from './scene.ts'
 
 /** The longest chain of timeouts: a silent connection, a Raft election, a broker's session, and a fetch. */
 const COMMIT_MS_MAX = 10_000

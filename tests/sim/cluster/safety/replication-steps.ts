@@ -1,7 +1,9 @@
 // The events that work on a partition's records and replicas: writes, tails, deletions, elections and reassignments.
-import { drawVictim, type Scene, type Step, shuffled } from './context.ts'
+
+import { shuffled } from '../../kit/random.ts'
 import { completeReplicas } from './model.ts'
-import { cutFromReplicas } from './network-faults.ts'
+import { cutFromReplicas } from './network-steps.ts'
+import { drawVictim, type Scene, type Step } from './scene.ts'
 
 /** Several rounds of the cleaner, and more than `delete.retention.ms`. */
 const COMPACTION_MS = 1_600
@@ -25,7 +27,9 @@ export function replicationSteps(scene: Scene): Step[] {
     [4, 'throttle', () => addThrottledReplica(scene)],
     [4, 'log-dirs', () => operator.moveReplica(topic, ledger, drawVictim(scene))],
     [5, 'transactions', () => workload.transact(ledger)],
+    [random.chance(0.2) ? 1 : 0, 'transactions', () => workload.abandonTransaction(ledger)],
     [4, 'compaction', () => compact(scene)],
+    [4, 'restore', () => fillSegments(scene)],
     [2, 'consumers', () => workload.probe(ledger)],
     [1, 'consumers', () => fetchFromStaleLeader(scene)]
   ]
@@ -133,4 +137,10 @@ async function fetchFromStaleLeader({ cluster, workload, ledger }: Scene): Promi
   await cluster.sleep(300)
   workload.wideFetch(ledger, leader)
   await cluster.sleep(100)
+}
+
+/** Gives the leader segments to upload, and time to begin. */
+async function fillSegments({ cluster, random, workload, ledger }: Scene): Promise<void> {
+  workload.append(ledger, random.between(6, 20))
+  await cluster.sleep(random.pick([100, 400, 1_200]))
 }

@@ -1,15 +1,19 @@
 import { expect, test } from 'vitest'
 import { simulated } from '../simulated.ts'
+import { drawPlan, FEATURES, TRIPLES } from './plan.ts'
 
 function safety(...flags: readonly string[]): string {
   return simulated('--scenario', 'safety', ...flags)
 }
 
-// `npm run test:long safety-sim` runs thousands.
-test('the first seeds violate nothing', () => {
-  expect(safety('--seeds', '30')).toContain(' 0 with a violation')
+test('consecutive seeds have every triple of features', () => {
+  const count = (FEATURES.length * (FEATURES.length - 1) * (FEATURES.length - 2)) / 6
+  expect(new Set(TRIPLES.map(triple => triple.toSorted().join())).size).toBe(count)
+  for (let seed = 500; seed < 500 + count; seed++)
+    expect(drawPlan(seed, {}).features).toEqual(expect.arrayContaining([...(TRIPLES[seed % count] ?? [])]))
 })
 
+// planted.test.ts runs the first seeds, and `npm run test:long cluster-sim` thousands.
 test('the first seeds with an object store violate nothing, and are restored from it', () => {
   const summary = simulated('--scenario', 'remote', '--seeds', '10')
   expect(summary).toContain(' 0 with a violation')

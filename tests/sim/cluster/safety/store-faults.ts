@@ -2,7 +2,7 @@
 import type { Configs } from '../../../safety/admin.ts'
 import type { Random } from '../../kit/random.ts'
 import type { StoreFault } from '../../kit/sim-store.ts'
-import type { Context, Scene } from './context.ts'
+import type { Context } from './context.ts'
 
 export const STORE_URL = 's3://bucket/first'
 
@@ -31,12 +31,6 @@ export function disturbStore({ cluster, random, count }: Context): void {
   if (kind === 'slow store') store.latencyMs = () => own.pick([5, 200, 3_000])
   else if (kind === 'store outage') store.faultOf = () => 'unavailable'
   else store.faultOf = () => (own.chance(0.3) ? own.pick(FAULTS) : null)
-}
-
-/** Gives the leader segments to upload, and time to begin. */
-export async function fillSegments({ cluster, random, workload, ledger }: Scene): Promise<void> {
-  workload.append(ledger, random.between(6, 20))
-  await cluster.sleep(random.pick([100, 400, 1_200]))
 }
 
 export function healStore({ cluster: { store } }: Context): void {

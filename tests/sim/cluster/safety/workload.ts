@@ -136,6 +136,15 @@ export class Workload {
     })
   }
 
+  /** A producer begins a transaction and exits, so the coordinator has to abort it. */
+  abandonTransaction(ledger: PartitionLedger): void {
+    const { cluster, count } = this.#context
+    const session = { ...this.#session, transactionTimeoutMs: 1_000 }
+    const producer = new TransactionalProducer(session, `abandoned-${cluster.nowMs}`)
+    count('transactions (abandoned)')
+    this.tasks.start('an abandoned transaction', () => producer.write(ledger, 1))
+  }
+
   endTransaction(): void {
     this.#endTransaction?.()
   }

@@ -46,9 +46,10 @@ describe('damageStep', () => {
       holds: each => !isElectable(each) && ['silent', 'resigned'].includes(each.standing) && isFollower(each)
     },
     'a replica whose records were given up is reset': { when: isGivenUp, holds: ({ step }) => step === 'replace' },
-    'the last complete replica takes no step': {
+    'the last complete replica keeps its log, and yields only if it leads and is unreadable': {
       when: each => except(complete(each.partition), [each.nodeId]).length === 0 && !isGivenUp(each),
-      holds: ({ step }) => step === 'keep'
+      holds: ({ step, isUnreadable, partition, nodeId }) =>
+        step === (isUnreadable && partition.leader === nodeId ? 'yield' : 'keep')
     },
     'without another ISR member, a readable replica takes no step': {
       when: ({ others, isUnreadable }) => others.length === 0 && !isUnreadable,

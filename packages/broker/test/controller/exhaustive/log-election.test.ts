@@ -75,6 +75,7 @@ function reportOf({ records, start, disk, isComplete }: Survivor, committed: str
   return {
     condition: disk === 'damaged' ? disk : undamaged,
     ...end,
+    ...(retained.length === 0 && start > 0 && { deletedEpoch: Number(records.at(-1)) }),
     logStartOffset: start,
     highWatermark: Math.max(start, isGraceful ? commonPrefix(records, committed).length : 0),
     epochs: retained.filter(([epoch], at) => epoch !== retained[at - 1]?.[0])
@@ -247,9 +248,14 @@ describe('electByLogs', () => {
         !mode.isUncleanAllowed && eligibleAmong(responders).every(({ disk }) => disk === 'offline'),
       holds: each => !isElected(each)
     },
-    'if unclean elections are allowed, one readable replica suffices': {
-      when: ({ mode, responders }) => mode.isUncleanAllowed && responders.some(isReadable),
+    'if unclean elections are allowed, one readable replica with records suffices': {
+      when: ({ mode, responders }) =>
+        mode.isUncleanAllowed && responders.some(each => isReadable(each) && each.records.length > each.start),
       holds: isElected
+    },
+    'a replica that has never had a record and is not eligible waits for all others': {
+      when: each => !haveAllResponded(each) && each.responders.every(one => one.records === '' && !one.isComplete),
+      holds: each => !isElected(each)
     }
   })
 })

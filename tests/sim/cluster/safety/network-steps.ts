@@ -1,6 +1,6 @@
 // The events of the features `partitions`, `connections` and `bandwidth`.
 import { nameOf } from '../machine.ts'
-import { drawVictim, type Scene, type Step } from './context.ts'
+import { drawVictim, type Scene, type Step } from './scene.ts'
 
 /** Per connection. A response with one segment of the bulk data takes three seconds. */
 const SLOW_BYTES_PER_SECOND = 16_000
