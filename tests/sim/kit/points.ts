@@ -1,9 +1,11 @@
 // The simulator's replacement for `simulation-points.ts` of the base package: counts marks and fires fault sites.
 import type { Random } from './random.ts'
 
-/** A seed with fault sites enables each with this probability, and an enabled one fires with the next. */
-const ENABLED_CHANCE = 0.3
-const FIRE_CHANCE = 0.25
+/** A seed with fault sites enables each with this probability. */
+const ENABLED_CHANCE = 0.4
+/** How often an enabled site fires. A failure must leave room for progress. */
+const FAULT_CHANCE = 0.25
+const DELAY_CHANCE = 0.5
 const DELAYS_MS = [5, 50, 300, 700]
 
 let reached = new Set<string>()
@@ -14,11 +16,11 @@ export function mark(name: string): void {
 }
 
 export function isFaultAt(name: string): boolean {
-  return fire(name) !== null
+  return fire(name, FAULT_CHANCE) !== null
 }
 
 export function delayMsAt(name: string): number {
-  return fire(name)?.pick(DELAYS_MS) ?? 0
+  return fire(name, DELAY_CHANCE)?.pick(DELAYS_MS) ?? 0
 }
 
 export function scaledBytes(bytes: number): number {
@@ -37,14 +39,14 @@ export function enableFaultSites(random: Random | null): void {
 }
 
 /** Each site has its own generator, so that adding one does not change when the others fire. */
-function fire(name: string): Random | null {
+function fire(name: string, chance: number): Random | null {
   if (sites === null) return null
   if (!sites.byName.has(name)) {
     const random = sites.random.fork(name)
     sites.byName.set(name, random.chance(ENABLED_CHANCE) ? random : null)
   }
   const random = sites.byName.get(name)
-  if (random?.chance(FIRE_CHANCE) !== true) return null
+  if (random?.chance(chance) !== true) return null
   reached.add(name)
   return random
 }

@@ -14,6 +14,10 @@ import { answerOf, byTopic } from './partition-answers.ts'
 
 const PREFERRED = 0
 const UNCLEAN = 1
+const NO_CANDIDATE = {
+  errorMessage:
+    'No running replica has records, and electing an empty one would truncate the others. Start another replica, or remove each permanently lost broker with `streambus cluster leave ID --unclean`.'
+}
 
 export function electLeadersHandler({
   cluster,
@@ -34,7 +38,8 @@ export function electLeadersHandler({
       const named = asked.map(({ topic, index }) => ({ topicId: image.topicByName(topic)?.id ?? '', index }))
       const answers = await cluster.electLeaders(named, electionType === UNCLEAN)
       const results = asked.map(({ topic, index }, i) => {
-        return { topic, answer: { partitionId: index, ...answerOf(answers[i]) } }
+        const isRefused = electionType === UNCLEAN && answers[i] === 'ELIGIBLE_LEADERS_NOT_AVAILABLE'
+        return { topic, answer: { partitionId: index, ...answerOf(answers[i]), ...(isRefused && NO_CANDIDATE) } }
       })
       // Of all partitions only those that have a new leader are of interest.
       const told = topicPartitions === null ? results.filter(each => isNews(each.answer.errorCode)) : results

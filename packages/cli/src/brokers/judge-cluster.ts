@@ -54,7 +54,7 @@ function unreadable(state: ClusterState): ClusterFinding[] {
   })
 }
 
-/** The broker stays the leader while it is live, so it must stop before an unclean election. */
+/** A broker of an earlier release stays the leader while it is live, so it must stop before an unclean election. */
 export function wayOutOf(id: number): string {
   const otherwise = `if the disk is permanently lost, stop broker ${id}, run \`streambus cluster elect --unclean\`, and restart the broker`
   return `restore the disk of broker ${id} and restart it; ${otherwise}`

@@ -118,8 +118,7 @@ function restore(disk: Disk, directory: string, entries: readonly JournalEntry[]
   if (last === null || entries.some(({ baseOffset }) => baseOffset > last.baseOffset)) return
   const parts = entries.filter(({ baseOffset }) => baseOffset === last.baseOffset)
   if (parts.length === 0) return
-  const file = openOrNull(disk, last.path)
-  if (file === null) return
+  const file = openForReplay(disk, last.path)
   try {
     for (const { bytes, position } of withoutStale(file, parts)) {
       // A part is behind what was durable. Else the file is another one than it was, and not ours to judge.
@@ -130,13 +129,15 @@ function restore(disk: Disk, directory: string, entries: readonly JournalEntry[]
   }
 }
 
-/** Null: nobody else will open it either, so that partition is offline, and the others are not. */
-function openOrNull(disk: Disk, path: string): DiskFile | null {
+/** Skipping the file would lose its journaled records: the journal is reused, and a later attempt may open the log. */
+function openForReplay(disk: Disk, path: string): DiskFile {
   try {
     return disk.open(path)
   } catch (error) {
     if (!(error instanceof DiskError) || isShortage(error)) throw error
-    return null
+    const remedy = 'make it writable, or move its directory away to give up this replica'
+    const message = `the journal has acknowledged records for ${path}, which cannot be opened (${error.code}): ${remedy}`
+    throw new DiskError({ code: error.code, operation: 'open', path, cause: error, message })
   }
 }
 

@@ -449,7 +449,7 @@ test('a stop that cannot sync what nobody has opened keeps the journal', () => {
   expect(openedIn(disk, 'a').logEndOffset).toBe(1)
 })
 
-test('one file that cannot be opened keeps no other log from what is durable', () => {
+test('a file that cannot be opened fails the replay, so that its journaled records are not lost', () => {
   const { disk, first, second, write, reopened } = twoLogs()
   for (const log of [first, second]) {
     write(log)
@@ -457,7 +457,8 @@ test('one file that cannot be opened keeps no other log from what is durable', (
   }
   disk.crash()
   disk.failNext('open', { code: 'EACCES', path: 'a-0/' })
-  expect(reopened('b').logEndOffset).toBe(1)
+  expect(() => reopened('b')).toThrow(/journal has acknowledged records for .*a-0.*EACCES.*move its directory away/)
+  expect(reopened('a').logEndOffset).toBe(1)
 })
 
 test('a log whose files were taken away begins anew, and the journal puts nothing over its records', () => {

@@ -26,7 +26,9 @@ export class DiskFaults {
   steps(): Step[] {
     return [
       [3, 'damage', () => this.#damageStopped(({ class: kind }) => kind !== 'metadata' && kind !== 'identity')],
-      [3, 'damage', () => this.#damageRunning()],
+      [2, 'damage', () => this.#damageStopped(() => false, true)],
+      [2, 'damage', () => this.#damageRunning()],
+      [2, 'damage', () => this.#reportCorruption()],
       [
         4,
         'metadata-damage',
@@ -65,7 +67,7 @@ export class DiskFaults {
     return oracle.faultyId < 0 && !operator.isChangingMembers && this.#openErrors.size === 0
   }
 
-  async #damageStopped(isChosen: (target: Target) => boolean): Promise<void> {
+  async #damageStopped(isChosen: (target: Target) => boolean, losesTail = false): Promise<void> {
     const { cluster, random, count } = this.#scene
     if (!this.#isPossible) return
     const id = drawVictim(this.#scene)
@@ -88,7 +90,7 @@ export class DiskFaults {
       else cluster.damage(id, drawDamage(random, machine.disk, target))
       targets.push(target)
     }
-    if (isChosen({ ...WHOLE_DISK, class: 'segment' }) && random.chance(0.3)) targets.push(...this.#loseTail(id))
+    if (losesTail) targets.push(...this.#loseTail(id))
     await this.#afterStoppedFault(id, targets)
   }
 
@@ -124,6 +126,19 @@ export class DiskFaults {
     oracle.diskFailed(id, { isDamaged: ({ path }) => path === target.path, destroys: of => destroys(target, of) })
   }
 
+  /** A read of a running broker has failed. The records may since be deleted, or be the first of a lost segment. */
+  #reportCorruption(): void {
+    const { cluster, random, oracle, ledger, count } = this.#scene
+    const { id, isServing, life, running } = cluster.machine(drawVictim(this.#scene))
+    const replica = running?.partitions.find(ledger.topic.name, ledger.index)
+    if (!this.#isPossible || !isServing || life?.isPaused !== false || replica?.isAlone !== false) return
+    const { logStartOffset, logEndOffset } = replica.log
+    count('damage (reported)')
+    cluster.trace.add(`DAMAGE on ${nameOf(id)}, which is running: a read fails`)
+    oracle.diskFailed(id, { isDamaged: () => false, destroys: of => directoryOf(of) === directoryOf(ledger) })
+    replica.damaged(new Error('a read has failed'), random.between(logStartOffset, logEndOffset) + 1)
+  }
+
   /** As an operator's snapshot of the volume, taken after a graceful shutdown or from under the running broker. */
   async #takeCopy(): Promise<void> {
     const { cluster, random, oracle, processes, workload, ledger } = this.#scene
@@ -157,8 +172,15 @@ export class DiskFaults {
   }
 
   async #stop(id: number): Promise<void> {
-    const { random, oracle, processes } = this.#scene
-    await (random.chance(0.5) ? processes.stopAll() : processes.stop([id]))
+    const { cluster, random, oracle, processes } = this.#scene
+    const how = random.pick(['all', 'all', 'alone', 'rejoining'])
+    if (how === 'rejoining') {
+      // Its leader's proposal to add it to the ISR may still be in flight.
+      await processes.stop([id], 'kill')
+      await processes.startAndWait(id)
+      await cluster.sleep(random.pick([0, 30, 100]))
+    }
+    await (how === 'all' ? processes.stopAll() : processes.stop([id]))
     oracle.observe()
   }
 

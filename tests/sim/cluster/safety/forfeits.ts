@@ -15,9 +15,13 @@ export interface Forfeit extends PartitionRef {
   readonly survivors: readonly Entry[]
 }
 
-/** With a minimum ISR above 1 there is always another copy, whatever the metadata says, until an unclean election. */
-export function isOnlyCopy({ model }: Context, history: PartitionHistory, id: number): boolean {
+/**
+ * With a minimum ISR above 1 there is always another copy, whatever the metadata says, until an unclean election. A
+ * cluster of protocol version 0 does not compare logs, so any replica may be taken for the only one.
+ */
+export function isOnlyCopy({ model, cluster }: Context, history: PartitionHistory, id: number): boolean {
   const { image, topic, uncleanEpoch } = history
+  if (cluster.image.protocolVersion === 0) return image.replicas.includes(id)
   const target = image.replicas.filter(each => image.removing?.includes(each) !== true)
   const isOnly = (ids: readonly number[]): boolean => ids.length > 0 && ids.every(each => each === id)
   const mayBeOnly = model.minIsr(topic.id, image) === 1 || uncleanEpoch >= 0
@@ -40,7 +44,8 @@ export function forfeit(context: Context, history: PartitionHistory, isDamaged: 
     target.directory === `${topic.name}-${index}` &&
     !isDamaged(target, id)
   const copies = committedBatches(contentsOf(context, isCopy), history)
-  const survivors = ledger.isUnchecked ? [] : ledger.required().filter(entry => copies.includes(entry.id))
+  const isChecked = !ledger.isUnchecked && cluster.image.protocolVersion > 0
+  const survivors = !isChecked ? [] : ledger.required().filter(entry => copies.includes(entry.id))
   ledger.isAbandoned = true
   return { topic, index, ledger, survivors }
 }

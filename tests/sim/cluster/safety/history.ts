@@ -87,11 +87,10 @@ export class PartitionHistory implements PartitionRef {
 
   /** `formerEpoch`: its `leaderEpoch` before the event. It may have committed or deleted records as that ended. */
   replicaChanged(state: ReplicaState, formerEpoch: number): void {
-    if (this.isAbandoned) return
     const epoch = Math.max(state.leaderEpoch, formerEpoch)
     if (epoch >= 0 || this.isExpiring) for (const record of state.deleted) record.isDeletable ||= record.wasCommitted
     this.#checkDiscarded(state)
-    if (epoch < 0) return
+    if (epoch < 0 || this.isAbandoned) return
     if (epoch < this.uncleanEpoch) {
       // A deposed leader that is its own ISR commits until it learns of the election.
       for (const record of state.records.slice(0, state.highWatermark)) if (record) record.wasCommitted = true
@@ -180,12 +179,19 @@ export class PartitionHistory implements PartitionRef {
     holds(isDeleted, 'UNDELETED', () => `${what}; DeleteRecords up to ${this.deletedBefore} was acknowledged`)
   }
 
-  /** A replica keeps a copy of the committed records that an unclean election makes it truncate. */
-  #checkDiscarded({ id, discarded, replica, isSuspect }: ReplicaState): void {
+  /**
+   * A replica keeps a copy of the committed records that an unclean election makes it truncate. Even for a leader that
+   * has silently lost records, it does not truncate those that it knows to be committed.
+   */
+  #checkDiscarded({ id, discarded, replica, isSuspect, formerHighWatermark, endOffset }: ReplicaState): void {
     if (isSuspect || this.isExpiring || replica?.settings.isCompacted !== false) return
     const isGivenUp = (record: StoredRecord): boolean =>
-      record.wasCommitted && !record.isDeletable && this.#committed[record.offset] !== record
-    const gone = discarded.find(record => isGivenUp(record) && !this.#isOnDisk(id, record.header))
+      this.isAbandoned
+        ? record.offset < formerHighWatermark && record.offset >= endOffset
+        : record.wasCommitted && this.#committed[record.offset] !== record
+    const gone = discarded.find(
+      record => !record.isDeletable && isGivenUp(record) && !this.#isOnDisk(id, record.header)
+    )
     const what = `${nameOf(id)} has discarded offset ${gone?.offset} of ${this.label} without a copy; it was committed`
     holds(gone === undefined, 'DESTROYED', () => what)
   }

@@ -45,7 +45,6 @@ const COMPANIONS: Partial<Record<Feature, number>> = {
   unclean: 0.1,
   reassign: 0.1
 }
-const DISK_FAULTS: readonly Feature[] = ['damage', 'metadata-damage', 'rollback']
 
 export interface Plan {
   readonly features: readonly Feature[]
@@ -90,8 +89,7 @@ export function drawPlan(seed: number, choice: FeatureChoice): Plan {
     staticMinIsr: has('configs') ? random.pick([null, null, 1, 2]) : null,
     lagMsMax: has('throttle', 'bandwidth') ? 30_000 : random.pick([1_000, 3_000]),
     checkpointMs: random.pick([700, 60_000]),
-    // Version 0 does not compare logs, and so does not promise to survive a bad disk. A store needs the latest.
-    version: has('old-version') ? random.pick(has(...DISK_FAULTS) ? [1, 2] : [0, 0, 1, 2]) : null,
+    version: has('old-version') ? random.pick([0, 0, 1, 2]) : null,
     mayForget: has('configs') && !has('restore') && random.chance(0.3)
   }
 }

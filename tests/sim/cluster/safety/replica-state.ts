@@ -53,6 +53,8 @@ export class ReplicaState {
   /** What the last `refresh` has seen disappear from the end, and from the start. */
   discarded: readonly StoredRecord[] = []
   deleted: readonly StoredRecord[] = []
+  /** The high watermark before that `refresh`. */
+  formerHighWatermark = 0
   #truncationCount = 0
 
   /** `known`: the partition's records, shared by its replicas. */
@@ -84,6 +86,7 @@ export class ReplicaState {
     // Recovery fsyncs again what was durable before, and reports it only then.
     this.durableEndOffset = Math.max(durableEndOffset, Math.min(this.durableEndOffset, kept))
     this.#truncationCount = truncationCount
+    this.formerHighWatermark = this.highWatermark
     Object.assign(this, { replica, highWatermark, leaderEpoch, startOffset: logStartOffset, endOffset: logEndOffset })
     return true
   }
