@@ -52,7 +52,7 @@ const LONG_TESTS: readonly Script[] = [
   script('groups-sim', 'tests/sim/main.ts', 'simulation: consumer groups'),
   script('transactions', 'tests/sim/transactions/main.ts', 'simulation: transactions'),
   script('cluster-sim', 'tests/sim/cluster/main.ts', 'simulation: whole brokers under faults and admin operations'),
-  script('safety-sim', 'tests/sim/cluster/main.ts', 'another name for cluster-sim'),
+  script('safety-sim', 'tests/sim/cluster/main.ts --scenario safety', 'another name for cluster-sim'),
   script('remote-sim', 'tests/sim/cluster/main.ts --scenario remote', 'simulation: cluster-sim with an object store'),
   script('registry-sim', 'tests/sim/cluster/main.ts --scenario registry', 'simulation: schema registry failover'),
   script('queues-sim', 'tests/sim/cluster/main.ts --scenario queues', 'simulation: job queues under faults'),

@@ -31,8 +31,6 @@ export class SimTcp {
   readonly #ports = new Map<string, Port>()
   readonly #sockets = new Set<SimSocket>()
   readonly #connections = new Set<Connection>()
-  /** Processes that ended with a power loss. Their machines do not retransmit a SYN when they boot again. */
-  readonly #powerless = new WeakSet<ProcessClock>()
   /** Firewall rules, as `from>to`. */
   readonly blocked = new Set<string>()
   /** Bytes per second of each connection between these machines and other brokers. */
@@ -70,7 +68,6 @@ export class SimTcp {
       this.#sockets.delete(socket)
       if (how === 'kill') socket.sendLast('reset')
     }
-    if (how === 'power') this.#powerless.add(life)
   }
 
   /** The machine has booted again, and resets segments of its former connections. */
@@ -113,7 +110,8 @@ export class SimTcp {
       connection?.isStalled === true || (this.blocked.size > 0 && this.blocked.has(`${machine}>${host}`))
     const toClient = this.#stream({ from: host, to: machine, isStalled }, client)
     const onSyn = (): void => {
-      if (this.#powerless.has(life)) return
+      // The kernel does not retransmit the SYN of a process that has ended.
+      if (life.isOver) return
       const port = this.#ports.get(address)
       if (port === undefined) return toClient('reset')
       const server = new SimSocket({ life: port.life, system: this, remote: machine, port: this.#clientPort++ })
