@@ -6,12 +6,14 @@ import type { Simulator } from './simulator.ts'
 
 /** Each later round doubles the number of seeds, so a run that kills all its mutants early needs few baseline runs. */
 const FIRST_ROUND_SEEDS = 4
+/** Each named mutant has to be killed, and some need a rare sequence of events. */
+const NAMED_TRIES_FACTOR = 4
 
 export interface SeedStageOptions {
   readonly simulators: readonly Simulator[]
   readonly firstSeed: number
   readonly seedCount: number
-  /** The most runs of one mutant. */
+  /** The most runs of one generated mutant. */
   readonly triesMax: number
   readonly onProgress: (line: string) => void
 }
@@ -19,7 +21,9 @@ export interface SeedStageOptions {
 /** Throws if a seed fails without a mutant. */
 export async function runSeeds(board: Scoreboard, options: SeedStageOptions): Promise<void> {
   const { simulators, firstSeed, seedCount, triesMax, onProgress } = options
-  const pending = (): Mutant[] => board.alive.filter(mutant => board.passed(mutant).seeds < triesMax)
+  const triesLeft = (mutant: Mutant): number =>
+    triesMax * (mutant.name === undefined ? 1 : NAMED_TRIES_FACTOR) - board.passed(mutant).seeds
+  const pending = (): Mutant[] => board.alive.filter(mutant => triesLeft(mutant) > 0)
   for (let done = 0; done < seedCount && pending().length > 0; ) {
     const length = Math.min(Math.max(done, FIRST_ROUND_SEEDS), seedCount - done)
     const seeds = Array.from({ length }, (_, i) => firstSeed + done + i)
@@ -29,7 +33,7 @@ export async function runSeeds(board: Scoreboard, options: SeedStageOptions): Pr
     })
     await distribute(simulators, pending(), async (mutant, simulator) => {
       const passed = board.passed(mutant)
-      for (const seed of seeds.filter(each => infectedBy.get(each)?.has(mutant.id)).slice(0, triesMax - passed.seeds)) {
+      for (const seed of seeds.filter(each => infectedBy.get(each)?.has(mutant.id)).slice(0, triesLeft(mutant))) {
         const failure = await runMutant(simulator, seed, mutant.id)
         if (failure !== null) return board.killedBySeed(mutant, seed, failure)
         passed.seeds++

@@ -2,7 +2,7 @@
 import type { Random } from './random.ts'
 
 /** A seed with fault sites enables each with this probability. */
-const ENABLED_CHANCE = 0.4
+const ENABLED_CHANCE = 0.5
 /** How often an enabled site fires. A failure must leave room for progress. */
 const FAULT_CHANCE = 0.25
 const DELAY_CHANCE = 0.5

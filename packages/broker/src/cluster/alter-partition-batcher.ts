@@ -1,5 +1,5 @@
 // Batches the ISR changes of many partitions into AlterPartition requests.
-import { type Clock, delayMsAt, type Timer } from '@streambus/base'
+import { type Clock, delayMsAt, isFaultAt, type Timer } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
 import type { IsrChange } from '../controller/cluster-commands.ts'
 
@@ -38,8 +38,10 @@ export class AlterPartitionBatcher {
         if (this.#timeout === null) this.#send()
       }
       const delayMs = delayMsAt('an ISR proposal is delayed')
-      if (delayMs > 0) this.#clock.after(delayMs, enqueue)
-      else enqueue()
+      if (delayMs === 0) return enqueue()
+      const isOverdue = isFaultAt('an ISR proposal arrives after its timeout')
+      if (isOverdue) reject(new Error('no response'))
+      this.#clock.after(isOverdue ? 5 * delayMs : delayMs, enqueue)
     })
   }
 

@@ -3,6 +3,7 @@
 import { listCuts } from '@streambus/tiered-storage'
 import type { Entry, PartitionLedger } from '../../../safety/ledger.ts'
 import { labelOf } from '../../../safety/session.ts'
+import type { TopicImage } from '../../broker-parts.ts'
 import { holds } from '../../kit/violation.ts'
 import { planOf, restoreBrokers, savedCut, verifyLogs } from '../parts.ts'
 import type { Context } from './context.ts'
@@ -45,7 +46,7 @@ export class Disaster {
 
   /** Called on a healed cluster without clients. `settings` are those that the brokers start with. */
   async play(settings: Record<string, string>): Promise<void> {
-    const { cluster, checks, oracle, count } = this.#context
+    const { cluster, checks, oracle, model, count } = this.#context
     const healedMs = this.#clock.wallMs()
     await cluster.until(() => ((cluster.image.remote.store?.lastCutMs ?? 0) > healedMs ? null : 'no cut is taken'))
     this.#isWatching = false
@@ -61,7 +62,17 @@ export class Disaster {
     cluster.start(...cluster.ids.filter((id, at) => at === 0 || id === missing || this.#random.chance(0.5)))
     await cluster.sleep(missing < 0 ? 0 : LATE_START_MS)
     cluster.start(...cluster.ids)
-    await cluster.healed({ mayHang: oracle.hasUncleanElection })
+    const isLost = ({ partitions }: TopicImage, index: number): boolean =>
+      partitions[index]?.replicas.join() === String(missing)
+    await cluster.healed({ mayHang: oracle.hasUncleanElection, isExempt: isLost })
+    // Such a partition has to be offline: an empty log would hide the loss.
+    for (const ledger of model.partitions.filter(
+      each => cluster.partition(each)?.replicas.join() === String(missing)
+    )) {
+      const isOffline = cluster.machine(missing).running?.partitions.find(ledger.topic.name, ledger.index) === undefined
+      holds(isOffline, 'LOST', () => `${labelOf(ledger)} was not restored, and is served empty`)
+      ledger.isAbandoned = true
+    }
     await this.#checkRecords(Date.parse(saved.createdAt))
     const isCopied = (): boolean =>
       [...cluster.image.remote.all()].every(({ log }) => log.segments.every(({ origin }) => origin === undefined))
@@ -96,8 +107,8 @@ export class Disaster {
     cluster.trace.add(`RESTORE from ${saved.cut?.name}`)
     const plan = planOf(saved, { brokerIds: cluster.ids, restoreId: 'sim' })
     for (const { log } of plan.remoteLogs) for (const _ of log.segments) count('restored remote segments')
-    const replicaSets = saved.logs.map(({ topicId, index }) => plan.replicasOf(topicId, index))
-    const spare = cluster.ids.slice(1).filter(id => !replicaSets.some(replicas => replicas.join() === String(id)))
+    // The first broker has the only vote.
+    const spare = cluster.ids.slice(1)
     const missing = spare.length > 0 && this.#random.chance(0.6) ? this.#random.pick(spare) : -1
     if (missing >= 0) count('restore with a missing directory')
     for (const [id, machine] of cluster.machines) {

@@ -1,6 +1,7 @@
 // The events of the features `damage`, `metadata-damage`, `rollback` and `open-errors`. One disk per episode is bad.
 import { applyDamage, describeDamage, drawDamage, drawTarget, type Target } from '../../../safety/damage.ts'
 import type { PartitionRef } from '../../../safety/session.ts'
+import { shuffled } from '../../kit/random.ts'
 import { type DiskCopy, LOG_DIR, nameOf } from '../machine.ts'
 import { isOnlyCopy } from './forfeits.ts'
 import type { Records } from './replica-state.ts'
@@ -173,7 +174,12 @@ export class DiskFaults {
 
   async #stop(id: number): Promise<void> {
     const { cluster, random, oracle, processes } = this.#scene
-    const how = random.pick(['all', 'all', 'alone', 'rejoining'])
+    const how = random.pick(['all', 'all', 'all', 'alone', 'last', 'rejoining'])
+    if (how === 'last') {
+      const { replicas = [] } = cluster.partition(this.#scene.ledger) ?? {}
+      await processes.stop(replicas.filter(each => each !== id && cluster.machines.has(each)))
+      await cluster.sleep(300)
+    }
     if (how === 'rejoining') {
       // Its leader's proposal to add it to the ISR may still be in flight.
       await processes.stop([id], 'kill')
@@ -194,9 +200,15 @@ export class DiskFaults {
       destroys: of => targets.some(target => destroys(target, of))
     })
     if (isWhole || targets.some(({ path }) => /start/.test(path))) this.#forgetDeletions(id, targets)
-    if (random.chance(0.3)) return
+    if (random.chance(0.15)) return
     const { replicas = [] } = cluster.partition(ledger) ?? {}
-    processes.start(...cluster.ids.filter(each => !replicas.includes(each) || random.chance(0.25)))
+    const early = cluster.ids.filter(each => each !== id && !replicas.includes(each))
+    const late = cluster.ids.filter(each => each !== id && replicas.includes(each))
+    // The quorum comes first.
+    processes.start(
+      ...early,
+      ...shuffled(random, late).slice(0, Math.max(0, Math.floor(cluster.ids.length / 2) - early.length))
+    )
     await processes.startAndWait(id)
     if (random.chance(0.5)) return
     await processes.stop([id], 'graceful')

@@ -3,7 +3,7 @@
 import { shuffled } from '../../kit/random.ts'
 import { DiskFaults } from './disk-fault.ts'
 import type { Forfeit } from './forfeits.ts'
-import { networkSteps } from './network-steps.ts'
+import { glitch, networkSteps } from './network-steps.ts'
 import { processSteps } from './process-steps.ts'
 import { checkProgress } from './progress.ts'
 import { replicationSteps } from './replication-steps.ts'
@@ -11,7 +11,7 @@ import type { Scene, Step } from './scene.ts'
 import { disturbStore, healStore } from './store-faults.ts'
 
 /** Between two events. The longest exceeds `broker.session.timeout.ms`. */
-const PAUSES_MS = [0, 0, 5, 30, 30, 100, 100, 300, 300, 2_200]
+const PAUSES_MS = [0, 0, 0, 5, 5, 30, 30, 30, 100, 100, 100, 300, 300, 300, 300, 2_200]
 
 /** Leaves all brokers started. `forfeits` fills with the partitions that lose their only complete replica. */
 export async function playEpisode(scene: Scene, forfeits: readonly Forfeit[]): Promise<void> {
@@ -23,15 +23,16 @@ export async function playEpisode(scene: Scene, forfeits: readonly Forfeit[]): P
     ...replicationSteps(scene),
     ...operatorSteps(scene),
     ...disks.steps(),
-    [2, 'restore', () => disturbStore(scene)],
-    [1, null, () => checkProgress(scene, disks.troubled)]
+    [2, 'restore', () => disturbStore(scene)]
   ]
   const enabled = steps.filter(([, feature]) => feature === null || has(feature))
   const weighted = enabled.flatMap(([weight, , run]) => Array.from({ length: weight }, () => run))
   workload.append(ledger, random.between(0, 5))
   await cluster.sleep(random.pick([0, 100]))
-  for (let left = random.between(4, 16); left > 0 && forfeits.length === 0; left--) {
+  for (let left = random.between(6, 20); left > 0 && forfeits.length === 0; left--) {
+    while (random.chance(plan.glitchChance)) glitch(scene)
     await random.pick(weighted)()
+    if (random.chance(plan.progressChance)) await checkProgress(scene, disks.troubled)
     await cluster.sleep(random.pick(PAUSES_MS))
   }
   if (forfeits.length === 0 && random.chance(0.5)) await checkProgress(scene, disks.troubled)

@@ -5,6 +5,7 @@ import { holds } from '../../kit/violation.ts'
 import { nameOf } from '../machine.ts'
 import { completeReplicas } from './model.ts'
 import { checkProducers } from './producer-checks.ts'
+import { Proposals } from './proposals.ts'
 import { type Records, ReplicaState, type StoredRecord } from './replica-state.ts'
 
 export interface HistoryOptions {
@@ -18,6 +19,7 @@ export class PartitionHistory implements PartitionRef {
   readonly topic: TopicRef
   readonly index: number
   readonly label: string
+  readonly proposals = new Proposals()
   readonly #isOnDisk: HistoryOptions['isOnDisk']
   readonly #known = new Map<string, StoredRecord>()
   readonly #states = new Map<number, ReplicaState>()
@@ -105,7 +107,7 @@ export class PartitionHistory implements PartitionRef {
   /** Called after each change of the metadata or of a replica. */
   check(): void {
     if (this.isAbandoned || this.#isUnknown) return
-    for (const id of completeReplicas(this.image)) {
+    for (const id of [...completeReplicas(this.image), ...this.proposals.joining(this.image)]) {
       const state = this.stateOf(id)
       if (state.isSuspect) continue
       this.#checkComplete(state, 'can be elected')

@@ -47,6 +47,26 @@ export function networkSteps(scene: Scene): Step[] {
   ]
 }
 
+/** Holds up one broker, or one direction between two, and ends by itself before a session expires. */
+export function glitch(scene: Scene): void {
+  const { cluster, random, ledger } = scene
+  const { leader = -1 } = cluster.partition(ledger) ?? {}
+  const ids = [leader, leader, cluster.controllerId ?? -1, drawVictim(scene), drawVictim(scene)]
+  const draw = (): number => random.pick(ids.filter(id => cluster.machines.has(id)))
+  const [from, to, ms] = [draw(), draw(), random.pick([30, 150, 500, 1_100])]
+  const { life } = cluster.machine(from)
+  if (from !== to) {
+    if (cluster.network.cuts.has(`${nameOf(from)}>${nameOf(to)}`)) return
+    cluster.trace.add(`GLITCH: nothing passes from ${nameOf(from)} to ${nameOf(to)} for ${ms} ms`)
+    cluster.network.cut(nameOf(from), nameOf(to))
+    void cluster.sleep(ms).then(() => cluster.network.restore(nameOf(from), nameOf(to)))
+  } else if (life?.isPaused === false) {
+    cluster.trace.add(`GLITCH: ${nameOf(from)} is paused for ${ms} ms`)
+    life.pause()
+    void cluster.sleep(ms).then(() => life.isPaused && life.resume())
+  }
+}
+
 /** The leader may still reach the controller. */
 export function cutFromReplicas({ cluster, ledger, count }: Scene): void {
   const { leader = -1, replicas = [] } = cluster.partition(ledger) ?? {}

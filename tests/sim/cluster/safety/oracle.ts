@@ -96,6 +96,7 @@ export class Oracle {
         history.isUncleanAllowed ||= configs.get('unclean.leader.election.enable') === 'true'
         history.isExpiring ||= configs.has('retention.bytes') || configs.has('remote.storage.enable')
         history.mayForget ||= configs.has('flush.policy')
+        history.proposals.update(history.image, partition, image, history.label)
         if (history.image === partition) continue
         history.update(partition)
         this.#changed.add(history)
@@ -118,12 +119,27 @@ export class Oracle {
     const history = this.#histories.get(`${replica.topicId}/${replica.index}`)
     // The topic was created and deleted within one event.
     if (history === undefined) return
-    // Recovery may only now find what the fault has done.
-    if (id === this.faultyId && this.#processes.get(id) !== running) this.suspect(id)
-    this.#processes.set(id, running)
+    if (this.#processes.get(id) !== running) this.#watchProcess(id, running)
     const watched = { id, running, history }
     this.#watched.set(replica, watched)
     this.#observeReplica(replica, watched)
+  }
+
+  #watchProcess(id: number, running: Running): void {
+    this.#processes.set(id, running)
+    // Recovery may only now find what the fault has done.
+    if (id === this.faultyId) this.suspect(id)
+    const { replication } = running.peers
+    if (replication === null) return
+    const { alterIsr } = replication
+    replication.alterIsr = async proposal => {
+      const history = this.#histories.get(`${proposal.topicId}/${proposal.index}`)
+      const withdraw = history?.proposals.add(proposal)
+      if (history !== undefined) this.#changed.add(history)
+      const response = await alterIsr(proposal)
+      if (response.kind === 'refused') withdraw?.()
+      return response
+    }
   }
 
   #observeReplica(replica: Replica, { id, running, history }: Watched): void {

@@ -39,11 +39,11 @@ export const TRIPLES: readonly (readonly Feature[])[] = shuffled(
 /** Most faults need a failover or a deletion to show, so these shares of the seeds add them to their triple. */
 const COMPANIONS: Partial<Record<Feature, number>> = {
   crashes: 0.5,
-  'delete-records': 0.25,
-  tails: 0.2,
-  damage: 0.15,
-  unclean: 0.1,
-  reassign: 0.1
+  'delete-records': 0.4,
+  tails: 0.25,
+  damage: 0.25,
+  unclean: 0.12,
+  reassign: 0.15
 }
 
 export interface Plan {
@@ -53,6 +53,10 @@ export interface Plan {
   readonly delayMsMax: number
   readonly diskMsMax: number
   readonly hasFaultSites: boolean
+  /** How often an event coincides with a pause or a cut that is too short for a failover. */
+  readonly glitchChance: number
+  /** How often progress is checked after an event. The check repairs some faults, so most seeds rarely do. */
+  readonly progressChance: number
   /** `min.insync.replicas` in the brokers' configuration; null: not set. */
   readonly staticMinIsr: number | null
   /** `replica.lag.time.max.ms` */
@@ -86,8 +90,10 @@ export function drawPlan(seed: number, choice: FeatureChoice): Plan {
     delayMsMax: random.pick([1, 1, 3, 10, 20]),
     diskMsMax: random.pick([1, 5, 30]),
     hasFaultSites: random.chance(0.6),
+    glitchChance: random.pick([0, 0.2, 0.6]),
+    progressChance: random.pick([0, 0, 0.05, 0.3]),
     staticMinIsr: has('configs') ? random.pick([null, null, 1, 2]) : null,
-    lagMsMax: has('throttle', 'bandwidth') ? 30_000 : random.pick([1_000, 3_000]),
+    lagMsMax: has('throttle', 'bandwidth') ? 30_000 : random.pick([1_000, 30_000]),
     checkpointMs: random.pick([700, 60_000]),
     version: has('old-version') ? random.pick([0, 0, 1, 2]) : null,
     mayForget: has('configs') && !has('restore') && random.chance(0.3)

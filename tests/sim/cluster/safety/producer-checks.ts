@@ -21,6 +21,10 @@ export function checkProducers(replica: Replica, records: Records, name: string)
   if (settings.isCompacted) return
   const latest = new Map(records.slice(logStartOffset).flatMap(each => (each ? [[each.producerId, each]] : [])))
   const entries = new Map(Array.from(log.activeProducers(), entry => [entry.producerId, entry]))
+  // An unclean election can leave a log whose earlier records the oracle does not know.
+  const writers = Array.from(records, record => record?.producerId)
+  const phantom = writers.includes(undefined) ? undefined : [...entries.keys()].find(id => !writers.includes(id))
+  holds(phantom === undefined, 'PRODUCER_STATE', () => `${name} knows producer ${phantom}, which has written nothing`)
   for (const { producerId, producerEpoch, lastSequence, kind, offset } of latest.values()) {
     const entry = entries.get(producerId)
     const isKnown = entry?.epoch === producerEpoch && (kind === 'marker' || entry.lastSequence === lastSequence)

@@ -34,7 +34,8 @@ export async function checkProgress(scene: Scene, troubled: readonly number[]): 
 function drawCore(scene: Scene, troubled: readonly number[]): number[] | null {
   const { cluster, random } = scene
   let core = cluster.ids.filter(id => !troubled.includes(id))
-  for (const id of shuffled(random, core)) {
+  const { leader = -1 } = cluster.partition(scene.ledger) ?? {}
+  for (const id of [...(core.includes(leader) && random.chance(0.7) ? [leader] : []), ...shuffled(random, core)]) {
     const rest = core.filter(each => each !== id)
     const isFaulty = cluster.machine(id).life?.isPaused !== false || cluster.isDisconnected(id)
     if (isFaulty && isPromised(scene, rest)) core = rest
@@ -72,13 +73,15 @@ async function commitWrite(scene: Scene, core: readonly number[]): Promise<void>
   // An ISR member that still fetches, but slowly, may hold up commits for `replica.lag.time.max.ms`.
   const mayLag = isr.some(id => cluster.tcp.slowLinks.has(nameOf(id)))
   const limitMs = COMMIT_MS_MAX + (mayLag ? plan.lagMsMax : 0)
+  // Several batches make the replicas roll a segment.
+  const batches = scene.random.pick([1, 6])
   let isCommitted = false
   for (let waitedMs = 0; !isCommitted; waitedMs += POLL_MS) {
     // An operation that was in flight, or a change of the ISR before the failover, can end the promise.
     if (!isPromised(scene, core)) return
     const what = `no write to ${scene.oracle.historyOf(ledger).label} commits within ${limitMs} ms`
     holds(waitedMs < limitMs, 'NO_PROGRESS', () => `${what}, although ${core.map(nameOf).join(' ')} are healthy`)
-    if (waitedMs % RETRY_MS === 0) workload.append(ledger, 1, () => (isCommitted = true))
+    if (waitedMs % RETRY_MS === 0) workload.append(ledger, batches, number => (isCommitted ||= number === batches))
     await cluster.sleep(POLL_MS)
   }
   await checkDirectories(scene, core)

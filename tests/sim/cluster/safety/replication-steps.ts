@@ -80,7 +80,7 @@ async function electUnclean(scene: Scene): Promise<void> {
     await cluster.sleep(300)
     workload.append(ledger, random.between(1, 4))
     await cluster.sleep(200)
-    if (scene.has('delete-records') && random.chance(0.5)) operator.deleteRecords(topic, ledger)
+    if (scene.has('delete-records') && random.chance(0.7)) operator.deleteRecords(topic, ledger)
     await cluster.sleep(200)
   }
   const others = replicas.filter(each => each !== id)
@@ -89,6 +89,8 @@ async function electUnclean(scene: Scene): Promise<void> {
   await cluster.sleep(random.pick([100, 100, FENCING_MS]))
   operator.elect(topic, ledger, 'unclean')
   await cluster.sleep(300)
+  // The new leader reuses the offsets that were lost.
+  workload.append(ledger, random.pick([0, 2, 10]))
 }
 
 /** Such a reassignment cannot complete. Often the old leader then fails, and the operator picks another target. */

@@ -31,6 +31,8 @@ export class Workload {
   readonly tasks = new Tasks()
   readonly #consumers = new Map<PartitionLedger, SessionConsumer>()
   readonly #bulky = new Set<PartitionLedger>()
+  /** Far above the ids that the cluster assigns, also after a restore. */
+  #nextProducerId = 2 ** 40
   /** Lets the open transaction end; null: none is open. */
   #endTransaction: (() => void) | null = null
 
@@ -71,21 +73,30 @@ export class Workload {
    * Appends to each broker that considers itself the leader, also a deposed one. Unlike a client, this does not wait
    * for the previous batch, and so leaves long uncommitted tails.
    */
-  append(ledger: PartitionLedger, batches: number, onCommitted = (): void => {}, valueBytes?: number): void {
+  append(
+    ledger: PartitionLedger,
+    batches: number,
+    onCommitted?: (batchNumber: number) => void,
+    valueBytes?: number
+  ): void {
     const { cluster, count } = this.#context
     const { random } = this.#session
     for (const { isServing, life, running } of cluster.machines.values()) {
       const leadership = running?.partitions.leaderById(ledger.topic.id, ledger.index)
       if (!isServing || life?.isPaused !== false || life.isOver || typeof leadership !== 'object') continue
-      for (let left = batches; left > 0 && !ledger.isAbandoned; left--) {
+      for (let number = 1; number <= batches && !ledger.isAbandoned; number++) {
         const length = valueBytes === undefined ? random.between(1, 3) : 1
         const entries = Array.from({ length }, () => ledger.newEntry(random, null, valueBytes))
+        const producer = { producerId: this.#nextProducerId++, producerEpoch: 0, baseSequence: 0 }
         try {
-          const appended = leadership.appendFromClient(builderOf(entries, life.wallMs()).build(), PRODUCE_VERSION)
+          const appended = leadership.appendFromClient(
+            builderOf(entries, life.wallMs()).build(producer),
+            PRODUCE_VERSION
+          )
           const committed = (): void => {
             count('acknowledged')
             ledger.acknowledged(entries, appended.baseOffset)
-            onCommitted()
+            onCommitted?.(number)
           }
           leadership.whenCommitted(appended, COMMIT_TIMEOUT_MS, { committed, failed() {} })
         } catch (error) {
