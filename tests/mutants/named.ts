@@ -147,7 +147,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     name: 'a clean shutdown of an earlier registration counts',
     file: 'startup/clean-restart.ts',
     within: 'isCleanRestart',
-    text: 'each.previousBrokerEpoch === image.brokers.get(nodeId)?.epoch',
+    text: 'marker === latest',
     replacement: 'true'
   },
   {

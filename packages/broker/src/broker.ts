@@ -4,6 +4,7 @@ import type { LogDirectory } from '@streambus/storage-log'
 import type { AdminServer, BoundHttp } from './admin/server.ts'
 import { EffectiveSettings } from './config/effective-settings.ts'
 import { addressText } from './config/listeners.ts'
+import { markerOf } from './controller/meta-properties.ts'
 import { markAsSecondCluster } from './controller/second-cluster.ts'
 import type { HistoryRecorder } from './history/history-recorder.ts'
 import { LifecycleLines } from './observability/lifecycle-lines.ts'
@@ -255,7 +256,7 @@ export class Broker {
     if (isClean && failure === null) {
       maintenance.housekeeping.saveCheckpoints()
       for (const { ballast } of directories) ballast.takeOn()
-      for (const directory of directories) directory.markClean(brokerEpoch)
+      for (const directory of directories) directory.markClean(markerOf(brokerEpoch))
     }
     return failure
   }
@@ -266,7 +267,7 @@ export class Broker {
     if (view.status() !== 'running') return
     log.error(`this broker is shutting down: ${problem}`, { event: 'second_cluster' })
     for (const { listener } of this.#listeners) listener.disconnect()
-    onLeft?.()
+    onLeft?.(new Error(problem))
   }
 
   #onRemoved(): void {

@@ -113,9 +113,9 @@ async function serve(
   } catch (error) {
     return notStarted(error, config, errors)
   }
-  if (!stopRequested.aborted) await Promise.race([once(stopRequested, 'abort'), left])
+  const ended = stopRequested.aborted ? null : await Promise.race([once(stopRequested, 'abort'), left])
   await broker.stop()
-  return ExitCode.ok
+  return ended instanceof Error ? ExitCode.failed : ExitCode.ok
 }
 
 /** Returns the exit code. */
@@ -129,8 +129,8 @@ interface Created {
   readonly config: Config
   readonly broker: Broker
   readonly log: Log
-  /** Resolves when it was taken out of its cluster. */
-  readonly left: Promise<void>
+  /** Resolves when it was taken out of its cluster; with an error if it forms a second one. */
+  readonly left: Promise<Error | undefined>
 }
 
 function createBroker(config: Config, errors: LineOutput, create: (options: BrokerOptions) => Broker): Created {
@@ -160,7 +160,7 @@ function createBroker(config: Config, errors: LineOutput, create: (options: Brok
   }
   process.on('uncaughtException', die(ExitCode.failed))
   process.on('unhandledRejection', die(ExitCode.failed))
-  const { promise: left, resolve: onLeft } = Promise.withResolvers<void>()
+  const { promise: left, resolve: onLeft } = Promise.withResolvers<Error | undefined>()
   const broker: Broker = create({
     config,
     disk: nodeDisk,

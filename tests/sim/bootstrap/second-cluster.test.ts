@@ -65,6 +65,26 @@ test.for<readonly [string, readonly string[], RegExp | null]>([
   })
 )
 
+test('a single broker that has restarted on its own data keeps running when another cluster dials it', LIMIT, () =>
+  withRecords(3, async (cluster, settings) => {
+    await cluster.stop('kill', 1, 2, 3)
+    cluster.machine(1).wipe()
+    settings['cluster.join'] = ''
+    for (const _ of ['creates its cluster', 'restarts']) {
+      await cluster.stop('graceful', 1)
+      cluster.start(1)
+      await untilServing(cluster, 1)
+    }
+    cluster.start(2, 3)
+    await cluster.sleep(3_000)
+    expect(cluster.machine(1).isServing).toBe(true)
+    expect(cluster.trace.lines().join('\n')).toMatch(/n1 error: n\d:9000 expects broker 1 of cluster/)
+    await cluster.stop('kill', 1)
+    cluster.machine(1).wipe()
+    cluster.start(1)
+  })
+)
+
 test('a broker that created a cluster while the members were down stops when they return', LIMIT, async () => {
   const run = withRecords(3, async (cluster, settings) => {
     await cluster.stop('kill', 1, 2, 3)

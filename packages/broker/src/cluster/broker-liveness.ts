@@ -60,11 +60,12 @@ export class BrokerLiveness {
       this.#probes.set(nodeId, probes)
       probes.nextMs = nowMs + sessionTimeoutMs() / 2
       const unanswered = (probes.unanswered ??= { sinceMs: nowMs, failedCount: 0 })
-      sendRpc(network.calls, this.memberOf(nodeId) ?? '', { name: 'wallClock', args: [] }, sessionTimeoutMs()).then(
+      sendRpc(network.calls, this.memberOf(nodeId) ?? '', { name: 'wallClock', args: [] }, 2 * sessionTimeoutMs()).then(
         () => (probes.unanswered = null),
         (error: unknown) => {
           if (!(error instanceof PeerCallFailed)) throw error
-          unanswered.failedCount++
+          if (error.peerVersion === null) unanswered.failedCount++
+          else probes.unanswered = null
         }
       )
     }

@@ -9,7 +9,7 @@ import type { RpcResponse } from './rpc.ts'
 /** An election usually takes a fraction of a second. */
 const RETRY_MS_MAX = 50
 /** A connection can lose a request or its response. An idempotent command is repeated after this, then twice this. */
-const FIRST_ATTEMPT_MS = 2_000
+const FIRST_ATTEMPT_MS = 3_000
 /** How often a pending command checks that its controller is still the active one. */
 const FAILOVER_POLL_MS = 250
 

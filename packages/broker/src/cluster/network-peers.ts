@@ -58,6 +58,9 @@ export interface NetworkPeersOptions {
   readonly lostVoters: ReadonlySet<string>
   /** Called at most once. A running broker must stop; a starting one fails by itself. */
   readonly onSecondCluster: (problem: string) => void
+  /** See QuorumNetworkOptions. */
+  readonly isNewDisk?: boolean
+  readonly onForeignCaller?: (problem: string) => void
   readonly sessionTimeoutMs: () => number
   readonly limits: () => ReplicationLimits
   readonly probe: ReplicationProbe

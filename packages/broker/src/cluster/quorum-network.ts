@@ -29,6 +29,10 @@ export interface QuorumNetworkOptions extends Pick<PeerCallsOptions, 'answer'> {
   readonly lostVoters: ReadonlySet<string>
   /** This broker forms a second cluster beside its original one. `problem` has the evidence and the remedy. */
   readonly onSecondCluster: (problem: string) => void
+  /** The log directory was empty when this process started. Default: false. */
+  readonly isNewDisk?: boolean
+  /** Another cluster expects its member here, but this broker has data of its own and keeps running. */
+  readonly onForeignCaller?: (problem: string) => void
   /** Another broker has opened a connection for Kafka requests. */
   readonly visited: (brokerId: number, socket: Socket) => void
   /** The peer's process has exited. */
@@ -126,12 +130,14 @@ export class QuorumNetwork {
   }
 
   #onMisdialed(caller: Caller): void {
-    const { id, clusterId, onSecondCluster } = this.#options
+    const { id, clusterId, isNewDisk = false, onSecondCluster, onForeignCaller } = this.#options
     if (expectedNodeId(caller) !== Number.parseInt(id, 10)) return
     if (this.#isMember && this.#members.length === 1) {
-      const evidence = `${describeCaller(caller)}, but this broker has created a cluster of its own, as after a disk loss`
+      const evidence = `${describeCaller(caller)}, but this broker is a cluster of its own, as after a disk loss`
       const rejoin = `to rejoin, move its data away and start it with cluster.join=${caller.address}`
-      onSecondCluster(`${evidence}: ${rejoin}; to keep it separate, change cluster.listener`)
+      // An established or restored broker may only have an address that the other cluster has used before.
+      const report = isNewDisk ? onSecondCluster : onForeignCaller
+      report?.(`${evidence}: ${rejoin}; to keep it separate, change cluster.listener`)
     } else if (caller.cluster === clusterId && this.callers.size < CALLERS_MAX) this.callers.add(caller.address)
   }
 

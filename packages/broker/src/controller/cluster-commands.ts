@@ -208,6 +208,7 @@ export class ClusterCommands {
       }
     }
     if (leaderless.length > 0) await this.#electLeaderless(leaderless, false)
+    else this.#yielded.clear()
     return leaderless.length > 0
   }
 

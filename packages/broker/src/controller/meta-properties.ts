@@ -24,6 +24,14 @@ export interface MetaProperties {
   readonly formerIds?: readonly string[]
 }
 
+/**
+ * What a clean shutdown marker stores for a broker epoch; −1: none. Earlier releases stored the Raft term there, which
+ * is far lower, and would take a marker with a further field for a corrupt one.
+ */
+export function markerOf(brokerEpoch: number): number {
+  return 2 ** 40 + brokerEpoch
+}
+
 /** Whether a broker, ours or Kafka's, has claimed the directory. */
 export function hasMetaProperties(disk: Disk, directory: string): boolean {
   return [FILE, META_PROPERTIES_COPY].some(name => disk.exists(`${directory}/${name}`))

@@ -8,7 +8,7 @@ import { piecesOf } from '../metadata/record-pieces.ts'
 import { type MetadataRecord, RecordCodec } from '../metadata/records.ts'
 import { randomUuid } from '../metadata/uuid.ts'
 import { SEEDED } from '../security/sasl/first-users.ts'
-import { writeMetaProperties } from './meta-properties.ts'
+import { markerOf, writeMetaProperties } from './meta-properties.ts'
 import { placeReplicas } from './placement.ts'
 import { originalReplicas } from './reassignment.ts'
 import {
@@ -46,6 +46,8 @@ export interface RestorePlan {
   /** The id of a broker's first log directory. A broker that starts with another one has lost its replicas. */
   directoryIdOf(nodeId: number): string
   readonly brokerEpoch: number
+  /** For the clean shutdown marker of each restored directory. */
+  readonly cleanMarker: number
   readonly records: readonly MetadataRecord[]
   /** Partitions with fewer replicas than they had. */
   readonly reducedCount: number
@@ -112,6 +114,7 @@ export function planRestore(request: RestoreRequest): RestorePlan {
     founder: { nodeId: brokerIds[0] as number, directoryId: derive('directory') },
     directoryIdOf,
     brokerEpoch,
+    cleanMarker: markerOf(brokerEpoch),
     records,
     reducedCount,
     droppedSettings: [...droppedSettings],

@@ -65,7 +65,7 @@ export function replicationLines(log: Log, repeated: RepeatedLines): Replication
     notSaved(replica, error) {
       const fields = { event: 'records_not_quarantined', ...about(replica), err: error }
       const message =
-        'after an unclean election the follower cannot save the records that it must truncate, and does not catch up: check its disk and free space'
+        "after an unclean election the follower cannot save the records that it must truncate, and does not catch up: free disk space, or stop the broker and move this partition's directory away"
       repeated.remind(`not saved ${replica.topic}-${replica.index}`, { log, level: 'error', message, fields })
     },
     yielded(replica, reason) {

@@ -1,15 +1,19 @@
 // Saves the records that a follower must truncate after an unclean election. They may have been acknowledged.
-import { type Disk, makeDurableDirectory, replaceWhole } from '@streambus/base'
+import { type Disk, DiskError, makeDurableDirectory, replaceWhole } from '@streambus/base'
 import { readBaseOffset } from '@streambus/protocol/records'
 import type { Log } from '@streambus/storage-log'
-import { strayPath } from './partition-files.ts'
+import { discardedPath } from './partition-files.ts'
 
 /** What one step reads, writes and fsyncs on the event loop. */
 const STEP_BYTES = 4 * 1024 * 1024
 
+/** The copy leaves this share of the disk free, because the directory's other partitions need it. */
+const FREE_SHARE_MIN = 0.05
+
 /** Its log is replaced when it moves to another log directory. */
 interface Replica {
   readonly topicId: string
+  readonly uncleanEpoch: number
   readonly log: Log
 }
 
@@ -22,7 +26,8 @@ export class DiscardedRecords {
   #nextOffset: number
 
   constructor(disk: Disk, replica: Replica, fromOffset: number) {
-    this.path = strayPath(disk, replica.log.directory, replica.topicId)
+    // An interrupted copy is overwritten by the next attempt.
+    this.path = discardedPath(replica.log.directory, replica.topicId, replica.uncleanEpoch, fromOffset)
     this.fromOffset = fromOffset
     this.#disk = disk
     this.#replica = replica
@@ -37,6 +42,7 @@ export class DiscardedRecords {
     const read = log.read({ fromOffset, untilOffset, bytesMax: STEP_BYTES, minOneBatch: true })
     if (read.buffer === null) return true
     try {
+      this.#checkSpace(log.directory, read.bytes)
       makeDurableDirectory(this.#disk, this.path)
       const name = String(readBaseOffset(read.buffer, 0)).padStart(20, '0')
       replaceWhole(this.#disk, `${this.path}/${name}.log`, read.buffer)
@@ -45,5 +51,12 @@ export class DiscardedRecords {
     }
     this.#nextOffset = read.nextOffset
     return read.nextOffset >= untilOffset
+  }
+
+  #checkSpace(directory: string, bytes: number): void {
+    const { availableBytes, totalBytes } = this.#disk.space(directory)
+    if (availableBytes - bytes >= FREE_SHARE_MIN * totalBytes) return
+    const message = `less than ${100 * FREE_SHARE_MIN} % of the disk would be free`
+    throw new DiskError({ code: 'ENOSPC', operation: 'write', path: this.path, message })
   }
 }

@@ -45,8 +45,13 @@ function withSuffix(directory: string, suffix: string): string {
   return directory.slice(0, topicEnd - excess) + directory.slice(topicEnd) + suffix
 }
 
+/** The quarantine name for the records from `offset` on that the unclean election of `leaderEpoch` has given up. */
+export function discardedPath(directory: string, topicId: string, leaderEpoch: number, offset: number): string {
+  return withSuffix(directory, `.${topicId}.epoch-${leaderEpoch}.offset-${offset}${STRAY_SUFFIX}`)
+}
+
 /** The first quarantine name that is free. */
-export function strayPath(disk: Disk, directory: string, topicId: string): string {
+function strayPath(disk: Disk, directory: string, topicId: string): string {
   for (let count = 1; ; count++) {
     const path = withSuffix(directory, `.${topicId}${count === 1 ? '' : `.${count}`}${STRAY_SUFFIX}`)
     if (!disk.exists(path)) return path

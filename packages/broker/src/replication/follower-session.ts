@@ -15,6 +15,8 @@ import { PartitionMap } from './partition-map.ts'
 /** A new high watermark alone justifies a response, but not one per batch. */
 const COMMITTED_MS = 10
 const WAIT_MS_MAX = 30_000
+/** A follower sends no request while a response arrives. Its link is assumed to carry at least this. */
+const BYTES_PER_MS_MIN = 16
 const EMPTY = Buffer.alloc(0)
 
 type Response = Input<FetchResponse>
@@ -123,6 +125,13 @@ export class FollowerSession implements FollowerContact {
       this.#addBehind()
       if (this.#ready.size > 0) this.#respondToParked()
     })
+  }
+
+  /** The monotonic time until which the follower's silence says nothing, because it may still be receiving records. */
+  get busyUntilMs(): number {
+    let bytes = 0
+    for (const partition of this.#partitions.values()) bytes += partition.sentBytes
+    return this.lastContactMs + Math.min(bytes / BYTES_PER_MS_MIN, WAIT_MS_MAX)
   }
 
   get nowMs(): number {
@@ -248,6 +257,8 @@ class SentPartition implements TailWatcher {
   readonly index: number
   /** Null when `#error` says why. */
   leadership: Leadership | null = null
+  /** The size of the last response, until the follower requests more. */
+  sentBytes = 0
   readonly #session: FollowerSession
   #requested: FollowedPartition | null = null
   #error: ErrorName = 'NONE'
@@ -278,6 +289,7 @@ class SentPartition implements TailWatcher {
       this.leadership?.replica.log.distrust()
     }
     this.#sentOffset = -1
+    this.sentBytes = 0
     this.#sentHighWatermark = requested.highWatermark
     this.#sentLogStart = requested.logStartOffset
     const leadership = typeof leader === 'string' ? null : leader
@@ -356,6 +368,7 @@ class SentPartition implements TailWatcher {
     })
     if (read.buffer === null) return null
     this.#sentOffset = requested.fetchOffset
+    this.sentBytes = read.bytes
     this.#isAwaited = false
     return { response: Object.assign(this.#respond('NONE', read.late ?? read.buffer), purge), read }
   }

@@ -39,9 +39,10 @@ export class FollowerSessions {
     return present.request(request, context)
   }
 
-  /** The monotonic time of the broker's last request; null: it has no session. */
-  lastContactMs(brokerId: number): number | null {
-    return this.#byBroker.get(brokerId)?.lastContactMs ?? null
+  /** Whether the broker has sent a request since `sinceMs`, or may still have been receiving a response then. */
+  isActiveSince(brokerId: number, sinceMs: number): boolean {
+    const session = this.#byBroker.get(brokerId)
+    return session !== undefined && (session.lastContactMs >= sinceMs || session.busyUntilMs >= sinceMs)
   }
 
   /** Completes all delayed requests. */

@@ -64,7 +64,8 @@ export class ReplicaRepair {
     const wasWithdrawn = replica?.standing === 'withdrawn'
     alterIsr({ topicId, index, leaderEpoch, partitionEpoch, isr: members, ...(isYielding && { isYielding }) }).then(
       ({ kind }) => {
-        if (kind !== 'accepted') return
+        // An older controller accepts a yield without any change.
+        if (kind !== 'accepted' || isYielding) return
         mark('a corrupt replica resigns')
         this.#retryAtMs.delete(key)
         if (wasWithdrawn && replica.standing === 'withdrawn') replica.standing = 'resigned'

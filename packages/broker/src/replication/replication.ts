@@ -131,17 +131,20 @@ export class Replication implements ReplicationHost {
     this.#scrub = new Scrub({ clock, partitions, tickMs: TICK_MS, passMs, probe: probe.scrub })
     const room =
       cluster.room === undefined ? null : new DiskFullReporter({ clock, nodeId, partitions, cluster: cluster.room })
+    // Computed once per tick, because it looks at each partition of a silent follower.
+    const fetching = new Map<number, boolean>()
     const stuck = new StuckLeaders({
       clock,
       isLive: brokerId => cluster.isLive?.(brokerId) === true,
       isFetching: brokerId => {
-        const lastContactMs = Math.max(this.#sessions?.lastContactMs(brokerId) ?? -Infinity, this.#pauses.sinceMs)
-        return clock.monotonicMs() - lastContactMs <= this.sessionTimeoutMs()
+        if (!fetching.has(brokerId)) fetching.set(brokerId, this.#isFetching(brokerId))
+        return fetching.get(brokerId) === true
       },
       onYield: ({ replica }, reason) => this.#events.yielded?.(replica, reason)
     })
     const review = (): void => {
       this.#pauses.tick()
+      fetching.clear()
       for (const leadership of partitions.leaderships()) {
         leadership.reviewFollowers()
         stuck.review(leadership)
@@ -152,6 +155,11 @@ export class Replication implements ReplicationHost {
       this.#timer = clock.after(TICK_MS, review)
     }
     this.#timer = clock.after(TICK_MS, review)
+  }
+
+  #isFetching(brokerId: number): boolean {
+    const sinceMs = this.clock.monotonicMs() - this.sessionTimeoutMs()
+    return this.#pauses.sinceMs >= sinceMs || this.#sessions?.isActiveSince(brokerId, sinceMs) === true
   }
 
   /** Stops fetching and serving followers. */

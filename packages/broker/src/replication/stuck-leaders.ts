@@ -3,7 +3,7 @@ import { type Clock, mark } from '@streambus/base'
 import type { IsrTracker } from '../partition/isr-tracker.ts'
 import type { Leadership } from '../partition/leadership.ts'
 
-/** A partition may be stuck for this long. The wait doubles while its successors return the leadership. */
+/** A partition may be stuck for this long. The wait doubles while no other leader commits anything either. */
 const WAIT_MS = { first: 2_000, max: 60_000 }
 
 export interface StuckLeadersOptions {
@@ -18,8 +18,8 @@ export interface StuckLeadersOptions {
 export class StuckLeaders {
   readonly #options: StuckLeadersOptions
   readonly #sinceMs = new WeakMap<Leadership, number>()
-  /** The last time that this broker gave up a replica's leadership, and how long it had waited. */
-  readonly #yielded = new WeakMap<object, { readonly atMs: number; readonly waitMs: number }>()
+  /** When this broker last gave up a replica's leadership: its high watermark, and how long it had waited. */
+  readonly #yielded = new WeakMap<object, { readonly highWatermark: number; readonly waitMs: number }>()
 
   constructor(options: StuckLeadersOptions) {
     this.#options = options
@@ -34,11 +34,12 @@ export class StuckLeaders {
     const sinceMs = this.#sinceMs.get(leadership) ?? nowMs
     this.#sinceMs.set(leadership, sinceMs)
     const last = this.#yielded.get(replica)
-    const isRepeated = last !== undefined && sinceMs - last.atMs < WAIT_MS.first
+    const { highWatermark } = replica
+    const isRepeated = last?.highWatermark === highWatermark
     const waitMs = isRepeated ? Math.min(2 * last.waitMs, WAIT_MS.max) : WAIT_MS.first
     if (nowMs - sinceMs < waitMs) return
     mark('a leader that cannot serve yields')
-    this.#yielded.set(replica, { atMs: nowMs, waitMs })
+    this.#yielded.set(replica, { highWatermark, waitMs })
     this.#sinceMs.delete(leadership)
     this.#options.onYield(leadership, reason)
     inSync.yieldLeadership()

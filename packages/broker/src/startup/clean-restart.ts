@@ -1,6 +1,7 @@
 // Decides whether a clean shutdown proves that this broker's logs have every record that it has confirmed (KIP-966).
 import { mark } from '@streambus/base'
 import type { LogDirectory } from '@streambus/storage-log'
+import { markerOf } from '../controller/meta-properties.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { isVerified } from '../partition/log-report.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
@@ -12,7 +13,9 @@ import type { PartitionSet } from '../partition/partition-set.ts'
 export function isCleanRestart(directories: readonly LogDirectory[], image: MetadataImage, nodeId: number): boolean {
   if (!directories.every(({ cleanStart }) => cleanStart)) return false
   if ([...image.brokers.keys()].every(other => other === nodeId)) return true
-  const isLatest = directories.every(each => each.previousBrokerEpoch === image.brokers.get(nodeId)?.epoch)
+  const latest = markerOf(image.brokers.get(nodeId)?.epoch ?? -1)
+  // A marker of an earlier release names no registration, and counts as it did there.
+  const isLatest = directories.every(({ previousBrokerEpoch: marker }) => marker === latest || marker < markerOf(-1))
   if (!isLatest) mark('a clean shutdown proves nothing')
   return isLatest
 }

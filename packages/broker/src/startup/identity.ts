@@ -108,6 +108,10 @@ async function rejoinOrCreate(config: Config, search: Search): Promise<Config> {
     const rejoin = `to replace that broker, start on an empty log.dirs with node.id=${expectedNodeId(caller)} and cluster.join=${caller.address}`
     throw new Error(`${mismatch}: ${rejoin}; for a separate cluster, use another cluster.listener`)
   }
+  if (nodeId === null && values['cluster.id'] === '') {
+    const remedy = `to replace that broker, start with node.id=${ownId}; for a separate cluster, use another cluster.listener`
+    throw new Error(`${describeCaller(caller)}, and no setting shows that this is that broker: ${remedy}`)
+  }
   const message = `${describeCaller(caller)}: this broker has lost its metadata, and rejoins that cluster`
   log().warn(message, { event: 'cluster_rejoined' })
   const seeded = { ...config, cluster: { ...cluster, seeds: [caller.address] } }

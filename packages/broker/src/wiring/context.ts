@@ -36,8 +36,8 @@ export interface BrokerOptions {
   readonly revision?: string
   /** A disk error after which nothing may be acknowledged: the process must exit without a graceful shutdown. */
   readonly onFatal: (error: DiskError) => void
-  /** The broker was removed from its cluster, or has found that it forms a second one, and should be stopped. */
-  readonly onLeft?: () => void
+  /** The broker was removed from its cluster, or forms a second one (`error`), and should be stopped. */
+  readonly onLeft?: (error?: Error) => void
   /** Where compaction runs. Default: a worker thread, which can only access the real disk. */
   readonly compaction?: CompactionRunner
   /** Where logs are checked after an unclean shutdown. Default: on the event loop, when each log is opened. */

@@ -40,6 +40,8 @@ export interface PeersOptions {
   readonly home: MetadataHome
   readonly clusterId: string
   readonly directoryIds: ReadonlyMap<string, string>
+  /** The paths of the log directories that were empty. */
+  readonly begun: ReadonlySet<string>
   readonly settings: () => ConfigValues
   readonly onLeft: () => void
   readonly onSecondCluster: (problem: string) => void
@@ -68,6 +70,9 @@ export async function createPeers(options: PeersOptions): Promise<Peers> {
     directoryId: directoryIds.get(home.logDirectory) ?? '',
     seeds,
     isJoining,
+    isNewDisk: options.begun.has(home.logDirectory),
+    onForeignCaller: message =>
+      repeated.remind('foreign caller', { log, level: 'error', message, fields: { event: 'foreign_cluster' } }),
     ...membershipLines(log, listen),
     lostVoters: new Set([...config.values['cluster.voters.lost'], ...removedVoters(options.disk, home.directory)]),
     sessionTimeoutMs: () => settings()['broker.session.timeout.ms'],

@@ -58,7 +58,13 @@ function isPromised({ cluster, model, oracle, ledger, plan }: Scene, core: reado
   // A throttled or slow copy takes as long as it takes, and the core's replicas may have to fetch from any leader.
   const isQuick = cluster.tcp.slowLinks.size === 0 || able.every(id => isr.includes(id))
   const present = able.filter(id => !adding.includes(id) || isr.includes(id))
-  if (!isQuick || present.length < model.highestMinIsr(ledger.topic.id, partition)) return false
+  // For brokers of protocol version 0, the default of the original replication factor is stored with the topic.
+  const stored = Number(cluster.image.topicById(ledger.topic.id)?.configs.get('min.insync.replicas') ?? 1)
+  const minIsr = Math.max(
+    model.highestMinIsr(ledger.topic.id, partition),
+    Math.min(stored, replicas.length - adding.length)
+  )
+  if (!isQuick || present.length < minIsr) return false
   const complete = completeReplicas(partition).filter(id => present.includes(id) && isIntact(id))
   const isRunning = (id: number): boolean => isr.includes(id) && cluster.machine(id).isServing
   const needed = plan.mayForget ? completeReplicas(partition).length : 2

@@ -58,7 +58,7 @@ export async function restoreBrokers(options: RestoreBrokersOptions): Promise<vo
     for (const [nodeId, directories] of logDirs) {
       for (const path of directories) opened.get(path)?.saveCheckpoints(checkpoints.get(path) ?? [])
       await writeRestoredMetadata({ ...options, nodeId, directories })
-      for (const path of directories) opened.get(path)?.markClean(plan.brokerEpoch)
+      for (const path of directories) opened.get(path)?.markClean(plan.cleanMarker)
     }
   } finally {
     for (const directory of opened.values()) directory.release()
