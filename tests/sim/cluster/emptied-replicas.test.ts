@@ -109,15 +109,16 @@ test('a withdrawn follower rejoins the ISR after retention has deleted its corru
     expect(replicaOn(cluster, 4)?.log.logEndOffset).toBe(7)
   }))
 
-/** Broker 3 is stopped with an empty log at offset 10. Broker 4 leads, and has six other records from offset 0. */
+/** Broker 3 is stopped with an empty log at offset 10. Broker 4 leads, and has five other records from offset 1. */
 async function reuseDeletedOffsets(cluster: SimCluster, replicas: number[]): Promise<PartitionRef> {
   const orders = await createOrders(cluster, replicas, { 'min.insync.replicas': '1', 'segment.bytes': '1024' })
+  await write(cluster, orders, 'k')
   await cluster.healed()
   for (const id of replicas.slice(1)) await cluster.stop('graceful', id)
-  await write(cluster, orders, 'abcdefghij')
+  await write(cluster, orders, 'bcdefghij')
   await cluster.admin.deleteRecords(orders, -1)
   await electUnclean(cluster, orders, 3, 4)
-  await write(cluster, orders, 'klmnop')
+  await write(cluster, orders, 'lmnop')
   return orders
 }
 
@@ -166,9 +167,10 @@ test('a follower that resyncs at a higher offset accepts the earlier epochs of a
       'min.insync.replicas': '1',
       'cleanup.policy': 'compact,delete'
     })
+    await cluster.produce(orders, [{ key: 'a', value: 'a' }])
     await cluster.healed()
     await cluster.stop('graceful', 5)
-    for (const key of 'abcd') await cluster.produce(orders, [{ key, value: key }])
+    for (const key of 'bcd') await cluster.produce(orders, [{ key, value: key }])
     await cluster.admin.deleteRecords(orders, 3)
     await electUnclean(cluster, orders, 4, 5)
     await cluster.produce(orders, [{ key: 'k', value: 'k' }])

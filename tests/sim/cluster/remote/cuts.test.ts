@@ -203,7 +203,7 @@ test('every cut of a compacted topic has the table of its last transaction, unde
     const entries = vi.spyOn(table, 'newEntry').mock.results
     const producer = new TransactionalProducer(cluster.session(), 'a')
     cluster.store.latencyMs = () => random.below(1_500)
-    for (let count = 1; count <= 80; count++) {
+    for (let count = 1; count <= 100; count++) {
       await producer.write(table, 3)
       await producer.write(counter, 1)
       await producer.end(random.chance(0.2) ? 'abort' : 'commit')
