@@ -230,3 +230,42 @@ export const RPC_SAMPLES: { [Name in RpcName]: [request: RpcRequest<Name>, respo
     }
   ]
 }
+
+/** RPCs with the optional fields that later releases have added: the name, the arguments and the response. */
+export const OPTIONAL_FIELD_SAMPLES: Record<string, readonly [RpcName, readonly unknown[], unknown]> = {
+  'alterInSync with options': [
+    'alterInSync',
+    [
+      [
+        {
+          ...place,
+          nodeId: 1,
+          ...epochs,
+          isr: [{ brokerId: 1, brokerEpoch: -1 }],
+          isRetry: true,
+          isYielding: true,
+          minInSync: 2
+        }
+      ]
+    ],
+    ['NONE']
+  ],
+  'describeLogs of an emptied log': [
+    'describeLogs',
+    [9, [place]],
+    {
+      brokerEpoch: 5,
+      reports: [
+        {
+          condition: 'intact',
+          lastEpoch: -1,
+          deletedEpoch: 2,
+          logStartOffset: 50,
+          endOffset: 50,
+          highWatermark: 50,
+          epochs: []
+        }
+      ]
+    }
+  ]
+}

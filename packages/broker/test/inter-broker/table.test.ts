@@ -12,7 +12,7 @@ import { type RpcCall, sendRpc, serveRpc } from '../../src/cluster/rpc.ts'
 import { named, number, ShapeMismatch, struct } from '../../src/inter-broker/shape.ts'
 import { LATEST_VERSION, RPCS, type RpcName } from '../../src/inter-broker/table.ts'
 import { NewerMetadata, RecordCodec } from '../../src/metadata/records.ts'
-import { RECORD_SAMPLES, RPC_SAMPLES } from './samples.ts'
+import { OPTIONAL_FIELD_SAMPLES, RECORD_SAMPLES, RPC_SAMPLES } from './samples.ts'
 
 const golden: { records: Record<string, string>; rpcs: Record<string, { request: string; response: string }> } =
   JSON.parse(readFileSync(new URL('golden.json', import.meta.url), 'utf8'))
@@ -45,7 +45,7 @@ function endpoint(answer?: unknown) {
 
 test('no released record or RPC has been removed', () => {
   expect(Object.keys(RECORD_SAMPLES)).toEqual(expect.arrayContaining(Object.keys(golden.records)))
-  expect(Object.keys(RPCS)).toEqual(expect.arrayContaining(Object.keys(golden.rpcs)))
+  expect(SAMPLES.map(([key]) => key)).toEqual(expect.arrayContaining(Object.keys(golden.rpcs)))
 })
 
 test.each(Object.entries(RECORD_SAMPLES))('the record %s has its golden frame', (name, record) => {
@@ -54,9 +54,13 @@ test.each(Object.entries(RECORD_SAMPLES))('the record %s has its golden frame', 
   expect(codec.decodeAll(frame(golden.records[name]))).toEqual([record])
 })
 
-describe.each(Object.keys(RPCS) as RpcName[])('the RPC %s', name => {
-  const [args, answer] = RPC_SAMPLES[name]
-  const { request, response } = golden.rpcs[name] ?? {}
+const SAMPLES = [
+  ...(Object.keys(RPCS) as RpcName[]).map(name => [name, name, RPC_SAMPLES[name]] as const),
+  ...Object.entries(OPTIONAL_FIELD_SAMPLES).map(([key, [name, ...sample]]) => [key, name, sample] as const)
+]
+
+describe.each(SAMPLES)('the RPC %s', (key, name, [args, answer]) => {
+  const { request, response } = golden.rpcs[key] ?? {}
 
   test('sends its golden request and reads its golden response', async () => {
     const { calls, sent } = endpoint()

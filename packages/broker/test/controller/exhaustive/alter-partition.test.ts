@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util'
 import type { ErrorName } from '@streambus/protocol'
 import { describe } from 'vitest'
 import { alterInSync, type IsrChangeRequest } from '../../../src/controller/alter-partition.ts'
@@ -7,8 +8,10 @@ import {
   EPOCHS,
   EVERY_TRANSITION,
   electorateOf,
+  isUnclean,
   MIN_ISRS,
   minIsr,
+  NO_NEW_COMPLETE_REPLICA,
   REPLICAS,
   statesOf,
   type Transition
@@ -115,9 +118,78 @@ describe('alterInSync with the current epochs', () => {
   })
 })
 
+/** Proposals from broker 1 that include it. Whether it is the leader depends on the partition's state. */
+function proposalsWith(options: readonly Partial<IsrChangeRequest>[]): IsrChangeRequest[] {
+  const isrs = subsets(REPLICAS).filter(isr => isr.includes(1))
+  return options.flatMap(each => isrs.map(isr => ({ nodeId: 1, isr, ...EPOCHS, ...each })))
+}
+
+const CLUSTERS = product<Cluster>({ available: subsets(REPLICAS), minInSync: MIN_ISRS, comparesLogs: BOOLEANS })
+const isFromLeader = ({ before, request }: Case): boolean => request.nodeId === before.leader
+const ONLY_FROM_LEADER = {
+  "exactly the leader's request is accepted": { holds: (each: Case) => (each.error === null) === isFromLeader(each) }
+}
+
+describe('alterInSync for a retry', () => {
+  const hasIneligible = ({ request, cluster }: Case): boolean => !isSubset(request.isr, cluster.available)
+  testAll<Case>(() => cases(proposalsWith([{ isRetry: true }]), CLUSTERS), {
+    ...EVERY_TRANSITION,
+    ...ONLY_FROM_LEADER,
+    'without an ineligible member, it has the effect of a first attempt': {
+      when: each => isFromLeader(each) && !hasIneligible(each),
+      holds: ({ before, after, request, cluster }) =>
+        isDeepStrictEqual(after, alterInSync(before, { ...request, isRetry: false }, electorateOf(cluster)))
+    },
+    'with an ineligible member, it changes only the partition epoch': {
+      when: each => isFromLeader(each) && hasIneligible(each),
+      holds: ({ before, after }) => isDeepStrictEqual(after, { ...before, partitionEpoch: before.partitionEpoch + 1 })
+    },
+    'the first attempt is then stale, even if the member has become available': {
+      when: each => isFromLeader(each) && hasIneligible(each),
+      holds: ({ after, request, cluster }) =>
+        alterInSync(after, { ...request, isRetry: false }, electorateOf({ ...cluster, available: REPLICAS })) ===
+        'INVALID_UPDATE_VERSION'
+    }
+  })
+})
+
+describe('alterInSync for a leader that yields', () => {
+  const clusters = CLUSTERS.map(cluster => ({ ...cluster, isUncleanAllowed: true }))
+  const successorsOf = ({ before, cluster }: Case): number[] => among(except(before.isr, [1]), cluster.available)
+  testAll<Case>(() => cases(proposalsWith([{ isYielding: true }]), clusters), {
+    ...EVERY_TRANSITION,
+    ...NO_NEW_COMPLETE_REPLICA,
+    ...ONLY_FROM_LEADER,
+    'the leader leaves the ISR, and the election is never unclean': {
+      when: isFromLeader,
+      holds: each => !each.after.isr.includes(1) && !isUnclean(each)
+    },
+    'another available ISR member takes over': {
+      when: each => isFromLeader(each) && successorsOf(each).length > 0,
+      holds: each => successorsOf(each).includes(each.after.leader)
+    },
+    'with log comparison, every complete replica stays electable': {
+      when: each => isFromLeader(each) && each.cluster.comparesLogs,
+      holds: ({ before, after }) => isSameSet(complete(after), complete(before))
+    }
+  })
+})
+
+describe("alterInSync with the leader's minimum ISR", () => {
+  testAll<Case>(() => cases(proposalsWith([1, 2, 3].map(minInSync => ({ minInSync }))), CLUSTERS), {
+    ...EVERY_TRANSITION,
+    "that minimum, not the controller's, decides whether other replicas stay eligible": {
+      when: isAcceptedProposal,
+      holds: ({ before, after, request: { isr, minInSync = 0 } }) =>
+        isSameSet(after.eligible ?? [], isr.length < minInSync ? except(complete(before), isr) : [])
+    }
+  })
+})
+
 describe('alterInSync with other epochs', () => {
   const around = (epoch: number): number[] => [epoch - 1, epoch, epoch + 1]
-  const requests = requestsWith(around(EPOCHS.leaderEpoch), around(EPOCHS.partitionEpoch))
+  const plain = requestsWith(around(EPOCHS.leaderEpoch), around(EPOCHS.partitionEpoch))
+  const requests = plain.flatMap(each => [each, { ...each, isRetry: true }, { ...each, isYielding: true }])
   const isAhead = ({ request, before }: Case): boolean =>
     request.leaderEpoch > before.leaderEpoch || request.partitionEpoch > before.partitionEpoch
   testAll<Case>(() => cases(requests, [{ available: BROKERS, minInSync: 2, comparesLogs: true }]), {

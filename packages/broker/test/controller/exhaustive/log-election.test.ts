@@ -29,6 +29,8 @@ interface Mode {
   readonly isGraceful: boolean
   readonly mayForget: boolean
   readonly isUncleanAllowed: boolean
+  /** The leader that has yielded. */
+  readonly avoided?: number
 }
 
 const MODES: readonly Mode[] = [
@@ -97,27 +99,27 @@ function partitionOf(replicas: readonly Survivor[], { uncleanEpoch }: History): 
   }
 }
 
-function* cases(): Generator<Case> {
+function* cases(modes: readonly Mode[]): Generator<Case> {
   const seen = new Set<string>()
   for (const history of histories()) {
     for (const responding of subsets([0, 1, 2]).slice(1)) {
       const view = viewOf(history, responding)
-      if (!seen.has(view)) yield* elections(history, responding)
+      if (!seen.has(view)) yield* elections(history, responding, modes)
       seen.add(view)
     }
   }
 }
 
 /** `responding`: the indexes of the replicas that report their logs. */
-function* elections(history: History, responding: readonly number[]): Generator<Case> {
+function* elections(history: History, responding: readonly number[], modes: readonly Mode[]): Generator<Case> {
   const committed = committedOf(history)
   for (const replicas of withBadDisk(history, responding)) {
     const before = partitionOf(replicas, history)
     const responders = replicas.filter((_, at) => responding.includes(at))
-    for (const mode of MODES) {
-      const { mayForget, isUncleanAllowed } = mode
+    for (const mode of modes) {
+      const { mayForget, isUncleanAllowed, avoided } = mode
       const reports = new Map(responders.map(replica => [replica.nodeId, reportOf(replica, committed, mode)]))
-      const after = electByLogs(before, { reports, isRemoved: () => false, mayForget, isUncleanAllowed })
+      const after = electByLogs(before, { reports, isRemoved: () => false, mayForget, isUncleanAllowed, avoided })
       yield { committed, replicas, mode, responders, before, after, winner: replicas[after.leader - 1] }
     }
   }
@@ -161,10 +163,9 @@ function hasOnlyIneligibleCopy({ replicas, committed, before }: Case): boolean {
 const isCleanWithGoodCopy = (each: Case): boolean => isClean(each) && each.replicas.some(isGoodAndEligible)
 const isCleanWithIneligibleCopy = (each: Case): boolean => isClean(each) && hasOnlyIneligibleCopy(each)
 const hasCommittedHistory = ({ winner, committed }: Case): boolean => winner?.records.startsWith(committed) === true
-/** An empty log that ends above offset 0 has no leader epoch to compare. */
 
 describe('electByLogs', () => {
-  testAll<Case>(cases, {
+  testAll<Case>(() => cases(MODES), {
     ...EVERY_TRANSITION,
     'the winner has responded, and its log directory is online': {
       when: isElected,
@@ -256,6 +257,28 @@ describe('electByLogs', () => {
     'a replica that has never had a record and is not eligible waits for all others': {
       when: each => !haveAllResponded(each) && each.responders.every(one => one.records === '' && !one.isComplete),
       holds: each => !isElected(each)
+    }
+  })
+})
+
+describe('electByLogs after a leader has yielded', () => {
+  // The brokers keep running, so their reports are those of a graceful shutdown.
+  const mode = { isGraceful: true, mayForget: false, isUncleanAllowed: false, avoided: 1 }
+  const successorsOf = ({ responders }: Case): Survivor[] =>
+    responders.filter(each => isGoodAndEligible(each) && each.nodeId !== mode.avoided)
+  testAll<Case>(() => cases([mode]), {
+    ...EVERY_TRANSITION,
+    'another eligible replica with a good disk wins, even if the log of the former leader is longer': {
+      when: each => successorsOf(each).length > 0,
+      holds: each => successorsOf(each).some(successor => successor === each.winner)
+    },
+    'an eligible replica with a good disk suffices for a clean election, even if it is the former leader': {
+      when: ({ responders }) => responders.some(isGoodAndEligible),
+      holds: isClean
+    },
+    'if an eligible replica has a good disk, a clean winner has every committed record': {
+      when: isCleanWithGoodCopy,
+      holds: each => keepsCommitted(each) && hasCommittedHistory(each)
     }
   })
 })
