@@ -2,6 +2,7 @@ import { ManualClock } from '@streambus/testkit'
 import { expect, test, vi } from 'vitest'
 import { ControllerClient, type ControllerClientOptions } from '../../src/cluster/controller-client.ts'
 import { ProposalRefused } from '../../src/controller/metadata-stream.ts'
+import { letRun } from '../completed.ts'
 
 const REGISTRATION = { nodeId: 1, host: 'n1', port: 9092, rack: null, isClean: true, clusterId: 'cluster' }
 
@@ -32,4 +33,31 @@ test('a cancelled startup does not retry its registration', async () => {
     throw cancelled
   })
   expect(result).toEqual({ outcome: cancelled, attempts: 1 })
+})
+
+function clientWith(parts: object): ControllerClient {
+  const unused = { cluster: {}, controller: {}, apis: {}, quorumAdmin: {} }
+  const options = { clock: new ManualClock(), queue: { isActive: true }, ...unused, ...parts }
+  return new ControllerClient(options as unknown as ControllerClientOptions)
+}
+
+test('a broker is up to date only once it has applied the index that the controller knows', async () => {
+  const applied = Promise.withResolvers<void>()
+  const store = { reached: (index: number) => (index < 9 ? Promise.resolve() : applied.promise) }
+  const results: boolean[] = []
+  const client = clientWith({ store, apis: { catchUp: async () => 9 } })
+  void client.isUpToDate().then(result => results.push(result))
+  await letRun()
+  expect(results).toEqual([])
+  applied.resolve()
+  await letRun()
+  expect(results).toEqual([true])
+})
+
+test('an election or a reassignment that no controller decides returns NOT_CONTROLLER for each partition', async () => {
+  const reject = (): Promise<never> => Promise.reject(new ProposalRefused('NOT_CONTROLLER', 'the response was lost'))
+  const { cluster } = clientWith({ cluster: { electLeaders: reject, reassign: reject } }).routed
+  const partitions = [0, 1].map(index => ({ topicId: 'T', index, replicas: [1] }))
+  expect(await cluster.electLeaders(partitions, false)).toEqual(['NOT_CONTROLLER', 'NOT_CONTROLLER'])
+  expect(await cluster.reassign(partitions)).toEqual(['NOT_CONTROLLER', 'NOT_CONTROLLER'])
 })

@@ -4,12 +4,14 @@ import { expect, test } from 'vitest'
 import { Fetcher, type LeaderLink } from '../../src/replication/fetcher.ts'
 import { Following, type LeaderResponse } from '../../src/replication/following.ts'
 import { ReassignmentThrottle } from '../../src/replication/reassignment-throttle.ts'
+import { TOPIC_DEFAULTS } from '../bare-broker.ts'
 import { batchOf, ManualClock, NO_EVENTS, NO_NEWS, newReplica, reopened, settle, TOPIC_ID } from './replicas.ts'
 
 function fetcherOver(
   link: LeaderLink,
   clock: ManualClock,
-  onFailed: (error: string) => void = error => expect.fail(error)
+  onFailed: (error: string) => void = error => expect.fail(error),
+  throttledBytesPerSecond = Number.POSITIVE_INFINITY
 ): Fetcher {
   return new Fetcher({
     clock,
@@ -18,7 +20,7 @@ function fetcherOver(
     brokerEpoch: () => 1,
     bytesMax: () => 1_000,
     partitionBytesMax: () => 1_000,
-    throttle: new ReassignmentThrottle(clock, () => Number.POSITIVE_INFINITY),
+    throttle: new ReassignmentThrottle(clock, () => throttledBytesPerSecond),
     onFailed,
     onRecords() {}
   })
@@ -134,5 +136,81 @@ test('one request reports all partitions that the same fsync has made durable', 
   await settle()
   const offsets = requests.slice(2).map(({ topics }) => topics?.[0]?.partitions.map(({ fetchOffset }) => fetchOffset))
   expect(offsets).toEqual([[1, 1, 1]])
+  fetcher.close()
+})
+
+/** A leader that responds when the test tells it to. `offsets` has the fetch offsets of each request. */
+function manualLink() {
+  const offsets: number[][] = []
+  const pending: PromiseWithResolvers<never>[] = []
+  const link = {
+    receivedBytes: 0,
+    fetch({ topics }: Input<FetchRequest>) {
+      offsets.push(topics?.[0]?.partitions.map(({ fetchOffset }) => fetchOffset) ?? [])
+      const response = Promise.withResolvers<never>()
+      pending.push(response)
+      return response.promise
+    },
+    close() {}
+  }
+  const respond = (...partitions: readonly LeaderResponse[]): Promise<void> => {
+    pending.shift()?.resolve({ errorCode: 0, sessionId: 7, responses: [{ topicId: TOPIC_ID, partitions }] } as never)
+    return settle()
+  }
+  const disconnect = (): Promise<void> => {
+    for (const response of pending.splice(0)) response.reject(new Error('disconnected'))
+    return settle()
+  }
+  return { link, offsets, respond, disconnect }
+}
+
+test('a fetch times out only after its response has stopped arriving', () => {
+  const clock = new ManualClock()
+  const { link } = manualLink()
+  const failures: string[] = []
+  const fetcher = fetcherOver(link, clock, error => void failures.push(error))
+  fetcher.add(new Following(newReplica(clock).replica, LEADER))
+  for (let seconds = 0; seconds < 10; seconds++) {
+    link.receivedBytes += 1_000
+    clock.advance(1_000)
+  }
+  expect(failures).toEqual([])
+  for (let seconds = 0; seconds < 4; seconds++) clock.advance(1_000)
+  expect(failures).toEqual(['TIMED_OUT'])
+  fetcher.close()
+})
+
+test.each([
+  { isInIsr: false, fetched: [0] },
+  { isInIsr: true, fetched: [0, 1] }
+])('a replica that a reassignment adds is throttled only outside the ISR: %o', async ({ isInIsr, fetched }) => {
+  const clock = new ManualClock()
+  const { link, offsets, respond } = manualLink()
+  const fetcher = fetcherOver(link, clock, undefined, 1)
+  const { replica } = newReplica(clock, { flushPolicy: 'os' })
+  fetcher.add(new Following(Object.assign(replica, { isMoving: true, isInIsr }), LEADER))
+  await respond({ ...NO_NEWS, records: batchOf('a') })
+  expect(offsets.flat()).toEqual(fetched)
+  fetcher.close()
+})
+
+test('a partition that is due when flush.policy changes from os to synced is fetched after its fsync', async () => {
+  const clock = new ManualClock()
+  const { link, offsets, respond, disconnect } = manualLink()
+  const fetcher = fetcherOver(link, clock, () => {})
+  const disk = new MemoryDisk({ syncs: 'manual' })
+  const replica = reopened(disk, clock, 0, { settings: { flushPolicy: 'os' } })
+  fetcher.add(new Following(replica, { ...LEADER, onDurable: following => fetcher.durable(following) }))
+  await respond({ ...NO_NEWS, records: batchOf('a') })
+  // The partition stays due during the reconnect backoff.
+  await disconnect()
+  offsets.length = 0
+  replica.updateSettings(TOPIC_DEFAULTS)
+  clock.advance(0)
+  await respond()
+  expect(offsets.flat()).toEqual([])
+  disk.completeSyncs()
+  await settle()
+  expect(offsets.flat()).toEqual([1])
   fetcher.close()
 })

@@ -1,5 +1,6 @@
 import { Errors } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
+import { LogCorrupt } from '@streambus/storage-log'
 import { MemoryDisk } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { Following } from '../../src/replication/following.ts'
@@ -239,4 +240,23 @@ test('who comes when a leadership is over hears it at once, and nothing of it wa
   leadership.commitLater(appended)
   expect(heard).toEqual(Array(3).fill('NOT_LEADER_OR_FOLLOWER'))
   expect(leadership.isAwaited).toBe(false)
+})
+
+test('the leader verifies a batch that it has just written as soon as a follower rejects it', async () => {
+  const clock = new ManualClock()
+  const { disk, replica } = newReplica(clock)
+  replica.isAlone = false
+  replica.watchDamage()
+  const leadership = new Leadership(replica, 1)
+  leadership.update(rolesOf([1, 2]), hostOf(clock))
+  const sessions = served(clock, leadership)
+  const options = { leader: 1, leaderEpoch: 1, events: NO_EVENTS, onDurable() {} }
+  const following = new Following(newReplica(clock).replica, options)
+  leadership.commitLater(leadership.appendOwn(batchOf('a'.repeat(100))))
+  await settle()
+  disk.flipBit(`/data/t-0/${'0'.repeat(20)}.log`, 100, 0)
+  const response = await ask(sessions, [following.request(1 << 20)])
+  expect([following.accept(answerIn(response) ?? NO_NEWS), replica.isDamaged]).toEqual(['later', false])
+  const { sessionId = 0 } = response
+  await expect(ask(sessions, [following.request(1 << 20)], { sessionId, sessionEpoch: 1 })).rejects.toThrow(LogCorrupt)
 })

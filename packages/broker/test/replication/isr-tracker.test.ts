@@ -188,3 +188,31 @@ test('planted: a leader commits while a fenced replica is still eligible', async
   await settle()
   expect(inSync.ackedOffset(10, 2)).toBe(10)
 })
+
+test.each([
+  { kind: 'far behind', offsets: [10, 20], roundTripMs: 10 },
+  { kind: 'one slow fetch behind', offsets: [10, 100], roundTripMs: 1_200 }
+])('no write waits for a follower outside the ISR that is $kind', ({ offsets, roundTripMs }) => {
+  const { clock, inSync, heard } = setup([1, 2])
+  for (const [at, offset] of offsets.entries()) {
+    const leader = { logEndOffset: 100 + 10 * at, highWatermark: 100 + 10 * at }
+    clock.advance(roundTripMs)
+    heard(2, leader.logEndOffset, leader)
+    heard(3, offset, leader)
+    expect(inSync.ackedOffset(leader.logEndOffset, 1)).toBe(leader.logEndOffset)
+  }
+})
+
+test('a follower that is always one quick fetch behind joins the ISR under continuous writes', () => {
+  const { clock, asked, inSync, heard, membersOf } = setup([1, 2])
+  const leader = { logEndOffset: 100, highWatermark: 100 }
+  for (let round = 0; round < 3; round++) {
+    const sentOffset = leader.logEndOffset
+    clock.advance(10)
+    leader.logEndOffset += 10
+    heard(2, leader.logEndOffset, leader)
+    leader.highWatermark = Math.max(leader.highWatermark, inSync.ackedOffset(leader.logEndOffset, 1))
+    heard(3, sentOffset, leader)
+  }
+  expect(asked.map(membersOf)).toEqual([[1, 2, 3]])
+})

@@ -45,6 +45,7 @@ export function reopened(
     topicId: TOPIC_ID,
     index,
     log,
+    disk,
     settings: { ...TOPIC_DEFAULTS, ...settings },
     clock,
     probe: SILENT_PARTITION_PROBE.forTopic('t'),
