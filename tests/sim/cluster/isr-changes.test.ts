@@ -1,0 +1,61 @@
+// Writes while replicas join and leave the ISR.
+import { expect, test } from 'vitest'
+import {
+  controllerFirst,
+  createPartition,
+  holdMetadata,
+  replicaOn,
+  startServing,
+  untilIsr
+} from './partition-script.ts'
+import { withSimCluster } from './scripted.ts'
+
+test('no write waits for a throttled replica that a reassignment adds', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const orders = await createPartition(cluster, 'orders', [1, 2])
+    for (let count = 0; count < 10; count++) await cluster.produce(orders, ['x'.repeat(10_000)])
+    await cluster.admin.setConfig(null, 'follower.replication.throttled.rate', '1000')
+    await cluster.admin.reassign(orders, [1, 2, 3])
+    await cluster.until(() => (replicaOn(cluster, orders, 3)?.log.logEndOffset ? null : 'nothing is copied'))
+    for (let offset = 10; offset < 15; offset++) {
+      const written = cluster.produce(orders, ['y'])
+      await cluster.sleep(200)
+      expect(replicaOn(cluster, orders, 1)?.highWatermark).toBe(offset + 1)
+      await written
+    }
+    expect(cluster.partition(orders)).toMatchObject({ isr: [1, 2], adding: [3] })
+  }))
+
+test('the log directory of a replica that is removed and added before its broker notices is recorded again', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const orders = await createPartition(cluster, 'orders', [1, 2, 3])
+    await cluster.produce(orders, ['a'])
+    await cluster.healed()
+    const { directories } = cluster.partition(orders) ?? {}
+    const replica = replicaOn(cluster, orders, 3)
+    const applyMetadata = holdMetadata(cluster, 3)
+    await cluster.admin.reassign(orders, [1, 2])
+    await cluster.admin.reassign(orders, [1, 2, 3])
+    expect(cluster.partition(orders)?.directories?.[2]).toBe('')
+    await applyMetadata()
+    await cluster.healed()
+    expect(replicaOn(cluster, orders, 3) === replica, 'the broker has kept its replica open').toBe(true)
+    expect(cluster.partition(orders)?.directories).toEqual(directories)
+  }))
+
+test("a write commits after the ISR shrinks if the leader's static min.insync.replicas is below the controller's", () => {
+  const settings = { 'min.insync.replicas': '2' }
+  return withSimCluster({ brokers: 3, settings }, async cluster => {
+    const [controller, leader, follower] = controllerFirst(cluster)
+    await cluster.stop('graceful', leader)
+    settings['min.insync.replicas'] = '1'
+    await startServing(cluster, leader)
+    const orders = await createPartition(cluster, 'orders', [leader, follower])
+    await cluster.produce(orders, ['a'])
+    await cluster.stop('kill', follower)
+    await untilIsr(cluster, orders, [leader])
+    await cluster.until(() => (cluster.partition(orders)?.eligible?.length ? 'the follower stays eligible' : null))
+    expect(await cluster.produce(orders, ['b'])).toBe(1)
+    expect(cluster.controllerId).toBe(controller)
+  })
+})

@@ -1,0 +1,86 @@
+// Replicas on a broker that cannot open files, as when it has run out of file descriptors.
+import { RecordBatchBuilder } from '@streambus/protocol/records'
+import { expect, test } from 'vitest'
+import { produce } from '../../safety/producers.ts'
+import { createPartition, logged, replicaOn, startServing, untilIsr, valuesOf } from './partition-script.ts'
+import { withSimCluster } from './scripted.ts'
+
+/** Each batch needs a new segment file. */
+const ROLLING = { 'segment.bytes': '1024' }
+const LARGE = 'x'.repeat(800)
+const ALL_FILES = { code: 'EMFILE', path: '/orders-0/' }
+const TOPIC_ID_FILE = { code: 'EMFILE', path: '/orders-0/partition.metadata' }
+/** Well below `replica.lag.time.max.ms`. */
+const FAILOVER_MS = 5_000
+
+test('a leader that cannot append yields, and the write commits', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const orders = await createPartition(cluster, 'orders', [1, 2, 3], ROLLING)
+    await cluster.produce(orders, [LARGE])
+    cluster.machine(1).failOpen(ALL_FILES)
+    const written = cluster.produce(orders, [LARGE])
+    await untilIsr(cluster, orders, [2, 3], FAILOVER_MS)
+    expect(await written).toBe(1)
+    await logged(cluster, 'reason=it cannot write to its log')
+    cluster.machine(1).failOpen(null)
+    await cluster.healed()
+  }))
+
+test('a follower that cannot append leaves the ISR after the session timeout, although it keeps fetching', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const orders = await createPartition(cluster, 'orders', [1, 2, 3], ROLLING)
+    await cluster.produce(orders, [LARGE])
+    cluster.machine(3).failOpen(ALL_FILES)
+    const written = cluster.produce(orders, [LARGE])
+    await untilIsr(cluster, orders, [1, 2], FAILOVER_MS)
+    expect(await written).toBe(1)
+    expect(cluster.image.brokers.get(3)?.isFenced).toBe(false)
+    cluster.machine(3).failOpen(null)
+    await cluster.healed()
+  }))
+
+test('a sole replica that is reopened after an open error serves only fsynced records', () =>
+  withSimCluster({ brokers: 1 }, async cluster => {
+    const machine = cluster.machine(1)
+    const orders = await createPartition(cluster, 'orders', [1])
+    await cluster.produce(orders, ['a'])
+    // The second record is only in the page cache when the process is killed.
+    const resumeSyncs = machine.disk.stallSyncs()
+    const records = new RecordBatchBuilder().append({ value: Buffer.from('b'), timestamp: 0 }).build()
+    produce(cluster.session(), orders, { records, transactionalId: null }).catch(() => {})
+    await cluster.sleep(100)
+    await cluster.stop('kill', 1)
+    resumeSyncs()
+    // The journal replay must still be able to open the segment, so the error begins after it.
+    cluster.start(1)
+    while (machine.running === null) await cluster.sleep(1)
+    machine.failOpen(TOPIC_ID_FILE)
+    await startServing(cluster, 1)
+    expect(replicaOn(cluster, orders, 1)).toBeUndefined()
+    machine.disk.stallSyncs()
+    machine.failOpen(null)
+    await cluster.until(() => (replicaOn(cluster, orders, 1) === undefined ? 'the replica is offline' : null))
+    expect(await valuesOf(cluster, orders)).toEqual(['a', 'b'])
+    expect(replicaOn(cluster, orders, 1)?.log.durableEndOffset).toBe(2)
+  }))
+
+test.each(['a reassignment', 'the deletion of its topic'])(
+  'a broker keeps running when %s removes an offline replica whose partition.metadata cannot be opened',
+  removal =>
+    withSimCluster({ brokers: 3 }, async cluster => {
+      const machine = cluster.machine(3)
+      const orders = await createPartition(cluster, 'orders', [1, 2, 3])
+      await cluster.produce(orders, ['a'])
+      await cluster.stop('graceful', 3)
+      machine.failOpen(TOPIC_ID_FILE)
+      await startServing(cluster, 3)
+      expect(replicaOn(cluster, orders, 3)).toBeUndefined()
+      const { life } = machine
+      const { admin } = cluster
+      const removed = removal === 'a reassignment' ? admin.reassign(orders, [1, 2]) : admin.deleteTopic(orders.topic)
+      expect(await removed).toBe('NONE')
+      await cluster.sleep(1_000)
+      expect(life?.isOver).toBe(false)
+      await cluster.healed()
+    })
+)

@@ -1,0 +1,64 @@
+// Steps that scripts about one replicated partition share.
+import type { PartitionRef } from '../../safety/session.ts'
+import { LOG_DIR } from './machine.ts'
+import type { Replica } from './parts.ts'
+import type { SimCluster } from './sim-cluster.ts'
+
+export { createPartition, logged } from './remote/backup-script.ts'
+
+/** Undefined: the broker is down, or its replica is not open. */
+export function replicaOn(cluster: SimCluster, { topic, index }: PartitionRef, id: number): Replica | undefined {
+  return cluster.machine(id).running?.partitions.find(topic.name, index)
+}
+
+/** The values that a consumer reads on broker `id`, by default on the leader. */
+export async function valuesOf(cluster: SimCluster, partition: PartitionRef, id?: number): Promise<(string | null)[]> {
+  return (await cluster.read(partition, id)).records.map(({ value }) => value)
+}
+
+/** Starts the brokers, and waits until they serve clients. */
+export function startServing(cluster: SimCluster, ...ids: readonly number[]): Promise<void> {
+  cluster.start(...ids)
+  return cluster.until(() => (ids.every(id => cluster.machine(id).isServing) ? null : 'a broker has not started'))
+}
+
+/** Waits until the ISR consists of `ids`, in any order. */
+export function untilIsr(
+  cluster: SimCluster,
+  partition: PartitionRef,
+  ids: readonly number[],
+  timeoutMs?: number
+): Promise<void> {
+  return cluster.until(() => {
+    const isr = cluster.partition(partition)?.isr ?? []
+    return isr.length === ids.length && ids.every(id => isr.includes(id)) ? null : `the ISR is ${isr.join()}`
+  }, timeoutMs)
+}
+
+/** The active controller and the two other brokers of a cluster of three. */
+export function controllerFirst({ controllerId, ids }: SimCluster): readonly [number, number, number] {
+  const [one, other] = ids.filter(id => id !== controllerId)
+  if (controllerId === null || one === undefined || other === undefined) throw new Error('the cluster is not healthy')
+  return [controllerId, one, other]
+}
+
+/** The broker applies no metadata to its partitions until the returned function is called, and then all at once. */
+export function holdMetadata(cluster: SimCluster, id: number): () => Promise<void> {
+  const { metadata } = cluster.machine(id).running ?? {}
+  const { promise, resolve } = Promise.withResolvers<void>()
+  // A listener that knows no topic is called at once, and the others get no later change until it has finished.
+  metadata?.onImage(() => promise, [])
+  return async () => {
+    await cluster.until(() => (metadata?.knownIndex === cluster.metadataIndex ? null : 'the broker lacks metadata'))
+    resolve()
+  }
+}
+
+/** Truncates the first segment on a stopped broker, and deletes the checkpoints that would reveal the loss. */
+export function shortenLog(cluster: SimCluster, { topic, index }: PartitionRef, id: number, sizeBytes: number): void {
+  cluster.damage(id, { kind: 'truncate', path: `${LOG_DIR}/${topic.name}-${index}/${'0'.repeat(20)}.log`, sizeBytes })
+  const checkpoints = cluster
+    .files(id)
+    .filter(({ directory, path }) => directory === null && path.includes('checkpoint'))
+  for (const { path } of checkpoints) cluster.damage(id, { kind: 'delete', path })
+}
