@@ -317,7 +317,7 @@ export class SimCluster {
   }
 
   /** Runs `streambus cluster leave` once. Resolves with whether it succeeded; then the machine is forgotten. */
-  async leave(id: number, clock = this.newProcess()): Promise<boolean> {
+  async leave(id: number, clock = this.newProcess(), unclean = false): Promise<boolean> {
     const client = this.#clientCount++
     const write = (line: Buffer, _: unknown, done: () => void): void => {
       this.trace.add(`cluster leave: ${line.toString().trim()}`)
@@ -328,7 +328,7 @@ export class SimCluster {
     const streams = { stdin: new Readable(), stdout: output, stderr: output }
     const io = { ...streams, env: {}, clock, dial, onInterrupt: () => () => {} }
     const bootstrap = this.ids.filter(other => other !== id).map(addressOf)
-    const options = { bootstrap: bootstrap.join(), timeout: 2_000, yes: true, json: true }
+    const options = { bootstrap: bootstrap.join(), timeout: 2_000, yes: true, json: true, unclean }
     this.machine(id).isLeaving = true
     const exitCode = await clusterLeave({ io, args: [String(id)], options }).catch((error: Error) => {
       if (error instanceof TypeError) throw error

@@ -83,13 +83,36 @@ test('the only complete replica loses its log directory, and resyncs without a r
     expect(await valuesOf(cluster, orders, 2)).toEqual(['kept'])
   }))
 
-test('an unreadable leader yields if a replica is removed before it learns of its unclean election', () =>
-  withSimCluster({ brokers: 5 }, async cluster => {
-    const orders = await createPartition(cluster, 'orders', [2, 3, 4], { 'min.insync.replicas': '3' })
+test.each([
+  { state: 'missing', replicas: [2], minInSync: '1' },
+  { state: 'empty', replicas: [2, 3], minInSync: '1' },
+  { state: 'unreadable', replicas: [2, 3], minInSync: '2' }
+])('cluster leave --unclean recreates a partition whose other replica is $state', ({ replicas, minInSync }) =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const orders = await createPartition(cluster, 'orders', replicas, { 'min.insync.replicas': minInSync })
     await cluster.produce(orders, ['lost'])
-    for (const id of [4, 3, 2]) await cluster.stop('graceful', id)
-    for (const id of [4, 3, 2]) cluster.damage(id, { kind: 'delete', path: PATH })
-    await startServing(cluster, 2, 4)
+    for (const id of [3, 2]) await cluster.stop('graceful', id)
+    if (replicas.includes(3)) cluster.damage(3, { kind: 'delete', path: PATH })
+    await startServing(cluster, 3)
+    await cluster.sleep(3_000)
+    expect(await Promise.race([cluster.leave(2, cluster.newProcess(), true), cluster.sleep(30_000)])).toBe(true)
+    expect(await cluster.produce(orders, ['new'])).toBe(0)
+  })
+)
+
+test.each([
+  { replicas: [2, 3], remaining: [2] },
+  { replicas: [2, 3, 4], remaining: [2, 3] }
+])('an unreadable leader starts empty if a reassignment to $remaining overtakes its unclean election', each =>
+  withSimCluster({ brokers: 5 }, async cluster => {
+    const { replicas, remaining } = each
+    const orders = await createPartition(cluster, 'orders', replicas, {
+      'min.insync.replicas': String(replicas.length)
+    })
+    await cluster.produce(orders, ['lost'])
+    for (const id of replicas.toReversed()) await cluster.stop('graceful', id)
+    for (const id of replicas) cluster.damage(id, { kind: 'delete', path: PATH })
+    await startServing(cluster, ...replicas.filter(id => id !== 3))
     const replication = cluster.machine(2).running!.peers.replication!
     const describeLog = replication.describeLog.bind(replication)
     let applyMetadata: (() => Promise<void>) | undefined
@@ -102,10 +125,11 @@ test('an unreadable leader yields if a replica is removed before it learns of it
     await cluster.until(() => (cluster.partition(orders)?.leader === 2 ? null : 'broker 2 is not elected'))
     const { leaderEpoch = -1 } = cluster.partition(orders) ?? {}
     await cluster.admin.setConfig(orders.topic, 'min.insync.replicas', '1')
-    await cluster.admin.reassign(orders, [2, 3])
+    await cluster.admin.reassign(orders, remaining)
     expect(cluster.partition(orders)).toMatchObject({ uncleanEpoch: leaderEpoch, leaderEpoch: leaderEpoch + 1 })
     expect(conditionOn(cluster, orders, 2)).toBe('unreadable')
     await applyMetadata?.()
     await cluster.healed()
     expect(await cluster.produce(orders, ['new'])).toBe(0)
-  }))
+  })
+)

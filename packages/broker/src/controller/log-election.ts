@@ -64,14 +64,14 @@ function candidatesOf(partition: PartitionImage, reports: LogElection['reports']
 }
 
 /**
- * An empty log has no epoch to show that its end offset is from before an unclean election. Unless it is eligible, it
- * is ignored when another replica has records that it may lack.
+ * The end offset of an empty log may be from before an unclean election. Unless the log is eligible or its deleted
+ * records are later, it is ignored when another replica has records that it may lack.
  */
 function withoutStale(candidates: readonly Candidate[], { uncleanEpoch = -1 }: PartitionImage): readonly Candidate[] {
   const isCurrent = (log: Candidate): boolean => isReadable(log) && log.lastEpoch >= (log.isEligible ? 0 : uncleanEpoch)
   if (uncleanEpoch < 0 || !candidates.some(isCurrent)) return candidates
   mark('logs are compared after an unclean election')
-  return candidates.filter(({ isEligible, lastEpoch }) => isEligible || lastEpoch >= 0)
+  return candidates.filter(log => log.isEligible || log.lastEpoch >= 0 || (log.deletedEpoch ?? -1) >= uncleanEpoch)
 }
 
 /**
@@ -146,7 +146,7 @@ function haveAllReported(partition: PartitionImage, { reports, isRemoved }: LogE
  */
 function extendsLog(log: LogReport, other: LogReport, { uncleanEpoch = -1 }: PartitionImage): boolean {
   if (log.endOffset <= other.endOffset) return false
-  if (log.lastEpoch < uncleanEpoch) return false
+  if ((log.deletedEpoch ?? log.lastEpoch) < uncleanEpoch) return false
   if (log.highWatermark >= other.endOffset) return true
   const sharedEpoch = other.deletedEpoch ?? other.lastEpoch
   return log.epochs.findLast(([, startOffset]) => startOffset < other.endOffset)?.[0] === sharedEpoch

@@ -17,18 +17,20 @@ export interface DamagedReplica {
   readonly standing: Standing
   /** Its log is missing or cannot be opened. Default: it is open. */
   readonly isUnreadable?: boolean
+  /** The leader epoch in which it was found unreadable. Default: the current one. */
+  readonly unreadableEpoch?: number | undefined
   /** `min.insync.replicas` of the topic. */
   readonly minInSync: MinInSyncSetting
 }
 
 /** Electing an empty replica would lose acknowledged records, so a replica is reset only once it cannot be elected. */
 export function damageStep(partition: PartitionImage, replica: DamagedReplica): DamageStep {
-  const { nodeId, standing, minInSync, isUnreadable = false } = replica
-  const { leader, replicas, isr, eligible = [] } = partition
+  const { leader, leaderEpoch, uncleanEpoch = -1, replicas, isr, eligible = [] } = partition
+  const { nodeId, standing, minInSync, isUnreadable = false, unreadableEpoch = leaderEpoch } = replica
   const others = isr.filter(id => id !== nodeId)
   if (leader === nodeId && others.length === 0 && isUnreadable) {
     // The election has given up its records, and no available replica has any.
-    if (partition.uncleanEpoch === partition.leaderEpoch) return 'replace'
+    if (uncleanEpoch === leaderEpoch || uncleanEpoch > unreadableEpoch) return 'replace'
     // Without a leader, the partition can have another election, also an unclean one.
     return eligible.length > 0 ? 'resign' : 'yield'
   }

@@ -43,6 +43,14 @@ export interface DamagedPartition {
   readonly step: DamageStep
 }
 
+interface Damage {
+  readonly topicId: string
+  readonly index: number
+  /** The leader epoch in which the log could not be opened. */
+  readonly unreadableEpoch?: number
+  report?: LogReport
+}
+
 export class PartitionSet {
   /** The fsyncs of logs that were recovered after a crash. */
   readonly lateSyncs: LateSyncs
@@ -52,7 +60,7 @@ export class PartitionSet {
   /** Ids of topics with partitions that could not be opened for lack of disk space. */
   readonly #waiting = new Set<string>()
   /** Partitions with corrupt logs, by topic id and index. */
-  readonly #damaged = new Map<string, { readonly topicId: string; readonly index: number; report?: LogReport }>()
+  readonly #damaged = new Map<string, Damage>()
   /** Leaderships that have, or recently had, waiters. */
   readonly #awaited = new Set<Leadership>()
   /** Topics that set `flush.ms`. */
@@ -365,7 +373,8 @@ export class PartitionSet {
       // Corruption, a missing disk or a full one takes only this partition offline.
       if (!(error instanceof LogCorrupt || error instanceof PartitionMissing || error instanceof DiskError)) throw error
       if (error instanceof DiskError) this.#waiting.add(entry.id)
-      if (error instanceof LogCorrupt || error instanceof ReplicaLost) markDamaged()
+      if (error instanceof LogCorrupt || error instanceof ReplicaLost)
+        this.#damaged.set(keyOf(entry, image), { topicId: entry.id, index, unreadableEpoch: image.leaderEpoch })
       mark('a replica cannot be opened')
       this.#options.onOffline(entry.name, index, error)
       return null
@@ -408,6 +417,7 @@ export class PartitionSet {
       nodeId,
       standing,
       isUnreadable: held === null,
+      unreadableEpoch: this.#damaged.get(keyOf(topic, partition))?.unreadableEpoch,
       minInSync: settingsOf(topic).minInsyncReplicas
     })
   }

@@ -43,7 +43,8 @@ export async function clusterLeave(call: Call<LeaveOptions>): Promise<number> {
       const state = await readLedCluster(call, cluster)
       const plan = await planFor(call, cluster, state, id)
       const isKnown = state.brokers.some(broker => broker.id === id)
-      if (!isKnown && plan.moves.length === 0) return report(call, id, { moved, isOut: round > 0 || moved > 0 })
+      const isDone = !isKnown && plan.moves.length === 0 && (round > 0 || lostWith(state, id).length === 0)
+      if (isDone) return report(call, id, { moved, isOut: round > 0 || moved > 0 })
       if (round === 0 && !(await mayBegin(call, plan, id))) return call.options.dryRun ? ExitCode.ok : ExitCode.failure
       await move(call, cluster, state, { id, plan })
       moved += plan.moves.length
@@ -144,9 +145,11 @@ async function move(
   if (plan.moves.length + leaving.length === 0) return
   await beginMoves(cluster, plan.moves)
   const lost = lostWith(state, id)
+  const isLive = state.brokers.some(broker => broker.id === id && broker.isThere)
+  // The controller elects no empty replica while a registered broker may return with the records.
+  if (lost.length > 0 && !isLive) await unregister(cluster, state, { id, isLast: true })
   if (lost.length > 0) await elect(cluster, lost)
   const ours = [...plan.moves, ...leaving]
-  const isLive = state.brokers.some(broker => broker.id === id && broker.isThere)
   const pending = isLive || othersDown(state, id).length === 0 ? new Set() : await dependOnDown(cluster, id)
   await untilMoved(
     call,
