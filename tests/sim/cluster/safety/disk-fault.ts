@@ -27,7 +27,7 @@ export class DiskFaults {
   steps(): Step[] {
     return [
       [3, 'damage', () => this.#damageStopped(({ class: kind }) => kind !== 'metadata' && kind !== 'identity')],
-      [2, 'damage', () => this.#damageStopped(() => false, true)],
+      [3, 'damage', () => this.#damageStopped(() => false, true)],
       [2, 'damage', () => this.#damageRunning()],
       [2, 'damage', () => this.#reportCorruption()],
       [
@@ -36,7 +36,7 @@ export class DiskFaults {
         () => this.#damageStopped(({ class: kind }) => kind === 'metadata' || kind === 'identity')
       ],
       [6, 'rollback', () => (this.#copy === null ? this.#takeCopy() : this.#rollBack())],
-      [4, 'open-errors', () => this.#failOpen()],
+      [4, 'open-errors', () => this.#failOpen(), 'lasting'],
       [1, 'open-errors', () => this.endOpenErrors()]
     ]
   }
@@ -128,8 +128,12 @@ export class DiskFaults {
   }
 
   /** A read of a running broker has failed. The records may since be deleted, or be the first of a lost segment. */
-  #reportCorruption(): void {
-    const { cluster, random, oracle, ledger, count } = this.#scene
+  async #reportCorruption(): Promise<void> {
+    const { cluster, random, oracle, operator, topic, ledger, count, has } = this.#scene
+    if (this.#isPossible && has('delete-records') && random.chance(0.5)) {
+      operator.deleteRecords(topic, ledger)
+      await cluster.sleep(200)
+    }
     const { id, isServing, life, running } = cluster.machine(drawVictim(this.#scene))
     const replica = running?.partitions.find(ledger.topic.name, ledger.index)
     if (!this.#isPossible || !isServing || life?.isPaused !== false || replica?.isAlone !== false) return
@@ -174,7 +178,7 @@ export class DiskFaults {
 
   async #stop(id: number): Promise<void> {
     const { cluster, random, oracle, processes } = this.#scene
-    const how = random.pick(['all', 'all', 'all', 'alone', 'last', 'rejoining'])
+    const how = random.pick(['all', 'all', 'all', 'alone', 'last', 'last', 'rejoining'])
     if (how === 'last') {
       const { replicas = [] } = cluster.partition(this.#scene.ledger) ?? {}
       await processes.stop(replicas.filter(each => each !== id && cluster.machines.has(each)))

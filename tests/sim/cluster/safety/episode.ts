@@ -26,13 +26,14 @@ export async function playEpisode(scene: Scene, forfeits: readonly Forfeit[]): P
     [2, 'restore', () => disturbStore(scene)]
   ]
   const enabled = steps.filter(([, feature]) => feature === null || has(feature))
-  const weighted = enabled.flatMap(([weight, , run]) => Array.from({ length: weight }, () => run))
+  const weighted = enabled.flatMap(step => Array.from({ length: step[0] }, () => step))
   workload.append(ledger, random.between(0, 5))
   await cluster.sleep(random.pick([0, 100]))
   for (let left = random.between(6, 20); left > 0 && forfeits.length === 0; left--) {
     while (random.chance(plan.glitchChance)) glitch(scene)
-    await random.pick(weighted)()
-    if (random.chance(plan.progressChance)) await checkProgress(scene, disks.troubled)
+    const [, , run, kind] = random.pick(weighted)
+    await run()
+    if (random.chance(kind === 'lasting' ? 0.5 : plan.progressChance)) await checkProgress(scene, disks.troubled)
     await cluster.sleep(random.pick(PAUSES_MS))
   }
   if (forfeits.length === 0 && random.chance(0.5)) await checkProgress(scene, disks.troubled)

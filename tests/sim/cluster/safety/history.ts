@@ -40,6 +40,8 @@ export class PartitionHistory implements PartitionRef {
   mayForget = false
   /** The topic is being deleted, or a disk fault has hit the only complete replica. Nothing is checked any more. */
   isAbandoned = false
+  /** The next election compares logs, although the only complete replica is on a bad disk. */
+  expectsFurthest = false
 
   constructor({ topic, image, isOnDisk }: HistoryOptions) {
     this.topic = topic
@@ -92,6 +94,7 @@ export class PartitionHistory implements PartitionRef {
     const epoch = Math.max(state.leaderEpoch, formerEpoch)
     if (epoch >= 0 || this.isExpiring) for (const record of state.deleted) record.isDeletable ||= record.wasCommitted
     this.#checkDiscarded(state)
+    if (this.expectsFurthest && state.leaderEpoch > formerEpoch) this.#checkFurthest(state)
     if (epoch < 0 || this.isAbandoned) return
     if (epoch < this.uncleanEpoch) {
       // A deposed leader that is its own ISR commits until it learns of the election.
@@ -155,6 +158,20 @@ export class PartitionHistory implements PartitionRef {
       : this.#committed.slice(0, startOffset).find(each => each && !each.isDeletable)
     holds(lost === undefined, 'LOST', () => `${name}, and starts at ${startOffset}; ${lost?.offset} was not deleted`)
     this.#compare(state, this.endOffset)
+  }
+
+  /** A clean election does not prefer a log that has lost its tail to one that continues it. */
+  #checkFurthest({ id, endOffset }: ReplicaState): void {
+    this.expectsFurthest = false
+    const next = this.#committed[endOffset]
+    if (next === undefined || next.isDeletable || this.uncleanEpoch >= 0 || this.mayForget || this.isExpiring) return
+    const { replicas, adding = [] } = this.image
+    const longer = replicas.find(other => {
+      const { isSuspect, records, durableEndOffset } = this.stateOf(other)
+      return !isSuspect && !adding.includes(other) && durableEndOffset > endOffset && records[endOffset] === next
+    })
+    const what = `${nameOf(id)} is elected for ${this.label}, and ends at ${endOffset}`
+    holds(longer === undefined, 'LOST', () => `${what}; ${nameOf(longer ?? -1)} has the next committed record`)
   }
 
   /** No offset is committed twice, on any replica. */

@@ -37,11 +37,11 @@ export function networkSteps(scene: Scene): Step[] {
     [2, 'partitions', () => cluster.isolate(drawVictim(scene))],
     [2, 'partitions', fault('cut link', cut)],
     [1, 'partitions', fault('cut direction', (a, b) => (random.chance(0.5) ? network.cut(a, b) : network.cut(b, a)))],
-    [1, 'partitions', () => cutFromReplicas(scene)],
+    [2, 'partitions', () => cutFromReplicas(scene), 'lasting'],
     [2, 'partitions', () => cluster.reconnect()],
     [3, 'connections', fault('stalled connections', onConnection('stall'))],
     [2, 'connections', fault('reset connections', onConnection('reset'))],
-    [2, 'connections', fault('firewall', firewall)],
+    [2, 'connections', fault('firewall', firewall), 'lasting'],
     [2, 'connections', () => cluster.reconnect()],
     [4, 'bandwidth', () => fallBehindOnSlowLink(scene)]
   ]
@@ -55,16 +55,28 @@ export function glitch(scene: Scene): void {
   const draw = (): number => random.pick(ids.filter(id => cluster.machines.has(id)))
   const [from, to, ms] = [draw(), draw(), random.pick([30, 150, 500, 1_100])]
   const { life } = cluster.machine(from)
-  if (from !== to) {
-    if (cluster.network.cuts.has(`${nameOf(from)}>${nameOf(to)}`)) return
-    cluster.trace.add(`GLITCH: nothing passes from ${nameOf(from)} to ${nameOf(to)} for ${ms} ms`)
-    cluster.network.cut(nameOf(from), nameOf(to))
-    void cluster.sleep(ms).then(() => cluster.network.restore(nameOf(from), nameOf(to)))
-  } else if (life?.isPaused === false) {
+  if (from !== to) holdDirection(scene, from, to, ms)
+  else if (life?.isPaused === false) {
     cluster.trace.add(`GLITCH: ${nameOf(from)} is paused for ${ms} ms`)
     life.pause()
     void cluster.sleep(ms).then(() => life.isPaused && life.resume())
   }
+}
+
+/** Holds up all traffic of a broker. Each link returns after its own one of `durationsMs`. */
+export function holdLinks(scene: Scene, id: number, durationsMs: readonly number[]): void {
+  for (const other of scene.cluster.ids.filter(each => each !== id)) {
+    const ms = scene.random.pick(durationsMs)
+    holdDirection(scene, id, other, ms)
+    holdDirection(scene, other, id, ms)
+  }
+}
+
+export function holdDirection({ cluster }: Scene, from: number, to: number, ms: number): void {
+  if (from === to || cluster.network.cuts.has(`${nameOf(from)}>${nameOf(to)}`)) return
+  cluster.trace.add(`GLITCH: nothing passes from ${nameOf(from)} to ${nameOf(to)} for ${ms} ms`)
+  cluster.network.cut(nameOf(from), nameOf(to))
+  void cluster.sleep(ms).then(() => cluster.network.restore(nameOf(from), nameOf(to)))
 }
 
 /** The leader may still reach the controller. */

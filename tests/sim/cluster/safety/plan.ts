@@ -78,8 +78,11 @@ export interface FeatureChoice {
 
 export function drawPlan(seed: number, choice: FeatureChoice): Plan {
   const random = new Random(seed).fork('plan')
+  const triple = TRIPLES[seed % TRIPLES.length] ?? []
   const companions = FEATURES.filter(feature => random.chance(COMPANIONS[feature] ?? 0))
-  const drawn = [...(choice.only ?? [...(TRIPLES[seed % TRIPLES.length] ?? []), ...companions]), ...(choice.with ?? [])]
+  // Protocol versions differ most in how they treat a bad disk.
+  if (triple.includes('old-version') && random.chance(0.5)) companions.push('damage')
+  const drawn = [...(choice.only ?? [...triple, ...companions]), ...(choice.with ?? [])]
   const features = FEATURES.filter(feature => drawn.includes(feature) && choice.without?.includes(feature) !== true)
   const has = (...any: readonly Feature[]): boolean => any.some(feature => features.includes(feature))
   return {

@@ -2,7 +2,7 @@
 
 import { shuffled } from '../../kit/random.ts'
 import { completeReplicas } from './model.ts'
-import { cutFromReplicas } from './network-steps.ts'
+import { cutFromReplicas, holdDirection, holdLinks } from './network-steps.ts'
 import { drawVictim, type Scene, type Step } from './scene.ts'
 
 /** Several rounds of the cleaner, and more than `delete.retention.ms`. */
@@ -16,15 +16,16 @@ export function replicationSteps(scene: Scene): Step[] {
     [2, null, () => workload.write(ledger, random.between(1, 4))],
     [3, null, () => workload.append(ledger, random.between(1, 3))],
     [1, null, () => operator.elect(topic, ledger, 'preferred')],
+    [3, 'crashes', () => rejoinWithDelay(scene)],
     [4, 'tails', () => leaveTail(scene)],
     [4, 'delete-records', () => operator.deleteRecords(topic, ledger)],
     [1, 'delete-records', () => deleteBeforeFailover(scene)],
     [random.chance(0.2) ? 1 : 0, 'delete-records', () => operator.setRetention(topic)],
     [4, 'unclean', () => electUnclean(scene)],
     [4, 'reassign', () => operator.reassign(topic, ledger)],
-    [2, 'reassign', () => operator.removeAndAdd(topic, ledger, drawVictim(scene))],
+    [2, 'reassign', () => removeAndAdd(scene)],
     [1, 'reassign', () => reassignToStoppedBroker(scene)],
-    [4, 'throttle', () => addThrottledReplica(scene)],
+    [4, 'throttle', () => addThrottledReplica(scene), 'lasting'],
     [4, 'log-dirs', () => operator.moveReplica(topic, ledger, drawVictim(scene))],
     [5, 'transactions', () => workload.transact(ledger)],
     [random.chance(0.2) ? 1 : 0, 'transactions', () => workload.abandonTransaction(ledger)],
@@ -33,6 +34,36 @@ export function replicationSteps(scene: Scene): Step[] {
     [2, 'consumers', () => workload.probe(ledger)],
     [1, 'consumers', () => fetchFromStaleLeader(scene)]
   ]
+}
+
+/** A follower restarts, and its leader's request to add it to the ISR, or the response, is held up. */
+async function rejoinWithDelay(scene: Scene): Promise<void> {
+  const { cluster, random, oracle, processes, workload, operator, topic, ledger, has } = scene
+  const { leader = -1, replicas = [] } = cluster.partition(ledger) ?? {}
+  const followers = replicas.filter(id => id !== leader && cluster.machines.has(id))
+  if (!cluster.machines.has(leader) || followers.length === 0) return
+  const id = random.pick(followers)
+  await processes.stop([id], 'graceful')
+  if (has('delete-records') && random.chance(0.5)) operator.deleteRecords(topic, ledger)
+  await cluster.sleep(150)
+  const history = oracle.historyOf(ledger)
+  const isProposed = (): boolean => history.proposals.joining(history.image).includes(id)
+  processes.start(id)
+  for (let leftMs = 1_000; leftMs > 0 && !isProposed(); leftMs--) await cluster.sleep(1)
+  if (!isProposed()) return
+  scene.count('delayed ISR proposal')
+  // The request is still on its way, and a cut holds it too.
+  if (random.chance(0.5)) holdDirection(scene, leader, cluster.controllerId ?? leader, 1_100)
+  else holdLinks(scene, leader, [1_400, 3_000])
+  workload.append(ledger, 1)
+}
+
+/** A leader that is held up meanwhile applies both changes at once. */
+function removeAndAdd(scene: Scene): void {
+  const { cluster, random, operator, topic, ledger } = scene
+  const { leader = -1 } = cluster.partition(ledger) ?? {}
+  if (cluster.machines.has(leader) && random.chance(0.5)) holdLinks(scene, leader, [400, 1_100])
+  operator.removeAndAdd(topic, ledger, drawVictim(scene))
 }
 
 /** The leader appends records that some or all followers do not get. Often it then fails. */
@@ -49,6 +80,7 @@ async function leaveTail(scene: Scene): Promise<void> {
   workload.append(ledger, 1)
   await cluster.sleep(5)
   workload.append(ledger, random.pick([1, 3, 12]))
+  if (scene.has('transactions') && random.chance(0.5)) workload.transact(ledger)
   await cluster.sleep(random.pick([0, 40, 40]))
   if (random.chance(0.7)) await processes.stop([leader], random.pick(['kill', 'kill', 'power']))
   if (random.chance(0.9)) processes.start(...held)

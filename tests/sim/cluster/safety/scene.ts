@@ -16,8 +16,11 @@ export interface Scene extends Context {
   readonly topic: TopicModel
 }
 
-/** An event that an episode can draw. Without a feature, every seed has it. */
-export type Step = readonly [weight: number, feature: Feature | null, run: () => Promise<void> | void]
+/**
+ * An event that an episode can draw. Without a feature, every seed has it. `lasting`: its fault has no failover that
+ * would hide it, so progress is often checked right after it.
+ */
+export type Step = readonly [weight: number, feature: Feature | null, run: () => Promise<void> | void, kind?: 'lasting']
 
 /** Mostly the partition's leader or another of its replicas. */
 export function drawVictim({ cluster, random, ledger }: Scene): number {

@@ -172,7 +172,9 @@ class SafetyRun {
     if (isElecting || !isOnlyCopy(this.#context, history, fault.id)) return
     const lost = forfeit(this.#context, history, (target, id) => id === fault.id && fault.isDamaged(target))
     // An operation in flight may remove the other copies.
-    this.#forfeits.push(this.#operator.tasks.problem() === null && isNewFault ? lost : { ...lost, survivors: [] })
+    const isChecked = this.#operator.tasks.problem() === null && isNewFault
+    history.expectsFurthest = isChecked && lost.survivors.length > 0 && history.stateOf(fault.id).replica === null
+    this.#forfeits.push(isChecked ? lost : { ...lost, survivors: [] })
   }
 
   async #startCommitter(): Promise<Committer> {
