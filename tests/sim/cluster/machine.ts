@@ -76,6 +76,8 @@ export class Machine {
   hasLostPower = false
   /** The highest inter-broker protocol version with which its next process registers; null: the latest. */
   maxVersion: number | null = null
+  /** The service manager will restart its exited process. */
+  isRestartDue = false
   /** Its disk has returned errors to the current process, which may exit for them. */
   #mayExit = false
   #openFault: { readonly fault: OpenFault; end: () => void } | null = null
@@ -158,7 +160,8 @@ export class Machine {
     life.isOver = true
     timeline.after(0, () => this.#life === life && this.end('kill'))
     const starts = this.#starts
-    timeline.after(RESTART_MS, () => this.#starts === starts && this.start())
+    this.isRestartDue = true
+    timeline.after(RESTART_MS, () => this.#starts === starts && this.isRestartDue && this.start())
   }
 
   /** Opening the files whose path contains `fault.path` fails from now on. Null ends that. */

@@ -199,7 +199,10 @@ export class SimCluster {
       if (how === 'graceful' && machine.isServing && machine.life?.isPaused === false) machine.stop()
       else machine.end(how === 'power' ? 'power' : 'kill')
     }
-    await this.until(() => (machines.some(({ life }) => life !== null) ? 'a graceful shutdown hangs' : null))
+    await this.until(() => {
+      for (const machine of machines) machine.isRestartDue = false
+      return machines.some(({ life }) => life !== null) ? 'a graceful shutdown hangs' : null
+    })
   }
 
   /** As SIGSTOP; `start` resumes it. */

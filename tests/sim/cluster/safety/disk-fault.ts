@@ -41,8 +41,13 @@ export class DiskFaults {
     ]
   }
 
+  /** A log directory that has failed at startup is offline until the next start, so a broker with several is stopped. */
   endOpenErrors(): void {
-    for (const id of this.#openErrors) this.#scene.cluster.machines.get(id)?.failOpen(null)
+    for (const id of this.#openErrors) {
+      const machine = this.#scene.cluster.machines.get(id)
+      machine?.failOpen(null)
+      if (machine !== undefined && machine.logDirs.length > 1 && !machine.isLeaving) machine.end('kill')
+    }
     this.#openErrors.clear()
   }
 
