@@ -19,7 +19,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     id: 'e2',
     name: 'a longer log wins although it has diverged',
     ...LOG_ELECTION,
-    edits: [['if (other.lastEpoch === -1 || log.highWatermark > other.endOffset) return true', 'if (log) return true']]
+    edits: [['if (log.highWatermark >= other.endOffset) return true', 'if (log) return true']]
   },
   {
     id: 'e3',

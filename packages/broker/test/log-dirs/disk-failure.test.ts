@@ -29,7 +29,8 @@ test.each(['open', 'read'] as const)(
     const disk = new MemoryDisk()
     const base = { disk, clock: new ManualClock(), prng: new SeededPrng(1) }
     const start = async (flags: Record<string, string>) => {
-      const config = await identified(await loadConfig({ flags }), { ...base, log: () => SILENT_LOG })
+      const loaded = await loadConfig({ flags: { ...flags, 'cluster.discovery.ms': '0' } })
+      const config = await identified(loaded, { ...base, log: () => SILENT_LOG })
       const opened: LogDirectory[] = []
       const claimed = await claimLogDirs({ ...base, ...config, log: SILENT_LOG, opened, onFatal() {} })
       for (const directory of opened) directory.release()

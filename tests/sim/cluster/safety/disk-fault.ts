@@ -28,6 +28,7 @@ export class DiskFaults {
     return [
       [3, 'damage', () => this.#damageStopped(({ class: kind }) => kind !== 'metadata' && kind !== 'identity')],
       [3, 'damage', () => this.#damageStopped(() => false, true)],
+      [1, 'damage', () => this.#damageStopped(target => this.#isSegment(target))],
       [2, 'damage', () => this.#damageRunning()],
       [2, 'damage', () => this.#reportCorruption()],
       [
@@ -41,7 +42,7 @@ export class DiskFaults {
     ]
   }
 
-  /** A log directory that has failed at startup is offline until the next start, so a broker with several is stopped. */
+  /** A log directory that has failed at startup is offline until a restart, so a broker with several is stopped. */
   endOpenErrors(): void {
     for (const id of this.#openErrors) {
       const machine = this.#scene.cluster.machines.get(id)
@@ -100,11 +101,15 @@ export class DiskFaults {
     await this.#afterStoppedFault(id, targets)
   }
 
+  #isSegment(target: Target): boolean {
+    return target.class === 'segment' && target.directory === directoryOf(this.#scene.ledger)
+  }
+
   /** The loss that recovery cannot see: the last segment ends early, and so does every record of where it ended. */
   #loseTail(id: number): Target[] {
-    const { cluster, random, ledger, count } = this.#scene
+    const { cluster, random, count } = this.#scene
     const files = cluster.files(id).filter(({ isDirectory }) => !isDirectory)
-    const last = files.findLast(each => each.class === 'segment' && each.directory === directoryOf(ledger))
+    const last = files.findLast(each => this.#isSegment(each))
     const evidence = files.filter(({ path }) => /recovery-point|replication-offset|\.journal/.test(path))
     if (last === undefined || !evidence.every(target => this.#sparesInternalTopics(id, target))) return []
     count('lost tail')
@@ -116,12 +121,10 @@ export class DiskFaults {
 
   /** Bit rot in the records of a running broker, which the scrubber, a read or a follower has to find. */
   #damageRunning(): void {
-    const { cluster, random, oracle, ledger, count } = this.#scene
+    const { cluster, random, oracle, count } = this.#scene
     const id = drawVictim(this.#scene)
     const { disk } = cluster.machine(id)
-    const isSegment = (target: Target): boolean =>
-      target.class === 'segment' && target.directory === directoryOf(ledger)
-    const segments = cluster.files(id).filter(target => isSegment(target) && (disk.sizeOf(target.path) ?? 0) > 0)
+    const segments = cluster.files(id).filter(target => this.#isSegment(target) && (disk.sizeOf(target.path) ?? 0) > 0)
     if (!this.#isPossible || segments.length === 0) return
     const target = random.pick(segments)
     const position = random.below(disk.sizeOf(target.path) ?? 0)
@@ -182,12 +185,15 @@ export class DiskFaults {
   }
 
   async #stop(id: number): Promise<void> {
-    const { cluster, random, oracle, processes } = this.#scene
+    const { cluster, random, oracle, processes, workload, ledger } = this.#scene
     const how = random.pick(['all', 'all', 'all', 'alone', 'last', 'last', 'rejoining'])
     if (how === 'last') {
-      const { replicas = [] } = cluster.partition(this.#scene.ledger) ?? {}
+      const { replicas = [] } = cluster.partition(ledger) ?? {}
       await processes.stop(replicas.filter(each => each !== id && cluster.machines.has(each)))
       await cluster.sleep(300)
+      // Several segments then exist only on the bad disk.
+      if (random.chance(0.4)) workload.append(ledger, 24)
+      await cluster.sleep(100)
     }
     if (how === 'rejoining') {
       // Its leader's proposal to add it to the ISR may still be in flight.

@@ -58,12 +58,16 @@ async function rejoinWithDelay(scene: Scene): Promise<void> {
   workload.append(ledger, 1)
 }
 
-/** A leader that is held up meanwhile applies both changes at once. */
+/** A leader that is held up meanwhile applies both changes at once, before it hears from the new replica. */
 function removeAndAdd(scene: Scene): void {
   const { cluster, random, operator, topic, ledger } = scene
   const { leader = -1 } = cluster.partition(ledger) ?? {}
-  if (cluster.machines.has(leader) && random.chance(0.5)) holdLinks(scene, leader, [400, 1_100])
-  operator.removeAndAdd(topic, ledger, drawVictim(scene))
+  const id = drawVictim(scene)
+  if (cluster.machines.has(leader) && random.chance(0.6)) {
+    holdDirection(scene, id, leader, 1_400)
+    holdLinks(scene, leader, [500])
+  }
+  operator.removeAndAdd(topic, ledger, id)
 }
 
 /** The leader appends records that some or all followers do not get. Often it then fails. */

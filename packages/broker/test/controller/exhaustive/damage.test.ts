@@ -17,6 +17,7 @@ function* cases(): Generator<Case> {
     nodeId: [1, 2],
     standing: ['silent', 'counted', 'withdrawing', 'withdrawn', 'resigned'],
     isUnreadable: BOOLEANS,
+    unreadableEpoch: [EPOCHS.leaderEpoch - 1, EPOCHS.leaderEpoch - 2],
     minInSync: MIN_ISRS
   })
   for (const state of [[1, 2], REPLICAS].flatMap(statesOf)) {
@@ -33,9 +34,9 @@ function* cases(): Generator<Case> {
   }
 }
 
-/** An unclean election has chosen this unreadable replica, and has thereby given up its records. */
-const isGivenUp = ({ partition, nodeId, isUnreadable, others }: Case): boolean =>
-  isUnreadable && partition.leader === nodeId && others.length === 0 && partition.uncleanEpoch === partition.leaderEpoch
+/** An unclean election has chosen this replica when it was unreadable, and has thereby given up its records. */
+const isGivenUp = ({ partition, nodeId, isUnreadable, unreadableEpoch = -1, others }: Case): boolean =>
+  isUnreadable && partition.leader === nodeId && others.length === 0 && (partition.uncleanEpoch ?? -1) > unreadableEpoch
 const isElectable = ({ partition, nodeId }: Case): boolean => complete(partition).includes(nodeId)
 const isFollower = ({ partition, nodeId }: Case): boolean => partition.leader !== nodeId && partition.leader !== -1
 
