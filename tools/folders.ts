@@ -216,6 +216,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'tests/sim/cluster/registry': 'The schema registry under leader changes',
   'tests/sim/cluster/remote': 'Tiered storage and the continuous backup under broker and store faults',
   'tests/sim/cluster/safety': 'The cluster simulator: its features, events and invariants',
+  'tests/sim/cluster/safety/rules': 'The rules for each decision of a controller or a leader',
   'tests/sim/kit': 'The clock, disk, network and fault sites of all simulations',
   'tests/sim/members': 'Members of both protocols',
   'tests/sim/transactions': 'Transactional producers and their consumers',

@@ -78,8 +78,10 @@ export class Machine {
   maxVersion: number | null = null
   /** The service manager will restart its exited process. */
   isRestartDue = false
+  /** Some of its fsyncs do not complete, so neither would a graceful shutdown. */
+  isHanging = false
   /** Its disk has returned errors to the current process, which may exit for them. */
-  #mayExit = false
+  hasDiskErrors = false
   #openFault: { readonly fault: OpenFault; end: () => void } | null = null
   #registering: Running | null = null
 
@@ -116,7 +118,7 @@ export class Machine {
     tcp.powered(nameOf(this.id))
     this.#say('starts')
     this.#life = life
-    this.#mayExit = this.#openFault !== null
+    this.hasDiskErrors = this.#openFault !== null || this.isHanging || this.#disk.isNearlyFull
     void this.#run(life, random.fork(`life ${++this.#starts}`))
   }
 
@@ -155,7 +157,7 @@ export class Machine {
   #exit(life: ProcessClock, why: string): void {
     const { timeline, onAlarm } = this.#options
     if (life.isOver) return
-    if (!this.#mayExit) return onAlarm(`${nameOf(this.id)} ${why}`)
+    if (!this.hasDiskErrors) return onAlarm(`${nameOf(this.id)} ${why}`)
     this.#say(why)
     life.isOver = true
     timeline.after(0, () => this.#life === life && this.end('kill'))
@@ -168,7 +170,31 @@ export class Machine {
   failOpen(fault: OpenFault | null): void {
     this.#openFault?.end()
     this.#openFault = fault && { fault, end: this.#disk.failAlways('open', fault) }
-    this.#mayExit ||= fault !== null
+    this.hasDiskErrors ||= fault !== null
+  }
+
+  /** The disk reports little free space, and writes to the files below `path` fail. Returns what ends that. */
+  fillDisk(path: string): () => void {
+    const disk = this.#disk
+    const end = disk.failAlways('write', { code: 'ENOSPC', path })
+    disk.isNearlyFull = this.hasDiskErrors = true
+    return () => {
+      disk.isNearlyFull = false
+      end()
+    }
+  }
+
+  /** The fsyncs of the journal and of the files below `path` do not complete. Returns what ends that. */
+  hangSyncs(path: string): () => void {
+    const disk = this.#disk
+    const ends = [path, '.journal'].map(each => disk.stallSyncs(each))
+    this.isHanging = this.hasDiskErrors = true
+    return () => {
+      this.isHanging = false
+      // A paused process must not see its fsyncs complete.
+      if (this.#life?.isPaused === true) this.end('kill')
+      for (const end of ends) end()
+    }
   }
 
   /** For the oracle, which an injected error must not stop. */
@@ -264,7 +290,7 @@ export class Machine {
     const write: Log['write'] = (level, message, fields = {}) => {
       if (level === 'debug') return
       // The broker survives these, but each is a bug.
-      if (BUG_EVENTS.has(String(fields['event'])) && !life.isOver && !this.#mayExit)
+      if (BUG_EVENTS.has(String(fields['event'])) && !life.isOver && !this.hasDiskErrors)
         this.#options.onAlarm(`${nameOf(this.id)} logs that ${message}: ${(fields['err'] as Error | undefined)?.stack}`)
       const said = Object.entries(fields)
         .filter(([name, value]) => !UNTOLD.has(name) && value !== undefined)

@@ -196,7 +196,8 @@ export class SimCluster {
   async stop(how: StopKind, ...ids: readonly number[]): Promise<void> {
     const machines = ids.map(id => this.machine(id))
     for (const machine of machines) {
-      if (how === 'graceful' && machine.isServing && machine.life?.isPaused === false) machine.stop()
+      const isResponsive = machine.isServing && machine.life?.isPaused === false && !machine.isHanging
+      if (how === 'graceful' && isResponsive) machine.stop()
       else machine.end(how === 'power' ? 'power' : 'kill')
     }
     await this.until(() => {

@@ -1,4 +1,5 @@
-// The events of the features `damage`, `metadata-damage`, `rollback` and `open-errors`. One disk per episode is bad.
+// The events of the features `damage`, `metadata-damage`, `rollback`, `open-errors` and `disk-pressure`. One disk per
+// episode loses data.
 import { applyDamage, describeDamage, drawDamage, drawTarget, type Target } from '../../../safety/damage.ts'
 import type { PartitionRef } from '../../../safety/session.ts'
 import { shuffled } from '../../kit/random.ts'
@@ -13,6 +14,8 @@ export class DiskFaults {
   readonly #scene: Scene
   /** The brokers that cannot open the partition's files. */
   readonly #openErrors = new Set<number>()
+  /** By broker, what ends its full or hanging disk. */
+  readonly #pressures = new Map<number, () => void>()
   #copy: { readonly id: number; readonly disk: DiskCopy; readonly records: ReadonlyMap<object, Records> } | null = null
 
   constructor(scene: Scene) {
@@ -21,7 +24,7 @@ export class DiskFaults {
 
   /** The brokers on which no progress may depend. */
   get troubled(): number[] {
-    return [this.#scene.oracle.faultyId, ...this.#openErrors]
+    return [this.#scene.oracle.faultyId, ...this.#openErrors, ...this.#pressures.keys()]
   }
 
   steps(): Step[] {
@@ -38,8 +41,26 @@ export class DiskFaults {
       ],
       [6, 'rollback', () => (this.#copy === null ? this.#takeCopy() : this.#rollBack())],
       [4, 'open-errors', () => this.#failOpen(), 'lasting'],
-      [1, 'open-errors', () => this.endOpenErrors()]
+      [1, 'open-errors', () => this.endOpenErrors()],
+      [2, 'disk-pressure', () => this.#addPressure('full disk'), 'lasting'],
+      [2, 'disk-pressure', () => this.#addPressure('hanging fsyncs'), 'lasting'],
+      [1, 'disk-pressure', () => this.endPressure()]
     ]
+  }
+
+  endPressure(): void {
+    for (const end of this.#pressures.values()) end()
+    this.#pressures.clear()
+  }
+
+  #addPressure(kind: 'full disk' | 'hanging fsyncs'): void {
+    const { cluster, ledger, count } = this.#scene
+    const machine = cluster.machine(drawVictim(this.#scene))
+    if (this.#pressures.has(machine.id) || machine.isLeaving) return
+    count(kind)
+    cluster.trace.add(`FAULT: ${kind} on ${nameOf(machine.id)}`)
+    const path = `${directoryOf(ledger)}/`
+    this.#pressures.set(machine.id, kind === 'full disk' ? machine.fillDisk(path) : machine.hangSyncs(path))
   }
 
   /** A log directory that has failed at startup is offline until a restart, so a broker with several is stopped. */
@@ -71,7 +92,7 @@ export class DiskFaults {
   /** Not while brokers join or leave, which decides where the copies of the metadata are. */
   get #isPossible(): boolean {
     const { oracle, operator } = this.#scene
-    return oracle.faultyId < 0 && !operator.isChangingMembers && this.#openErrors.size === 0
+    return oracle.faultyId < 0 && !operator.isChangingMembers && this.#openErrors.size + this.#pressures.size === 0
   }
 
   async #damageStopped(isChosen: (target: Target) => boolean, losesTail = false): Promise<void> {

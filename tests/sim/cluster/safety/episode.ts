@@ -40,6 +40,7 @@ export async function playEpisode(scene: Scene, forfeits: readonly Forfeit[]): P
   cluster.trace.add('HEALING')
   cluster.reconnect()
   disks.endOpenErrors()
+  disks.endPressure()
   healStore(scene)
   cluster.diskMsMax = plan.diskMsMax
   for (const id of shuffled(random, cluster.ids)) {

@@ -23,6 +23,8 @@ export class PartitionHistory implements PartitionRef {
   readonly #isOnDisk: HistoryOptions['isOnDisk']
   readonly #known = new Map<string, StoredRecord>()
   readonly #states = new Map<number, ReplicaState>()
+  /** The replicas that have changed since their producer state was checked. */
+  readonly #unchecked = new Set<ReplicaState>()
   #committed: Records = []
   /** The highest leader epoch that has committed records. */
   #commitEpoch = -1
@@ -93,6 +95,7 @@ export class PartitionHistory implements PartitionRef {
   replicaChanged(state: ReplicaState, formerEpoch: number): void {
     const epoch = Math.max(state.leaderEpoch, formerEpoch)
     if (epoch >= 0 || this.isExpiring) for (const record of state.deleted) record.isDeletable ||= record.wasCommitted
+    this.#unchecked.add(state)
     this.#checkDiscarded(state)
     if (this.expectsFurthest && state.leaderEpoch > formerEpoch) this.#checkFurthest(state)
     if (epoch < 0 || this.isAbandoned) return
@@ -119,7 +122,7 @@ export class PartitionHistory implements PartitionRef {
       const what = `${name}, and has fsynced ${durableEndOffset} of ${this.endOffset} committed offsets`
       holds(this.mayForget || durableEndOffset >= this.endOffset, 'NOT_DURABLE', () => what)
       this.#checkDeleted(state)
-      if (replica === null) continue
+      if (replica === null || !this.#unchecked.delete(state)) continue
       const records = this.#committed.concat(state.records.slice(this.endOffset, endOffset))
       checkProducers(replica, records, `${this.label} on ${nameOf(id)}`)
     }
@@ -199,7 +202,7 @@ export class PartitionHistory implements PartitionRef {
   }
 
   /**
-   * A replica keeps a copy of the committed records that an unclean election makes it truncate. Even for a leader that
+   * A replica truncates committed records only after an unclean election, and keeps a copy. Even for a leader that
    * has silently lost records, it does not truncate those that it knows to be committed.
    */
   #checkDiscarded({ id, discarded, replica, isSuspect, formerHighWatermark, endOffset }: ReplicaState): void {
@@ -207,7 +210,7 @@ export class PartitionHistory implements PartitionRef {
     const isGivenUp = (record: StoredRecord): boolean =>
       this.isAbandoned
         ? record.offset < formerHighWatermark && record.offset >= endOffset
-        : record.wasCommitted && this.#committed[record.offset] !== record
+        : record.wasCommitted && (this.uncleanEpoch < 0 || this.#committed[record.offset] !== record)
     const gone = discarded.find(
       record => !record.isDeletable && isGivenUp(record) && !this.#isOnDisk(id, record.header)
     )

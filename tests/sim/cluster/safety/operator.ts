@@ -228,7 +228,9 @@ export class Operator {
   async #create(name: string): Promise<void> {
     const { cluster, random, model, plan, has } = this.#context
     const size = Math.min(cluster.ids.length, random.pick([1, 2, 2, 2, 3, 3, 3, 3, 3, 3, 4]))
-    const assignment = Array.from({ length: random.pick([1, 1, 1, 2]) }, () => this.#drawReplicas(size))
+    const first = this.#drawReplicas(size)
+    // Partitions with the same leader share their followers' fetch sessions.
+    const assignment = [first, ...random.pick([[], [], [], [first], [first], [this.#drawReplicas(size)]])]
     const isCompacted = has('compaction')
     const minIsr = random.chance(0.3) ? this.#drawMinIsr() : null
     // A segment holds all bulk data on a slow link, and one batch of it under a throttle.

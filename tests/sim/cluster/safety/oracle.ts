@@ -1,7 +1,8 @@
 // Watches every replica of every partition after each event, and passes the changes to the partitions' histories.
 import type { Target } from '../../../safety/damage.ts'
 import { labelOf, type PartitionRef } from '../../../safety/session.ts'
-import type { PartitionImage, TopicImage } from '../../broker-parts.ts'
+import type { IsrProposal, IsrResponse, PartitionImage, TopicImage } from '../../broker-parts.ts'
+import type { Machine } from '../machine.ts'
 import type { Replica, Running } from '../parts.ts'
 import type { SimCluster } from '../sim-cluster.ts'
 import { PartitionHistory } from './history.ts'
@@ -26,6 +27,7 @@ export class Oracle {
   readonly #watched = new Map<Replica, Watched>()
   /** The process that last opened a replica, by broker. */
   readonly #processes = new Map<number, Running>()
+  readonly #openCounts = new Map<Running, number>()
   readonly #changed = new Set<PartitionHistory>()
   #metadataIndex = -1
   /** The one bad disk since the cluster last healed. */
@@ -34,6 +36,8 @@ export class Oracle {
   onChange: (history: PartitionHistory, isNewFault?: boolean) => void = () => {}
   /** The cluster is being replaced by a restored one. */
   isStopped = false
+  /** Counts the followers' fetches, and those that failed or began a session. */
+  readonly traffic = { fetches: 0, restarts: 0 }
 
   constructor(cluster: SimCluster) {
     this.#cluster = cluster
@@ -64,6 +68,21 @@ export class Oracle {
     return history
   }
 
+  isUncleanAllowed(topicId: string, index: number): boolean {
+    return this.#histories.get(`${topicId}/${index}`)?.isUncleanAllowed !== false
+  }
+
+  proposed(proposal: IsrProposal, response: Promise<IsrResponse>): void {
+    const history = this.#histories.get(`${proposal.topicId}/${proposal.index}`)
+    if (history === undefined) return
+    const withdraw = history.proposals.add(proposal)
+    this.#changed.add(history)
+    response.then(
+      ({ kind }) => kind === 'refused' && withdraw(),
+      () => {}
+    )
+  }
+
   /** Until they join the ISR again, the broker's replicas may lack records although the metadata says otherwise. */
   suspect(id: number): void {
     for (const history of this.#histories.values()) history.stateOf(id).isSuspect = true
@@ -75,15 +94,20 @@ export class Oracle {
     if (metadataIndex !== this.#metadataIndex) this.#observeMetadata()
     this.#metadataIndex = metadataIndex
     for (const [replica, watched] of this.#watched) this.#observeReplica(replica, watched)
-    for (const { id, running } of machines.values()) {
-      for (const replica of running?.partitions.all() ?? [])
-        if (!this.#watched.has(replica)) this.#watch(replica, id, running as Running)
-    }
+    for (const machine of machines.values()) this.#findReplicas(machine)
+    if (this.#changed.size === 0) return
     for (const history of this.#changed) {
       this.onChange(history)
       history.check()
     }
     this.#changed.clear()
+  }
+
+  /** Opening a replica opens a file, which few events do. */
+  #findReplicas({ id, running, disk }: Machine): void {
+    if (running === null || this.#openCounts.get(running) === disk.counts.open) return
+    this.#openCounts.set(running, disk.counts.open)
+    for (const replica of running.partitions.all()) if (!this.#watched.has(replica)) this.#watch(replica, id, running)
   }
 
   #observeMetadata(): void {
@@ -120,6 +144,10 @@ export class Oracle {
     // The topic was created and deleted within one event.
     if (history === undefined) return
     if (this.#processes.get(id) !== running) this.#watchProcess(id, running)
+    // The disk fault excuses a damaged log, but not the empty one with which the broker replaces it.
+    const state = history.stateOf(id)
+    if (state.closedDamagedBy === running && replica.log.logEndOffset === 0 && !replica.isDamaged)
+      state.isSuspect = false
     const watched = { id, running, history }
     this.#watched.set(replica, watched)
     this.#observeReplica(replica, watched)
@@ -129,17 +157,6 @@ export class Oracle {
     this.#processes.set(id, running)
     // Recovery may only now find what the fault has done.
     if (id === this.faultyId) this.suspect(id)
-    const { replication } = running.peers
-    if (replication === null) return
-    const { alterIsr } = replication
-    replication.alterIsr = async proposal => {
-      const history = this.#histories.get(`${proposal.topicId}/${proposal.index}`)
-      const withdraw = history?.proposals.add(proposal)
-      if (history !== undefined) this.#changed.add(history)
-      const response = await alterIsr(proposal)
-      if (response.kind === 'refused') withdraw?.()
-      return response
-    }
   }
 
   #observeReplica(replica: Replica, { id, running, history }: Watched): void {
@@ -158,5 +175,6 @@ export class Oracle {
     if (!isClosed) return
     this.#watched.delete(replica)
     state.replica = null
+    state.closedDamagedBy = replica.needsResync ? running : null
   }
 }

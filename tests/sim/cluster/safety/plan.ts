@@ -13,6 +13,7 @@ export const FEATURES = [
   'metadata-damage',
   'rollback',
   'open-errors',
+  'disk-pressure',
   'unclean',
   'delete-records',
   'tails',
@@ -67,6 +68,10 @@ export interface Plan {
   readonly version: number | null
   /** Topics may get `flush.policy=os`, which promises nothing after a power loss, so the seed has none. */
   readonly mayForget: boolean
+  /** Replaces the size limit of a follower's fetch; null: the broker's own. */
+  readonly fetchBytesMax: number | null
+  /** `log.cleaner.replica.wait.max.ms` */
+  readonly purgeWaitMsMax: number
 }
 
 export interface FeatureChoice {
@@ -99,15 +104,24 @@ export function drawPlan(seed: number, choice: FeatureChoice): Plan {
     lagMsMax: has('throttle', 'bandwidth') ? 30_000 : random.pick([1_000, 30_000]),
     checkpointMs: random.pick([700, 60_000]),
     version: has('old-version') ? random.pick([0, 0, 1, 2]) : null,
-    mayForget: has('configs') && !has('restore') && random.chance(0.3)
+    mayForget: has('configs') && !has('restore') && random.chance(0.3),
+    fetchBytesMax: has('bandwidth') ? null : random.pick([null, null, 600]),
+    purgeWaitMsMax: random.pick([-1, 700])
   }
 }
 
-export function settingsOf({ features, staticMinIsr, checkpointMs, lagMsMax }: Plan): Record<string, string> {
+export function settingsOf({
+  features,
+  staticMinIsr,
+  checkpointMs,
+  lagMsMax,
+  purgeWaitMsMax
+}: Plan): Record<string, string> {
   return {
     'auto.create.topics.enable': 'false',
     'log.cleaner.backoff.ms': '300',
     'log.cleaner.io.buffer.size': '4096',
+    'log.cleaner.replica.wait.max.ms': String(purgeWaitMsMax),
     'log.retention.check.interval.ms': '500',
     'log.flush.offset.checkpoint.interval.ms': String(checkpointMs),
     'offsets.topic.num.partitions': '1',

@@ -19,17 +19,18 @@ export function checkProducers(replica: Replica, records: Records, name: string)
   }
   // A copy of a compacted log lacks some batches.
   if (settings.isCompacted) return
-  const latest = new Map(records.slice(logStartOffset).flatMap(each => (each ? [[each.producerId, each]] : [])))
+  const latest = new Map<number, StoredRecord>()
+  for (const record of records.slice(logStartOffset)) if (record !== undefined) latest.set(record.producerId, record)
   const entries = new Map(Array.from(log.activeProducers(), entry => [entry.producerId, entry]))
   // An unclean election can leave a log whose earlier records the oracle does not know.
-  const writers = Array.from(records, record => record?.producerId)
-  const phantom = writers.includes(undefined) ? undefined : [...entries.keys()].find(id => !writers.includes(id))
+  const writers = new Set(Array.from(records, record => record?.producerId))
+  const phantom = writers.has(undefined) ? undefined : [...entries.keys()].find(id => !writers.has(id))
   holds(phantom === undefined, 'PRODUCER_STATE', () => `${name} knows producer ${phantom}, which has written nothing`)
   for (const { producerId, producerEpoch, lastSequence, kind, offset } of latest.values()) {
     const entry = entries.get(producerId)
     const isKnown = entry?.epoch === producerEpoch && (kind === 'marker' || entry.lastSequence === lastSequence)
-    const what = `${name} does not know that producer ${producerId} wrote offset ${offset} last`
-    holds(isKnown || producerId < 0, 'PRODUCER_STATE', () => what)
+    const what = (): string => `${name} does not know that producer ${producerId} wrote offset ${offset} last`
+    holds(isKnown || producerId < 0, 'PRODUCER_STATE', what)
   }
 }
 

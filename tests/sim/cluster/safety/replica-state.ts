@@ -50,6 +50,8 @@ export class ReplicaState {
   comparedOffset = 0
   /** Its disk had a fault, and it has not joined the ISR since its last start. */
   isSuspect = false
+  /** The process that closed its last log, if it knew that log to be damaged. */
+  closedDamagedBy: object | null = null
   /** What the last `refresh` has seen disappear from the end, and from the start. */
   discarded: readonly StoredRecord[] = []
   deleted: readonly StoredRecord[] = []

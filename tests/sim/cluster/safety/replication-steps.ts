@@ -11,10 +11,11 @@ const COMPACTION_MS = 1_600
 const FENCING_MS = 2_200
 
 export function replicationSteps(scene: Scene): Step[] {
-  const { random, workload, operator, topic, ledger } = scene
+  const { random, workload, operator, model, topic, ledger } = scene
   return [
     [2, null, () => workload.write(ledger, random.between(1, 4))],
-    [3, null, () => workload.append(ledger, random.between(1, 3))],
+    [2, null, () => workload.append(ledger, random.between(1, 3))],
+    [1, null, () => model.partitions.forEach(each => workload.append(each, random.between(1, 3)))],
     [1, null, () => operator.elect(topic, ledger, 'preferred')],
     [3, 'crashes', () => rejoinWithDelay(scene)],
     [4, 'tails', () => leaveTail(scene)],

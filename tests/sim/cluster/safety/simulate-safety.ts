@@ -15,12 +15,15 @@ import { Disaster } from './disaster.ts'
 import { playEpisode } from './episode.ts'
 import { checkSurvivors, type Forfeit, forfeit, isOnlyCopy } from './forfeits.ts'
 import type { PartitionHistory } from './history.ts'
+import { sendInvalidCommands } from './invalid-commands.ts'
 import { MetadataChecks } from './metadata-checks.ts'
 import { Model, type TopicModel } from './model.ts'
 import { Operator } from './operator.ts'
 import { Oracle } from './oracle.ts'
 import { drawPlan, type FeatureChoice, settingsOf } from './plan.ts'
 import { Processes } from './processes.ts'
+import { applyRules } from './rules/watch.ts'
+import { checkService } from './service.ts'
 import { STORE_SETTINGS } from './store-faults.ts'
 import { Workload } from './workload.ts'
 
@@ -60,6 +63,7 @@ export async function simulateSafety(options: SafetyOptions): Promise<ClusterOut
   }
   trace.add(JSON.stringify(plan))
   const marks = collectMarks()
+  applyRules(context)
   let violation: Violation | null = null
   try {
     await cluster.run(async () => {
@@ -73,6 +77,7 @@ export async function simulateSafety(options: SafetyOptions): Promise<ClusterOut
     trace.add(`VIOLATION ${violation.message}`)
   }
   enableFaultSites(null)
+  applyRules(null)
   return { seed, hash: trace.digest(), events: loop.eventCount, violation, lines: trace.lines(), counts, marks }
 }
 
@@ -113,9 +118,11 @@ class SafetyRun {
     for (let number = 1; number <= plan.episodes; number++) {
       if (model.partitions.length === 0) this.#operator.createTopic()
       await this.#quiesce()
+      if (number === 1 && random.chance(0.15)) await sendInvalidCommands(this.#context, random.pick(model.partitions))
       cluster.trace.add(`EPISODE ${number}`)
       if (!(await this.#playEpisode(random.pick(model.partitions), number))) return false
     }
+    if (random.chance(0.5)) await checkService(this.#context, this.#workload, this.#verifier)
     // Every partition accepts writes again.
     for (const ledger of model.partitions) this.#workload.write(ledger, 1)
     await this.#quiesce()

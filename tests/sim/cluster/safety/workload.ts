@@ -98,7 +98,8 @@ export class Workload {
             ledger.acknowledged(entries, appended.baseOffset)
             onCommitted?.(number)
           }
-          leadership.whenCommitted(appended, COMMIT_TIMEOUT_MS, { committed, failed() {} })
+          const timeoutMs = onCommitted === undefined && random.chance(0.2) ? 100 : COMMIT_TIMEOUT_MS
+          leadership.whenCommitted(appended, timeoutMs, { committed, failed() {} })
         } catch (error) {
           if (!(error instanceof AppendRefused)) throw error
         }

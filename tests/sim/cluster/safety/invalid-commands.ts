@@ -1,0 +1,44 @@
+// Sends the controller of a healthy cluster commands that it must reject. rules/ judges the responses to most of them.
+import type { PartitionLedger } from '../../../safety/ledger.ts'
+import { errorName } from '../../../safety/session.ts'
+import type { PartitionImage } from '../../broker-parts.ts'
+import { holds } from '../../kit/violation.ts'
+import type { IsrChange, Running } from '../parts.ts'
+import type { Context } from './context.ts'
+
+const UNKNOWN = 99
+
+export async function sendInvalidCommands({ cluster, count }: Context, ledger: PartitionLedger): Promise<void> {
+  const commands = (cluster.machine(cluster.controllerId ?? -1).running as Running).cluster
+  const name = { topicId: ledger.topic.id, index: ledger.index }
+  const { leader, leaderEpoch, partitionEpoch, replicas, isr } = cluster.partition(ledger) as PartitionImage
+  const expect = (results: readonly string[], expected: string): void =>
+    holds(results.join() === expected, 'INVALID_COMMAND', () => `it gets ${results.join()} instead of ${expected}`)
+  count('invalid commands')
+  for (const target of [[], [leader, leader], [leader, UNKNOWN], null])
+    await commands.reassign([{ ...name, replicas: target }])
+  expect(await commands.reassign([{ ...name, topicId: 'unknown', replicas }]), 'UNKNOWN_TOPIC_ID')
+  expect(await commands.reassign([{ ...name, index: UNKNOWN, replicas }]), 'UNKNOWN_TOPIC_OR_PARTITION')
+  expect(await commands.electLeaders([name], true), 'ELECTION_NOT_NEEDED')
+  expect([errorName((await commands.unregister(leader)).errorCode)], 'INVALID_REQUEST')
+  expect([errorName((await commands.unregister(UNKNOWN)).errorCode)], 'BROKER_ID_NOT_REGISTERED')
+  const proposal = (nodeId: number, members: readonly number[]): IsrChange => {
+    return {
+      ...name,
+      leaderEpoch,
+      partitionEpoch,
+      nodeId,
+      isr: members.map(brokerId => ({ brokerId, brokerEpoch: -1 }))
+    }
+  }
+  await commands.alterInSync([proposal(leader, [...isr, UNKNOWN])])
+  for (const ahead of [{ leaderEpoch: UNKNOWN }, { partitionEpoch: UNKNOWN }])
+    expect(await commands.alterInSync([{ ...proposal(leader, isr), ...ahead }]), 'NOT_CONTROLLER')
+  const follower = isr.find(id => id !== leader)
+  if (follower === undefined) return
+  await commands.alterInSync([proposal(follower, isr)])
+  expect(await commands.alterInSync([proposal(follower, [])]), 'INVALID_REQUEST')
+  // The second one would be decided on the state before the first.
+  const reversed = { ...name, replicas: replicas.toReversed() }
+  expect(await commands.reassign([reversed, reversed]), 'NONE,INVALID_REQUEST')
+}

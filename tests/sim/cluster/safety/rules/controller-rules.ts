@@ -1,0 +1,161 @@
+// Judges each command of a controller against the metadata on which it was decided: what it changes, and its response.
+import type { ErrorName } from '@streambus/protocol'
+import type { PartitionImage } from '../../../broker-parts.ts'
+import { holds } from '../../../kit/violation.ts'
+import type { IsrChange, LogReport, MetadataRecord, PartitionName, Reassignment } from '../../parts.ts'
+import { completeReplicas } from '../model.ts'
+import { checkElection } from './election-rules.ts'
+import { type Change, type Command, checkChange, originalReplicas } from './partition-rules.ts'
+import { intercept, type WatchedBroker } from './watched-broker.ts'
+
+const keyOf = ({ topicId, index }: PartitionName): string => `${topicId}/${index}`
+
+export function watchController(broker: WatchedBroker): void {
+  const { local, peers, check } = broker
+  // A command enqueues its decision before it returns.
+  let current: Command = {}
+  const as = <T>(command: Command, run: () => T): T => {
+    current = command
+    const result = run()
+    current = {}
+    return result
+  }
+  intercept(local.cluster, 'register', (run, registration) => as({ registration }, () => run(registration)))
+  intercept(local.cluster, 'changeBroker', (run, state) => as({ state }, () => run(state)))
+  intercept(local.cluster, 'noteRoom', (run, space) => as({ space }, () => run(space)))
+  intercept(local.cluster, 'alterInSync', (run, proposals) => as({ proposals }, () => run(proposals)))
+  intercept(local.cluster, 'reassign', (run, reassignments) => as({ reassignments }, () => run(reassignments)))
+  const surveyed = new Map<string, ReadonlyMap<number, LogReport>>()
+  intercept(peers, 'surveyLogs', async (run, partitions) => {
+    const reportsOf = await run(partitions)
+    return (topicId: string, partition: PartitionImage) => {
+      const reports = reportsOf(topicId, partition)
+      surveyed.set(keyOf({ topicId, index: partition.index }), reports)
+      return reports
+    }
+  })
+  intercept(local.queue, 'run', (run, event, decide, onRefused) => {
+    const command = { ...current, event }
+    const judged: typeof decide = () => {
+      surveyed.clear()
+      const { records, respond } = decide()
+      const changes = changesOf(broker, command, records)
+      check(() => {
+        checkBrokers(broker, command, records)
+        for (const [key, change] of changes) {
+          checkChange(change)
+          const reports = surveyed.get(key)
+          if (reports !== undefined) checkElection(broker, change, reports)
+        }
+      })
+      const checkedResponse = (): unknown => {
+        const response = respond()
+        check(() => checkResults(command, changes, response as readonly ErrorName[]))
+        return response
+      }
+      return { records, respond: checkedResponse }
+    }
+    return run(event, judged, onRefused)
+  })
+}
+
+/** Every partition, also those that the records leave as they are. */
+function changesOf(broker: WatchedBroker, command: Command, records: readonly MetadataRecord[]): Map<string, Change> {
+  const { image } = broker.local.store
+  const brokers = new Map(image.brokers)
+  const written = new Map<string, PartitionImage>()
+  for (const record of records) {
+    if (record.type === 'partition') written.set(keyOf(record), record)
+    if (record.type !== 'broker-state') continue
+    const known = brokers.get(record.nodeId)
+    if (known !== undefined) brokers.set(record.nodeId, { ...known, isFull: false, ...record })
+  }
+  const isLive = (id: number): boolean => brokers.get(id)?.isFenced === false && brokers.get(id)?.isStopping === false
+  const comparesLogs = image.protocolVersion > 0
+  const changes = new Map<string, Change>()
+  for (const topic of image.topics()) {
+    for (const before of topic.partitions) {
+      const key = keyOf({ topicId: topic.id, index: before.index })
+      const after = written.get(key) ?? before
+      const proposals = (command.proposals ?? []).filter(
+        each => keyOf(each) === key && each.partitionEpoch === before.partitionEpoch
+      )
+      const rule = (condition: boolean, invariant: string, what: string): void =>
+        holds(condition, invariant, () => `${what}: ${JSON.stringify({ command, topic: topic.name, before, after })}`)
+      const mayForget = topic.configs.get('flush.policy') === 'os'
+      changes.set(key, { command, proposals, topic, before, after, brokers, isLive, comparesLogs, mayForget, rule })
+    }
+  }
+  return changes
+}
+
+function checkBrokers({ local }: WatchedBroker, { state, space }: Command, records: readonly MetadataRecord[]): void {
+  const { brokers } = local.store.image
+  for (const record of records) {
+    if (record.type !== 'broker-state') continue
+    const { isFull = false, epoch } = brokers.get(record.nodeId) ?? {}
+    const isReported = (record.isFull ?? false) === (space?.isFull ?? isFull)
+    holds(isReported, 'BROKER_STATE', () => `broker ${record.nodeId} has not reported this: ${JSON.stringify(record)}`)
+    const isCurrent = (state?.brokerEpoch ?? epoch) === epoch
+    holds(isCurrent, 'STALE_REQUEST', () => `a request of an earlier process changes broker ${record.nodeId}`)
+  }
+}
+
+function checkResults(command: Command, changes: ReadonlyMap<string, Change>, results: readonly ErrorName[]): void {
+  const requests = command.proposals ?? command.reassignments ?? []
+  for (const [at, request] of requests.entries()) {
+    const change = changes.get(keyOf(request))
+    const isRepeated = requests.filter(each => keyOf(each) === keyOf(request)).length > 1
+    if (change === undefined || isRepeated) continue
+    if ('isr' in request) checkProposal(change, request, results[at])
+    else checkReassignment(change, request, results[at])
+  }
+}
+
+/** KIP-497 and KIP-903. */
+function checkProposal(
+  { before, after, brokers, isLive, rule }: Change,
+  proposal: IsrChange,
+  result?: ErrorName
+): void {
+  const { nodeId, leaderEpoch, partitionEpoch, isr, isRetry, isYielding } = proposal
+  if (leaderEpoch < before.leaderEpoch)
+    return rule(result === 'FENCED_LEADER_EPOCH', 'STALE_REQUEST', `an earlier leader epoch gets ${result}`)
+  if (leaderEpoch > before.leaderEpoch || partitionEpoch !== before.partitionEpoch)
+    return rule(result !== 'NONE', 'STALE_REQUEST', 'a proposal for another epoch is accepted')
+  const members = isr.map(({ brokerId }) => brokerId)
+  if (!members.includes(nodeId)) {
+    const isOut = !completeReplicas(after).includes(nodeId) && after.partitionEpoch > partitionEpoch
+    const isWanted = members.length > 0 && members.join() === before.isr.filter(id => id !== nodeId).join()
+    return rule(result === 'NONE' ? isOut : !isWanted, 'ISR_CHANGE', `a resignation gets ${result}`)
+  }
+  if (nodeId !== before.leader || members.some(id => !before.replicas.includes(id)))
+    return rule(result === 'INVALID_REQUEST', 'ISR_CHANGE', `an invalid proposal gets ${result}`)
+  if (isYielding === true) return rule(after.leader !== nodeId, 'ISR_CHANGE', 'a leader that yields is not replaced')
+  const isEligible = ({ brokerId, brokerEpoch }: IsrChange['isr'][number]): boolean =>
+    isLive(brokerId) && [-1, brokers.get(brokerId)?.epoch].includes(brokerEpoch)
+  if (isr.every(isEligible)) {
+    const isApplied = after.isr.join() === members.filter(id => after.replicas.includes(id)).join()
+    return rule(result === 'NONE' && isApplied, 'ISR_CHANGE', `a valid proposal gets ${result}`)
+  }
+  const isRejected = isRetry === true ? after.partitionEpoch > partitionEpoch : result === 'INELIGIBLE_REPLICA'
+  rule(isRejected && after.isr.join() === before.isr.join(), 'STALE_REQUEST', `an ineligible member gets ${result}`)
+}
+
+/** KIP-455. */
+function checkReassignment(
+  { before, after, brokers, rule }: Change,
+  { replicas }: Reassignment,
+  result?: ErrorName
+): void {
+  const { adding = [], removing = [] } = before
+  const target = after.replicas.filter(id => after.removing?.includes(id) !== true)
+  const isApplied = result === 'NONE' && target.join() === (replicas ?? originalReplicas(before)).join()
+  const isRejected = result === 'INVALID_REPLICA_ASSIGNMENT'
+  const expect = (condition: boolean): void => rule(condition, 'REASSIGNMENT', `the request gets ${result}`)
+  if (replicas !== null) {
+    const isValid = replicas.length > 0 && replicas.every((id, at) => brokers.has(id) && replicas.indexOf(id) === at)
+    expect(isValid ? isApplied : isRejected)
+  } else if (adding.length + removing.length === 0) expect(result === 'NO_REASSIGNMENT_IN_PROGRESS')
+  else expect(isApplied || (isRejected && adding.some(id => completeReplicas(before).includes(id))))
+}

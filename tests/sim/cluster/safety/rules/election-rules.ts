@@ -1,0 +1,63 @@
+// The rules for an election that compares logs: it waits for enough reports to tolerate one bad disk, and no longer.
+import type { LogReport } from '../../parts.ts'
+import type { Change } from './partition-rules.ts'
+import type { WatchedBroker } from './watched-broker.ts'
+
+export function checkElection(broker: WatchedBroker, change: Change, reports: ReadonlyMap<number, LogReport>): void {
+  const { before, after, topic, mayForget } = change
+  const { replicas, eligible = [], unverified = [], adding = [] } = before
+  const rule = (condition: boolean, what: string): void =>
+    change.rule(condition, 'ELECTION', condition ? '' : `${what}, with the reports ${JSON.stringify([...reports])}`)
+  rule(before.leader < 0, 'logs are compared although there is a leader')
+  const conditionOf = (id: number): LogReport['condition'] | undefined => {
+    const { lastEpoch = -1, condition } = reports.get(id) ?? {}
+    return lastEpoch > before.leaderEpoch ? 'unreadable' : condition
+  }
+  const isIntact = (id: number): boolean => conditionOf(id) === 'verified' || conditionOf(id) === 'intact'
+  const awaited = replicas.filter(id => eligible.includes(id) || !adding.includes(id))
+  const haveAllReported = awaited.every(id => reports.has(id) || broker.peers.isRemoved(id))
+  const intact = eligible.filter(isIntact)
+  const isProven = intact.some(id => conditionOf(id) === 'verified' && !unverified.includes(id))
+  const isCompared = eligible.filter(id => reports.has(id)).length >= Math.max(2, mayForget ? eligible.length : 0)
+  const isSafe = intact.length > 0 && (isProven || isCompared || haveAllReported)
+  if (after.leader < 0) return rule(!isSafe, 'a safe election is not held')
+  const isUnclean = after.uncleanEpoch !== before.uncleanEpoch
+  const isKept = (id: number): boolean => after.eligible?.includes(id) === true
+  rule(
+    eligible.every(id => !isKept(id) || !reports.has(id) || isIntact(id)),
+    'a damaged replica stays eligible'
+  )
+  if (isSafe) {
+    rule(!isUnclean && isIntact(after.leader), 'an intact eligible replica is passed over')
+    return checkWinner(change, reports, { intact, others: isProven ? [] : replicas.filter(isIntact) }, rule)
+  }
+  if (isUnclean && broker.oracle.isUncleanAllowed(topic.id, before.index)) return
+  const isKnown = (id: number): boolean => (conditionOf(id) ?? 'offline') !== 'offline'
+  rule(haveAllReported && eligible.every(isKnown), 'a leader is elected while a longer log may be down')
+  const isDamagedMember = eligible.includes(after.leader) && conditionOf(after.leader) === 'damaged'
+  rule(isUnclean !== isDamagedMember, 'followers keep their logs only for a damaged leader that was eligible')
+}
+
+/** `intact`: the eligible logs without known damage. `others`: the logs that may show that a sole one is short. */
+function checkWinner(
+  { before, after }: Change,
+  reports: ReadonlyMap<number, LogReport>,
+  { intact, others }: { readonly intact: readonly number[]; readonly others: readonly number[] },
+  rule: (condition: boolean, what: string) => void
+): void {
+  const logOf = (id: number): LogReport => reports.get(id) as LogReport
+  const winner = logOf(after.leader)
+  if (intact.includes(after.leader)) {
+    const hasMore = ({ highWatermark, lastEpoch }: LogReport): boolean =>
+      highWatermark > winner.endOffset && lastEpoch >= (before.uncleanEpoch ?? -1)
+    return rule(intact.length > 1 || !others.map(logOf).some(hasMore), 'another log has more committed records')
+  }
+  const logs = intact.map(logOf)
+  const isLonger = logs.length === 1 && logs.every(({ endOffset }) => endOffset < winner.endOffset)
+  rule(isLonger && others.includes(after.leader), 'a replica outside the ELR wins without a longer log')
+  const startOffset = Math.max(winner.logStartOffset ?? 0, after.logStart?.offset ?? 0)
+  rule(
+    logs.every(({ logStartOffset = 0 }) => logStartOffset <= startOffset),
+    'the winner gets no log start'
+  )
+}

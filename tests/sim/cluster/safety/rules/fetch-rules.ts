@@ -1,0 +1,107 @@
+// The rules for the Fetch requests that a broker gets from its followers, and for its responses.
+import type { FetchRequest, FetchResponse, Input } from '@streambus/protocol'
+import { errorName } from '../../../../safety/session.ts'
+import { holds } from '../../../kit/violation.ts'
+import { nameOf } from '../../machine.ts'
+import { intercept, type WatchedBroker } from './watched-broker.ts'
+
+type Response = Input<FetchResponse>
+
+interface FetchSession {
+  readonly brokerEpoch: number
+  readonly connectionId: number
+  /** By partition, its latest request. */
+  readonly partitions: Map<string, FetchRequest['topics'][number]['partitions'][number]>
+  requestedMs: number
+}
+
+export class FetchRules {
+  readonly #broker: WatchedBroker
+  /** By follower. */
+  readonly #sessions = new Map<number, FetchSession>()
+
+  constructor(broker: WatchedBroker) {
+    const { replication, plan, check } = broker
+    this.#broker = broker
+    intercept(replication, 'answer', (respond, sent, context) => {
+      // The broker's own limit is far above what a seed writes.
+      const request = { ...sent, maxBytes: plan.fetchBytesMax ?? sent.maxBytes }
+      const { replicaId } = request.replicaState
+      const response = respond(request, context)
+      if (response === null) return response
+      const isDelayed = response instanceof Promise
+      check(() => {
+        if (isDelayed || response.errorCode === 0) this.#accepted(request, context.session?.connectionId ?? 0)
+        if (!isDelayed) this.#checkRanges(replicaId, response)
+      })
+      void Promise.resolve(response).then(own => check(() => this.#responded(request, own)))
+      return response
+    })
+  }
+
+  /** The time of the follower's last accepted request; with `partition`, only if its session has that partition. */
+  requestedMs(followerId: number, partition?: { readonly topicId: string; readonly index: number }): number {
+    const session = this.#sessions.get(followerId)
+    const isFollowed = partition === undefined || session?.partitions.has(`${partition.topicId}/${partition.index}`)
+    return session !== undefined && isFollowed === true ? session.requestedMs : Number.NEGATIVE_INFINITY
+  }
+
+  #accepted({ replicaState, sessionId, topics, forgottenTopicsData }: FetchRequest, connectionId: number): void {
+    const { replicaId, replicaEpoch: brokerEpoch } = replicaState
+    const fresh: FetchSession = { brokerEpoch, connectionId, partitions: new Map(), requestedMs: 0 }
+    const known = this.#sessions.get(replicaId) ?? fresh
+    // A delayed request may report records that the follower no longer has.
+    const isLatest =
+      brokerEpoch === known.brokerEpoch
+        ? connectionId >= known.connectionId
+        : brokerEpoch > known.brokerEpoch && sessionId === 0
+    this.#rule(isLatest, 'STALE_REQUEST', replicaId, 'accepts a fetch of an abandoned connection or registration')
+    const session = sessionId === 0 ? fresh : known
+    this.#sessions.set(replicaId, session)
+    session.requestedMs = this.#broker.replication.clock.monotonicMs()
+    for (const { topicId, partitions } of topics)
+      for (const each of partitions) session.partitions.set(`${topicId}/${each.partition}`, each)
+    for (const { topicId, partitions } of forgottenTopicsData) {
+      const named = topics.find(each => each.topicId === topicId)?.partitions ?? []
+      const isBoth = named.some(({ partition }) => partitions.includes(partition))
+      this.#rule(!isBoth, 'FETCH', replicaId, 'gets a request that both names and forgets a partition')
+      for (const index of partitions) session.partitions.delete(`${topicId}/${index}`)
+    }
+  }
+
+  /** OFFSET_OUT_OF_RANGE makes the follower reset its log. */
+  #checkRanges(followerId: number, { responses }: Response): void {
+    for (const { topicId = '', partitions } of responses) {
+      for (const { partitionIndex, errorCode } of partitions) {
+        const requested = this.#sessions.get(followerId)?.partitions.get(`${topicId}/${partitionIndex}`)
+        this.#rule(requested !== undefined, 'FETCH', followerId, 'responds for a partition outside the session')
+        const leadership = this.#broker.machine.running?.partitions.leaderById(topicId, partitionIndex)
+        if (errorName(errorCode) !== 'OFFSET_OUT_OF_RANGE' || typeof leadership !== 'object') continue
+        const { fetchOffset = 0, lastFetchedEpoch = -1 } = requested ?? {}
+        const { sharedLogStart, log, uncleanEpoch } = leadership.replica
+        const isElectable = leadership.inSync?.electableFollowers.includes(followerId) === true
+        const mayBeReused = uncleanEpoch >= 0 && lastFetchedEpoch < 0 && fetchOffset > sharedLogStart && !isElectable
+        const isOutside = fetchOffset < sharedLogStart || fetchOffset > log.logEndOffset
+        this.#rule(isOutside || mayBeReused, 'OUT_OF_RANGE', followerId, `rejects the valid offset ${fetchOffset}`)
+      }
+    }
+  }
+
+  #responded({ replicaState, sessionId, maxBytes }: FetchRequest, { responses, errorCode }: Response): void {
+    const { traffic } = this.#broker.oracle
+    const partitions = responses.flatMap(topic => topic.partitions)
+    traffic.fetches++
+    if (sessionId === 0 || errorCode !== 0 || partitions.some(each => each.errorCode !== 0)) traffic.restarts++
+    const sizes = partitions.map(({ records }) => records?.length ?? 0).filter(bytes => bytes > 0)
+    const isWithin = sizes.length <= 1 || sizes.reduce((sum, bytes) => sum + bytes) <= maxBytes
+    this.#rule(isWithin, 'FETCH', replicaState.replicaId, `exceeds the limit of ${maxBytes} bytes`)
+  }
+
+  #rule(condition: boolean, invariant: string, followerId: number, what: string): void {
+    holds(
+      condition,
+      invariant,
+      () => `as the leader of ${nameOf(followerId)}, ${nameOf(this.#broker.machine.id)} ${what}`
+    )
+  }
+}

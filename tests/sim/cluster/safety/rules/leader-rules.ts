@@ -1,0 +1,167 @@
+// The rules for a leader in one epoch: what its followers have reported must justify each ISR proposal and each yield.
+import type { IsrProposal, IsrResponse, Leadership } from '../../../broker-parts.ts'
+import { holds } from '../../../kit/violation.ts'
+import { nameOf } from '../../machine.ts'
+import type { Replica } from '../../parts.ts'
+import type { FetchRules } from './fetch-rules.ts'
+import { intercept, type WatchedBroker } from './watched-broker.ts'
+
+/** The broker and these rules read the clock at different moments. */
+const SLACK_MS = 100
+/** The bounds of the backoff after a proposal that has changed nothing. */
+const BACKOFF_MS = { min: 100, max: 500 }
+/** See "Failover and leader election" in docs/CLUSTER.md. */
+const YIELD_MS = 2_000
+
+/** A follower's last accepted fetch. */
+interface Report {
+  readonly offset: number
+  readonly logStartOffset: number
+  readonly contact: { readonly lastContactMs: number }
+  /** When it first reported this offset, and when it last reported the leader's log end. */
+  readonly advancedMs: number
+  readonly caughtUpMs: number
+}
+
+/** The high watermark at each replica's last yield. */
+const yielded = new WeakMap<Replica, number>()
+
+export class LeaderRules {
+  readonly leadership: Leadership
+  readonly #broker: WatchedBroker
+  readonly #fetches: FetchRules
+  readonly #startOffset: number
+  readonly #startMs: number
+  readonly #reports = new Map<number, Report>()
+  /** By follower, a log end that it has not reached, and when the leader had it. */
+  readonly #behind = new Map<number, { readonly offset: number; readonly sinceMs: number }>()
+  /** The last proposal. `failedMs` is Infinity while it is in flight, and after it has been applied or superseded. */
+  #last = { partitionEpoch: -1, failedMs: 0 }
+  #yieldedMs: number
+
+  constructor(broker: WatchedBroker, leadership: Leadership, fetches: FetchRules) {
+    this.leadership = leadership
+    this.#broker = broker
+    this.#fetches = fetches
+    this.#startOffset = leadership.replica.log.logEndOffset
+    this.#startMs = this.#yieldedMs = this.#nowMs
+    intercept(leadership, 'fetched', (fetched, contact, offset, logStartOffset = 0) => {
+      const [known, nowMs] = [this.#reports.get(contact.brokerId), this.#nowMs]
+      const advancedMs = known?.offset === offset ? known.advancedMs : nowMs
+      const caughtUpMs = offset >= leadership.replica.log.logEndOffset ? nowMs : (known?.caughtUpMs ?? this.#startMs)
+      this.#reports.set(contact.brokerId, { offset, logStartOffset, contact, advancedMs, caughtUpMs })
+      if (offset >= (this.#behind.get(contact.brokerId)?.offset ?? 0)) this.#behind.delete(contact.brokerId)
+      const isCounted = fetched(contact, offset, logStartOffset)
+      const { inSync } = leadership
+      const isReplica = inSync?.followerIds.includes(contact.brokerId) || inSync?.isAdding(contact.brokerId) || false
+      if (!isReplica) this.#reports.delete(contact.brokerId)
+      broker.check(() => this.#rule(isCounted === isReplica, 'FETCH', 'counts exactly the fetches of its replicas'))
+      return isCounted
+    })
+    intercept(leadership, 'reviewFollowers', review => {
+      review()
+      broker.check(() => this.#checkFollowers())
+    })
+  }
+
+  proposed(proposal: IsrProposal, response: Promise<IsrResponse>): void {
+    if (proposal.isYielding === true) return this.#checkYield()
+    const { partitionEpoch, isRetry } = proposal
+    const isDue = partitionEpoch > this.#last.partitionEpoch || this.#nowMs >= this.#last.failedMs + BACKOFF_MS.min
+    this.#rule(
+      isDue,
+      'PROPOSAL',
+      `proposes again for partition epoch ${partitionEpoch}, without a failure and a backoff`
+    )
+    const last = { partitionEpoch, failedMs: Number.POSITIVE_INFINITY }
+    this.#last = last
+    const failed = (): void => void (last.failedMs = this.#nowMs)
+    response.then(each => {
+      if (each.kind === 'refused' || (each.kind === 'accepted' && each.partitionEpoch === partitionEpoch)) failed()
+    }, failed)
+    if (isRetry !== true) this.#checkMembers(proposal.isr.map(({ brokerId }) => brokerId))
+  }
+
+  get #nowMs(): number {
+    return this.#broker.replication.clock.monotonicMs()
+  }
+
+  #checkMembers(proposed: readonly number[]): void {
+    const { inSync, replica } = this.leadership
+    const { members = [], electableFollowers = [] } = inSync ?? {}
+    const isChange = proposed.join() !== members.join() || electableFollowers.some(id => !members.includes(id))
+    this.#rule(
+      isChange && new Set(proposed).size === proposed.length,
+      'PROPOSAL',
+      `proposes ${proposed.join()} in vain`
+    )
+    for (const id of proposed.filter(each => !members.includes(each))) {
+      const { offset = -1, logStartOffset = -1 } = this.#reports.get(id) ?? {}
+      // An earlier leader may have committed more than this one knows.
+      const hasAll =
+        offset >= Math.max(replica.highWatermark, this.#startOffset) && logStartOffset >= replica.sharedLogStart
+      this.#rule(hasAll, 'PROPOSAL', `adds ${nameOf(id)} to the ISR, which has only ${logStartOffset} to ${offset}`)
+    }
+    for (const id of members.filter(each => !proposed.includes(each)))
+      this.#rule(!this.#isHealthy(id), 'PROPOSAL', `removes ${nameOf(id)} from the ISR, which keeps up`)
+  }
+
+  #isHealthy(id: number): boolean {
+    const { replica } = this.leadership
+    const { replication } = this.#broker
+    const report = this.#reports.get(id)
+    const { offset = replica.highWatermark, advancedMs = this.#startMs, caughtUpMs = this.#startMs } = report ?? {}
+    const isIdle = report !== undefined && offset >= replica.log.logEndOffset
+    const activeMs = isIdle
+      ? Math.min(report.contact.lastContactMs, this.#fetches.requestedMs(id, replica))
+      : advancedMs
+    const nowMs = this.#nowMs + SLACK_MS
+    const isRecent = nowMs - activeMs < replication.sessionTimeoutMs() && nowMs - caughtUpMs < replication.lagMsMax(id)
+    return isRecent && offset >= replica.highWatermark
+  }
+
+  #checkFollowers(): void {
+    const { inSync, replica } = this.leadership
+    const { replication, local } = this.#broker
+    if (inSync === null) return
+    const nowMs = this.#nowMs
+    const { partitionEpoch = 0 } = local.store.image.topicById(replica.topicId)?.partitions[replica.index] ?? {}
+    const isApplied = local.controller.appliedIndex === local.store.knownIndex
+    const isFree =
+      (isApplied && partitionEpoch > this.#last.partitionEpoch) || nowMs > this.#last.failedMs + BACKOFF_MS.max
+    for (const id of inSync.followerIds) {
+      const { offset = -1, advancedMs = this.#startMs } = this.#reports.get(id) ?? {}
+      const { logEndOffset } = replica.log
+      if (offset < logEndOffset && !this.#behind.has(id)) this.#behind.set(id, { offset: logEndOffset, sinceMs: nowMs })
+      const lagMs = nowMs - (this.#behind.get(id)?.sinceMs ?? nowMs)
+      const isOut = lagMs > replication.lagMsMax(id) + SLACK_MS || (offset >= 0 && offset < replica.highWatermark)
+      this.#rule(!isFree || !isOut || !inSync.members.includes(id), 'PROPOSAL', `keeps ${nameOf(id)} in the ISR`)
+      const isLongGone = nowMs + SLACK_MS - advancedMs > replication.purgeWaitMsMax() && !replica.isDamaged
+      const isAwaited = !isLongGone || inSync.electableFollowers.includes(id)
+      const isHeld = !isAwaited || replica.replicatedOffset <= Math.max(0, offset)
+      this.#rule(isHeld, 'PURGE_LIMIT', `may remove tombstones that ${nameOf(id)} lacks`)
+    }
+  }
+
+  #checkYield(): void {
+    const { inSync, replica, minInSync } = this.leadership
+    const { machine, replication, local } = this.#broker
+    const nowMs = this.#nowMs + SLACK_MS
+    const live = (inSync?.followerIds ?? []).filter(id => {
+      const { isFenced = true, isStopping } = local.store.image.brokers.get(id) ?? {}
+      return !isFenced && !isStopping
+    })
+    const fetching = live.filter(id => nowMs - this.#fetches.requestedMs(id) < replication.sessionTimeoutMs())
+    this.#rule(machine.hasDiskErrors || fetching.length + 1 < minInSync, 'YIELD', 'yields although it can serve')
+    this.#rule(live.length >= minInSync, 'YIELD', 'yields although no other leader could commit')
+    const waitMs = yielded.get(replica) === replica.highWatermark ? 2 * YIELD_MS : YIELD_MS
+    this.#rule(nowMs - this.#yieldedMs >= waitMs, 'YIELD', `yields within ${waitMs} ms`)
+    yielded.set(replica, replica.highWatermark)
+    this.#yieldedMs = nowMs - SLACK_MS
+  }
+
+  #rule(condition: boolean, invariant: string, what: string): void {
+    const { topic, index } = this.leadership.replica
+    holds(condition, invariant, () => `as the leader of ${topic}-${index}, ${nameOf(this.#broker.machine.id)} ${what}`)
+  }
+}

@@ -1,0 +1,61 @@
+// Applies the protocol rules to every broker process of a seed. A rule judges one decision of a controller or a leader,
+// so it finds a wrong decision without the further faults that would turn it into a lost record.
+import { Leadership } from '../../../broker-parts.ts'
+import { NetworkPeers } from '../../parts.ts'
+import type { Context } from '../context.ts'
+import { watchController } from './controller-rules.ts'
+import { FetchRules } from './fetch-rules.ts'
+import { LeaderRules } from './leader-rules.ts'
+import { watchWaits } from './wait-rules.ts'
+import { intercept, type WatchedBroker } from './watched-broker.ts'
+
+let seed: Context | null = null
+/** By the Replication of each process. */
+const onLeadership = new WeakMap<object, (leadership: Leadership) => void>()
+
+/** For the processes that start from now on; null: they are not watched. */
+export function applyRules(context: Context | null): void {
+  seed = context
+}
+
+function watch(context: Context, peers: NetworkPeers, local: WatchedBroker['local']): void {
+  const { cluster, oracle } = context
+  const { replication } = peers
+  const machine = cluster.machines.get(replication.nodeId)
+  const life = machine?.life
+  if (machine === undefined || life == null) return
+  const check = (run: () => void): void => {
+    try {
+      if (!life.isOver && !oracle.isStopped) run()
+    } catch (error) {
+      cluster.loop.fail(error)
+    }
+  }
+  const broker = { ...context, machine, peers, replication, local, check }
+  watchController(broker)
+  const fetches = new FetchRules(broker)
+  const leaders = new Map<string, LeaderRules>()
+  onLeadership.set(replication, leadership => {
+    const key = `${leadership.replica.topicId}/${leadership.replica.index}`
+    if (leaders.get(key)?.leadership === leadership) return
+    leaders.set(key, new LeaderRules(broker, leadership, fetches))
+    watchWaits(broker, leadership)
+  })
+  intercept(replication, 'alterIsr', (alterIsr, proposal) => {
+    const response = alterIsr(proposal)
+    oracle.proposed(proposal, response)
+    check(() => leaders.get(`${proposal.topicId}/${proposal.index}`)?.proposed(proposal, response))
+    return response
+  })
+}
+
+// oxlint-disable-next-line unbound-method -- each is applied to its object below
+const [{ connect }, { update }] = [NetworkPeers.prototype, Leadership.prototype]
+NetworkPeers.prototype.connect = function (this: NetworkPeers, local) {
+  if (seed !== null) watch(seed, this, local)
+  return connect.call(this, local)
+}
+Leadership.prototype.update = function (this: Leadership, roles, host) {
+  onLeadership.get(host)?.(this)
+  update.call(this, roles, host)
+}
