@@ -50,7 +50,8 @@ const broker = {
   rack: nullable(string),
   endpoints: optional(dictionary(struct(endpoint))),
   isClean: boolean,
-  maxVersion: optional(number)
+  maxVersion: optional(number),
+  hasEpochMarker: optional(boolean)
 }
 const brokerState = { nodeId: number, isFenced: boolean, isStopping: boolean, isFull: optional(boolean) }
 const partition = {

@@ -44,6 +44,8 @@ export interface BrokerInfo extends Endpoint {
   readonly rack: string | null
   /** The highest inter-broker protocol version of its release. Undefined: 0. */
   readonly maxVersion?: number
+  /** Its release stores the broker epoch in the clean shutdown marker. Undefined: false. */
+  readonly hasEpochMarker?: boolean
 }
 
 export interface RegisteredBroker extends BrokerInfo, BrokerState {

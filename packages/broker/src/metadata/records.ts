@@ -61,6 +61,7 @@ export type MetadataRecord =
       /** See RegisteredBroker. */
       readonly epoch?: number
       readonly maxVersion?: number
+      readonly hasEpochMarker?: boolean
     }
   /** See BrokerState. A registration resets all these flags. */
   | {

@@ -13,9 +13,11 @@ import type { PartitionSet } from '../partition/partition-set.ts'
 export function isCleanRestart(directories: readonly LogDirectory[], image: MetadataImage, nodeId: number): boolean {
   if (!directories.every(({ cleanStart }) => cleanStart)) return false
   if ([...image.brokers.keys()].every(other => other === nodeId)) return true
-  const latest = markerOf(image.brokers.get(nodeId)?.epoch ?? -1)
-  // A marker of an earlier release names no registration, and counts as it did there.
-  const isLatest = directories.every(({ previousBrokerEpoch: marker }) => marker === latest || marker < markerOf(-1))
+  const { epoch = -1, hasEpochMarker = false } = image.brokers.get(nodeId) ?? {}
+  // A marker of an earlier release names no registration. It counts only if such a release made the latest one.
+  const isLatest = directories.every(
+    ({ previousBrokerEpoch: marker }) => marker === markerOf(epoch) || (!hasEpochMarker && marker < markerOf(-1))
+  )
   if (!isLatest) mark('a clean shutdown proves nothing')
   return isLatest
 }

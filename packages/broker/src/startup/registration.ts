@@ -14,6 +14,7 @@ export function registrationOf({ values, listeners, advertised }: Config, cluste
     ...(endpoints[0] ?? { host: reached, port: -1 }),
     endpoints: Object.fromEntries(listeners.map(({ name }, i) => [name, endpoints[i] as Endpoint])),
     rack: values['broker.rack'] || null,
-    maxVersion: LATEST_VERSION
+    maxVersion: LATEST_VERSION,
+    hasEpochMarker: true
   }
 }
