@@ -133,3 +133,34 @@ test.each([
     expect(await cluster.produce(orders, ['new'])).toBe(0)
   })
 )
+
+/** Whether a quarantine directory on broker `id` has a record with `value`. */
+function isSaved(cluster: SimCluster, id: number, value: string): boolean {
+  const saved = cluster.files(id).filter(({ path }) => /-stray\/\d+\.log$/.test(path))
+  return saved.some(({ path }) => cluster.machine(id).readFile(path).includes(value))
+}
+
+test.each(['stopped', 'paused'])('a %s replica is quarantined if an unclean election completes its removal', state =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const orders = await createPartition(cluster, 'orders', [2, 3])
+    await cluster.produce(orders, ['kept'])
+    await cluster.stop('graceful', 3)
+    await cluster.produce(orders, ['lost'])
+    expect(await cluster.admin.reassign(orders, [3])).toBe('NONE')
+    if (state === 'paused') cluster.pause(2)
+    else await cluster.stop('graceful', 2)
+    await startServing(cluster, 3)
+    await cluster.until(() => (cluster.partition(orders)?.leader === -1 ? null : 'broker 2 is not fenced'))
+    expect(await electUnclean(cluster)).toMatchObject({ errorCode: Errors.NONE.code })
+    expect(cluster.partition(orders)?.replicas).toEqual([3])
+    cluster.start(2)
+    await cluster.healed()
+    await cluster.sleep(1_000)
+    expect(isSaved(cluster, 2, 'lost')).toBe(true)
+    // A replica that has followed the new leader has nothing to save.
+    await cluster.produce(orders, ['new'])
+    await cluster.admin.reassign(orders, [1])
+    await cluster.until(() => (cluster.machine(3).disk.exists(PATH) ? 'broker 3 keeps its replica' : null))
+    expect(isSaved(cluster, 3, 'kept')).toBe(false)
+  })
+)

@@ -1,7 +1,7 @@
 // Saves the records that a follower must truncate after an unclean election. They may have been acknowledged.
 import { type Disk, DiskError, makeDurableDirectory, replaceWhole } from '@streambus/base'
 import { readBaseOffset } from '@streambus/protocol/records'
-import type { Log } from '@streambus/storage-log'
+import { findLastBatch, type Log } from '@streambus/storage-log'
 import { discardedPath } from './partition-files.ts'
 
 /** What one step reads, writes and fsyncs on the event loop. */
@@ -15,6 +15,22 @@ interface Replica {
   readonly topicId: string
   readonly uncleanEpoch: number
   readonly log: Log
+}
+
+/**
+ * Whether a log ends before the unclean election of `uncleanEpoch` (−1: none), so that it may be the only copy of
+ * acknowledged records. `log`: an open log, or the directory of a closed one, whose last segment is then read.
+ */
+export function predatesUncleanElection(disk: Disk, log: Log | string, uncleanEpoch = -1): boolean {
+  if (uncleanEpoch < 0) return false
+  if (typeof log !== 'string')
+    return log.logStartOffset < log.logEndOffset && log.epochOf(log.logEndOffset - 1) < uncleanEpoch
+  try {
+    return (findLastBatch(disk, log)?.leaderEpoch ?? uncleanEpoch) < uncleanEpoch
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error
+    return true
+  }
 }
 
 /** A quarantine directory beside the partition's own, with one segment file for each step. */

@@ -2,6 +2,7 @@
 import type { Disk } from '@streambus/base'
 import type { LogDirectory } from '@streambus/storage-log'
 import type { MetadataImage } from '../metadata/image.ts'
+import { predatesUncleanElection } from './discarded-records.ts'
 import { readTopicId, setAside } from './partition-files.ts'
 
 export interface LeftoverOptions {
@@ -16,7 +17,7 @@ export interface LeftoverOptions {
 
 /**
  * One directory per step. Deletion needs evidence: the metadata says that this topic id was deleted, or that the
- * partition has moved to other brokers. Anything else is quarantined. Throws DiskError.
+ * partition has moved to other brokers with all its records. Anything else is quarantined. Throws DiskError.
  */
 export function* setAsideLeftovers(home: LogDirectory, options: LeftoverOptions): Generator<void, void> {
   const { disk, nodeId, image, isHeld, onStray } = options
@@ -25,12 +26,12 @@ export function* setAsideLeftovers(home: LogDirectory, options: LeftoverOptions)
   for (const { topic, partition, path } of home.partitions()) {
     yield
     const present = image.topicByName(topic)
-    const replicas = present?.partitions[partition]?.replicas
+    const { replicas, uncleanEpoch } = present?.partitions[partition] ?? {}
     if (replicas?.includes(nodeId) === true || isHeld(topic, partition)) continue
     const id = readTopicId(disk, path)
     // Not ours: the metadata log of format 1, or a directory that an operator made.
     if (id === null) continue
-    const hasMoved = replicas !== undefined && id === present?.id
+    const hasMoved = replicas !== undefined && id === present?.id && !predatesUncleanElection(disk, path, uncleanEpoch)
     if (hasMoved || image.wasDeleted(id)) setAside(disk, path, id, 'deleted')
     else strays.push(setAside(disk, path, id, 'stray'))
     isChanged = true

@@ -9,6 +9,7 @@ import { runSliced } from '../scheduling/time-slices.ts'
 import { closeLogs } from './close-logs.ts'
 import type { NotLed } from './commit-queue.ts'
 import { type DamageStep, damageStep } from './damage.ts'
+import { predatesUncleanElection } from './discarded-records.ts'
 import { FollowerReader } from './follower-reader.ts'
 import { applyRole, endCopy, type Held, type ReplicationHost, type RoleHost } from './held-partition.ts'
 import type { LateSyncs } from './late-syncs.ts'
@@ -321,8 +322,7 @@ export class PartitionSet {
       const { index } = partition
       const present = entry.partitions[index]
       if (!partition.replicas.includes(this.#options.nodeId)) {
-        if (present !== undefined)
-          yield* this.#remover.deleteReplica(entry, index, this.#detach(entry, index, undefined))
+        if (present !== undefined) yield* this.#remove(entry, partition, present)
       } else if (present === undefined) {
         entry.partitions[index] = this.#open(entry, partition, settings)
       } else if (this.#isDamaged(topic, partition) && this.#stepFor(topic, partition, present) === 'replace') {
@@ -339,6 +339,15 @@ export class PartitionSet {
       }
       yield
     }
+  }
+
+  /** Deletes a replica that was reassigned, or quarantines it if the other replicas may lack its records. */
+  *#remove(entry: TopicEntry, { index, uncleanEpoch }: PartitionImage, held: Held | null): Generator<void, void> {
+    const logs = held === null ? this.#remover.removablePathsOf(entry, index) : [held.replica.log]
+    const isKept = logs.some(log => predatesUncleanElection(this.#options.disk, log, uncleanEpoch))
+    const paths = this.#detach(entry, index, undefined)
+    if (isKept) this.#remover.quarantine(entry, index, paths)
+    else yield* this.#remover.deleteReplica(entry, index, paths)
   }
 
   /**

@@ -87,7 +87,7 @@ export class ReplicaRemover {
     }
   }
 
-  /** Keeps the files of a closed, corrupt replica under another name, for the operator. */
+  /** Keeps the files of a closed replica under another name, for the operator. */
   quarantine(entry: TopicEntry, index: number, paths: readonly string[]): void {
     this.#forgetCleanerOffset(entry, index)
     for (const { soleReplicas, ballast } of this.#options.directories) {
