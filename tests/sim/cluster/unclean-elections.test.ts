@@ -164,3 +164,27 @@ test.each(['stopped', 'paused'])('a %s replica is quarantined if an unclean elec
     expect(isSaved(cluster, 3, 'kept')).toBe(false)
   })
 )
+
+test.each(['delete', 'compact'])('records of several leader epochs are all saved with cleanup.policy=%s', policy =>
+  withSimCluster({ brokers: 5 }, async cluster => {
+    const orders = await createPartition(cluster, 'orders', [2, 3], { 'cleanup.policy': policy })
+    const write = (value: string) => cluster.produce(orders, [{ key: value, value }])
+    await write('kept')
+    await cluster.stop('graceful', 3)
+    await write('first on 2')
+    for (const [from, to, value] of [
+      [2, 3, 'first on 3'],
+      [3, 2, 'second on 2'],
+      [2, 3, 'second on 3']
+    ] as const) {
+      await cluster.stop('graceful', from)
+      await startServing(cluster, to)
+      expect(await cluster.admin.elect(orders, 'unclean')).toBe('NONE')
+      await write(value)
+    }
+    cluster.start(2)
+    await cluster.healed()
+    expect(await valuesOf(cluster, orders, 2)).toEqual(['kept', 'first on 3', 'second on 3'])
+    expect(['first on 2', 'second on 2'].filter(value => !isSaved(cluster, 2, value))).toEqual([])
+  })
+)

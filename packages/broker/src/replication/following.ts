@@ -275,8 +275,10 @@ export class Following {
     const agreedOffset = Math.min(endOffset, own.endOffset < 0 ? log.logEndOffset : own.endOffset)
     const target = Math.max(agreedOffset, log.logStartOffset)
     const isGivenUp = this.#isGivenUp
-    // The logs may have diverged anywhere below the leader's log start.
-    const unfinished = this.#saveGivenUp(target <= response.logStartOffset ? log.logStartOffset : target)
+    // The logs may have diverged anywhere below the leader's log start. If this log lacks `epoch`, they may also have
+    // diverged below `target`, and a compacted log is reset before a further fetch could show where.
+    const isUnknown = target <= response.logStartOffset || (settings.isCompacted && log.epochOf(target - 1) !== epoch)
+    const unfinished = this.#saveGivenUp(isUnknown ? log.logStartOffset : target)
     if (unfinished !== null) return unfinished
     // Records that are given up may have superseded or deleted earlier ones here, which the leader still has.
     if (isGivenUp && (settings.isCompacted || agreedOffset < target || target <= response.logStartOffset))
