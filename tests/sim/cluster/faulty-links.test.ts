@@ -65,3 +65,18 @@ test('a leader does not yield a healthy partition, or one whose followers are do
     expect(cluster.partition(short)?.isr).toEqual([1, 2])
     expect(epochs()).toEqual(before)
   }))
+
+test('a leader that yields is not elected again if its two followers have restarted after a crash', () =>
+  withSimCluster({ brokers: 5 }, async cluster => {
+    const [leader = -1, ...followers] = cluster.ids.filter(id => id !== cluster.controllerId).slice(0, 3)
+    const orders = await createPartition(cluster, 'orders', [leader, ...followers])
+    await cluster.produce(orders, ['a'])
+    cut(cluster, leader, followers)
+    await cluster.stop('power', ...followers)
+    await untilIsr(cluster, orders, [leader])
+    expect(cluster.partition(orders)?.eligible).toEqual(followers)
+    cluster.start(...followers)
+    await untilIsr(cluster, orders, followers)
+    expect(await cluster.produce(orders, ['b'])).toBe(1)
+    expect(cluster.partition(orders)?.uncleanEpoch).toBeUndefined()
+  }))

@@ -25,10 +25,7 @@ interface Candidate extends LogReport {
 /** The partition with its new leader; the same object while no election is safe. */
 export function electByLogs(partition: PartitionImage, election: LogElection): PartitionImage {
   const candidates = candidatesOf(partition, election.reports)
-  const preferred = candidates.filter(({ nodeId, isEligible }) => isEligible && nodeId !== election.avoided)
-  const successor =
-    election.avoided === undefined ? undefined : preferred.find(({ condition }) => condition === 'verified')
-  const complete = successor ?? findComplete(partition, candidates, election)
+  const complete = findSuccessor(candidates, election) ?? findComplete(partition, candidates, election)
   const survivor = complete ?? findSurvivor(partition, candidates, election)
   const winner = survivor ?? (election.isUncleanAllowed ? findBestEffort(partition, candidates, election) : undefined)
   if (winner === undefined) return partition
@@ -72,6 +69,17 @@ function withoutStale(candidates: readonly Candidate[], { uncleanEpoch = -1 }: P
   if (uncleanEpoch < 0 || !candidates.some(isCurrent)) return candidates
   mark('logs are compared after an unclean election')
   return candidates.filter(log => log.isEligible || log.lastEpoch >= 0 || (log.deletedEpoch ?? -1) >= uncleanEpoch)
+}
+
+/** After a leader has yielded: another replica that is known to be complete, by the rules of `findComplete`. */
+function findSuccessor(candidates: readonly Candidate[], { avoided, mayForget }: LogElection): Candidate | undefined {
+  if (avoided === undefined) return undefined
+  const isVerified = ({ condition }: Candidate): boolean => condition === 'verified'
+  const intact = candidates.filter(each => each.isEligible && isIntact(each))
+  const others = intact.filter(({ nodeId }) => nodeId !== avoided)
+  if (others.some(isVerified)) return others.find(isVerified)
+  if (others.length > 1 && !mayForget) return furthestOf(others)[0]
+  return intact.some(isVerified) ? furthestOf(intact).find(each => others.includes(each)) : undefined
 }
 
 /**
