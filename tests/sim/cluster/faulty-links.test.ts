@@ -80,3 +80,11 @@ test('a leader that yields is not elected again if its two followers have restar
     expect(await cluster.produce(orders, ['b'])).toBe(1)
     expect(cluster.partition(orders)?.uncleanEpoch).toBeUndefined()
   }))
+
+test("a follower receives a response whose transfer takes longer than a client's request timeout", () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const orders = await createPartition(cluster, 'orders', [1, 2, 3], { 'segment.bytes': '1000000' })
+    cluster.tcp.slowLinks.set(nameOf(3), 20_000)
+    await cluster.produce(orders, ['x'.repeat(700_000)])
+    await cluster.until(() => (replicaOn(cluster, orders, 3)?.log.logEndOffset ? null : 'nothing is copied'), 100_000)
+  }))

@@ -8,6 +8,8 @@ import { FetchResponseReader } from './fetch-response-reader.ts'
 
 const CLOSED = 'the link to the leader is closed'
 const CONNECT_TIMEOUT_MS = 1_000
+/** A large response takes minutes on a slow link. The Fetcher closes a link on which nothing arrives. */
+const FETCH_OPTIONS = { timeoutMs: 3_600_000 }
 /** A response may exceed the requested size by one batch. */
 const RESPONSE_BYTES_MAX = 128 * 1024 * 1024
 
@@ -41,7 +43,7 @@ export class TcpLeaderLink implements LeaderLink {
       const connection = await own
       // The request would replace the session of the link that has taken over.
       if (this.#isClosed) throw new Error(CLOSED)
-      return await connection.send(fetchApi, request)
+      return await connection.send(fetchApi, request, FETCH_OPTIONS)
     } catch (error) {
       // The next fetch opens a new connection, and with it a new fetch session.
       if (this.#connection === own) this.#connection = null
