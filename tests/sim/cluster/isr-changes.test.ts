@@ -59,3 +59,18 @@ test("a write commits after the ISR shrinks if the leader's static min.insync.re
     expect(cluster.controllerId).toBe(controller)
   })
 })
+
+test('a follower whose fsync hangs leaves the ISR after the session timeout, although it fetches other partitions', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const replicas = controllerFirst(cluster)
+    const orders = await createPartition(cluster, 'orders', replicas)
+    await createPartition(cluster, 'idle', replicas)
+    await cluster.produce(orders, ['a'])
+    await cluster.healed()
+    const resumeSyncs = cluster.machine(replicas[2]).disk.stallSyncs()
+    const sinceMs = cluster.nowMs
+    await cluster.produce(orders, ['b'])
+    expect(cluster.nowMs - sinceMs).toBeLessThan(5_000)
+    resumeSyncs()
+    await cluster.healed()
+  }))

@@ -320,8 +320,24 @@ class SentPartition implements TailWatcher {
     if (this.#isAwaited) this.#session.committed(this)
   }
 
-  /** A follower of an older release, or one whose disk was stalled, reports its log start only in a new request. */
   review(): void {
+    this.#reviewUnconfirmed()
+    this.#reviewLogStart()
+  }
+
+  /**
+   * A follower whose fsync hangs keeps its session alive with other partitions. It counts as stuck only once a minimum
+   * ISR has confirmed the same records, so that slow disks on all followers do not make writes fail.
+   */
+  #reviewUnconfirmed(): void {
+    if (this.#sentOffset < 0 || this.leadership?.inSync == null) return
+    const { inSync, minInSync } = this.leadership
+    const ahead = inSync.members.filter(brokerId => inSync.endOf(brokerId) > this.#sentOffset)
+    if (ahead.length + 1 >= minInSync) inSync.stuck(this.#session.brokerId)
+  }
+
+  /** A follower of an older release, or one whose disk was stalled, reports its log start only in a new request. */
+  #reviewLogStart(): void {
     const logStartOffset = this.leadership?.replica.sharedLogStart ?? 0
     if (!this.#isAwaited || this.#error !== 'NONE' || this.#sentLogStart < logStartOffset) return
     if (this.#requested === null || this.#requested.logStartOffset >= logStartOffset) return
