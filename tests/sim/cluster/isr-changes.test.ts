@@ -74,3 +74,21 @@ test('a follower whose fsync hangs leaves the ISR after the session timeout, alt
     resumeSyncs()
     await cluster.healed()
   }))
+
+test('a partition fails over although the fsyncs of the active controller hang', () =>
+  withSimCluster({ brokers: 5 }, async cluster => {
+    const controller = cluster.controllerId ?? -1
+    const [leader = -1, ...followers] = cluster.ids.filter(id => id !== controller).toReversed()
+    const orders = await createPartition(cluster, 'orders', [leader, ...followers])
+    await cluster.produce(orders, ['a'])
+    const resumeSyncs = cluster.machine(controller).disk.stallSyncs()
+    // The controller cannot apply this change, and its later commands wait for it.
+    void cluster.admin.setConfig(orders.topic, 'retention.ms', '86400000')
+    await cluster.sleep(100)
+    await cluster.stop('kill', leader)
+    await untilIsr(cluster, orders, followers, 10_000)
+    resumeSyncs()
+    cluster.start(leader)
+    await cluster.healed()
+    expect(await cluster.produce(orders, ['b'])).toBe(1)
+  }))

@@ -12,6 +12,8 @@ import { QuorumLossDetector } from './quorum-loss-detector.ts'
 import { nextVoter } from './quorum-size.ts'
 
 const TICK_MS = 100
+/** The controller's disk counts as stalled after so many checks without progress. A process pause adds only one. */
+const STALL = { checkMs: 500, checks: 4 }
 /** Without contact for this long, a member is down even if its connection is open. */
 const MEMBER_TIMEOUT_MS = 30_000
 
@@ -29,6 +31,7 @@ export class Membership {
   readonly #recovery: LeaderRecovery
   readonly #quorumLoss: QuorumLossDetector
   #timer: Timer | null = null
+  #stallTimer: Timer | null = null
   #isPromoting = false
   #isStopped = false
 
@@ -73,6 +76,22 @@ export class Membership {
       return null
     })
     this.#scheduleTick()
+    this.#watchStall(-1, 0)
+  }
+
+  /**
+   * The other voters can commit an entry that the controller has not fsynced. It cannot apply that entry, so all further
+   * commands wait, and it transfers its leadership. This has its own timer because `reconcile` waits for commands, too.
+   */
+  #watchStall(lastAppliedIndex: number, stalledChecks: number): void {
+    const { clock, quorum } = this.#options
+    this.#stallTimer = clock.after(STALL.checkMs, () => {
+      const { role, appliedIndex, commitIndex } = quorum.status
+      const isStalled = role === 'leader' && appliedIndex < commitIndex && appliedIndex === lastAppliedIndex
+      const checks = isStalled ? stalledChecks + 1 : 0
+      this.#watchStall(appliedIndex, checks % STALL.checks)
+      if (checks === STALL.checks) void quorum.handOver()
+    })
   }
 
   #scheduleTick(): void {
@@ -88,6 +107,7 @@ export class Membership {
   stop(): void {
     this.#isStopped = true
     this.#timer?.cancel()
+    this.#stallTimer?.cancel()
   }
 
   /** Does nothing unless this broker is the active controller. */
