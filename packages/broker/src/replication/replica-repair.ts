@@ -13,6 +13,8 @@ export interface ReplicaRepairOptions {
   readonly partitions: Pick<PartitionSet, 'damaged' | 'replaceDamaged'>
   /** Proposes an ISR without `nodeId`, which also ends its leadership. */
   readonly alterIsr: (proposal: IsrProposal) => Promise<IsrResponse>
+  /** False: elections do not compare logs, so a leader that yields would be elected again. Default: true. */
+  readonly comparesLogs?: () => boolean
   /** Restarts the replica's fetching. */
   readonly follow: (replica: Replica, leader: number, leaderEpoch: number) => void
   /** Called once per replica. `isBackedUp`: another ISR member has its records. */
@@ -32,11 +34,11 @@ export class ReplicaRepair {
 
   /** Called a few times a second. */
   review(): void {
-    const { partitions, follow } = this.#options
+    const { partitions, follow, comparesLogs } = this.#options
     for (const damaged of partitions.damaged()) {
       const { replica, image, step } = damaged
       if (replica !== null) this.#report(replica)
-      if (step === 'resign' || step === 'yield') this.#resign(damaged)
+      if (step === 'resign' || (step === 'yield' && comparesLogs?.() !== false)) this.#resign(damaged)
       if (step !== 'withdraw' || replica === null) continue
       mark('a corrupt follower withdraws')
       replica.standing = 'withdrawing'

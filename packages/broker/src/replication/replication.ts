@@ -2,7 +2,7 @@
 import type { Clock, Timer } from '@streambus/base'
 import type { FetchRequest, FetchResponse, Input } from '@streambus/protocol'
 import type { LogReport } from '../inter-broker/log-report.ts'
-import { PURGED_OFFSET_VERSION } from '../inter-broker/table.ts'
+import { LOG_COMPARISON_VERSION, PURGED_OFFSET_VERSION } from '../inter-broker/table.ts'
 import type { IsrProposal, IsrResponse } from '../partition/isr-tracker.ts'
 import type { PartitionSet, ReplicationHost } from '../partition/partition-set.ts'
 import type { Replica } from '../partition/replica.ts'
@@ -124,6 +124,7 @@ export class Replication implements ReplicationHost {
       nodeId,
       partitions,
       alterIsr: proposal => cluster.alterIsr(proposal),
+      comparesLogs: () => (cluster.protocolVersion?.() ?? 0) >= LOG_COMPARISON_VERSION,
       follow: (...of) => this.follow(...of),
       onFound: (...of) => this.#events.damaged(...of)
     })
