@@ -53,7 +53,7 @@ test('a sole replica that is reopened after an open error serves only fsynced re
     resumeSyncs()
     // The journal replay must still be able to open the segment, so the error begins after it.
     cluster.start(1)
-    while (machine.running === null) await cluster.sleep(1)
+    await new Promise<void>(resolve => cluster.loop.afterEach(() => void (machine.running !== null && resolve())))
     machine.failOpen(TOPIC_ID_FILE)
     await startServing(cluster, 1)
     expect(replicaOn(cluster, orders, 1)).toBeUndefined()
