@@ -79,13 +79,15 @@ export class MountCheck {
   }
 }
 
-/** The mount point at or above `path` that fstab lists and that has no file system of its own, or null. */
+/** The unmounted mount point of fstab at or above `path`; null if there is none, or a mounted one is nearer. */
 function unmountedAbove(disk: Disk, path: string): string | null {
   try {
     const isMounted = (mountPoint: string): boolean =>
       disk.exists(mountPoint) && disk.space(mountPoint).device !== disk.space(dirname(mountPoint)).device
     const above = mountPointsIn(readText(disk, FSTAB)).filter(each => `${path}/`.startsWith(`${each}/`))
-    return above.find(mountPoint => !isMounted(mountPoint)) ?? null
+    if (above.length === 0) return null
+    for (let at = path; at !== dirname(at) && !isMounted(at); at = dirname(at)) if (above.includes(at)) return at
+    return null
   } catch (error) {
     if (error instanceof DiskError) return null
     throw error

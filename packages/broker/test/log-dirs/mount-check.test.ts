@@ -73,6 +73,14 @@ describe.skipIf(resolve('/') !== '/')('an empty directory at or below a mount po
     expect(checkOf(machine(), { [path]: null }).problem(path)).toBeNull()
   })
 
+  test('is new on a disk that is mounted below an unmounted one', () => {
+    const disk = machine()
+    replaceWhole(disk, '/etc/fstab', Buffer.from('/dev/xvdb /mnt auto defaults,nofail 0 2'))
+    disk.mounted = ['/mnt/data']
+    expect(checkOf(disk, { '/mnt/data/logs': null }).problem('/mnt/data/logs')).toBeNull()
+    expect(checkOf(disk, { '/mnt/logs': null }).problem('/mnt/logs')).toContain('/mnt of /etc/fstab is not mounted')
+  })
+
   test('is new once the disk is mounted', () => {
     const disk = machine()
     disk.mounted = ['/mnt/data']
