@@ -342,6 +342,19 @@ describe('a round that skips a segment for lack of space', () => {
   })
   const LARGE = 'x'.repeat(50)
 
+  test('does not start the retention of a tombstone whose deleted record is still readable', async () => {
+    const partition = new CompactedPartition()
+    partition.assign([1])
+    await partition.write('large', LARGE)
+    await partition.write('k', 'v')
+    await partition.write('k', null)
+    for (let count = 0; count < 3; count++) await partition.pad()
+    await partition.compact(1, short)
+    expect(partition.records(1)).toContain('k=v')
+    await partition.compact(1)
+    expect(partition.records(1)).toEqual([`large=${LARGE}`, 'k=null'])
+  })
+
   test.each(['deleted', 'aborted'])('frees later ones, and a record in it that is %s stays so', async fate => {
     const partition = new CompactedPartition()
     partition.assign([1])

@@ -66,7 +66,10 @@ export class BatchFilter {
     this.#rules = rules
   }
 
-  /** Keeps all further tombstones and markers, because records that they refer to may remain in an earlier segment. */
+  /**
+   * Keeps all further tombstones and markers, and gives them no delete horizon, because records that they refer to may
+   * remain in an earlier segment.
+   */
   stopPurging(): void {
     this.#isPurging = false
   }
@@ -94,7 +97,7 @@ export class BatchFilter {
     if (this.keptCount === 0) return this.#emptied(reader)
     const isAwaited = this.#hasTombstone || (isPointless && isControl)
     // Kafka starts the clock of tombstones that no round has reached yet, too; here a round's end is the start for all.
-    const isHorizonDue = isAwaited && horizonMs < 0 && batch.lastOffset < this.#rules.endOffset
+    const isHorizonDue = this.#isPurging && isAwaited && horizonMs < 0 && batch.lastOffset < this.#rules.endOffset
     this.newHorizonMs = isHorizonDue ? nowMs + this.#rules.deleteRetentionMs : -1
     const keptUntilMs = isAwaited ? Math.max(horizonMs, this.newHorizonMs) : -1
     if (keptUntilMs >= 0 && (stats.nextHorizonMs < 0 || keptUntilMs < stats.nextHorizonMs))
