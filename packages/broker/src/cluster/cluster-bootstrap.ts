@@ -3,7 +3,7 @@ import type { Clock, Prng, Timer } from '@streambus/base'
 import { type Sockets, TcpTransport, type Welcome, whoIsAt } from '@streambus/raft/network'
 import { backoffMs, sleep } from '../scheduling/sleep.ts'
 import { BOOTSTRAP_REQUEST, encodeBallot, type Survey, surveyAll, tally } from './bootstrap.ts'
-import { type Admission, nodeIdRequest, readAdmission } from './node-ids.ts'
+import { type AbsentMember, type Admission, nodeIdRequest, readAdmission } from './node-ids.ts'
 
 /** The first retries come sooner, because a seed that was started together with this broker is about to listen. */
 const RETRY_MS_MAX = 250
@@ -187,7 +187,21 @@ class ClusterBootstrap {
     const first = await ask(address)
     const admission = 'leader' in first && first.leader !== null ? await ask(first.leader) : first
     if ('leader' in admission) return { obstacle: 'the cluster has no active controller' }
-    return 'problem' in admission ? admission : { clusterId, nodeId: admission.nodeId }
+    if ('problem' in admission) return admission
+    await this.#refuseIfAmong(admission.absent ?? [])
+    return { clusterId, nodeId: admission.nodeId }
+  }
+
+  /** Under a new id, a broker that has lost its disk would leave its former replicas and its vote offline. */
+  async #refuseIfAmong(absent: readonly AbsentMember[]): Promise<void> {
+    if (absent.length === 0) return
+    const checks = absent.map(async ({ nodeId, address }) => {
+      const response = await this.#request(address).catch(() => null)
+      if (response?.id !== this.#id) return
+      const remedy = `to replace that broker, start with node.id=${nodeId}; to add a broker, set an unused node.id`
+      throw new Error(`the cluster expects broker ${nodeId} at ${address}, but log.dirs is empty: ${remedy}`)
+    })
+    await Promise.race([Promise.all(checks), sleep(this.#options.clock, OTHER_SEEDS_MS)])
   }
 
   #refuseLater(problem: string): void {

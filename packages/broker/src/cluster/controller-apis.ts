@@ -6,7 +6,7 @@ import type { QuorumAdmin } from '../controller/quorum-admin.ts'
 import { metadataLevelOf } from '../inter-broker/table.ts'
 import type { MetadataRecord } from '../metadata/records.ts'
 import type { BrokerLiveness, MemberContext } from './broker-liveness.ts'
-import { type Admission, NodeIds, parseNodeIdRequest } from './node-ids.ts'
+import { type AbsentMember, type Admission, NodeIds, parseNodeIdRequest } from './node-ids.ts'
 import type { PeerId } from './peer-calls.ts'
 import { peerIdOf } from './peer-id.ts'
 import type { RpcCall, RpcResponse } from './rpc.ts'
@@ -33,6 +33,9 @@ export const CLUSTER_COMMANDS = [
 ] as const
 const QUORUM_COMMANDS = ['describeQuorum', 'changeVoter'] as const
 export const MEMBER_COMMANDS = ['join', 'catchUp', 'commitIfUnchanged'] as const
+
+/** A handshake response has at most 4 KiB. */
+const ABSENT_MEMBERS_MAX = 10
 
 export type MemberCommands = Pick<ControllerApis, (typeof MEMBER_COMMANDS)[number]>
 
@@ -124,9 +127,21 @@ export class ControllerApis {
     }
     const members = [...quorum.status.voters, ...quorum.status.learners].map(member => member.nodeId)
     const nowMs = clock.monotonicMs()
-    if (nodeId === null) return { nodeId: this.#nodeIds.next([...members, ...store.image.brokers.keys()], nowMs) }
+    if (nodeId === null) {
+      return { nodeId: this.#nodeIds.next([...members, ...store.image.brokers.keys()], nowMs), absent: this.#absent() }
+    }
     const isFree = !members.includes(nodeId) || (nodeId !== ownId && this.#liveness.isSessionExpired(nodeId, nowMs))
     return isFree ? { nodeId } : { problem: duplicateId(nodeId) }
+  }
+
+  #absent(): readonly AbsentMember[] {
+    const { quorum, network, memberId } = this.#context
+    const isConnected = (id: PeerId): boolean =>
+      typeof network.lastContactOf(id) === 'number' && network.lostSinceMs(id) === null
+    return quorum.members
+      .filter(({ id }) => id !== memberId && !isConnected(id))
+      .map(({ id, address }) => ({ nodeId: Number.parseInt(id, 10), address: network.addressOf(id) ?? address }))
+      .slice(0, ABSENT_MEMBERS_MAX)
   }
 }
 

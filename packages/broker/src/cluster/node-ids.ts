@@ -2,11 +2,18 @@
 
 /** The response to a joining broker that requests a node id, or wants to use its configured one. */
 export type Admission =
-  | { readonly nodeId: number }
+  /** `absent` accompanies a new id, because the broker may be one of those members. Earlier releases omit it. */
+  | { readonly nodeId: number; readonly absent?: readonly AbsentMember[] }
   /** The id is in use. */
   | { readonly problem: string }
   /** A redirect to the active controller; null: there is none. */
   | { readonly leader: string | null }
+
+/** A member to which the active controller has no connection, with its inter-broker address. */
+export interface AbsentMember {
+  readonly nodeId: number
+  readonly address: string
+}
 
 export function nodeIdRequest(nodeId: number | null): string {
   return `node.id=${nodeId ?? ''}`

@@ -196,3 +196,17 @@ test('a broker joins its bootstrap server if that only looks like itself', { tim
   const { values, cluster } = await identified({ ...given, cluster: { ...given.cluster, presumedSelf } }, world)
   expect([values['cluster.id'], cluster.isJoining]).toEqual([(await clusterOf(first)).id, true])
 })
+
+test('a broker without node.id that has lost its disk does not join under a new id', {
+  timeout: LIMIT_MS
+}, async () => {
+  const [seed, own] = [await place(), await place()]
+  const first = await start({ 'cluster.listener': seed })
+  const config = { 'cluster.listener': own, 'cluster.join': `${seed},${own}` }
+  await (await start(config)).kill()
+  await expect(start(config).then(() => 'started')).rejects.toThrow('to replace that broker, start with node.id=1;')
+  expect([...first.broker.parts!.metadata.image.brokers.keys()]).toEqual([0, 1])
+  // A broker at another address still gets an id while that member is down.
+  await start({ ...config, 'cluster.listener': await place() })
+  await start({ ...config, 'node.id': '1' })
+})
