@@ -102,6 +102,24 @@ test('a broker that created a cluster while the members were down stops when the
   await expect(run).rejects.toThrow(/n1 cannot start: n\d:9000 expects broker 1 .* cluster\.join=n\d:9000; .* delete /)
 })
 
+test('the members start although their seed has become a second cluster, which then stops', LIMIT, () =>
+  withRecords(3, async (cluster, settings, at) => {
+    await cluster.stop('power', 1, 2, 3)
+    cluster.machine(1).wipe()
+    settings['cluster.join'] = ''
+    cluster.start(1)
+    await untilServing(cluster, 1)
+    cluster.machine(1).isLeaving = true
+    settings['cluster.join'] = 'n1:9000'
+    cluster.start(2, 3)
+    await cluster.until(() => (cluster.machine(1).life === null ? null : 'broker 1 does not stop'))
+    for (const id of [2, 3]) await untilServing(cluster, id)
+    cluster.machine(1).wipe()
+    settings['cluster.join'] = 'n2:9000'
+    await expectRejoined(cluster, at)
+  })
+)
+
 /** Broker `survivor` continues alone, and is restarted without the setting. */
 async function declareOthersLost(cluster: SimCluster, settings: Settings, survivor: number): Promise<void> {
   const voters = cluster.machine(survivor).running?.quorum.status.voters ?? []

@@ -32,7 +32,7 @@ export interface IdentityOptions {
  * join or create a cluster. Rejects with a message for the operator, or with StartCancelled.
  */
 export async function identified(config: Config, options: IdentityOptions): Promise<Config> {
-  const { disk, clock } = options
+  const { disk } = options
   const { values, sources, cluster } = config
   const own = identityIn(disk, values['log.dirs'])
   const nodeId = sources.has('node.id') ? values['node.id'] : (own?.nodeId ?? null)
@@ -48,7 +48,7 @@ export async function identified(config: Config, options: IdentityOptions): Prom
   if (own === null || !hasBegun(disk, values['log.dirs'])) return joinOrCreate(config, search)
   const { seeds, seedSetting = 'cluster.join' } = cluster
   const { sockets = await peerSockets(config, options) } = options
-  await refuseOthers(own, { seeds, seedSetting }, { clock, sockets })
+  await refuseOthers(own, { seeds, seedSetting }, { ...options, sockets })
   return withIdentity(config, { nodeId, isJoining: !hasFormerMetadata(disk, values['log.dirs']) })
 }
 
@@ -153,10 +153,14 @@ function hasFormerMetadata(disk: Disk, directories: readonly string[]): boolean 
   return directories.some(directory => disk.exists(`${directory}/${METADATA_DIRECTORY}-0`))
 }
 
+/**
+ * Rejects if a seed belongs to another cluster. A broker that joined its cluster only warns: the seed may have lost its
+ * disk and created a second cluster, which stops only when a member dials it.
+ */
 async function refuseOthers(
-  { clusterId }: MetaProperties,
+  { clusterId, joins }: MetaProperties,
   { seeds, seedSetting }: { readonly seeds: readonly string[]; readonly seedSetting: string },
-  { clock, sockets }: { readonly clock: Clock; readonly sockets: Sockets }
+  { clock, sockets, log }: IdentityOptions & { readonly sockets: Sockets }
 ): Promise<void> {
   const { whoIsAt } = await import('@streambus/raft/network')
   const requests = seeds.map(async seed => ({ seed, ...(await whoIsAt(seed, sockets)) }))
@@ -166,7 +170,10 @@ async function refuseOthers(
     if (response.status === 'rejected' || ['', clusterId].includes(response.value.cluster)) continue
     const { seed, cluster } = response.value
     const remedy = `to join it, start on an empty log.dirs; to keep this data, remove ${seedSetting}`
-    throw new Error(`log.dirs has data of cluster ${clusterId}, and ${seed} belongs to cluster ${cluster}: ${remedy}`)
+    const mismatch = `log.dirs has data of cluster ${clusterId}, and ${seed} belongs to cluster ${cluster}`
+    if (joins === undefined) throw new Error(`${mismatch}: ${remedy}`)
+    const advice = `this broker stays in its cluster; check ${seedSetting}, and whether that broker has lost its disk`
+    log().warn(`${mismatch}: ${advice}`, { event: 'foreign_cluster' })
   }
 }
 
