@@ -210,3 +210,22 @@ test('a broker without node.id that has lost its disk does not join under a new 
   await start({ ...config, 'cluster.listener': await place() })
   await start({ ...config, 'node.id': '1' })
 })
+
+test('a broker in this process stops and reports it when it forms a second cluster', {
+  timeout: LIMIT_MS
+}, async () => {
+  const config = { 'cluster.listener': await place() }
+  const first = await start(config)
+  const second = await start({ 'cluster.listener': await place(), 'cluster.join': config['cluster.listener'] })
+  // The first broker's address is stored shortly after the join.
+  await vi.waitFor(() => expect(second.broker.parts!.quorum.members[0]?.address).not.toBe(''), { timeout: 20_000 })
+  await second.kill()
+  await first.kill()
+  const onFatal = vi.fn()
+  const replaced = await startBroker({ config, memory: true, onFatal })
+  running.add(replaced)
+  // It dials the first broker, and never finds its controller.
+  second.start().catch(() => {})
+  await vi.waitFor(() => expect(String(onFatal.mock.lastCall)).toContain('a cluster of its own'), { timeout: 10_000 })
+  expect(replaced.isRunning).toBe(false)
+})

@@ -128,7 +128,8 @@ export class LocalNode implements BrokerNode {
       log,
       logControl: control,
       version: VERSION,
-      onFatal: error => this.#fail(error, log)
+      onFatal: error => this.#fail(error, log),
+      onLeft: error => error !== undefined && this.#abort(error)
     }
   }
 
@@ -153,6 +154,10 @@ export class LocalNode implements BrokerNode {
     if (this.fatal !== null) return
     this.fatal = error
     log.fatal('the broker is stopping because of a fatal error', { event: 'fatal', err: error })
+    this.#abort(error)
+  }
+
+  #abort(error: Error): void {
     // The caller of `stop` or `kill` receives this error.
     this.kill().catch(() => {})
     this.#options.onFatal(error)
