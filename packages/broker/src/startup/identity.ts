@@ -69,6 +69,7 @@ async function joinOrCreate(config: Config, search: Search): Promise<Config> {
   await checkPorts(config, clock)
   const { sockets = await peerSockets(config, search) } = search
   const { findCluster } = await import('../cluster/cluster-bootstrap.ts')
+  const hint = cluster.presumedSelf === undefined ? '' : `; if this is the only broker, remove ${seedSetting}`
   const found = await findCluster({
     clock,
     prng,
@@ -76,7 +77,7 @@ async function joinOrCreate(config: Config, search: Search): Promise<Config> {
     ...cluster,
     listen: fixedAddress(cluster),
     nodeId,
-    onWaiting: what => log().info(`waiting for the cluster: ${what}`, { event: 'cluster_awaited' }),
+    onWaiting: what => log().info(`waiting for the cluster: ${what}${hint}`, { event: 'cluster_awaited' }),
     checkCancelled: () => throwIfAborted(cancelled)
   })
   if (found.clusterId !== null && !['', found.clusterId].includes(values['cluster.id'])) {

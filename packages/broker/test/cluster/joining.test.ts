@@ -229,3 +229,13 @@ test('a broker in this process stops and reports it when it forms a second clust
   await vi.waitFor(() => expect(String(onFatal.mock.lastCall)).toContain('a cluster of its own'), { timeout: 10_000 })
   expect(replaced.isRunning).toBe(false)
 })
+
+test('a single broker that waits for its bootstrap server says how to start alone', { timeout: LIMIT_MS }, async () => {
+  const given = await loadConfig({ flags: { ...kafkaNode(2, await place(), {}), 'admin.listener': 'none' } })
+  const presumedSelf = { seeds: [await place()], seedSetting: 'controller.quorum.bootstrap.servers' } as const
+  const stop = new AbortController()
+  const log = { ...SILENT_LOG, info: (message: string) => stop.abort(message) }
+  const world = { disk: new MemoryDisk(), clock: nodeClock, prng: nodePrng, log: () => log, cancelled: stop.signal }
+  await expect(identified({ ...given, cluster: { ...given.cluster, presumedSelf } }, world)).rejects.toThrow()
+  expect(stop.signal.reason).toContain('if this is the only broker, remove controller.quorum.bootstrap.servers')
+})
