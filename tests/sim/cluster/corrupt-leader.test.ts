@@ -2,8 +2,11 @@
 
 import { coordinatorOf } from '@streambus/client'
 import { errorByCode, offsetCommitApi, offsetFetchApi } from '@streambus/protocol'
+import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
 import { retrying } from '../../safety/session.ts'
+import type { Leadership } from '../broker-parts.ts'
+import { createPartition, valuesOf } from './partition-script.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
 
@@ -72,4 +75,19 @@ test('without another replica, a coordinator skips a corrupt batch instead of ap
     cluster.start(1)
     await cluster.sleep(2_000)
     expect([await fetchOffset(cluster, 'billing'), await fetchOffset(cluster, 'audit')]).toEqual([-1, 7])
+  }))
+
+test('a leader with a corrupt uncommitted batch, which no follower can copy, yields to an eligible replica', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const orders = await createPartition(cluster, 'orders', [2, 3], { 'min.insync.replicas': '2' })
+    await cluster.produce(orders, ['committed'])
+    await cluster.stop('graceful', 3)
+    const { running, disk } = cluster.machine(2)
+    const batch = new RecordBatchBuilder().append({ value: Buffer.from('tail'), timestamp: 0 }).build()
+    ;(running!.partitions.leaderById(orders.topic.id, 0) as Leadership).appendFromClient(batch, 13)
+    const path = `/data/orders-0/${'0'.repeat(20)}.log`
+    disk.flipBit(path, cluster.machine(2).readFile(path).indexOf('tail'), 0)
+    cluster.start(3)
+    await cluster.healed()
+    expect(await valuesOf(cluster, orders, 2)).toEqual(['committed'])
   }))

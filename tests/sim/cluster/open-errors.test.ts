@@ -84,3 +84,18 @@ test.each(['a reassignment', 'the deletion of its topic'])(
       await cluster.healed()
     })
 )
+
+test('the cleaner reports a compacted segment whose age it cannot read, and the broker keeps running', () =>
+  withSimCluster({ brokers: 1, settings: { 'log.cleaner.backoff.ms': '1000' } }, async cluster => {
+    const compacted = { 'cleanup.policy': 'compact,delete', 'min.cleanable.dirty.ratio': '0.01' }
+    const orders = await createPartition(cluster, 'orders', [1], { ...ROLLING, ...compacted })
+    for (const key of ['a', 'b']) await cluster.produce(orders, [{ key, value: LARGE }])
+    await logged(cluster, 'log compacted')
+    await cluster.stop('graceful', 1)
+    await startServing(cluster, 1)
+    cluster.machine(1).failOpen({ code: 'EMFILE', path: `/orders-0/${'0'.repeat(20)}.log` })
+    await cluster.produce(orders, [{ key: 'c', value: LARGE }])
+    await logged(cluster, 'EMFILE')
+    await cluster.sleep(2_000)
+    expect(await cluster.produce(orders, [{ key: 'd', value: 'small' }])).toBe(3)
+  }))

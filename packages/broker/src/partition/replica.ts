@@ -552,14 +552,15 @@ function whereReadable<T>(look: () => T): T | null {
 
 /**
  * Recovery has fsynced the log, so all of a sole replica's log is committed. Otherwise, transactions with markers above
- * the high watermark count as open until those are committed.
+ * the high watermark count as open until the recovered log is committed, also those that begin above it.
  */
 function watermarkOf({ log, committedOffset = log.logEndOffset }: ReplicaOptions): Watermark {
   const { logStartOffset, logEndOffset } = log
   const highWatermark = Math.min(Math.max(committedOffset, logStartOffset), logEndOffset)
   const watermark = new Watermark(highWatermark)
-  const undecidedOffset = highWatermark < logEndOffset ? log.undecidedAt(highWatermark) : -1
-  if (undecidedOffset >= 0) watermark.ending(undecidedOffset, logEndOffset - 1)
+  if (highWatermark === logEndOffset || !log.hasTransactions) return watermark
+  const undecidedOffset = log.undecidedAt(highWatermark)
+  watermark.recovered(undecidedOffset >= 0 ? undecidedOffset : highWatermark, logEndOffset)
   return watermark
 }
 

@@ -13,6 +13,7 @@ export class Watermark {
   #highWatermark: number
   /** Transactions whose markers are written but not committed. Their outcome must not be visible yet. */
   #ending: readonly Ending[] = []
+  #recovered: { readonly firstOffset: number; endOffset: number } | null = null
 
   constructor(highWatermark: number) {
     this.#highWatermark = highWatermark
@@ -27,6 +28,7 @@ export class Watermark {
    */
   lastStableOffset(firstUndecidedOffset: number): number {
     let offset = this.#highWatermark
+    if (this.#recovered !== null && offset < this.#recovered.endOffset) offset = this.#recovered.firstOffset
     if (firstUndecidedOffset >= 0 && firstUndecidedOffset < offset) offset = firstUndecidedOffset
     for (const { firstOffset } of this.#ending) if (firstOffset < offset) offset = firstOffset
     return offset
@@ -37,8 +39,14 @@ export class Watermark {
     if (markerOffset >= this.#highWatermark) this.#ending = [...this.#ending, { firstOffset, markerOffset }]
   }
 
+  /** For a recovered log, whose markers below `logEndOffset` may end any transaction from `firstOffset` on. */
+  recovered(firstOffset: number, logEndOffset: number): void {
+    this.#recovered = { firstOffset, endOffset: logEndOffset }
+  }
+
   /** The log was truncated to `logEndOffset`. Transactions whose markers were removed are open again. */
   truncated(logEndOffset: number): void {
+    if (this.#recovered !== null) this.#recovered.endOffset = Math.min(this.#recovered.endOffset, logEndOffset)
     this.#ending = this.#ending.filter(({ markerOffset }) => markerOffset < logEndOffset)
     this.#highWatermark = Math.min(this.#highWatermark, logEndOffset)
   }

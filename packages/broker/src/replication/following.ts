@@ -76,13 +76,18 @@ export class Following {
       if (this.isDurable) options.onDurable(this)
     }
     this.#isUnmatched = !replica.isInIsr
+    if (this.#hasStaleProducers) replica.restartAt(replica.log.logEndOffset)
     replica.log.retractEpoch()
-    // An empty log can join the ISR with its first fetch, and its transactions may be those of records that were lost.
-    const { logStartOffset, logEndOffset, firstUndecidedOffset } = replica.log
-    const mayBeStale = this.#isUnmatched && replica.uncleanEpoch >= 0 && firstUndecidedOffset >= 0
-    if (mayBeStale && logStartOffset === logEndOffset) replica.restartAt(logEndOffset)
     replica.onDurable = this.#onDurable
     if (!this.isDurable) replica.log.requestSync()
+  }
+
+  /** An empty log can join the ISR with its first fetch, and its producer state may be that of records that were lost. */
+  get #hasStaleProducers(): boolean {
+    const { log, uncleanEpoch } = this.replica
+    if (!this.#isUnmatched || uncleanEpoch < 0 || log.logStartOffset < log.logEndOffset) return false
+    const [producer] = log.activeProducers()
+    return log.firstUndecidedOffset >= 0 || (producer !== undefined && log.latestEpoch < uncleanEpoch)
   }
 
   /** All fetched records are fsynced, or the topic has `flush.policy=os`. */

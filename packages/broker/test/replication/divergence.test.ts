@@ -125,3 +125,17 @@ describe('the records that a follower truncates', () => {
     expect(events).toEqual(['records_not_quarantined', 'records_quarantined'])
   })
 })
+
+test.each([
+  { election: 'unclean', epoch: 1, producers: [] },
+  { election: 'unclean', epoch: LEADER_EPOCH, producers: [7] },
+  { election: 'clean', epoch: 1, producers: [7] }
+] as const)('$election election: an emptied log of epoch $epoch knows the producers $producers', each => {
+  const { replica } = newReplica()
+  const producer = { producerId: 7, producerEpoch: 0, baseSequence: 0 }
+  const batch = new RecordBatchBuilder().append({ value: Buffer.from('a'), timestamp: 1_000 }).build(producer)
+  replica.appendFollowed(at(0, batch, each.epoch), each.epoch)
+  replica.moveLogStart(1)
+  follow(replica, each.election)
+  expect(Array.from(replica.log.activeProducers(), ({ producerId }) => producerId)).toEqual(each.producers)
+})

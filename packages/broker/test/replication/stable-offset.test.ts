@@ -1,6 +1,6 @@
 import { buildEndMarker, RecordBatchBuilder, stampOffsetAndEpoch } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
-import { ManualClock, newReplica, reopened } from './replicas.ts'
+import { batchOf, ManualClock, newReplica, reopened } from './replicas.ts'
 
 const PRODUCER = { producerId: 7, producerEpoch: 0 }
 
@@ -32,4 +32,21 @@ test('a transaction whose marker is cut off is open again', () => {
   replica.commitFollowed(1)
   replica.truncateTo(1)
   expect([replica.log.firstUndecidedOffset, replica.lastStableOffset]).toEqual([0, 0])
+})
+
+test.each([
+  { when: 'it begins above the checkpointed high watermark', checkpointed: 0, endOffset: 3 },
+  { when: 'the records after its marker are truncated', checkpointed: 1, endOffset: 2 }
+])('after a restart, a transaction stays undecided until its marker is committed, also if $when', each => {
+  const { disk, replica } = newReplica()
+  const tail = batchOf('b')
+  stampOffsetAndEpoch(tail, 0, 2, 1)
+  replica.appendFollowed(Buffer.concat([transaction(), tail]), 1)
+  replica.log.closeClean()
+  const again = reopened(disk, new ManualClock(), each.checkpointed)
+  again.truncateTo(each.endOffset)
+  again.commitFollowed(1)
+  expect(again.lastStableOffset).toBe(0)
+  again.commitFollowed(each.endOffset)
+  expect(again.lastStableOffset).toBe(each.endOffset)
 })

@@ -179,8 +179,13 @@ export class LogCleaner {
     const lastStableOffset = Math.min(partition.lastStableOffset, pinned.lastStableOffset)
     const highWatermark = Math.min(partition.highWatermark, pinned.highWatermark)
     const nowMs = this.#options.ageNowMs()
+    return this.#whereReadable(partition, () => log.planRound({ checkpointed, lastStableOffset, highWatermark, nowMs }))
+  }
+
+  /** Planning reads the ages of segments. Null: that has failed, and the log is retried after a backoff. */
+  #whereReadable<T>(partition: CleanableReplica, plan: () => T): T | null {
     try {
-      return log.planRound({ checkpointed, lastStableOffset, highWatermark, nowMs })
+      return plan()
     } catch (error) {
       if (!isUnreadable(error)) throw error
       this.#giveUp(partition, error)
@@ -196,7 +201,9 @@ export class LogCleaner {
     const { truncationCount } = partition
     const isShort = this.#shortOfSpace.has(partition) || this.#options.isOutOfSpace(home)
     const spareBytes = isShort ? this.#options.spareBytes(home) : undefined
-    const input = { ...this.#inputOf(round), purgeLimit: partition.purgeLimit, spareBytes }
+    const planned = this.#whereReadable(partition, () => this.#inputOf(round))
+    if (planned === null) return true
+    const input = { ...planned, purgeLimit: partition.purgeLimit, spareBytes }
     const isTruncated = (): boolean => partition.truncationCount !== truncationCount
     let isWhole = true
     const onGroup = (group: CleanedGroup): void => {
