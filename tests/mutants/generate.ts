@@ -7,6 +7,8 @@ import { type Located, nodesOf, textOf } from './syntax.ts'
 const BOOLEAN_OPERATORS = ['===', '!==', '<', '<=', '>', '>=', 'instanceof', 'in', '&&', '||', '!']
 const BOOLEAN_METHODS = ['includes', 'has', 'some', 'every']
 const PREDICATE_METHODS = ['filter', 'find', 'findLast', 'findIndex', 'some', 'every']
+/** A fault site is not the broker's behavior, and the test for an unexpected error only passes on a bug. */
+const NO_DECISION = /^(isFaultAt\('[^']+'\)|(( && )?!(isUnreadable\(error\)|\(error instanceof \w+\)))+)$/
 
 /**
  * An id is a hash of the file, the function, the code and the change, so edits elsewhere do not affect it. Identical
@@ -17,7 +19,7 @@ export function generateMutants(file: string, source: string): Mutant[] {
   return nodesOf(file, source).flatMap(located => {
     const { node, within } = located
     const changes = [...forcedValues(located), ...movedBoundary(node, source)]
-    if (changes.length === 0 || isInAssertion(located)) return []
+    if (changes.length === 0 || isInAssertion(located) || NO_DECISION.test(textOf(node, source))) return []
     return changes.map(change => {
       const mutant = { file, within, text: textOf(node, source), start: node.start, end: node.end, change }
       const description = describeMutant(mutant)
@@ -48,6 +50,8 @@ function movedBoundary(node: ESTree.Node, source: string): Change[] {
   if (node.type !== 'BinaryExpression' || !Object.hasOwn(MOVED_BOUNDARY, node.operator)) return []
   // A length is never negative, so this would duplicate the mutant that forces the comparison to true.
   if (/\.(length|size) > 0$/.test(textOf(node, source))) return []
+  // No guarantee depends on a timeout that is one clock tick longer.
+  if (/Ms\b/.test(textOf(node, source))) return []
   const operator = node.operator as Comparison
   return [{ kind: 'boundary', operator, at: source.indexOf(operator, node.left.end) }]
 }

@@ -29,6 +29,8 @@ describe('the generator', () => {
     ],
     ['return { ...(c && { a }) }', ['c → true']],
     ['return c || a - b', ['c → false']],
+    ['return a.nowMs < b', ['a.nowMs < b → true', 'a.nowMs < b → false']],
+    ["if (isFaultAt('x')) return; if (!(error instanceof DiskError)) throw error", []],
     ['assert(a < b); return c ?? a + b', []]
   ])('mutates %s', (body, changes) => {
     expect(generated(body).map(changeOf)).toEqual(changes)

@@ -147,7 +147,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     name: 'a clean shutdown of an earlier registration counts',
     file: 'startup/clean-restart.ts',
     within: 'isCleanRestart',
-    text: 'marker === latest',
+    text: 'marker === markerOf(epoch)',
     replacement: 'true'
   },
   {
@@ -228,6 +228,46 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     file: 'partition/partition-set.ts',
     within: '#update',
     text: 'isUnrecorded && partition.leaderEpoch !== before.partitions[index]?.leaderEpoch',
+    replacement: 'false'
+  },
+  {
+    id: 'f12',
+    name: 'a follower whose fsync hangs stays in the ISR',
+    file: 'replication/follower-session.ts',
+    within: '#reviewUnconfirmed',
+    text: 'ahead.length + 1 >= minInSync',
+    replacement: 'false'
+  },
+  {
+    id: 'f13',
+    name: 'a controller whose fsync hangs stays the controller',
+    file: 'cluster/membership.ts',
+    within: '#watchStall',
+    text: 'checks === STALL.checks',
+    replacement: 'false'
+  },
+  {
+    id: 'f14',
+    name: 'a removed replica is deleted with records that an unclean election has lost',
+    file: 'partition/leftover-directories.ts',
+    within: 'setAsideLeftovers',
+    text: '!predatesUncleanElection(disk, path, uncleanEpoch)',
+    replacement: 'true'
+  },
+  {
+    id: 'f15',
+    name: 'a corrupt leader keeps its partition although an intact replica is eligible',
+    file: 'replication/stuck-leaders.ts',
+    within: '#reason',
+    text: 'replica.isDamaged',
+    replacement: 'false'
+  },
+  {
+    id: 'f16',
+    name: 'an empty follower keeps the producer state of lost records',
+    file: 'replication/following.ts',
+    within: 'constructor',
+    text: 'this.#hasStaleProducers',
     replacement: 'false'
   }
 ]

@@ -5,6 +5,7 @@ export const REASONS = {
   reporting: 'it only feeds metrics or log lines',
   balancing: 'it only chooses among equally safe replicas, to balance load',
   narrowing: 'it only narrows a type: the value is always present',
+  efficiency: 'it only saves work: it batches requests, or skips a step that would change nothing',
   tiering: 'it only applies to tiered storage, which remote-sim tests',
   unrelated: 'it serves clients, retention or administration, and decides nothing about replication'
 } as const
@@ -18,6 +19,10 @@ export const SCOPE: Readonly<Record<string, Exclusions>> = {
   'controller/broker-changes.ts': {},
   'controller/cluster-commands.ts': {
     balancing: ['electLeaders: partition.leader === partition.replicas[0]'],
+    reporting: [
+      "#change: errorCode === Errors.POLICY_VIOLATION.code && event !== 'alter_in_sync'",
+      '#change: isViolation'
+    ],
     unrelated: ['register', 'raiseVersion']
   },
   'controller/election.ts': {
@@ -27,6 +32,7 @@ export const SCOPE: Readonly<Record<string, Exclusions>> = {
   'controller/reassignment.ts': {},
   'partition/damage.ts': {},
   'partition/held-partition.ts': {
+    narrowing: ['applyRole: replication === undefined'],
     tiering: [
       'catchUpRemoteEnd',
       'dropUploadedLoss',
@@ -44,11 +50,11 @@ export const SCOPE: Readonly<Record<string, Exclusions>> = {
       '#adopt: isInSync && !wasInSync',
       '#adopt: this.#roles.isr.includes(follower.brokerId)',
       "#onResponse: response.kind !== 'accepted'"
-    ],
-    balancing: ['endOf']
+    ]
   },
   'partition/leadership.ts': {
     reporting: ['#onWritten', '#appendAs: bytes !== batch'],
+    efficiency: ['expireWaits', '#followersMoved'],
     tiering: ['deleteRecordsBefore: this.replica.remote === null'],
     unrelated: [
       "#appendAs: compressionType !== 'producer' && compressionType !== codec",
@@ -57,13 +63,20 @@ export const SCOPE: Readonly<Record<string, Exclusions>> = {
   },
   'partition/log-report.ts': {},
   'partition/replica.ts': {
-    reporting: ['findUnread', 'hasTransactions', 'countRecords'],
+    reporting: [
+      'findUnread',
+      'hasTransactions',
+      'countRecords',
+      'updateRoles: roles.leader >= 0 && roles.isr.some(id => id !== nodeId)'
+    ],
+    efficiency: ['checkpoint', 'prepareLogStart'],
     tiering: ['clientLogStart', 'remoteGap', 'updateRemote', '#rollIfDue', '#followRemoteStart', '#deletableEnd'],
-    unrelated: ['updateSettings', 'keepsLess', 'retain']
+    unrelated: ['updateSettings', 'keepsLess', 'retain', '#retainStep']
   },
   'partition/watermark.ts': {},
   'replication/fetcher.ts': {
-    reporting: ['#onResponse: byteCount > 0']
+    reporting: ['#onResponse: byteCount > 0'],
+    efficiency: ['durable: this.#isPumpScheduled', '#pump: this.#inFlight < IN_FLIGHT_MAX']
   },
   'replication/follower-session.ts': {
     reporting: [
@@ -71,8 +84,13 @@ export const SCOPE: Readonly<Record<string, Exclusions>> = {
       '#evaluate: this.#grownMs >= 0 && fetchOffset >= this.#grownOffset',
       '#respond: partition.leadership?.inSync?.isAdding(this.brokerId) === true'
     ],
+    efficiency: [
+      'ready: this.#isResponding',
+      'committed: this.#isAwaited',
+      '#respond: reads.length > 0 && leftBytes <= 0'
+    ],
     narrowing: [
-      'review: this.#requested === null',
+      '#reviewLogStart: this.#requested === null',
       'read: requested === null',
       '#hasRecords: this.#requested !== null',
       '#divergence: requested === null'

@@ -10,6 +10,7 @@ export class Scoreboard {
   readonly #print: (line: string) => void
   readonly #killers = new Map<Mutant, 'seed' | 'test'>()
   readonly #passed = new Map<Mutant, { seeds: number; files: number }>()
+  #hasFailedSeed = false
 
   constructor(mutants: readonly Mutant[], print: (line: string) => void) {
     this.#mutants = mutants
@@ -25,6 +26,13 @@ export class Scoreboard {
     const counts = this.#passed.get(mutant) ?? { seeds: 0, files: 0 }
     this.#passed.set(mutant, counts)
     return counts
+  }
+
+  /** Such a seed kills no mutant, and fails the run. */
+  failedBaseline(seed: number, invariant: string): void {
+    this.#hasFailedSeed = true
+    const replay = `npm run test:long cluster-sim -- --seed ${seed} --trace`
+    this.#print(`FAIL: seed ${seed} fails with ${invariant} without a mutant (${replay})`)
   }
 
   killedBySeed(mutant: Mutant, seed: number, invariant: string): void {
@@ -46,7 +54,7 @@ export class Scoreboard {
       if (seeds + files === 0) this.#line('never reached', mutant, `it changed no value in any run${note}`)
       else this.#line('survived', mutant, `${seeds} seeds and ${files} test files passed${note}`)
     }
-    return [this.#finishNamed(), this.#finishGenerated(hasRunTests)].every(Boolean)
+    return [this.#finishNamed(), this.#finishGenerated(hasRunTests), !this.#hasFailedSeed].every(Boolean)
   }
 
   #finishNamed(): boolean {

@@ -37,8 +37,12 @@ async function measure(
     return Promise.resolve({ failure: null, infected: [], lines: [], ...respond(request) })
   }
   await runSeeds(board, { simulators: [{ run, stop }], firstSeed: 1, seedCount: 20, triesMax: 4, onProgress() {} })
-  board.finish(false)
-  return { lines, seedsOf: (id: string) => requests.filter(({ mutantId }) => mutantId === id).map(({ seed }) => seed) }
+  const hasPassed = board.finish(false)
+  return {
+    lines,
+    hasPassed,
+    seedsOf: (id: string) => requests.filter(({ mutantId }) => mutantId === id).map(({ seed }) => seed)
+  }
 }
 
 test('a mutant runs only on the seeds that infect it, until one fails or its tries are used up', async () => {
@@ -52,8 +56,13 @@ test('a mutant runs only on the seeds that infect it, until one fails or its tri
   expect(lines[2]).toMatch(/^never reached unreached/)
 })
 
-test('a seed that fails without a mutant ends the run', async () => {
-  await expect(measure(['a'], () => ({ failure: 'LOST' }))).rejects.toThrow('seed 1 fails with LOST without a mutant')
+test('a seed that fails without a mutant kills none, and fails the run', async () => {
+  const { lines, seedsOf, hasPassed } = await measure(['a'], ({ seed, mutantId }) => ({
+    infected: ['a'],
+    failure: seed === 1 || mutantId !== null ? 'LOST' : null
+  }))
+  expect(lines[0]).toContain('seed 1 fails with LOST without a mutant')
+  expect([seedsOf('a'), hasPassed]).toEqual([[2], false])
 })
 
 test('a mutant is not killed by the state that another one has left in the process', async () => {

@@ -18,7 +18,6 @@ export interface SeedStageOptions {
   readonly onProgress: (line: string) => void
 }
 
-/** Throws if a seed fails without a mutant. */
 export async function runSeeds(board: Scoreboard, options: SeedStageOptions): Promise<void> {
   const { simulators, firstSeed, seedCount, triesMax, onProgress } = options
   const triesLeft = (mutant: Mutant): number =>
@@ -29,7 +28,9 @@ export async function runSeeds(board: Scoreboard, options: SeedStageOptions): Pr
     const seeds = Array.from({ length }, (_, i) => firstSeed + done + i)
     const infectedBy = new Map<number, ReadonlySet<string>>()
     await distribute(simulators, seeds, async (seed, simulator) => {
-      infectedBy.set(seed, await runBaseline(simulator, seed))
+      const { failure, infected } = await simulator.run({ seed, mutantId: null })
+      if (failure === null) infectedBy.set(seed, new Set(infected))
+      else board.failedBaseline(seed, failure)
     })
     await distribute(simulators, pending(), async (mutant, simulator) => {
       const passed = board.passed(mutant)
@@ -42,15 +43,6 @@ export async function runSeeds(board: Scoreboard, options: SeedStageOptions): Pr
     done += length
     onProgress(`after ${done} seeds, ${board.alive.length} mutants are alive`)
   }
-}
-
-async function runBaseline(simulator: Simulator, seed: number): Promise<ReadonlySet<string>> {
-  const { failure, infected, lines } = await simulator.run({ seed, mutantId: null })
-  if (failure === null) return new Set(infected)
-  const replay = `npm run test:long cluster-sim -- --seed ${seed} --trace`
-  throw new Error(
-    [`seed ${seed} fails with ${failure} without a mutant; fix that first: ${replay}`, ...lines].join('\n')
-  )
 }
 
 /** An earlier mutant may have corrupted the process's global state, so a failure counts only if the baseline passes. */

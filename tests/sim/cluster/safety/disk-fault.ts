@@ -54,13 +54,16 @@ export class DiskFaults {
   }
 
   #addPressure(kind: 'full disk' | 'hanging fsyncs'): void {
-    const { cluster, ledger, count } = this.#scene
-    const machine = cluster.machine(drawVictim(this.#scene))
+    const { cluster, random, ledger, count } = this.#scene
+    const machine = cluster.machine((random.chance(0.2) ? cluster.controllerId : null) ?? drawVictim(this.#scene))
     if (this.#pressures.has(machine.id) || machine.isLeaving) return
     count(kind)
     cluster.trace.add(`FAULT: ${kind} on ${nameOf(machine.id)}`)
     const path = `${directoryOf(ledger)}/`
-    this.#pressures.set(machine.id, kind === 'full disk' ? machine.fillDisk(path) : machine.hangSyncs(path))
+    this.#pressures.set(
+      machine.id,
+      kind === 'full disk' ? machine.fillDisk(path) : machine.hangSyncs(random.pick([path, '/']))
+    )
   }
 
   /** A log directory that has failed at startup is offline until a restart, so a broker with several is stopped. */

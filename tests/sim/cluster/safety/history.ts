@@ -25,6 +25,8 @@ export class PartitionHistory implements PartitionRef {
   readonly #states = new Map<number, ReplicaState>()
   /** The replicas that have changed since their producer state was checked. */
   readonly #unchecked = new Set<ReplicaState>()
+  /** Committed records that an unclean election has lost. */
+  readonly #givenUp: StoredRecord[] = []
   #committed: Records = []
   /** The highest leader epoch that has committed records. */
   #commitEpoch = -1
@@ -128,11 +130,26 @@ export class PartitionHistory implements PartitionRef {
     }
   }
 
+  /** Called after healing, unless a disk has lost data: one of the brokers `ids` has each record that was given up. */
+  checkCopies(ids: readonly number[]): void {
+    const isCompacted = this.stateOf(this.image.leader).replica?.settings.isCompacted !== false
+    if (this.isAbandoned || this.isExpiring || isCompacted) return
+    const isGone = ({ isDeletable, header }: StoredRecord): boolean =>
+      !isDeletable && !ids.some(id => this.#isOnDisk(id, header))
+    const gone = this.#givenUp.splice(0).find(isGone)
+    holds(
+      gone === undefined,
+      'DESTROYED',
+      () => `no broker has a copy of the lost offset ${gone?.offset} of ${this.label}`
+    )
+  }
+
   /** An unclean election may lose whatever its winner lacks. */
   #adopt(winner: ReplicaState): void {
     let endOffset = winner.highWatermark
     const isShared = (offset: number): boolean => winner.records[offset] === this.#committed[offset]
     while (endOffset < Math.min(winner.endOffset, this.endOffset) && isShared(endOffset)) endOffset++
+    this.#givenUp.push(...this.#committed.flatMap((each, offset) => (each && !isShared(offset) ? [each] : [])))
     this.#committed = Array.from({ length: endOffset }, (_, offset) => winner.records[offset])
     this.allowDeletion(winner.startOffset)
     this.#isUnknown = false

@@ -123,6 +123,7 @@ async function electUnclean(scene: Scene): Promise<void> {
   const others = replicas.filter(each => each !== id)
   await processes.stop(others, random.pick(['graceful', 'kill']))
   await processes.startAndWait(id)
+  if (scene.has('reassign') && random.chance(0.5)) operator.reassign(topic, ledger, [id])
   await cluster.sleep(random.pick([100, 100, FENCING_MS]))
   operator.elect(topic, ledger, 'unclean')
   await cluster.sleep(300)

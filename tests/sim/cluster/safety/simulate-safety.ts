@@ -99,6 +99,8 @@ class SafetyRun {
   readonly #processes: Processes
   readonly #verifier: Session
   readonly #forfeits: Forfeit[] = []
+  /** A disk has lost data, or may have left the cluster. */
+  #hasLostDisk = false
 
   constructor(context: Context) {
     this.#context = context
@@ -221,7 +223,7 @@ class SafetyRun {
   }
 
   async #verify(): Promise<void> {
-    const { cluster, checks, oracle } = this.#context
+    const { cluster, checks, oracle, has } = this.#context
     for (let attempt = 1; ; attempt++) {
       await this.#quiesce()
       const violation = (await this.#replicaViolation()) ?? (await this.#configViolation())
@@ -229,6 +231,8 @@ class SafetyRun {
       if (attempt === VERIFY.attempts) throw violation ?? new Violation('NOT_HEALED', 'the cluster is not stable')
       await cluster.sleep(VERIFY.pauseMs)
     }
+    this.#hasLostDisk ||= oracle.fault !== null || has('membership')
+    if (!this.#hasLostDisk) for (const history of oracle.histories) history.checkCopies(cluster.ids)
     checks.isRepairing = false
     oracle.fault = null
   }

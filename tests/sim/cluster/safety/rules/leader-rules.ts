@@ -152,8 +152,13 @@ export class LeaderRules {
       return !isFenced && !isStopping
     })
     const fetching = live.filter(id => nowMs - this.#fetches.requestedMs(id) < replication.sessionTimeoutMs())
-    this.#rule(machine.hasDiskErrors || fetching.length + 1 < minInSync, 'YIELD', 'yields although it can serve')
-    this.#rule(live.length >= minInSync, 'YIELD', 'yields although no other leader could commit')
+    const isUnable = replica.isDamaged || machine.hasDiskErrors || fetching.length + 1 < minInSync
+    this.#rule(isUnable, 'YIELD', 'yields although it can serve')
+    this.#rule(
+      live.length >= (replica.isDamaged ? 1 : minInSync),
+      'YIELD',
+      'yields although no other leader could commit'
+    )
     const waitMs = yielded.get(replica) === replica.highWatermark ? 2 * YIELD_MS : YIELD_MS
     this.#rule(nowMs - this.#yieldedMs >= waitMs, 'YIELD', `yields within ${waitMs} ms`)
     yielded.set(replica, replica.highWatermark)
