@@ -12,8 +12,11 @@ import { QuorumLossDetector } from './quorum-loss-detector.ts'
 import { nextVoter } from './quorum-size.ts'
 
 const TICK_MS = 100
-/** The controller's disk counts as stalled after so many checks without progress. A process pause adds only one. */
-const STALL = { checkMs: 500, checks: 4 }
+/**
+ * After so many checks without progress in applying metadata, a controller transfers its leadership, and a broker
+ * refuses clients. A process pause adds only one check.
+ */
+const STALL = { checkMs: 500, transferChecks: 4, refuseChecks: 6 }
 /** Without contact for this long, a member is down even if its connection is open. */
 const MEMBER_TIMEOUT_MS = 30_000
 
@@ -23,6 +26,8 @@ export interface MembershipOptions extends MemberContext {
   readonly balance: Pick<ReconcileRules, 'isRebalanceEnabled' | 'rebalanceIntervalMs'>
   /** This broker has lost contact with the controller, and the others have probably fenced it. */
   readonly onQuorumLost: () => void
+  /** This broker cannot apply committed metadata, so it may name former leaders. False: it can again. */
+  readonly onMetadataStalled: (isStalled: boolean) => void
 }
 
 export class Membership {
@@ -80,17 +85,20 @@ export class Membership {
   }
 
   /**
-   * The other voters can commit an entry that the controller has not fsynced. It cannot apply that entry, so all further
-   * commands wait, and it transfers its leadership. This has its own timer because `reconcile` waits for commands, too.
+   * The other voters can commit an entry that this broker has not fsynced. It cannot apply that entry, so it serves
+   * stale metadata, and on the controller all further commands wait. A single broker commits only what it has fsynced.
+   * This has its own timer because `reconcile` waits for commands, too.
    */
   #watchStall(lastAppliedIndex: number, stalledChecks: number): void {
-    const { clock, quorum } = this.#options
+    const { clock, quorum, onMetadataStalled } = this.#options
     this.#stallTimer = clock.after(STALL.checkMs, () => {
       const { role, appliedIndex, commitIndex } = quorum.status
-      const isStalled = role === 'leader' && appliedIndex < commitIndex && appliedIndex === lastAppliedIndex
+      const isStalled = appliedIndex < commitIndex && appliedIndex === lastAppliedIndex
       const checks = isStalled ? stalledChecks + 1 : 0
-      this.#watchStall(appliedIndex, checks % STALL.checks)
-      if (checks === STALL.checks) void quorum.handOver()
+      this.#watchStall(appliedIndex, checks)
+      if (isStalled && role === 'leader' && checks % STALL.transferChecks === 0) void quorum.handOver()
+      if (checks === STALL.refuseChecks) onMetadataStalled(true)
+      else if (!isStalled && stalledChecks >= STALL.refuseChecks) onMetadataStalled(false)
     })
   }
 

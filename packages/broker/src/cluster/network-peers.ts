@@ -70,6 +70,8 @@ export interface NetworkPeersOptions {
   readonly onLeft: () => void
   /** This broker has lost contact with the controller, and disconnects its clients. */
   readonly onQuorumLost: () => void
+  /** This broker cannot apply committed metadata, and refuses clients until it can. */
+  readonly onMetadataStalled: () => void
   /** See ClusterClockOptions. */
   readonly onClockSkew: (aheadMs: number) => void
   readonly sockets: Sockets
@@ -198,7 +200,12 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
       this.#options.onQuorumLost()
       this.#connections.dismiss()
     }
-    const membership = new Membership({ ...context, liveness, quorumAdmin, onQuorumLost })
+    const onMetadataStalled = (isStalled: boolean): void => {
+      if (isStalled) this.#options.onMetadataStalled()
+      // Disconnecting is not enough: a client may reconnect to the same broker for its metadata.
+      this.#connections.restrictTo?.(isStalled ? new Set(local.store.image.brokers.keys()) : null)
+    }
+    const membership = new Membership({ ...context, liveness, quorumAdmin, onQuorumLost, onMetadataStalled })
     this.#components = { liveness, apis, client, lifecycle, membership }
     const { routed } = client
     const register: RoutedCluster['register'] = registration =>

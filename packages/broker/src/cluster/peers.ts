@@ -39,6 +39,8 @@ export interface Connections {
   take(socket: Socket, brokerId: number): void
   /** Closes all client connections. Clients may reconnect. */
   dismiss(): void
+  /** See Listener. */
+  restrictTo?(brokerIds: ReadonlySet<number> | null): void
 }
 
 export interface Peers extends OtherBrokers {

@@ -93,6 +93,7 @@ export class Listener {
   #sweep: Timer | null = null
   #onEmpty: (() => void) | null = null
   #isGiven = false
+  #onlyBrokerIds: ReadonlySet<number> | null = null
 
   constructor(options: ListenerOptions) {
     this.#options = options
@@ -198,6 +199,18 @@ export class Listener {
       connection.close('policy', 'this broker lost contact with the active controller')
   }
 
+  /** Closes all current and future connections except those of these brokers. Null lifts the restriction. */
+  restrictTo(brokerIds: ReadonlySet<number> | null): void {
+    this.#onlyBrokerIds = brokerIds
+    for (const connection of this.#connections) {
+      if (this.#isExcluded(connection.session.brokerId)) connection.close('policy', 'this broker has stale metadata')
+    }
+  }
+
+  #isExcluded(brokerId: number | null | undefined): boolean {
+    return this.#onlyBrokerIds?.has(brokerId ?? -1) === false
+  }
+
   /** Closes port and connections before it returns; answers under way are lost. */
   disconnect(): void {
     this.#server.close()
@@ -205,6 +218,7 @@ export class Listener {
   }
 
   #onConnection(socket: net.Socket, brokerId: number | null = null): void {
+    if (this.#isExcluded(brokerId)) return void socket.destroy()
     const host = socket.remoteAddress
     const { limits, probe, log } = this.#options
     const fromHere = this.#countByIp.get(host ?? '') ?? 0

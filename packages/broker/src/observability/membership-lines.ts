@@ -4,7 +4,7 @@ import type { Log } from './log.ts'
 
 type MembershipEvents = Pick<
   NetworkPeersOptions,
-  'onPortTaken' | 'onWaiting' | 'onSlowStep' | 'onQuorumLost' | 'onClockSkew'
+  'onPortTaken' | 'onWaiting' | 'onSlowStep' | 'onQuorumLost' | 'onMetadataStalled' | 'onClockSkew'
 >
 
 /** `listen`: the address of the inter-broker listener. */
@@ -28,6 +28,11 @@ export function membershipLines(log: Log, listen: string): MembershipEvents {
       const message =
         'this broker has lost contact with the active controller: disconnecting its clients so that they use other brokers'
       log.warn(message, { event: 'cluster_cut_off' })
+    },
+    onMetadataStalled() {
+      const message =
+        'this broker cannot apply metadata changes, and refuses clients until it can, so that they use other brokers: check the disk with the metadata log'
+      log.warn(message, { event: 'metadata_stalled' })
     },
     onClockSkew(aheadMs) {
       const fields = { event: 'clock_apart', ahead_seconds: Math.round(aheadMs / 1000) }

@@ -48,6 +48,9 @@ export interface BrokerListener {
 export function connectionsOf(listeners: readonly BrokerListener[]): Connections {
   return {
     take: (socket, brokerId) => listeners.at(-1)?.listener.take(socket, brokerId),
+    restrictTo(brokerIds) {
+      for (const { listener } of listeners) listener.restrictTo(brokerIds)
+    },
     dismiss() {
       for (const { name, listener } of listeners) if (name !== CLUSTER) listener.dismiss()
     }

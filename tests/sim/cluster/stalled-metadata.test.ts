@@ -1,0 +1,47 @@
+// A broker whose fsyncs hang cannot apply metadata changes, so its clients must use other brokers.
+import { expect, test } from 'vitest'
+import { createPartition, valuesOf } from './partition-script.ts'
+import { withSimCluster } from './scripted.ts'
+import type { SimCluster } from './sim-cluster.ts'
+
+const hasRefused = (cluster: SimCluster) => cluster.trace.lines().some(line => line.includes('cannot apply'))
+
+test.each([true, false])('a client leaves its bootstrap broker while its fsyncs hang (controller: %s)', isController =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    if (!isController) {
+      await cluster.stop('graceful', 1)
+      cluster.start(1)
+      await cluster.healed()
+    }
+    const orders = await createPartition(cluster, 'orders', [1, 2, 3])
+    await cluster.produce(orders, ['a'])
+    await cluster.healed()
+    expect(cluster.controllerId === 1).toBe(isController)
+    const resumeSyncs = cluster.machine(1).disk.stallSyncs()
+    const sinceMs = cluster.nowMs
+    await cluster.produce(orders, ['b'])
+    expect(cluster.nowMs - sinceMs).toBeLessThan(15_000)
+    expect(hasRefused(cluster)).toBe(true)
+    resumeSyncs()
+    await cluster.healed()
+    expect(await valuesOf(cluster, orders, 1)).toEqual(['a', 'b'])
+  })
+)
+
+test.each([
+  { brokers: 1, stallMs: 10_000 },
+  { brokers: 3, stallMs: 1_500 }
+])('one of $brokers brokers keeps its clients if its fsyncs take $stallMs ms', ({ brokers, stallMs }) =>
+  withSimCluster({ brokers }, async cluster => {
+    const { topic } = await createPartition(cluster, 'orders', [1])
+    for (let days = 1; days <= 4; days++) {
+      const resumeSyncs = cluster.machine(brokers).disk.stallSyncs()
+      const changed = cluster.admin.setConfig(topic, 'retention.ms', String(days * 86_400_000))
+      await cluster.sleep(stallMs)
+      resumeSyncs()
+      await changed
+      await cluster.sleep(50)
+      expect(hasRefused(cluster)).toBe(false)
+    }
+  })
+)
