@@ -2,6 +2,7 @@
 import { type Clock, mark, microtask, type Timer } from '@streambus/base'
 import { Errors, errorByCode, type FetchRequest, type FetchResponse, type Input } from '@streambus/protocol'
 import { isUnreadable } from '@streambus/storage-log'
+import { CatchUpLimit } from './catch-up-limit.ts'
 import type { Following, FollowStep, LeaderResponse } from './following.ts'
 import { PartitionMap } from './partition-map.ts'
 import type { ReassignmentThrottle } from './reassignment-throttle.ts'
@@ -62,6 +63,7 @@ export class Fetcher {
   readonly #due = new Set<Following>()
   /** Partitions that are waiting for their fsync. */
   readonly #syncing = new Set<Following>()
+  readonly #catchUp = new CatchUpLimit()
   #forgotten: Following[] = []
   #sessionId = 0
   #sessionEpoch = 0
@@ -157,10 +159,11 @@ export class Fetcher {
     if (this.#inFlight === 0) this.#noteContact()
     this.#watchdog ??= this.#options.clock.after(WAIT_MS_MAX + RESPONSE_TIMEOUT_MS, () => this.#watch())
     const request = this.#request(number)
+    const sentMs = this.#options.clock.monotonicMs()
     this.#inFlight++
     this.#link.fetch(request).then(
       response => {
-        if (session === this.#session) this.#onResponse(response, number)
+        if (session === this.#session) this.#onResponse(response, number, sentMs)
       },
       () => {
         if (session === this.#session) this.#failed('DISCONNECTED')
@@ -194,6 +197,7 @@ export class Fetcher {
   #request(number: number): Input<FetchRequest> {
     const { nodeId, brokerEpoch, bytesMax, partitionBytesMax } = this.#options
     const topics = new Map<string, ReturnType<Following['request']>[]>()
+    let catchUpBytes: number | undefined
     for (const following of this.#due) {
       // Its topic had `flush.policy=os` when it became due.
       if (!following.isDurable) {
@@ -201,10 +205,10 @@ export class Fetcher {
         following.replica.log.requestSync()
         continue
       }
-      const { topicId } = following.replica
+      const { topicId, isInIsr } = following.replica
       const partitions = topics.get(topicId) ?? []
       topics.set(topicId, partitions)
-      partitions.push(following.request(partitionBytesMax()))
+      partitions.push(following.request(isInIsr ? partitionBytesMax() : (catchUpBytes ??= this.#catchUpBytes())))
       following.requestedIn = number
     }
     this.#due.clear()
@@ -228,7 +232,16 @@ export class Fetcher {
     }
   }
 
-  #onResponse(response: FetchResponse, number: number): void {
+  /** The fetch size of a partition outside the ISR. It is reduced only if writes depend on this connection. */
+  #catchUpBytes(): number {
+    const bytesMax = this.#options.partitionBytesMax()
+    for (const { replica } of this.#followed.values()) {
+      if (replica.isInIsr) return Math.min(bytesMax, this.#catchUp.partitionBytes)
+    }
+    return bytesMax
+  }
+
+  #onResponse(response: FetchResponse, number: number, sentMs: number): void {
     if (response.errorCode !== Errors.NONE.code) return this.#failed(errorByCode(response.errorCode).name)
     this.#inFlight--
     this.#noteContact()
@@ -245,12 +258,15 @@ export class Fetcher {
         if (byteCount > 0) this.#options.onRecords(following, byteCount)
         if (following.replica.isMoving) this.#options.throttle.spend(byteCount)
         const step = accept(following, partition)
+        const { isInIsr, log } = following.replica
+        this.#catchUp.count(byteCount, !isInIsr && log.logEndOffset < partition.highWatermark)
         if (step === 'fetch') this.#enqueue(following)
         else if (step === 'sync') this.#syncing.add(following)
         if (step === 'later') this.#nameLater(following)
         else following.pauseMs = 0
       }
     }
+    this.#catchUp.adjust(sentMs, this.#lastContactMs)
     this.#pump()
   }
 

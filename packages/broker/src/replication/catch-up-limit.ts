@@ -1,0 +1,49 @@
+// Sizes the fetches of replicas outside the ISR by the measured speed of their connection.
+
+/** How long their records may occupy the connection in one response. A write can wait for two responses. */
+const TRANSFER_MS = 100
+/** The limit starts here. The leader sends a larger batch if it is the first of its response. */
+const BYTES_MIN = 16 * 1024
+
+/** Responses arrive in order, so a large one delays the writes of every ISR member on the same connection. */
+export class CatchUpLimit {
+  #partitionBytes = BYTES_MIN
+  /** The shortest response time so far. Smaller responses would not save it. */
+  #roundTripMs = Number.POSITIVE_INFINITY
+  #lastResponseMs = Number.NEGATIVE_INFINITY
+  /** The record bytes in the current response: all, those of lagging replicas, and the most for one such replica. */
+  #totalBytes = 0
+  #laggingBytes = 0
+  #largestBytes = 0
+
+  /** The most that one partition should request. */
+  get partitionBytes(): number {
+    return this.#partitionBytes
+  }
+
+  /**
+   * Counts one partition of a response. `isLagging`: it is outside the ISR and still behind, so the leader has not
+   * waited for new records before it responded.
+   */
+  count(bytes: number, isLagging: boolean): void {
+    this.#totalBytes += bytes
+    if (!isLagging) return
+    this.#laggingBytes += bytes
+    this.#largestBytes = Math.max(this.#largestBytes, bytes)
+  }
+
+  /** Adjusts the limit after all partitions of a response are counted. It at most doubles. */
+  adjust(sentMs: number, receivedMs: number): void {
+    this.#roundTripMs = Math.min(this.#roundTripMs, receivedMs - sentMs)
+    if (this.#laggingBytes > 0) {
+      const transferMs = receivedMs - Math.max(sentMs + this.#roundTripMs, this.#lastResponseMs)
+      const laggingMs = Math.max(1, (transferMs * this.#laggingBytes) / this.#totalBytes)
+      const fittingBytes = Math.floor((this.#largestBytes * TRANSFER_MS) / laggingMs)
+      this.#partitionBytes = Math.max(BYTES_MIN, Math.min(fittingBytes, 2 * this.#partitionBytes))
+    }
+    this.#lastResponseMs = receivedMs
+    this.#totalBytes = 0
+    this.#laggingBytes = 0
+    this.#largestBytes = 0
+  }
+}
