@@ -4,6 +4,7 @@ import '../../../packages/broker/src/wiring/remote.ts'
 import '@streambus/schema-registry'
 
 export { type ClusterBootstrapOptions, findCluster } from '../../../packages/broker/src/cluster/cluster-bootstrap.ts'
+export { ControllerApis } from '../../../packages/broker/src/cluster/controller-apis.ts'
 export { NetworkPeers } from '../../../packages/broker/src/cluster/network-peers.ts'
 export { parseNodeIdRequest } from '../../../packages/broker/src/cluster/node-ids.ts'
 export type { LocalMetadata } from '../../../packages/broker/src/cluster/peers.ts'

@@ -23,6 +23,7 @@ import { ClusterClock } from './cluster-clock.ts'
 import type { ReconcileRules } from './cluster-reconciler.ts'
 import { ControllerApis } from './controller-apis.ts'
 import { ControllerClient, onRejected } from './controller-client.ts'
+import { fenceProposals } from './fence-proposals.ts'
 import { TcpLeaderLink } from './leader-links.ts'
 import { type DescribedLogs, surveyLogs } from './log-survey.ts'
 import { Membership } from './membership.ts'
@@ -107,6 +108,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   readonly #options: NetworkPeersOptions
   readonly #memberId: PeerId
   readonly #inSync: AlterPartitionBatcher
+  readonly #proposalFences: AlterPartitionBatcher
   /** Both are null until `connect`. */
   #parts: LocalMetadata | null = null
   #components: Components | null = null
@@ -128,6 +130,9 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     this.#options = options
     this.#memberId = peerIdOf({ nodeId, directoryId })
     this.#inSync = new AlterPartitionBatcher(clock, changes => this.#connected.client.cluster.alterInSync(changes))
+    this.#proposalFences = new AlterPartitionBatcher(clock, changes =>
+      fenceProposals(this.#connected.client.routed.controller, changes)
+    )
     this.network = new QuorumNetwork({
       ...options,
       id: this.#memberId,
@@ -497,7 +502,12 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     const { nodeId } = this.#options
     const error = await this.#inSync.ask({ ...proposal, nodeId })
     if (error === 'NOT_CONTROLLER') throw new Error('there is no active controller')
-    if (RETRIABLE_ISR_ERRORS.has(error)) return { kind: 'refused' }
+    if (RETRIABLE_ISR_ERRORS.has(error)) {
+      if (proposal.isRetry !== true) return { kind: 'refused' }
+      // The leader counts both ISRs until it sees a new partition epoch. If the bump fails, its next retry repeats it.
+      this.#proposalFences.ask({ ...proposal, nodeId }).catch(() => {})
+      throw new Error(`the retry failed with ${error}, but an earlier attempt may still be applied`)
+    }
     // The response arrives only after this broker has applied the change.
     const partition = this.#parts?.store.image.topicById(proposal.topicId)?.partitions[proposal.index]
     if (error !== 'NONE' || partition?.leaderEpoch !== proposal.leaderEpoch) return { kind: 'superseded' }
